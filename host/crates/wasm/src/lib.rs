@@ -18,7 +18,6 @@ mod engine;
 mod failure;
 mod files;
 mod guest;
-mod limits;
 mod log;
 mod manifest;
 mod meter;
@@ -32,7 +31,7 @@ mod ticker;
 #[cfg(test)]
 mod tests;
 
-use pravo_model::text;
+use pravo_model::{limits, text};
 
 pub use cache::default_cache_directory;
 pub use component::{HostOptions, LoadedComponent, WasmHost};

@@ -17,7 +17,7 @@ use crate::bindings::provider::ConfigureOutcome;
 use crate::component::Loaded;
 use crate::failure::{self, Refused};
 use crate::guest::{Call, Guest, Phase, Shared};
-use crate::limits::Limit;
+use crate::limits::{Limit, Limits};
 use crate::meter::{Meter, Metered};
 
 /// One instance, perhaps not yet instantiated.
@@ -141,8 +141,8 @@ impl Pool {
     ) -> Result<T, ProviderFailure> {
         let meter = Arc::new(Meter::default());
         let (phase, progress, seconds) = applying.map_or((Phase::Plan, None, None), |own| (Phase::Apply, Some(own.progress), own.seconds));
-        let time = self.shared.limits.get(Limit::WallClock).max(seconds.unwrap_or(0).saturating_mul(1_000));
-        let limits = self.shared.limits.clone().with(Limit::WallClock, time);
+        let limits = self.shared.limits.clone().for_apply(seconds);
+        instance.limit_call(&limits);
         let clock = instance.store.data().clock.clone();
         clock.reset();
         instance.store.data_mut().call = Call { meter: meter.clone(), progress: progress.clone(), ..Call::default() };
@@ -172,18 +172,12 @@ impl Pool {
         }
     }
 
-    /// A store with all limits set. Nothing of the guest runs yet.
+    /// A store with the limits of an instance. Nothing of the guest runs yet.
     fn fresh(&self) -> Instance {
         let limits = &self.shared.limits;
         let mut store = Store::new(&self.loaded.machine.engine, Guest::new(self.shared.clone()));
         store.limiter(|guest| &mut guest.memory);
-        store.set_hostcall_fuel(limits.size(Limit::Transfer));
         store.set_max_component_handles(limits.size(Limit::Handles));
-        let most = limits.time(Limit::CpuTime);
-        store.epoch_deadline_callback(move |context| {
-            let guest = context.data();
-            if guest.call.meter.used() > most { Err(guest.exceeded(Limit::CpuTime)) } else { Ok(UpdateDeadline::Yield(1)) }
-        });
         Instance { store, world: None, configured: None }
     }
 
@@ -213,6 +207,15 @@ impl Pool {
 }
 
 impl Instance {
+    /// Sets the limits that differ between calls.
+    fn limit_call(&mut self, limits: &Limits) {
+        self.store.set_hostcall_fuel(limits.size(Limit::Transfer));
+        let (most, exceeded) = (limits.time(Limit::CpuTime), limits.exceeded(Limit::CpuTime));
+        self.store.epoch_deadline_callback(move |context| {
+            if context.data().call.meter.used() > most { Err(wasmtime::Error::new(exceeded)) } else { Ok(UpdateDeadline::Yield(1)) }
+        });
+    }
+
     /// Instantiates and configures it, as far as that is still to be done.
     async fn ready(&mut self, loaded: &Loaded, configuration: Option<&Configuration>) -> wasmtime::Result<Ready<'_>> {
         let world = match self.world.take() {

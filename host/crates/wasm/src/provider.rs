@@ -261,7 +261,13 @@ impl Provider for WasmProvider {
         let kind = self.object(&operation, &known, Kind::Data, type_name)?;
         let config = self.encode(&operation, config, kind)?;
         let name = type_name.to_owned();
-        let answer = self.pool.call_configured(&operation, None, call_configured!(call_read_data, &name, &config)).await?;
+        let read: Run<_> = call_configured!(call_read_data, &name, &config);
+        let most = self.pool.shared.limits.data_result();
+        let run: Run<_> = Box::new(move |ready| {
+            ready.store.set_hostcall_fuel(most);
+            read(ready)
+        });
+        let answer = self.pool.call_configured(&operation, None, run).await?;
         outcome(answer, kind).map_err(|what| self.invalid(&operation, &what))
     }
 

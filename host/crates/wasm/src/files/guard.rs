@@ -5,10 +5,9 @@
 //! inode, and one name in it. The directories and links that lead to a protected file cannot be moved. Reading is not restricted.
 
 use std::collections::{HashMap, HashSet};
-use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
-use pravo_model::codec::normalized;
+use pravo_model::reserved::{self, fold};
 use rustix::fd::AsFd;
 use rustix::fs::{AtFlags, CWD, statat};
 
@@ -76,22 +75,23 @@ impl Guard {
     /// `granted` directories may be written, but not be exchanged for others.
     pub(super) fn new(root: &Path, protected: &[Protected], granted: impl IntoIterator<Item = PathBuf>) -> Self {
         let mut guard = Self { pinned: granted.into_iter().collect(), ..Self::default() };
-        guard.reserve_pattern(root, Pattern::Prefix("pravo.state"));
-        guard.reserve(&root.join("pravo.lock"));
-        guard.reserve(&root.join(".pravo"));
+        guard.reserve_pattern(root, Pattern::Prefix(reserved::STATE_PREFIX));
+        for name in reserved::IN_ROOT {
+            guard.reserve(&root.join(name));
+        }
         // A package goes on in the directories above it as far as its module, which a new cue.mod would move.
         let real = root.canonicalize().unwrap_or_else(|_| root.to_owned());
         let module = real.ancestors().position(|directory| directory.join("cue.mod/module.cue").is_file());
         for (level, directory) in real.ancestors().enumerate() {
-            guard.reserve(&directory.join("cue.mod"));
+            guard.reserve(&directory.join(reserved::MODULE));
             if level <= module.unwrap_or(0) {
-                guard.reserve_pattern(directory, Pattern::Suffix(".cue"));
+                guard.reserve_pattern(directory, Pattern::Suffix(reserved::SOURCE_SUFFIX));
             }
         }
         for one in protected {
             match one {
                 Protected::Path(path) => guard.reserve(path),
-                Protected::Package(directory) => guard.reserve_pattern(directory, Pattern::Suffix(".cue")),
+                Protected::Package(directory) => guard.reserve_pattern(directory, Pattern::Suffix(reserved::SOURCE_SUFFIX)),
             }
         }
         guard
@@ -129,8 +129,7 @@ impl Guard {
         // An inode may have been freed and given to another file since.
         let is_protected = |id: FileId| self.existing.get(&id).is_some_and(|path| FileId::of(path) == Some(id));
         if is_reserved || identity(entry).into_iter().chain(ancestors(entry).take(MAX_DEPTH)).any(is_protected) {
-            let text = "permission denied: it belongs to pravo (pravo.state*, pravo.lock, .pravo, cue.mod and the specification), and no provider may write it";
-            return Err(Step::host(verb, ErrorCode::Denied, text));
+            return Err(Step::host(verb, ErrorCode::Denied, reserved::DENIAL));
         }
         Ok(())
     }
@@ -179,12 +178,4 @@ fn steps(paths: &[PathBuf]) -> HashSet<PathBuf> {
         }
     }
     found
-}
-
-/// One spelling for all names that some file system takes for the same: by case and Unicode form (APFS, ext4), without invisible
-/// characters (HFS+), without trailing dots, spaces and stream names (FAT, NTFS, SMB).
-fn fold(name: &OsStr) -> String {
-    let is_invisible = |c: char| matches!(c, '\u{ad}' | '\u{34f}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{fe00}'..='\u{fe0f}' | '\u{feff}');
-    let name = name.to_string_lossy().replace(is_invisible, "").to_uppercase().to_lowercase();
-    normalized(name.trim_end_matches("::$data").trim_end_matches(['.', ' '])).into_owned()
 }

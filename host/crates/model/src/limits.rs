@@ -134,12 +134,12 @@ impl Limits {
     }
 
     /// A value as `usize`.
-    pub(crate) fn size(&self, limit: Limit) -> usize {
+    pub fn size(&self, limit: Limit) -> usize {
         usize::try_from(self.get(limit)).unwrap_or(usize::MAX)
     }
 
     /// A value as a time.
-    pub(crate) fn time(&self, limit: Limit) -> Duration {
+    pub fn time(&self, limit: Limit) -> Duration {
         Duration::from_millis(self.get(limit))
     }
 
@@ -150,6 +150,20 @@ impl Limits {
             *place = value.clamp(1, limit.row().3);
         }
         self
+    }
+
+    /// The limits of an apply whose type asks for so many seconds. Processor time grows by the same factor over its default.
+    #[must_use]
+    pub fn for_apply(self, seconds: Option<u64>) -> Self {
+        let (.., usual, most) = Limit::WallClock.row();
+        let asked = seconds.unwrap_or(0).saturating_mul(1_000).min(most);
+        let (wall_clock, cpu_time) = (self.get(Limit::WallClock).max(asked), self.get(Limit::CpuTime) * asked.max(usual) / usual);
+        self.with(Limit::WallClock, wall_clock).with(Limit::CpuTime, cpu_time)
+    }
+
+    /// Bytes of a data source's result, which often holds the file or response that it read in several encodings.
+    pub fn data_result(&self) -> usize {
+        self.size(Limit::Transfer).saturating_mul(4)
     }
 
     /// The defaults with what the variables `PRAVO_LIMIT_<NAME>` say: bytes with an optional `KiB`, `MiB` or `GiB`, times with
@@ -174,7 +188,7 @@ impl Limits {
     }
 
     /// What is said when a provider exceeds a limit.
-    pub(crate) fn exceeded(&self, limit: Limit) -> Exceeded {
+    pub fn exceeded(&self, limit: Limit) -> Exceeded {
         Exceeded { limit, value: self.get(limit) }
     }
 }
@@ -281,6 +295,12 @@ mod tests {
         ] {
             assert!(read(name, text).is_err(), "{name}={text}");
         }
+    }
+
+    #[test]
+    fn a_type_stretches_both_times_and_shortens_none() {
+        let times = |seconds| [Limit::WallClock, Limit::CpuTime].map(|limit| Limits::default().for_apply(seconds).time(limit).as_secs());
+        assert_eq!([None, Some(1), Some(3_600), Some(u64::MAX)].map(times), [[120, 30], [120, 30], [3_600, 900], [86_400, 21_600]]);
     }
 
     #[test]
