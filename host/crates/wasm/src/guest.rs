@@ -50,7 +50,7 @@ pub(crate) struct Shared {
 impl Shared {
     pub(crate) fn new(name: &str, grants: Grants, limits: Limits, files: Files, network: Arc<Network>) -> Self {
         let log_rate = LogRate::new(limits.get(Limit::LogRate));
-        let egress = Egress::new(network, &grants);
+        let egress = Egress::new(network);
         Self { name: name.to_owned(), grants, limits, files: Arc::new(files), log_rate, egress, stopping: watch::Sender::new(false) }
     }
 

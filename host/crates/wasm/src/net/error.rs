@@ -3,6 +3,8 @@
 use std::error::Error as StdError;
 use std::io;
 
+use pravo_model::capability::Denial;
+
 pub(super) use crate::bindings::http::{Error, ErrorCode};
 use crate::files::FileError;
 use crate::text::one_line;
@@ -17,6 +19,12 @@ impl Error {
     /// The same error with the request named in front.
     pub(super) fn about(self, request: &str) -> Self {
         self.code.because(one_line(&format!("{request}: {}", self.message), 4_000))
+    }
+}
+
+impl From<Denial> for Error {
+    fn from(denial: Denial) -> Self {
+        ErrorCode::Denied.because(denial.to_string())
     }
 }
 

@@ -28,7 +28,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
-use pravo_model::capability::{ClusterSelector, Grants, Host};
+use pravo_model::capability::{ClusterSelector, Denial, Grants, Host};
 
 pub use cassette::Cassette;
 pub use kubeconfig::{KubeContext, KubeconfigError};
@@ -69,7 +69,6 @@ impl Network {
 /// One provider's access to the network.
 pub(crate) struct Egress {
     network: Arc<Network>,
-    granted: Vec<Arc<Route>>,
     cluster: Mutex<Option<Arc<Route>>>,
 }
 
@@ -80,9 +79,8 @@ impl fmt::Debug for Egress {
 }
 
 impl Egress {
-    pub(crate) fn new(network: Arc<Network>, grants: &Grants) -> Self {
-        let route = |host: &Host| lock(&network.routes).entry(host.clone()).or_insert_with(|| Arc::new(Route::granted(host))).clone();
-        Self { granted: grants.net.iter().map(route).collect(), network, cluster: Mutex::default() }
+    pub(crate) fn new(network: Arc<Network>) -> Self {
+        Self { network, cluster: Mutex::default() }
     }
 
     /// Opens the way to the cluster that a configuration selects, if it is as it was approved. No exec plugin runs before that.
@@ -99,11 +97,14 @@ impl Egress {
         Ok(())
     }
 
-    /// The most specific route that includes a host.
-    fn route(&self, host: &Host) -> Option<Arc<Route>> {
-        let including = self.granted.iter().filter(|route| route.host.includes(host));
-        let granted = including.max_by_key(|route| (!route.host.is_wildcard(), route.host.name().len(), route.host.port()));
-        lock(&self.cluster).as_ref().filter(|route| route.host.includes(host)).or(granted).cloned()
+    /// The route to a host: the selected cluster's, or that of its grant.
+    fn route(&self, host: &Host, grants: &Grants) -> Result<Arc<Route>, Denial> {
+        if let Some(route) = lock(&self.cluster).as_ref().filter(|route| route.host.includes(host)) {
+            host.address().map_or(Ok(()), |address| host.check_address(address, true))?;
+            return Ok(route.clone());
+        }
+        let grant = grants.grant_for(host)?;
+        Ok(lock(&self.network.routes).entry(grant.clone()).or_insert_with(|| Arc::new(Route::granted(grant))).clone())
     }
 }
 

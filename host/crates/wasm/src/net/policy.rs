@@ -6,10 +6,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use http::Method;
 use http::header::{self, HeaderMap, HeaderName, HeaderValue};
-use pravo_model::capability::{Capability, Host};
+use pravo_model::capability::{Host, HttpRequest, masked_query};
 use url::Url;
 
-use super::address;
 use super::error::{Error, ErrorCode};
 use super::route::{Route, host_of};
 use crate::bindings::http::{Body, Headers, Request, TlsOptions};
@@ -22,18 +21,25 @@ pub(super) const MAX_HEADER_BYTES: u32 = 128 << 10;
 
 const MAX_URL: usize = 32 << 10;
 
-/// Headers that steer the connection, which is the host's.
-const CONNECTION_HEADERS: [&str; 7] = ["upgrade", "http2-settings", "te", "trailer", "transfer-encoding", "proxy-authorization", "proxy-connection"];
-
-/// Headers by which servers take a request for another method or path.
-const OVERRIDE_HEADERS: [&str; 5] = ["x-http-method-override", "x-http-method", "x-method-override", "x-original-url", "x-rewrite-url"];
-
-/// The same as parameters.
-const OVERRIDE_PARAMETERS: [&str; 5] = ["_method", ".method", "_httpmethod", "$httpmethod", "x-http-method-override"];
-
 pub(super) enum Payload {
     Bytes(Bytes),
     File(String),
+}
+
+impl From<Option<Body>> for Payload {
+    fn from(body: Option<Body>) -> Self {
+        match body {
+            Some(Body::File(path)) => Self::File(path),
+            Some(Body::Bytes(bytes)) => Self::Bytes(bytes.into()),
+            None => Self::Bytes(Bytes::new()),
+        }
+    }
+}
+
+impl Payload {
+    fn bytes(&self) -> Option<&[u8]> {
+        if let Self::Bytes(bytes) = self { Some(bytes) } else { None }
+    }
 }
 
 /// A request that passed all rules.
@@ -59,35 +65,24 @@ fn denied<T>(reason: impl Into<String>) -> Result<T, Error> {
 pub(super) fn check(provider: &Shared, phase: Phase, request: Request) -> Result<Checked, Error> {
     let method = method(&request.method)?;
     let (url, host) = target(&request.url)?;
-    let route = route(provider, &url, &host)?;
+    let route = provider.egress.route(&host, &provider.grants)?;
     let Some(path) = route.relative_path(&url) else { return denied("the path is outside the approved URL of the cluster") };
-    let headers = headers(request.headers)?;
+    let headers = headers(&request.headers)?;
     let tls = request.tls.filter(|tls| tls.insecure || tls.roots.is_some() || tls.identity.is_some());
     check_binding(provider, &route, &url, &headers, tls.is_some())?;
-    let payload = match request.body {
-        Some(Body::File(path)) => Payload::File(path),
-        Some(Body::Bytes(bytes)) => Payload::Bytes(bytes.into()),
-        None => Payload::Bytes(Bytes::new()),
+    let payload = Payload::from(request.body);
+    let query = url.query().unwrap_or_default();
+    let wire = HttpRequest { method: method.as_str(), host: &host, path, query, headers: &request.headers, body: payload.bytes() };
+    wire.check_sendable()?;
+    let is_read = match wire.check_read(&provider.grants) {
+        Err(denial) if phase == Phase::Plan => return Err(denial.into()),
+        verdict => verdict.is_ok(),
     };
-    let overriding = overriding(&url, &headers, &payload);
-    let is_stated = || provider.grants.reads.iter().any(|rule| rule.matches(method.as_str(), &host, path, url.query().unwrap_or_default()));
-    let is_read = overriding.is_none() && (method.is_safe() || is_stated());
-    if phase == Phase::Plan && !is_read {
-        let help = overriding.map_or_else(
-            || format!("if this request changes nothing, state it with reads: [\"{method} {path}{}\"]", masked_query(&url)),
-            |name| format!("{name} can turn a read into a write"),
-        );
-        return denied(format!("only reads are sent before the apply; {help}"));
-    }
     let timeout = request.timeout_ms.map(Duration::from_millis);
     Ok(Checked { route, host, method, url, headers, payload, is_read, timeout, retry: request.retry, save_to: request.save_to, tls })
 }
 
 fn method(text: &str) -> Result<Method, Error> {
-    // CONNECT opens a tunnel; the others echo the request with its credential.
-    if ["CONNECT", "TRACE", "TRACK"].iter().any(|name| text.eq_ignore_ascii_case(name)) {
-        return denied("this method is never sent");
-    }
     text.parse().ok().filter(|_| text.len() <= 32).ok_or_else(|| ErrorCode::Invalid.because("the method is malformed"))
 }
 
@@ -108,27 +103,13 @@ fn target(text: &str) -> Result<(Url, Host), Error> {
     Ok((url, host))
 }
 
-fn route(provider: &Shared, url: &Url, host: &Host) -> Result<Arc<Route>, Error> {
-    let route = provider.egress.route(host);
-    if let Some(address) = address::literal(host) {
-        address::check(host, address, route.as_ref().is_some_and(|route| route.allows_private()))?;
-    }
-    route.ok_or_else(|| {
-        let wanted = host.name().parse().ok().filter(|_| url.port().is_none()).unwrap_or_else(|| host.clone());
-        ErrorCode::Denied.because(format!("{host} is not granted to this provider; allow it with {}", Capability::Net(wanted).allow_text()))
-    })
-}
-
-fn headers(written: Headers) -> Result<HeaderMap, Error> {
-    check_size(&written)?;
+fn headers(written: &Headers) -> Result<HeaderMap, Error> {
+    check_size(written)?;
     let mut headers = HeaderMap::new();
     for (name, value) in written {
-        let (Ok(name), Ok(value)) = (HeaderName::try_from(&name), HeaderValue::try_from(value)) else {
-            return Err(ErrorCode::Invalid.because(format!("the header {:?} has a malformed name or value", one_line(&name, 80))));
+        let (Ok(name), Ok(value)) = (HeaderName::try_from(name), HeaderValue::from_bytes(value)) else {
+            return Err(ErrorCode::Invalid.because(format!("the header {:?} has a malformed name or value", one_line(name, 80))));
         };
-        if CONNECTION_HEADERS.contains(&name.as_str()) {
-            return denied(format!("the header {name} steers the connection, and is never sent"));
-        }
         // The client sets these: it frames the body, and must be able to decode the response.
         if ![header::CONTENT_LENGTH, header::CONNECTION, header::ACCEPT_ENCODING].contains(&name) {
             headers.append(name, value);
@@ -163,7 +144,7 @@ fn check_binding(provider: &Shared, route: &Route, url: &Url, headers: &HeaderMa
     // One address serves many names, and this header chooses among them.
     for value in headers.get_all(header::HOST) {
         let named = value.to_str().ok().and_then(|text| text.parse::<Host>().ok());
-        let is_granted = !has_credential && named.is_some_and(|named| provider.egress.route(&named).is_some());
+        let is_granted = !has_credential && named.is_some_and(|named| provider.egress.route(&named, &provider.grants).is_ok());
         if !is_granted && value != url.authority() {
             return denied("the header Host must name a granted host, and the URL's own where there is a credential");
         }
@@ -171,28 +152,10 @@ fn check_binding(provider: &Shared, route: &Route, url: &Url, headers: &HeaderMa
     Ok(())
 }
 
-/// The header or parameter that overrides method or path, if there is one.
-fn overriding(url: &Url, headers: &HeaderMap, payload: &Payload) -> Option<&'static str> {
-    let in_form = |form: &[u8]| {
-        let mut pairs = form.split(|byte| *byte == b';').flat_map(url::form_urlencoded::parse);
-        pairs.find_map(|(name, _)| OVERRIDE_PARAMETERS.into_iter().find(|known| name.trim().eq_ignore_ascii_case(known)))
-    };
-    let is_form = |kind: &HeaderValue| kind.as_bytes().to_ascii_lowercase().starts_with(b"application/x-www-form-urlencoded");
-    let in_body = match payload {
-        Payload::Bytes(body) if headers.get(header::CONTENT_TYPE).is_none_or(is_form) => in_form(body),
-        _ => None,
-    };
-    let in_header = headers.keys().find_map(|name| OVERRIDE_HEADERS.into_iter().find(|known| name.as_str().replace('_', "-") == *known));
-    in_header.or(in_body).or_else(|| in_form(url.query()?.as_bytes()))
-}
-
 /// A request for logs and errors, without password and values of parameters.
 pub(super) fn describe(method: &str, url: &str) -> String {
-    let shown = |url: Url| format!("{}://{}{}", url.scheme(), &url[url::Position::BeforeHost..url::Position::AfterPath], masked_query(&url));
+    let shown = |url: Url| {
+        format!("{}://{}{}", url.scheme(), &url[url::Position::BeforeHost..url::Position::AfterPath], masked_query(url.query().unwrap_or_default()))
+    };
     one_line(&format!("{method} {}", Url::parse(url).map_or_else(|_| "(malformed URL)".to_owned(), shown)), 1_000)
-}
-
-fn masked_query(url: &Url) -> String {
-    let masked = |pair: &str| pair.split_once('=').map_or("*".to_owned(), |(name, _)| format!("{name}=*"));
-    url.query().map(|query| format!("?{}", query.split('&').map(masked).collect::<Vec<_>>().join("&"))).unwrap_or_default()
 }

@@ -5,7 +5,6 @@ use hyper_util::client::proxy::matcher::Matcher;
 use pravo_model::capability::{Grants, Host};
 use url::Url;
 
-use super::address;
 use super::error::{Error, ErrorCode};
 use super::policy::Checked;
 use super::route::host_of;
@@ -38,7 +37,7 @@ impl Proxies {
     }
 
     fn find(&self, scheme: &str, host: &Host) -> Option<Proxy> {
-        let is_local = host.name() == "localhost" || address::literal(host).is_some_and(|address| address.is_loopback() || address.is_unspecified());
+        let is_local = host.name() == "localhost" || host.address().is_some_and(|address| address.is_loopback() || address.is_unspecified());
         intercept(&self.0, scheme, host).filter(|_| !is_local)
     }
 

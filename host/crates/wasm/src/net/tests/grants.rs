@@ -12,7 +12,7 @@ fn names_are_judged_as_the_client_reads_them() {
         assert_fails(check(url), ErrorCode::Denied, "is not granted");
     }
     assert_fails(check("https://other.example/"), ErrorCode::Denied, r#"$allow: net: ["other.example"]"#);
-    assert_fails(check("http://0x7f.1/"), ErrorCode::Denied, "127.0.0.1 is a private address");
+    assert_fails(check("http://0x7f.1/"), ErrorCode::Denied, r#"{host: "127.0.0.1", private: true}"#);
     for url in ["https://me:word@api.example", "ftp://api.example", "https://*.cdn.example", "api.example"] {
         assert_fails(check(url), ErrorCode::Invalid, "");
     }

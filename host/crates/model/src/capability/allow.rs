@@ -1,0 +1,140 @@
+//! `$allow`: what one provider instance asks for.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::set::bounded;
+use super::{Capabilities, CapabilityError, FileGrant, Grants, Host, Needs, ReadRule, Variable};
+
+/// What `$allow` on a provider instance says. A kind that it names replaces what the manifest needs of that kind (so it may
+/// widen as well as narrow); a kind that it does not name stays as it is.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Allow {
+    /// Directories.
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "bounded_option")]
+    pub fs: Option<BTreeSet<FileGrant>>,
+    /// Hosts.
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "bounded_option")]
+    pub net: Option<BTreeSet<Host>>,
+    /// Environment variables.
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "bounded_option")]
+    pub env: Option<BTreeSet<Variable>>,
+    /// The real time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub clock: Option<bool>,
+    /// Real randomness.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub random: Option<bool>,
+    /// Requests that count as reads.
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "bounded_option")]
+    pub reads: Option<BTreeSet<ReadRule>>,
+    /// Proxies.
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "bounded_option")]
+    pub proxies: Option<BTreeSet<Host>>,
+}
+
+fn bounded_option<'de, D: serde::Deserializer<'de>, T: Deserialize<'de> + Ord>(deserializer: D) -> Result<Option<BTreeSet<T>>, D::Error> {
+    bounded(deserializer).map(Some)
+}
+
+impl Allow {
+    /// From the JSON text of an `$allow`, as a binding holds it; the empty text says nothing.
+    ///
+    /// # Errors
+    /// Where it is no `$allow`: unknown kind, bad path, host or name.
+    pub fn parse(json: &str) -> Result<Self, CapabilityError> {
+        if json.is_empty() {
+            return Ok(Self::default());
+        }
+        serde_json::from_str(json).map_err(|error| {
+            // The place in the JSON text means nothing to whoever wrote CUE.
+            let reason = error.to_string();
+            CapabilityError::new("$allow", json, reason.split(" at line ").next().unwrap_or(&reason))
+        })
+    }
+
+    /// The canonical JSON text: equal ones have equal texts; empty where it says nothing.
+    pub fn canonical(&self) -> String {
+        if *self == Self::default() {
+            return String::new();
+        }
+        // Plain data without maps of foreign keys: writing it cannot fail.
+        serde_json::to_string(self).unwrap_or_default()
+    }
+
+    /// All that it asks for.
+    pub fn asked(&self) -> Capabilities {
+        Capabilities {
+            fs: self.fs.clone().unwrap_or_default(),
+            net: self.net.clone().unwrap_or_default(),
+            env: self.env.clone().unwrap_or_default(),
+            clock: self.clock.unwrap_or_default(),
+            random: self.random.unwrap_or_default(),
+            reads: self.reads.clone().unwrap_or_default(),
+            proxies: self.proxies.clone().unwrap_or_default(),
+            ..Capabilities::default()
+        }
+    }
+
+    /// What an instance may do: the manifest's needs with what this says in their place, as far as it was approved.
+    ///
+    /// # Errors
+    /// What this asks for beyond the approval.
+    pub fn effective(&self, needs: &Needs, approved: &Grants) -> Result<Grants, Capabilities> {
+        let beyond = self.asked().beyond(approved);
+        if !beyond.is_empty() {
+            return Err(beyond);
+        }
+        let wanted = Capabilities {
+            fs: self.fs.clone().unwrap_or_else(|| needs.fs.clone()),
+            net: self.net.clone().unwrap_or_else(|| needs.net.clone()),
+            env: self.env.clone().unwrap_or_else(|| needs.env.clone()),
+            clock: self.clock.unwrap_or(needs.clock),
+            random: self.random.unwrap_or(needs.random),
+            reads: self.reads.clone().unwrap_or_else(|| needs.reads.clone()),
+            kubeconfig: needs.kubeconfig,
+            // No manifest states these two: they come from the operator's environment.
+            proxies: self.proxies.clone().unwrap_or_else(|| approved.proxies.clone()),
+            clusters: approved.clusters.clone(),
+        };
+        Ok(wanted.iter().filter(|capability| approved.covers(capability)).collect())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn set(json: &str) -> Capabilities {
+        serde_json::from_str(json).unwrap()
+    }
+
+    #[test]
+    fn allow_replaces_kind_by_kind() {
+        let needs = set(r#"{"fs":[{"path":".","access":"write"}],"clock":true}"#);
+        let approved = set(r#"{"fs":[{"path":".","access":"write"},{"path":"/etc/app","access":"write"}],"clock":true}"#);
+        let effective = |json: &str| {
+            Allow::parse(json).unwrap().effective(&needs, &approved).map(|grants| grants.to_string()).map_err(|beyond| beyond.to_string())
+        };
+        assert_eq!(effective(""), Ok("fs write on the root directory, clock".into()));
+        assert_eq!(effective(r#"{"fs":[{"path":"/etc/app","access":"read"}]}"#), Ok("fs read on /etc/app, clock".into()));
+        assert_eq!(effective(r#"{"fs":[],"clock":false}"#), Ok("nothing".into()));
+        assert_eq!(effective(r#"{"fs":[{"path":"/etc","access":"read"}],"net":["x"]}"#), Err("fs read on /etc, net x".into()));
+    }
+
+    #[test]
+    fn needs_that_were_not_approved_are_not_granted() {
+        let needs = set(r#"{"fs":[{"path":".","access":"write"}],"random":true}"#);
+        assert_eq!(Allow::default().effective(&needs, &set(r#"{"random":true}"#)).unwrap().to_string(), "random");
+    }
+
+    #[test]
+    fn the_text_of_an_allow_is_canonical() {
+        let one = Allow::parse(r#"{"net":["B","a"],"fs":[]}"#).unwrap();
+        assert_eq!(one.canonical(), r#"{"fs":[],"net":["a","b"]}"#);
+        assert_eq!(Allow::parse(&one.canonical()).unwrap(), one);
+        assert_eq!(Allow::default().canonical(), "");
+    }
+}

@@ -1,0 +1,204 @@
+//! Whether a component may send an HTTP request: to that host, at all, and before the apply.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+
+use percent_encoding::percent_decode;
+use serde::de::IgnoredAny;
+
+use super::{Grants, Host};
+
+/// `CONNECT` opens a tunnel; the others echo the request with its credential.
+const FORBIDDEN_METHODS: [&str; 3] = ["CONNECT", "TRACE", "TRACK"];
+
+/// Headers that steer the connection, which is the host's.
+const CONNECTION_HEADERS: [&str; 7] = ["upgrade", "http2-settings", "te", "trailer", "transfer-encoding", "proxy-authorization", "proxy-connection"];
+
+/// Headers by which servers take a request for another method or path.
+const OVERRIDE_HEADERS: [&str; 5] = ["x-http-method-override", "x-http-method", "x-method-override", "x-original-url", "x-rewrite-url"];
+
+/// The same as parameters.
+const OVERRIDE_PARAMETERS: [&str; 5] = ["_method", ".method", "_httpmethod", "$httpmethod", "x-http-method-override"];
+
+/// Why a request is not sent.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum Denial {
+    /// No grant includes this host and port.
+    #[error("{0} is not granted to this provider; allow it with $allow: net: [{grant}]", grant = suggested_grant(.0))]
+    NotGranted(Host),
+    /// The grant lacks `private`.
+    #[error("{1} is a private address; allow it with $allow: net: [{{host: \"{0}\", private: true}}]")]
+    PrivateAddress(Host, IpAddr),
+    /// No grant reaches this address.
+    #[error("{0} is a link-local, multicast or metadata address, which no grant opens")]
+    ForbiddenAddress(IpAddr),
+    /// No grant allows the method.
+    #[error("this method is never sent")]
+    Method,
+    /// No grant allows this header.
+    #[error("the header {0} steers the connection, and is never sent")]
+    Header(&'static str),
+    /// It is no read; this rule would make it one.
+    #[error("only reads are sent before the apply; if this request changes nothing, state it with reads: [\"{0}\"]")]
+    Write(String),
+    /// This part of it may change what it does.
+    #[error("only reads are sent before the apply; {0} can turn a read into a write")]
+    Override(&'static str),
+}
+
+fn suggested_grant(host: &Host) -> String {
+    let text = if matches!(host.port(), Some(80 | 443)) { host.name().to_owned() } else { host.to_string() };
+    let is_private = host.name() == "localhost" || host.address().is_some_and(|address| host.check_address(address, false).is_err());
+    if is_private { format!("{{host: {text:?}, private: true}}") } else { format!("{text:?}") }
+}
+
+impl Grants {
+    /// The most specific grant that includes a host and port. A host that is written as an address is checked as one too.
+    ///
+    /// # Errors
+    /// Where there is none, or it does not reach the address.
+    pub fn grant_for(&self, host: &Host) -> Result<&Host, Denial> {
+        let including = self.net.iter().filter(|grant| grant.includes(host));
+        let grant = including.max_by_key(|grant| (!grant.is_wildcard(), grant.name().len(), grant.port()));
+        if let Some(address) = host.address() {
+            host.check_address(address, grant.is_none_or(|grant| grant.terms().private))?;
+        }
+        grant.ok_or_else(|| Denial::NotGranted(host.clone()))
+    }
+}
+
+/// A request as it goes over the wire.
+#[derive(Clone, Copy)]
+pub struct HttpRequest<'a> {
+    /// The method.
+    pub method: &'a str,
+    /// The host, with its port.
+    pub host: &'a Host,
+    /// The path, encoded.
+    pub path: &'a str,
+    /// The query, encoded and without `?`.
+    pub query: &'a str,
+    /// The headers; names in any case.
+    pub headers: &'a [(String, Vec<u8>)],
+    /// The body; `None` where it comes from a file.
+    pub body: Option<&'a [u8]>,
+}
+
+impl HttpRequest<'_> {
+    /// Checks the rules that hold in every call.
+    ///
+    /// # Errors
+    /// For a method or a header that is never sent.
+    pub fn check_sendable(&self) -> Result<(), Denial> {
+        if find(&FORBIDDEN_METHODS, self.method).is_some() {
+            return Err(Denial::Method);
+        }
+        self.headers.iter().find_map(|(name, _)| find(&CONNECTION_HEADERS, name)).map_or(Ok(()), |name| Err(Denial::Header(name)))
+    }
+
+    /// Checks that it changes nothing: by its method, or by one of the granted reads.
+    ///
+    /// # Errors
+    /// Where it may write.
+    pub fn check_read(&self, grants: &Grants) -> Result<(), Denial> {
+        let is_stated_for = |host: &Host| grants.reads.iter().any(|rule| rule.matches(self.method, host, self.path, self.query));
+        // The header Host chooses among the sites of one server.
+        let is_stated = || {
+            is_stated_for(self.host)
+                && self.header("host").all(|name| name.parse().is_ok_and(|host| is_stated_for(&host) || host.includes(self.host)))
+        };
+        if !matches!(self.method, "GET" | "HEAD" | "OPTIONS") && !is_stated() {
+            return Err(Denial::Write(format!("{} {}{}", self.method, self.path, masked_query(self.query))));
+        }
+        let in_header = self.headers.iter().find_map(|(name, _)| find(&OVERRIDE_HEADERS, &name.replace('_', "-")));
+        let found = in_header.or_else(|| override_in_form(self.query.as_bytes())).or_else(|| self.override_in_body());
+        found.map_or(Ok(()), |part| Err(Denial::Override(part)))
+    }
+
+    /// The values of a header, in lower case.
+    fn header(&self, wanted: &str) -> impl Iterator<Item = String> {
+        self.headers.iter().filter(|(name, _)| name.eq_ignore_ascii_case(wanted)).map(|(_, value)| String::from_utf8_lossy(value).to_lowercase())
+    }
+
+    /// Web frameworks read parameters from forms, and from the JSON of a `POST`.
+    fn override_in_body(&self) -> Option<&'static str> {
+        let types: String = self.header("content-type").collect();
+        let is_form = types.trim().is_empty() || types.contains("urlencoded") || types.contains("multipart/");
+        let is_json = self.method == "POST" && types.contains("json");
+        let Some(body) = self.body.filter(|_| self.header("content-encoding").all(|encoding| encoding == "identity")) else {
+            return (is_form || is_json).then_some("a form or JSON that is compressed or in a file");
+        };
+        let in_form = is_form.then(|| override_in_form(body).or_else(|| override_in_multipart(body)));
+        in_form.flatten().or_else(|| is_json.then(|| override_in_json(body))?)
+    }
+}
+
+fn find(names: &[&'static str], name: &str) -> Option<&'static str> {
+    names.iter().copied().find(|known| known.eq_ignore_ascii_case(name))
+}
+
+fn override_in_form(form: &[u8]) -> Option<&'static str> {
+    let mut names = form.split(|byte| b"&;".contains(byte)).filter_map(|pair| pair.split(|byte| *byte == b'=').next());
+    // Parsers drop blanks and brackets around a name, and end it at a NUL.
+    names.find_map(|name| {
+        let name = percent_decode(name).decode_utf8_lossy();
+        find(&OVERRIDE_PARAMETERS, name.split([' ', '+', '[', ']', '\0']).find(|word| !word.is_empty())?)
+    })
+}
+
+fn override_in_multipart(body: &[u8]) -> Option<&'static str> {
+    let text = String::from_utf8_lossy(body).to_ascii_lowercase().replace(['"', '\'', '\\', ' '], "");
+    OVERRIDE_PARAMETERS.into_iter().find(|name| text.contains(&format!("name={name}")))
+}
+
+fn override_in_json(body: &[u8]) -> Option<&'static str> {
+    serde_json::from_slice::<BTreeMap<String, IgnoredAny>>(body).ok()?.keys().find_map(|name| find(&OVERRIDE_PARAMETERS, name))
+}
+
+/// A query for logs and errors: with its `?`, and without its values, which may be secret.
+pub fn masked_query(query: &str) -> String {
+    let masked = |pair: &str| pair.split_once('=').map_or("*".to_owned(), |(name, _)| format!("{name}=*"));
+    if query.is_empty() { String::new() } else { format!("?{}", query.split('&').map(masked).collect::<Vec<_>>().join("&")) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn search(header: (&str, &str), body: Option<&str>) -> Result<(), Denial> {
+        let grants = serde_json::from_str(r#"{"reads": ["POST a.example/search"]}"#).unwrap();
+        let (host, headers) = (&"a.example:443".parse().unwrap(), &[(header.0.to_owned(), header.1.into())]);
+        HttpRequest { method: "POST", host, path: "/search", query: "", headers, body: body.map(str::as_bytes) }.check_read(&grants)
+    }
+
+    #[test]
+    fn an_override_is_found_in_every_kind_of_body() {
+        for (kind, body) in [
+            ("application/x-www-form-urlencoded", "a=1&+%5Fmethod[]=PUT"),
+            ("multipart/form-data; boundary=b", "--b\r\nContent-Disposition: form-data; name=\"_method\"\r\n\r\nPUT\r\n--b--"),
+            ("application/json", r#"{"\u005fmethod": "PUT"}"#),
+        ] {
+            assert_eq!(search(("Content-Type", kind), Some(body)), Err(Denial::Override("_method")), "{kind}");
+            assert_eq!(search(("Content-Type", kind), Some(&body.replace("method", "other"))), Ok(()), "{kind}");
+            assert!(search(("Content-Type", kind), None).is_err(), "{kind}");
+        }
+        assert_eq!(search(("content-type", "application/json"), Some(r#"{"filter": {"_method": "card"}}"#)), Ok(()));
+        assert_eq!(search(("content-type", "image/png"), None), Ok(()));
+    }
+
+    #[test]
+    fn a_read_of_one_site_is_none_of_another() {
+        assert_eq!(search(("Host", "a.example"), Some("")), Ok(()));
+        assert!(search(("Host", "b.example"), Some("")).is_err());
+    }
+
+    #[test]
+    fn the_most_specific_grant_counts() {
+        let grants: Grants = serde_json::from_str(r#"{"net": ["*.a.b", "x.a.b", "x.a.b:443", {"host": "169.254.0.1", "private": true}]}"#).unwrap();
+        let grant = |host: &str| grants.grant_for(&host.parse().unwrap()).map(Host::to_string);
+        assert_eq!(["y.a.b:443", "x.a.b:80", "x.a.b:443"].map(|host| grant(host).unwrap()), ["*.a.b", "x.a.b", "x.a.b:443"]);
+        assert!(matches!(grant("169.254.0.1:80"), Err(Denial::ForbiddenAddress(_))));
+        assert!(grant("10.0.0.1:80").unwrap_err().to_string().ends_with(r#"[{host: "10.0.0.1", private: true}]"#));
+    }
+}
