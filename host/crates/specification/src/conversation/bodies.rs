@@ -1,5 +1,6 @@
 //! Bodies: configured attributes in the types of the schema, meta fields, edges, marks.
 
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use pravo_cue::session::AskSet;
 use pravo_cue::{Ask, Node};
 use pravo_diag::{Diagnostic, Span};
@@ -13,9 +14,9 @@ use super::registry::{Entry, EntryId, GroupEntry};
 use super::triggers::without_triggers;
 use super::walk::Identity;
 use crate::body;
-use crate::evaluation::{PartValue, State};
+use crate::evaluation::{Part, PartValue, State};
 use crate::meta::{Positions, group_from, meta};
-use crate::place::place;
+use crate::place::{Fields, Level, place};
 use crate::raw::{Raw, RawPath, RawStep, place_text};
 
 /// What became of a body.
@@ -102,10 +103,11 @@ impl Conversation {
 
     fn read_body(&mut self, id: EntryId, entry: &Entry) -> Result<Body, Vec<Diagnostic>> {
         let name = entry.address.to_string();
-        let part = self.evaluation.body(entry.node);
+        let mut part = self.evaluation.body(entry.node);
         let Some(schema) = self.registry.schema(entry) else {
             return Err(vec![Diagnostic::error("specification.type", format!("{name}: there is no type {}", entry.type_name)).at(entry.span, "")]);
         };
+        encode_bytes(Level::Object(Fields::Block(&schema.block)), &mut part);
         let fields = match part.value {
             PartValue::Struct(fields) => without_triggers(fields),
             PartValue::Open if self.demand == Demand::Nothing => return Ok(self.undecided_body(entry)),
@@ -293,6 +295,18 @@ impl Conversation {
             return Ok(Some(None));
         }
         group_from(&group.address, &from, &positions).map(Some)
+    }
+}
+
+/// Where an attribute takes any type, bytes become Base64 text, as in CUE's JSON.
+fn encode_bytes(level: Level<'_>, part: &mut Part) {
+    match &mut part.value {
+        PartValue::Bytes(bytes) if matches!(level, Level::Type(pravo_model::Type::Dynamic)) => {
+            part.value = PartValue::String(BASE64_STANDARD.encode(bytes))
+        }
+        PartValue::List(elements) => elements.iter_mut().enumerate().for_each(|(index, part)| encode_bytes(level.element(index), part)),
+        PartValue::Struct(fields) => fields.iter_mut().for_each(|(name, part)| encode_bytes(level.field(name), part)),
+        _ => {}
     }
 }
 
