@@ -297,6 +297,11 @@ pub trait Provider: Send + Sync {
         Ok(Reply::of(None))
     }
 
+    /// Checks the configuration of an action. The provider need not be configured.
+    async fn validate_action(&self, _type_name: &str, _config: &Value) -> Called<()> {
+        Ok(Reply::of(()))
+    }
+
     /// Validates and plans an action. The configuration may hold unknowns; what is not set may be left out.
     async fn plan_action(&self, type_name: &str, _config: &Value) -> Called<()> {
         Ok(Reply::error(format!("the provider has no action {type_name}")))

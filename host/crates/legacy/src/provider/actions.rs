@@ -11,6 +11,12 @@ use crate::error::{Error, MAX_SUMMARY, Result};
 use crate::session::Session;
 use crate::{proto, reply, rpc};
 
+pub(super) async fn validate(session: &Arc<Session>, type_name: &str, config: &Value) -> Result<Reply<()>> {
+    let request = request(session, type_name, config)?;
+    let lease = session.lease().await?;
+    Ok(reply::done(lease.plugin.call(rpc::VALIDATE_ACTION, request).await?.diagnostics))
+}
+
 pub(super) async fn plan(session: &Arc<Session>, type_name: &str, config: &Value) -> Result<Reply<()>> {
     let request = request(session, type_name, config)?;
     let lease = session.lease().await?;

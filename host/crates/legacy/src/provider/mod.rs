@@ -143,6 +143,10 @@ impl Provider for BinaryProvider {
         self.named(ephemerals::close(&self.session(), type_name, private)).await
     }
 
+    async fn validate_action(&self, type_name: &str, config: &Value) -> Called<()> {
+        self.named(actions::validate(&self.session(), type_name, config)).await
+    }
+
     async fn plan_action(&self, type_name: &str, config: &Value) -> Called<()> {
         self.named(actions::plan(&self.session(), type_name, config)).await
     }
