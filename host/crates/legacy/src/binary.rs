@@ -1,8 +1,7 @@
 //! One executable, and the sessions that its providers share.
 
-use std::collections::HashMap;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use pravo_model::Value;
 use pravo_model::capability::Allow;
@@ -12,32 +11,15 @@ use pravo_model::schema::ProviderSchema;
 use crate::confine::Policy;
 use crate::error::{Error, Result};
 use crate::plugin::{Plugin, while_starting};
+use crate::program::Program;
 use crate::provider::BinaryProvider;
-use crate::session::Session;
-use crate::{lock, reply, rpc, schema};
-
-/// What is run, and where.
-pub(crate) struct Program {
-    pub(crate) name: String,
-    pub(crate) version: String,
-    pub(crate) executable: PathBuf,
-    pub(crate) root: PathBuf,
-}
-
-impl Program {
-    pub(crate) fn cannot_start(&self, reason: &str) -> Error {
-        Error::unavailable(format!("{} cannot be started: {}: {reason}", self.version, self.executable.display()))
-    }
-}
-
-/// Sessions by their grants and their configuration, which is null for the unconfigured one.
-type Sessions = HashMap<(Allow, Value), Arc<Session>>;
+use crate::session::Sessions;
+use crate::{reply, rpc, schema};
 
 /// A Terraform provider's executable. Clones share their processes.
 #[derive(Clone)]
 pub struct Binary {
-    pub(crate) program: Arc<Program>,
-    sessions: Arc<Mutex<Sessions>>,
+    sessions: Arc<Sessions>,
 }
 
 impl Binary {
@@ -45,7 +27,7 @@ impl Binary {
     pub fn new(name: impl Into<String>, version: impl Into<String>, executable: impl Into<PathBuf>, root: impl Into<PathBuf>) -> Self {
         let absolute = |path: PathBuf| std::path::absolute(&path).unwrap_or(path);
         let program = Program { name: name.into(), version: version.into(), executable: absolute(executable.into()), root: absolute(root.into()) };
-        Self { program: Arc::new(program), sessions: Arc::default() }
+        Self { sessions: Arc::new(Sessions::new(program)) }
     }
 
     /// Starts a process, asks it for its schema and ends it.
@@ -53,21 +35,16 @@ impl Binary {
     /// # Errors
     /// Where the file is no provider that can run here, or its schema is invalid.
     pub async fn schema(&self, allow: &Allow) -> Result<ProviderSchema, ProviderFailure> {
-        self.fetch_schema(allow).await.map_err(|error| error.of(&self.program.name))
+        self.fetch_schema(allow).await.map_err(|error| error.of(&self.sessions.program.name))
     }
 
     /// An unconfigured provider. `schema` is what [`Binary::schema`] gave, and `allow` has been approved. Its first call starts a process.
     pub fn provider(&self, schema: Arc<ProviderSchema>, allow: Allow) -> Arc<dyn Provider> {
-        Arc::new(BinaryProvider::new(self.clone(), schema, allow))
-    }
-
-    pub(crate) fn session(&self, schema: &Arc<ProviderSchema>, allow: &Allow, config: &Value) -> Arc<Session> {
-        let new = || Arc::new(Session::new(Arc::clone(&self.program), Arc::clone(schema), allow.clone(), config.clone()));
-        Arc::clone(lock(&self.sessions).entry((allow.clone(), config.clone())).or_insert_with(new))
+        Arc::new(BinaryProvider::new(Arc::clone(&self.sessions), schema, allow))
     }
 
     async fn fetch_schema(&self, allow: &Allow) -> Result<ProviderSchema> {
-        let program = &self.program;
+        let program = &self.sessions.program;
         let plugin = Plugin::start(program, &Policy::new(program, allow, &Value::Null)?).await?;
         let ask = async { Ok((plugin.call(rpc::SCHEMA, ()).await?, plugin.call_optional(rpc::IDENTITY_SCHEMAS, ()).await?.unwrap_or_default())) };
         let answered = while_starting(ask).await;

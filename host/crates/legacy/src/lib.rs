@@ -13,6 +13,7 @@ mod confine;
 mod dynamic;
 mod error;
 mod plugin;
+mod program;
 mod provider;
 mod reply;
 mod rpc;

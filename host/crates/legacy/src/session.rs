@@ -10,10 +10,10 @@ use pravo_model::schema::ProviderSchema;
 use pravo_model::{Type, Value};
 use tokio::sync::OnceCell;
 
-use crate::binary::Program;
 use crate::confine::Policy;
 use crate::error::{Error, Result};
 use crate::plugin::{Plugin, while_starting};
+use crate::program::Program;
 use crate::schema::{PROVIDER_META, has_attributes};
 use crate::{lock, proto, reply, rpc, wire};
 
@@ -22,6 +22,24 @@ const IDLE: Duration = Duration::from_secs(30);
 
 /// The release of Terraform whose protocol pravo speaks. Providers refuse versions that are too old.
 const TERRAFORM_VERSION: &str = "1.14.0";
+
+/// The sessions of one executable.
+pub(crate) struct Sessions {
+    pub(crate) program: Arc<Program>,
+    /// By grants and configuration, which is null for the unconfigured one.
+    open: Mutex<HashMap<(Allow, Value), Arc<Session>>>,
+}
+
+impl Sessions {
+    pub(crate) fn new(program: Program) -> Self {
+        Self { program: Arc::new(program), open: Mutex::default() }
+    }
+
+    pub(crate) fn get(&self, schema: &Arc<ProviderSchema>, allow: &Allow, config: &Value) -> Arc<Session> {
+        let new = || Arc::new(Session::new(Arc::clone(&self.program), Arc::clone(schema), allow.clone(), config.clone()));
+        Arc::clone(lock(&self.open).entry((allow.clone(), config.clone())).or_insert_with(new))
+    }
+}
 
 pub(crate) struct Session {
     program: Arc<Program>,

@@ -9,8 +9,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
 
-use crate::schema::ProviderSchema;
-use crate::specification::Kind;
+use crate::schema::{Kind, ProviderSchema};
 use crate::{Path, Value};
 
 mod private;

@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use crate::specification::Kind;
 use crate::{Name, Type};
 
 mod lazy;
@@ -18,6 +17,18 @@ pub use sensitive::{SensitiveRule, pattern_steps};
 
 /// The format version that this crate writes.
 pub const SCHEMA_FORMAT: u32 = 1;
+
+/// The mode of a resource type.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Kind {
+    /// A managed resource.
+    Resource,
+    /// A data source.
+    Data,
+    /// An ephemeral resource.
+    Ephemeral,
+}
 
 /// All that a provider offers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -11,19 +11,8 @@ use serde::{Deserialize, Serialize};
 use pravo_diag::{Diagnostic, SourceMap, Span};
 
 use crate::provider::ProviderBinding;
+pub use crate::schema::Kind;
 use crate::{Address, Dependencies, Path, RefreshAge, Value};
-
-/// What kind of thing a walked struct is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Kind {
-    /// A managed resource.
-    Resource,
-    /// A data source.
-    Data,
-    /// An ephemeral resource.
-    Ephemeral,
-}
 
 /// The `$settings` field.
 #[derive(Clone, Debug, PartialEq, Eq)]

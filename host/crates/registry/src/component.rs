@@ -47,44 +47,44 @@ impl Component {
 
 /// Where a component lies.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Place {
+pub(crate) enum ComponentLocation {
     Bundled,
     Directory { version: Version, path: PathBuf },
     File { written: String, path: PathBuf },
 }
 
-impl Place {
+impl ComponentLocation {
     /// The file that a `$source` names, below the root.
     pub(crate) fn file(root: &Path, written: &str) -> Self {
-        Place::File { written: written.to_owned(), path: root.join(written.trim_start_matches("./")) }
+        ComponentLocation::File { written: written.to_owned(), path: root.join(written.trim_start_matches("./")) }
     }
 
     pub(crate) fn source(&self) -> Source {
         match self {
-            Place::Bundled => Source::Bundled,
-            Place::Directory { .. } => Source::Directory,
-            Place::File { written, .. } => Source::File(written.clone()),
+            ComponentLocation::Bundled => Source::Bundled,
+            ComponentLocation::Directory { .. } => Source::Directory,
+            ComponentLocation::File { written, .. } => Source::File(written.clone()),
         }
     }
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for ComponentLocation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Place::Bundled => f.write_str(&origin(&Source::Bundled)),
-            Place::Directory { path, .. } => path.display().fmt(f),
-            Place::File { written, .. } => f.write_str(written),
+            ComponentLocation::Bundled => f.write_str(&origin(&Source::Bundled)),
+            ComponentLocation::Directory { path, .. } => path.display().fmt(f),
+            ComponentLocation::File { written, .. } => f.write_str(written),
         }
     }
 }
 
 /// Reads the bytes of a component.
-pub(crate) fn bytes(package: &Package, place: &Place) -> Result<Component, Error> {
-    match place {
-        Place::Bundled => {
+pub(crate) fn bytes(package: &Package, location: &ComponentLocation) -> Result<Component, Error> {
+    match location {
+        ComponentLocation::Bundled => {
             bundled::get(package).map(Component::Bundled).ok_or_else(|| Error::not_initialised(package, "this pravo does not bundle it"))
         }
-        Place::Directory { path, .. } | Place::File { path, .. } => {
+        ComponentLocation::Directory { path, .. } | ComponentLocation::File { path, .. } => {
             let bytes = files::read(path, MAX_COMPONENT);
             let bytes = bytes.map_err(|error| Error::Component { package: package.clone(), path: path.clone(), error })?;
             Ok(Component::Read(bytes.into()))
@@ -93,13 +93,14 @@ pub(crate) fn bytes(package: &Package, place: &Place) -> Result<Component, Error
 }
 
 /// Reads the manifest of a component and checks that it is what it should be.
-pub(crate) fn manifest(package: &Package, place: &Place, component: &Component) -> Result<Manifest, Error> {
-    let manifest = Manifest::read(component.bytes()).map_err(|error| Error::Manifest { package: package.clone(), from: place.to_string(), error })?;
-    let mismatch = |found: String, expected: String| Error::Mismatch { package: package.clone(), from: place.to_string(), found, expected };
+pub(crate) fn manifest(package: &Package, location: &ComponentLocation, component: &Component) -> Result<Manifest, Error> {
+    let manifest =
+        Manifest::read(component.bytes()).map_err(|error| Error::Manifest { package: package.clone(), from: location.to_string(), error })?;
+    let mismatch = |found: String, expected: String| Error::Mismatch { package: package.clone(), from: location.to_string(), found, expected };
     if manifest.package != *package {
         return Err(mismatch(format!("provider {}", manifest.package.short()), package.short()));
     }
-    if let Place::Directory { version, .. } = place
+    if let ComponentLocation::Directory { version, .. } = location
         && manifest.version.cmp_precedence(version).is_ne()
     {
         return Err(mismatch(format!("version {}", manifest.version), version.to_string()));

@@ -38,5 +38,6 @@ pub use manifest::{Manifest, ManifestError};
 pub use package::{ContentHash, Package, Source};
 pub use pinned::Pinned;
 pub use publish::publish;
-pub use resolve::{Loaded, Options, Requirement, Resolved, load, resolve, store, store_components};
+pub use resolve::{Loaded, Options, Resolved, load, resolve, store, store_components};
 pub use user::UserConfiguration;
+pub use wanted::Requirement;

@@ -16,7 +16,7 @@ use crate::binary::LockedBinary;
 use crate::error::Error;
 use crate::files;
 use crate::package::{ContentHash, Package, Source};
-use crate::resolve::Requirement;
+use crate::wanted::Requirement;
 
 /// Name of the file in the root.
 pub const FILE: &str = "pravo.lock";

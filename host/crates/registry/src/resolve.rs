@@ -8,26 +8,13 @@ use std::path::{Path, PathBuf};
 use pravo_model::capability::Capabilities;
 
 use crate::cache::Cache;
-use crate::component::{Component, Place};
+use crate::component::{Component, ComponentLocation};
 use crate::error::Error;
 use crate::lock::{Lock, Locked};
 use crate::package::{ContentHash, Package, Source};
 use crate::pinned::Pinned;
-use crate::wanted::{Wanted, wanted};
+use crate::wanted::{Requirement, Wanted, wanted};
 use crate::{binary, bundled, component};
-
-/// What a specification asks of one provider package: all its instances together.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Requirement {
-    /// The import path.
-    pub package: String,
-    /// Every `$source`, as written.
-    pub sources: Vec<String>,
-    /// Every `$version`.
-    pub versions: Vec<String>,
-    /// Every `$allow`, as JSON.
-    pub allows: Vec<String>,
-}
 
 /// Where to look.
 #[derive(Clone, Debug, Default)]
@@ -82,16 +69,16 @@ pub fn resolve(requirements: &[Requirement], lock: Option<&Lock>, options: &Opti
 
 fn resolve_one(wanted: &Wanted, before: Option<&Locked>, options: &Options) -> Result<Resolved, Error> {
     let pinned = before.filter(|locked| !options.upgrade && wanted.source.as_ref().is_none_or(|source| *source == locked.source));
-    let place = place(wanted, pinned, options)?;
-    let component = component::bytes(&wanted.package, &place)?;
+    let location = locate(wanted, pinned, options)?;
+    let component = component::bytes(&wanted.package, &location)?;
     let hash = component.hash();
     // Before anything in it is believed. The bundle is a part of pravo, and changes with its releases.
-    if let Some(locked) = pinned.filter(|locked| locked.hash != hash && place != Place::Bundled) {
-        return Err(Error::Tampered { package: wanted.package.clone(), from: place.to_string(), found: Box::new(hash), locked: locked.hash });
+    if let Some(locked) = pinned.filter(|locked| locked.hash != hash && location != ComponentLocation::Bundled) {
+        return Err(Error::Tampered { package: wanted.package.clone(), from: location.to_string(), found: Box::new(hash), locked: locked.hash });
     }
-    let manifest = component::manifest(&wanted.package, &place, &component)?;
+    let manifest = component::manifest(&wanted.package, &location, &component)?;
     if !wanted.fits(&manifest.version) {
-        return Err(wanted.no_version(&place.to_string(), &manifest.version.to_string()));
+        return Err(wanted.no_version(&location.to_string(), &manifest.version.to_string()));
     }
     wanted.allowed.check_wildcards(&manifest.needs).map_err(|error| Error::Allow { package: wanted.package.to_string(), error })?;
     let asked = manifest.needs.union(&wanted.allowed);
@@ -105,22 +92,22 @@ fn resolve_one(wanted: &Wanted, before: Option<&Locked>, options: &Options) -> R
         approved.proxies.clone_from(&locked.approved.proxies);
         approved.clusters.clone_from(&locked.approved.clusters);
     }
-    if place == Place::Bundled {
+    if location == ComponentLocation::Bundled {
         approved = approved.union(&manifest.needs);
     }
     let locked = Locked {
         package: wanted.package.clone(),
-        source: place.source(),
+        source: location.source(),
         version: manifest.version.clone(),
         hash,
         needs: manifest.needs.clone(),
         approved,
     };
-    Ok(Resolved { locked, from: place.to_string(), component, asked, before: before.cloned() })
+    Ok(Resolved { locked, from: location.to_string(), component, asked, before: before.cloned() })
 }
 
 /// Where a package is taken from: `$source`, what is pinned, a provider directory, the bundle.
-fn place(wanted: &Wanted, pinned: Option<&Locked>, options: &Options) -> Result<Place, Error> {
+fn locate(wanted: &Wanted, pinned: Option<&Locked>, options: &Options) -> Result<ComponentLocation, Error> {
     let source = wanted.source.as_ref().or(pinned.map(|locked| &locked.source));
     let unknown = || Error::Unknown {
         package: wanted.package.clone(),
@@ -129,8 +116,8 @@ fn place(wanted: &Wanted, pinned: Option<&Locked>, options: &Options) -> Result<
     };
     let is_bundled = bundled::get(&wanted.package).is_some();
     match source {
-        Some(Source::File(path)) => return Ok(Place::file(&options.root, path)),
-        Some(Source::Bundled) => return if is_bundled { Ok(Place::Bundled) } else { Err(unknown()) },
+        Some(Source::File(path)) => return Ok(ComponentLocation::file(&options.root, path)),
+        Some(Source::Bundled) => return if is_bundled { Ok(ComponentLocation::Bundled) } else { Err(unknown()) },
         None if wanted.address.is_some() => return Err(unknown()),
         Some(Source::Directory) | None => {}
     }
@@ -144,13 +131,13 @@ fn place(wanted: &Wanted, pinned: Option<&Locked>, options: &Options) -> Result<
         let cached = Cache::new(&options.root).component_path(locked.hash);
         let listed = versions.into_iter().find(|(version, _)| *version == locked.version);
         return match listed.or_else(|| cached.is_file().then(|| (locked.version.clone(), cached))) {
-            Some((version, path)) => Ok(Place::Directory { version, path }),
+            Some((version, path)) => Ok(ComponentLocation::Directory { version, path }),
             None => Err(wanted.no_version("the provider directory", &format!("{found} and no longer {}, which pravo.lock pins", locked.version))),
         };
     }
     match versions.pop() {
-        Some((version, path)) => Ok(Place::Directory { version, path }),
-        None if found.is_empty() && is_bundled && source.is_none() => Ok(Place::Bundled),
+        Some((version, path)) => Ok(ComponentLocation::Directory { version, path }),
+        None if found.is_empty() && is_bundled && source.is_none() => Ok(ComponentLocation::Bundled),
         None if found.is_empty() => Err(unknown()),
         None => Err(wanted.no_version("the provider directory", &found)),
     }
@@ -234,10 +221,10 @@ fn load_component(locked: &Locked, cache: &Cache, root: &Path) -> Result<Compone
     let tampered =
         |from: String, found: ContentHash| Error::Tampered { package: locked.package.clone(), from, found: Box::new(found), locked: locked.hash };
     if let Source::File(written) = &locked.source {
-        let place = Place::file(root, written);
-        let component = component::bytes(&locked.package, &place)?;
+        let location = ComponentLocation::file(root, written);
+        let component = component::bytes(&locked.package, &location)?;
         let found = component.hash();
-        return if found == locked.hash { Ok(component) } else { Err(tampered(place.to_string(), found)) };
+        return if found == locked.hash { Ok(component) } else { Err(tampered(location.to_string(), found)) };
     }
     let bundled = bundled::get(&locked.package).filter(|_| locked.source == Source::Bundled);
     if let Some(bundled) = bundled.filter(|bundled| bundled.hash() == locked.hash) {

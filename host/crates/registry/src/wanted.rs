@@ -1,4 +1,4 @@
-//! Requirements after their texts were read, for components and binaries alike.
+//! Requirements, as written and parsed, for components and binaries alike.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,19 @@ use crate::binary::ProviderAddress;
 use crate::constraint::Constraint;
 use crate::error::{About, Error};
 use crate::package::{Package, Source};
-use crate::resolve::Requirement;
+
+/// What a specification asks of one provider package: all its instances together.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Requirement {
+    /// The import path.
+    pub package: String,
+    /// Every `$source`, as written.
+    pub sources: Vec<String>,
+    /// Every `$version`.
+    pub versions: Vec<String>,
+    /// Every `$allow`, as JSON.
+    pub allows: Vec<String>,
+}
 
 /// A requirement whose texts were read.
 pub(crate) struct Wanted {

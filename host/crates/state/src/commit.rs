@@ -9,6 +9,9 @@ use crate::image::Image;
 use crate::junctions::Junctions;
 use crate::tables::{ANNOTATIONS, ORIGINS, TRANSACTIONS, Tables};
 
+/// The annotation of a state that is being moved. Nothing else may read or write such a state.
+pub(crate) const FROZEN: &str = "frozen";
+
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Commit {
     /// Replaces all tables first: a new state with its fingerprint key, or one that moved here.

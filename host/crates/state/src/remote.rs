@@ -6,6 +6,7 @@ mod client;
 mod file;
 mod http;
 mod libpq;
+mod names;
 mod postgres;
 mod tls;
 

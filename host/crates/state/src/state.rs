@@ -12,7 +12,6 @@ use std::time::Duration;
 use pravo_model::settings::{Bucket, Location, StateSettings};
 use pravo_model::state::{Record, StateError, StateErrorKind, StateLock, StateStore, StateView};
 
-pub(crate) use self::frozen::FROZEN;
 use self::frozen::Frozen;
 use crate::crypto::Keys;
 use crate::error::state_error;
@@ -36,7 +35,7 @@ enum Backend {
 }
 
 /// Where a state and its lock are.
-enum Place<'a> {
+enum Storage<'a> {
     File(&'a Path),
     Remote(&'a Arc<Log>, &'a Leases),
 }
@@ -86,9 +85,9 @@ impl State {
     /// # Errors
     /// Where the store cannot be asked.
     pub fn lock_status(&self) -> Result<Option<LockStatus>, StateError> {
-        match self.place() {
-            Place::File(path) => Ok(lock::holder(path).map(|holder| LockStatus { holder, lapsed: false })),
-            Place::Remote(_, leases) => leases.status(),
+        match self.storage() {
+            Storage::File(path) => Ok(lock::holder(path).map(|holder| LockStatus { holder, lapsed: false })),
+            Storage::Remote(_, leases) => leases.status(),
         }
     }
 
@@ -100,9 +99,9 @@ impl State {
         let alive = |holder| {
             refused(format!("the state {self} is locked by {holder}, which is running"), "Stop it: the lock of a file ends with its process.")
         };
-        match self.place() {
-            Place::File(path) => lock::holder(path).map_or(Ok(None), |holder| Err(alive(holder))),
-            Place::Remote(_, leases) => leases.revoke(),
+        match self.storage() {
+            Storage::File(path) => lock::holder(path).map_or(Ok(None), |holder| Err(alive(holder))),
+            Storage::Remote(_, leases) => leases.revoke(),
         }
     }
 
@@ -121,12 +120,12 @@ impl State {
         Ok(left)
     }
 
-    fn place(&self) -> Place<'_> {
+    fn storage(&self) -> Storage<'_> {
         match &self.backend {
-            Backend::Tables(file) => Place::File(&file.target),
+            Backend::Tables(file) => Storage::File(&file.target),
             Backend::Log(log) => match &log.locking {
-                Locking::File(file) => Place::File(&file.path),
-                Locking::Lease(leases) => Place::Remote(log, leases),
+                Locking::File(file) => Storage::File(&file.path),
+                Locking::Lease(leases) => Storage::Remote(log, leases),
             },
         }
     }

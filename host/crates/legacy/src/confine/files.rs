@@ -7,8 +7,8 @@ use pravo_model::capability::{Access, FileGrant};
 
 use super::environment::{Environment, Variables, helper_words};
 use super::profile::{self, SYSTEM_READ, SYSTEM_WRITE};
-use crate::binary::Program;
 use crate::error::{Error, Result};
+use crate::program::Program;
 
 /// What a program in a `bin` directory needs of the installation around it.
 const INSTALLATION: [&str; 5] = ["lib", "lib64", "libexec", "platform", "pyvenv.cfg"];

@@ -23,8 +23,8 @@ use self::files::Files;
 use self::landlock::{restrict_thread, support};
 pub use self::profile::default_grants;
 pub(crate) use self::profile::variable_prefix;
-use crate::binary::Program;
 use crate::error::Result;
+use crate::program::Program;
 
 /// Names the packages, separated by commas, that the operator runs without confinement.
 const UNCONFINED: &str = "PRAVO_UNCONFINED";

@@ -26,10 +26,10 @@ use self::handshake::Handshake;
 use self::process::{GRACE, Process};
 pub use self::reattach::is_reattached;
 use self::transport::Identity;
-use crate::binary::Program;
 use crate::confine::Policy;
 use crate::error::{Error, Result};
 use crate::lock;
+use crate::program::Program;
 use crate::rpc::{self, Protocol};
 
 const START_TIMEOUT: Duration = Duration::from_secs(60);

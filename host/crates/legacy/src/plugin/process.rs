@@ -16,8 +16,8 @@ use tokio::time::timeout;
 
 use super::output::{Output, read_line, wanted_level};
 use super::platform;
-use crate::binary::Program;
 use crate::confine::{Policy, variable_prefix};
+use crate::program::Program;
 
 const MAGIC_COOKIE: &str = "d602bf8f470bc67ca7faa0386276bbdd4330efaf76d1a219cb4d6991ca9872b2";
 

@@ -18,11 +18,11 @@ use pravo_model::schema::{ProviderSchema, ResourceSchema};
 
 use self::resource::Resource;
 use crate::error::{Error, Result};
-use crate::session::Session;
-use crate::{Binary, lock, proto, rpc, wire};
+use crate::session::{Session, Sessions};
+use crate::{lock, proto, rpc, wire};
 
 pub(crate) struct BinaryProvider {
-    binary: Binary,
+    sessions: Arc<Sessions>,
     schema: Arc<ProviderSchema>,
     allow: Allow,
     /// The unconfigured session, until `configure` succeeds.
@@ -30,9 +30,9 @@ pub(crate) struct BinaryProvider {
 }
 
 impl BinaryProvider {
-    pub(crate) fn new(binary: Binary, schema: Arc<ProviderSchema>, allow: Allow) -> Self {
-        let session = Mutex::new(binary.session(&schema, &allow, &Value::Null));
-        Self { binary, schema, allow, session }
+    pub(crate) fn new(sessions: Arc<Sessions>, schema: Arc<ProviderSchema>, allow: Allow) -> Self {
+        let session = Mutex::new(sessions.get(&schema, &allow, &Value::Null));
+        Self { sessions, schema, allow, session }
     }
 
     fn session(&self) -> Arc<Session> {
@@ -41,7 +41,7 @@ impl BinaryProvider {
 
     /// Names the provider in a failure.
     async fn named<T>(&self, call: impl Future<Output = Result<T>>) -> Result<T, ProviderFailure> {
-        call.await.map_err(|error| error.of(&self.binary.program.name))
+        call.await.map_err(|error| error.of(&self.sessions.program.name))
     }
 
     async fn resource<'a>(&'a self, type_name: &'a str) -> Result<Resource<'a>, ProviderFailure> {
@@ -69,13 +69,13 @@ impl Provider for BinaryProvider {
 
     async fn validate(&self, subject: Subject<'_>, config: &Value) -> Called<()> {
         match subject {
-            Subject::Provider => self.named(self.binary.session(&self.schema, &self.allow, config).validate_config()).await,
+            Subject::Provider => self.named(self.sessions.get(&self.schema, &self.allow, config).validate_config()).await,
             Subject::Body(kind, type_name) => self.named(queries::validate(&self.session(), kind, type_name, config)).await,
         }
     }
 
     async fn configure(&self, config: &Value) -> Called<()> {
-        let session = self.binary.session(&self.schema, &self.allow, config);
+        let session = self.sessions.get(&self.schema, &self.allow, config);
         let reply = self.named(session.configure()).await?;
         if reply.has_errors() {
             session.shutdown().await;

@@ -3,8 +3,8 @@
 use std::fmt;
 use std::sync::Arc;
 
+use super::Kind;
 use super::ResourceSchema;
-use crate::specification::Kind;
 
 /// A store of type schemas.
 pub trait TypeSource: Send + Sync {

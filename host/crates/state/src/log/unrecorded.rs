@@ -13,7 +13,7 @@ use pravo_model::state::{Change, Intent, Record, StateError, StateErrorKind, Sta
 use super::manifest::Manifest;
 use super::{Log, Session, file_name};
 use crate::codec::{Decoder, Encoder};
-use crate::commit::Commit;
+use crate::commit::{Commit, FROZEN};
 use crate::encode::{read_commit, write_commit};
 use crate::error::{state_error, system};
 use crate::operator::Notice;
@@ -103,7 +103,7 @@ pub(super) fn recover(session: &mut Session) -> Result<(), StateError> {
     let log = session.log.clone();
     let file = Unrecorded::new(&log, &session.replica.manifest);
     let (view, mut awaited, mut overtaken) = (log.view()?, Vec::new(), Vec::new());
-    if view.annotation(crate::state::FROZEN)?.is_some() {
+    if view.annotation(FROZEN)?.is_some() {
         return Ok(());
     }
     let intents = view.intents()?;

@@ -16,7 +16,7 @@ use serde::Deserialize;
 use tokio::sync::Mutex;
 
 use super::Fault;
-use super::bucket::{endpoint, label};
+use super::names::{endpoint, label};
 use crate::system::{MAX_SECRET, output, user_file, variable};
 
 /// How long before their end credentials are fetched anew.

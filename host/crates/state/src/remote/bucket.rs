@@ -15,6 +15,7 @@ use object_store::{ClientConfigKey, Error, ObjectStore, ObjectStoreExt as _, Put
 use pravo_model::settings::Bucket;
 
 use super::http::{Connector, StoreTime};
+use super::names::{endpoint, label};
 use super::{Fault, MAX_OBJECT, Object, Objects, Version, aws, causes, root_cause, too_large};
 
 /// Time limits and retries are the [`Client`](super::Client)'s. Plain HTTP is used only where an endpoint says so.
@@ -49,18 +50,6 @@ pub(crate) fn azure(bucket: &Bucket) -> Result<Arc<dyn Objects>, String> {
     }
     let builder = CLIENT.into_iter().fold(builder, |builder, (key, value)| builder.with_config(AzureConfigKey::Client(key), value));
     within(bucket, builder.with_retry(no_retries()).with_http_connector(Connector).build())
-}
-
-/// `object_store` panics over what is no URL.
-pub(super) fn endpoint(text: &str) -> Result<&str, String> {
-    let is_url = url::Url::parse(text).is_ok() && text.parse::<http::Uri>().is_ok_and(|uri| matches!(uri.scheme_str(), Some("http" | "https")));
-    if is_url { Ok(text.trim_end_matches('/')) } else { Err(format!("the endpoint {text:?} is no URL that begins with https:// or http://")) }
-}
-
-/// A name that becomes a part of a URL.
-pub(super) fn label<'t>(what: &str, text: &'t str) -> Result<&'t str, String> {
-    let is_plain = text.chars().all(|c| c.is_ascii_alphanumeric() || "-._:".contains(c));
-    if is_plain { Ok(text) } else { Err(format!("the {what} {text:?} may only have letters, digits, dots and dashes")) }
 }
 
 fn within(bucket: &Bucket, store: object_store::Result<impl ObjectStore>) -> Result<Arc<dyn Objects>, String> {

@@ -6,10 +6,9 @@ use pravo_model::state::{Annotation, Change, StateError, StateView, StateWriter,
 use serde::{Deserialize, Serialize};
 
 use super::{State, refused};
+use crate::commit::FROZEN;
 use crate::encode::json_bytes;
 use crate::error::Failure;
-
-pub(crate) const FROZEN: &str = "frozen";
 
 /// Why a state is frozen.
 #[derive(Serialize, Deserialize)]

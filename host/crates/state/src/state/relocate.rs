@@ -6,7 +6,7 @@ use pravo_model::state::{StateError, StateView as _};
 use redb::ReadableDatabase as _;
 
 use super::frozen::{Frozen, conclude};
-use super::{Place, State, refused};
+use super::{State, Storage, refused};
 use crate::commit::Commit;
 use crate::crypto::Seal;
 use crate::guard::guarded;
@@ -33,9 +33,9 @@ impl State {
     pub async fn move_to(&self, target: &State) -> Result<(), StateError> {
         target.keys().all()?;
         let lock = self.any_lock(MOVE)?;
-        let destination = target.patiently(|| match target.place() {
-            Place::File(path) => Ok(Destination::File(path, Box::new(Lock::take(path, MOVE)?))),
-            Place::Remote(log, _) => Ok(Destination::Remote(Box::new(Session::lock(log, MOVE)?))),
+        let destination = target.patiently(|| match target.storage() {
+            Storage::File(path) => Ok(Destination::File(path, Box::new(Lock::take(path, MOVE)?))),
+            Storage::Remote(log, _) => Ok(Destination::Remote(Box::new(Session::lock(log, MOVE)?))),
         })?;
         let (here, there) = (self.any_view()?, target.any_view()?);
         let Some(last) = here.last_transaction()? else {
@@ -82,10 +82,10 @@ impl State {
             let help = r#"For example: $settings: state: encryption: keys: [{passphrase_env: "STATE_PASSPHRASE"}]"#;
             return Err(refused(format!("the settings name no keys for the state {self}"), help));
         }
-        self.patiently(|| match self.place() {
-            Place::Remote(log, _) => log.rekey(REKEY, if encrypt { Seal::new_key()? } else { Seal::Checksum }),
+        self.patiently(|| match self.storage() {
+            Storage::Remote(log, _) => log.rekey(REKEY, if encrypt { Seal::new_key()? } else { Seal::Checksum }),
             // A new file, because the free pages of the old one keep what they held.
-            Place::File(path) => {
+            Storage::File(path) => {
                 let lock = Lock::take(path, REKEY)?;
                 let image = if open::is_plain(path)? { view::open(path, [0; 32]) } else { self.any_view() }?.image()?;
                 self.write_file(path, &lock, image, encrypt)
