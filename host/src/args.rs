@@ -7,7 +7,6 @@
 use std::collections::BTreeSet;
 use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
-use std::str::FromStr;
 
 use clap::error::{ContextKind, ErrorKind};
 use clap::{Args, CommandFactory, Parser, Subcommand, ValueHint};
@@ -31,6 +30,7 @@ use crate::commands::state::State;
 use crate::commands::validate::Validate;
 use crate::commands::version::Version;
 use crate::commands::why::Why;
+pub use crate::evaluation::Evaluation;
 
 /// Infrastructure from CUE specifications, through sandboxed providers.
 #[derive(Clone, Debug, Parser)]
@@ -110,45 +110,6 @@ pub enum Command {
     Manual(Manual),
     /// Print the version
     Version(Version),
-}
-
-/// Options of commands that evaluate a specification.
-#[derive(Clone, Debug, Default, Args)]
-pub struct Evaluation {
-    /// Set a `@tag(NAME)` field, or choose files by `@if(NAME)`; repeatable
-    #[arg(short = 't', long = "tag", alias = "inject", value_name = "NAME[=VALUE]")]
-    pub tags: Vec<String>,
-    /// Read tags from a file: NAME=VALUE lines, JSON, YAML or TOML; repeatable. The variable PRAVO_TAG_NAME sets a tag too
-    #[arg(long = "tag-file", value_name = "FILE", value_hint = ValueHint::FilePath)]
-    pub tag_files: Vec<crate::tags::TagFile>,
-    /// Set `@tag(NAME,var=…)` fields from the system: os, arch, cwd, now, username, hostname, rand
-    #[arg(short = 'T', long)]
-    pub inject_vars: bool,
-    /// Largest number of evaluation steps
-    #[arg(long, value_name = "N")]
-    pub eval_steps: Option<u64>,
-    /// Largest memory of the evaluation, such as `2GiB`
-    #[arg(long, value_name = "SIZE", value_parser = parse_size)]
-    pub eval_memory: Option<u64>,
-}
-
-/// A number of bytes with an optional unit: `512MiB`, `2GB`, `1000`.
-fn parse_size(text: &str) -> Result<u64, String> {
-    let error = || "a size is a number with a unit: B, KB, MB, GB, KiB, MiB or GiB".to_owned();
-    let unit_at = text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len());
-    let (digits, unit) = text.split_at(unit_at);
-    let number = u64::from_str(digits).map_err(|_| error())?;
-    let factor: u64 = match unit.trim() {
-        "" | "B" => 1,
-        "KB" | "K" => 1_000,
-        "MB" | "M" => 1_000_000,
-        "GB" | "G" => 1_000_000_000,
-        "KiB" => 1 << 10,
-        "MiB" => 1 << 20,
-        "GiB" => 1 << 30,
-        _ => return Err(error()),
-    };
-    number.checked_mul(factor).ok_or_else(error)
 }
 
 /// Reads a command line.
@@ -262,6 +223,7 @@ mod tests {
         for line in ["plan --target a..b", "plan -refresh=sometimes", "plan --eval-memory 3X", "output --raw", "nothing"] {
             assert!(parse(line).is_err(), "{line}");
         }
-        assert_eq!(parse_size("2GiB"), Ok(2 << 30));
+        let Command::Plan(plan) = parse("plan --eval-memory 2GiB").unwrap().command else { panic!() };
+        assert_eq!(plan.planning.evaluation.eval_memory, Some(2 << 30));
     }
 }

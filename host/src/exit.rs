@@ -78,3 +78,22 @@ pub fn code(outcome: &Outcome) -> ExitCode {
         Ok(Done::Failed) | Err(_) => ExitCode::FAILURE,
     }
 }
+
+/// An error of the registry as the end of a command.
+pub fn registry_failure(error: &pravo_registry::Error) -> Failure {
+    let (code, help) = (registry_code(error), error.help());
+    let diagnostic = Diagnostic::error(code, error.to_string()).with_help(help);
+    Failure::of(diagnostic)
+}
+
+fn registry_code(error: &pravo_registry::Error) -> &'static str {
+    use pravo_registry::Error;
+    match error {
+        Error::NotInitialised { .. } => "init.needed",
+        Error::NotApproved { .. } => "init.not_approved",
+        Error::Tampered { .. } => "provider.tampered",
+        Error::Binary { error, .. } if matches!(**error, pravo_registry::binary::BinaryError::Tampered { .. }) => "provider.tampered",
+        Error::Unknown { .. } | Error::NotFound { .. } => "provider.unknown",
+        _ => "provider.registry",
+    }
+}

@@ -5,9 +5,10 @@
 
 pub mod approval;
 pub mod args;
-mod commands;
+pub mod commands;
 pub mod cue;
 pub mod elsewhere;
+mod evaluation;
 pub mod exit;
 pub mod logging;
 pub mod observer;
@@ -25,6 +26,7 @@ pub mod workspace;
 use std::process::ExitCode;
 use std::sync::Arc;
 
+use clap::CommandFactory as _;
 use pravo_engine::Interrupt;
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -35,7 +37,7 @@ use crate::workspace::Context;
 
 /// Runs the command line of this process.
 pub fn main() -> ExitCode {
-    commands::completions::answer_shell();
+    commands::completions::answer_shell(Cli::command);
     let cli = match args::parse(std::env::args_os()) {
         Ok(cli) => cli,
         Err(error) => {
@@ -54,7 +56,7 @@ pub fn main() -> ExitCode {
             return ExitCode::FAILURE;
         }
     };
-    let terminal = Arc::new(Terminal::new(cli.global.no_color));
+    let terminal = Arc::new(Terminal::new(cli.global.no_color).with_lock_timeout(cli.global.wait));
     let outcome = run(cli, &terminal).and_then(|done| match terminal.lost() {
         Some(error) => Err(Failure::file("write to", "stdout".as_ref(), error)),
         None => Ok(done),
@@ -73,7 +75,7 @@ fn run(cli: Cli, terminal: &Arc<Terminal>) -> Outcome {
     }
     let here = std::path::Path::new(".");
     let directory = std::env::current_dir().map_err(|error| Failure::file("work in", here, &error))?;
-    let context = Context { terminal: terminal.clone(), directory, interrupt: Interrupt::new(), wait: cli.global.wait };
+    let context = Context { terminal: terminal.clone(), directory, interrupt: Interrupt::new() };
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
     let runtime = runtime.map_err(|error| Failure::message("runtime", format!("no threads can be started: {error}")))?;
     let outcome = runtime.block_on(async {

@@ -1,43 +1,45 @@
 //! What a state tells the user, and `--wait`.
 
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use pravo_diag::{Diagnostic, SourceMap};
+use pravo_engine::Interrupt;
 use pravo_model::state::{Intent, IntentAction, StateError};
 use pravo_state::{Notice, Operator};
 
 use crate::render::text::some_of;
-use crate::workspace::Context;
+use crate::terminal::Terminal;
 
 /// How many addresses a notice names.
 const NAMED: usize = 20;
 
 pub(crate) struct AtTerminal {
-    context: Context,
+    terminal: Arc<Terminal>,
+    interrupt: Interrupt,
     waits_since: OnceLock<Instant>,
 }
 
 impl AtTerminal {
-    pub(crate) fn new(context: &Context) -> Self {
-        Self { context: context.clone(), waits_since: OnceLock::new() }
+    pub(crate) fn new(terminal: Arc<Terminal>, interrupt: Interrupt) -> Self {
+        Self { terminal, interrupt, waits_since: OnceLock::new() }
     }
 }
 
 impl Operator for AtTerminal {
     fn notice(&self, notice: Notice) {
-        self.context.terminal.report(&[diagnostic(notice)], &SourceMap::new());
+        self.terminal.report(&[diagnostic(notice)], &SourceMap::new());
     }
 
     fn wait(&self, refusal: &StateError) -> bool {
-        let Context { terminal, interrupt, wait: Some(patience), .. } = &self.context else { return false };
+        let Some(timeout) = self.terminal.lock_timeout else { return false };
         let since = self.waits_since.get_or_init(|| {
-            terminal.note(&format!("Waiting up to {}: {refusal}", humantime::format_duration(*patience)));
+            self.terminal.note(&format!("Waiting up to {}: {refusal}", humantime::format_duration(timeout)));
             Instant::now()
         });
-        let Some(left) = patience.checked_sub(since.elapsed()) else { return false };
+        let Some(left) = timeout.checked_sub(since.elapsed()) else { return false };
         std::thread::sleep((since.elapsed() / 4).clamp(Duration::from_millis(100), Duration::from_secs(2)).min(left));
-        interrupt.level() == 0
+        self.interrupt.level() == 0
     }
 }
 

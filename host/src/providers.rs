@@ -10,18 +10,18 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use async_trait::async_trait;
-use pravo_diag::Diagnostic;
 use pravo_model::capability::{Allow, Grants, Needs};
 use pravo_model::provider::{FailureKind, Provider, ProviderBinding, ProviderFailure, Providers};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::state::{StateError, StateView};
 use pravo_registry::{About, Cache, Component, Lock, Options, Pinned, Requirement};
 use pravo_specification::{ProviderRequirement, Root};
-use pravo_wasm::{Cassette, HostOptions, Limits, LoadedComponent, WasmHost};
+use pravo_wasm::{Cassette, HostOptions, KubeContext, Limits, LoadedComponent, WasmHost};
 
 use self::binaries::Binaries;
-use crate::approval::{environment, trusted};
+use crate::approval::trusted;
 use crate::exit::Failure;
+pub use crate::exit::registry_failure;
 
 /// Variables that name a file to record all requests in, or to answer them from.
 pub(crate) const RECORD: &str = "PRAVO_HTTP_RECORD";
@@ -89,23 +89,13 @@ pub fn import_failure(error: &pravo_registry::Error, root: &Root) -> Failure {
     failure
 }
 
-/// An error of the registry as the end of a command.
-pub fn registry_failure(error: &pravo_registry::Error) -> Failure {
-    let (code, help) = (registry_code(error), error.help());
-    let diagnostic = Diagnostic::error(code, error.to_string()).with_help(help);
-    Failure::of(diagnostic)
-}
-
-fn registry_code(error: &pravo_registry::Error) -> &'static str {
-    use pravo_registry::Error;
-    match error {
-        Error::NotInitialised { .. } => "init.needed",
-        Error::NotApproved { .. } => "init.not_approved",
-        Error::Tampered { .. } => "provider.tampered",
-        Error::Binary { error, .. } if matches!(**error, pravo_registry::binary::BinaryError::Tampered { .. }) => "provider.tampered",
-        Error::Unknown { .. } | Error::NotFound { .. } => "provider.unknown",
-        _ => "provider.registry",
-    }
+/// The approved clusters that their selectors still lead to, for fingerprints: after a change of the kubeconfig, a plan must
+/// not say "no changes" from the records of another cluster.
+fn current_clusters(approved: &Grants, root: &Path) -> Vec<(String, String)> {
+    let selectors: BTreeSet<_> = approved.clusters.iter().map(|cluster| &cluster.selector).collect();
+    let contexts =
+        selectors.into_iter().filter_map(|selector| KubeContext::load(selector, root).ok()).filter(|context| context.check(approved).is_ok());
+    contexts.map(|context| (context.cluster().server.clone(), context.cluster().authority.clone())).collect()
 }
 
 /// The providers that a root may start.
@@ -235,7 +225,7 @@ impl Providers for HostProviders {
 
     fn selectors(&self, binding: &ProviderBinding) -> Vec<(String, String)> {
         if let Some(Ok(package)) = self.packages.get(&binding.package) {
-            return environment::current_clusters(&package.pinned.locked.approved, &self.root);
+            return current_clusters(&package.pinned.locked.approved, &self.root);
         }
         self.binaries.get(&binding.package).ok().flatten().map(|binary| binary.selectors(&binding.allow)).unwrap_or_default()
     }

@@ -9,12 +9,9 @@ use pravo_cue::Value;
 use pravo_cue::data::{self, Format};
 use pravo_cue::syntax::literal::plain_string;
 use pravo_diag::Diagnostic;
-use pravo_specification::Root;
-use pravo_specification::load::{Encoding, MAXIMUM_BYTES, Reader, TagDefaults, Tags};
+use pravo_specification::load::{Encoding, MAXIMUM_BYTES, TagDefaults, Tags};
 
-use crate::args::Evaluation;
 use crate::exit::Failure;
-use crate::workspace::options;
 
 /// What the name of an environment variable with a tag starts with.
 const PREFIX: &str = "PRAVO_TAG_";
@@ -33,6 +30,10 @@ impl From<OsString> for TagFile {
 }
 
 impl TagFile {
+    pub(crate) fn tags(&self) -> Result<Tags, Failure> {
+        self.tags.get_or_init(|| self.read()).clone()
+    }
+
     /// Errors quote nothing of the file: it may hold secrets.
     fn read(&self) -> Result<Tags, Failure> {
         let text = pravo_files::read_text(&self.path, MAXIMUM_BYTES).map_err(|error| Failure::file("read the tags in", &self.path, &error))?;
@@ -96,14 +97,25 @@ fn unquote(value: &str) -> Option<String> {
 }
 
 /// The tags of `over`, and those of `under` that have other names.
-fn overlay(under: Tags, mut over: Tags) -> Tags {
+pub(crate) fn overlay(under: Tags, mut over: Tags) -> Tags {
     let names: BTreeSet<String> = over.values.iter().map(|(name, _)| name.clone()).collect();
     over.values.extend(under.values.into_iter().filter(|(name, _)| !names.contains(name)));
     over
 }
 
+/// The tags that environment variables set.
+pub(crate) fn from_environment() -> Result<TagDefaults, Failure> {
+    let mut defaults = TagDefaults::default();
+    for (variable, value) in std::env::vars_os() {
+        let Some(name) = variable.to_str().and_then(|variable| variable.strip_prefix(PREFIX)) else { continue };
+        let value = value.into_string().map_err(|_| Failure::message("cue.tag", format!("the value of {PREFIX}{name} is not UTF-8")))?;
+        defaults.by_name.insert(name.to_owned(), value);
+    }
+    Ok(defaults)
+}
+
 /// What `-T` offers, under the names and with the values that `cue` has.
-fn system_variables(directory: &Path) -> BTreeMap<String, String> {
+pub(crate) fn system_variables(directory: &Path) -> BTreeMap<String, String> {
     let as_in_go = |name: &'static str| match name {
         "macos" => "darwin",
         "x86_64" => "amd64",
@@ -129,49 +141,4 @@ fn user_name() -> Option<String> {
     let users = std::fs::read_to_string("/etc/passwd").unwrap_or_default();
     let listed = users.lines().find(|line| line.split(':').nth(2) == Some(&uid)).and_then(|line| line.split(':').next());
     listed.map(str::to_owned).or_else(|| std::env::var("USER").ok())
-}
-
-impl Evaluation {
-    /// The tags of the command line and of its files.
-    fn given_tags(&self) -> Result<Tags, Failure> {
-        let mut tags = Tags::default();
-        for file in &self.tag_files {
-            tags = overlay(tags, file.tags.get_or_init(|| file.read()).clone()?);
-        }
-        Ok(overlay(tags, options(self).tags))
-    }
-
-    /// The same options with the tags of a saved plan, where they give no others.
-    ///
-    /// # Errors
-    /// Where a file of tags cannot be read.
-    pub fn with_saved_tags(&self, saved: &[String]) -> Result<Self, Failure> {
-        let tags = overlay(Tags::parse(saved.iter().map(String::as_str)), self.given_tags()?);
-        Ok(Self { tags: tags.arguments(), ..self.clone() })
-    }
-
-    /// A reader of a directory, with the tags of all sources.
-    ///
-    /// # Errors
-    /// Where a file of tags or the module cannot be read.
-    pub fn reader(&self, directory: &Path) -> Result<Reader, Failure> {
-        let mut defaults = TagDefaults::default();
-        for (variable, value) in std::env::vars_os() {
-            let Some(name) = variable.to_str().and_then(|variable| variable.strip_prefix(PREFIX)) else { continue };
-            let value = value.into_string().map_err(|_| Failure::message("cue.tag", format!("the value of {PREFIX}{name} is not UTF-8")))?;
-            defaults.by_name.insert(name.to_owned(), value);
-        }
-        if self.inject_vars {
-            defaults.variables = system_variables(directory);
-        }
-        Ok(Reader::new(directory, self.given_tags()?)?.with_defaults(defaults))
-    }
-
-    /// Reads the root in a directory, with the tags of all sources.
-    ///
-    /// # Errors
-    /// What cannot be read or parsed.
-    pub fn load_root(&self, directory: &Path) -> Result<Root, Failure> {
-        Ok(Root::load_with(self.reader(directory)?, &options(self))?)
-    }
 }

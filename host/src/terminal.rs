@@ -7,6 +7,7 @@
 
 use std::io::{BufRead as _, ErrorKind, IsTerminal, Read as _, Write};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::time::Duration;
 
 use pravo_diag::{Diagnostic, SourceMap, Style, render_all};
 use pravo_engine::Interrupt;
@@ -35,6 +36,8 @@ pub struct Terminal {
     drawn: Mutex<String>,
     /// Why text that was meant for stdout is lost.
     lost: OnceLock<std::io::Error>,
+    /// How long the user is willing to wait for a locked state.
+    pub(crate) lock_timeout: Option<Duration>,
 }
 
 impl Terminal {
@@ -50,7 +53,12 @@ impl Terminal {
             live: err && !dumb,
             drawn: Mutex::default(),
             lost: OnceLock::new(),
+            lock_timeout: None,
         }
+    }
+
+    pub(crate) fn with_lock_timeout(self, lock_timeout: Option<Duration>) -> Self {
+        Self { lock_timeout, ..self }
     }
 
     fn lock(&self) -> MutexGuard<'_, String> {

@@ -10,11 +10,11 @@ use pravo_model::provider::Providers;
 use pravo_model::settings::{KeySource, RootSettings, StateSettings};
 use pravo_model::specification::{Demand, Settings, Specification, VersionWish};
 use pravo_model::state::{StateStore, StateView};
-use pravo_specification::load::Tags;
-use pravo_specification::{Options, Rejected, Root};
+use pravo_specification::{Rejected, Root};
 use pravo_state::State;
 
-use crate::args::Evaluation;
+use crate::evaluation::Evaluation;
+pub use crate::evaluation::options;
 use crate::exit::Failure;
 use crate::operator::AtTerminal;
 use crate::providers::HostProviders;
@@ -32,9 +32,6 @@ const STATE: &str = "pravo.state";
 /// The stack of an evaluation beside the main thread: as large as that one's.
 const STACK: usize = 8 << 20;
 
-/// What a node of an evaluation takes at most, with what belongs to it.
-const BYTES_PER_NODE: u64 = 128;
-
 /// What every command gets.
 #[derive(Clone)]
 pub struct Context {
@@ -44,8 +41,6 @@ pub struct Context {
     pub directory: PathBuf,
     /// The operator's wish to end the run.
     pub interrupt: Interrupt,
-    /// How long a locked state is waited for.
-    pub wait: Option<std::time::Duration>,
 }
 
 /// A specification that was read, with its settings, providers and state.
@@ -61,19 +56,6 @@ pub struct Workspace {
     pub store: Box<State>,
     /// Hash of the lock file.
     pub lock: String,
-}
-
-/// How the specification is read.
-pub fn options(evaluation: &Evaluation) -> Options {
-    let mut limits = pravo_cue::session::Limits::default();
-    if let Some(steps) = evaluation.eval_steps {
-        limits.steps = steps;
-    }
-    if let Some(bytes) = evaluation.eval_memory {
-        limits.bytes = usize::try_from(bytes).unwrap_or(usize::MAX);
-        limits.nodes = u32::try_from(bytes / BYTES_PER_NODE).unwrap_or(u32::MAX).min(limits.nodes);
-    }
-    Options { tags: Tags::parse(evaluation.tags.iter().map(String::as_str)), limits }
 }
 
 impl Context {
@@ -114,7 +96,7 @@ impl Context {
         if settings.keys.iter().any(|key| matches!(key, KeySource::Command(_))) {
             crate::approval::trusted::forbid("run a command for the key of a state")?;
         }
-        Ok(State::new(settings, &self.directory, Arc::new(AtTerminal::new(self)))?)
+        Ok(State::new(settings, &self.directory, Arc::new(AtTerminal::new(self.terminal.clone(), self.interrupt.clone())))?)
     }
 
     /// The state alone, for commands that need nothing else.

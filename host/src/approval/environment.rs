@@ -3,18 +3,14 @@
 //! `init` asks for them last, since it takes the providers' schemas to evaluate which cluster an instance selects. Other machines
 //! and other tags select others, so an approval stays until its selector leads to another cluster.
 
-use std::collections::BTreeSet;
-use std::path::Path;
-
 use pravo_engine::{EvaluateRequest, Known, Wanted};
 use pravo_model::capability::{Capabilities, ClusterSelector, Grants};
 use pravo_model::specification::Instance;
 use pravo_registry::{Lock, Locked};
 use pravo_wasm::{KubeContext, KubeconfigError, Proxies};
 
-use crate::args::Evaluation;
-use crate::exit::Failure;
-use crate::providers::registry_failure;
+use crate::evaluation::Evaluation;
+use crate::exit::{Failure, registry_failure};
 use crate::workspace::Context;
 
 /// Asks for the clusters and proxies that a lock file lacks, and writes them into it. Tells whether there were any.
@@ -80,13 +76,4 @@ fn extend(approved: &mut Grants, contexts: &[KubeContext]) -> Vec<String> {
     lines.extend(proxies.iter().map(|proxy| format!("needs {proxy}")));
     approved.proxies.extend(proxies.proxies);
     lines
-}
-
-/// The approved clusters that their selectors still lead to, for fingerprints: after a change of the kubeconfig, a plan must
-/// not say "no changes" from the records of another cluster.
-pub fn current_clusters(approved: &Grants, root: &Path) -> Vec<(String, String)> {
-    let selectors: BTreeSet<_> = approved.clusters.iter().map(|cluster| &cluster.selector).collect();
-    let contexts =
-        selectors.into_iter().filter_map(|selector| KubeContext::load(selector, root).ok()).filter(|context| context.check(approved).is_ok());
-    contexts.map(|context| (context.cluster().server.clone(), context.cluster().authority.clone())).collect()
 }

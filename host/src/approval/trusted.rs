@@ -10,8 +10,7 @@ use pravo_model::capability::{Access, FileGrant, Grants, SecretSource};
 use pravo_registry::Lock;
 use pravo_wasm::KubeContext;
 
-use crate::exit::Failure;
-use crate::providers::registry_failure;
+use crate::exit::{Failure, registry_failure};
 
 const VARIABLE: &str = "PRAVO_APPROVALS";
 const MAX_LOCK: u64 = 4 << 20;

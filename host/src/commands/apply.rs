@@ -17,10 +17,10 @@ use serde_json::json;
 
 use super::planning::Planning;
 use super::planning::{Planned, failed_document, make, policy_paths, with_sources};
-use crate::args::Evaluation;
+use super::publisher::{Publication, Publisher};
+use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
 use crate::observer::{JsonObserver, LineObserver};
-use crate::published::{Publication, Publisher};
 use crate::render::document::{Phase, applied_json, write_diagnostics};
 use crate::render::paint::{Color, Paint};
 use crate::render::text::some_of;

@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use clap::{Arg, Args, CommandFactory as _};
+use clap::{Arg, Args};
 use clap_complete::env::Shells;
 use clap_complete::{ArgValueCandidates, CompleteEnv, CompletionCandidate};
 use pravo_model::provider::Providers as _;
 use pravo_model::specification::Kind;
 
-use crate::args::{Cli, Evaluation};
+use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
 use crate::terminal::Terminal;
 use crate::workspace::{Context, Workspace};
@@ -37,8 +37,8 @@ pub(super) fn run(context: &Context, arguments: &Completions) -> Outcome {
 }
 
 /// If a completion script started the process, prints the candidates and ends it.
-pub(crate) fn answer_shell() {
-    CompleteEnv::with_factory(|| with_candidates(Cli::command())).var(VARIABLE).complete();
+pub(crate) fn answer_shell(command_line: fn() -> clap::Command) {
+    CompleteEnv::with_factory(|| with_candidates(command_line())).var(VARIABLE).complete();
 }
 
 /// Gives candidates to every argument that takes an address, a type or a field.
@@ -67,12 +67,8 @@ fn candidates(names: fn(&Workspace) -> BTreeSet<String>) -> Option<Vec<Completio
     std::env::set_current_dir(values("-C").last().as_deref().unwrap_or(".")).ok()?;
     let tag_files = values("--tag-file").map(|path| std::ffi::OsString::from(path).into()).collect();
     let evaluation = Evaluation { tags: values("-t").chain(values("--tag")).collect(), tag_files, ..Evaluation::default() };
-    let context = Context {
-        terminal: Arc::new(Terminal::new(true)),
-        directory: std::env::current_dir().ok()?,
-        interrupt: pravo_engine::Interrupt::new(),
-        wait: None,
-    };
+    let context =
+        Context { terminal: Arc::new(Terminal::new(true)), directory: std::env::current_dir().ok()?, interrupt: pravo_engine::Interrupt::new() };
     let found = tokio::runtime::Runtime::new().ok()?.block_on(async { context.open(&evaluation).map(|workspace| names(&workspace)) }).ok()?;
     Some(found.into_iter().map(CompletionCandidate::new).collect())
 }

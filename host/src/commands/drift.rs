@@ -7,7 +7,7 @@ use pravo_engine::DriftRequest;
 use pravo_model::state::StateStore as _;
 
 use super::planning::with_sources;
-use crate::args::Evaluation;
+use crate::evaluation::Evaluation;
 use crate::exit::{Done, Outcome};
 use crate::observer::QuietObserver;
 use crate::render::document::{Phase, drift_document, write_diagnostics};

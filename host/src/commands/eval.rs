@@ -14,10 +14,10 @@ use pravo_cue::syntax::ast::{Expression, File};
 use pravo_cue::syntax::format_expression;
 use pravo_diag::Diagnostic;
 
-use crate::args::Evaluation;
 use crate::cue::Placing;
 use crate::cue::shown::{Shown, is_left_to_provider, retain_fields};
 use crate::cue::{Data, Evaluated, Loaded};
+use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
 use crate::workspace::Context;
 

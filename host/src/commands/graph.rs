@@ -8,7 +8,7 @@ use pravo_model::Address;
 use pravo_model::specification::Kind;
 use serde_json::{Value as Json, json};
 
-use crate::args::Evaluation;
+use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
 use crate::render::document::head;
 use crate::render::text::quote;

@@ -2,9 +2,8 @@
 
 use std::path::PathBuf;
 
-use clap::{Args, CommandFactory as _, ValueHint};
+use clap::{Args, ValueHint};
 
-use crate::args::Cli;
 use crate::exit::{Done, Failure, Outcome};
 
 /// `pravo manual`
@@ -16,14 +15,14 @@ pub struct Manual {
     pub into: PathBuf,
 }
 
-pub(super) fn run(arguments: &Manual) -> Outcome {
-    let written = std::fs::create_dir_all(&arguments.into).and_then(|()| write_pages(&built(), &arguments.into));
+pub(super) fn run(command_line: clap::Command, arguments: &Manual) -> Outcome {
+    let written = std::fs::create_dir_all(&arguments.into).and_then(|()| write_pages(&built(command_line), &arguments.into));
     written.map(|()| Done::Success).map_err(|error| Failure::file("write the manual to", &arguments.into, &error))
 }
 
 /// The command line, with the full name of each subcommand worked out.
-fn built() -> clap::Command {
-    let mut command = Cli::command().disable_help_subcommand(true);
+fn built(command_line: clap::Command) -> clap::Command {
+    let mut command = command_line.disable_help_subcommand(true);
     command.build();
     command
 }

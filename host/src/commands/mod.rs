@@ -7,13 +7,13 @@ pub(crate) mod drift;
 pub(crate) mod eval;
 pub(crate) mod fmt;
 pub(crate) mod graph;
-mod import_tfstate;
 pub(crate) mod init;
 pub(crate) mod manual;
 pub(crate) mod output;
 pub(crate) mod plan;
 pub(crate) mod planning;
 pub(crate) mod provider;
+mod publisher;
 pub(crate) mod query;
 mod saved;
 pub(crate) mod show;
@@ -22,7 +22,9 @@ pub(crate) mod validate;
 pub(crate) mod version;
 pub(crate) mod why;
 
-use crate::args::Command;
+use clap::CommandFactory as _;
+
+use crate::args::{Cli, Command};
 use crate::exit::Outcome;
 use crate::workspace::Context;
 
@@ -52,7 +54,7 @@ pub async fn run(context: &Context, command: Command) -> Outcome {
         Command::State(command) => state::run(context, command).await,
         Command::Provider(command) => provider::run(context, &command).await,
         Command::Completions(arguments) => completions::run(context, &arguments),
-        Command::Manual(arguments) => manual::run(&arguments),
+        Command::Manual(arguments) => manual::run(Cli::command(), &arguments),
         Command::Version(arguments) => Ok(version::run(context, &arguments)),
         Command::Fmt(arguments) => fmt::run(context, &arguments),
         Command::Eval(arguments) => eval::run(context, &arguments),

@@ -6,7 +6,7 @@ use pravo_model::specification::Output as Field;
 use pravo_model::{Path, Value};
 
 use super::planning::with_sources;
-use crate::args::Evaluation;
+use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
 use crate::render::json::redacted;
 use crate::render::plan::View;

@@ -59,7 +59,7 @@ pub(super) async fn run(context: &Context, arguments: &Plan) -> Outcome {
         let plan = planned.plan.without_secrets(workspace.providers.clone(), &*workspace.view()?).map_err(Failure::of)?;
         save(&plan, workspace.store.keys(), file)?;
     }
-    if planned.plan.is_empty() && !planned.plan.is_partial() && !arguments.destroy && crate::published::is_outdated(&workspace).await {
+    if planned.plan.is_empty() && !planned.plan.is_partial() && !arguments.destroy && super::publisher::is_outdated(&workspace).await {
         context.terminal.note("\nNote: $publish differs from what other roots read; an apply publishes it.");
     }
     let difference = arguments.detailed_exitcode && !(planned.plan.is_empty() && planned.plan.document.held_back.is_empty());

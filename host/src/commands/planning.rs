@@ -10,7 +10,7 @@ use pravo_model::Address;
 use pravo_model::policy::Policy;
 use serde_json::Value as Json;
 
-use crate::args::Evaluation;
+use crate::evaluation::Evaluation;
 use crate::exit::Failure;
 use crate::render::document::{Phase, plan_document, write_diagnostics};
 use crate::render::plan::{View, plan_text};

@@ -12,7 +12,7 @@ use pravo_specification::package::{Import, import_file, literal};
 use serde_json::json;
 
 use super::planning::with_sources;
-use crate::args::Evaluation;
+use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
 use crate::render::json::value_to_json;
 use crate::render::text::plain_line;

@@ -6,7 +6,7 @@ use pravo_diag::Diagnostic;
 use pravo_engine::Plan;
 use pravo_state::Keys;
 
-use crate::args::Evaluation;
+use crate::evaluation::Evaluation;
 use crate::exit::Failure;
 use crate::workspace::Context;
 

@@ -23,7 +23,7 @@ pub struct Show {
     pub file: Option<PathBuf>,
     /// Options of the evaluation.
     #[command(flatten)]
-    pub evaluation: crate::args::Evaluation,
+    pub evaluation: crate::evaluation::Evaluation,
     /// Print one JSON document
     #[arg(long)]
     pub json: bool,

@@ -2,6 +2,7 @@
 
 mod edit;
 pub(super) mod history;
+mod import_tfstate;
 mod store;
 
 use std::path::PathBuf;
@@ -16,7 +17,7 @@ use self::history::{known, record_at};
 use super::graph::GraphForm;
 use super::graph::{Edges, text};
 use super::show::record_text;
-use crate::args::Evaluation;
+use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
 use crate::records::Schemas;
 use crate::render::document::{head, record_json, state_document};
@@ -183,7 +184,7 @@ pub(super) async fn run(context: &Context, State { command, evaluation }: State)
         Command::Rm { addresses } => edit::rm(context, state, &addresses).await,
         Command::Log { addresses, all, json } => history::log(context, &*state.view()?, &addresses, all, json),
         Command::Diff { from, to, show_sensitive } => history::diff(context, &*state.view()?, from, to, show_sensitive),
-        Command::ImportTfstate { file } => super::import_tfstate::run(context, &file, &evaluation).await,
+        Command::ImportTfstate { file } => import_tfstate::run(context, &file, &evaluation).await,
         Command::Pull => pull(context, &*state.view()?),
         Command::Lock { r#break: true, .. } => store::break_lock(context, state),
         Command::Lock { json, .. } => store::lock(context, state, json),
@@ -249,12 +250,12 @@ fn graph(context: &Context, view: &dyn StateView, format: GraphForm) -> Outcome 
 }
 
 /// What the log says of a command that touches no object.
-pub(super) fn outcome(command: &str) -> TransactionRecord {
+fn outcome(command: &str) -> TransactionRecord {
     TransactionRecord { command: command.to_owned(), ..TransactionRecord::default() }
 }
 
 /// Writes changes, and ends the transaction also where that fails.
-pub(super) async fn finish(writer: &dyn pravo_model::state::StateWriter, changes: Vec<Change>, outcome: TransactionRecord) -> Result<(), Failure> {
+async fn finish(writer: &dyn pravo_model::state::StateWriter, changes: Vec<Change>, outcome: TransactionRecord) -> Result<(), Failure> {
     let done = writer.commit(changes).await;
     let failed = u64::from(done.is_err());
     writer.finish(TransactionRecord { id: writer.transaction().0, failed, ..outcome }).await?;

@@ -7,9 +7,9 @@ use pravo_diag::{Diagnostic, SourceMap};
 use pravo_engine::{EvaluateRequest, Known, Validated, Wanted};
 
 use super::planning::with_sources;
-use crate::args::Evaluation;
 use crate::cue::Placing;
 use crate::cue::{Data, Loaded};
+use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
 use crate::render::document::{Phase, head, write_diagnostics};
 use crate::workspace::Context;

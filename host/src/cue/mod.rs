@@ -24,10 +24,10 @@ use self::evaluated::Checked;
 pub use self::evaluated::{Evaluated, told};
 pub use self::placing::Placing;
 pub use self::reading::standard_input;
-use crate::args::Evaluation;
+use crate::evaluation::Evaluation;
+use crate::evaluation::options;
 use crate::exit::Failure;
 use crate::providers::HostProviders;
-use crate::workspace::options;
 
 /// Files that were read, with everything that they import.
 #[derive(Clone)]

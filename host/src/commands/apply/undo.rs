@@ -7,9 +7,9 @@ use pravo_engine::{PlanOptions, PlanRequest};
 use pravo_model::state::{StateLock, StateStore as _};
 
 use super::{Arguments, carry_out, observer, show};
-use crate::args::Evaluation;
 use crate::commands::planning::{Planned, Planning, policy_paths};
 use crate::commands::state::history::known;
+use crate::evaluation::Evaluation;
 use crate::exit::{Done, Outcome};
 use crate::workspace::{Context, Workspace};
 

@@ -8,8 +8,8 @@ use std::io::IsTerminal as _;
 use clap::Args;
 
 use super::output::read;
-use crate::args::Evaluation;
 use crate::cue::told;
+use crate::evaluation::Evaluation;
 use crate::exit::{Done, Outcome};
 use crate::render::plan::View;
 use crate::render::value::value_text;

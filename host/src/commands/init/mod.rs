@@ -15,7 +15,7 @@ use pravo_wasm::WasmHost;
 
 use self::resolution::Resolution;
 use crate::approval::{environment, trusted};
-use crate::args::Evaluation;
+use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
 use crate::providers::{registry_failure, wasm_host};
 use crate::workspace::Context;

@@ -8,9 +8,9 @@ use pravo_model::specification::Kind;
 use pravo_model::state::StateStore as _;
 use pravo_model::state::TransactionRecord;
 
-use super::planning::with_sources;
-use super::state::{finish, outcome};
-use crate::args::Evaluation;
+use super::{finish, outcome};
+use crate::commands::planning::with_sources;
+use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
 use crate::tfstate;
 use crate::workspace::Context;
