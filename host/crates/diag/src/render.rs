@@ -77,7 +77,7 @@ fn render_label(out: &mut String, label: &Label, sources: &SourceMap, style: Sty
     let Some((source, position)) = sources.locate(label.span) else {
         return;
     };
-    let line = source.line(position.line);
+    let line = &*sources.masked(source.line(position.line));
     let number = position.line.to_string();
     let gutter = " ".repeat(number.len());
     let arrow = style.strong(Color::Cyan, "-->");

@@ -91,6 +91,7 @@ impl Source {
 #[derive(Clone, Debug, Default)]
 pub struct SourceMap {
     sources: Vec<Arc<Source>>,
+    secrets: Vec<Arc<str>>,
 }
 
 impl SourceMap {
@@ -116,6 +117,31 @@ impl SourceMap {
         Some((source, source.position(span.start)))
     }
 
+    /// Keeps a text out of the lines that diagnostics quote.
+    pub fn conceal(&mut self, secret: &str) {
+        self.secrets.push(secret.into());
+    }
+
+    /// The texts given to [`SourceMap::conceal`].
+    pub fn secrets(&self) -> impl Iterator<Item = &str> {
+        self.secrets.iter().map(|secret| &**secret)
+    }
+
+    /// A line with an asterisk for each byte of a secret, so that columns stay. A very short secret counts only in quotes.
+    pub(crate) fn masked(&self, line: &str) -> String {
+        let mut masked = line.to_owned();
+        for secret in self.secrets().flat_map(str::lines).filter(|secret| !secret.is_empty()) {
+            for spelling in [secret, &secret.escape_debug().to_string().replace("\\'", "'")] {
+                for place in line.match_indices(spelling).map(|(start, _)| start..start + spelling.len()) {
+                    if secret.len() >= 4 || line[..place.start].ends_with(['"', '\'']) && line[place.end..].starts_with(['"', '\'']) {
+                        masked.replace_range(place, &"*".repeat(spelling.len()));
+                    }
+                }
+            }
+        }
+        masked
+    }
+
     /// Every source with its id, in the order in which they were added.
     pub fn iter(&self) -> impl Iterator<Item = (FileId, &Source)> {
         self.sources.iter().enumerate().map(|(i, source)| (FileId(i as u32), &**source))
@@ -125,6 +151,13 @@ impl SourceMap {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn secrets_are_masked_in_place() {
+        let mut map = SourceMap::new();
+        ["a", "pä\"s's", "first\nsecond", ""].into_iter().for_each(|secret| map.conceal(secret));
+        assert_eq!(map.masked(r#"a: "a", b: "pä\"s's", c: "first\nsecond""#), r#"a: "*", b: "********", c: "*****\n******""#);
+    }
 
     #[test]
     fn positions_count_bytes_from_one() {

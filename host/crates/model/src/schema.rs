@@ -127,6 +127,13 @@ pub struct ResourceSchema {
     /// Whether an object changes by the clock alone, so that every plan reads it.
     #[serde(default)]
     pub expires: bool,
+    /// Whether it is an error if two resources of one provider instance have the same identity.
+    #[serde(default)]
+    pub exclusive: bool,
+    /// A computed attribute in which a plan may give the identity of another object of this type that has to change first.
+    /// If the plan changes that object, the warnings at this attribute are dropped; otherwise they are errors.
+    #[serde(default)]
+    pub prerequisite: Option<Name>,
 }
 
 /// Attributes and nested blocks.

@@ -41,6 +41,7 @@ pub fn pattern_steps(pattern: &str) -> Option<Vec<&str>> {
 }
 
 /// The parts that a pattern selects below a part. `*` of a scalar is the scalar, so that a secret of the wrong shape stays hidden.
+/// An index selects every element, since a service may insert elements or reorder them.
 fn select<'v>(path: &Path, value: &'v Value, pattern: &str) -> Vec<(Path, &'v Value)> {
     let mut found = vec![(path.clone(), value)];
     for step in pattern_steps(pattern).unwrap_or_default() {
@@ -52,7 +53,7 @@ fn select<'v>(path: &Path, value: &'v Value, pattern: &str) -> Vec<(Path, &'v Va
                     found.extend(entries.map(|(name, value)| (path.then(field(name.clone())), value)));
                 }
                 Value::List(elements) => {
-                    let elements = (0..).zip(elements).filter(|(index, _)| step == "*" || step.parse() == Ok(*index));
+                    let elements = (0..).zip(elements).filter(|_| step == "*" || step.parse::<u64>().is_ok());
                     found.extend(elements.map(|(index, value)| (path.then(PathStep::Index(index)), value)));
                 }
                 _ if step == "*" => found.push((path, value)),
