@@ -56,7 +56,12 @@ pub(super) async fn run(context: &Context, arguments: &Plan) -> Outcome {
         return Ok(Done::Failed);
     }
     if let Some(file) = &arguments.out {
-        let plan = planned.plan.without_secrets(workspace.providers.clone(), &*workspace.view()?).map_err(Failure::of)?;
+        let mut plan = planned.plan.without_secrets(workspace.providers.clone(), &*workspace.view()?).map_err(Failure::of)?;
+        if workspace.store.keys().is_empty() {
+            for tag in plan.withhold_tags() {
+                context.terminal.note(&format!("\nNote: the value of the tag {tag} is in a secret and is not saved; give it to the apply again."));
+            }
+        }
         save(&plan, workspace.store.keys(), file)?;
     }
     if planned.plan.is_empty() && !planned.plan.is_partial() && !arguments.destroy && super::publisher::is_outdated(&workspace).await {

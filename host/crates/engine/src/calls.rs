@@ -213,8 +213,10 @@ impl Calls<'_> {
     /// Plans a resource.
     pub(crate) async fn plan(&mut self, input: &PlanInput<'_>) -> Result<ResourcePlan, Failed> {
         let shape = self.subject.shape();
-        if input.tainted {
-            let planned = self.plan_once(&Value::Null, input.config, &[]).await?;
+        // A type with forecasts tries the update at its service, whose refusal may be the very reason for `--replace`.
+        let skips_update = input.replace && !input.prior.is_null() && !self.subject.schema().volatile.is_empty();
+        if input.tainted || skips_update {
+            let planned = self.plan_once(&Value::Null, input.config, if skips_update { input.private } else { &[] }).await?;
             return Ok(ResourcePlan { verdict: Verdict::Replace, planned: planned.planned, private: planned.private, replace_paths: Vec::new() });
         }
         let config = ignore_changes(shape, input.ignore, input.prior, input.config);

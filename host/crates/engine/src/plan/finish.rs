@@ -13,7 +13,7 @@ use super::node::{Decided, NodeId, RecordWrite, Visited};
 use super::order::{Constraints, Ordered};
 use super::planner::Planner;
 use super::stored_edges::StoredEdges;
-use super::{order, propagate};
+use super::{identities, order, propagate};
 use crate::failure::Failure;
 
 /// The action of a node, or the deletion of one of its deposed objects.
@@ -30,6 +30,7 @@ impl Planner<'_> {
         if options.import.is_some() {
             self.only_adopt();
         }
+        identities::check(&mut self.graph, self.request.state, &mut self.report)?;
         let held_back = propagate::hold_back_deletions(&mut self.graph);
         self.writes.closes.retain(|(address, _)| !held_back.contains(address));
         let successors = propagate::successors(&self.graph);

@@ -13,6 +13,7 @@ mod dispatch;
 mod examine;
 mod file;
 mod finish;
+mod identities;
 mod imports;
 mod integrate;
 mod invocations;

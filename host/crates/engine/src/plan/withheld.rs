@@ -18,6 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use super::data::{Content, Plan, Step, Target, Task, Work};
 use crate::pool::Pool;
+use crate::secrets::{MIN_LENGTH, quotes};
 use crate::subject::Subject;
 use crate::{marks, record};
 
@@ -30,6 +31,13 @@ pub(crate) struct Sealed {
 }
 
 impl Plan {
+    /// Removes the tags whose values are in such secrets, and returns their names. The apply has to be given them again.
+    pub fn withhold_tags(&mut self) -> Vec<String> {
+        let is_secret = |value: &str| value.len() >= MIN_LENGTH && self.sources.secrets().any(|secret| quotes(secret, value));
+        let withheld = self.content.tags.extract_if(.., |tag| tag.split_once('=').is_some_and(|(_, value)| is_secret(value)));
+        withheld.filter_map(|tag| Some(tag.split_once('=')?.0.to_owned())).collect()
+    }
+
     /// The plan as it is saved.
     ///
     /// # Errors

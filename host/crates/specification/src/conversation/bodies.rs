@@ -81,6 +81,7 @@ impl Conversation {
         };
         match self.read_body(id, &entry) {
             Ok(mut body) => {
+                super::concealed::conceal_secrets(&mut self.sources, self.registry.schema(&entry), &body.config);
                 body.depends_on = depends_on;
                 body.meta.triggers = triggers;
                 if entry.is_action {

@@ -5,6 +5,7 @@
 //! Deliberately absent: input and output, and anything about records and providers' processes.
 
 mod bodies;
+mod concealed;
 mod edges;
 mod instances;
 mod output;

@@ -1,0 +1,92 @@
+//! What follows from the identities of planned objects: no two resources share one, and prerequisites change first.
+
+use std::collections::HashMap;
+
+use pravo_diag::Diagnostic;
+use pravo_model::plan::Action;
+use pravo_model::state::StateView;
+use pravo_model::{Address, Value};
+
+use super::node::{Decided, Graph, Visited};
+use super::report::Report;
+use crate::failure::Failure;
+use crate::record;
+
+/// A real object: provider instance, type and identity.
+type Key<'g> = (Address, &'g str, Vec<Value>);
+
+fn planned_key(visited: &Visited) -> Option<Key<'_>> {
+    Some((visited.instance_address.clone(), &visited.subject.type_name, visited.subject.identity(&visited.after)?))
+}
+
+/// Applies `exclusive` and `prerequisite` of the schemas, once all nodes are decided.
+pub(super) fn check(graph: &mut Graph, state: &dyn StateView, report: &mut Report) -> Result<(), Failure> {
+    report.errors.extend(duplicates(graph, state)?);
+    order_prerequisites(graph, report);
+    report.check()
+}
+
+fn duplicates(graph: &Graph, state: &dyn StateView) -> Result<Vec<Diagnostic>, Failure> {
+    let exclusive = graph.iter().filter_map(|(_, node)| node.visited()).filter(|visited| visited.subject.schema().exclusive);
+    let (arriving, staying): (Vec<_>, Vec<_>) =
+        exclusive.partition(|visited| visited.import.is_some() || !visited.subject.is_same_object(&visited.before, &visited.after));
+    let arriving: Vec<_> = arriving.into_iter().filter_map(|visited| Some((planned_key(visited)?, visited))).collect();
+    let mut owners: HashMap<_, _> = staying.into_iter().filter_map(|visited| Some((planned_key(visited)?, visited.subject.address()))).collect();
+
+    // Unchanged records are only decoded if an arriving object may exist: a forecast shows that the provider could create it.
+    let may_exist = arriving.iter().filter(|(_, visited)| visited.import.is_some() || !has_forecast(visited));
+    let types: HashMap<_, _> = may_exist.map(|((instance, name, _), visited)| ((instance.clone(), name.to_string()), &visited.subject)).collect();
+    for (_, node) in graph.iter().filter(|(_, node)| !types.is_empty() && matches!(node.decided, Some(Decided::Recorded))) {
+        let Some(record) = state.record(node.stored_address())? else { continue };
+        let instance = node.moved_instance.as_ref().unwrap_or(&record.instance);
+        if let Some(subject) = types.get(&(instance.clone(), record.type_name.clone())).filter(|subject| subject.kind == node.kind)
+            && let Some(identity) = subject.identity(&record::current(subject, Some(&record)))
+        {
+            owners.insert((instance.clone(), &subject.type_name, identity), &node.address);
+        }
+    }
+    Ok(arriving.into_iter().filter_map(|(key, visited)| Some(duplicate(owners.insert(key, visited.subject.address())?, visited))).collect())
+}
+
+fn has_forecast(visited: &Visited) -> bool {
+    let volatile = &visited.subject.schema().volatile;
+    !volatile.is_empty() && volatile.iter().all(|name| !visited.after.attribute(name).is_unknown())
+}
+
+fn duplicate(owner: &Address, second: &Visited) -> Diagnostic {
+    let address = second.subject.address();
+    let id = second.subject.id(&second.after).map(|id| format!(", {id}")).unwrap_or_default();
+    Diagnostic::error("plan.duplicate", format!("{owner} and {address} are the same object{id}"))
+        .with_path(address.to_string())
+        .with_help("each would undo the other's changes: merge them into one resource, or give one object another name")
+}
+
+fn order_prerequisites(graph: &mut Graph, report: &mut Report) {
+    let concerned = || {
+        let visited = graph.iter().filter_map(|(id, node)| Some((id, node.visited()?))).filter(|(_, visited)| visited.action != Action::NoOp);
+        visited.filter_map(|(id, visited)| Some((id, visited, visited.subject.schema().prerequisite.as_ref()?)))
+    };
+    let changing: HashMap<_, _> = concerned().filter_map(|(_, visited, _)| Some((planned_key(visited)?, visited.subject.address()))).collect();
+    // By the path of the attribute: the node, and its prerequisite if the plan changes that.
+    let mut waiting = HashMap::new();
+    for (id, visited, attribute) in concerned() {
+        if let identity @ Value::String(_) = visited.after.attribute(attribute) {
+            let first = changing.get(&(visited.instance_address.clone(), &visited.subject.type_name, vec![identity.clone()]));
+            waiting.insert(format!("{}.{attribute}", visited.subject.address()), (id, first.copied().cloned()));
+        }
+    }
+    for warning in std::mem::take(&mut report.warnings) {
+        match waiting.get(&warning.path) {
+            None => report.warnings.push(warning),
+            Some((_, Some(_))) => {}
+            Some((id, None)) => {
+                let refusal = Diagnostic::error("plan.rejected", warning.summary.clone()).with_detail(warning.detail.clone());
+                report.errors.push(refusal.with_path(graph.node(*id).address.to_string()));
+            }
+        }
+    }
+    for (id, first) in waiting.into_values() {
+        let node = graph.node_mut(id);
+        node.edges = node.edges.union(&first.into_iter().collect());
+    }
+}

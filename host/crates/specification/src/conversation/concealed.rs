@@ -1,0 +1,27 @@
+//! Keeps what a schema's sensitive rules mark in a body out of quoted source lines.
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use pravo_diag::SourceMap;
+use pravo_model::Value;
+use pravo_model::schema::ResourceSchema;
+
+pub(super) fn conceal_secrets(sources: &mut SourceMap, schema: Option<&ResourceSchema>, config: &Value) {
+    let paths = schema.into_iter().flat_map(|schema| schema.sensitive_by_rule(config));
+    let mut open: Vec<&Value> = paths.filter_map(|path| config.get(&path)).collect();
+    while let Some(value) = open.pop() {
+        match value {
+            Value::Map(entries) => open.extend(entries.values()),
+            Value::List(elements) => open.extend(elements),
+            Value::Number(number) => sources.conceal(&number.to_string()),
+            Value::String(text) => {
+                sources.conceal(text);
+                // The source may have it as bytes, or as the argument of `base64.Encode`.
+                if let Some(decoded) = STANDARD.decode(text).ok().and_then(|bytes| String::from_utf8(bytes).ok()) {
+                    sources.conceal(&decoded);
+                }
+            }
+            Value::Null | Value::Unknown | Value::Bool(_) => {}
+        }
+    }
+}
