@@ -16,5 +16,6 @@ mod misbehaviour;
 mod pages;
 mod plans;
 mod provider_conformance;
+mod released_api;
 mod remote_state;
 mod tfstate;

@@ -13,7 +13,8 @@ use crate::error::Error;
 use crate::lock::{Lock, Locked};
 use crate::package::{ContentHash, Package, Source};
 use crate::pinned::Pinned;
-use crate::wanted::{Requirement, Wanted, wanted};
+pub use crate::wanted::Requirement;
+use crate::wanted::{Wanted, wanted};
 use crate::{binary, bundled, component};
 
 /// Where to look.
