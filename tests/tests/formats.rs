@@ -2,6 +2,7 @@
 
 use std::io::Read as _;
 
+use pravo_model::provider::{Private, StoredIdentity};
 use pravo_tests::support::sandbox::{Ran, Sandbox};
 
 fn unpacked(packed: &[u8]) -> Vec<u8> {
@@ -38,4 +39,11 @@ fn an_encrypted_log_opens_with_its_history_and_its_plan() {
 fn a_lock_file_of_format_2_is_read_whole() {
     let text = include_str!("../fixtures/format-2.lock");
     assert_eq!(pravo_registry::Lock::parse(text, "pravo.lock".as_ref()).unwrap().text(), text);
+}
+
+#[test]
+fn private_bytes_of_format_1_keep_their_identity_and_types() {
+    let identity = Some(StoredIdentity { version: 3, json: br#"{"id":"a"}"#.to_vec() });
+    let expected = Private { bytes: b"own".to_vec(), identity, dynamic_types: [("a".into(), pravo_model::Type::Bool)].into() };
+    assert_eq!(Private::decode(include_bytes!("../fixtures/format-1.private")), expected);
 }
