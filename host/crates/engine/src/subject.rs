@@ -95,10 +95,10 @@ impl Subject {
         self.schema.terraform.as_ref().is_some_and(|features| features.moves)
     }
 
-    /// The attributes that identify the real object, if the type names any and they are known. A `filename` counts as a path.
+    /// The attributes that identify the real object, if the type names any and they are known. Paths are normalised.
     pub(crate) fn identity(&self, object: &Value) -> Option<Vec<Value>> {
         let part = |name: &String| match object.attribute(name) {
-            Value::String(path) if name == "filename" => {
+            Value::String(path) if self.schema().is_path(name) => {
                 let components = std::path::Path::new(path).components().filter(|component| *component != Component::CurDir);
                 Value::string(components.collect::<PathBuf>().to_string_lossy())
             }

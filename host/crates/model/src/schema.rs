@@ -134,6 +134,16 @@ pub struct ResourceSchema {
     /// If the plan changes that object, the warnings at this attribute are dropped; otherwise they are errors.
     #[serde(default)]
     pub prerequisite: Option<Name>,
+    /// The attributes of the identity that are file paths, so that `./a` and `a` name one object. See [`Self::is_path`].
+    #[serde(default)]
+    pub paths: Option<Vec<String>>,
+}
+
+impl ResourceSchema {
+    /// Whether an attribute of the identity is a file path. For components that predate [`Self::paths`], `filename` is.
+    pub fn is_path(&self, attribute: &str) -> bool {
+        self.paths.as_ref().map_or(attribute == "filename", |paths| paths.iter().any(|path| path == attribute))
+    }
 }
 
 /// Attributes and nested blocks.
