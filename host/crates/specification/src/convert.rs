@@ -1,11 +1,10 @@
-//! Values of CUE and of the model.
+//! Converts numbers, values and paths between CUE's types and the model's.
 
 use num_bigint::BigInt;
-use pravo_cue::{Number as CueNumber, Value as CueValue};
+use pravo_cue::session::Session;
+use pravo_cue::{Label, LabelKind, Number as CueNumber, Value as CueValue};
 use pravo_diag::Diagnostic;
-use pravo_model::{Number, Value};
-
-use crate::raw::Raw;
+use pravo_model::{Number, Path, PathStep, Value};
 
 /// A number of CUE; `None` for infinities, what is no number, and what is too long to write out.
 pub(crate) fn number_from_cue(number: &CueNumber) -> Option<Number> {
@@ -50,7 +49,7 @@ pub(crate) fn number_to_cue(number: &Number) -> CueNumber {
     CueNumber::from(decimal)
 }
 
-/// A value for CUE. Unknowns inside stand for whatever comes.
+/// A value for CUE. An unknown in it may be of any kind.
 pub(crate) fn to_cue(value: Value) -> CueValue {
     match value {
         Value::Null => CueValue::Null,
@@ -63,17 +62,13 @@ pub(crate) fn to_cue(value: Value) -> CueValue {
     }
 }
 
-/// Plain data of a value of CUE. What is not concrete is null.
-pub(crate) fn from_cue(value: CueValue) -> Raw {
-    match value {
-        CueValue::Bool(truth) => Raw::Bool(truth),
-        CueValue::Number(number) => number_from_cue(&number).map_or(Raw::Null, Raw::Number),
-        CueValue::String(text) => Raw::String(text.to_string()),
-        CueValue::List(elements) => Raw::List(elements.into_iter().map(from_cue).collect()),
-        CueValue::Struct(fields) => Raw::Struct(fields.into_iter().map(|(name, value)| (name.to_string(), from_cue(value))).collect()),
-        CueValue::Partial { unknown: true, .. } => Raw::Unknown,
-        CueValue::Null | CueValue::Bytes(_) | CueValue::Partial { .. } | CueValue::Handle(_) => Raw::Null,
-    }
+/// Every name becomes an attribute: only a schema tells attributes from keys.
+pub(crate) fn path_from_cue(session: &Session, labels: &[Label]) -> Path {
+    let step = |label: &Label| match label.kind() {
+        LabelKind::Index => PathStep::Index(label.id().into()),
+        _ => PathStep::Attribute(session.label_name(*label).into()),
+    };
+    Path(labels.iter().map(step).collect())
 }
 
 #[cfg(test)]

@@ -1,11 +1,32 @@
-//! Schemas for the tests of this crate.
+//! Schemas and values for the tests of this crate.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use pravo_cue::session::{Answer, Limits, Marks, Want};
+use pravo_diag::SourceMap;
 use pravo_model::Type;
 use pravo_model::provider::{FailureKind, ProviderFailure};
 use pravo_model::schema::{Attribute, AttributeKind, Block, FunctionSchema, NestedBlock, Nesting, Parameter, ProviderSchema, ResourceSchema};
+
+use crate::evaluator::Evaluator;
+use crate::imports::parse_generated;
+use crate::tree::Tree;
+
+/// Evaluates a CUE value, in which `pet.id` is unknown.
+pub(crate) fn tree(value: &str) -> (Evaluator, Tree) {
+    let mut sources = SourceMap::new();
+    let package = parse_generated(&mut sources, "test", format!("#Pet: {{\n@host(resource)\nid: string}}\npet: #Pet\nx: {value}")).unwrap();
+    let mut evaluator = Evaluator::new(&package, None, Vec::new(), &mut sources, &Limits::default()).unwrap();
+    let root = evaluator.session.root();
+    evaluator.evaluate([root], Want::Final).unwrap();
+    for question in evaluator.session.open_asks() {
+        evaluator.session.answer(question, Answer::Unknown, Marks::default());
+    }
+    evaluator.run().unwrap();
+    let tree = Tree::answered(&evaluator.session, evaluator.session.member(root, "x").unwrap());
+    (evaluator, tree)
+}
 
 /// `name type marks`, with the marks `!` required, `?` optional, `=` computed, `*` sensitive, `w` write-only.
 pub(crate) fn attribute(text: &str) -> (pravo_model::Name, Attribute) {

@@ -1,29 +1,31 @@
 //! What pravo reads out of CUE: settings, provider instances, resources, meta fields, bodies and edges.
+//!
+//! A [`Root`] parses files ([`load`]) and adds the providers' generated packages ([`package`]). A `conversation` evaluates them and walks
+//! the `nodes`. It copies each resource out as a `tree`, which `meta` and `schema` turn into a body for the engine.
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
 
 mod advice;
-mod answer;
-mod body;
 mod conversation;
 mod convert;
 mod cycle;
-mod evaluation;
+mod evaluator;
 #[cfg(test)]
 mod fixtures;
+mod imports;
 mod literals;
 pub mod load;
 mod meta;
 mod names;
+mod nodes;
 pub mod package;
-mod place;
 pub mod policy;
-mod raw;
 mod rejected;
 mod requirements;
 mod root;
-mod session;
+mod schema;
 mod settings;
+mod tree;
 
 pub use advice::advise;
 pub use rejected::Rejected;

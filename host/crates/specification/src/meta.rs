@@ -1,185 +1,140 @@
-//! Meta fields: what the `$`-fields of a body say, and what is wrong with them.
+//! Reads and checks the meta fields that are values: `$from`, `$import` and `$lifecycle`.
 
-use pravo_diag::{Diagnostic, Span};
+use pravo_cue::Node;
+use pravo_diag::Diagnostic;
 use pravo_model::schema::{Block, ResourceSchema};
 use pravo_model::specification::{IgnoreChanges, Meta, Move};
-use pravo_model::{Address, RefreshAge, Segment, Type, Value};
+use pravo_model::{Address, Path, PathStep, RefreshAge, Segment, Type, Value};
 
-use crate::names::suggestion;
-use crate::raw::{Raw, RawPath, RawStep, path_text, place_text};
+use crate::evaluator::{Evaluator, NO_SPAN};
+use crate::names::{qualified, suggestion};
+use crate::schema::typing;
+use crate::tree::{Data, Field, Tree};
 
-/// Where the parts of a body stand, and what an unknown part waits for.
-pub(crate) trait Positions {
-    /// The position of the value at a path below the body.
-    fn span(&self, path: &[RawStep]) -> Span;
-    /// What the value at a path hangs on, as `pet.id, which is known only after the apply`.
-    fn unknown(&self, path: &[RawStep]) -> String;
+/// Reads the meta fields of the struct at `address`. An invalid field adds to `errors` and counts as unset.
+pub(crate) struct MetaReader<'a> {
+    pub(crate) evaluator: &'a Evaluator,
+    pub(crate) address: &'a Address,
+    pub(crate) errors: &'a mut Vec<Diagnostic>,
 }
 
-struct Reader<'a> {
-    address: &'a Address,
-    positions: &'a dyn Positions,
-    errors: Vec<Diagnostic>,
-}
-
-/// The meta fields of a body. `$depends_on` is not looked at: it is read by where it points.
-///
-/// # Errors
-/// Everything that is wrong with them, at the position of the value.
-pub(crate) fn meta(address: &Address, schema: &ResourceSchema, fields: &[(String, Raw)], positions: &dyn Positions) -> Result<Meta, Vec<Diagnostic>> {
-    let mut reader = Reader { address, positions, errors: Vec::new() };
-    let mut meta = Meta::default();
-    for (name, raw) in fields.iter().filter(|(name, _)| name.starts_with('$') && name != "$depends_on") {
-        let path = vec![RawStep::Field(name.clone())];
-        if reader.refuse_unknown(&path, raw) {
-            continue;
+impl MetaReader<'_> {
+    pub(crate) fn body(&mut self, schema: &ResourceSchema, fields: &[Field]) -> Meta {
+        let mut meta = Meta::default();
+        for (name, tree) in fields.iter().filter(|(name, _)| name.starts_with('$')) {
+            let path = Path::attribute(name.clone());
+            if !self.check_known(&path, tree) {
+                continue;
+            }
+            match (name.as_str(), &tree.data, &schema.identity_schema) {
+                ("$from", ..) => meta.from = self.moved(&path, tree),
+                ("$import", Data::Struct(_), Some(identity)) => meta.import_identity = self.identity(&path, tree, &identity.block),
+                ("$import", ..) => meta.import = self.string(&path, tree),
+                ("$lifecycle", Data::Struct(fields), _) => self.lifecycle(&path, fields, &schema.block, &mut meta),
+                ("$lifecycle", ..) => self.error(&path, tree.node, format!("$lifecycle is a struct, not a {}", tree.kind())),
+                _ => self.error(&path, tree.node, format!("{name} is no meta field of this kind")),
+            }
         }
-        match name.as_str() {
-            "$from" => meta.from = reader.moved(&path, raw, false),
-            "$import" => match (raw, &schema.identity_schema) {
-                (Raw::Struct(fields), Some(identity)) => meta.import_identity = reader.identity(&path, fields, &identity.block),
-                _ => meta.import = reader.text(&path, raw),
-            },
-            "$lifecycle" => reader.lifecycle(&path, raw, &schema.block, &mut meta),
-            _ => reader.error(&path, format!("{name} is no meta field of this kind")),
+        meta
+    }
+
+    /// Reads `$from`, the only meta field of a group.
+    pub(crate) fn group(&mut self, from: &Tree) -> Option<Move> {
+        let path = Path::attribute("$from");
+        if self.check_known(&path, from) { Some(Move { group: true, ..self.moved(&path, from)? }) } else { None }
+    }
+
+    fn error(&mut self, path: &Path, node: Node, summary: String) {
+        self.error_with_help(path, node, summary, String::new());
+    }
+
+    fn error_with_help(&mut self, path: &Path, node: Node, summary: String, help: String) {
+        let error = Diagnostic::error("specification.meta", format!("{}: {summary}", self.address)).with_help(help);
+        self.errors.push(error.with_path(qualified(self.address, path)).at_known(self.evaluator.value_span(node)));
+    }
+
+    fn check_known(&mut self, path: &Path, tree: &Tree) -> bool {
+        let Some((below, node)) = tree.find(Tree::is_unknown) else { return true };
+        let (path, session) = (Path([path.steps(), below.steps()].concat()), &self.evaluator.session);
+        let trace = session.trace(node);
+        let cause = self.evaluator.describe_unknown(&[session.questions(trace.asks), session.questions(trace.guards)].concat());
+        self.error(&path, node, format!("{path} must be known when planning, but it needs {cause}"));
+        false
+    }
+
+    /// Reports a value of the wrong kind. Null means unset.
+    fn mistyped<T: Default>(&mut self, path: &Path, tree: &Tree, expected: &str) -> T {
+        if !tree.is_null() {
+            self.error(path, tree.node, format!("{path} is {expected}, not a {}", tree.kind()));
         }
-    }
-    if reader.errors.is_empty() { Ok(meta) } else { Err(reader.errors) }
-}
-
-/// The `$from` of a group.
-///
-/// # Errors
-/// Where it is no address, or not known.
-pub(crate) fn group_from(address: &Address, raw: &Raw, positions: &dyn Positions) -> Result<Option<Move>, Vec<Diagnostic>> {
-    let mut reader = Reader { address, positions, errors: Vec::new() };
-    let path = vec![RawStep::Field("$from".to_owned())];
-    let moved = if reader.refuse_unknown(&path, raw) { None } else { reader.moved(&path, raw, true) };
-    if reader.errors.is_empty() { Ok(moved) } else { Err(reader.errors) }
-}
-
-impl Reader<'_> {
-    fn error(&mut self, path: &[RawStep], summary: impl Into<String>) {
-        self.errors.push(self.diagnostic(path, summary.into()));
+        T::default()
     }
 
-    fn diagnostic(&self, path: &[RawStep], summary: String) -> Diagnostic {
-        let place = place_text(self.address, path);
-        Diagnostic::error("specification.meta", format!("{}: {summary}", self.address)).with_path(place).at(self.positions.span(path), "")
+    fn string(&mut self, path: &Path, tree: &Tree) -> Option<String> {
+        if let Data::String(text) = &tree.data { Some(text.clone()) } else { self.mistyped(path, tree, "a string") }
     }
 
-    /// Reports a value that is not known, and tells whether it is one.
-    fn refuse_unknown(&mut self, path: &RawPath, raw: &Raw) -> bool {
-        let Some(below) = raw.first_unknown() else {
-            return false;
+    fn bool(&mut self, path: &Path, tree: &Tree) -> bool {
+        if let Data::Bool(value) = tree.data { value } else { self.mistyped(path, tree, "true or false") }
+    }
+
+    fn moved(&mut self, path: &Path, tree: &Tree) -> Option<Move> {
+        let problem = match self.string(path, tree)?.parse::<Address>() {
+            Ok(from) if from == *self.address => "$from names the address itself; it names the address that the record had before".to_owned(),
+            Ok(from) => return Some(Move { from, group: false, instance: None, span: self.evaluator.value_span(tree.node).unwrap_or(NO_SPAN) }),
+            Err(error) => format!("$from: {error}"),
         };
-        let whole: RawPath = path.iter().cloned().chain(below).collect();
-        let summary = format!("{} must be known when planning, but it needs {}", path_text(&whole), self.positions.unknown(&whole));
-        self.error(&whole, summary);
-        true
-    }
-
-    fn text(&mut self, path: &RawPath, raw: &Raw) -> Option<String> {
-        match raw {
-            Raw::String(text) => Some(text.clone()),
-            Raw::Null => None,
-            raw => {
-                self.error(path, format!("{} is a string, not a {}", path_text(path), raw.kind()));
-                None
-            }
-        }
-    }
-
-    fn truth(&mut self, path: &RawPath, raw: &Raw) -> bool {
-        match raw {
-            Raw::Bool(truth) => *truth,
-            Raw::Null => false,
-            raw => {
-                self.error(path, format!("{} is true or false, not a {}", path_text(path), raw.kind()));
-                false
-            }
-        }
-    }
-
-    fn moved(&mut self, path: &RawPath, raw: &Raw, group: bool) -> Option<Move> {
-        let text = self.text(path, raw)?;
-        match text.parse::<Address>() {
-            Ok(from) if from == *self.address => {
-                self.error(path, "$from names the address itself; it names the address that the record had before");
-                None
-            }
-            Ok(from) => Some(Move { from, group, instance: None, span: self.positions.span(path) }),
-            Err(error) => {
-                self.error(path, format!("$from: {error}"));
-                None
-            }
-        }
-    }
-
-    fn identity(&mut self, path: &RawPath, fields: &[(String, Raw)], block: &Block) -> Option<Value> {
-        let (below, problem) = match crate::body::configured(block, fields.to_vec()) {
-            Ok(identity) => match block.attributes.iter().find(|(name, attribute)| attribute.required && identity.attribute(name).is_null()) {
-                Some((name, _)) => (Vec::new(), format!("the identity needs {name}")),
-                None => return Some(identity),
-            },
-            Err(mismatches) => {
-                mismatches.into_iter().next().map(|wrong| (wrong.path, format!("the identity takes {}, this is {}", wrong.expected, wrong.found)))?
-            }
-        };
-        let names: Vec<&str> = block.attributes.keys().map(|name| name.as_str()).collect();
-        let diagnostic = self.diagnostic(&[path.clone(), below].concat(), format!("$import: {problem}"));
-        self.errors.push(diagnostic.with_help(format!("the identity of this type has {}", names.join(", "))));
+        self.error(path, tree.node, problem);
         None
     }
 
-    fn lifecycle(&mut self, path: &RawPath, raw: &Raw, block: &Block, meta: &mut Meta) {
-        let Raw::Struct(fields) = raw else {
-            return self.error(path, format!("$lifecycle is a struct, not a {}", raw.kind()));
+    fn identity(&mut self, path: &Path, tree: &Tree, block: &Block) -> Option<Value> {
+        let (path, node, problem) = match typing::config(block, tree.clone().into_fields()) {
+            Ok(identity) => match block.attributes.iter().find(|(name, attribute)| attribute.required && identity.attribute(name).is_null()) {
+                Some((name, _)) => (path.clone(), tree.node, format!("needs {name}")),
+                None => return Some(identity),
+            },
+            Err(mismatches) => {
+                let first = mismatches.first()?;
+                (Path([path.steps(), first.path.steps()].concat()), first.node, format!("takes {}, this is {}", first.expected, first.found))
+            }
         };
-        for (name, raw) in fields {
-            let path = [path.as_slice(), &[RawStep::Field(name.clone())]].concat();
+        let names: Vec<&str> = block.attributes.keys().map(|name| name.as_str()).collect();
+        self.error_with_help(&path, node, format!("$import: the identity {problem}"), format!("the identity of this type has {}", names.join(", ")));
+        None
+    }
+
+    fn lifecycle(&mut self, path: &Path, fields: &[Field], block: &Block, meta: &mut Meta) {
+        for (name, tree) in fields {
+            let path = path.then(PathStep::Attribute(name.clone()));
             match name.as_str() {
-                "create_before_destroy" => meta.create_before_destroy = self.truth(&path, raw),
-                "prevent_destroy" => meta.prevent_destroy = self.truth(&path, raw),
-                "ignore_changes" => meta.ignore_changes = self.ignore_changes(&path, raw, block),
-                "refresh" => meta.refresh = self.refresh(&path, raw),
+                "create_before_destroy" => meta.create_before_destroy = self.bool(&path, tree),
+                "prevent_destroy" => meta.prevent_destroy = self.bool(&path, tree),
+                "ignore_changes" => meta.ignore_changes = self.ignore_changes(&path, tree, block),
+                "refresh" => meta.refresh = self.refresh(&path, tree),
                 name => {
-                    let known = ["create_before_destroy", "prevent_destroy", "ignore_changes", "refresh"];
-                    let diagnostic = self.diagnostic(&path, format!("$lifecycle has no field {name:?}"));
-                    self.errors.push(diagnostic.with_help(suggestion(name, known)));
+                    let help = suggestion(name, ["create_before_destroy", "prevent_destroy", "ignore_changes", "refresh"]);
+                    self.error_with_help(&path, tree.node, format!("$lifecycle has no field {name:?}"), help);
                 }
             }
         }
     }
 
-    fn refresh(&mut self, path: &RawPath, raw: &Raw) -> Option<RefreshAge> {
-        let text = self.text(path, raw)?;
-        text.parse().map_err(|error| self.error(path, format!("$lifecycle.refresh: {error}"))).ok()
+    fn refresh(&mut self, path: &Path, tree: &Tree) -> Option<RefreshAge> {
+        self.string(path, tree)?.parse().map_err(|error| self.error(path, tree.node, format!("{path}: {error}"))).ok()
     }
 
-    fn ignore_changes(&mut self, path: &RawPath, raw: &Raw, block: &Block) -> IgnoreChanges {
-        let elements = match raw {
-            Raw::List(elements) => elements,
-            Raw::Null => return IgnoreChanges::None,
-            raw => {
-                self.error(path, format!("$lifecycle.ignore_changes is a list of attribute names, not a {}", raw.kind()));
-                return IgnoreChanges::None;
-            }
-        };
+    fn ignore_changes(&mut self, path: &Path, tree: &Tree, block: &Block) -> IgnoreChanges {
+        let Data::List(elements) = &tree.data else { return self.mistyped(path, tree, "a list of attribute names") };
+        let members = || block.attributes.keys().chain(block.blocks.keys()).map(|name| name.as_str());
         let mut names = Vec::new();
-        for (index, element) in elements.iter().enumerate() {
-            let path = [path.as_slice(), &[RawStep::Index(index)]].concat();
-            let Some(name) = self.text(&path, element) else { continue };
+        for (index, element) in (0..).zip(elements) {
+            let at = path.then(PathStep::Index(index));
+            let Some(name) = self.string(&at, element) else { continue };
             if name == "*" && elements.len() > 1 {
-                self.error(&path, "$lifecycle.ignore_changes: \"*\" stands for every attribute, so it stands alone");
-            } else if name != "*"
-                && !block.attributes.contains_key(name.as_str())
-                && !block.blocks.contains_key(name.as_str())
-                && !is_path(block, &name)
-            {
-                let known = block.attributes.keys().chain(block.blocks.keys()).map(|known| known.as_str());
-                let diagnostic = self.diagnostic(&path, format!("$lifecycle.ignore_changes: there is no attribute {name:?}"));
-                self.errors.push(diagnostic.with_help(suggestion(&name, known)));
+                self.error(&at, element.node, format!("{path}: \"*\" stands for every attribute, so it stands alone"));
+            } else if name != "*" && members().all(|member| member != name) && !is_path(block, &name) {
+                self.error_with_help(&at, element.node, format!("{path}: there is no attribute {name:?}"), suggestion(&name, members()));
             }
             names.push(name);
         }
@@ -209,83 +164,47 @@ fn is_path(block: &Block, text: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use pravo_diag::FileId;
-    use pravo_model::Type;
-    use pravo_model::schema::{Attribute, AttributeKind};
+    use crate::fixtures;
 
-    struct Fixed;
-
-    impl Positions for Fixed {
-        fn span(&self, path: &[RawStep]) -> Span {
-            Span::new(FileId(0), path.len() as u32, path.len() as u32)
-        }
-
-        fn unknown(&self, _: &[RawStep]) -> String {
-            "pet.id, which is known only after the apply".to_owned()
-        }
-    }
-
-    fn block() -> Block {
-        let mut block = Block::default();
-        let text = Attribute { optional: true, ..Attribute::new(AttributeKind::Type(Type::String)) };
-        block.attributes.insert("content".into(), text);
-        block
-    }
-
-    fn lifecycle(name: &str, raw: Raw) -> Result<Meta, Vec<String>> {
-        let fields = [("$lifecycle".to_owned(), Raw::Struct(vec![(name.to_owned(), raw)]))];
-        meta(&"note".parse().unwrap(), &ResourceSchema { block: block(), ..Default::default() }, &fields, &Fixed).map_err(|errors| {
-            errors.into_iter().map(|error| if error.help.is_empty() { error.summary } else { format!("{}; {}", error.summary, error.help) }).collect()
-        })
-    }
-
-    fn text(text: &str) -> Raw {
-        Raw::String(text.into())
+    fn read(text: &str) -> Result<Meta, Vec<String>> {
+        let (evaluator, tree) = fixtures::tree(text);
+        let (schema, mut errors) = (ResourceSchema { block: fixtures::block(&["content string ?"]), ..Default::default() }, Vec::new());
+        let meta = MetaReader { evaluator: &evaluator, address: &"note".parse().unwrap(), errors: &mut errors }.body(&schema, &tree.into_fields());
+        if errors.is_empty() { Ok(meta) } else { Err(errors.iter().map(|error| format!("{}; {}", error.summary, error.help)).collect()) }
     }
 
     #[test]
-    fn lifecycle_is_read() {
-        assert!(lifecycle("create_before_destroy", Raw::Bool(true)).unwrap().create_before_destroy);
-        assert!(lifecycle("prevent_destroy", Raw::Bool(true)).unwrap().prevent_destroy);
-        assert_eq!(lifecycle("refresh", text("15m")).unwrap().refresh, Some("15m".parse().unwrap()));
-        assert_eq!(lifecycle("ignore_changes", Raw::List(vec![text("*")])).unwrap().ignore_changes, IgnoreChanges::All);
-        let names = lifecycle("ignore_changes", Raw::List(vec![text("content"), text("content")])).unwrap().ignore_changes;
+    fn meta_fields_are_read() {
+        assert!(read("$lifecycle: create_before_destroy: true").unwrap().create_before_destroy);
+        assert!(read("$lifecycle: prevent_destroy: true").unwrap().prevent_destroy);
+        assert_eq!(read(r#"$lifecycle: refresh: "15m""#).unwrap().refresh, Some("15m".parse().unwrap()));
+        assert_eq!(read(r#"$lifecycle: ignore_changes: ["*"]"#).unwrap().ignore_changes, IgnoreChanges::All);
+        let names = read(r#"$lifecycle: ignore_changes: ["content", "content"]"#).unwrap().ignore_changes;
         assert_eq!(names, IgnoreChanges::Names(vec!["content".into()]));
+        assert_eq!(read(r#"$from: "old.note""#).unwrap().from.unwrap().from.as_str(), "old.note");
+        let (evaluator, from) = fixtures::tree(r#""old""#);
+        assert!(MetaReader { evaluator: &evaluator, address: &"new".parse().unwrap(), errors: &mut Vec::new() }.group(&from).unwrap().group);
     }
 
     #[test]
     fn what_is_wrong_is_named() {
         let cases = [
-            ("refresh", text("15 minutes"), "note: $lifecycle.refresh: \"15 minutes\" is not a refresh age"),
-            ("refresh", Raw::Unknown, "note: $lifecycle.refresh must be known when planning, but it needs pet.id, which"),
+            (r#"$lifecycle: refresh: "15 minutes""#, r#"note: $lifecycle.refresh: "15 minutes" is not a refresh age"#),
+            ("$lifecycle: refresh: pet.id", "note: $lifecycle.refresh must be known when planning, but it needs pet.id, which"),
+            ("$lifecycle: ignore_changes: [null, pet.id, pet.id]", "note: $lifecycle.ignore_changes[1] must be known"),
             (
-                "ignore_changes",
-                Raw::List(vec![text("conten")]),
-                "note: $lifecycle.ignore_changes: there is no attribute \"conten\"; did you mean \"content\"?",
+                r#"$lifecycle: ignore_changes: ["conten"]"#,
+                r#"note: $lifecycle.ignore_changes: there is no attribute "conten"; did you mean "content"?"#,
             ),
-            ("ignore_changes", Raw::List(vec![text("*"), text("content")]), "note: $lifecycle.ignore_changes: \"*\" stands for every attribute"),
-            ("ignore_change", Raw::List(vec![]), "note: $lifecycle has no field \"ignore_change\"; did you mean \"ignore_changes\"?"),
-            ("prevent_destroy", text("yes"), "note: $lifecycle.prevent_destroy is true or false, not a string"),
+            (r#"$lifecycle: ignore_changes: ["*", "content"]"#, r#"note: $lifecycle.ignore_changes: "*" stands for every attribute"#),
+            ("$lifecycle: ignore_change: []", r#"note: $lifecycle has no field "ignore_change"; did you mean "ignore_changes"?"#),
+            (r#"$lifecycle: prevent_destroy: "yes""#, "note: $lifecycle.prevent_destroy is true or false, not a string"),
+            (r#"$from: "a-b""#, r#"note: $from: "a-b" is not an address"#),
+            (r#"$from: "note""#, "note: $from names the address itself"),
         ];
-        for (name, raw, expected) in cases {
-            let errors = lifecycle(name, raw).unwrap_err();
+        for (text, expected) in cases {
+            let errors = read(text).unwrap_err();
             assert!(errors.len() == 1 && errors[0].starts_with(expected), "{errors:?}");
         }
-    }
-
-    #[test]
-    fn moves_name_an_address() {
-        let from = |text: &str| {
-            meta(
-                &"note".parse().unwrap(),
-                &ResourceSchema { block: block(), ..Default::default() },
-                &[("$from".to_owned(), Raw::String(text.into()))],
-                &Fixed,
-            )
-        };
-        assert_eq!(from("old.note").unwrap().from.unwrap().from.as_str(), "old.note");
-        assert!(from("a-b").unwrap_err()[0].summary.starts_with("note: $from: \"a-b\" is not an address"));
-        assert!(from("note").is_err());
-        assert!(group_from(&"new".parse().unwrap(), &text("old"), &Fixed).unwrap().unwrap().group);
     }
 }

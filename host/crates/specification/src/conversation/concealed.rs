@@ -6,8 +6,8 @@ use pravo_diag::SourceMap;
 use pravo_model::Value;
 use pravo_model::schema::ResourceSchema;
 
-pub(super) fn conceal_secrets(sources: &mut SourceMap, schema: Option<&ResourceSchema>, config: &Value) {
-    let paths = schema.into_iter().flat_map(|schema| schema.sensitive_by_rule(config));
+pub(super) fn conceal_secrets(sources: &mut SourceMap, schema: &ResourceSchema, config: &Value) {
+    let paths = schema.sensitive_by_rule(config).into_iter();
     let mut open: Vec<&Value> = paths.filter_map(|path| config.get(&path)).collect();
     while let Some(value) = open.pop() {
         match value {

@@ -1,123 +1,91 @@
-//! What was read, as addresses: the evaluation's sets of nodes become sets of addresses that share what those share.
+//! Converts the evaluator's sets of nodes to sets of addresses, preserving what they share.
 //!
-//! Kept true here: a set costs what it has beside one that is known already. Where 5,000 bodies read the same 5,000 names and one of
-//! their own each, the 5,000 are looked up once.
+//! A large set is converted as a difference to a recent one. If 5,000 bodies read the same 5,000 names and one more each, the 5,000 are
+//! looked up once.
 
 use std::collections::VecDeque;
 
-use pravo_cue::session::NodeSet;
+use pravo_cue::session::{NodeSet, Session};
 use pravo_cue::{Map, Node};
-use pravo_model::{Address, Dependencies};
+use pravo_model::Dependencies;
+use pravo_model::specification::InstanceId;
 
-use super::Conversation;
-use super::reading::Findings;
-use crate::evaluation::Hosted;
+use super::registry::Registry;
+use crate::nodes::HostKind;
 
-/// How many nodes are looked up one by one.
-const FEW: usize = 32;
-/// How many known sets another one is compared with.
+/// Sets and differences up to this size are converted node by node.
+const SMALL: usize = 32;
+/// How many sets are tried as the base of a difference.
 const RECENT: usize = 4;
 
-/// Sets of more than a few nodes that were brought to addresses.
+/// A cache of converted sets.
 #[derive(Default)]
 pub(super) struct Edges {
-    known: Map<NodeSet, Referenced>,
-    /// Those that were looked up as a whole, the last one first.
+    cache: Map<NodeSet, Owners>,
+    /// The sets that were converted whole, newest first.
     recent: VecDeque<NodeSet>,
-    /// What stands below groups that `$depends_on` names.
-    pub(super) groups: Map<Node, Dependencies>,
 }
 
-/// What a set of nodes stands for.
 #[derive(Clone, Default)]
-struct Referenced {
+struct Owners {
     resources: Dependencies,
-    /// Provider instances: what they read is read by whoever reads them.
-    instances: Vec<u32>,
+    instances: Vec<InstanceId>,
+    /// The walk has not reached one of the nodes yet, so this result must not be cached.
+    is_partial: bool,
 }
 
-/// What a node stands for.
-enum NodeKind {
-    Resource(Address),
-    Instance(u32),
-    /// Nothing that can be depended on: a function call, or a template.
-    Nothing,
-    /// It was not visited yet.
-    Unvisited,
-}
-
-impl Conversation {
-    /// The resources that were read, and those that the instances that were read depend on.
-    pub(super) fn read_by(&mut self, findings: &Findings) -> Dependencies {
-        let owners = findings.owners.iter().fold(NodeSet::default(), |all, owners| self.evaluation.union(all, *owners));
-        let Referenced { resources, instances } = self.read(owners);
-        let announced = instances.iter().filter_map(|id| self.registry.instance(*id)?.announced.as_ref());
-        announced.fold(resources, |all, more| all.union(more))
+impl Edges {
+    /// The resources in some sets, and the dependencies of the provider instances in them.
+    pub(super) fn dependencies(&mut self, session: &mut Session, registry: &Registry, sets: &[NodeSet]) -> Dependencies {
+        let set = sets.iter().fold(NodeSet::default(), |all, set| session.union(all, *set));
+        let Owners { resources, instances, .. } = self.convert(session, registry, set);
+        instances.iter().filter_map(|id| registry.instance(*id).dependencies.as_ref()).fold(resources, |all, more| all.union(more))
     }
 
-    fn read(&mut self, owners: NodeSet) -> Referenced {
-        if let Some(nodes) = self.evaluation.difference(owners, NodeSet::default(), FEW) {
-            return self.changed(&Referenced::default(), &nodes, &[]).0;
+    fn convert(&mut self, session: &Session, registry: &Registry, set: NodeSet) -> Owners {
+        let whole = |limit| Some(Owners::default().with(session, registry, &session.difference(set, NodeSet::default(), limit)?));
+        if let Some(owners) = whole(SMALL).or_else(|| self.cache.get(&set).cloned()) {
+            return owners;
         }
-        if let Some(known) = self.edges.known.get(&owners) {
-            return known.clone();
-        }
-        let near = self.edges.recent.iter().find_map(|near| {
-            let more = self.evaluation.difference(owners, *near, FEW)?;
-            Some((self.edges.known.get(near)?, more, self.evaluation.difference(*near, owners, FEW)?))
+        let derived = self.recent.iter().find_map(|base| {
+            let (added, removed) = (session.difference(set, *base, SMALL)?, session.difference(*base, set, SMALL)?);
+            Some(self.cache.get(base)?.clone().without(session, registry, &removed).with(session, registry, &added))
         });
-        let is_new = near.is_none();
-        let (read, is_complete) = match near {
-            Some((near, more, less)) => self.changed(near, &more, &less),
-            None => {
-                let nodes = self.evaluation.difference(owners, NodeSet::default(), usize::MAX).unwrap_or_default();
-                self.changed(&Referenced::default(), &nodes, &[])
-            }
-        };
-        if is_complete {
-            self.edges.known.insert(owners, read.clone());
-            if is_new {
-                self.edges.recent.push_front(owners);
-                self.edges.recent.truncate(RECENT);
+        let is_derived = derived.is_some();
+        let owners = derived.or_else(|| whole(usize::MAX)).unwrap_or_default();
+        if !owners.is_partial {
+            self.cache.insert(set, owners.clone());
+            if !is_derived {
+                self.recent.push_front(set);
+                self.recent.truncate(RECENT);
             }
         }
-        read
+        owners
     }
+}
 
-    /// What is read with some nodes more and some less; and whether it will be the same later.
-    fn changed(&self, read: &Referenced, more: &[Node], less: &[Node]) -> (Referenced, bool) {
-        let mut read = read.clone();
-        for node in less {
-            match self.node_kind(*node) {
-                NodeKind::Resource(address) => read.resources = read.resources.without(&address),
-                NodeKind::Instance(id) => read.instances.retain(|other| *other != id),
-                NodeKind::Nothing | NodeKind::Unvisited => {}
-            }
-        }
-        let mut is_complete = true;
+impl Owners {
+    fn with(mut self, session: &Session, registry: &Registry, nodes: &[Node]) -> Self {
         let mut resources = Vec::new();
-        for node in more {
-            match self.node_kind(*node) {
-                NodeKind::Resource(address) => resources.push(address),
-                NodeKind::Instance(id) => read.instances.push(id),
-                NodeKind::Nothing => {}
-                NodeKind::Unvisited => is_complete = false,
+        for &node in nodes {
+            if let Some(id) = registry.resolve(session, node) {
+                resources.push(id);
+            } else if let Some(id) = registry.instance_at(node) {
+                self.instances.push(id);
+            } else if !session.is_template(node) && !matches!(HostKind::of(session, node), Some(HostKind::Function | HostKind::Unknown)) {
+                self.is_partial = true;
             }
         }
-        read.resources = read.resources.union(&resources.into_iter().collect());
-        (read, is_complete)
+        Self { resources: self.resources.union(&registry.addresses(&resources)), ..self }
     }
 
-    fn node_kind(&self, node: Node) -> NodeKind {
-        if let Some(entry) = self.entry_of(node).and_then(|id| self.registry.entry(id)) {
-            return NodeKind::Resource(entry.address.clone());
-        }
-        match self.instance_of(node) {
-            Some(id) => NodeKind::Instance(id),
-            None if self.evaluation.is_template(node) || matches!(self.evaluation.hosted(node), Some(Hosted::Function | Hosted::Unknown)) => {
-                NodeKind::Nothing
+    fn without(mut self, session: &Session, registry: &Registry, nodes: &[Node]) -> Self {
+        for &node in nodes {
+            match registry.resolve(session, node) {
+                Some(id) => self.resources = self.resources.without(&registry.resource(id).address),
+                None => self.instances.retain(|id| Some(*id) != registry.instance_at(node)),
             }
-            None => NodeKind::Unvisited,
         }
+        self
     }
 }

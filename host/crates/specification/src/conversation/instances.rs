@@ -1,163 +1,153 @@
-//! Provider instances: their configuration, what it reads, what they are allowed.
+//! Provider instances: their package, their configuration and their `$allow`.
 
-use pravo_diag::{Diagnostic, Span};
+use pravo_cue::Node;
+use pravo_cue::session::{Session, Want};
+use pravo_diag::Diagnostic;
 use pravo_model::Type;
 use pravo_model::capability::Allow;
 use pravo_model::provider::ProviderBinding;
 use pravo_model::schema::{AttributeKind, ProviderSchema};
 use pravo_model::specification::{Event, Instance, InstanceId};
 
-use super::Conversation;
-use super::reading::{Findings, PartReader};
-use super::registry::InstanceEntry;
-use crate::body;
-use crate::evaluation::{Part, PartValue, State};
-use crate::place::place;
-use crate::raw::{Mismatch, Raw, RawStep, place_text};
+use super::context::Context;
+use super::registry::{ProviderInstance, Registry};
+use super::scan::{Scan, schema_paths};
+use crate::evaluator::{Evaluator, NO_SPAN};
+use crate::nodes::Readiness;
+use crate::requirements::{PROVIDERS, ProviderRequirement};
+use crate::schema::typing;
+use crate::tree::{Data, Field, Tree};
 
-impl Conversation {
-    /// Announces the instances whose configuration is evaluated as far as it can be. Whether there was one.
-    pub(super) fn finish_instances(&mut self) -> bool {
-        let mut worked = false;
-        for id in std::mem::take(&mut self.open_instances) {
-            let Some(instance) = self.registry.instance(id).cloned() else { continue };
-            match self.evaluation.body_state(instance.node) {
-                State::Waiting(_) => self.open_instances.push(id),
-                State::Failed { .. } => self.errors.extend(self.evaluation.failures(instance.node)),
-                _ => {
-                    worked = true;
-                    self.announce(id, &instance);
+/// The instances that are not emitted yet.
+#[derive(Default)]
+pub(super) struct Instances {
+    /// How many of the registered ones have been queued.
+    seen: u32,
+    waiting: Vec<InstanceId>,
+}
+
+impl Instances {
+    /// Emits those whose configuration is evaluated; returns whether there was one.
+    pub(super) fn emit(&mut self, cx: &mut Context, requirements: &[ProviderRequirement]) -> bool {
+        let new = std::mem::replace(&mut self.seen, cx.registry.instance_count())..self.seen;
+        let mut progressed = false;
+        for id in std::mem::take(&mut self.waiting).into_iter().chain(new.map(InstanceId)) {
+            let node = cx.registry.instance(id).node;
+            match Readiness::of(&cx.evaluator.session, node) {
+                Readiness::Waiting(_) => self.waiting.push(id),
+                Readiness::Failed { .. } => cx.errors.extend(cx.evaluator.errors(node)),
+                Readiness::Ready => {
+                    progressed = true;
+                    if let Some(instance) = read(cx, id, requirements) {
+                        cx.registry.instance_mut(id).dependencies = Some(instance.dependencies.clone());
+                        cx.events.push(Event::Instance(Box::new(instance)));
+                    }
                 }
             }
         }
-        worked
+        progressed
     }
 
-    fn announce(&mut self, id: u32, instance: &InstanceEntry) {
-        let part = self.evaluation.body(instance.node);
-        let fields = match part.value {
-            PartValue::Struct(fields) => fields,
-            _ => Vec::new(),
-        };
-        let name = instance.address.to_string();
-        let mut reader = PartReader { evaluation: &self.evaluation, name: &name, concrete: true, findings: Findings::default() };
-        let mut config = Vec::new();
-        for (field, part) in &fields {
-            let mut path = vec![RawStep::Field(field.clone())];
-            if !field.starts_with('$') {
-                config.push((field.clone(), switch_as_text(&instance.schema, field, reader.read(part, &mut path))));
-            }
-        }
-        let findings = Findings { fields, ..reader.findings };
-        self.errors.extend(findings.errors.iter().cloned());
-        let config = match body::configured(&instance.schema.provider, config) {
-            Ok(config) => config,
-            Err(mismatches) => return self.mismatches(&name, instance.span, &findings, mismatches),
-        };
-        let allow = match allowed(instance, &findings.fields) {
-            Ok(allow) => allow,
-            Err(errors) => return self.errors.extend(errors),
-        };
-        self.check_literals(instance, &findings.fields);
-        let dependencies = self.read_by(&findings);
-        let block = &instance.schema.provider;
-        let announced = Instance {
-            id: InstanceId(id),
-            address: instance.address.clone(),
-            binding: ProviderBinding { package: instance.package.to_string(), allow },
-            config,
-            ephemeral: findings.ephemeral.iter().map(|(path, _)| place(block, path).path).collect(),
-            sensitive: findings.sensitive.iter().map(|path| place(block, path).path).collect(),
-            dependencies: dependencies.clone(),
-            span: instance.span,
-        };
-        if let Some(entry) = self.registry.instances.get_mut(id as usize) {
-            entry.announced = Some(dependencies);
-        }
-        self.events.push(Event::Instance(Box::new(announced)));
+    pub(super) fn is_done(&self, registry: &Registry) -> bool {
+        self.waiting.is_empty() && self.seen == registry.instance_count()
     }
+}
 
-    /// Refuses a `$version` or `$source` that was not read from the syntax: the package was chosen without it.
-    fn check_literals(&mut self, instance: &InstanceEntry, fields: &[(String, Part)]) {
-        let requirement = self.requirements.iter().find(|requirement| *requirement.package == *instance.package);
-        for (name, part) in fields {
-            let written = match (name.as_str(), requirement) {
-                ("$version", Some(requirement)) => &requirement.versions,
-                ("$source", Some(requirement)) => &requirement.sources,
-                _ => continue,
-            };
-            if let PartValue::String(text) = &part.value
-                && !written.iter().any(|written| written.value == *text)
-            {
-                let summary = format!("{}.{name} comes from elsewhere; it must be a literal beside #Provider", instance.address);
-                let help = format!("write {name}: {text:?} in the struct that unifies with #Provider");
-                let span = self.evaluation.value_span(part.node).unwrap_or(instance.span);
-                self.errors.push(Diagnostic::error("specification.literal", summary).at(span, "").with_help(help));
-            }
-        }
-    }
+/// The id of the instance at a node, which is registered on first sight; `None` after an error.
+pub(super) fn register(cx: &mut Context, node: Node) -> Option<InstanceId> {
+    cx.registry.instance_at(node).or_else(|| {
+        let instance = describe(cx, node).map_err(|error| cx.errors.push(error)).ok()?;
+        cx.evaluator.session.want(node, Want::Final);
+        Some(cx.registry.add_instance(instance))
+    })
+}
 
-    /// What `$allow` of an instance says, in canonical form.
-    pub(super) fn allow(&self, instance: &InstanceEntry) -> Result<String, Vec<Diagnostic>> {
-        let part = self.evaluation.body(instance.node);
-        let PartValue::Struct(fields) = part.value else { return Ok(String::new()) };
-        allowed(instance, &fields)
-    }
+fn describe(cx: &Context, node: Node) -> Result<ProviderInstance, Diagnostic> {
+    let (session, span) = (&cx.evaluator.session, cx.evaluator.span(node));
+    let error = |summary: String, help| Diagnostic::error("specification.instance", summary).at_known(span).with_help(help);
+    let Some(package) = package(session, node) else {
+        let help = "import pravo.dev/providers/NAMESPACE/NAME and write $name: NAME.#Provider";
+        return Err(error(format!("{} is of no provider package", session.path(node)), help));
+    };
+    let (Some(schema), Some(address)) = (cx.schemas.get(&package).cloned(), cx.evaluator.address(node)) else {
+        return Err(error(format!("there is no schema for {package}"), "run pravo init"));
+    };
+    Ok(ProviderInstance { node, address, package, schema, span: span.unwrap_or(NO_SPAN), dependencies: None })
+}
 
-    /// Reports values of another type than the schema's.
-    pub(super) fn mismatches(&mut self, name: &str, at: Span, findings: &Findings, mismatches: Vec<Mismatch>) {
-        for mismatch in mismatches {
-            let place = place_text(name, &mismatch.path);
-            let summary = format!("{place}: the provider takes {}, this is {}", mismatch.expected, mismatch.found);
-            let span = self.span_of(findings, &mismatch.path).unwrap_or(at);
-            self.errors.push(Diagnostic::error("specification.value", summary).with_path(place).at(span, ""));
-        }
-    }
+/// The import path of an instance's package, from the `@provider` attribute of the generated definition.
+pub(super) fn package(session: &Session, instance: Node) -> Option<String> {
+    let argument = |attribute: &String| Some(attribute.strip_prefix("@provider(\"")?.strip_suffix("\")")?.to_owned());
+    session.attributes(instance).iter().filter_map(argument).find(|package| package.starts_with(PROVIDERS))
+}
 
-    /// Where the value at a path stands, or what is around it.
-    pub(super) fn span_of(&self, findings: &Findings, path: &[RawStep]) -> Option<Span> {
-        self.evaluation.value_span(findings.part(path)?.node)
+fn read(cx: &mut Context, id: InstanceId, requirements: &[ProviderRequirement]) -> Option<Instance> {
+    let Context { evaluator, registry, edges, errors, .. } = cx;
+    let instance = registry.instance(id);
+    let (address, block) = (&instance.address, &instance.schema.provider);
+    let fields = Tree::configured(&evaluator.session, instance.node).into_fields();
+    let (meta, mut fields): (Vec<Field>, Vec<Field>) = fields.into_iter().partition(|(name, _)| name.starts_with('$'));
+    let scan = Scan::of_fields(&evaluator.session, &fields);
+    errors.extend(scan.errors(evaluator, address));
+    stringify_switches(&instance.schema, &mut fields);
+    let config = typing::config(block, fields).map_err(|all| errors.extend(all.iter().map(|one| one.diagnostic(evaluator, address)))).ok()?;
+    let allow = allow(&evaluator.session, instance).map_err(|error| errors.push(error)).ok()?;
+    if let Some(requirement) = requirements.iter().find(|requirement| requirement.package == instance.package) {
+        errors.extend(meta.iter().filter_map(|field| check_literal(evaluator, instance, requirement, field)));
     }
+    Some(Instance {
+        id,
+        address: address.clone(),
+        binding: ProviderBinding { package: instance.package.clone(), allow },
+        config,
+        ephemeral: schema_paths(block, &scan.ephemeral),
+        sensitive: schema_paths(block, &scan.sensitive),
+        dependencies: edges.dependencies(&mut evaluator.session, registry, &scan.owners),
+        span: instance.span,
+    })
 }
 
 /// Terraform's providers declare a switch that may be unset as a string.
-fn switch_as_text(schema: &ProviderSchema, name: &str, raw: Raw) -> Raw {
-    match (raw, schema.provider.attributes.get(name).map(|attribute| &attribute.kind)) {
-        (Raw::Bool(truth), Some(AttributeKind::Type(Type::String))) if schema.is_terraform() => Raw::String(truth.to_string()),
-        (raw, _) => raw,
+fn stringify_switches(schema: &ProviderSchema, fields: &mut [Field]) {
+    for (name, field) in fields.iter_mut().filter(|_| schema.is_terraform()) {
+        let kind = schema.provider.attributes.get(name).map(|attribute| &attribute.kind);
+        if let (Data::Bool(value), Some(AttributeKind::Type(Type::String))) = (&field.data, kind) {
+            field.data = Data::String(value.to_string());
+        }
     }
 }
 
-fn allowed(instance: &InstanceEntry, fields: &[(String, Part)]) -> Result<String, Vec<Diagnostic>> {
-    let Some((_, part)) = fields.iter().find(|(name, _)| name == "$allow") else { return Ok(String::new()) };
-    let allow = Allow::parse(&json(part).to_string()).map_err(|error| {
-        vec![Diagnostic::error("specification.allow", error.to_string()).with_path(instance.address.to_string()).at(instance.span, "")]
-    })?;
-    Ok(allow.canonical())
+/// Refuses a `$version` or `$source` that is not in the syntax, since the package was chosen without it.
+fn check_literal(evaluator: &Evaluator, instance: &ProviderInstance, requirement: &ProviderRequirement, (name, field): &Field) -> Option<Diagnostic> {
+    let (literals, text) = match (name.as_str(), &field.data) {
+        ("$version", Data::String(text)) => (&requirement.versions, text),
+        ("$source", Data::String(text)) => (&requirement.sources, text),
+        _ => return None,
+    };
+    literals.iter().all(|literal| literal.value != *text).then(|| {
+        let summary = format!("{}.{name} comes from elsewhere; it must be a literal beside #Provider", instance.address);
+        let help = format!("write {name}: {text:?} in the struct that unifies with #Provider");
+        Diagnostic::error("specification.literal", summary).at_known(evaluator.value_span(field.node)).with_help(help)
+    })
 }
 
-fn json(part: &Part) -> serde_json::Value {
+/// An instance's `$allow` in canonical form; empty if it has none.
+pub(super) fn allow(session: &Session, instance: &ProviderInstance) -> Result<String, Diagnostic> {
+    let Some(node) = session.member(instance.node, "$allow").filter(|node| !session.is_only_declared(*node)) else { return Ok(String::new()) };
+    match Allow::parse(&json(&Tree::configured(session, node)).to_string()) {
+        Ok(allow) => Ok(allow.canonical()),
+        Err(error) => Err(Diagnostic::error("specification.allow", error.to_string()).with_path(instance.address.to_string()).at(instance.span, "")),
+    }
+}
+
+fn json(tree: &Tree) -> serde_json::Value {
     use serde_json::Value;
-    match &part.value {
-        PartValue::Bool(truth) => Value::Bool(*truth),
-        PartValue::Number(number) => number.to_string().parse::<u32>().map_or(Value::Null, Value::from),
-        PartValue::String(text) => Value::String(text.clone()),
-        PartValue::List(elements) => Value::Array(elements.iter().map(json).collect()),
-        PartValue::Struct(fields) => Value::Object(fields.iter().map(|(name, part)| (name.clone(), json(part))).collect()),
+    match &tree.data {
+        Data::Bool(value) => Value::Bool(*value),
+        Data::Number(number) => number.to_string().parse::<u32>().map_or(Value::Null, Value::from),
+        Data::String(text) => Value::String(text.clone()),
+        Data::List(elements) => Value::Array(elements.iter().map(json).collect()),
+        Data::Struct(fields) => Value::Object(fields.iter().map(|(name, field)| (name.to_string(), json(field))).collect()),
         _ => Value::Null,
-    }
-}
-
-/// The plain data of a part, without judging it.
-pub(crate) fn plain(part: &Part) -> Raw {
-    match &part.value {
-        PartValue::Bool(truth) => Raw::Bool(*truth),
-        PartValue::Number(number) => Raw::Number(number.clone()),
-        PartValue::String(text) => Raw::String(text.clone()),
-        PartValue::List(elements) => Raw::List(elements.iter().map(plain).collect()),
-        PartValue::Struct(fields) => Raw::Struct(fields.iter().map(|(name, part)| (name.clone(), plain(part))).collect()),
-        PartValue::Unknown => Raw::Unknown,
-        PartValue::Open => Raw::Open,
-        PartValue::Null | PartValue::Bytes(_) | PartValue::Missing | PartValue::Incomplete(_) | PartValue::Failed => Raw::Null,
     }
 }

@@ -1,231 +1,137 @@
-//! Outputs: plain values of the specification at CUE paths.
-//!
-//! Kept true here: definitions, hidden fields, provider instances and fields that start with `$` are no outputs; ephemeral
-//! values are neither.
+//! Outputs: the values at CUE paths, without definitions, hidden fields, meta fields, provider instances and ephemerals.
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
-use pravo_cue::Node;
-use pravo_diag::{Diagnostic, Span};
+use pravo_cue::session::{Session, Shape, Want};
+use pravo_cue::{Node, Set, Value as CueValue};
+use pravo_diag::Diagnostic;
 use pravo_model::specification::{Kind, Output};
-use pravo_model::{Address, Path, PathStep, Segment};
+use pravo_model::{Address, Path, Segment};
 
-use super::Conversation;
-use super::reading::{Findings, PartReader};
-use super::template::placed;
-use crate::evaluation::{Hosted, Label, Part, PartValue, State};
-use crate::names::suggestion;
-use crate::raw::{RawPath, RawStep, place_text};
+use super::lookup;
+use super::scan::Scan;
+use crate::evaluator::Evaluator;
+use crate::names::{qualified, suggestion};
+use crate::nodes::{self, HostKind};
+use crate::tree::{Data, Defect, Tree};
 
-/// Which outputs will be read.
+/// The outputs that will be read. Their computed attributes have to be asked for during the conversation.
 #[derive(Default)]
-pub(super) struct Wanted {
-    open: Vec<Vec<Segment>>,
+pub(super) struct Outputs {
+    paths: Vec<Vec<Segment>>,
+    answered: Set<Node>,
 }
 
-impl Wanted {
-    /// Adds a path; nothing for all.
+impl Outputs {
+    /// `None` is the whole specification, or the expression if there is one.
     pub(super) fn add(&mut self, path: Option<&str>) -> Result<(), Vec<Diagnostic>> {
-        self.open.push(segments(path)?);
+        self.paths.push(segments(path)?);
         Ok(())
     }
+
+    /// Raises the questions that the outputs need. Called in every turn, since an answer may add fields.
+    pub(super) fn request(&mut self, evaluator: &mut Evaluator) {
+        let start = |path: &Vec<Segment>| expression(&mut evaluator.session, path).or_else(|| lookup::find(evaluator, path).ok());
+        let mut stack: Vec<Node> = self.paths.iter().rev().filter_map(start).collect();
+        while let Some(node) = stack.pop() {
+            let session = &mut evaluator.session;
+            let node = nodes::resolve_default(session, node);
+            if !self.answered.contains(&node) {
+                // The next run reports an exceeded limit.
+                let _ = session.want_answer(node);
+                self.answered.extend((session.shape(session.answered_node(node)) != Shape::Waiting).then_some(node));
+            }
+            if matches!(session.shape(node), Shape::Struct { .. } | Shape::List { .. } | Shape::Waiting | Shape::Bottom) {
+                let is_output = |(segment, child): &(Segment, Node)| match segment {
+                    Segment::Field(name) => !name.starts_with('$') && HostKind::of(&evaluator.session, *child) != Some(HostKind::Provider),
+                    Segment::Index(_) => true,
+                    Segment::Hidden(..) => false,
+                };
+                stack.extend(evaluator.children(node).filter(is_output).map(|(_, child)| child));
+            }
+        }
+    }
+}
+
+pub(super) fn read(evaluator: &mut Evaluator, path: Option<&str>) -> Result<Output, Vec<Diagnostic>> {
+    let (segments, path) = (segments(path)?, path.unwrap_or_default());
+    let (node, name) = match expression(&mut evaluator.session, &segments) {
+        Some(node) => (node, "expression"),
+        None => (lookup::find(evaluator, &segments).map_err(|(parent, missing)| vec![no_such_field(evaluator, path, parent, missing)])?, path),
+    };
+    let is_incomplete = |field: &Tree| matches!(field.data, Data::Invalid(Defect::Incomplete(_) | Defect::Missing));
+    let tree = export(evaluator, node, is_incomplete);
+    let mut scan = Scan::of(&evaluator.session, &tree);
+    // Only a value that is asked for by name has to be concrete.
+    scan.defects.retain(|(.., defect)| node != evaluator.session.root() || matches!(defect, Defect::Error));
+    let mut errors = scan.errors(evaluator, name);
+    for (path, node) in scan.ephemeral {
+        let summary = format!("{} is ephemeral, so it is no output", qualified(name, &path));
+        errors.push(Diagnostic::error("specification.ephemeral", summary).at_known(evaluator.span(node)));
+    }
+    let mut sensitive: Vec<Path> = scan.sensitive.into_iter().map(|(path, _)| path).collect();
+    sensitive.sort();
+    if errors.is_empty() { Ok(Output { value: tree.into_value(), sensitive }) } else { Err(errors) }
+}
+
+/// The errors for all outputs that are neither concrete nor unknown.
+pub(super) fn not_concrete(evaluator: &Evaluator) -> Vec<Diagnostic> {
+    Scan::of(&evaluator.session, &export(evaluator, evaluator.session.root(), |_| false)).errors(evaluator, "")
 }
 
 fn segments(path: Option<&str>) -> Result<Vec<Segment>, Vec<Diagnostic>> {
-    let Some(path) = path else { return Ok(Vec::new()) };
-    let address: Address =
-        path.parse().map_err(|error: pravo_model::AddressError| vec![Diagnostic::error("specification.output", error.to_string())])?;
-    Ok(address.segments())
-}
-
-impl Conversation {
-    /// Asks the evaluation for the outputs that will be read.
-    pub(super) fn want_outputs(&mut self) {
-        for path in self.wanted.open.clone() {
-            let expression = if path.is_empty() { self.evaluation.expression() } else { None };
-            if let Some(node) = expression.or_else(|| self.find(&path).0) {
-                self.want_below(node);
-            }
-        }
-    }
-
-    fn want_below(&mut self, node: Node) {
-        let mut open = vec![node];
-        while let Some(node) = open.pop() {
-            let node = self.evaluation.chosen(node);
-            if self.wanted_nodes.contains(&node) {
-                // It was asked for; its fields may have come since.
-            } else if self.evaluation.want_answers(node) {
-                self.wanted_nodes.insert(node);
-            }
-            if !matches!(self.evaluation.state(node), State::Scalar | State::Unknown) {
-                open.extend(self.evaluation.children(node).into_iter().filter(|(label, child)| self.is_output(label, *child)).map(|(_, node)| node));
-            }
-        }
-    }
-
-    fn is_output(&self, label: &Label, node: Node) -> bool {
-        match label {
-            Label::Segment(Segment::Field(name)) => !name.starts_with('$') && self.evaluation.hosted(node) != Some(Hosted::Provider),
-            Label::Segment(Segment::Index(_)) => true,
-            Label::Segment(Segment::Hidden(..)) | Label::Other(_) => false,
-        }
-    }
-
-    /// The child that a node calls so.
-    pub(super) fn child(&self, node: Node, label: &Label) -> Option<Node> {
-        self.evaluation.children(node).into_iter().find(|(other, _)| other == label).map(|(_, child)| child)
-    }
-
-    /// What another name stands for: an alias, or a struct or list that holds nothing but aliases.
-    pub(super) fn original_addresses(&self, name: &Address) -> Vec<Address> {
-        let Some(node) = self.find(&name.segments()).0 else { return Vec::new() };
-        if let Some(original) = self.original(node).filter(|original| *original != node) {
-            return self.address(original).into_iter().collect();
-        }
-        let below = self.registry.addresses(&self.below(node));
-        if below.iter().any(|address| name.contains(address)) { Vec::new() } else { below.iter().cloned().collect() }
-    }
-
-    /// The node at a path, or the last one on the way with the segment that is missing.
-    fn find(&self, path: &[Segment]) -> (Option<Node>, Option<(Node, Segment)>) {
-        let mut node = self.evaluation.root();
-        for segment in path {
-            match self.child(node, &Label::Segment(segment.clone())) {
-                Some(next) => node = next,
-                None => return (None, Some((node, segment.clone()))),
-            }
-        }
-        (Some(node), None)
-    }
-
-    /// A provider's path as the specification writes it: without the index of a block that is a struct.
-    pub(super) fn without_singleton_indexes(&self, path: &str) -> Option<String> {
-        let (mut node, mut written) = (Some(self.evaluation.root()), Vec::new());
-        for segment in path.parse::<Address>().ok()?.segments() {
-            let is_struct = node.is_some_and(|node| matches!(self.evaluation.state(self.evaluation.chosen(node)), State::Struct));
-            if !(is_struct && segment == Segment::Index(0)) {
-                node = node.and_then(|node| self.child(node, &Label::Segment(segment.clone())));
-                written.push(segment);
-            }
-        }
-        Some(Address::from_segments(&written).ok()?.to_string())
-    }
-
-    /// Where the value at a path stands that leads through a hosted struct, or the closest one on the way in it.
-    pub(super) fn span_at(&self, path: &str) -> Option<Span> {
-        let (mut node, mut hosted) = (self.evaluation.root(), None);
-        for segment in path.parse::<Address>().ok()?.segments() {
-            let Some(next) = self.child(node, &Label::Segment(segment)) else { break };
-            node = next;
-            if hosted.is_some() || self.evaluation.hosted(node).is_some() {
-                hosted = Some(node);
-            }
-        }
-        let node = hosted?;
-        if self.evaluation.hosted(node).is_some() { self.evaluation.span(node) } else { self.evaluation.value_span(node) }
-    }
-
-    pub(super) fn read_output(&mut self, path: Option<&str>) -> Result<Output, Vec<Diagnostic>> {
-        let segments = segments(path)?;
-        if let Some(expression) = self.evaluation.expression().filter(|_| segments.is_empty()) {
-            return self.read_at(expression, "expression", true);
-        }
-        let node = match self.find(&segments) {
-            (Some(node), _) => node,
-            (None, missing) => return Err(vec![self.no_such_field(path.unwrap_or_default(), missing)]),
-        };
-        if segments.is_empty() {
-            return self.read_at(node, "", false);
-        }
-        self.read_at(node, path.unwrap_or_default(), true)
-    }
-
-    fn read_at(&mut self, node: Node, name: &str, concrete: bool) -> Result<Output, Vec<Diagnostic>> {
-        let part = self.without_hidden(self.part(node), false);
-        let mut reader = PartReader { evaluation: &self.evaluation, name, concrete, findings: Findings::default() };
-        let raw = reader.read(&part, &mut Vec::new());
-        let findings = reader.findings;
-        let mut errors = findings.errors;
-        for (path, node) in findings.ephemeral {
-            let summary = format!("{} is ephemeral, so it is no output", place_text(name, &path));
-            errors.push(placed(&self.evaluation, node, Diagnostic::error("specification.ephemeral", summary)));
-        }
-        if !errors.is_empty() {
-            return Err(errors);
-        }
-        let mut sensitive: Vec<Path> = findings.sensitive.iter().map(plain_path).collect();
-        sensitive.sort();
-        Ok(Output { value: raw.into_value(), sensitive })
-    }
-
-    /// The value of a node. Of the whole, the fields that are there count, also where others may follow an apply.
-    fn part(&self, node: Node) -> Part {
-        let part = self.evaluation.value(node);
-        if node != self.evaluation.root() || !matches!(part.value, PartValue::Open) {
-            return part;
-        }
-        let fields = self.evaluation.children(node).into_iter().filter_map(|(label, child)| match label {
-            Label::Segment(Segment::Field(name)) => Some((name, self.evaluation.value(child))),
-            _ => None,
-        });
-        Part { node, value: PartValue::Struct(fields.collect()) }
-    }
-
-    /// What of the whole is not concrete.
-    pub(super) fn open_outputs(&self) -> Vec<Diagnostic> {
-        let part = self.without_hidden(self.part(self.evaluation.root()), true);
-        let mut reader = PartReader { evaluation: &self.evaluation, name: "", concrete: true, findings: Findings::default() };
-        reader.read(&part, &mut Vec::new());
-        reader.findings.errors
-    }
-
-    /// A part as an output: without provider instances, ephemerals, fields that start with `$`, ephemeral values that were not asked for,
-    /// and, unless it is asked for that, what is not concrete.
-    fn without_hidden(&self, part: Part, open: bool) -> Part {
-        let value = match part.value {
-            PartValue::Struct(fields) => {
-                let shown = |name: &str, part: &Part| {
-                    !name.starts_with('$')
-                        && !matches!(self.evaluation.hosted(part.node), Some(Hosted::Provider | Hosted::Body(Kind::Ephemeral)))
-                        && (open || !matches!(part.value, PartValue::Incomplete(_) | PartValue::Missing))
-                        && !self.evaluation.trace(part.node).marks_of(&part.value).ephemeral
-                };
-                PartValue::Struct(
-                    fields.into_iter().filter(|(name, part)| shown(name, part)).map(|(name, part)| (name, self.without_hidden(part, open))).collect(),
-                )
-            }
-            PartValue::List(elements) => PartValue::List(elements.into_iter().map(|part| self.without_hidden(part, open)).collect()),
-            // As CUE writes them in JSON.
-            PartValue::Number(number) => {
-                PartValue::Number(self.evaluation.decimal_places(part.node).map(|places| number.with_decimal_places(places)).unwrap_or(number))
-            }
-            PartValue::Bytes(bytes) => PartValue::String(STANDARD.encode(bytes)),
-            value => value,
-        };
-        Part { node: part.node, value }
-    }
-
-    fn no_such_field(&self, path: &str, missing: Option<(Node, Segment)>) -> Diagnostic {
-        let diagnostic = Diagnostic::error("specification.output", format!("there is no field {path}"));
-        let Some((node, Segment::Field(name))) = missing else { return diagnostic };
-        let fields: Vec<String> = self
-            .evaluation
-            .children(node)
-            .into_iter()
-            .filter_map(|(label, _)| match label {
-                Label::Segment(Segment::Field(name)) => Some(name),
-                _ => None,
-            })
-            .collect();
-        diagnostic.with_help(suggestion(&name, fields.iter().map(String::as_str)))
+    match path.map(str::parse::<Address>) {
+        None => Ok(Vec::new()),
+        Some(Ok(address)) => Ok(address.segments()),
+        Some(Err(error)) => Err(vec![Diagnostic::error("specification.output", error.to_string())]),
     }
 }
 
-fn plain_path(path: &RawPath) -> Path {
-    let step = |step: &RawStep| match step {
-        RawStep::Field(name) => PathStep::Attribute(name.into()),
-        RawStep::Index(index) => PathStep::Index(*index as u64),
-    };
-    Path(path.iter().map(step).collect())
+/// If the session has an expression, the empty path names it.
+fn expression(session: &mut Session, path: &[Segment]) -> Option<Node> {
+    let holder = session.asked().filter(|_| path.is_empty())?;
+    session.want(holder, Want::Value);
+    // The next run reports an exceeded limit.
+    let _ = session.run();
+    session.hidden_fields(holder).first().copied()
+}
+
+/// The output at a node, without the fields that `omit` selects.
+fn export(evaluator: &Evaluator, node: Node, omit: fn(&Tree) -> bool) -> Tree {
+    let session = &evaluator.session;
+    let mut tree = Tree::answered(session, node);
+    // The root shows the fields that it has, even if an apply may add more.
+    if node == session.root() && matches!(tree.data, Data::UnknownMembers) {
+        tree.data = Data::Struct(evaluator.fields(node).map(|(name, field)| (name.into(), Tree::answered(session, field))).collect());
+    }
+    prune(session, &mut tree, omit);
+    tree
+}
+
+fn prune(session: &Session, tree: &mut Tree, omit: fn(&Tree) -> bool) {
+    match &mut tree.data {
+        Data::Struct(fields) => {
+            let is_internal = |node| matches!(HostKind::of(session, node), Some(HostKind::Provider | HostKind::Body(Kind::Ephemeral)));
+            fields.retain(|(name, field)| !(name.starts_with('$') || is_internal(field.node) || omit(field) || field.marks(session).ephemeral));
+            fields.iter_mut().for_each(|(_, field)| prune(session, field, omit));
+        }
+        Data::List(elements) => elements.iter_mut().for_each(|element| prune(session, element, omit)),
+        Data::Number(number) => {
+            if let Some(places) = decimal_places(session, tree.node) {
+                *number = number.with_decimal_places(places);
+            }
+        }
+        _ => {}
+    }
+}
+
+/// CUE's JSON keeps the trailing zeros of `1.50`.
+fn decimal_places(session: &Session, node: Node) -> Option<u16> {
+    let Ok(CueValue::Number(number)) = session.tree(node) else { return None };
+    u16::try_from(number.to_decimal()?.fractional_digit_count()).ok().filter(|places| *places > 0)
+}
+
+fn no_such_field(evaluator: &Evaluator, path: &str, parent: Node, missing: &Segment) -> Diagnostic {
+    let error = Diagnostic::error("specification.output", format!("there is no field {path}"));
+    let Segment::Field(name) = missing else { return error };
+    let fields: Vec<(String, Node)> = evaluator.fields(parent).collect();
+    error.with_help(suggestion(name, fields.iter().map(|(name, _)| name.as_str())))
 }

@@ -1,106 +1,178 @@
-//! Everything that the walk found: resources, provider instances, aliases, groups.
+//! The resources, provider instances and aliases that the walk has found.
+
+#![expect(clippy::indexing_slicing, reason = "ids come from this registry, and nothing is ever removed")]
 
 use std::sync::Arc;
 
-use pravo_cue::{Map, Node};
+use pravo_cue::session::Session;
+use pravo_cue::{Map, Node, Set};
 use pravo_diag::Span;
-use pravo_model::schema::{Block, ProviderSchema, ResourceSchema};
-use pravo_model::specification::{Kind, Move};
+use pravo_model::schema::{ProviderSchema, ResourceSchema};
+use pravo_model::specification::{InstanceId, Kind};
 use pravo_model::{Address, Dependencies};
 
-/// Number of an entry.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub(super) struct EntryId(pub(super) u32);
+use super::groups::GroupId;
+use crate::evaluator::Evaluator;
+use crate::nodes::{self, HostKind};
 
-/// A resource, data source or ephemeral.
+/// The longest chain of aliases that is followed.
+pub(super) const MAXIMUM_ALIASES: u32 = 64;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct ResourceId(u32);
+
+/// A managed resource, a data source, an ephemeral or an action.
 #[derive(Clone, Debug)]
-pub(super) struct Entry {
+pub(super) struct Resource {
     pub(super) node: Node,
     pub(super) address: Address,
+    /// Actions have the kind of ephemerals.
     pub(super) kind: Kind,
-    /// An action, whose kind is that of an ephemeral.
     pub(super) is_action: bool,
     pub(super) type_name: Arc<str>,
-    /// Index of its instance.
-    pub(super) instance: u32,
-    /// The resource in whose body it is nested.
-    pub(super) outer: Option<EntryId>,
-    /// The innermost group with a `$from` around it.
-    pub(super) group: Option<u32>,
+    pub(super) instance: InstanceId,
+    /// The resource in whose hidden field it is nested.
+    pub(super) outer: Option<ResourceId>,
+    /// The innermost enclosing group with a `$from`.
+    pub(super) group: Option<GroupId>,
     pub(super) span: Span,
-    /// Its body was given away.
-    pub(super) done: bool,
-    /// Its body has an error.
-    pub(super) refused: bool,
+    pub(super) state: BodyState,
 }
 
-/// A provider instance.
-#[derive(Clone, Debug)]
-pub(super) struct InstanceEntry {
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum BodyState {
+    Pending,
+    Emitted,
+    Invalid,
+}
+
+pub(super) struct ProviderInstance {
     pub(super) node: Node,
     pub(super) address: Address,
-    pub(super) package: Arc<str>,
+    pub(super) package: String,
     pub(super) schema: Arc<ProviderSchema>,
     pub(super) span: Span,
-    /// What the configuration reads, once it is announced.
-    pub(super) announced: Option<Dependencies>,
+    /// What its configuration reads; `None` until it is emitted.
+    pub(super) dependencies: Option<Dependencies>,
 }
 
-/// A struct with a `$from` that has resources below it.
-#[derive(Clone, Debug)]
-pub(super) struct GroupEntry {
-    pub(super) address: Address,
-    /// The field.
-    pub(super) from: Node,
-    /// Whether it is a resource itself: its own body tells of the move.
-    pub(super) is_resource: bool,
-    /// What it says, once it is known; `None` inside where it is null.
-    pub(super) moved: Option<Option<Move>>,
-}
-
-/// All of them.
 #[derive(Default)]
 pub(super) struct Registry {
-    pub(super) entries: Vec<Entry>,
-    pub(super) by_node: Map<Node, EntryId>,
-    pub(super) nested: Map<EntryId, Vec<EntryId>>,
-    pub(super) instances: Vec<InstanceEntry>,
-    pub(super) instance_by_node: Map<Node, u32>,
-    pub(super) aliases: Map<Node, Node>,
-    pub(super) groups: Vec<GroupEntry>,
+    resources: Vec<Resource>,
+    resource_ids: Map<Node, ResourceId>,
+    nested: Map<ResourceId, Vec<ResourceId>>,
+    instances: Vec<ProviderInstance>,
+    instance_ids: Map<Node, InstanceId>,
+    aliases: Map<Node, Node>,
 }
 
 impl Registry {
-    pub(super) fn add(&mut self, entry: Entry) -> EntryId {
-        let id = EntryId(u32::try_from(self.entries.len()).unwrap_or(u32::MAX));
-        self.by_node.insert(entry.node, id);
-        if let Some(outer) = entry.outer {
+    pub(super) fn add_resource(&mut self, resource: Resource) -> ResourceId {
+        // Each has a node, and nodes are counted in 32 bits.
+        let id = ResourceId(self.resources.len() as u32);
+        self.resource_ids.insert(resource.node, id);
+        if let Some(outer) = resource.outer {
             self.nested.entry(outer).or_default().push(id);
         }
-        self.entries.push(entry);
+        self.resources.push(resource);
         id
     }
 
-    pub(super) fn entry(&self, id: EntryId) -> Option<&Entry> {
-        self.entries.get(id.0 as usize)
+    pub(super) fn add_instance(&mut self, instance: ProviderInstance) -> InstanceId {
+        let id = InstanceId(self.instances.len() as u32);
+        self.instance_ids.insert(instance.node, id);
+        self.instances.push(instance);
+        id
     }
 
-    pub(super) fn instance(&self, id: u32) -> Option<&InstanceEntry> {
-        self.instances.get(id as usize)
+    pub(super) fn add_alias(&mut self, alias: Node, target: Node) {
+        self.aliases.insert(alias, target);
     }
 
-    /// The schema of an entry's type.
-    pub(super) fn block(&self, entry: &Entry) -> Option<&Block> {
-        self.schema(entry).map(|schema| &schema.block)
+    pub(super) fn resources(&self) -> &[Resource] {
+        &self.resources
     }
 
-    pub(super) fn schema(&self, entry: &Entry) -> Option<&ResourceSchema> {
-        let schema = &self.instance(entry.instance)?.schema;
-        if entry.is_action { schema.actions.get(&*entry.type_name) } else { schema.get(entry.kind, &entry.type_name) }
+    /// The resources that were registered after the first `count`.
+    pub(super) fn resources_since(&self, count: usize) -> impl Iterator<Item = ResourceId> {
+        (count as u32..self.resources.len() as u32).map(ResourceId)
     }
 
-    /// The addresses of entries.
-    pub(super) fn addresses(&self, ids: &[EntryId]) -> Dependencies {
-        ids.iter().filter_map(|id| self.entry(*id)).map(|entry| entry.address.clone()).collect()
+    pub(super) fn instance_count(&self) -> u32 {
+        self.instances.len() as u32
+    }
+
+    pub(super) fn resource(&self, id: ResourceId) -> &Resource {
+        &self.resources[id.0 as usize]
+    }
+
+    pub(super) fn resource_mut(&mut self, id: ResourceId) -> &mut Resource {
+        &mut self.resources[id.0 as usize]
+    }
+
+    pub(super) fn instance(&self, id: InstanceId) -> &ProviderInstance {
+        &self.instances[id.0 as usize]
+    }
+
+    pub(super) fn instance_mut(&mut self, id: InstanceId) -> &mut ProviderInstance {
+        &mut self.instances[id.0 as usize]
+    }
+
+    pub(super) fn resource_at(&self, node: Node) -> Option<ResourceId> {
+        self.resource_ids.get(&node).copied()
+    }
+
+    pub(super) fn instance_at(&self, node: Node) -> Option<InstanceId> {
+        self.instance_ids.get(&node).copied()
+    }
+
+    /// The resources that are nested directly in another.
+    pub(super) fn nested(&self, id: ResourceId) -> &[ResourceId] {
+        self.nested.get(&id).map_or(&[], Vec::as_slice)
+    }
+
+    pub(super) fn schema(&self, resource: &Resource) -> Option<&ResourceSchema> {
+        let schema = &self.instance(resource.instance).schema;
+        if resource.is_action { schema.actions.get(&*resource.type_name) } else { schema.get(resource.kind, &resource.type_name) }
+    }
+
+    pub(super) fn addresses(&self, ids: &[ResourceId]) -> Dependencies {
+        ids.iter().map(|id| self.resource(*id).address.clone()).collect()
+    }
+
+    /// The resource that a node is, or is an alias of.
+    pub(super) fn resolve(&self, session: &Session, node: Node) -> Option<ResourceId> {
+        self.resource_at(node).or_else(|| self.resource_at(self.follow_aliases(session, node)?))
+    }
+
+    /// The original of a node at or below an alias. An attribute that is not set resolves to its owner.
+    pub(super) fn follow_aliases(&self, session: &Session, mut node: Node) -> Option<Node> {
+        for _ in 0..MAXIMUM_ALIASES {
+            let Some((alias, target)) = nodes::ancestors(session, node).find_map(|ancestor| self.aliases.get_key_value(&ancestor)) else {
+                return Some(nodes::resolve_default(session, node));
+            };
+            let mut path = nodes::relative_path(session, *alias, node).into_iter();
+            node = std::iter::successors(Some(*target), |node| nodes::member(session, *node, path.next()?)).last()?;
+        }
+        None
+    }
+
+    /// Every resource at or below a node, following aliases.
+    pub(super) fn resources_below(&self, evaluator: &Evaluator, node: Node) -> Dependencies {
+        let (mut found, mut seen, mut stack) = (Vec::new(), Set::default(), vec![node]);
+        while let Some(node) = stack.pop() {
+            if !seen.insert(node) {
+                continue;
+            }
+            if let Some(id) = self.resource_at(node) {
+                found.push(id);
+                stack.extend(self.nested(id).iter().map(|nested| self.resource(*nested).node));
+            } else if let Some(target) = self.aliases.get(&node) {
+                stack.push(*target);
+            } else if matches!(HostKind::of(&evaluator.session, node), None | Some(HostKind::Body(_))) {
+                stack.extend(evaluator.children(node).map(|(_, child)| child));
+            }
+        }
+        self.addresses(&found)
     }
 }

@@ -108,7 +108,10 @@ fn one(reader: &mut Reader, directory: &Path, name: &str, kind: Option<&str>) ->
     match read.map_err(|diagnostics| diagnostics.into_iter().map(|diagnostic| diagnostic.summary).collect::<Vec<_>>().join("; "))?.as_mut_slice() {
         [] => Err(format!("{name:?} holds no value")),
         [value] => Ok(value.clone()),
-        more => Err(format!("{name:?} holds {} values, and only one can be embedded", more.len())),
+        more => Err(format!(
+            "{name:?} holds {} values, and only one can be embedded: embed it with type=text, and decode that with yaml.UnmarshalStream or json.UnmarshalStream",
+            more.len()
+        )),
     }
 }
 

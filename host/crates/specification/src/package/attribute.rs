@@ -8,7 +8,7 @@ use pravo_model::schema::{Attribute, AttributeKind, Block, NestedBlock, Nesting}
 use pravo_model::{Name, Type};
 
 use super::writer::{Writer, label};
-use crate::place::is_singleton;
+use crate::schema::path::is_singleton;
 
 /// How deep nested structs are written out; below it, anything goes and the provider judges. Real schemas stay below 30.
 const MAXIMUM_DEPTH: usize = 60;

@@ -5,8 +5,8 @@ use pravo_model::schema::Block;
 use pravo_model::{Address, Value};
 
 use super::writer::{Writer, label};
-use crate::answer::unwrap_singletons;
-use crate::place::{Fields, Level};
+use crate::schema::answer::unwrap_singletons;
+use crate::schema::path::{Fields, Level};
 
 /// An object to write a resource for.
 #[derive(Clone, Copy, Debug)]

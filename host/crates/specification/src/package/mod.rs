@@ -11,6 +11,7 @@ mod builtin;
 mod import;
 mod provider;
 mod selection;
+pub(crate) mod value;
 pub(crate) mod writer;
 
 pub use builtin::{META, POLICY, SETTINGS, builtin};

@@ -2,40 +2,35 @@
 
 use std::collections::HashSet;
 
+use pravo_cue::session::{Answer, Marks, Shape, Want};
 use pravo_diag::Diagnostic;
 
-use crate::evaluation::{Evaluator, Label, Reply, State};
+use crate::evaluator::Evaluator;
+use crate::nodes;
 
 /// Every violation: conflicts, `error(…)`, and what cannot be decided before the apply.
-pub(super) fn violations(evaluation: &mut Evaluator) -> Vec<Diagnostic> {
-    if let Err(error) = settle(evaluation) {
-        return vec![error];
+pub(super) fn violations(evaluator: &mut Evaluator) -> Vec<Diagnostic> {
+    if let Err(errors) = evaluate_all(evaluator) {
+        return errors;
     }
-    let mut found = Vec::new();
-    let mut open = vec![evaluation.root()];
-    let mut seen = HashSet::new();
-    while let Some(node) = open.pop() {
+    let session = &evaluator.session;
+    let (mut found, mut seen, mut stack) = (Vec::new(), HashSet::new(), vec![session.root()]);
+    while let Some(node) = stack.pop() {
         if !seen.insert(node) {
             continue;
         }
-        for opening in evaluation.openings(node) {
-            let summary = format!("{} cannot be decided before apply: a guard needs a value that is not known yet", name(evaluation.path(node)));
-            found.push(Diagnostic::error("policy.undecided", summary).at(opening.at, "").with_path(evaluation.path(node)));
+        for comprehension in session.open_comprehensions(node) {
+            let summary = format!("{} cannot be decided before apply: a guard needs a value that is not known yet", name(session.path(node)));
+            found.push(Diagnostic::error("policy.undecided", summary).at(comprehension.at, "").with_path(session.path(node)));
         }
-        let children = evaluation.children(node).into_iter().filter(|(label, _)| matches!(label, Label::Segment(_)));
-        let children: Vec<_> = children.map(|(_, node)| node).collect();
-        let state = evaluation.state(node);
-        let is_open = (matches!(state, State::Unknown) && evaluation.is_constrained(node)) || evaluation.is_provisional(node);
-        match state {
-            State::Failed { last: true } => found.extend(failures(evaluation, node)),
-            _ if is_open => {
-                let path = evaluation.path(node);
-                let diagnostic = Diagnostic::error("policy.undecided", format!("{path} cannot be decided before apply")).with_path(path);
-                found.push(diagnostic.at_known(evaluation.span(node)));
-            }
-            _ => {}
+        if nodes::is_final_error(session, node) {
+            found.extend(failures(evaluator, node));
+        } else if matches!(session.shape(node), Shape::Pending(_)) && session.is_constrained(node) || session.is_provisional(node) {
+            let path = session.path(node);
+            let diagnostic = Diagnostic::error("policy.undecided", format!("{path} cannot be decided before apply")).with_path(path);
+            found.push(diagnostic.at_known(evaluator.span(node)));
         }
-        open.extend(children.into_iter().rev());
+        stack.extend(evaluator.children(node).rev().map(|(_, child)| child));
     }
     found.dedup();
     found
@@ -45,31 +40,23 @@ fn name(path: String) -> String {
     if path.is_empty() { "the policy".to_owned() } else { path }
 }
 
-/// Evaluates everything. Nothing is known before the apply but what the plan says.
-fn settle(evaluation: &mut Evaluator) -> Result<(), Diagnostic> {
-    let mut wanted = HashSet::new();
-    let mut open = vec![evaluation.root()];
-    loop {
-        while let Some(node) = open.pop() {
-            if wanted.insert(node) {
-                evaluation.want(node, true);
-            }
+/// Evaluates all regular and hidden fields, and answers every question with "unknown".
+fn evaluate_all(evaluator: &mut Evaluator) -> Result<(), Vec<Diagnostic>> {
+    let (mut wanted, mut new) = (HashSet::new(), vec![evaluator.session.root()]);
+    while !new.is_empty() {
+        evaluator.evaluate(new.into_iter().rev().filter(|node| wanted.insert(*node)), Want::Final)?;
+        for question in evaluator.session.open_asks() {
+            evaluator.session.answer(question, Answer::Unknown, Marks::default());
         }
-        evaluation.run()?;
-        for ask in evaluation.new_asks() {
-            evaluation.answer(ask, Reply { value: None, sensitive: false, ephemeral: false });
-        }
-        evaluation.run()?;
-        let children = wanted.iter().flat_map(|node| evaluation.children(*node));
-        open.extend(children.filter(|(label, node)| matches!(label, Label::Segment(_)) && !wanted.contains(node)).map(|(_, node)| node));
-        if open.is_empty() {
-            return Ok(());
-        }
+        evaluator.run()?;
+        new = wanted.iter().flat_map(|node| evaluator.children(*node)).map(|(_, child)| child).filter(|child| !wanted.contains(child)).collect();
     }
+    Ok(())
 }
 
-fn failures(evaluation: &Evaluator, node: pravo_cue::Node) -> Vec<Diagnostic> {
-    let hidden = evaluation.trace(node).all_marks().sensitive;
+fn failures(evaluator: &Evaluator, node: pravo_cue::Node) -> Vec<Diagnostic> {
+    let trace = evaluator.session.trace(node);
+    let hidden = trace.marks.with(trace.guard_marks).sensitive;
     let violation = |failure: Diagnostic| {
         let failure = Diagnostic { code: "policy.violation".to_owned(), ..failure };
         if !hidden {
@@ -79,5 +66,5 @@ fn failures(evaluation: &Evaluator, node: pravo_cue::Node) -> Vec<Diagnostic> {
         let summary = format!("{} is refused; what it says is hidden, for it was made from a (sensitive value)", name(failure.path.clone()));
         Diagnostic { summary, detail: String::new(), ..failure }
     };
-    evaluation.failures(node).into_iter().map(violation).collect()
+    evaluator.errors(node).into_iter().map(violation).collect()
 }

@@ -8,8 +8,6 @@ mod judge;
 mod tests;
 mod text;
 
-pub(crate) use text::write_value;
-
 use std::path::Path;
 use std::sync::Arc;
 
@@ -18,9 +16,9 @@ use pravo_model::plan::PlanDocument;
 use pravo_model::policy::Policy;
 
 use crate::Rejected;
+use crate::evaluator::Evaluator;
+use crate::imports::policy_imports;
 use crate::load::{Package, Reader, Tags};
-use crate::root::packages_of;
-use crate::session::Evaluator;
 
 /// A policy that was read.
 struct Loaded {
@@ -38,7 +36,7 @@ pub fn load(path: &Path) -> Result<Box<dyn Policy>, Rejected> {
     let mut reader = Reader::new(directory, Tags::default())?;
     let read = |reader: &mut Reader| -> Result<(Package, Vec<Package>), Vec<Diagnostic>> {
         let package = if path.is_dir() { reader.root()? } else { reader.single(path)? };
-        let imported = packages_of(reader, &package)?;
+        let imported = policy_imports(reader, &package)?;
         Ok((package, imported))
     };
     match read(&mut reader) {
@@ -59,7 +57,9 @@ impl Policy for Loaded {
         let mut package = self.package.clone();
         Arc::make_mut(&mut package.files).push(parsed.file);
         match Evaluator::new(&package, None, self.imported.clone(), &mut sources, &pravo_cue::session::Limits::default()) {
-            Ok(mut evaluator) => judge::violations(&mut evaluator).into_iter().map(|violation| own_places(violation, &self.sources)).collect(),
+            Ok(mut evaluator) => {
+                judge::violations(&mut evaluator).into_iter().map(|violation| without_plan_labels(violation, &self.sources)).collect()
+            }
             Err(errors) => errors,
         }
     }
@@ -69,8 +69,8 @@ impl Policy for Loaded {
     }
 }
 
-/// Places in the plan's text mean nothing to anybody: only those in the policy are kept.
-fn own_places(mut violation: Diagnostic, sources: &SourceMap) -> Diagnostic {
+/// The plan's text is generated, so only positions in the policy are kept.
+fn without_plan_labels(mut violation: Diagnostic, sources: &SourceMap) -> Diagnostic {
     violation.labels.retain(|label| sources.get(label.span.file).is_some());
     violation
 }

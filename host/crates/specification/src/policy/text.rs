@@ -3,11 +3,12 @@
 use std::fmt::Write as _;
 
 use pravo_cue::session::quote;
+use pravo_model::Path;
 use pravo_model::plan::{Invocation, PlanDocument, ResourceChange};
-use pravo_model::{Path, PathStep, Value};
 use serde::Serialize;
 
 use crate::package::POLICY;
+use crate::package::value::{mark, write_value};
 
 /// The text of a file of the policy's package that holds the plan.
 pub(super) fn plan_text(package: &str, plan: &PlanDocument) -> String {
@@ -78,53 +79,10 @@ fn invocations(out: &mut String, invocations: &[Invocation]) {
     out.push_str("\t]\n");
 }
 
-/// The attribute of the field at a path. Only fields take one, so a marked element marks its list.
-fn mark(path: &Path, sensitive: &[Path]) -> &'static str {
-    let is_here = |marked: &Path| {
-        let Some((above, below)) = marked.steps().split_at_checked(path.steps().len()) else { return false };
-        let is_element = matches!(below.first(), Some(PathStep::Element(_))) || below.iter().all(|step| matches!(step, PathStep::Index(_)));
-        // A value does not tell attributes from keys; the texts of their paths are equal.
-        is_element && Path(above.to_vec()).to_string() == path.to_string()
-    };
-    if sensitive.iter().any(is_here) { " @mark(sensitive)" } else { "" }
-}
-
-pub(crate) fn write_value(out: &mut String, value: &Value, path: &mut Path, sensitive: &[Path]) {
-    match value {
-        Value::Null => out.push_str("null"),
-        Value::Unknown => out.push_str("pravo_policy.#Unknown.value"),
-        Value::Bool(truth) => out.push_str(if *truth { "true" } else { "false" }),
-        Value::Number(number) => out.push_str(&number.to_string()),
-        Value::String(text) => out.push_str(&quote(text)),
-        Value::List(elements) => {
-            out.push('[');
-            for (index, element) in elements.iter().enumerate() {
-                out.push_str(if index > 0 { ", " } else { "" });
-                path.0.push(PathStep::Index(index as u64));
-                write_value(out, element, path, sensitive);
-                path.0.pop();
-            }
-            out.push(']');
-        }
-        Value::Map(entries) => {
-            out.push('{');
-            for (index, (key, entry)) in entries.iter().enumerate() {
-                out.push_str(if index > 0 { ", " } else { "" });
-
-                let _ = write!(out, "{}: ", quote(key));
-                path.0.push(PathStep::Attribute(key.clone()));
-                write_value(out, entry, path, sensitive);
-                out.push_str(mark(path, sensitive));
-                path.0.pop();
-            }
-            out.push('}');
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use pravo_model::Value;
     use pravo_model::plan::{Action, Reason, Summary};
     use pravo_model::specification::Kind;
 

@@ -4,28 +4,26 @@ use std::time::Duration;
 
 use pravo_model::settings::{Bucket, KeySource, Location, StateSettings};
 
-use super::{Part, Reader, below, name};
-use crate::raw::Raw;
-
-type Fields = [(String, Raw)];
+use super::reader::{Reader, below, name};
+use crate::tree::{Data, Field, Tree};
 
 impl Reader<'_> {
-    pub(super) fn state(&mut self, path: &[&str], raw: &Raw) -> StateSettings {
+    pub(super) fn state(&mut self, path: &[&str], tree: &Tree) -> StateSettings {
         let mut state = StateSettings::default();
         let mut stores = Vec::new();
-        for (field, raw) in self.fields(path, raw, &["redb", "s3", "gcs", "azure", "postgres", "lease", "timeout", "encryption"]) {
+        for (field, tree) in self.fields(path, tree, &["redb", "s3", "gcs", "azure", "postgres", "lease", "timeout", "encryption"]) {
             let at = below(path, field);
             match field.as_str() {
-                "lease" => state.lease = self.duration(&at, raw).unwrap_or(state.lease),
-                "timeout" => state.timeout = self.duration(&at, raw).unwrap_or(state.timeout),
-                "encryption" => state.keys = self.keys(&at, raw),
+                "lease" => state.lease = self.duration(&at, tree).unwrap_or(state.lease),
+                "timeout" => state.timeout = self.duration(&at, tree).unwrap_or(state.timeout),
+                "encryption" => state.keys = self.keys(&at, tree),
                 // `#Settings` gives the default file also to those who name another store.
-                store => stores.extend(self.location(&at, store, raw).filter(|location| *location != state.location).map(|found| (store, found))),
+                store => stores.extend(self.location(&at, store, tree).filter(|location| *location != state.location).map(|found| (store, found))),
             }
         }
         if let [(one, _), (other, _), ..] = stores.as_slice() {
             let help = "name one; pravo state move-to takes a state from one store to another";
-            self.error_at(Part::Label, &below(path, other), format!("{} names two stores, {one} and {other}", name(path)), help.to_owned());
+            self.error_at_label(&below(path, other), format!("{} names two stores, {one} and {other}", name(path)), help.to_owned());
         }
         if let Some((_, location)) = stores.pop() {
             state.location = location;
@@ -33,25 +31,25 @@ impl Reader<'_> {
         state
     }
 
-    fn location(&mut self, path: &[&str], store: &str, raw: &Raw) -> Option<Location> {
+    fn location(&mut self, path: &[&str], store: &str, tree: &Tree) -> Option<Location> {
         match store {
             "redb" => {
-                let fields = self.fields(path, raw, &["path"]);
+                let fields = self.fields(path, tree, &["path"]);
                 self.optional(path, fields, "path").map(Location::File)
             }
-            "s3" => self.bucket(path, raw, "bucket", &["region", "profile"]).map(Location::S3),
-            "gcs" => self.bucket(path, raw, "bucket", &[]).map(Location::Gcs),
-            "azure" => self.bucket(path, raw, "container", &["account"]).map(Location::Azure),
+            "s3" => self.bucket(path, tree, "bucket", &["region", "profile"]).map(Location::S3),
+            "gcs" => self.bucket(path, tree, "bucket", &[]).map(Location::Gcs),
+            "azure" => self.bucket(path, tree, "container", &["account"]).map(Location::Azure),
             "postgres" => {
-                let fields = self.fields(path, raw, &["url", "name"]);
+                let fields = self.fields(path, tree, &["url", "name"]);
                 Some(Location::Postgres { url: self.optional(path, fields, "url"), name: self.required(path, fields, "name")? })
             }
             _ => None,
         }
     }
 
-    fn bucket(&mut self, path: &[&str], raw: &Raw, container: &str, more: &[&str]) -> Option<Bucket> {
-        let fields = self.fields(path, raw, &[&[container, "key", "endpoint"], more].concat());
+    fn bucket(&mut self, path: &[&str], tree: &Tree, container: &str, more: &[&str]) -> Option<Bucket> {
+        let fields = self.fields(path, tree, &[&[container, "key", "endpoint"], more].concat());
         let mut bucket = Bucket::default();
         bucket.name = self.required(path, fields, container)?;
         bucket.key = self.required(path, fields, "key")?;
@@ -60,10 +58,12 @@ impl Reader<'_> {
         Some(bucket)
     }
 
-    fn keys(&mut self, path: &[&str], raw: &Raw) -> Vec<KeySource> {
+    fn keys(&mut self, path: &[&str], tree: &Tree) -> Vec<KeySource> {
         let at = below(path, "keys");
-        match self.fields(path, raw, &["keys"]).iter().find(|(field, _)| field == "keys") {
-            Some((_, Raw::List(keys))) if (1..=16).contains(&keys.len()) => keys.iter().filter_map(|key| self.key(&at, key)).collect(),
+        match self.fields(path, tree, &["keys"]).iter().find(|(field, _)| field == "keys") {
+            Some((_, Tree { data: Data::List(keys), .. })) if (1..=16).contains(&keys.len()) => {
+                keys.iter().filter_map(|key| self.key(&at, key)).collect()
+            }
             _ => {
                 let help = r#"for example: encryption: keys: [{passphrase_env: "STATE_PASSPHRASE"}]"#;
                 self.error(&at, format!("{} is a list of 1 to 16 keys", name(&at)), help.to_owned());
@@ -72,22 +72,22 @@ impl Reader<'_> {
         }
     }
 
-    fn key(&mut self, path: &[&str], raw: &Raw) -> Option<KeySource> {
-        let [(field, raw)] = self.fields(path, raw, &["passphrase_env", "file", "command"]) else {
+    fn key(&mut self, path: &[&str], tree: &Tree) -> Option<KeySource> {
+        let [(field, tree)] = self.fields(path, tree, &["passphrase_env", "file", "command"]) else {
             self.error(path, format!("each of {} has one field: passphrase_env, file or command", name(path)), String::new());
             return None;
         };
         let at = below(path, field);
         match field.as_str() {
-            "passphrase_env" => self.text(&at, raw).map(KeySource::Passphrase),
-            "file" => self.text(&at, raw).map(KeySource::File),
-            "command" => Some(KeySource::Command(self.texts(&at, raw))),
+            "passphrase_env" => self.text(&at, tree).map(KeySource::Passphrase),
+            "file" => self.text(&at, tree).map(KeySource::File),
+            "command" => Some(KeySource::Command(self.texts(&at, tree))),
             _ => None,
         }
     }
 
-    fn duration(&mut self, path: &[&str], raw: &Raw) -> Option<Duration> {
-        let text = self.text(path, raw)?;
+    fn duration(&mut self, path: &[&str], tree: &Tree) -> Option<Duration> {
+        let text = self.text(path, tree)?;
         let duration = humantime::parse_duration(&text).ok().filter(|duration| (1..=86_400).contains(&duration.as_secs()));
         if duration.is_none() {
             self.error(path, format!("{} is a time from \"1s\" to \"24h\", not {text:?}", name(path)), String::new());
@@ -95,14 +95,14 @@ impl Reader<'_> {
         duration
     }
 
-    fn optional(&mut self, path: &[&str], fields: &Fields, wanted: &str) -> Option<String> {
-        let (_, raw) = fields.iter().find(|(field, _)| field == wanted)?;
-        self.text(&below(path, wanted), raw)
+    fn optional(&mut self, path: &[&str], fields: &[Field], wanted: &str) -> Option<String> {
+        let (_, tree) = fields.iter().find(|(field, _)| field == wanted)?;
+        self.text(&below(path, wanted), tree)
     }
 
-    fn required(&mut self, path: &[&str], fields: &Fields, wanted: &str) -> Option<String> {
+    fn required(&mut self, path: &[&str], fields: &[Field], wanted: &str) -> Option<String> {
         if fields.iter().all(|(field, _)| field != wanted) {
-            self.error_at(Part::Label, path, format!("{} needs the field {wanted}", name(path)), String::new());
+            self.error_at_label(path, format!("{} needs the field {wanted}", name(path)), String::new());
         }
         self.optional(path, fields, wanted)
     }

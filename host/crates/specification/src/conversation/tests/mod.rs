@@ -18,7 +18,7 @@ use crate::{Options, Root};
 
 /// What a conversation gave.
 #[derive(Default)]
-struct Told {
+struct Transcript {
     bodies: BTreeMap<String, Body>,
     instances: BTreeMap<String, Instance>,
     groups: Vec<String>,
@@ -66,8 +66,8 @@ fn open(text: &str) -> Result<Box<dyn Specification>, String> {
     root.start(&schemas).map_err(rejected)
 }
 
-fn drive(specification: &mut dyn Specification, answers: Answers<'_>) -> Result<Told, String> {
-    let mut told = Told::default();
+fn drive(specification: &mut dyn Specification, answers: Answers<'_>) -> Result<Transcript, String> {
+    let mut told = Transcript::default();
     let mut open = Vec::new();
     for _ in 0..1_000 {
         let progress = match specification.advance() {
@@ -111,7 +111,7 @@ fn drive(specification: &mut dyn Specification, answers: Answers<'_>) -> Result<
     panic!("the conversation does not end")
 }
 
-fn tell(text: &str, answers: Answers<'_>) -> Told {
+fn tell(text: &str, answers: Answers<'_>) -> Transcript {
     let mut specification = open(text).unwrap_or_else(|error| panic!("{error}"));
     drive(&mut *specification, answers).unwrap_or_else(|error| panic!("{error}"))
 }
@@ -130,7 +130,7 @@ fn check_refused(text: &str, answers: Answers<'_>, expected: &[&str]) {
     }
 }
 
-impl Told {
+impl Transcript {
     fn body(&self, address: &str) -> &Body {
         self.bodies.get(address).unwrap_or_else(|| panic!("{address} is not among {:?}", self.bodies.keys()))
     }

@@ -174,5 +174,5 @@ fn a_path_leads_to_the_value_or_the_closest_around_it() {
 fn bytes_are_base64_in_an_attribute_of_any_type() {
     let told = tell("s: $cloud.#Resource.cloud_server & {name: \"s\", any: data: ['hi']}", &no_answer);
     assert_eq!(*told.body("s").config.attribute("any"), Value::object([("data", Value::List(vec!["aGk=".into()]))]));
-    check_refused("s: $cloud.#Resource.cloud_server & {name: 'hi'}", &no_answer, &["bytes"]);
+    check_refused("s: $cloud.#Resource.cloud_server & {name: 'hi'}", &no_answer, &["conflicting values 'hi' and string"]);
 }

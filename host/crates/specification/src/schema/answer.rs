@@ -1,9 +1,8 @@
 //! Translates a provider's value to what CUE reads: singleton blocks become structs, and a path into a set finds its element.
 
-use pravo_model::Value;
+use pravo_model::{Path, PathStep, Value};
 
-use crate::place::Level;
-use crate::raw::{Raw, RawStep};
+use super::path::Level;
 
 /// Several elements of a set fit the configured one equally well, and differ in what is read.
 #[derive(Debug)]
@@ -27,14 +26,14 @@ pub(crate) fn unwrap_singletons(level: Level<'_>, value: Value) -> Value {
 }
 
 /// The part of `value` at a path. An index into a set counts in the order of `configured`, which is what the specification says of `value`.
-pub(crate) fn select(level: Level<'_>, value: &Value, configured: &Raw, path: &[RawStep]) -> Result<Value, Ambiguous> {
+pub(crate) fn select(level: Level<'_>, value: &Value, configured: &Value, path: &[PathStep]) -> Result<Value, Ambiguous> {
     let Some((step, rest)) = path.split_first() else { return Ok(value.clone()) };
-    let (inner, configured) = (level.step(step), configured.get(step));
+    let (inner, configured) = (level.step(step), configured.get(&Path(vec![step.clone()])).unwrap_or(&Value::Null));
     match (value, step) {
         (Value::Unknown, _) => Ok(Value::Unknown),
-        (_, RawStep::Field(name)) => select(inner, value.attribute(name), configured, rest),
-        (Value::List(elements), RawStep::Index(_)) if level.is_set() => {
-            if configured.first_unknown().is_some() {
+        (_, PathStep::Attribute(name)) => select(inner, value.attribute(name), configured, rest),
+        (Value::List(elements), PathStep::Index(_)) if level.is_set() => {
+            if !configured.is_wholly_known() {
                 return Ok(Value::Unknown);
             }
             let distances: Vec<Distance> = elements.iter().map(|element| distance(inner, configured, element)).collect();
@@ -48,7 +47,7 @@ pub(crate) fn select(level: Level<'_>, value: &Value, configured: &Raw, path: &[
                 _ => Ok(Value::Unknown),
             }
         }
-        (Value::List(elements), RawStep::Index(index)) => select(inner, elements.get(*index).unwrap_or(&Value::Null), configured, rest),
+        (Value::List(elements), PathStep::Index(index)) => select(inner, elements.get(*index as usize).unwrap_or(&Value::Null), configured, rest),
         _ => Ok(Value::Null),
     }
 }
@@ -68,23 +67,23 @@ impl std::iter::Sum for Distance {
     }
 }
 
-fn distance(level: Level<'_>, configured: &Raw, value: &Value) -> Distance {
+fn distance(level: Level<'_>, configured: &Value, value: &Value) -> Distance {
     let changed = |changed| Distance { changed, added: 0 };
     match (configured, value) {
-        (Raw::Null, value) => Distance { changed: 0, added: usize::from(!value.is_zero()) },
-        (Raw::Struct(fields), Value::Map(entries)) => {
+        (Value::Null, value) => Distance { changed: 0, added: usize::from(!value.is_zero()) },
+        (Value::Map(fields), Value::Map(entries)) => {
             let is_computed = |name: &str| level.attribute(name).is_some_and(|attribute| attribute.computed);
-            let unset = entries.iter().filter(|(name, _)| !is_computed(name) && fields.iter().all(|(field, _)| field != name.as_str()));
-            let set = fields.iter().map(|(name, raw)| distance(level.field(name), raw, value.attribute(name)));
-            set.chain(unset.map(|(_, value)| distance(level, &Raw::Null, value))).sum()
+            let unset = entries.iter().filter(|(name, _)| !is_computed(name) && !fields.contains_key(name.as_str()));
+            let set = fields.iter().map(|(name, configured)| distance(level.field(name), configured, value.attribute(name)));
+            set.chain(unset.map(|(_, value)| distance(level, &Value::Null, value))).sum()
         }
-        (Raw::List(written), Value::List(elements)) => {
-            let each = written.iter().enumerate().filter_map(|(index, raw)| {
+        (Value::List(written), Value::List(elements)) => {
+            let each = written.iter().enumerate().filter_map(|(index, configured)| {
                 let candidates = if level.is_set() { elements.as_slice() } else { elements.get(index..=index)? };
-                candidates.iter().map(|element| distance(level.element(index), raw, element)).min()
+                candidates.iter().map(|element| distance(level.element(index), configured, element)).min()
             });
             each.chain([changed(written.len().abs_diff(elements.len()))]).sum()
         }
-        (raw, value) => changed(usize::from(raw.clone().into_value() != *value)),
+        (configured, value) => changed(usize::from(configured != value)),
     }
 }

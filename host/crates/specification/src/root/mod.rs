@@ -1,28 +1,29 @@
 //! A root: the package of a directory with all that it imports, read and parsed but not evaluated.
 
-mod others;
+mod published;
 
 use std::cell::LazyCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use pravo_cue::session::Limits;
-use pravo_cue::syntax::ast::File;
-use pravo_cue::syntax::{Options as ParseOptions, Parsed, parse_file, read_expression};
-use pravo_diag::{Diagnostic, SourceMap, Span};
+use pravo_cue::syntax::read_expression;
+use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::provider::ProviderFailure;
 use pravo_model::schema::ProviderSchema;
-use pravo_model::settings::RootSettings;
-use pravo_model::specification::{Settings, Specification};
+use pravo_model::settings::{RootSettings, StateSettings};
+use pravo_model::specification::{Output, Settings, Specification};
 
+use self::published::Published;
 use crate::Rejected;
-use crate::conversation::{Conversation, Start};
+use crate::conversation::{Conversation, RootInfo};
+use crate::evaluator::Evaluator;
+use crate::imports::{Imports, parse_generated, without_qualifier};
 use crate::literals;
 use crate::load::{Package, Reader, Tags};
-use crate::package::{POLICY, Selection, builtin, package_name, provider_package};
+use crate::package::{Selection, builtin, provider_package};
 use crate::requirements::{PROVIDERS, ProviderRequirement, requirements};
-use crate::session::Evaluator;
 use crate::settings::settings;
 
 /// How a root is read and evaluated.
@@ -44,86 +45,18 @@ pub struct Root {
     imports: Imports,
     requirements: Vec<ProviderRequirement>,
     limits: Limits,
-    /// The root and what it imports, nothing that is generated.
+    /// The root and its imports, without generated packages.
     own: Arc<Vec<Package>>,
-    others: others::Others,
-    /// The evaluation that told the settings: the first conversation goes on with it.
-    begun: Mutex<Option<Evaluated>>,
+    published: Published,
+    /// The evaluation that gave the settings; the first conversation continues it.
+    started: Mutex<Option<Started>>,
 }
 
 /// An evaluation that has got as far as the settings.
-type Evaluated = ((Settings, RootSettings), Evaluator, SourceMap);
-
-/// What is imported.
-#[derive(Default)]
-struct Imports {
-    /// Packages by import path, provider packages and those of pravo's own left out.
-    packages: BTreeMap<String, Package>,
-    /// Every import path that is used, with the first place.
-    paths: BTreeMap<String, Span>,
-}
-
-impl Imports {
-    /// Reads everything that a package imports.
-    fn read(reader: &mut Reader, root: &Package) -> Result<Self, Vec<Diagnostic>> {
-        let mut imports = Self::default();
-        let mut open = imports_of(&root.files);
-        let mut errors = Vec::new();
-        while let Some((path, at)) = open.pop() {
-            if imports.paths.insert(path.clone(), at).is_some() || is_standard(&path) || path.starts_with(PROVIDERS) || builtin(bare(&path)).is_some()
-            {
-                continue;
-            }
-            match reader.import(&path, at) {
-                Ok(package) => {
-                    open.extend(imports_of(&package.files));
-                    imports.packages.insert(path, package);
-                }
-                Err(more) => errors.extend(more),
-            }
-        }
-        if errors.is_empty() { Ok(imports) } else { Err(errors) }
-    }
-}
-
-/// An import path without the name behind the colon.
-fn bare(path: &str) -> &str {
-    path.split_once(':').map_or(path, |(path, _)| path)
-}
-
-/// Everything that a package imports and that needs no provider; the policy package is always among it.
-pub(crate) fn packages_of(reader: &mut Reader, package: &Package) -> Result<Vec<Package>, Vec<Diagnostic>> {
-    let mut imports = Imports::read(reader, package)?;
-    let nowhere = Span::new(pravo_diag::FileId(u32::MAX), 0, 0);
-    imports.paths.entry(POLICY.to_owned()).or_insert(nowhere);
-    let mut packages: Vec<Package> = imports.packages.into_values().collect();
-    for path in imports.paths.keys() {
-        if let Some(text) = builtin(bare(path)) {
-            packages.push(made(reader.sources_mut(), path, text.to_owned())?);
-        }
-    }
-    Ok(packages)
-}
-
-/// A package from a text that was made.
-fn made(sources: &mut SourceMap, path: &str, text: String) -> Result<Package, Vec<Diagnostic>> {
-    let id = sources.add(format!("{}.cue", bare(path)), text);
-    let Parsed { file, diagnostics } = parse_file(sources, id, &ParseOptions::default());
-    if diagnostics.iter().any(Diagnostic::is_error) {
-        return Err(diagnostics);
-    }
-    Ok(Package { import_path: path.to_owned(), name: package_name(bare(path)), files: vec![file].into() })
-}
-
-/// Every import path of the files, with where it stands.
-fn imports_of(files: &[File]) -> Vec<(String, Span)> {
-    let specs = files.iter().flat_map(File::imports);
-    specs.filter_map(|spec| Some((literals::decode(&spec.path.text)?, spec.path.span))).collect()
-}
-
-/// Whether the evaluator has the package itself: the first segment of a path of a module has a dot, and `tool` packages are the reader's.
-fn is_standard(path: &str) -> bool {
-    !path.split('/').next().unwrap_or(path).contains('.') && !path.starts_with("tool/")
+struct Started {
+    evaluator: Evaluator,
+    sources: SourceMap,
+    settings: (Settings, RootSettings),
 }
 
 impl Root {
@@ -154,7 +87,16 @@ impl Root {
         match Self::read(&mut reader, &root) {
             Ok((imports, requirements)) => {
                 let own = Arc::new(std::iter::once(&root).chain(imports.packages.values()).cloned().collect());
-                Ok(Self { reader, root, imports, requirements, limits: options.limits, own, others: Default::default(), begun: Mutex::default() })
+                Ok(Self {
+                    reader,
+                    root,
+                    imports,
+                    requirements,
+                    limits: options.limits,
+                    own,
+                    published: Default::default(),
+                    started: Mutex::default(),
+                })
             }
             Err(diagnostics) => Err(Rejected { diagnostics, sources: reader.sources().clone() }),
         }
@@ -164,6 +106,27 @@ impl Root {
         let imports = Imports::read(reader, root)?;
         let requirements = requirements(std::iter::once(root).chain(imports.packages.values()).map(|package| package.files.as_slice()))?;
         Ok((imports, requirements))
+    }
+
+    /// Unifies `$roots.NAME` with what that root publishes, and makes it an input of plans.
+    ///
+    /// # Errors
+    /// Where the values are nested more deeply than CUE allows.
+    pub fn read_root(&mut self, name: &str, published: &Output) -> Result<(), Rejected> {
+        self.started = Mutex::default();
+        let added = self.published.add(&mut self.root, self.reader.sources_mut(), name, published);
+        added.map_err(|diagnostics| Rejected { diagnostics, sources: self.sources().clone() })
+    }
+
+    /// Reads what could stand in `$settings.state` from a text.
+    ///
+    /// # Errors
+    /// What is wrong with it.
+    pub fn state_settings(directory: &Path, text: &str) -> Result<StateSettings, Rejected> {
+        let mut reader = Reader::new(directory, Tags::default())?;
+        let package = parse_generated(reader.sources_mut(), "argument", format!("$settings: state: {{{text}\n}}"));
+        let package = package.map_err(|diagnostics| Rejected { diagnostics, sources: reader.sources().clone() })?;
+        Ok(Self::of(reader, package, &Options::default())?.all_settings(&|_| Ok(Arc::default()))?.1.state)
     }
 
     /// The provider packages that it needs, sorted.
@@ -207,14 +170,14 @@ impl Root {
     /// Where a provider package has no schema.
     pub fn packages(&self, sources: &mut SourceMap, schemas: Schemas<'_>) -> Result<Vec<Package>, Vec<Diagnostic>> {
         let mut packages: Vec<Package> = self.imports.packages.values().cloned().collect();
-        // Read out of every word of the sources: for nothing where no provider is imported.
+        // This scans all sources, so it is skipped if no provider is imported.
         let selection = LazyCell::new(|| self.selection());
         let mut errors = Vec::new();
         for (path, at) in &self.imports.paths {
-            let text = match builtin(bare(path)) {
+            let text = match builtin(without_qualifier(path)) {
                 Some(text) => text.to_owned(),
-                None if path.starts_with(PROVIDERS) => match schemas(bare(path)) {
-                    Ok(schema) => provider_package(bare(path), &schema, &selection),
+                None if path.starts_with(PROVIDERS) => match schemas(without_qualifier(path)) {
+                    Ok(schema) => provider_package(without_qualifier(path), &schema, &selection),
                     Err(failure) => {
                         errors.push(Diagnostic::error("specification.provider", failure.message).at(*at, "").with_detail(failure.detail));
                         continue;
@@ -222,7 +185,7 @@ impl Root {
                 },
                 None => continue,
             };
-            match made(sources, path, text) {
+            match parse_generated(sources, path, text) {
                 Ok(package) => packages.push(package),
                 Err(more) => errors.extend(more),
             }
@@ -230,7 +193,7 @@ impl Root {
         if errors.is_empty() { Ok(packages) } else { Err(errors) }
     }
 
-    /// The settings. They hang on no provider, but what stands beside them may (`if pet.id == "x" {…}` at the root): where there are
+    /// The settings. They depend on no provider, but their siblings may (`if pet.id == "x" {…}` at the root): where there are
     /// no schemas yet, empty ones do for most specifications.
     ///
     /// # Errors
@@ -245,8 +208,8 @@ impl Root {
     /// Where they cannot be evaluated.
     pub fn all_settings(&self, schemas: Schemas<'_>) -> Result<(Settings, RootSettings), Rejected> {
         let evaluated = self.evaluate(schemas, None)?;
-        let settings = evaluated.0.clone();
-        *self.begun.lock().unwrap_or_else(PoisonError::into_inner) = Some(evaluated);
+        let settings = evaluated.settings.clone();
+        *self.started.lock().unwrap_or_else(PoisonError::into_inner) = Some(evaluated);
         Ok(settings)
     }
 
@@ -268,30 +231,28 @@ impl Root {
     }
 
     fn start_with(&self, schemas: Schemas<'_>, expression: Option<&str>) -> Result<Box<dyn Specification>, Rejected> {
-        let begun = self.begun.lock().unwrap_or_else(PoisonError::into_inner).take().filter(|_| expression.is_none());
-        let ((settings, _), evaluator, sources) = begun.map_or_else(|| self.evaluate(schemas, expression), Ok)?;
+        let started = self.started.lock().unwrap_or_else(PoisonError::into_inner).take().filter(|_| expression.is_none());
+        let Started { evaluator, sources, settings: (settings, _) } = started.map_or_else(|| self.evaluate(schemas, expression), Ok)?;
         let found = self.requirements.iter().filter_map(|requirement| Some((requirement.package.clone(), schemas(&requirement.package).ok()?)));
-        let start = Start {
-            sources,
-            inputs: [self.reader.inputs(), &self.others.inputs].concat(),
+        let root = RootInfo {
+            inputs: [self.reader.inputs(), &self.published.inputs].concat(),
             settings,
-            schemas: found.collect(),
             requirements: self.requirements.clone(),
             packages: Arc::clone(&self.own),
         };
-        Ok(Box::new(Conversation::new(evaluator, start)))
+        Ok(Box::new(Conversation::new(evaluator, sources, found.collect(), root)))
     }
 
-    fn evaluate(&self, schemas: Schemas<'_>, expression: Option<&str>) -> Result<Evaluated, Rejected> {
+    fn evaluate(&self, schemas: Schemas<'_>, expression: Option<&str>) -> Result<Started, Rejected> {
         let mut sources = self.reader.sources().clone();
         let result = self.packages(&mut sources, schemas).and_then(|packages| {
             let expression = expression.map(|text| read_expression(&mut sources, "expression", text)).transpose()?;
             let mut evaluator = Evaluator::new(&self.root, expression, packages, &mut sources, &self.limits)?;
             let settings = settings(&mut evaluator)?;
-            self.others.check(&mut evaluator).map(|()| (settings, evaluator))
+            self.published.check(&mut evaluator).map(|()| (settings, evaluator))
         });
         match result {
-            Ok((settings, evaluator)) => Ok((settings, evaluator, sources)),
+            Ok((settings, evaluator)) => Ok(Started { evaluator, sources, settings }),
             Err(diagnostics) => Err(Rejected { diagnostics, sources }),
         }
     }

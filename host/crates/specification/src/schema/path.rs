@@ -7,8 +7,6 @@ use std::collections::BTreeMap;
 use pravo_model::schema::{Attribute, AttributeKind, Block, NestedBlock, Nesting};
 use pravo_model::{Name, Path, PathStep, Type};
 
-use crate::raw::RawStep;
-
 /// A path below a body, in its schema.
 pub(crate) struct SchemaPath<'s> {
     /// The path in the typed value; it ends at the first set.
@@ -46,30 +44,35 @@ pub(crate) fn is_singleton(nested: &NestedBlock) -> bool {
     nested.max_items == 1 && matches!(nested.nesting, Nesting::List | Nesting::Set)
 }
 
-/// Finds out what a path below a body means.
-pub(crate) fn place<'s>(block: &'s Block, raw: &[RawStep]) -> SchemaPath<'s> {
-    let mut place = SchemaPath { path: Path::root(), level: Level::Object(Fields::Block(block)), steps: 0, write_only: false };
-    for step in raw {
-        if place.level.is_set() {
-            break;
-        }
-        if let (Level::Collection(Nesting::List, fields), RawStep::Field(_)) = (place.level, step) {
-            // A provider's configuration may give any list of one block as a struct.
-            place.level = Level::Singleton(Nesting::List, fields);
-        }
-        match (place.level, step) {
-            (_, RawStep::Index(index)) => place.path.0.push(PathStep::Index(*index as u64)),
-            (Level::Collection(..) | Level::Type(Type::Map(_)), RawStep::Field(name)) => place.path.0.push(PathStep::Key(name.into())),
-            (level, RawStep::Field(name)) => {
-                place.path.0.extend(matches!(level, Level::Singleton(..)).then_some(PathStep::Index(0)));
-                place.path.0.push(PathStep::Attribute(name.into()));
-                place.write_only |= level.attribute(name).is_some_and(|attribute| attribute.write_only);
+impl<'s> SchemaPath<'s> {
+    pub(crate) fn resolve(block: &'s Block, written: &Path) -> Self {
+        let mut resolved = Self { path: Path::root(), level: Level::Object(Fields::Block(block)), steps: 0, write_only: false };
+        for step in written.steps() {
+            if resolved.level.is_set() {
+                break;
             }
+            resolved.push(step);
         }
-        place.level = place.level.step(step);
-        place.steps += 1;
+        resolved
     }
-    place
+
+    fn push(&mut self, step: &PathStep) {
+        if let (Level::Collection(Nesting::List, fields), PathStep::Attribute(_)) = (self.level, step) {
+            // A provider's configuration may give any list of one block as a struct.
+            self.level = Level::Singleton(Nesting::List, fields);
+        }
+        match (self.level, step) {
+            (Level::Collection(..) | Level::Type(Type::Map(_)), PathStep::Attribute(name)) => self.path.0.push(PathStep::Key(name.clone())),
+            (level, PathStep::Attribute(name)) => {
+                self.path.0.extend(matches!(level, Level::Singleton(..)).then_some(PathStep::Index(0)));
+                self.path.0.push(step.clone());
+                self.write_only |= level.attribute(name).is_some_and(|attribute| attribute.write_only);
+            }
+            _ => self.path.0.push(step.clone()),
+        }
+        self.level = self.level.step(step);
+        self.steps += 1;
+    }
 }
 
 impl<'s> Level<'s> {
@@ -99,10 +102,11 @@ impl<'s> Level<'s> {
         block.blocks.get(name)
     }
 
-    pub(crate) fn step(self, step: &RawStep) -> Self {
+    pub(crate) fn step(self, step: &PathStep) -> Self {
         match step {
-            RawStep::Field(name) => self.field(name),
-            RawStep::Index(index) => self.element(*index),
+            PathStep::Attribute(name) | PathStep::Key(name) => self.field(name),
+            PathStep::Index(index) => self.element(*index as usize),
+            PathStep::Element(_) => self.element(0),
         }
     }
 
@@ -156,9 +160,9 @@ mod tests {
             ("rule.1.port", vec![name("rule")], false),
         ];
         for (text, expected, write_only) in cases {
-            let steps: Vec<RawStep> = text.split('.').map(|step| step.parse().map_or_else(|_| RawStep::Field(step.into()), RawStep::Index)).collect();
-            let place = place(&block, &steps);
-            assert_eq!((place.path, place.write_only), (Path(expected), write_only), "{text}");
+            let steps: Vec<PathStep> = text.split('.').map(|step| step.parse().map_or_else(|_| name(step), PathStep::Index)).collect();
+            let resolved = SchemaPath::resolve(&block, &Path(steps));
+            assert_eq!((resolved.path, resolved.write_only), (Path(expected), write_only), "{text}");
         }
     }
 }

@@ -1,0 +1,155 @@
+//! Makes a [`Body`] of an evaluated resource: typed attributes, meta fields, marks and references.
+
+use pravo_cue::session::NodeSet;
+use pravo_diag::Diagnostic;
+use pravo_model::schema::Block;
+use pravo_model::specification::{Body, Demand, Kind, Meta, Trigger};
+use pravo_model::{Dependencies, Path, PathStep, Value};
+
+use super::concealed::conceal_secrets;
+use super::context::Context;
+use super::questions::Questions;
+use super::registry::{Resource, ResourceId};
+use super::scan::{Scan, schema_paths};
+use crate::evaluator::Evaluator;
+use crate::meta::MetaReader;
+use crate::names::qualified;
+use crate::nodes::{self, Relation};
+use crate::schema::path::SchemaPath;
+use crate::schema::typing;
+use crate::tree::{Data, Field, Tree};
+
+/// Reads all of a body but its lists of references.
+pub(super) fn read(cx: &mut Context, questions: &Questions, id: ResourceId) -> Result<Body, Vec<Diagnostic>> {
+    let (evaluator, session, resource) = (&cx.evaluator, &cx.evaluator.session, cx.registry.resource(id));
+    let Resource { address, type_name, span, .. } = resource;
+    let Some(schema) = cx.registry.schema(resource) else {
+        return Err(vec![Diagnostic::error("specification.type", format!("{address}: there is no type {type_name}")).at(*span, "")]);
+    };
+    let (mut body, tree) = (unknown_body(resource), Tree::configured(session, resource.node));
+    if tree.is_unknown() {
+        return if cx.demand == Demand::Nothing { Ok(body) } else { Err(vec![unknown_attributes(evaluator, resource)]) };
+    }
+    check_address_marks(evaluator, resource)?;
+
+    let mut fields = without_reference_lists(tree.into_fields());
+    let scan = Scan::of_fields(session, &fields);
+    let mut errors = scan.errors(evaluator, address);
+    if cx.demand == Demand::Nothing {
+        fields.retain(|(name, field)| !name.starts_with('$') || field.find(Tree::is_unknown).is_none());
+    }
+    body.meta = MetaReader { evaluator, address, errors: &mut errors }.body(schema, &fields);
+    errors.extend(misplaced_marks(evaluator, resource, &schema.block, &scan));
+    match typing::config(&schema.block, fields) {
+        Ok(config) => body.config = config,
+        Err(mismatches) => errors.extend(mismatches.iter().map(|mismatch| mismatch.diagnostic(evaluator, address))),
+    }
+    if !errors.is_empty() {
+        return Err(errors);
+    }
+
+    conceal_secrets(&mut cx.sources, schema, &body.config);
+    let group_move = || cx.groups.move_of(resource.group?, address, &cx.registry.instance(resource.instance).address);
+    body.meta.from = body.meta.from.or_else(group_move).filter(|_| resource.kind != Kind::Ephemeral);
+    body.sensitive = sorted(schema_paths(&schema.block, &scan.sensitive));
+    body.ephemeral = sorted(schema_paths(&schema.block, &scan.ephemeral));
+    body.reads_failed = questions.any_failed(session, &scan.questions);
+    body.references = references(cx, id, scan.owners);
+    Ok(body)
+}
+
+fn unknown_body(resource: &Resource) -> Body {
+    Body {
+        address: resource.address.clone(),
+        kind: resource.kind,
+        type_name: resource.type_name.clone(),
+        instance: resource.instance,
+        config: Value::Unknown,
+        sensitive: Vec::new(),
+        ephemeral: Vec::new(),
+        meta: Meta::default(),
+        references: Dependencies::default(),
+        depends_on: Dependencies::default(),
+        reads_failed: false,
+        span: resource.span,
+    }
+}
+
+/// A struct that is the default of a disjunction still has these lists. Their values must not count as read.
+fn without_reference_lists(mut fields: Vec<Field>) -> Vec<Field> {
+    fields.retain(|(name, _)| name != "$depends_on");
+    if let Some((_, Tree { data: Data::Struct(lifecycle), .. })) = fields.iter_mut().find(|(name, _)| name == "$lifecycle") {
+        lifecycle.retain(|(name, _)| Trigger::ALL.iter().all(|trigger| trigger.name() != name));
+    }
+    fields
+}
+
+/// A resource depends on what its attributes read (`owners`), what its hidden fields read, and its nested resources.
+fn references(cx: &mut Context, id: ResourceId, mut owners: Vec<NodeSet>) -> Dependencies {
+    let (session, registry) = (&mut cx.evaluator.session, &cx.registry);
+    let resource = registry.resource(id);
+    owners.insert(0, session.trace(resource.node).owners);
+    let (mut named, mut stack) = (registry.nested(id).to_vec(), session.hidden_fields(resource.node));
+    while let Some(node) = stack.pop() {
+        if registry.resource_at(node).is_some() {
+            continue;
+        }
+        if let Relation::Alias(target) = Relation::of(session, node)
+            && let Some(original) = registry.resource_at(target)
+        {
+            named.push(original);
+        } else {
+            owners.push(session.trace(node).owners);
+            stack.extend(nodes::members(session, node));
+        }
+    }
+    cx.edges.dependencies(session, registry, &owners).union(&registry.addresses(&named)).without(&resource.address)
+}
+
+/// Addresses are public, so neither they nor their presence may depend on a secret.
+fn check_address_marks(evaluator: &Evaluator, resource: &Resource) -> Result<(), Vec<Diagnostic>> {
+    let presence = evaluator.session.presence_trace(resource.node);
+    let what = match evaluator.session.trace(resource.node).marks.with(presence.marks).with(presence.guard_marks) {
+        marks if marks.sensitive => "a sensitive value",
+        marks if marks.ephemeral => "an ephemeral value",
+        _ => return Ok(()),
+    };
+    // The address itself may be the secret.
+    let summary = format!("the address of a {} or its presence is made from {what}", resource.type_name);
+    let help = "addresses are shown and stored: let labels and guards around resources depend on other values";
+    Err(vec![Diagnostic::error("specification.presence", summary).at(resource.span, "").with_help(help)])
+}
+
+/// Errors for sensitive values that would be shown, and ephemeral ones that would be stored.
+fn misplaced_marks(evaluator: &Evaluator, resource: &Resource, block: &Block, scan: &Scan) -> Vec<Diagnostic> {
+    let is_meta = |path: &Path| matches!(path.steps().first(), Some(PathStep::Attribute(name)) if name.starts_with('$'));
+    let is_stored = |path: &Path| is_meta(path) || resource.kind != Kind::Ephemeral && !SchemaPath::resolve(block, path).write_only;
+    let error = |code: &str, (path, node): &(Path, _), what: &str| {
+        let summary = format!("{}: {what}", qualified(&resource.address, path));
+        Diagnostic::error(code, summary).with_path(resource.address.to_string()).at_known(evaluator.value_span(*node))
+    };
+    let shown = scan.sensitive.iter().find(|(path, _)| is_meta(path)).map(|marked| {
+        error("specification.sensitive", marked, "it is made from a sensitive value")
+            .with_help("meta fields are shown and stored: let them depend on other values")
+    });
+    let stored = scan.ephemeral.iter().filter(|(path, _)| is_stored(path)).map(|marked| {
+        error("specification.ephemeral", marked, "an ephemeral value would be stored here")
+            .with_help("ephemeral values go to provider configurations, other ephemerals and write-only attributes")
+    });
+    shown.into_iter().chain(stored).collect()
+}
+
+fn unknown_attributes(evaluator: &Evaluator, resource: &Resource) -> Diagnostic {
+    let open = evaluator.session.open_comprehensions(resource.node);
+    let at = open.first().map_or(resource.span, |first| first.at);
+    let cause = evaluator.describe_unknown(&Vec::from_iter(open.into_iter().flat_map(|comprehension| comprehension.asks)));
+    let summary = format!("which attributes {} has must be known when planning, but it depends on {cause}", resource.address);
+    let help = "let an attribute be null where it is not set, in place of leaving it out: x: [if c {1}, null][0]";
+    Diagnostic::error("specification.presence", summary).with_path(resource.address.to_string()).at(at, "").with_help(help)
+}
+
+fn sorted(mut paths: Vec<Path>) -> Vec<Path> {
+    paths.sort();
+    paths.dedup();
+    paths
+}

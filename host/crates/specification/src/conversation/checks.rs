@@ -1,0 +1,98 @@
+//! Checks that the walk postpones until more is evaluated.
+
+use pravo_cue::session::{Origin, Session, Want};
+use pravo_cue::{Node, Set};
+use pravo_diag::Diagnostic;
+
+use super::registry::{Registry, ResourceId};
+use crate::evaluator::Evaluator;
+use crate::nodes::{self, HostKind, Readiness};
+
+/// A struct that unifies a walked one with something else: `prod: web & {…}`.
+#[derive(Clone, Copy)]
+pub(super) struct CopiedStruct {
+    pub(super) node: Node,
+    pub(super) origin: Origin,
+}
+
+#[derive(Default)]
+pub(super) struct Checks {
+    /// Resources at or below a copy.
+    copies: Vec<(ResourceId, CopiedStruct)>,
+    /// Plain structs, each with a field that only a resource should have.
+    meta_fields: Vec<(Node, Node)>,
+    /// Scalars and function calls.
+    leaves: Vec<Node>,
+}
+
+impl Checks {
+    pub(super) fn add_copy(&mut self, session: &mut Session, resource: ResourceId, copy: CopiedStruct) {
+        session.want(copy.origin.target, Want::Value);
+        self.copies.push((resource, copy));
+    }
+
+    pub(super) fn add_meta_fields_of(&mut self, session: &Session, node: Node) {
+        let fields = ["$depends_on", "$lifecycle", "$import"].into_iter().filter_map(|name| nodes::field(session, node, name));
+        self.meta_fields.extend(fields.map(|field| (node, field)));
+    }
+
+    pub(super) fn add_leaf(&mut self, session: &mut Session, node: Node) {
+        session.want(node, Want::Final);
+        self.leaves.push(node);
+    }
+
+    /// A copied resource would silently make a second object. Resources that a copy adds are fine.
+    pub(super) fn copied_resources(&mut self, evaluator: &Evaluator, registry: &Registry) -> Vec<Diagnostic> {
+        let session = &evaluator.session;
+        let (mut refused, mut reported, mut errors) = (Set::default(), Set::default(), Vec::new());
+        for (id, copy) in std::mem::take(&mut self.copies) {
+            let resource = registry.resource(id);
+            if resource.outer.is_some_and(|outer| refused.contains(&outer)) {
+                continue;
+            }
+            let path = nodes::relative_path(session, copy.node, resource.node);
+            let original = path.into_iter().try_fold(copy.origin.target, |node, label| nodes::member(session, node, label));
+            if let Some(HostKind::Body(_)) = original.and_then(|original| HostKind::of(session, original)) {
+                refused.insert(id);
+                errors.extend(reported.insert(copy.node).then(|| copy_error(session, copy)));
+            }
+        }
+        errors
+    }
+
+    /// A resource's meta field would have no effect on a group.
+    pub(super) fn misplaced_meta_fields(&mut self, evaluator: &Evaluator, registry: &Registry) -> Vec<Diagnostic> {
+        let session = &evaluator.session;
+        let (mut reported, mut errors) = (Set::default(), Vec::new());
+        for (group, field) in std::mem::take(&mut self.meta_fields) {
+            let (address, below) = (evaluator.address(group), registry.resources_below(evaluator, group));
+            let owns_resources = below.iter().any(|resource| address.as_ref().is_none_or(|group| group.contains(resource)));
+            if owns_resources && reported.insert(field) {
+                let name = session.label_name(session.label(field));
+                let summary = format!("{} belongs into a resource, and here is a group of them", session.path(field));
+                let help = format!("write {name} in each of the resources; the one meta field of a group is $from");
+                errors.push(Diagnostic::error("specification.meta", summary).at_known(evaluator.span(field)).with_help(help));
+            }
+        }
+        errors
+    }
+
+    /// Plain values may be incomplete, but must not be errors.
+    pub(super) fn failed_leaves(&mut self, evaluator: &Evaluator) -> Vec<Diagnostic> {
+        let session = &evaluator.session;
+        let has_failed = |node: &Node| match HostKind::of(session, *node) {
+            Some(_) => matches!(Readiness::of(session, *node), Readiness::Failed { is_final: true }),
+            None => nodes::is_final_error(session, *node),
+        };
+        std::mem::take(&mut self.leaves).into_iter().filter(has_failed).flat_map(|node| evaluator.errors(node)).collect()
+    }
+}
+
+fn copy_error(session: &Session, CopiedStruct { node, origin }: CopiedStruct) -> Diagnostic {
+    let (copy, target) = (session.path(node), session.path(origin.target));
+    let summary = format!("{copy} copies {target}; make it a definition");
+    let help = format!(
+        "a copy would make a second object; move the body of {target} into a definition (#Name: …) and use it in both places, or refer to {target} alone"
+    );
+    Diagnostic::error("specification.copy", summary).with_path(copy).at(origin.at, "").with_help(help)
+}

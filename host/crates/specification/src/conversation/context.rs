@@ -1,0 +1,51 @@
+//! What the parts of a conversation share: the evaluation, what was found in it, and the batch that is being filled.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_model::schema::ProviderSchema;
+use pravo_model::specification::{Demand, Event};
+
+use super::edges::Edges;
+use super::groups::Groups;
+use super::registry::Registry;
+use crate::evaluator::Evaluator;
+
+/// Batches are small, since the engine works on one while the next is evaluated.
+const BATCH: usize = 100;
+
+pub(super) struct Context {
+    pub(super) evaluator: Evaluator,
+    pub(super) sources: SourceMap,
+    /// By provider package.
+    pub(super) schemas: HashMap<String, Arc<ProviderSchema>>,
+    pub(super) demand: Demand,
+    pub(super) registry: Registry,
+    pub(super) groups: Groups,
+    pub(super) edges: Edges,
+    pub(super) events: Vec<Event>,
+    pub(super) errors: Vec<Diagnostic>,
+}
+
+impl Context {
+    pub(super) fn new(evaluator: Evaluator, sources: SourceMap, schemas: HashMap<String, Arc<ProviderSchema>>) -> Self {
+        let (demand, registry, groups, edges, events, errors) = Default::default();
+        Self { evaluator, sources, schemas, demand, registry, groups, edges, events, errors }
+    }
+
+    pub(super) fn is_batch_full(&self) -> bool {
+        self.events.len() >= BATCH
+    }
+
+    /// The events or, if there are any, the errors in source order.
+    pub(super) fn take_batch(&mut self) -> Result<Vec<Event>, Vec<Diagnostic>> {
+        if self.errors.is_empty() {
+            return Ok(std::mem::take(&mut self.events));
+        }
+        let mut errors = std::mem::take(&mut self.errors);
+        errors.sort_by_key(|error| error.labels.first().map(|label| (label.span.file, label.span.start)));
+        errors.dedup();
+        Err(errors)
+    }
+}

@@ -1,0 +1,66 @@
+//! Structs with a `$from`, which moves the records of all resources below them.
+
+use pravo_cue::Node;
+use pravo_cue::session::Shape;
+use pravo_diag::Diagnostic;
+use pravo_model::Address;
+use pravo_model::specification::{Demand, Event, Group, Move};
+
+use crate::evaluator::Evaluator;
+use crate::meta::MetaReader;
+use crate::tree::Tree;
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct GroupId(u32);
+
+pub(super) struct FromField {
+    pub(super) owner: Address,
+    pub(super) node: Node,
+    /// The move of a resource with nested ones is reported with its body, not as a group.
+    pub(super) is_resource: bool,
+}
+
+#[derive(Default)]
+pub(super) struct Groups {
+    fields: Vec<FromField>,
+    /// The values of the first so many fields.
+    moves: Vec<Option<Move>>,
+}
+
+impl Groups {
+    pub(super) fn add(&mut self, field: FromField) -> GroupId {
+        let id = GroupId(self.fields.len() as u32);
+        self.fields.push(field);
+        id
+    }
+
+    /// Reads the fields up to the first that waits for an answer.
+    pub(super) fn resolve(&mut self, evaluator: &Evaluator, demand: &Demand, errors: &mut Vec<Diagnostic>) -> Vec<Event> {
+        let mut events = Vec::new();
+        for field in self.fields.iter().skip(self.moves.len()) {
+            let moved = match evaluator.session.shape(field.node) {
+                Shape::Waiting => break,
+                Shape::Bottom => {
+                    errors.extend(evaluator.errors(field.node));
+                    None
+                }
+                _ => Some(Tree::answered(&evaluator.session, field.node))
+                    .filter(|from| *demand != Demand::Nothing || from.find(Tree::is_unknown).is_none())
+                    .and_then(|from| MetaReader { evaluator, address: &field.owner, errors }.group(&from)),
+            };
+            events.extend(moved.clone().filter(|_| !field.is_resource).map(|from| Event::Group(Group { address: field.owner.clone(), from })));
+            self.moves.push(moved);
+        }
+        events
+    }
+
+    pub(super) fn is_resolved(&self, id: GroupId) -> bool {
+        (id.0 as usize) < self.moves.len()
+    }
+
+    /// The move of a resource in a group. Its provider instance moves along if it is in the group too.
+    pub(super) fn move_of(&self, id: GroupId, resource: &Address, instance: &Address) -> Option<Move> {
+        let (group, moved) = (&self.fields.get(id.0 as usize)?.owner, self.moves.get(id.0 as usize)?.as_ref()?);
+        Some(Move { from: resource.rebase(group, &moved.from)?, instance: instance.rebase(group, &moved.from), ..*moved })
+    }
+}

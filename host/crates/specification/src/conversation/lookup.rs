@@ -1,0 +1,48 @@
+//! Looks up paths from the command line and from the engine's diagnostics.
+
+use pravo_cue::Node;
+use pravo_cue::session::Shape;
+use pravo_diag::Span;
+use pravo_model::{Address, Segment};
+
+use super::registry::Registry;
+use crate::evaluator::Evaluator;
+use crate::nodes::{self, HostKind};
+
+/// The node at a path, or else the last node on it with the segment that it lacks.
+pub(super) fn find<'p>(evaluator: &Evaluator, path: &'p [Segment]) -> Result<Node, (Node, &'p Segment)> {
+    path.iter().try_fold(evaluator.session.root(), |node, segment| evaluator.child(node, segment).ok_or((node, segment)))
+}
+
+/// The position of a path into a hosted struct, or of its longest prefix that exists.
+pub(super) fn span(evaluator: &Evaluator, path: &Address) -> Option<Span> {
+    let is_hosted = |node| HostKind::of(&evaluator.session, node).is_some();
+    let mut segments = path.segments().into_iter();
+    let nodes = std::iter::successors(Some(evaluator.session.root()), |node| evaluator.child(*node, &segments.next()?));
+    let last = nodes.skip(1).skip_while(|node| !is_hosted(*node)).last()?;
+    if is_hosted(last) { evaluator.span(last) } else { evaluator.value_span(last) }
+}
+
+/// A provider's path without the index of each block that is written as a struct.
+pub(super) fn written_path(evaluator: &Evaluator, path: &Address) -> Option<Address> {
+    let session = &evaluator.session;
+    let (mut node, mut written) = (Some(session.root()), Vec::new());
+    for segment in path.segments() {
+        let is_struct = node.is_some_and(|node| matches!(session.shape(nodes::resolve_default(session, node)), Shape::Struct { .. }));
+        if !(is_struct && segment == Segment::Index(0)) {
+            node = node.and_then(|node| evaluator.child(node, &segment));
+            written.push(segment);
+        }
+    }
+    Address::from_segments(&written).ok()
+}
+
+/// The targets of an alias, or of a struct or list of nothing but aliases.
+pub(super) fn originals(evaluator: &Evaluator, registry: &Registry, alias: &Address) -> Vec<Address> {
+    let Ok(node) = find(evaluator, &alias.segments()) else { return Vec::new() };
+    if let Some(original) = registry.follow_aliases(&evaluator.session, node).filter(|original| *original != node) {
+        return evaluator.address(original).into_iter().collect();
+    }
+    let below = registry.resources_below(evaluator, node);
+    if below.iter().any(|address| alias.contains(address)) { Vec::new() } else { below.iter().cloned().collect() }
+}

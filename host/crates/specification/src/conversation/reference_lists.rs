@@ -1,0 +1,172 @@
+//! `$depends_on` and the triggers in `$lifecycle`. Only the targets of their elements matter: the values are never read, so an action may
+//! read the resource that triggers it.
+
+use pravo_cue::session::{FieldClass, OpenComprehension, Session, Shape, Want};
+use pravo_cue::{Ask as QuestionId, Map, Node};
+use pravo_diag::{Diagnostic, Span};
+use pravo_model::specification::{Demand, Trigger};
+use pravo_model::{Address, Dependencies};
+
+use super::context::Context;
+use super::registry::{MAXIMUM_ALIASES, ResourceId};
+use super::walk::Walk;
+use crate::evaluator::NO_SPAN;
+use crate::{cycle, nodes};
+
+/// Why a body cannot be emitted.
+pub(super) enum NotReady {
+    Waiting(QuestionId),
+    /// It waits for something other than one answer.
+    Blocked,
+    Invalid(Vec<Diagnostic>),
+}
+
+/// Why a reference gives no resources.
+enum Unresolved {
+    /// It names a group that may still grow.
+    Blocked,
+    NoResource,
+}
+
+#[derive(Default)]
+pub(super) struct DependsOn {
+    /// The resources of each group that was named so far.
+    groups: Map<Node, Dependencies>,
+}
+
+impl DependsOn {
+    pub(super) fn read(&mut self, cx: &mut Context, walk: &Walk, id: ResourceId) -> Result<Dependencies, NotReady> {
+        let (session, resource) = (&cx.evaluator.session, cx.registry.resource(id));
+        let Some(list) = session.member(resource.node, "$depends_on") else { return Ok(Dependencies::default()) };
+        let elements = elements(cx, &resource.address, "$depends_on", list)?;
+        // In `[for x in [pet, web] {x}]` the elements refer to an inner list, which has no origins before it is evaluated.
+        let is_unevaluated = |target: &Node| nodes::is_within(session, *target, list) && nodes::origins(session, *target).is_empty();
+        let unevaluated: Vec<Node> = elements.iter().filter_map(|(_, target)| *target).filter(is_unevaluated).collect();
+        if !unevaluated.is_empty() {
+            cx.evaluator.evaluate(unevaluated, Want::Value).map_err(NotReady::Invalid)?;
+        }
+
+        let (mut found, mut errors, mut is_blocked) = (Dependencies::default(), Vec::new(), false);
+        for (span, target) in elements {
+            if target.is_some_and(|target| is_self_reference(cx, id, list, target)) {
+                errors.push(cycle::diagnostic(&[&resource.address], |_| Some(span)));
+                continue;
+            }
+            match target.map(|target| self.resolve(cx, walk, target, 0)) {
+                Some(Ok(more)) => found = found.union(&more),
+                Some(Err(Unresolved::Blocked)) => is_blocked = true,
+                Some(Err(Unresolved::NoResource)) | None => errors.push(no_resource(&resource.address, span)),
+            }
+        }
+        if !errors.is_empty() {
+            return Err(NotReady::Invalid(errors));
+        }
+        if is_blocked { Err(NotReady::Blocked) } else { Ok(found.without(&resource.address)) }
+    }
+
+    /// The resource that contains a node or, for a group, the resources in it.
+    fn resolve(&mut self, cx: &Context, walk: &Walk, node: Node, depth: u32) -> Result<Dependencies, Unresolved> {
+        let (session, registry) = (&cx.evaluator.session, &cx.registry);
+        let node = registry.follow_aliases(session, node).ok_or(Unresolved::NoResource)?;
+        for ancestor in nodes::ancestors(session, node) {
+            if let Some(id) = registry.resource_at(ancestor) {
+                return Ok(registry.addresses(&[id]));
+            }
+            // `[for x in [pet, web] {x.id}]`
+            if session.is_reference_list(ancestor) {
+                let reference = nodes::ancestors(session, node).find(|node| !nodes::origins(session, *node).is_empty());
+                return self.resolve_origins(cx, walk, reference.unwrap_or(node), depth);
+            }
+        }
+        if session.is_template(node) {
+            return Err(Unresolved::NoResource);
+        }
+        if let Some(found) = self.groups.get(&node) {
+            return Ok(found.clone());
+        }
+        if walk.is_parked_below(session, node) {
+            return Err(Unresolved::Blocked);
+        }
+        let found = registry.resources_below(&cx.evaluator, node);
+        if found.is_empty() {
+            return self.resolve_origins(cx, walk, node, depth);
+        }
+        self.groups.insert(node, found.clone());
+        Ok(found)
+    }
+
+    /// The resources behind a plain field such as `x: pet.id`.
+    fn resolve_origins(&mut self, cx: &Context, walk: &Walk, node: Node, depth: u32) -> Result<Dependencies, Unresolved> {
+        let mut found = Dependencies::default();
+        for origin in nodes::walked_origins(&cx.evaluator.session, node).filter(|_| depth < MAXIMUM_ALIASES) {
+            found = found.union(&self.resolve(cx, walk, origin.target, depth + 1)?);
+        }
+        if found.is_empty() { Err(Unresolved::NoResource) } else { Ok(found) }
+    }
+}
+
+/// The actions that a resource triggers.
+pub(super) fn triggers(cx: &Context, walk: &Walk, id: ResourceId) -> Result<Vec<(Trigger, Address)>, NotReady> {
+    let (session, resource, mut found) = (&cx.evaluator.session, cx.registry.resource(id), Vec::new());
+    let Some(lifecycle) = session.member(resource.node, "$lifecycle") else { return Ok(found) };
+    for trigger in Trigger::ALL {
+        let Some(list) = session.member(lifecycle, trigger.name()) else { continue };
+        let field = format!("$lifecycle.{}", trigger.name());
+        for (span, target) in elements(cx, &resource.address, &field, list)? {
+            match target.and_then(|node| cx.registry.resolve(session, node)).map(|id| cx.registry.resource(id)) {
+                Some(action) if action.is_action => found.push((trigger, action.address.clone())),
+                None if target.is_some_and(|node| walk.is_parked_below(session, node)) => return Err(NotReady::Blocked),
+                _ => {
+                    let help = format!("give the action a field, restart: $provider.#Action.TYPE & {{…}}, then {}: [restart]", trigger.name());
+                    let error = invalid_list(&resource.address, &field, span, "has an element that refers to no action");
+                    return Err(NotReady::Invalid(vec![error.with_help(help)]));
+                }
+            }
+        }
+    }
+    Ok(found)
+}
+
+/// The position of each element of a list, and its target if it is a reference.
+fn elements(cx: &Context, owner: &Address, field: &str, list: Node) -> Result<Vec<(Span, Option<Node>)>, NotReady> {
+    let session = &cx.evaluator.session;
+    match session.shape(list) {
+        Shape::Waiting => return Err(NotReady::Blocked),
+        Shape::Bottom => return Err(NotReady::Invalid(cx.evaluator.errors(list))),
+        _ => {}
+    }
+    let is_unknown = |open: &OpenComprehension| !open.asks.iter().any(|question| session.is_open(*question));
+    if let Some(open) = session.open_comprehensions(list).into_iter().find(is_unknown).filter(|_| cx.demand != Demand::Nothing) {
+        let what = format!("must be known when planning, but it needs {}", cx.evaluator.describe_unknown(&open.asks));
+        return Err(NotReady::Invalid(vec![invalid_list(owner, field, open.at, &what)]));
+    }
+    Ok(session.arcs(list).into_iter().filter(|arc| arc.class == FieldClass::Element).map(|arc| element(session, arc.node)).collect())
+}
+
+fn element(session: &Session, node: Node) -> (Span, Option<Node>) {
+    // The source of a comprehension may not be evaluated yet; then only the direct origin is known.
+    match nodes::origins(session, node).into_iter().next().or_else(|| session.origins(node).into_iter().next()) {
+        Some(origin) => (origin.at, Some(origin.target)),
+        None => (session.span(node).unwrap_or(NO_SPAN), None),
+    }
+}
+
+/// Whether a target is the resource itself or one of its attributes. Nested resources and parts of `list` are neither.
+fn is_self_reference(cx: &Context, id: ResourceId, list: Node, target: Node) -> bool {
+    let (session, registry) = (&cx.evaluator.session, &cx.registry);
+    registry.follow_aliases(session, target).is_some_and(|target| {
+        nodes::ancestors(session, target).find_map(|node| registry.resource_at(node)) == Some(id)
+            && (target == registry.resource(id).node || registry.resources_below(&cx.evaluator, target).is_empty())
+            && !nodes::is_within(session, target, list)
+    })
+}
+
+fn invalid_list(owner: &Address, field: &str, span: Span, what: &str) -> Diagnostic {
+    Diagnostic::error("specification.meta", format!("{owner}: {field} {what}")).with_path(format!("{owner}.{field}")).at(span, "")
+}
+
+fn no_resource(owner: &Address, span: Span) -> Diagnostic {
+    let summary = format!("{owner}: an element of $depends_on refers to no resource");
+    let help = "elements are references to resources, data sources, their attributes, or groups of them: $depends_on: [pet, web.server]";
+    Diagnostic::error("specification.depends_on", summary).with_path(format!("{owner}.$depends_on")).at(span, "").with_help(help)
+}

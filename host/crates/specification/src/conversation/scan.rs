@@ -1,0 +1,115 @@
+//! One pass over a value that collects its marks, what it was computed from, and its defects.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
+
+use pravo_cue::session::{AskSet, NodeSet, Session};
+use pravo_cue::{Node, Set};
+use pravo_diag::Diagnostic;
+use pravo_model::Path;
+use pravo_model::schema::Block;
+
+use crate::cycle;
+use crate::evaluator::Evaluator;
+use crate::names::qualified;
+use crate::nodes::{self, HostKind};
+use crate::schema::path::SchemaPath;
+use crate::tree::{Data, Defect, Field, Tree};
+
+#[derive(Default)]
+pub(super) struct Scan {
+    /// The hosted structs that were read.
+    pub(super) owners: Vec<NodeSet>,
+    /// The questions whose answers were read.
+    pub(super) questions: Vec<AskSet>,
+    /// The outermost sensitive values.
+    pub(super) sensitive: Vec<(Path, Node)>,
+    /// The outermost ephemeral values.
+    pub(super) ephemeral: Vec<(Path, Node)>,
+    pub(super) defects: Vec<(Path, Node, Defect)>,
+}
+
+impl Scan {
+    pub(super) fn of(session: &Session, tree: &Tree) -> Self {
+        let mut scan = Self::default();
+        tree.visit(&mut Path::root(), &mut |path, tree| scan.add(session, path, tree));
+        scan
+    }
+
+    pub(super) fn of_fields(session: &Session, fields: &[Field]) -> Self {
+        let mut scan = Self::default();
+        for (name, field) in fields {
+            field.visit(&mut Path::attribute(name.clone()), &mut |path, tree| scan.add(session, path, tree));
+        }
+        scan
+    }
+
+    fn add(&mut self, session: &Session, path: &Path, tree: &Tree) {
+        let (trace, marks) = (session.trace(tree.node), tree.marks(session));
+        push_new(&mut self.owners, trace.owners);
+        push_new(&mut self.questions, trace.asks);
+        push_new(&mut self.questions, trace.guards);
+        for (is_marked, paths) in [(marks.sensitive, &mut self.sensitive), (marks.ephemeral, &mut self.ephemeral)] {
+            // The visit is depth-first, so a marked ancestor can only be the last entry.
+            if is_marked && !paths.last().is_some_and(|(last, _)| last.contains(path)) {
+                paths.push((path.clone(), tree.node));
+            }
+        }
+        if let Data::Invalid(defect) = tree.data {
+            self.defects.push((path.clone(), tree.node, defect));
+        }
+    }
+
+    /// The errors for the defects. `owner` names the scanned value.
+    pub(super) fn errors(&self, evaluator: &Evaluator, owner: impl Display) -> Vec<Diagnostic> {
+        self.defects.iter().flat_map(|(path, node, defect)| explain(evaluator, &qualified(&owner, path), *node, *defect)).collect()
+    }
+}
+
+/// Marked paths as the provider's value has them.
+pub(super) fn schema_paths(block: &Block, marked: &[(Path, Node)]) -> Vec<Path> {
+    marked.iter().map(|(path, _)| SchemaPath::resolve(block, path).path).collect()
+}
+
+/// Skips empty sets and repetitions: neighbours mostly have the same trace.
+fn push_new<T: PartialEq + Default>(sets: &mut Vec<T>, set: T) {
+    if set != T::default() && sets.last() != Some(&set) {
+        sets.push(set);
+    }
+}
+
+fn explain(evaluator: &Evaluator, path: &str, node: Node, defect: Defect) -> Vec<Diagnostic> {
+    let (what, help) = match defect {
+        Defect::Error => return evaluator.errors(node),
+        Defect::Missing => ("it is required, and not set".to_owned(), "give it a value"),
+        Defect::Incomplete(kinds) => {
+            let causes = reference_cycle(evaluator, node).map_or_else(|| evaluator.errors(node), |cycle| vec![cycle]);
+            if !causes.is_empty() {
+                return causes;
+            }
+            (format!("the value is not concrete: {kinds}"), "give it a value, or leave the field out")
+        }
+    };
+    vec![Diagnostic::error("specification.value", format!("{path}: {what}")).with_path(path).with_help(help).at_known(evaluator.span(node))]
+}
+
+/// The error for resources whose attributes only refer to each other: `a: x: b.x` and `b: x: a.x`.
+fn reference_cycle(evaluator: &Evaluator, node: Node) -> Option<Diagnostic> {
+    let session = &evaluator.session;
+    let resource_of = |node| nodes::ancestors(session, node).find(|node| matches!(HostKind::of(session, *node), Some(HostKind::Body(_))));
+    let mut edges: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+    let (mut resources, mut seen, mut stack) = (BTreeMap::new(), Set::from_iter([node]), vec![(node, resource_of(node)?)]);
+    while let Some((node, reader)) = stack.pop() {
+        for origin in nodes::walked_origins(session, node) {
+            let owner = resource_of(origin.target);
+            if let Some(owner) = owner {
+                resources.insert(session.path(owner), owner);
+                edges.entry(session.path(reader)).or_default().insert(session.path(owner));
+            }
+            if seen.insert(origin.target) {
+                stack.push((origin.target, owner.unwrap_or(reader)));
+            }
+        }
+    }
+    Some(cycle::diagnostic(&cycle::find(&edges)?, |name| evaluator.span(*resources.get(*name)?)))
+}

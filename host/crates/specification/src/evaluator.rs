@@ -1,0 +1,181 @@
+//! A CUE session that knows the root package: nodes have addresses, and positions prefer the user's files to generated ones.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use pravo_cue::session::{Limits, Outcome, Question, Session, Want};
+use pravo_cue::syntax::ast::Expression;
+use pravo_cue::{Ask as QuestionId, LabelKind, Node, Set, program};
+use pravo_diag::{Diagnostic, FileId, SourceMap, Span};
+use pravo_model::specification::Kind;
+use pravo_model::{Address, Segment};
+
+use crate::convert::{number_out_of_range, path_from_cue};
+use crate::load::Package;
+use crate::names::qualified;
+use crate::nodes::{self, HostKind};
+
+/// The prefix of the import paths of generated packages.
+const GENERATED: &str = "pravo.dev/";
+
+/// The position of something that is in no file.
+pub(crate) const NO_SPAN: Span = Span { file: FileId(u32::MAX), start: 0, end: 0 };
+
+pub(crate) struct Evaluator {
+    pub(crate) session: Session,
+    /// The import path of the root package.
+    root_path: String,
+    generated: Set<FileId>,
+}
+
+struct Packages(BTreeMap<String, Package>);
+
+impl program::Loader for Packages {
+    fn package(&mut self, path: &str, _: &mut SourceMap) -> Result<program::LoadedPackage, Box<Diagnostic>> {
+        if let Some(package) = self.0.get(path) {
+            let canonical = path.split_once(':').map_or(path, |(path, _)| path).to_owned();
+            return Ok(program::LoadedPackage::Files { path: canonical, name: package.name.clone(), files: Arc::clone(&package.files) });
+        }
+        match pravo_cue::packages::package(path) {
+            Some(standard) => Ok(program::LoadedPackage::Standard(standard)),
+            None => Err(Box::new(Diagnostic::error("cue.import", format!("there is no standard package {path:?}")))),
+        }
+    }
+}
+
+impl Evaluator {
+    /// Compiles a root, and optionally an expression in its scope. Nothing is evaluated yet.
+    pub(crate) fn new(
+        root: &Package,
+        expression: Option<Expression>,
+        imported: Vec<Package>,
+        sources: &mut SourceMap,
+        limits: &Limits,
+    ) -> Result<Self, Vec<Diagnostic>> {
+        let generated = imported.iter().filter(|package| package.import_path.starts_with(GENERATED));
+        let generated = generated.flat_map(|package| package.files.iter()).map(|file| file.span.file).collect();
+        let mut packages = Packages(imported.into_iter().map(|package| (package.import_path.clone(), package)).collect());
+        let expressions = expression.as_slice();
+        let main = program::Main { path: &root.import_path, files: &root.files, expressions, ..program::Main::default() };
+        let program = program::build_main(&main, &mut packages, sources);
+        if program.diagnostics.iter().any(Diagnostic::is_error) {
+            return Err(program.diagnostics);
+        }
+        Ok(Self { session: Session::new(Arc::new(program), *limits), root_path: root.import_path.clone(), generated })
+    }
+
+    /// Evaluates some nodes, and all that was wanted before, as far as the answers allow. Fails only if a limit is exceeded.
+    pub(crate) fn evaluate(&mut self, nodes: impl IntoIterator<Item = Node>, want: Want) -> Result<(), Vec<Diagnostic>> {
+        nodes.into_iter().for_each(|node| self.session.want(node, want));
+        self.run()
+    }
+
+    /// [`Evaluator::evaluate`] without further nodes.
+    pub(crate) fn run(&mut self) -> Result<(), Vec<Diagnostic>> {
+        self.session.run().map(drop).map_err(|limit| {
+            let help = "raise it with --eval-steps or --eval-memory, or make the specification smaller";
+            vec![Diagnostic::error("cue.limit", limit.to_string()).with_path(limit.path.clone()).with_help(help).at_known(limit.span)]
+        })
+    }
+
+    /// The last segment of a node's address. Definitions and `let`s have none.
+    pub(crate) fn segment(&self, node: Node) -> Option<Segment> {
+        let label = self.session.label(node);
+        match label.kind() {
+            LabelKind::Regular => Some(Segment::Field(self.session.label_name(label))),
+            LabelKind::Index => Some(Segment::Index(u64::from(label.id()))),
+            LabelKind::Hidden => {
+                let foreign = Some(self.session.label_package(label)).filter(|package| *package != self.root_path);
+                Some(Segment::Hidden(self.session.label_name(label), foreign))
+            }
+            LabelKind::Definition | LabelKind::HiddenDefinition | LabelKind::Anonymous => None,
+        }
+    }
+
+    pub(crate) fn address(&self, node: Node) -> Option<Address> {
+        let path: Vec<Node> = nodes::ancestors(&self.session, node).collect();
+        let segments: Option<Vec<Segment>> = path.iter().rev().skip(1).map(|node| self.segment(*node)).collect();
+        Address::from_segments(&segments?).ok()
+    }
+
+    /// The regular and hidden fields of a struct, or the elements of a list.
+    pub(crate) fn children(&self, node: Node) -> impl DoubleEndedIterator<Item = (Segment, Node)> {
+        nodes::members(&self.session, node).filter_map(|child| Some((self.segment(child)?, child)))
+    }
+
+    /// The regular fields of a struct.
+    pub(crate) fn fields(&self, node: Node) -> impl Iterator<Item = (String, Node)> {
+        self.children(node).filter_map(|(segment, child)| if let Segment::Field(name) = segment { Some((name, child)) } else { None })
+    }
+
+    pub(crate) fn child(&self, node: Node, segment: &Segment) -> Option<Node> {
+        match segment {
+            Segment::Field(name) => nodes::field(&self.session, node, name),
+            _ => self.children(node).find(|(other, _)| other == segment).map(|(_, child)| child),
+        }
+    }
+
+    /// The position of a node's label, or that of the nearest ancestor that the user wrote.
+    pub(crate) fn span(&self, node: Node) -> Option<Span> {
+        let written = |node| self.session.span(node).filter(|span| self.is_written(*span)).or_else(|| self.written_conjunct(node));
+        nodes::ancestors(&self.session, node).find_map(written).or_else(|| self.session.span(node))
+    }
+
+    /// The position of a node's value.
+    pub(crate) fn value_span(&self, node: Node) -> Option<Span> {
+        self.written_conjunct(node).or_else(|| self.span(node))
+    }
+
+    fn written_conjunct(&self, node: Node) -> Option<Span> {
+        self.session.spans(node).into_iter().find(|span| self.is_written(*span))
+    }
+
+    fn is_written(&self, span: Span) -> bool {
+        !self.generated.contains(&span.file)
+    }
+
+    /// The errors at and below a node.
+    pub(crate) fn errors(&self, node: Node) -> Vec<Diagnostic> {
+        let mut errors = self.session.error(node).map(|error| vec![error]).unwrap_or_else(|| match self.session.configured(node) {
+            Outcome::Bottom(errors) => errors,
+            _ => self.number_out_of_range(node).into_iter().collect(),
+        });
+        // A conflict between two of the user's values is clearer without the schema's.
+        for error in errors.iter_mut().filter(|error| error.labels.iter().filter(|label| self.is_written(label.span)).count() > 1) {
+            error.labels.retain(|label| self.is_written(label.span));
+        }
+        errors
+    }
+
+    /// The error for a number at or below a node that is valid in CUE, but too large for providers and the state.
+    pub(crate) fn number_out_of_range(&self, node: Node) -> Option<Diagnostic> {
+        Some(number_out_of_range(self.session.path(node), &self.session.tree(node).ok()?)?.at_known(self.span(node)))
+    }
+
+    /// What a question asks for, as in `pet.id`.
+    pub(crate) fn describe_question(&self, question: QuestionId) -> String {
+        match self.session.question(question) {
+            Some(Question::Attribute { owner, path, .. }) => {
+                let owner = self.address(owner).map_or_else(|| self.session.path(owner), |address| address.to_string());
+                qualified(owner, &path_from_cue(&self.session, &path))
+            }
+            Some(Question::Call { template, .. }) => format!("{}.result", self.session.path(template)),
+            None => String::new(),
+        }
+    }
+
+    /// The cause of an unknown value, as in `pet.id, which is known only after the apply`.
+    pub(crate) fn describe_unknown(&self, questions: &[QuestionId]) -> String {
+        let mut names: Vec<String> = questions.iter().map(|question| self.describe_question(*question)).collect();
+        names.sort();
+        names.dedup();
+        let kind = |question: &QuestionId| HostKind::of(&self.session, nodes::question_owner(&self.session, *question)?);
+        match names.join(", ") {
+            _ if questions.is_empty() => "a value, which is known only after the apply".to_owned(),
+            names if questions.iter().all(|question| kind(question) == Some(HostKind::Body(Kind::Ephemeral))) => {
+                format!("{names}, which is ephemeral: it is another in every run")
+            }
+            names => format!("{names}, which is known only after the apply"),
+        }
+    }
+}

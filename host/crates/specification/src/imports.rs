@@ -1,0 +1,85 @@
+//! Reads the packages that a package imports, directly or not.
+
+use std::collections::BTreeMap;
+
+use pravo_cue::syntax::ast::File;
+use pravo_cue::syntax::{Options as ParseOptions, Parsed, parse_file};
+use pravo_diag::{Diagnostic, SourceMap, Span};
+
+use crate::evaluator::NO_SPAN;
+use crate::literals;
+use crate::load::{Package, Reader};
+use crate::package::{POLICY, builtin, package_name};
+use crate::requirements::PROVIDERS;
+
+#[derive(Default)]
+pub(crate) struct Imports {
+    /// By import path, without the standard and the generated packages.
+    pub(crate) packages: BTreeMap<String, Package>,
+    /// Every import path that is used, with the position of its first import.
+    pub(crate) paths: BTreeMap<String, Span>,
+}
+
+impl Imports {
+    /// Reads everything that a package imports.
+    pub(crate) fn read(reader: &mut Reader, root: &Package) -> Result<Self, Vec<Diagnostic>> {
+        let mut imports = Self::default();
+        let mut open = imports_of(&root.files);
+        let mut errors = Vec::new();
+        while let Some((path, at)) = open.pop() {
+            if imports.paths.insert(path.clone(), at).is_some()
+                || is_standard(&path)
+                || path.starts_with(PROVIDERS)
+                || builtin(without_qualifier(&path)).is_some()
+            {
+                continue;
+            }
+            match reader.import(&path, at) {
+                Ok(package) => {
+                    open.extend(imports_of(&package.files));
+                    imports.packages.insert(path, package);
+                }
+                Err(more) => errors.extend(more),
+            }
+        }
+        if errors.is_empty() { Ok(imports) } else { Err(errors) }
+    }
+}
+
+/// An import path without the name behind the colon.
+pub(crate) fn without_qualifier(path: &str) -> &str {
+    path.split_once(':').map_or(path, |(path, _)| path)
+}
+
+/// Everything that a package imports and that needs no provider; the policy package is always among it.
+pub(crate) fn policy_imports(reader: &mut Reader, package: &Package) -> Result<Vec<Package>, Vec<Diagnostic>> {
+    let mut imports = Imports::read(reader, package)?;
+    imports.paths.entry(POLICY.to_owned()).or_insert(NO_SPAN);
+    let mut packages: Vec<Package> = imports.packages.into_values().collect();
+    for path in imports.paths.keys() {
+        if let Some(text) = builtin(without_qualifier(path)) {
+            packages.push(parse_generated(reader.sources_mut(), path, text.to_owned())?);
+        }
+    }
+    Ok(packages)
+}
+
+pub(crate) fn parse_generated(sources: &mut SourceMap, path: &str, text: String) -> Result<Package, Vec<Diagnostic>> {
+    let id = sources.add(format!("{}.cue", without_qualifier(path)), text);
+    let Parsed { file, diagnostics } = parse_file(sources, id, &ParseOptions::default());
+    if diagnostics.iter().any(Diagnostic::is_error) {
+        return Err(diagnostics);
+    }
+    Ok(Package { import_path: path.to_owned(), name: package_name(without_qualifier(path)), files: vec![file].into() })
+}
+
+/// Every import path of the files, with its position.
+fn imports_of(files: &[File]) -> Vec<(String, Span)> {
+    let specs = files.iter().flat_map(File::imports);
+    specs.filter_map(|spec| Some((literals::decode(&spec.path.text)?, spec.path.span))).collect()
+}
+
+/// Whether the evaluator has the package itself: the first segment of a path of a module has a dot, and `tool` packages are the reader's.
+fn is_standard(path: &str) -> bool {
+    !path.split('/').next().unwrap_or(path).contains('.') && !path.starts_with("tool/")
+}

@@ -1,0 +1,126 @@
+//! The fields that say something about a root as a whole: `$settings` and `$forget`.
+
+mod reader;
+mod state;
+
+use pravo_cue::session::Want;
+use pravo_diag::Diagnostic;
+use pravo_model::settings::{Location, RootSettings};
+use pravo_model::specification::{Settings, VersionWish};
+
+use self::reader::{Reader, below};
+use crate::evaluator::Evaluator;
+use crate::nodes;
+use crate::tree::{Data, Tree};
+
+const SETTINGS: &str = "$settings";
+const READ_ALL: &str = "refresh_all: true makes every plan read every record";
+const FORGET: &str = "$forget";
+
+/// The settings of a root: the defaults where there is no `$settings`.
+///
+/// # Errors
+/// Where a setting is unknown, not concrete, or of the wrong type.
+pub(crate) fn settings(evaluator: &mut Evaluator) -> Result<(Settings, RootSettings), Vec<Diagnostic>> {
+    let root = evaluator.session.root();
+    evaluator.evaluate([root], Want::Value)?;
+    let (written, forget) = (root_field(evaluator, SETTINGS)?, root_field(evaluator, FORGET)?);
+    if written.is_none() && nodes::is_final_error(&evaluator.session, root) {
+        return Err(evaluator.errors(root));
+    }
+    let mut reader = Reader { evaluator, errors: Vec::new() };
+    let (settings, mut of_root) = written.map(|tree| reader.settings(&tree)).unwrap_or_default();
+    if let Some(forget) = forget {
+        for text in reader.texts(&[FORGET], &forget) {
+            match text.parse() {
+                Ok(address) => of_root.forget.push((address, evaluator.value_span(forget.node))),
+                Err(error) => reader.error(&[FORGET], format!("{FORGET}: {error}"), String::new()),
+            }
+        }
+    }
+    of_root.publishes = nodes::field(&evaluator.session, root, "$publish").is_some();
+    if reader.errors.is_empty() { Ok((settings, of_root)) } else { Err(reader.errors) }
+}
+
+fn root_field(evaluator: &mut Evaluator, name: &str) -> Result<Option<Tree>, Vec<Diagnostic>> {
+    let Some(node) = nodes::field(&evaluator.session, evaluator.session.root(), name) else { return Ok(None) };
+    evaluator.evaluate([node], Want::Final)?;
+    let errors = evaluator.errors(node);
+    if errors.is_empty() { Ok(Some(Tree::answered(&evaluator.session, node))) } else { Err(errors) }
+}
+
+impl Reader<'_> {
+    fn settings(&mut self, tree: &Tree) -> (Settings, RootSettings) {
+        let (mut settings, mut root) = (Settings::default(), RootSettings::default());
+        for (field, tree) in self.fields(&[SETTINGS], tree, &["refresh", "refresh_all", "parallelism", "policies", "state", "roots", "pravo"]) {
+            let path = &[SETTINGS, field];
+            match (field.as_str(), &tree.data) {
+                ("refresh", Data::String(text)) => match text.parse() {
+                    Ok(age) => settings.refresh = age,
+                    Err(error) => {
+                        self.error(path, format!("$settings.refresh: {error}"), if text == "all" { READ_ALL.to_owned() } else { String::new() })
+                    }
+                },
+                ("parallelism", Data::Number(number)) => match number.as_i64().and_then(|number| usize::try_from(number).ok()) {
+                    Some(parallelism) if (1..=1_000).contains(&parallelism) => settings.parallelism = parallelism,
+                    _ => self.error(path, format!("$settings.parallelism is a number from 1 to 1000, not {number}"), String::new()),
+                },
+                ("pravo", Data::String(text)) => {
+                    settings.pravo = Some(VersionWish { constraint: text.clone(), span: self.evaluator.value_span(tree.node) })
+                }
+                ("refresh_all", Data::Bool(all)) => root.refresh_all = *all,
+                ("policies", _) => root.policies = self.texts(path, tree),
+                ("state", _) => root.state = self.state(path, tree),
+                ("roots", Data::Struct(roots)) => {
+                    root.roots = roots.iter().map(|(name, tree)| (name.to_string(), self.state(&below(path, name), tree))).collect()
+                }
+                ("refresh" | "pravo", _) => self.mistyped(path, "string", tree),
+                ("parallelism", _) => self.mistyped(path, "number", tree),
+                ("refresh_all", _) => self.mistyped(path, "bool", tree),
+                ("roots", _) => self.mistyped(path, "struct", tree),
+                _ => {}
+            }
+        }
+        if let Location::File(path) = &root.state.location {
+            settings.state.clone_from(path);
+        }
+        (settings, root)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn read(text: &str) -> Result<Settings, Vec<String>> {
+        let (evaluator, tree) = crate::fixtures::tree(text);
+        let mut reader = Reader { evaluator: &evaluator, errors: Vec::new() };
+        let (settings, _) = reader.settings(&tree);
+        if reader.errors.is_empty() { Ok(settings) } else { Err(reader.errors.into_iter().map(|error| error.summary).collect()) }
+    }
+
+    #[test]
+    fn settings_are_read() {
+        let settings = read(r#"{refresh: "15m", parallelism: 4, state: redb: path: "x.state", pravo: ">=0.1"}"#).unwrap();
+        assert_eq!((settings.refresh.to_string().as_str(), settings.parallelism, settings.state.as_str()), ("15m", 4, "x.state"));
+        assert_eq!(read("{}"), Ok(Settings::default()));
+    }
+
+    #[test]
+    fn what_is_wrong_is_named() {
+        let cases = [
+            (r#"refresh: "soon""#, "$settings.refresh: \"soon\" is not a refresh age"),
+            ("refresh: pet.id", "$settings.refresh is a string, and concrete; this is unknown"),
+            (r#"parallelism: "4""#, "$settings.parallelism is a number, not a string"),
+            ("parallelism: 0", "$settings.parallelism is a number from 1 to 1000, not 0"),
+            ("paralelism: 1", "$settings has no field \"paralelism\""),
+            ("state: s4: null", "$settings.state has no field \"s4\""),
+            ("state: s3: {}", "$settings.state.s3 needs the field bucket"),
+            (r#"state: lease: "5ms""#, "$settings.state.lease is a time from"),
+        ];
+        for (field, expected) in cases {
+            let errors = read(field).unwrap_err();
+            assert!(errors.len() == 1 && errors[0].starts_with(expected), "{errors:?}");
+        }
+    }
+}

@@ -1,0 +1,89 @@
+//! Reads settings of the basic kinds, and reports errors at their paths.
+
+use pravo_cue::Node;
+use pravo_diag::{Diagnostic, Span};
+
+use crate::evaluator::Evaluator;
+use crate::names::suggestion;
+use crate::nodes;
+use crate::tree::{Data, Field, Tree};
+
+pub(super) struct Reader<'a> {
+    pub(super) evaluator: &'a Evaluator,
+    pub(super) errors: Vec<Diagnostic>,
+}
+
+impl Reader<'_> {
+    /// The node at a path, or the last one on the way.
+    fn node(&self, path: &[&str]) -> Node {
+        let session = &self.evaluator.session;
+        path.iter().fold(session.root(), |node, name| nodes::field(session, node, name).unwrap_or(node))
+    }
+
+    pub(super) fn error(&mut self, path: &[&str], summary: String, help: String) {
+        self.report(self.evaluator.value_span(self.node(path)), path, summary, help);
+    }
+
+    pub(super) fn error_at_label(&mut self, path: &[&str], summary: String, help: String) {
+        self.report(self.evaluator.span(self.node(path)), path, summary, help);
+    }
+
+    fn report(&mut self, span: Option<Span>, path: &[&str], summary: String, help: String) {
+        self.errors.push(Diagnostic::error("specification.settings", summary).with_path(name(path)).with_help(help).at_known(span));
+    }
+
+    pub(super) fn mistyped(&mut self, path: &[&str], expected: &str, tree: &Tree) {
+        let (what, help) = match &tree.data {
+            Data::Unknown | Data::UnknownMembers => (
+                "and concrete; this is unknown".to_owned(),
+                "settings are written in the specification, or set by a tag (-t NAME=VALUE): they cannot depend on a resource",
+            ),
+            Data::Null | Data::Invalid(_) => ("and has no value".to_owned(), ""),
+            _ => (format!("not a {}", tree.kind()), ""),
+        };
+        self.error(path, format!("{} is a {expected}, {what}", name(path)), help.to_owned());
+    }
+
+    pub(super) fn fields<'r>(&mut self, path: &[&str], tree: &'r Tree, known: &[&str]) -> &'r [Field] {
+        let Data::Struct(fields) = &tree.data else {
+            self.mistyped(path, "struct", tree);
+            return &[];
+        };
+        for (field, _) in fields.iter().filter(|(field, _)| !known.contains(&field.as_str())) {
+            self.error_at_label(&below(path, field), format!("{} has no field {field:?}", name(path)), suggestion(field, known.iter().copied()));
+        }
+        fields
+    }
+
+    pub(super) fn text(&mut self, path: &[&str], tree: &Tree) -> Option<String> {
+        match &tree.data {
+            Data::String(text) if !text.is_empty() => return Some(text.clone()),
+            Data::String(_) => self.error(path, format!("{} is empty", name(path)), String::new()),
+            _ => self.mistyped(path, "string", tree),
+        }
+        None
+    }
+
+    pub(super) fn texts(&mut self, path: &[&str], tree: &Tree) -> Vec<String> {
+        let Data::List(elements) = &tree.data else {
+            self.mistyped(path, "list of strings", tree);
+            return Vec::new();
+        };
+        let mut texts = Vec::new();
+        for element in elements {
+            match &element.data {
+                Data::String(text) => texts.push(text.clone()),
+                _ => self.error(path, format!("{} is a list of strings, and holds a value of kind {}", name(path), element.kind()), String::new()),
+            }
+        }
+        texts
+    }
+}
+
+pub(super) fn name(path: &[&str]) -> String {
+    path.join(".")
+}
+
+pub(super) fn below<'a>(path: &[&'a str], field: &'a str) -> Vec<&'a str> {
+    [path, &[field]].concat()
+}
