@@ -174,17 +174,27 @@ impl Tree {
     }
 }
 
+/// The fields that are set in a hosted struct, even if an unknown may add more.
+pub(crate) fn configured_fields(session: &Session, owner: Node) -> Vec<Field> {
+    fields(session, owner, 0)
+}
+
+fn fields(session: &Session, node: Node, depth: u32) -> Vec<Field> {
+    let arcs = session.unordered_arcs(node).filter(|arc| is_regular(arc, Presence::Member) && !session.is_reference_list(arc.node));
+    let fields = arcs.filter_map(|arc| child(session, arc.node, depth).map(|tree| (session.label_name(arc.label).into(), tree)));
+    fields.chain(missing_fields(session, node)).collect()
+}
+
+fn child(session: &Session, node: Node, depth: u32) -> Option<Tree> {
+    (depth < MAXIMUM_DEPTH && !session.is_only_declared(node)).then(|| configured(session, node, depth + 1))
+}
+
 fn configured(session: &Session, node: Node, depth: u32) -> Tree {
-    let child = |node| (depth < MAXIMUM_DEPTH && !session.is_only_declared(node)).then(|| configured(session, node, depth + 1));
     let data = match session.shape(node) {
         Shape::Struct { open_ended: true } => Data::UnknownMembers,
-        Shape::Struct { open_ended: false } => {
-            let arcs = session.unordered_arcs(node).filter(|arc| is_regular(arc, Presence::Member) && !session.is_reference_list(arc.node));
-            let fields = arcs.filter_map(|arc| child(arc.node).map(|tree| (session.label_name(arc.label).into(), tree)));
-            Data::Struct(fields.chain(missing_fields(session, node)).collect())
-        }
+        Shape::Struct { open_ended: false } => Data::Struct(fields(session, node, depth)),
         Shape::List { .. } => {
-            let element = |node| child(node).unwrap_or_else(|| Tree { node, data: unknown(session, node, Kinds::TOP) });
+            let element = |node| child(session, node, depth).unwrap_or_else(|| Tree { node, data: unknown(session, node, Kinds::TOP) });
             Data::List(elements(session, node).map(element).collect())
         }
         _ => leaf(session, node).unwrap_or_else(|| Data::Invalid(Defect::Incomplete(session.kinds(node)))),

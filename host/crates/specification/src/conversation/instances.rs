@@ -16,7 +16,7 @@ use crate::evaluator::{Evaluator, NO_SPAN};
 use crate::nodes::Readiness;
 use crate::requirements::{PROVIDERS, ProviderRequirement};
 use crate::schema::typing;
-use crate::tree::{Data, Field, Tree};
+use crate::tree::{Data, Field, Tree, configured_fields};
 
 /// The instances that are not emitted yet.
 #[derive(Default)]
@@ -85,7 +85,7 @@ fn read(cx: &mut Context, id: InstanceId, requirements: &[ProviderRequirement]) 
     let Context { evaluator, registry, edges, errors, .. } = cx;
     let instance = registry.instance(id);
     let (address, block) = (&instance.address, &instance.schema.provider);
-    let fields = Tree::configured(&evaluator.session, instance.node).into_fields();
+    let fields = fields(&evaluator.session, instance);
     let (meta, mut fields): (Vec<Field>, Vec<Field>) = fields.into_iter().partition(|(name, _)| name.starts_with('$'));
     let scan = Scan::of_fields(&evaluator.session, &fields);
     errors.extend(scan.errors(evaluator, address));
@@ -105,6 +105,22 @@ fn read(cx: &mut Context, id: InstanceId, requirements: &[ProviderRequirement]) 
         dependencies: edges.dependencies(&mut evaluator.session, registry, &scan.owners),
         span: instance.span,
     })
+}
+
+/// While a guard in the instance is unknown, it may yet set any attribute that is not set.
+fn fields(session: &Session, instance: &ProviderInstance) -> Vec<Field> {
+    let tree = Tree::configured(session, instance.node);
+    if !tree.is_unknown() {
+        return tree.into_fields();
+    }
+    let (mut fields, block) = (configured_fields(session, instance.node), &instance.schema.provider);
+    fields.retain(|(_, field)| !field.is_null());
+    for name in block.attributes.keys().chain(block.blocks.keys()) {
+        if fields.iter().all(|(set, _)| set != name) {
+            fields.push((name.clone(), tree.clone()));
+        }
+    }
+    fields
 }
 
 /// Terraform's providers declare a switch that may be unset as a string.

@@ -115,3 +115,13 @@ fn an_unknown_guard_in_a_list_of_resources_is_refused() {
     check_refused(text, &unknown, &["whether a resource in q exists must be known", "pet.id"]);
     assert_eq!(tell(text, &|_| known("x")).addresses(), ["pet", "q[0]", "q[1]"]);
 }
+
+#[test]
+fn an_unknown_guard_in_a_provider_makes_what_it_may_set_unknown() {
+    let text = "pet: $random.#Resource.random_pet\n$cloud: {token: \"t\", if pet.id != \"\" {region: \"r\"}}";
+    let config = |region| Value::object([("region", region), ("token", "t".into())]);
+    let instance = &tell(text, &unknown).instances["$cloud"];
+    assert_eq!(instance.config, config(Value::Unknown));
+    assert_eq!(Vec::from_iter(instance.dependencies.iter().map(|address| address.as_str())), ["pet"]);
+    assert_eq!(tell(text, &|_| known("x")).instances["$cloud"].config, config("r".into()));
+}
