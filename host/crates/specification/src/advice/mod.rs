@@ -30,7 +30,7 @@ pub fn advise(diagnostics: &[Diagnostic], sources: &SourceMap) -> Vec<Diagnostic
         match closed.iter().find(|cause| refused_attribute_of(error, &outline) == Some(&cause.path)) {
             Some(cause) if advised.contains(cause) => {}
             Some(cause) => advised.push(cause.clone()),
-            None => advised.push(error.clone().with_help(help(error, &outline).unwrap_or_else(|| error.help.clone()))),
+            None => advised.push(block_form(error, &outline).unwrap_or_else(|| with_help(error, &outline))),
         }
     }
     advised.extend_from_slice(rest);
@@ -41,16 +41,17 @@ pub fn advise(diagnostics: &[Diagnostic], sources: &SourceMap) -> Vec<Diagnostic
     advised
 }
 
+fn with_help(error: &Diagnostic, outline: &Outline<'_>) -> Diagnostic {
+    error.clone().with_help(help(error, outline).unwrap_or_else(|| error.help.clone()))
+}
+
 fn help(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
     let at = error.labels.iter().map(|label| label.span).find(|span| !outline.is_generated(*span))?;
     match error.code.as_str() {
         "cue.reference" => hcl::name(outline.rest(at)),
         "cue.eval" => match outline.field_at(at) {
             Some(field) => hcl::meta_argument(&field.name).filter(|_| error.help.is_empty() && outline.has_providers()).map(str::to_owned),
-            None => block_form(error, outline)
-                .or_else(|| literal_type(error, at, outline))
-                .or_else(|| provider_member(at, outline))
-                .or_else(|| call_of_own_field(error, at, outline)),
+            None => literal_type(error, at, outline).or_else(|| provider_member(at, outline)).or_else(|| call_of_own_field(error, at, outline)),
         },
         code if INCOMPLETE.contains(&code) => {
             self_reference(at, outline).or_else(|| provider_member(at, outline)).or_else(|| missing_parameters(at, outline))
@@ -59,16 +60,21 @@ fn help(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
     }
 }
 
-/// `subject: {…}` for `subject: [{…}]`, or the reverse: HCL writes both alike.
-fn block_form(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
-    let name = error.path.rsplit('.').next()?;
+/// `subject: {…}` for `subject: [{…}]`, or the reverse: HCL writes both alike. CUE would blame the `null` that an optional block allows.
+fn block_form(error: &Diagnostic, outline: &Outline<'_>) -> Option<Diagnostic> {
+    let name = error.path.rsplit('.').next().filter(|name| error.code == "cue.eval" && !name.ends_with(']'))?;
     let (declared, written): (Vec<Span>, Vec<Span>) = error.labels.iter().map(|label| label.span).partition(|span| outline.is_generated(*span));
+    let at = *written.first()?;
     let declares = |start: &str| declared.iter().any(|span| outline.rest(*span).trim_start_matches("null | ").lines().next() == Some(start));
-    match written.iter().any(|span| outline.text(*span).starts_with('[')) {
-        false if declares("[...{") => Some(format!("{name} is a list of structs, also where there is one: {name}: [{{…}}]")),
-        true if declares("{") => Some(format!("there is one {name} at most, so it is a struct: {name}: {{…}}")),
-        _ => None,
-    }
+    let writes = |bracket| written.iter().any(|span| outline.text(*span).starts_with(bracket));
+    let (expected, help) = if declares("[...{") && !writes('[') {
+        ("a list of structs", format!("{name} is a list of structs, also where there is one: {name}: [{{…}}]"))
+    } else if declares("{") && !writes('{') {
+        ("a struct", format!("there is one {name} at most, so it is a struct: {name}: {{…}}"))
+    } else {
+        return None;
+    };
+    Some(Diagnostic::error("cue.eval", format!("{}: the provider takes {expected}", error.path)).with_path(&error.path).at(at, "").with_help(help))
 }
 
 /// `length: "2"`: a literal that Terraform would convert to the type of the attribute.

@@ -109,3 +109,20 @@ fn mistakes_within_blocks_are_named() {
     check_refused(&server("boot: {size: 1, kye: \"k\"}"), &no_answer, &["s.boot.kye", "did you mean \"key\"?"]);
     check_refused(&server("boot: key: \"k\""), &no_answer, &["s.boot.size: it is required"]);
 }
+
+#[test]
+fn a_block_in_the_wrong_form_names_the_right_one() {
+    for (body, summary) in [
+        ("boot: [{size: 1}]", "s.boot: the provider takes a struct"),
+        ("boot: _list, _list: [{size: 1}]", "s.boot: the provider takes a struct"),
+        ("disk: {size: 1}", "s.disk: the provider takes a list of structs"),
+        ("disk: size: 1", "s.disk: the provider takes a list of structs"),
+        ("disk: [{size: 1, backup: [{days: 1}]}]", "s.disk[0].backup: the provider takes a struct"),
+        ("boot: siz: 1", "s.boot.siz: field not allowed"),
+        ("boot: size: [1]", "s.boot.size: conflicting values list and number"),
+    ] {
+        let mut specification = open(&server(body)).unwrap();
+        let errors = specification.advance().unwrap_err();
+        assert_eq!(crate::advise(&errors, specification.sources())[0].summary, summary);
+    }
+}
