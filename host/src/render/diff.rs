@@ -82,52 +82,52 @@ pub struct Body<'a> {
 /// Writes the members of a resource, each line indented by `indent` blanks before its sign.
 pub fn write_body(out: &mut String, body: Body<'_>, indent: usize, paint: Paint) {
     let mut writer = Writer { out, paint };
-    let place = Place { hidden: body.hidden, forces: body.forces, indent, depth: 0 };
+    let cursor = Cursor { hidden: body.hidden, forces: body.forces, indent, depth: 0 };
     let empty = Entries::new();
     let before = body.before.as_map().unwrap_or(&empty);
     let after = body.after.as_map().unwrap_or(&empty);
-    writer.members(before, after, place, Level::Attributes);
+    writer.members(before, after, cursor, Level::Attributes);
 }
 
 /// Writes the members of an object as they are, without signs.
 pub fn write_plain(out: &mut String, object: &Value, hidden: &Marks, indent: usize, paint: Paint) {
     let mut writer = Writer { out, paint };
-    let place = Place { hidden, forces: hidden, indent, depth: 0 };
+    let cursor = Cursor { hidden, forces: hidden, indent, depth: 0 };
     let Some(entries) = object.as_map() else { return };
     let shown: Vec<_> = entries.iter().filter(|(_, value)| !value.is_null()).map(|(name, value)| (name, label(name), value)).collect();
     let width = shown.iter().map(|(_, label, _)| label.chars().count()).max().unwrap_or(0);
     for (name, label, value) in shown {
         let padding = " ".repeat(width - label.chars().count());
-        writer.whole(value, Sign::Keep, place.member(name), &format!("{label}{padding} = "), "");
+        writer.whole(value, Sign::Keep, cursor.member(name), &format!("{label}{padding} = "), "");
     }
 }
 
 /// Writes one value as it is, without signs.
 pub fn write_value(out: &mut String, value: &Value, hidden: &Marks, paint: Paint) {
-    let place = Place { hidden, forces: hidden, indent: 0, depth: 0 };
-    Writer { out, paint }.whole(value, Sign::Keep, place, "", "");
+    let cursor = Cursor { hidden, forces: hidden, indent: 0, depth: 0 };
+    Writer { out, paint }.whole(value, Sign::Keep, cursor, "", "");
 }
 
-/// Where in the diff something stands.
+/// The marks and the indentation at one path of the value.
 #[derive(Clone, Copy)]
-struct Place<'a> {
+struct Cursor<'a> {
     hidden: &'a Marks,
     forces: &'a Marks,
     indent: usize,
     depth: usize,
 }
 
-impl<'a> Place<'a> {
-    fn member(self, name: &str) -> Place<'a> {
-        Place { hidden: self.hidden.member(name), forces: self.forces.member(name), ..self }
+impl<'a> Cursor<'a> {
+    fn member(self, name: &str) -> Cursor<'a> {
+        Cursor { hidden: self.hidden.member(name), forces: self.forces.member(name), ..self }
     }
 
-    fn element(self, index: usize, value: &Value) -> Place<'a> {
-        Place { hidden: self.hidden.element(index, value), forces: self.forces.element(index, value), ..self }
+    fn element(self, index: usize, value: &Value) -> Cursor<'a> {
+        Cursor { hidden: self.hidden.element(index, value), forces: self.forces.element(index, value), ..self }
     }
 
-    fn inner(self) -> Place<'a> {
-        Place { indent: self.indent + 4, depth: self.depth + 1, ..self }
+    fn inner(self) -> Cursor<'a> {
+        Cursor { indent: self.indent + 4, depth: self.depth + 1, ..self }
     }
 
     fn suffix(self) -> &'static str {
@@ -167,8 +167,8 @@ struct Writer<'o> {
 }
 
 impl Writer<'_> {
-    fn line(&mut self, place: Place<'_>, sign: Sign, text: &str) {
-        let blanks = " ".repeat(place.indent);
+    fn line(&mut self, cursor: Cursor<'_>, sign: Sign, text: &str) {
+        let blanks = " ".repeat(cursor.indent);
         let sign = match sign.color() {
             Some(color) => self.paint.paint(color, sign.text()),
             None => sign.text().into(),
@@ -178,19 +178,19 @@ impl Writer<'_> {
         self.out.push('\n');
     }
 
-    fn note(&mut self, place: Place<'_>, text: &str) {
+    fn note(&mut self, cursor: Cursor<'_>, text: &str) {
         let painted = self.paint.paint(Color::Dim, text).into_owned();
-        self.line(place, Sign::Keep, &painted);
+        self.line(cursor, Sign::Keep, &painted);
     }
 
-    fn hidden_count(&mut self, place: Place<'_>, count: usize, noun: &str) {
+    fn hidden_count(&mut self, cursor: Cursor<'_>, count: usize, noun: &str) {
         if count > 0 {
             let plural = if count == 1 { "" } else { "s" };
-            self.note(place, &format!("# ({count} unchanged {noun}{plural} hidden)"));
+            self.note(cursor, &format!("# ({count} unchanged {noun}{plural} hidden)"));
         }
     }
 
-    fn members(&mut self, before: &Entries, after: &Entries, place: Place<'_>, level: Level) {
+    fn members(&mut self, before: &Entries, after: &Entries, cursor: Cursor<'_>, level: Level) {
         let names: BTreeSet<&Name> = before.keys().chain(after.keys()).collect();
         let (mut unchanged, mut width) = (0, 0);
         let mut shown = Vec::new();
@@ -209,112 +209,112 @@ impl Writer<'_> {
         }
         for (name, label, old, new) in shown {
             let padding = " ".repeat(width - label.chars().count());
-            self.pair(old, new, place.member(name), &format!("{label}{padding} = "), "");
+            self.pair(old, new, cursor.member(name), &format!("{label}{padding} = "), "");
         }
-        self.hidden_count(place, unchanged, level.noun());
+        self.hidden_count(cursor, unchanged, level.noun());
     }
 
     /// One value before and after. `head` stands in front of it, `tail` behind it.
-    fn pair(&mut self, old: Option<&Value>, new: Option<&Value>, place: Place<'_>, head: &str, tail: &str) {
+    fn pair(&mut self, old: Option<&Value>, new: Option<&Value>, cursor: Cursor<'_>, head: &str, tail: &str) {
         let sign = match (old, new) {
             (None, _) => Sign::Add,
             (_, None) => Sign::Remove,
             (Some(old), Some(new)) if old == new => Sign::Keep,
             _ => Sign::Change,
         };
-        let suffix = place.suffix();
-        if place.hidden.here() {
-            return self.line(place, sign, &format!("{head}{SENSITIVE}{tail}{suffix}"));
+        let suffix = cursor.suffix();
+        if cursor.hidden.here() {
+            return self.line(cursor, sign, &format!("{head}{SENSITIVE}{tail}{suffix}"));
         }
         match (old, new) {
-            (Some(Value::Map(old)), Some(Value::Map(new))) if sign == Sign::Change => self.map_change(old, new, place, head, tail),
-            (Some(Value::List(old)), Some(Value::List(new))) if sign == Sign::Change => self.list_change(old, new, place, head, tail),
+            (Some(Value::Map(old)), Some(Value::Map(new))) if sign == Sign::Change => self.map_change(old, new, cursor, head, tail),
+            (Some(Value::List(old)), Some(Value::List(new))) if sign == Sign::Change => self.list_change(old, new, cursor, head, tail),
             (Some(Value::String(old)), Some(Value::String(new))) if sign == Sign::Change && is_multiline(old, new) => {
-                self.text_change(old, new, place, head, tail);
+                self.text_change(old, new, cursor, head, tail);
             }
-            (Some(old), Some(new)) if sign == Sign::Change => self.replaced(old, new, place, head, tail),
+            (Some(old), Some(new)) if sign == Sign::Change => self.replaced(old, new, cursor, head, tail),
             (old, new) => {
                 let Some(value) = new.or(old) else { return };
                 let gone = if sign == Sign::Remove && tail.is_empty() { " -> null" } else { "" };
-                self.whole(value, sign, place, head, &format!("{gone}{tail}"));
+                self.whole(value, sign, cursor, head, &format!("{gone}{tail}"));
             }
         }
     }
 
     /// A value that becomes another of a different kind, or a scalar that changes.
-    fn replaced(&mut self, old: &Value, new: &Value, place: Place<'_>, head: &str, tail: &str) {
-        let suffix = place.suffix();
+    fn replaced(&mut self, old: &Value, new: &Value, cursor: Cursor<'_>, head: &str, tail: &str) {
+        let suffix = cursor.suffix();
         match (scalar(old), scalar(new)) {
-            (Some(old), Some(new)) => self.line(place, Sign::Change, &format!("{head}{old} -> {new}{tail}{suffix}")),
-            (None, Some(new)) => self.whole(old, Signs { own: Sign::Change, members: Sign::Remove }, place, head, &format!(" -> {new}{tail}")),
-            (Some(old), None) => self.whole(new, Signs { own: Sign::Change, members: Sign::Add }, place, &format!("{head}{old} -> "), tail),
+            (Some(old), Some(new)) => self.line(cursor, Sign::Change, &format!("{head}{old} -> {new}{tail}{suffix}")),
+            (None, Some(new)) => self.whole(old, Signs { own: Sign::Change, members: Sign::Remove }, cursor, head, &format!(" -> {new}{tail}")),
+            (Some(old), None) => self.whole(new, Signs { own: Sign::Change, members: Sign::Add }, cursor, &format!("{head}{old} -> "), tail),
             (None, None) => {
-                self.whole(old, Sign::Remove, place, head, tail);
-                self.whole(new, Sign::Add, place, head, tail);
+                self.whole(old, Sign::Remove, cursor, head, tail);
+                self.whole(new, Sign::Add, cursor, head, tail);
             }
         }
     }
 
     /// A value of which every member has one sign.
-    fn whole(&mut self, value: &Value, signs: impl Into<Signs>, place: Place<'_>, head: &str, tail: &str) {
+    fn whole(&mut self, value: &Value, signs: impl Into<Signs>, cursor: Cursor<'_>, head: &str, tail: &str) {
         let Signs { own: sign, members } = signs.into();
-        if place.hidden.here() {
-            return self.line(place, sign, &format!("{head}{SENSITIVE}{tail}"));
+        if cursor.hidden.here() {
+            return self.line(cursor, sign, &format!("{head}{SENSITIVE}{tail}"));
         }
-        let (inner, suffix) = (place.inner(), place.suffix());
+        let (inner, suffix) = (cursor.inner(), cursor.suffix());
         match value {
             Value::Map(entries) if !entries.is_empty() => {
-                if place.depth >= MAX_DEPTH {
-                    return self.line(place, sign, &format!("{head}{{…}}{tail}{suffix}"));
+                if cursor.depth >= MAX_DEPTH {
+                    return self.line(cursor, sign, &format!("{head}{{…}}{tail}{suffix}"));
                 }
-                self.line(place, sign, &format!("{head}{{{suffix}"));
+                self.line(cursor, sign, &format!("{head}{{{suffix}"));
                 let width = entries.keys().map(|name| label(name).chars().count()).max().unwrap_or(0);
                 for (name, value) in entries {
                     let label = label(name);
                     let padding = " ".repeat(width - label.chars().count());
                     self.whole(value, members, inner.member(name), &format!("{label}{padding} = "), "");
                 }
-                self.line(place, Sign::Keep, &format!("}}{tail}"));
+                self.line(cursor, Sign::Keep, &format!("}}{tail}"));
             }
             Value::List(elements) if !elements.is_empty() => {
-                if place.depth >= MAX_DEPTH {
-                    return self.line(place, sign, &format!("{head}[…]{tail}{suffix}"));
+                if cursor.depth >= MAX_DEPTH {
+                    return self.line(cursor, sign, &format!("{head}[…]{tail}{suffix}"));
                 }
-                self.line(place, sign, &format!("{head}[{suffix}"));
+                self.line(cursor, sign, &format!("{head}[{suffix}"));
                 for (index, element) in elements.iter().enumerate() {
                     self.whole(element, members, inner.element(index, element), "", ",");
                 }
-                self.line(place, Sign::Keep, &format!("]{tail}"));
+                self.line(cursor, Sign::Keep, &format!("]{tail}"));
             }
             Value::String(text) if is_multiline(text, text) => {
-                self.line(place, sign, &format!("{head}<<-EOT{suffix}"));
+                self.line(cursor, sign, &format!("{head}<<-EOT{suffix}"));
                 for line in text.lines() {
                     self.line(inner, Sign::Keep, &plain_line(line));
                 }
-                self.line(place, Sign::Keep, &format!("EOT{tail}"));
+                self.line(cursor, Sign::Keep, &format!("EOT{tail}"));
             }
             other => {
                 let text = scalar(other).unwrap_or_else(|| UNKNOWN.to_owned());
-                self.line(place, sign, &format!("{head}{text}{tail}{suffix}"));
+                self.line(cursor, sign, &format!("{head}{text}{tail}{suffix}"));
             }
         }
     }
 
-    fn map_change(&mut self, old: &Entries, new: &Entries, place: Place<'_>, head: &str, tail: &str) {
-        if place.depth >= MAX_DEPTH {
-            return self.line(place, Sign::Change, &format!("{head}{{…}}{tail}{}", place.suffix()));
+    fn map_change(&mut self, old: &Entries, new: &Entries, cursor: Cursor<'_>, head: &str, tail: &str) {
+        if cursor.depth >= MAX_DEPTH {
+            return self.line(cursor, Sign::Change, &format!("{head}{{…}}{tail}{}", cursor.suffix()));
         }
-        self.line(place, Sign::Change, &format!("{head}{{{}", place.suffix()));
-        self.members(old, new, place.inner(), Level::Members);
-        self.line(place, Sign::Keep, &format!("}}{tail}"));
+        self.line(cursor, Sign::Change, &format!("{head}{{{}", cursor.suffix()));
+        self.members(old, new, cursor.inner(), Level::Members);
+        self.line(cursor, Sign::Keep, &format!("}}{tail}"));
     }
 
-    fn list_change(&mut self, old: &[Value], new: &[Value], place: Place<'_>, head: &str, tail: &str) {
-        if place.depth >= MAX_DEPTH {
-            return self.line(place, Sign::Change, &format!("{head}[…]{tail}{}", place.suffix()));
+    fn list_change(&mut self, old: &[Value], new: &[Value], cursor: Cursor<'_>, head: &str, tail: &str) {
+        if cursor.depth >= MAX_DEPTH {
+            return self.line(cursor, Sign::Change, &format!("{head}[…]{tail}{}", cursor.suffix()));
         }
-        self.line(place, Sign::Change, &format!("{head}[{}", place.suffix()));
-        let inner = place.inner();
+        self.line(cursor, Sign::Change, &format!("{head}[{}", cursor.suffix()));
+        let inner = cursor.inner();
         let operations = align(old, new);
         for (index, operation) in operations.iter().enumerate() {
             if let DiffOp::Equal { new_index, len, .. } = *operation {
@@ -324,54 +324,54 @@ impl Writer<'_> {
                 self.list_operation(*operation, old, new, inner);
             }
         }
-        self.line(place, Sign::Keep, &format!("]{tail}"));
+        self.line(cursor, Sign::Keep, &format!("]{tail}"));
     }
 
     /// Elements that stay: those next to a change tell where in the list it is, the others are counted.
-    fn neighbours(&mut self, same: &[Value], start: usize, follows_change: bool, precedes_change: bool, place: Place<'_>) {
+    fn neighbours(&mut self, same: &[Value], start: usize, follows_change: bool, precedes_change: bool, cursor: Cursor<'_>) {
         let far = far_from_change(same.len(), NEAR_ELEMENTS, follows_change, precedes_change);
         for (offset, element) in same.iter().enumerate() {
             if !far.contains(&offset) {
-                self.whole(element, Sign::Keep, place.element(start + offset, element), "", ",");
+                self.whole(element, Sign::Keep, cursor.element(start + offset, element), "", ",");
             } else if offset == far.start {
-                self.hidden_count(place, far.len(), "element");
+                self.hidden_count(cursor, far.len(), "element");
             }
         }
     }
 
-    fn list_operation(&mut self, operation: DiffOp, old: &[Value], new: &[Value], place: Place<'_>) {
+    fn list_operation(&mut self, operation: DiffOp, old: &[Value], new: &[Value], cursor: Cursor<'_>) {
         let (old_range, new_range) = (operation.old_range(), operation.new_range());
         // Structs at the same place are compared member by member, anything else goes and comes.
         // Marks go by index, so elements that have shifted are not compared where some are hidden.
-        let pairs = old_range == new_range || old_range.len() == new_range.len() && place.hidden.is_empty();
+        let pairs = old_range == new_range || old_range.len() == new_range.len() && cursor.hidden.is_empty();
         let removed = old.get(old_range.clone()).unwrap_or_default();
         let added = new.get(new_range.clone()).unwrap_or_default();
         if pairs && removed.iter().zip(added).all(|(old, new)| matches!((old, new), (Value::Map(_), Value::Map(_)))) {
             for (offset, (old, new)) in removed.iter().zip(added).enumerate() {
-                self.pair(Some(old), Some(new), place.element(new_range.start + offset, new), "", ",");
+                self.pair(Some(old), Some(new), cursor.element(new_range.start + offset, new), "", ",");
             }
             return;
         }
         for (offset, element) in removed.iter().enumerate() {
-            self.pair(Some(element), None, place.element(old_range.start + offset, element), "", ",");
+            self.pair(Some(element), None, cursor.element(old_range.start + offset, element), "", ",");
         }
         for (offset, element) in added.iter().enumerate() {
-            self.pair(None, Some(element), place.element(new_range.start + offset, element), "", ",");
+            self.pair(None, Some(element), cursor.element(new_range.start + offset, element), "", ",");
         }
     }
 
-    fn text_line(&mut self, change: &Change<&str>, place: Place<'_>) {
+    fn text_line(&mut self, change: &Change<&str>, cursor: Cursor<'_>) {
         let sign = match change.tag() {
             ChangeTag::Equal => Sign::Keep,
             ChangeTag::Delete => Sign::Remove,
             ChangeTag::Insert => Sign::Add,
         };
-        self.line(place, sign, &plain_line(change.value().trim_end_matches('\n')));
+        self.line(cursor, sign, &plain_line(change.value().trim_end_matches('\n')));
     }
 
-    fn text_change(&mut self, old: &str, new: &str, place: Place<'_>, head: &str, tail: &str) {
-        self.line(place, Sign::Change, &format!("{head}<<-EOT{}", place.suffix()));
-        let inner = place.inner();
+    fn text_change(&mut self, old: &str, new: &str, cursor: Cursor<'_>, head: &str, tail: &str) {
+        self.line(cursor, Sign::Change, &format!("{head}<<-EOT{}", cursor.suffix()));
+        let inner = cursor.inner();
         let compared = TextDiff::from_lines(old, new);
         let operations = compared.ops();
         for (index, operation) in operations.iter().enumerate() {
@@ -388,7 +388,7 @@ impl Writer<'_> {
                 }
             }
         }
-        self.line(place, Sign::Keep, &format!("EOT{tail}"));
+        self.line(cursor, Sign::Keep, &format!("EOT{tail}"));
     }
 }
 

@@ -1,35 +1,9 @@
 //! Values as JSON: numbers exact, unknowns left out.
 
 use pravo_model::{Path, PathStep, Value};
-use serde_json::{Map, Value as Json};
+use serde_json::Value as Json;
 
-use super::marks::Marks;
-
-/// What stands in the place of a value that must not be shown.
-pub const SENSITIVE: &str = "(sensitive value)";
-
-/// A value as JSON. An unknown member of a struct is left out; an unknown element of a list, or an unknown as a whole, is null.
-pub fn value_to_json(value: &Value) -> Json {
-    redacted(value, &Marks::default())
-}
-
-/// A value as JSON with [`SENSITIVE`] in the place of every marked part.
-pub fn redacted(value: &Value, hidden: &Marks) -> Json {
-    if hidden.here() && !value.is_null() {
-        return Json::String(SENSITIVE.to_owned());
-    }
-    match value {
-        Value::Null | Value::Unknown => Json::Null,
-        Value::Bool(truth) => Json::Bool(*truth),
-        Value::Number(number) => number.to_string().parse().map_or(Json::Null, Json::Number),
-        Value::String(text) => Json::String(text.clone()),
-        Value::List(elements) => Json::Array(elements.iter().enumerate().map(|(i, element)| redacted(element, hidden.element(i, element))).collect()),
-        Value::Map(entries) => {
-            let known = entries.iter().filter(|(_, value)| !value.is_unknown());
-            Json::Object(known.map(|(name, value)| (name.to_string(), redacted(value, hidden.member(name)))).collect::<Map<_, _>>())
-        }
-    }
-}
+pub use super::marks::{SENSITIVE, redacted, value_to_json};
 
 /// A path as a list of names, keys and indexes. An element of a set is `{"element": VALUE}`.
 pub fn path_to_json(path: &Path) -> Json {
@@ -68,6 +42,7 @@ fn collect_unknown(value: &Value, path: &mut Vec<Json>, found: &mut Vec<Json>) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::render::marks::Marks;
 
     #[test]
     fn unknowns_are_left_out_and_listed() {

@@ -6,8 +6,7 @@
 use std::collections::BTreeMap;
 
 use pravo_model::{Path, PathStep, Value};
-
-use super::json::value_to_json;
+use serde_json::{Map, Value as Json};
 
 /// A set of paths below one place.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -65,6 +64,32 @@ impl Marks {
     fn none() -> &'static Marks {
         static NONE: Marks = Marks { here: false, members: BTreeMap::new(), indexes: BTreeMap::new(), elements: BTreeMap::new() };
         &NONE
+    }
+}
+
+/// What stands in the place of a value that must not be shown.
+pub const SENSITIVE: &str = "(sensitive value)";
+
+/// A value as JSON. An unknown member of a struct is left out; an unknown element of a list, or an unknown as a whole, is null.
+pub fn value_to_json(value: &Value) -> Json {
+    redacted(value, &Marks::default())
+}
+
+/// A value as JSON with [`SENSITIVE`] in the place of every marked part.
+pub fn redacted(value: &Value, hidden: &Marks) -> Json {
+    if hidden.here() && !value.is_null() {
+        return Json::String(SENSITIVE.to_owned());
+    }
+    match value {
+        Value::Null | Value::Unknown => Json::Null,
+        Value::Bool(truth) => Json::Bool(*truth),
+        Value::Number(number) => number.to_string().parse().map_or(Json::Null, Json::Number),
+        Value::String(text) => Json::String(text.clone()),
+        Value::List(elements) => Json::Array(elements.iter().enumerate().map(|(i, element)| redacted(element, hidden.element(i, element))).collect()),
+        Value::Map(entries) => {
+            let known = entries.iter().filter(|(_, value)| !value.is_unknown());
+            Json::Object(known.map(|(name, value)| (name.to_string(), redacted(value, hidden.member(name)))).collect::<Map<_, _>>())
+        }
     }
 }
 

@@ -103,10 +103,11 @@ pub fn write_change(out: &mut String, change: &ResourceChange, view: View) {
     let (hidden, forces) = (view.hidden(&change.sensitive), Marks::new(&change.replace_paths));
     let block = Block { sign, color, kind: kind(change.kind), type_name: &change.type_name, name: change.address.as_str(), remark: remark(change) };
     let nothing = Value::Null;
-    // An adoption without a change shows the object that is adopted, a removal what goes away.
+    // An object that is only imported or forgotten does not change, so its attributes have no signs.
     let (before, after) = match change.action {
         Action::NoOp => return write_unchanged(out, block, &change.after, &hidden, view.paint),
-        Action::Delete | Action::DeleteDeposed | Action::Forget => (&change.before, &nothing),
+        Action::Forget => return write_unchanged(out, block, &change.before, &hidden, view.paint),
+        Action::Delete | Action::DeleteDeposed => (&change.before, &nothing),
         Action::Create | Action::Read => (&nothing, &change.after),
         _ => (&change.before, &change.after),
     };
@@ -310,6 +311,12 @@ Plan: 0 to add, 0 to change, 0 to destroy.
 Graph: planned 0 of 0.
 "
         );
+    }
+
+    #[test]
+    fn a_forgotten_object_keeps_its_attributes() {
+        let text = text(vec![ResourceChange { after: Value::Null, ..change("a", Action::Forget) }], vec![]);
+        assert!(text.contains("  . resource \"random_pet\" \"a\" {\n        id     = \"x\"\n        length = 2\n    }\n"), "{text}");
     }
 
     #[test]
