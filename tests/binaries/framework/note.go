@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/action/schema"
 )
 
-// note is an action that adds a line to the log. It fails for the text "fail".
+// note is an action that adds a line to the log. It fails for the text "fail", and refuses "invalid".
 type note struct{}
 
 func (note) Metadata(_ context.Context, _ action.MetadataRequest, resp *action.MetadataResponse) {
@@ -16,6 +16,12 @@ func (note) Metadata(_ context.Context, _ action.MetadataRequest, resp *action.M
 
 func (note) Schema(_ context.Context, _ action.SchemaRequest, resp *action.SchemaResponse) {
 	resp.Schema.Attributes = map[string]schema.Attribute{"text": schema.StringAttribute{Required: true}}
+}
+
+func (note) ValidateConfig(_ context.Context, req action.ValidateConfigRequest, resp *action.ValidateConfigResponse) {
+	if get(req.Config, "text").ValueString() == "invalid" {
+		resp.Diagnostics.AddError("Refused on request", "")
+	}
 }
 
 func (note) Invoke(_ context.Context, req action.InvokeRequest, resp *action.InvokeResponse) {

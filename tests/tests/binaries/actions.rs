@@ -69,3 +69,11 @@ fn an_action_takes_an_ephemeral_value_and_is_judged_by_policies() {
     prints(sandbox.pravo("apply saved"), "note: noting (sensitive value)");
     assert!(sandbox.read("out/log").unwrap().contains("note short-lived"));
 }
+
+#[test]
+fn validate_has_the_provider_check_every_action() {
+    let Some(sandbox) = fixture("framework", LOGGING, &triggering("1", "a.name")) else { return };
+    sandbox.pravo("validate").exits(0);
+    rewrite(&sandbox, r#"unused: $p.#Action.trace_note & {text: "invalid"}"#);
+    sandbox.pravo("validate").exits(1).says(&["Refused on request", "at unused"]);
+}

@@ -81,9 +81,7 @@ pub(crate) fn from_object(subject: &Subject, object: &Value, sensitive: &[Path],
 pub(crate) fn from_record(pool: &Pool, record: &Record, path: &Path) -> Result<Answer, Diagnostic> {
     let subject = Subject::of_record(pool, record)?;
     Ok(match &record.object {
-        Some(object) if !subject.schema().sensitive_rules.is_empty() => {
-            from_object(&subject, &record::restore(&subject, object), &object.sensitive, path)
-        }
+        Some(object) if !subject.schema().sensitive_rules.is_empty() => from_object(&subject, &subject.restore(object), &object.sensitive, path),
         Some(object) => marked(&subject, record::attribute(&subject, object, path), &object.sensitive, path),
         None => marked(&subject, Value::Unknown, &[], path),
     })

@@ -23,12 +23,12 @@ pub(crate) const PER_CALL: usize = 100;
 /// About how many bytes of values one call takes. Its answer may be several times larger, and has to fit into a transfer.
 const CALL_BYTES: usize = 2 << 20;
 
-trait Weighed {
+trait EncodedSize {
     /// About its encoded size.
     fn bytes(&self) -> usize;
 }
 
-impl Weighed for Value {
+impl EncodedSize for Value {
     fn bytes(&self) -> usize {
         8 + match self {
             Value::String(text) => text.len(),
@@ -39,33 +39,32 @@ impl Weighed for Value {
     }
 }
 
-impl Weighed for CurrentObject {
+impl EncodedSize for CurrentObject {
     fn bytes(&self) -> usize {
         self.value.bytes() + self.private.len()
     }
 }
 
-impl Weighed for PlanRequest {
+impl EncodedSize for PlanRequest {
     fn bytes(&self) -> usize {
         self.proposed.bytes() + self.config.bytes() + self.private.len()
     }
 }
 
-type One<A> = Result<Reply<A>, ProviderFailure>;
-type Waiting<Q, A> = Vec<(Q, oneshot::Sender<One<A>>)>;
+type Requests<Q, A> = Vec<(Q, oneshot::Sender<Called<A>>)>;
 
 /// Requests of one operation that wait for others, by type.
-struct Gathering<Q, A> {
-    waiting: Mutex<HashMap<String, Waiting<Q, A>>>,
+struct Batcher<Q, A> {
+    waiting: Mutex<HashMap<String, Requests<Q, A>>>,
 }
 
-impl<Q: Clone + Weighed, A> Gathering<Q, A> {
+impl<Q: Clone + EncodedSize, A> Batcher<Q, A> {
     fn new() -> Self {
         Self { waiting: Mutex::new(HashMap::new()) }
     }
 
     /// Asks together with whoever asks the same within a moment: the first of them makes the call.
-    async fn ask<F>(&self, type_name: &str, request: &Q, call: impl Fn(Vec<Q>) -> F) -> One<A>
+    async fn ask<F>(&self, type_name: &str, request: &Q, call: impl Fn(Vec<Q>) -> F) -> Called<A>
     where
         F: Future<Output = Result<Vec<Reply<A>>, ProviderFailure>>,
     {
@@ -78,11 +77,11 @@ impl<Q: Clone + Weighed, A> Gathering<Q, A> {
         };
         if is_first {
             // Should this call be dropped before it is made, those that wait for it must not wait for ever.
-            let left = Left { gathering: self, type_name };
-            left.fill().await;
-            let list = left.take();
+            let guard = BatchGuard { batcher: self, type_name };
+            guard.fill().await;
+            let list = guard.take();
             // From here on a list of that name is another one.
-            std::mem::forget(left);
+            std::mem::forget(guard);
             futures::future::join_all(split(list).into_iter().map(|part| deliver(type_name, part, &call))).await;
         }
         receiver
@@ -92,7 +91,7 @@ impl<Q: Clone + Weighed, A> Gathering<Q, A> {
 }
 
 /// Divides a list into calls.
-fn split<Q: Weighed, A>(list: Waiting<Q, A>) -> Vec<Waiting<Q, A>> {
+fn split<Q: EncodedSize, A>(list: Requests<Q, A>) -> Vec<Requests<Q, A>> {
     let (mut parts, mut part, mut bytes) = (Vec::new(), Vec::new(), 0);
     for waiting in list {
         if bytes >= CALL_BYTES {
@@ -107,13 +106,13 @@ fn split<Q: Weighed, A>(list: Waiting<Q, A>) -> Vec<Waiting<Q, A>> {
 }
 
 /// Makes one call, and hands each request its answer.
-async fn deliver<Q, A, F>(type_name: &str, list: Waiting<Q, A>, call: impl Fn(Vec<Q>) -> F)
+async fn deliver<Q, A, F>(type_name: &str, list: Requests<Q, A>, call: impl Fn(Vec<Q>) -> F)
 where
     F: Future<Output = Result<Vec<Reply<A>>, ProviderFailure>>,
 {
     let (requests, senders): (Vec<Q>, Vec<_>) = list.into_iter().unzip();
     let count = requests.len();
-    let answers: Vec<One<A>> = match call(requests).await {
+    let answers: Vec<Called<A>> = match call(requests).await {
         Ok(replies) if replies.len() == count => replies.into_iter().map(Ok).collect(),
         Ok(replies) => {
             let message = format!("{type_name}: the provider was asked for {count} objects and gave {}", replies.len());
@@ -128,15 +127,15 @@ where
 }
 
 /// The list that a first request is responsible for: taken once, or dropped with it.
-struct Left<'g, Q, A> {
-    gathering: &'g Gathering<Q, A>,
+struct BatchGuard<'g, Q, A> {
+    batcher: &'g Batcher<Q, A>,
     type_name: &'g str,
 }
 
-impl<Q, A> Left<'_, Q, A> {
+impl<Q, A> BatchGuard<'_, Q, A> {
     /// Waits until the list stops growing.
     async fn fill(&self) {
-        let length = || self.gathering.waiting.lock().unwrap_or_else(PoisonError::into_inner).get(self.type_name).map(Vec::len);
+        let length = || self.batcher.waiting.lock().unwrap_or_else(PoisonError::into_inner).get(self.type_name).map(Vec::len);
         for _ in 0..GATHER_ROUNDS {
             let before = length();
             tokio::time::sleep(GATHER).await;
@@ -146,12 +145,12 @@ impl<Q, A> Left<'_, Q, A> {
         }
     }
 
-    fn take(&self) -> Waiting<Q, A> {
-        self.gathering.waiting.lock().unwrap_or_else(PoisonError::into_inner).remove(self.type_name).unwrap_or_default()
+    fn take(&self) -> Requests<Q, A> {
+        self.batcher.waiting.lock().unwrap_or_else(PoisonError::into_inner).remove(self.type_name).unwrap_or_default()
     }
 }
 
-impl<Q, A> Drop for Left<'_, Q, A> {
+impl<Q, A> Drop for BatchGuard<'_, Q, A> {
     fn drop(&mut self) {
         drop(self.take());
     }
@@ -165,8 +164,8 @@ fn failure(kind: FailureKind, message: String) -> ProviderFailure {
 pub(crate) struct Bulk {
     provider: Arc<dyn Provider>,
     schema: Arc<ProviderSchema>,
-    reads: Gathering<CurrentObject, CurrentObject>,
-    plans: Gathering<PlanRequest, PlannedObject>,
+    reads: Batcher<CurrentObject, CurrentObject>,
+    plans: Batcher<PlanRequest, PlannedObject>,
 }
 
 impl Bulk {
@@ -175,7 +174,7 @@ impl Bulk {
         if !schema.resources.values().any(|resource| resource.bulk) {
             return provider;
         }
-        Arc::new(Self { provider, schema: Arc::clone(schema), reads: Gathering::new(), plans: Gathering::new() })
+        Arc::new(Self { provider, schema: Arc::clone(schema), reads: Batcher::new(), plans: Batcher::new() })
     }
 
     fn is_bulk(&self, type_name: &str) -> bool {

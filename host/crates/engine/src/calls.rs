@@ -125,6 +125,11 @@ impl Calls<'_> {
         Ok(moved)
     }
 
+    pub(crate) async fn validate_action(&mut self, config: &Value) -> Result<(), Failed> {
+        let called = self.provider.validate_action(&self.subject.type_name, &self.subject.shape().complete(config)).await;
+        self.subject.reporter.optional(Phase::Action, called, self.diagnostics).map(drop)
+    }
+
     /// Validates and plans an action.
     pub(crate) async fn plan_action(&mut self, config: &Value) -> Result<(), Failed> {
         let called = self.provider.plan_action(&self.subject.type_name, &self.subject.shape().complete(config)).await;

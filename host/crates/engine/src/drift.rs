@@ -187,7 +187,7 @@ async fn current(pool: &Pool, observer: &dyn Observer, read: &ReadJob, diagnosti
     if let Some(config) = &read.config {
         observer.event(RunEvent::Reading { address: subject.address().clone() });
         let value = calls.read_data(config).await?;
-        return Ok((record::restore(subject, object), CurrentObject { value, private: Vec::new() }));
+        return Ok((subject.restore(object), CurrentObject { value, private: Vec::new() }));
     }
     let recorded = calls.upgrade(object).await?;
     observer.event(RunEvent::Refreshing { address: subject.address().clone(), id: subject.id(&recorded) });

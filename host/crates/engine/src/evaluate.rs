@@ -23,7 +23,7 @@ use crate::survey::{Found, Survey};
 /// # Errors
 /// Whatever is wrong with the specification.
 pub async fn evaluate(request: EvaluateRequest<'_>) -> Result<Box<dyn Specification>, Failure> {
-    evaluate_with(&request, &Pool::new(request.providers.clone()), drop).await
+    evaluate_with(&request, &Pool::new(request.providers.clone()), drop).await.map(|(specification, _)| specification)
 }
 
 /// The provider instances of a specification, as far as it can be evaluated. Its errors are left to the plan.
@@ -34,12 +34,12 @@ pub async fn instances(request: EvaluateRequest<'_>) -> Vec<Instance> {
     instances
 }
 
-/// [`evaluate`], which also hands each instance and body to `keep`.
+/// [`evaluate`], which also hands each instance and body to `keep`, and returns the bodies of the actions.
 pub(crate) async fn evaluate_with(
     request: &EvaluateRequest<'_>,
     pool: &Pool,
     mut keep: impl FnMut(Found) + Send,
-) -> Result<Box<dyn Specification>, Failure> {
+) -> Result<(Box<dyn Specification>, Vec<Body>), Failure> {
     let conversations = request.conversations;
     let mut specification = conversations.begin()?;
     specification.demand(Demand::Nothing);
@@ -55,7 +55,7 @@ pub(crate) async fn evaluate_with(
     let mut problems: Vec<Diagnostic> = Vec::new();
     let mut graph = Graph::default();
     let survey = Survey::new(request.state, pool, request.known);
-    survey
+    let actions = survey
         .run(specification.as_mut(), |found| match found {
             Found::Instance(instance) => {
                 let binding = std::sync::Arc::new(instance.binding.clone());
@@ -73,7 +73,7 @@ pub(crate) async fn evaluate_with(
         .await?;
     locate(&mut problems, specification.as_ref());
     problems.extend(cycle_through(&graph, specification.as_ref()));
-    if problems.is_empty() { Ok(specification) } else { Err(Failure::new(problems, specification.sources().clone())) }
+    if problems.is_empty() { Ok((specification, actions)) } else { Err(Failure::new(problems, specification.sources().clone())) }
 }
 
 fn check(pool: &Pool, binding: &std::sync::Arc<pravo_model::provider::ProviderBinding>, body: &Body) -> Vec<Diagnostic> {

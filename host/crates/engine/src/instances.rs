@@ -62,7 +62,7 @@ impl ProviderInstance {
 /// All instances.
 #[derive(Default)]
 pub(crate) struct Instances {
-    known: HashMap<InstanceId, Arc<ProviderInstance>>,
+    by_id: HashMap<InstanceId, Arc<ProviderInstance>>,
     by_address: HashMap<Address, InstanceId>,
     stored: HashMap<Address, InstanceRecord>,
 }
@@ -77,11 +77,11 @@ impl Instances {
     pub(crate) fn add(&mut self, instance: Instance, fingerprint: Option<Vec<u8>>) {
         self.by_address.insert(instance.address.clone(), instance.id);
         let binding = Arc::new(instance.binding.clone());
-        self.known.insert(instance.id, Arc::new(ProviderInstance { instance, binding, fingerprint }));
+        self.by_id.insert(instance.id, Arc::new(ProviderInstance { instance, binding, fingerprint }));
     }
 
     pub(crate) fn get(&self, id: InstanceId) -> Option<&Arc<ProviderInstance>> {
-        self.known.get(&id)
+        self.by_id.get(&id)
     }
 
     /// Whether the specification or the state knows an instance at an address.
@@ -102,9 +102,9 @@ impl Instances {
     /// The slot that a record's object is reached through: the instance's of the specification where its configuration is
     /// known, else its last configuration, else any instance of the same provider package.
     pub(crate) fn slot_for_record(&self, pool: &Pool, address: &Address, binding: &ProviderBinding) -> Option<Arc<Slot>> {
-        let fits = |known: &&Arc<ProviderInstance>| known.binding.package == binding.package && known.instance.config.is_wholly_known();
-        if let Some(known) = self.at(address).filter(fits) {
-            return Some(slot(pool, known));
+        let fits = |provider: &&Arc<ProviderInstance>| provider.binding.package == binding.package && provider.instance.config.is_wholly_known();
+        if let Some(provider) = self.at(address).filter(fits) {
+            return Some(slot(pool, provider));
         }
         let stored = |address: &Address, record: &InstanceRecord| {
             let config = restore(pool.providers(), record)?;
@@ -113,9 +113,9 @@ impl Instances {
         if let Some(record) = self.stored.get(address).filter(|record| record.binding.package == binding.package) {
             return stored(address, record);
         }
-        let mut known: Vec<&Arc<ProviderInstance>> = self.known.values().filter(fits).collect();
-        known.sort_by_key(|known| known.instance.id);
-        if let [only] = known.as_slice() {
+        let mut fitting: Vec<&Arc<ProviderInstance>> = self.by_id.values().filter(fits).collect();
+        fitting.sort_by_key(|provider| provider.instance.id);
+        if let [only] = fitting.as_slice() {
             return Some(slot(pool, only));
         }
         None
@@ -124,9 +124,9 @@ impl Instances {
     /// Configurations that the state does not have as they are now; those that are not known yet are left out.
     pub(crate) fn changed(&self, pool: &Pool) -> Vec<(Address, InstanceRecord)> {
         let mut changed: Vec<(Address, InstanceRecord)> = self
-            .known
+            .by_id
             .values()
-            .filter_map(|known| Some((known.instance.address.clone(), record(pool.providers(), &known.instance)?)))
+            .filter_map(|provider| Some((provider.instance.address.clone(), record(pool.providers(), &provider.instance)?)))
             .filter(|(address, record)| self.stored.get(address) != Some(record))
             .collect();
         changed.sort_by(|a, b| a.0.as_str().cmp(b.0.as_str()));
@@ -142,8 +142,8 @@ impl Instances {
 }
 
 /// The slot of an instance whose configuration is known.
-pub(crate) fn slot(pool: &Pool, known: &ProviderInstance) -> Arc<Slot> {
-    slot_of(pool, &known.instance)
+pub(crate) fn slot(pool: &Pool, provider: &ProviderInstance) -> Arc<Slot> {
+    slot_of(pool, &provider.instance)
 }
 
 /// The slot of an instance as the specification announced it.

@@ -30,6 +30,7 @@ mod legacy;
 mod marks;
 pub mod migrate;
 mod observer;
+mod options;
 mod output;
 mod plan;
 mod pool;
@@ -52,17 +53,16 @@ use pravo_model::contract::testing;
 use pravo_model::contract::{compatible, proposed, replacing, shape, validity};
 
 pub use adopt::{Adoption, Foreign, adopt};
-pub use apply::apply;
+pub use apply::{Applied, ApplyRequest, apply};
 pub use drift::drift;
 pub use evaluate::{bodies, evaluate, instances};
 pub use failure::{Failure, state_diagnostic};
 pub use interrupt::Interrupt;
 pub use observer::{InvocationEvent, Observer, Operation, RunEvent, Silent};
+pub use options::{Departures, PlanOptions, Refresh};
 pub use output::output;
-pub use plan::{Departures, Plan, PlanFileError, Violation, plan};
+pub use plan::{Plan, PlanFileError, Violation, plan};
 pub use query::{Listing, QueryRequest, query};
-pub use request::{
-    Applied, ApplyRequest, Conversations, DriftReport, DriftRequest, EvaluateRequest, Known, PlanOptions, PlanRequest, Refresh, Wanted,
-};
+pub use request::{Conversations, DriftReport, DriftRequest, EvaluateRequest, Known, PlanRequest, Wanted};
 pub use undo::Undo;
 pub use validate::{Validated, validate};

@@ -29,7 +29,7 @@ pub async fn output(request: EvaluateRequest<'_>, path: Option<&str>) -> Result<
             secrets.extend(paths.iter().filter_map(|path| body.config.get(path)).filter(|value| !value.is_unknown()).cloned());
         }
     };
-    let mut specification = evaluate_with(&request, &pool, collect).await?;
+    let (mut specification, _) = evaluate_with(&request, &pool, collect).await?;
     let mut output = specification.output(path).map_err(|diagnostics| Failure::new(diagnostics, specification.sources().clone()))?;
     if !secrets.is_empty() {
         mark(&output.value, Path::root(), &secrets, &mut output.sensitive);

@@ -3,8 +3,6 @@
 //! Kept true here: reading one attribute of a record decodes that attribute and nothing else. A record that an older
 //! schema wrote is brought up to date by its provider elsewhere; here such a record is read as far as it fits.
 
-use std::collections::HashMap;
-
 use pravo_diag::Diagnostic;
 use pravo_model::provider::CurrentObject;
 use pravo_model::state::{Object, Record};
@@ -26,32 +24,15 @@ pub(crate) fn store(subject: &Subject, object: &CurrentObject, sensitive: &[Path
     Ok(Object { attributes, schema_version: subject.schema().version, private: object.private.clone(), sensitive: sensitive.to_vec() })
 }
 
-/// A stored object as it is, without asking its provider: what no longer fits the schema is null.
-pub(crate) fn restore(subject: &Subject, object: &Object) -> Value {
-    let entries: HashMap<String, &RawValue> = serde_json::from_slice(&object.attributes).unwrap_or_default();
-    match subject.value_type() {
-        Type::Object(kinds) => Value::Map(
-            kinds
-                .iter()
-                .map(|(name, kind)| {
-                    let value = entries.get(name.as_str()).and_then(|raw| json::decode_bytes(raw.get().as_bytes(), kind).ok()).unwrap_or_default();
-                    (name.clone(), value)
-                })
-                .collect(),
-        ),
-        _ => Value::Null,
-    }
-}
-
-/// The current object of a record, as [`restore`] gives it; null if there is none.
+/// The current object of a record, as [`Subject::restore`] gives it; null if there is none.
 pub(crate) fn current(subject: &Subject, record: Option<&Record>) -> Value {
-    record.and_then(|record| record.object.as_ref()).map_or(Value::Null, |object| restore(subject, object))
+    record.and_then(|record| record.object.as_ref()).map_or(Value::Null, |object| subject.restore(object))
 }
 
 /// One attribute of a stored object, or a part of it; null where it is not there.
 pub(crate) fn attribute(subject: &Subject, object: &Object, path: &Path) -> Value {
     let Some((PathStep::Attribute(name) | PathStep::Key(name), rest)) = path.steps().split_first() else {
-        return restore(subject, object);
+        return subject.restore(object);
     };
     let shape = subject.shape();
     let kind = match (shape.attribute(name), shape.block(name)) {

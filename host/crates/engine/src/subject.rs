@@ -1,5 +1,6 @@
 //! One resource, data source or ephemeral with its schema: what every call about it needs.
 
+use std::collections::HashMap;
 use std::path::{Component, PathBuf};
 use std::sync::Arc;
 
@@ -8,14 +9,15 @@ use pravo_model::plan::Drift;
 use pravo_model::provider::ProviderBinding;
 use pravo_model::schema::{AttributeKind, ProviderSchema, ResourceSchema};
 use pravo_model::specification::{Body, Kind};
-use pravo_model::state::Record;
-use pravo_model::{Address, Path, PathStep, Type, Value};
+use pravo_model::state::{Object, Record};
+use pravo_model::{Address, Path, PathStep, Type, Value, json};
+use serde_json::value::RawValue;
 
 use crate::diagnose::Reporter;
+use crate::marks;
 use crate::pool::{BodyType, Pool};
 use crate::sensitive::{holds_secrets, sensitive_paths};
 use crate::shape::Shape;
-use crate::{marks, record};
 
 /// A walked struct, or a record, with its type.
 #[derive(Clone)]
@@ -72,7 +74,7 @@ impl Subject {
         let objects = record.into_iter().flat_map(|record| record.object.iter().chain(record.deposed.iter().map(|deposed| &deposed.object)));
         for object in objects {
             if self.has_secrets() || !object.sensitive.is_empty() {
-                let value = record::restore(&self, object);
+                let value = self.restore(object);
                 self = self.hiding_value(&value, &object.sensitive);
             }
         }
@@ -111,6 +113,14 @@ impl Subject {
     /// Whether two values are known to describe one real object.
     pub(crate) fn is_same_object(&self, left: &Value, right: &Value) -> bool {
         self.identity(left).is_some_and(|left| Some(left) == self.identity(right))
+    }
+
+    /// Decodes a stored object without its provider. Attributes that no longer fit the schema are null.
+    pub(crate) fn restore(&self, object: &Object) -> Value {
+        let Type::Object(kinds) = self.value_type() else { return Value::Null };
+        let stored: HashMap<String, &RawValue> = serde_json::from_slice(&object.attributes).unwrap_or_default();
+        let decode = |name: &str, kind| json::decode_bytes(stored.get(name)?.get().as_bytes(), kind).ok();
+        Value::Map(kinds.iter().map(|(name, kind)| (name.clone(), decode(name, kind).unwrap_or_default())).collect())
     }
 
     /// The difference between a record and its object. A path is hidden if it is sensitive on either side.

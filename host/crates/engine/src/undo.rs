@@ -4,7 +4,7 @@
 //! a reason to destroy or make one.
 
 mod body;
-mod recital;
+mod replay;
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
@@ -16,10 +16,11 @@ use pravo_model::specification::{Demand, Kind, Specification};
 use pravo_model::state::{Record, StateError, StateView, TransactionId};
 use pravo_model::{Address, Entries, Value};
 
-use self::recital::Recital;
+use self::replay::Replay;
 use crate::failure::Failure;
 use crate::observer::Silent;
-use crate::plan::{Departures, Plan};
+use crate::options::Departures;
+use crate::plan::Plan;
 use crate::request::{Conversations, Known};
 use crate::services::Services;
 use crate::survey::{Found, Survey};
@@ -28,7 +29,7 @@ use crate::survey::{Found, Survey};
 pub struct Undo {
     /// For the options of its plan.
     pub departures: Departures,
-    recital: Recital,
+    replay: Replay,
     /// The objects as they were.
     wanted: BTreeMap<Address, Value>,
     /// What the specification of today guards with `prevent_destroy`.
@@ -39,7 +40,7 @@ pub struct Undo {
 
 impl Conversations for Undo {
     fn begin(&self) -> Result<Box<dyn Specification>, Failure> {
-        Ok(Box::new(self.recital.clone()))
+        Ok(Box::new(self.replay.clone()))
     }
 }
 
@@ -76,7 +77,7 @@ impl Undo {
         let mut specification = today.begin()?;
         let mut undo = Self {
             departures: Departures::default(),
-            recital: Recital::new(specification.as_ref()),
+            replay: Replay::new(specification.as_ref()),
             wanted: BTreeMap::new(),
             protected: HashSet::new(),
             warnings: Vec::new(),
@@ -93,7 +94,7 @@ impl Undo {
         specification.demand(Demand::Nothing);
         let survey = Survey::new(state, &self.services.pool, Known::Records).opening(&self.services)?;
         let found = |found| match found {
-            Found::Instance(instance) if instance.config.is_wholly_known() => self.recital.instances.push(instance),
+            Found::Instance(instance) if instance.config.is_wholly_known() => self.replay.instances.push(instance),
             Found::Body(body) if body.meta.prevent_destroy => _ = self.protected.insert(body.address),
             _ => {}
         };
@@ -115,9 +116,9 @@ impl Undo {
                     self.warnings.push(warning.with_help("$import adopts it again"));
                     continue;
                 }
-                (Some(old), _) => match body::of_record(&self.services.pool, &self.recital.instances, &old) {
+                (Some(old), _) => match body::of_record(&self.services.pool, &self.replay.instances, &old) {
                     Ok((body, object)) => {
-                        self.recital.bodies.push(body);
+                        self.replay.bodies.push(body);
                         self.wanted.insert(address.clone(), object);
                     }
                     Err(why) => {
@@ -153,7 +154,7 @@ impl Undo {
             short.extend(shortfall(change, wanted).map(|warning| (&change.address, warning)));
         }
         document.warnings.extend(short.values().cloned());
-        for body in &self.recital.bodies {
+        for body in &self.replay.bodies {
             if let Some(other) = body.depends_on.iter().find(|other| short.contains_key(other)) {
                 document.warnings.push(irreversible(&body.address, &format!("it gets the values that {other} had then, such as an id that is gone")));
             }

@@ -14,6 +14,7 @@ use crate::instances::{self, Instances, ProviderInstance};
 use crate::pool::Pool;
 use crate::request::EvaluateRequest;
 use crate::shape::Shape;
+use crate::subject::Subject;
 use crate::survey::Found;
 
 /// A specification that its providers accept.
@@ -25,29 +26,30 @@ pub struct Validated {
     pub warnings: Vec<Diagnostic>,
 }
 
-/// Evaluates a specification and lets the providers check their configurations and every body.
+/// Evaluates a specification and lets the providers check their configurations and every resource and action.
 ///
 /// # Errors
 /// Whatever is wrong with the specification, or is rejected by a provider.
 pub async fn validate(request: EvaluateRequest<'_>) -> Result<Validated, Failure> {
     let pool = Pool::new(request.providers.clone());
     let (mut instances, mut ids, mut bodies) = (Instances::default(), Vec::new(), Vec::new());
-    let specification = evaluate_with(&request, &pool, |found| match found {
+    let (specification, actions) = evaluate_with(&request, &pool, |found| match found {
         Found::Instance(instance) => {
             ids.push(instance.id);
             instances.add(instance, None);
         }
-        Found::Body(body) => bodies.push(*body),
+        Found::Body(body) => bodies.push((*body, false)),
     })
     .await?;
 
     let mut diagnostics = specification.incomplete_resources();
-    for known in ids.into_iter().filter_map(|id| instances.get(id)) {
-        let _ = check_instance(&pool, known, &mut diagnostics).await;
+    for provider in ids.into_iter().filter_map(|id| instances.get(id)) {
+        let _ = check_instance(&pool, provider, &mut diagnostics).await;
     }
-    bodies.retain(|body| !body.config.is_unknown());
-    bodies.sort_by(|left, right| left.address.cmp(&right.address));
-    let checks = bodies.iter().filter_map(|body| Some(check_body(&pool, instances.get(body.instance)?, body)));
+    bodies.extend(actions.into_iter().map(|action| (action, true)));
+    bodies.retain(|(body, _)| !body.config.is_unknown());
+    bodies.sort_by(|(left, _), (right, _)| left.address.cmp(&right.address));
+    let checks = bodies.iter().filter_map(|(body, is_action)| Some(check_body(&pool, instances.get(body.instance)?, body, *is_action)));
     diagnostics.extend(stream::iter(checks).buffered(specification.settings().parallelism.max(1)).concat().await);
 
     locate(&mut diagnostics, specification.as_ref());
@@ -57,28 +59,30 @@ pub async fn validate(request: EvaluateRequest<'_>) -> Result<Validated, Failure
     Ok(Validated { specification, warnings: diagnostics })
 }
 
-async fn check_instance(pool: &Pool, known: &ProviderInstance, diagnostics: &mut Vec<Diagnostic>) -> Result<(), Failed> {
-    let Instance { binding, config, address, .. } = &known.instance;
+async fn check_instance(pool: &Pool, provider: &ProviderInstance, diagnostics: &mut Vec<Diagnostic>) -> Result<(), Failed> {
+    let Instance { binding, config, address, .. } = &provider.instance;
     // An instance that sets nothing takes it all from the environment of a real run.
     if *config == Value::object::<&str>([]) {
         return Ok(());
     }
-    let provider = pool.get(&pool.slot(binding, None, address, &[]), diagnostics).await?;
+    let started = pool.get(&pool.slot(binding, None, address, &[]), diagnostics).await?;
     let called = match pool.providers().schema(&binding.package) {
-        Ok(schema) => provider.validate(Checked::Provider, &Shape::from(&schema.provider).complete(config)).await,
+        Ok(schema) => started.validate(Checked::Provider, &Shape::from(&schema.provider).complete(config)).await,
         Err(failure) => Err(failure),
     };
-    instances::slot(pool, known).reporter.optional(Phase::Validate, called, diagnostics).map(drop)
+    instances::slot(pool, provider).reporter.optional(Phase::Validate, called, diagnostics).map(drop)
 }
 
-async fn check_body(pool: &Pool, known: &ProviderInstance, body: &Body) -> Vec<Diagnostic> {
-    let subject = match known.subject(pool, body) {
+async fn check_body(pool: &Pool, provider: &ProviderInstance, body: &Body, is_action: bool) -> Vec<Diagnostic> {
+    let subject = if is_action { Subject::of_action(pool, &provider.binding, body) } else { provider.subject(pool, body) };
+    let subject = match subject {
         Ok(subject) => subject,
         Err(error) => return vec![error],
     };
     let mut diagnostics = Vec::new();
-    if let Ok(provider) = pool.get(&pool.slot(&known.binding, None, &known.instance.address, &[]), &mut diagnostics).await {
-        let _ = Calls { provider: &provider, subject: &subject, diagnostics: &mut diagnostics }.validate(&body.config).await;
+    if let Ok(started) = pool.get(&pool.slot(&provider.binding, None, &provider.instance.address, &[]), &mut diagnostics).await {
+        let mut calls = Calls { provider: &started, subject: &subject, diagnostics: &mut diagnostics };
+        let _ = if is_action { calls.validate_action(&body.config).await } else { calls.validate(&body.config).await.map(drop) };
     }
     diagnostics
 }

@@ -1,13 +1,14 @@
 //! Applying a plan.
 
 mod overlay;
+mod pending;
+mod request;
 mod results;
 mod run;
 mod schedule;
 mod stale;
 mod step;
 mod turns;
-mod unsettled;
 
 use std::sync::Arc;
 
@@ -17,6 +18,7 @@ use pravo_model::specification::{Demand, Specification};
 use pravo_model::state::{Change, Timestamp, TransactionRecord};
 use tokio::sync::Semaphore;
 
+pub use self::request::{Applied, ApplyRequest};
 use self::run::Applier;
 use self::step::StepContext;
 use self::turns::Turns;
@@ -26,7 +28,6 @@ use crate::instances::Instances;
 use crate::observer::{Operation, RunEvent};
 use crate::plan::Content;
 use crate::pool::Pool;
-use crate::request::{Applied, ApplyRequest};
 use crate::secrets::REDACTED;
 
 /// Applies a plan. Whatever fails of it is in the result. The transaction is finished, unless nothing was written: then there is none.

@@ -16,10 +16,11 @@ use pravo_model::{Address, Value};
 use tokio::task::JoinSet;
 
 use super::overlay::Overlay;
+use super::pending::PendingFingerprints;
+use super::request::{Applied, ApplyRequest};
 use super::results::{Produced, Results};
 use super::schedule::{Schedule, StepId};
 use super::step::{StepContext, StepResult};
-use super::unsettled::Unsettled;
 use crate::answers::{self, Answers};
 use crate::conversation::{Ending, Participant, converse};
 use crate::diagnose::locate;
@@ -28,7 +29,6 @@ use crate::fingerprint::Fingerprints;
 use crate::functions::{Call, Functions};
 use crate::instances::{self, Instances, unavailable};
 use crate::proposed::placeholder;
-use crate::request::{Applied, ApplyRequest};
 
 /// What a job brings back.
 enum Finished {
@@ -50,7 +50,7 @@ pub(super) struct Applier<'a> {
     /// Ephemerals with the steps that they wait for.
     opening: Vec<(Box<Body>, Vec<StepId>)>,
     results: Results,
-    unsettled: Unsettled,
+    pending_fingerprints: PendingFingerprints,
     jobs: JoinSet<Finished>,
     /// Addresses with a running step: those of one address never overlap.
     busy: HashSet<Address>,
@@ -101,7 +101,7 @@ impl<'a> Applier<'a> {
             bodies: HashMap::new(),
             opening: Vec::new(),
             results: Results::new(Answers::new(Functions::new(content.key, &content.calls))),
-            unsettled: Unsettled::new(content, &key),
+            pending_fingerprints: PendingFingerprints::new(content, &key),
             jobs: JoinSet::new(),
             busy: HashSet::new(),
             replacing: HashMap::new(),
@@ -112,7 +112,7 @@ impl<'a> Applier<'a> {
 
     /// Whether the specification has to be evaluated again.
     pub(super) fn needs_conversation(&self) -> bool {
-        !self.request.plan.content.steps.is_empty() || !self.unsettled.is_empty()
+        !self.request.plan.content.steps.is_empty() || !self.pending_fingerprints.is_empty()
     }
 
     /// Takes all steps.
@@ -131,7 +131,7 @@ impl<'a> Applier<'a> {
             }
         }
         self.skip_the_rest();
-        let settled = std::mem::take(&mut self.unsettled.changes);
+        let settled = std::mem::take(&mut self.pending_fingerprints.changes);
         if !settled.is_empty()
             && let Err(error) = self.context.writer.commit(settled).await
         {
@@ -153,27 +153,30 @@ impl<'a> Applier<'a> {
             Some(step) if body.reads_failed => self.skip(step),
             Some(_) => _ = self.bodies.insert(body.address.clone(), body),
             None => {
-                if self.unsettled.contains(&body.address)
+                if self.pending_fingerprints.contains(&body.address)
                     && let Some(fingerprints) = self.fingerprints(&body)
                 {
-                    self.unsettled.settle(&body.address, fingerprints);
+                    self.pending_fingerprints.settle(&body.address, fingerprints);
                 }
             }
         }
     }
 
     fn fingerprints(&self, body: &Body) -> Option<Fingerprints> {
-        let known = self.instances.get(body.instance)?;
-        known.fingerprints(&self.key, known.subject(&self.context.pool, body).ok()?.shape(), body)
+        let provider = self.instances.get(body.instance)?;
+        provider.fingerprints(&self.key, provider.subject(&self.context.pool, body).ok()?.shape(), body)
     }
 
     fn ephemeral(&mut self, body: Box<Body>) {
-        let Some(known) = self.instances.get(body.instance).filter(|_| !body.reads_failed) else { return self.results.resolve(&body.address, None) };
-        if self.request.plan.content.ephemerals.contains(&body.address) && body.config.is_wholly_known() && known.instance.config.is_wholly_known() {
-            let steps = known.dependencies(&body).iter().filter_map(|address| self.schedule.producer(address)).collect();
+        let Some(provider) = self.instances.get(body.instance).filter(|_| !body.reads_failed) else {
+            return self.results.resolve(&body.address, None);
+        };
+        if self.request.plan.content.ephemerals.contains(&body.address) && body.config.is_wholly_known() && provider.instance.config.is_wholly_known()
+        {
+            let steps = provider.dependencies(&body).iter().filter_map(|address| self.schedule.producer(address)).collect();
             return self.opening.push((body, steps));
         }
-        let subject = known.subject(&self.context.pool, &body).map_err(|error| self.applied.errors.push(error));
+        let subject = provider.subject(&self.context.pool, &body).map_err(|error| self.applied.errors.push(error));
         let unopened = subject.map(|subject| Produced {
             value: placeholder(subject.shape(), &subject.shape().complete(&body.config)),
             subject,

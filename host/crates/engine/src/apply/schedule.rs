@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use pravo_model::Address;
 
-use crate::plan::{Step, Target, Work};
+use crate::plan::{Step, StepTarget, Work};
 
 /// The index of a step in its plan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,7 +30,7 @@ impl StepState {
 
 pub(super) struct Schedule<'a> {
     steps: &'a [Step],
-    targets: &'a [Arc<Target>],
+    targets: &'a [Arc<StepTarget>],
     states: Vec<StepState>,
     dependents: Vec<Vec<StepId>>,
     queue: VecDeque<StepId>,
@@ -43,7 +43,7 @@ fn next_queued(queue: &mut VecDeque<StepId>, states: &[StepState]) -> Option<Ste
 }
 
 impl<'a> Schedule<'a> {
-    pub(super) fn new(steps: &'a [Step], targets: &'a [Arc<Target>]) -> Self {
+    pub(super) fn new(steps: &'a [Step], targets: &'a [Arc<StepTarget>]) -> Self {
         let states = steps.iter().map(|step| StepState::Blocked { by: step.needs.len() }).collect();
         let mut schedule = Self {
             steps,
@@ -73,7 +73,7 @@ impl<'a> Schedule<'a> {
     }
 
     /// What a step does; `None` for one that only joins others.
-    pub(super) fn task(&self, id: StepId) -> Option<(&'a Work, &'a Arc<Target>)> {
+    pub(super) fn task(&self, id: StepId) -> Option<(&'a Work, &'a Arc<StepTarget>)> {
         let task = self.steps.get(id.0)?.task.as_ref()?;
         Some((&task.work, self.targets.get(task.target)?))
     }

@@ -3,11 +3,11 @@
 //! Kept true here: the intent is durable before the provider is called, and the result before the step is done. A call that
 //! ended without an answer leaves its intent open: the next run finds out what became of it.
 
-mod again;
 mod call;
 mod delete;
 mod invoke;
 mod make;
+mod replan;
 mod verify;
 
 use std::sync::Arc;
@@ -28,7 +28,7 @@ use crate::ephemerals::Ephemerals;
 use crate::failure::state_diagnostic;
 use crate::fingerprint::Fingerprints;
 use crate::observer::{Observer, Operation, RunEvent};
-use crate::plan::{Target, Work};
+use crate::plan::{StepTarget, Work};
 use crate::pool::{Pool, Slot};
 use crate::subject::Subject;
 use crate::validity::Problem;
@@ -55,7 +55,7 @@ pub(super) struct StepContext {
 pub(super) struct Job {
     pub(super) step: StepId,
     pub(super) work: Work,
-    pub(super) target: Arc<Target>,
+    pub(super) target: Arc<StepTarget>,
     pub(super) subject: Subject,
     pub(super) slot: Arc<Slot>,
     /// The body, where something is made or read.
@@ -96,7 +96,7 @@ pub(super) struct StepResult {
 }
 
 /// A step in progress.
-struct Run<'a> {
+struct RunningStep<'a> {
     context: &'a StepContext,
     job: &'a Job,
     /// For preparing; given back while it waits for its turn.
@@ -119,7 +119,7 @@ pub(super) async fn run(context: Arc<StepContext>, job: Job) -> StepResult {
         began: Instant::now(),
         diagnostics: Vec::new(),
     };
-    let mut run = Run { context: &context, job: &job, permit, turn: None, done };
+    let mut run = RunningStep { context: &context, job: &job, permit, turn: None, done };
     let result = match &job.work {
         Work::Create => run.create().await,
         Work::Update => run.update().await,
@@ -138,7 +138,7 @@ pub(super) async fn run(context: Arc<StepContext>, job: Job) -> StepResult {
     done
 }
 
-impl<'a> Run<'a> {
+impl<'a> RunningStep<'a> {
     fn event(&self, event: RunEvent) {
         self.context.observer.event(event);
     }

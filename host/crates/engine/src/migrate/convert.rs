@@ -64,7 +64,7 @@ async fn value(
     diagnostics: &mut Vec<Diagnostic>,
 ) -> Result<Value, Failed> {
     if subject.kind == Kind::Data {
-        return Ok(record::restore(subject, object));
+        return Ok(subject.restore(object));
     }
     // Only an upgrade from an older schema may need the provider's client, and with it credentials.
     let config = Some(&known.instance.config).filter(|config| object.schema_version < subject.schema().version && config.is_wholly_known());

@@ -6,8 +6,8 @@ use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::specification::Specification;
 
-use super::node::Graph;
-use super::waiting::Vertex;
+use super::graph::Graph;
+use super::node::Vertex;
 
 /// The error for a conversation in which everything waits.
 pub(crate) fn explain(graph: &Graph, specification: &dyn Specification) -> Diagnostic {
@@ -16,7 +16,7 @@ pub(crate) fn explain(graph: &Graph, specification: &dyn Specification) -> Diagn
     }
     let mut waiting: Vec<String> = graph
         .iter()
-        .filter(|(_, node)| node.decided.is_none() && (node.held.is_some() || !node.questions.is_empty()))
+        .filter(|(_, node)| node.outcome.is_none() && (node.body.is_some() || !node.questions.is_empty()))
         .map(|(_, node)| node.address.to_string())
         .collect();
     waiting.sort();
@@ -27,7 +27,7 @@ pub(crate) fn explain(graph: &Graph, specification: &dyn Specification) -> Diagn
 
 /// The error for a cycle in what is not decided, if there is one.
 pub(crate) fn through(graph: &Graph, specification: &dyn Specification) -> Option<Diagnostic> {
-    let is_open = |vertex: &Vertex| !matches!(vertex, Vertex::Node(id) if graph.node(*id).decided.is_some());
+    let is_open = |vertex: &Vertex| !matches!(vertex, Vertex::Node(id) if graph.node(*id).outcome.is_some());
     let waits = |vertex: Vertex| -> Vec<Vertex> { graph.next(vertex).into_iter().filter(is_open).collect() };
     let cycle = find(graph.ids().map(Vertex::Node).filter(is_open), waits)?;
     let addresses = cycle.into_iter().filter_map(|vertex| match vertex {

@@ -113,7 +113,7 @@ pub(crate) struct Content {
     pub(crate) puts: Vec<Record>,
     /// In a plan file, the objects of those that hold secrets.
     #[serde(default)]
-    pub(crate) sealed: Vec<super::withheld::Sealed>,
+    pub(crate) sealed: Vec<Sealed>,
     /// Records whose objects are gone, and data sources that left the specification.
     pub(crate) removes: Vec<Address>,
     /// Heads that differ: fingerprints, edges, read times.
@@ -122,7 +122,7 @@ pub(crate) struct Content {
     pub(crate) instances: Vec<(Address, InstanceRecord)>,
     /// Addresses whose objects are adopted, with their ids: their records are among `puts`.
     pub(crate) imports: Vec<(Address, String)>,
-    pub(crate) targets: Vec<Arc<Target>>,
+    pub(crate) targets: Vec<Arc<StepTarget>>,
     pub(crate) steps: Vec<Step>,
     /// Keyed hashes of function calls and of their results: an apply must get the same.
     pub(crate) calls: Vec<([u8; 16], [u8; 16])>,
@@ -142,6 +142,14 @@ impl Content {
     }
 }
 
+/// The encrypted objects of one of a plan's records.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Sealed {
+    pub(super) put: usize,
+    pub(super) nonce: [u8; 24],
+    pub(super) objects: Vec<u8>,
+}
+
 /// What a plan rests on: it is stale where one of these changed.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Basis {
@@ -159,7 +167,7 @@ pub(crate) struct Basis {
 
 /// One address with an action.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Target {
+pub(crate) struct StepTarget {
     pub(crate) address: Address,
     pub(crate) kind: Kind,
     pub(crate) type_name: String,
@@ -180,7 +188,7 @@ pub(crate) struct Target {
     pub(crate) sensitive: Vec<Path>,
 }
 
-impl Target {
+impl StepTarget {
     pub(crate) fn new(subject: &Subject, instance: &Address, action: Action, reason: Reason) -> Self {
         Self {
             address: subject.address().clone(),

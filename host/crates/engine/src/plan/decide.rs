@@ -7,7 +7,7 @@ use pravo_model::state::{Fingerprint, Head, Intent, Record, Status, Timestamp};
 
 use super::recovery::{Recovery, recover};
 use crate::calls::ImportKey;
-use crate::request::{PlanOptions, Refresh};
+use crate::options::{PlanOptions, Refresh};
 
 /// What the command line and the settings ask of every decision.
 #[derive(Clone, Copy)]

@@ -22,7 +22,7 @@ use crate::shape::without_write_only;
 use crate::subject::Subject;
 
 /// A resource or a data source for its provider.
-pub(super) struct Examine {
+pub(super) struct ResourceJob {
     pub(super) subject: Subject,
     /// `None` while the provider's configuration is unknown.
     pub(super) slot: Option<Arc<Slot>>,
@@ -62,13 +62,13 @@ pub(super) struct Examined {
 }
 
 /// An object that is to be deleted.
-pub(super) struct Destroyable {
+pub(super) struct ExaminedDeletion {
     pub(super) recorded: Value,
     pub(super) current: Option<CurrentObject>,
     pub(super) private: Vec<u8>,
 }
 
-impl Examine {
+impl ResourceJob {
     /// `key` is the plan's, for digests.
     pub(super) async fn resource(&self, services: &Services, key: &[u8; 32], diagnostics: &mut Vec<Diagnostic>) -> Result<Examined, Failed> {
         let Some(slot) = &self.slot else { return Ok(self.without_provider()) };
@@ -162,15 +162,15 @@ pub(super) async fn deletion(
     record: &Record,
     read: bool,
     diagnostics: &mut Vec<Diagnostic>,
-) -> Result<Destroyable, Failed> {
+) -> Result<ExaminedDeletion, Failed> {
     let Some(object) = &record.object else {
-        return Ok(Destroyable { recorded: Value::Null, current: None, private: Vec::new() });
+        return Ok(ExaminedDeletion { recorded: Value::Null, current: None, private: Vec::new() });
     };
     let is_current = object.schema_version == subject.schema().version;
     let asks = subject.schema().plans_destroy && subject.kind == Kind::Resource;
     let slot = match slot {
         Some(slot) if read || asks || !is_current => slot,
-        _ => return Ok(Destroyable { recorded: record::restore(subject, object), current: None, private: object.private.clone() }),
+        _ => return Ok(ExaminedDeletion { recorded: subject.restore(object), current: None, private: object.private.clone() }),
     };
     let provider = services.pool.get(slot, diagnostics).await?;
     let mut calls = Calls { provider: &provider, subject, diagnostics };
@@ -186,5 +186,5 @@ pub(super) async fn deletion(
     if asks && !current.value.is_null() {
         private = calls.plan_destroy(&current.value, &current.private).await?;
     }
-    Ok(Destroyable { recorded, current: was_read.then_some(current), private })
+    Ok(ExaminedDeletion { recorded, current: was_read.then_some(current), private })
 }

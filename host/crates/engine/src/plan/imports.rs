@@ -8,9 +8,11 @@ use pravo_model::Address;
 use pravo_model::plan::Action;
 use pravo_model::specification::{Body, InstanceId};
 
-use super::node::Decided;
-use super::planner::Planner;
+use super::graph::Graph;
+use super::node::Outcome;
+use super::report::Report;
 use crate::calls::ImportKey;
+use crate::instances::Instances;
 use crate::subject::Subject;
 
 /// An `$import` of the specification.
@@ -39,47 +41,44 @@ impl Import {
     }
 }
 
-impl Planner<'_> {
-    /// Warns of objects that more than one address adopts, also where they did so in an earlier run.
-    pub(super) fn check_imports(&mut self) {
-        let mut imports = std::mem::take(&mut self.imports);
-        imports.sort_by(|a, b| a.address.cmp(&b.address));
-        let mut adopted: HashMap<(&str, &str), Vec<&Import>> = HashMap::new();
-        for import in &imports {
-            let same = adopted.entry((&import.type_name, &import.id)).or_default();
-            match same.iter().find(|other| self.finds_the_same(other.instance, import.instance)) {
-                Some(first) => {
-                    let object = if import.may_be_secret { "an object".to_owned() } else { format!("{:?}", import.id) };
-                    let text = format!("{}: $import adopts {object}, and so does {}", import.address, first.address);
-                    let help = "one object has one address: remove one of the two, or let it be another name of the other";
-                    self.report.warnings.push(Diagnostic::warning("import.twice", text).at(import.span, "").with_help(help));
-                }
-                None => same.push(import),
+/// Warns of objects that more than one address adopts, also where they did so in an earlier run.
+pub(super) fn warn_of_duplicates(mut imports: Vec<Import>, instances: &Instances, report: &mut Report) {
+    imports.sort_by(|a, b| a.address.cmp(&b.address));
+    let mut adopted: HashMap<(&str, &str), Vec<&Import>> = HashMap::new();
+    for import in &imports {
+        let same = adopted.entry((&import.type_name, &import.id)).or_default();
+        match same.iter().find(|other| are_alike(instances, other.instance, import.instance)) {
+            Some(first) => {
+                let object = if import.may_be_secret { "an object".to_owned() } else { format!("{:?}", import.id) };
+                let text = format!("{}: $import adopts {object}, and so does {}", import.address, first.address);
+                let help = "one object has one address: remove one of the two, or let it be another name of the other";
+                report.warnings.push(Diagnostic::warning("import.twice", text).at(import.span, "").with_help(help));
             }
+            None => same.push(import),
         }
     }
+}
 
-    /// `pravo import` adopts an object and does nothing else: what its configuration asks for is planned by the next run, which finds no
-    /// fingerprint.
-    pub(super) fn only_adopt(&mut self) {
-        for id in self.graph.ids().collect::<Vec<_>>() {
-            let node = self.graph.node_mut(id);
-            let Some(Decided::Visited(visited)) = &mut node.decided else { continue };
-            if visited.action == Action::NoOp {
-                continue;
-            }
-            visited.action = Action::NoOp;
-            visited.after.clone_from(&visited.before);
-            node.fingerprint = None;
-            if visited.import.is_none() {
-                node.head_changed = false;
-            }
+/// `pravo import` adopts an object and does nothing else: what its configuration asks for is planned by the next run, which finds no
+/// fingerprint.
+pub(super) fn only_adopt(graph: &mut Graph) {
+    for id in graph.ids() {
+        let node = graph.node_mut(id);
+        let Some(Outcome::Visited(visited)) = &mut node.outcome else { continue };
+        if visited.action == Action::NoOp {
+            continue;
+        }
+        visited.action = Action::NoOp;
+        visited.after.clone_from(&visited.before);
+        node.fingerprint = None;
+        if visited.import.is_none() {
+            node.head_changed = false;
         }
     }
+}
 
-    /// Whether an id means the same object to two provider instances: they are configured alike.
-    fn finds_the_same(&self, one: InstanceId, other: InstanceId) -> bool {
-        let known = |id| self.instances.get(id).map(|known| (&known.binding.package, &known.instance.config));
-        one == other || known(one) == known(other)
-    }
+/// Whether an id means the same object to two provider instances: they are configured alike.
+fn are_alike(instances: &Instances, one: InstanceId, other: InstanceId) -> bool {
+    let identity = |id| instances.get(id).map(|provider| (&provider.binding.package, &provider.instance.config));
+    one == other || identity(one) == identity(other)
 }

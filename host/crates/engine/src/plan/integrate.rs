@@ -1,51 +1,49 @@
 //! Turns the results of jobs into decided nodes: the action, and what is recorded before it.
 
-use pravo_diag::{Diagnostic, Severity};
+use pravo_diag::Diagnostic;
 use pravo_model::plan::{Action, Reason};
 use pravo_model::provider::CurrentObject;
 use pravo_model::specification::Body;
 use pravo_model::state::{Head, Object, Record, Status, TransactionId};
 use pravo_model::{Path, Value};
 
-use super::examine::{Destroyable, Examine, Examined, Source};
-use super::jobs::{Finished, JobResult};
-use super::node::{Decided, NodeId, RecordWrite, Visited};
-use super::planner::Planner;
+use super::examine::{Examined, ExaminedDeletion, ResourceJob, Source};
+use super::jobs::JobResult;
+use super::node::{Node, Outcome, RecordWrite, Visited};
+use super::report::Report;
 use crate::calls::{ResourcePlan, Verdict};
-use crate::diagnose::{DEFERRED, Failed};
+use crate::instances::Instances;
+use crate::options::PlanOptions;
 use crate::secrets::REDACTED;
 use crate::subject::Subject;
 use crate::{marks, record};
 
-impl Planner<'_> {
-    pub(super) fn integrate(&mut self, Finished { node, result, mut diagnostics }: Finished) {
-        let Some(id) = node else {
-            if let Ok(JobResult::Call(call, result)) = result {
-                self.answers.finish_call(&call, result, &mut diagnostics);
-            }
-            return self.report.add(diagnostics);
-        };
-        let decided = match result {
-            Ok(JobResult::Resource(examine, examined)) => self.integrate_resource(id, *examine, examined),
-            Ok(JobResult::Data(examine, value)) => self.integrate_data(id, *examine, value),
-            Ok(JobResult::Open(subject, value)) => Ok(Decided::Ephemeral(Box::new((value, subject)))),
-            Ok(JobResult::Destroy(subject, record, found)) => self.integrate_destroy(id, subject, &record, found),
-            Ok(JobResult::Action | JobResult::Call(..)) | Err(Failed) => Ok(self.failed_or_deferred(id, &mut diagnostics)),
-        };
-        self.report.add(diagnostics);
-        self.conclude(id, decided.map(Some));
+/// Decides one node by the result of its job.
+pub(super) struct Integrator<'a> {
+    pub(super) node: &'a mut Node,
+    /// Whether a killed run has left an intent for it.
+    pub(super) was_interrupted: bool,
+    pub(super) report: &'a mut Report,
+    pub(super) options: &'a PlanOptions,
+    pub(super) instances: &'a Instances,
+    /// The state's key for fingerprints.
+    pub(super) key: &'a [u8; 32],
+}
+
+impl Integrator<'_> {
+    pub(super) fn integrate(&mut self, result: JobResult) -> Result<Outcome, Diagnostic> {
+        match result {
+            JobResult::Resource(job, examined) => self.integrate_resource(*job, examined),
+            JobResult::Data(job, value) => self.integrate_data(*job, value),
+            JobResult::Open(subject, value) => Ok(Outcome::Ephemeral(Box::new((value, subject)))),
+            JobResult::Destroy(subject, record, found) => self.integrate_destroy(subject, &record, found),
+            // These belong to no node.
+            JobResult::Action | JobResult::Call(..) => Ok(Outcome::Failed),
+        }
     }
 
-    fn failed_or_deferred(&mut self, id: NodeId, diagnostics: &mut [Diagnostic]) -> Decided {
-        let Some(deferral) = diagnostics.iter_mut().find(|diagnostic| diagnostic.code == DEFERRED) else { return Decided::Failed };
-        deferral.severity = Severity::Warning;
-        // What a killed run left of it is still to be found out.
-        self.writes.closes.retain(|(address, _)| address != self.graph.node(id).stored_address());
-        Decided::Blocked
-    }
-
-    fn integrate_resource(&mut self, id: NodeId, examine: Examine, examined: Examined) -> Result<Decided, Diagnostic> {
-        let Examine { subject, body, visit, source, .. } = examine;
+    fn integrate_resource(&mut self, job: ResourceJob, examined: Examined) -> Result<Outcome, Diagnostic> {
+        let ResourceJob { subject, body, visit, source, .. } = job;
         let Examined { recorded, current, reason, plan, planned_from, ignored } = examined;
         let record = visit.record.as_ref();
         let mut visited = Visited { reason, planned_from, ..self.visited(subject, &body) };
@@ -65,7 +63,7 @@ impl Planner<'_> {
             let is_secret = visited.subject.clone().hiding_value(before, &visited.sensitive_before).reporter.is_secret_id(&key.text());
             visited.import = Some(if is_secret { REDACTED.to_owned() } else { key.text() });
         } else if current.is_some() {
-            self.note_read(id, &visited, recorded.clone());
+            self.note_read(&visited, recorded.clone());
         }
         let object = match &current {
             Some(current) => stored(&visited, current)?,
@@ -74,15 +72,15 @@ impl Planner<'_> {
         // An object that is to be changed or replaced stays with the instance that made it until then.
         let rebinds = visited.action == Action::NoOp || matches!(source, Source::Import(_) | Source::Converted(_));
         match record {
-            _ if rebinds => visited.write = self.write(id, record, self.rebound(id, &visited, &body, record), object),
-            Some(record) if current.is_some() => visited.write = self.write(id, Some(record), record.clone(), object),
+            _ if rebinds => visited.write = self.write(record, self.rebound(&visited, &body, record), object),
+            Some(record) if current.is_some() => visited.write = self.write(Some(record), record.clone(), object),
             _ => {}
         }
         if visited.action == Action::NoOp && reason.is_some() {
-            let fingerprints = self.instances.get(body.instance).and_then(|known| known.fingerprints(&self.key, visited.subject.shape(), &body));
-            self.graph.node_mut(id).fingerprint = fingerprints.map(|fingerprints| fingerprints.select(ignored));
+            let fingerprints = self.instances.get(body.instance).and_then(|provider| provider.fingerprints(self.key, visited.subject.shape(), &body));
+            self.node.fingerprint = fingerprints.map(|fingerprints| fingerprints.select(ignored));
         }
-        Ok(self.decided(id, visited))
+        Ok(self.outcome(visited))
     }
 
     /// Derives the action from what the provider planned.
@@ -116,8 +114,8 @@ impl Planner<'_> {
         Ok(())
     }
 
-    fn integrate_data(&mut self, id: NodeId, examine: Examine, value: Value) -> Result<Decided, Diagnostic> {
-        let Examine { subject, body, visit, .. } = examine;
+    fn integrate_data(&mut self, job: ResourceJob, value: Value) -> Result<Outcome, Diagnostic> {
+        let ResourceJob { subject, body, visit, .. } = job;
         let record = visit.record.as_ref();
         let mut visited = Visited {
             before: record::current(&subject, record),
@@ -125,9 +123,9 @@ impl Planner<'_> {
             reason: visit.reason,
             ..self.visited(subject, &body)
         };
-        self.touch(id);
+        self.touch();
         if visit.reason.is_none() && visited.before == value {
-            return Ok(self.decided(id, visited));
+            return Ok(self.outcome(visited));
         }
         visited.sensitive_after = marks::of_object(&body, &value, &marks::retained(&visited.sensitive_before, &visited.before, &value));
         if visit.reason.is_none() {
@@ -137,14 +135,14 @@ impl Planner<'_> {
         }
         let current = CurrentObject { value, private: Vec::new() };
         let object = Some(record::store(&visited.subject, &current, &visited.sensitive_after)?);
-        visited.write = self.write(id, record, self.rebound(id, &visited, &body, record), object);
+        visited.write = self.write(record, self.rebound(&visited, &body, record), object);
         visited.after = current.value;
-        Ok(self.decided(id, visited))
+        Ok(self.outcome(visited))
     }
 
-    fn integrate_destroy(&mut self, id: NodeId, subject: Subject, record: &Record, found: Destroyable) -> Result<Decided, Diagnostic> {
-        let Destroyable { recorded, current, private } = found;
-        let reason = if self.rules.options.destroy { Reason::Destroy } else { Reason::LeftSpecification };
+    fn integrate_destroy(&mut self, subject: Subject, record: &Record, found: ExaminedDeletion) -> Result<Outcome, Diagnostic> {
+        let ExaminedDeletion { recorded, current, private } = found;
+        let reason = if self.options.destroy { Reason::Destroy } else { Reason::LeftSpecification };
         let before = current.as_ref().map_or(&recorded, |current| &current.value).clone();
         let mut visited = Visited {
             // Deposed objects have steps of their own.
@@ -156,47 +154,46 @@ impl Planner<'_> {
             ..Visited::new(subject, record.instance.clone())
         };
         if let Some(current) = current {
-            self.note_read(id, &visited, recorded);
-            visited.write = self.write(id, Some(record), record.clone(), stored(&visited, &current)?);
+            self.note_read(&visited, recorded);
+            visited.write = self.write(Some(record), record.clone(), stored(&visited, &current)?);
         }
         Ok(visited.into())
     }
 
     fn visited(&self, subject: Subject, body: &Body) -> Visited {
-        let instance = self.instances.get(body.instance).map_or(&body.address, |known| &known.instance.address);
+        let instance = self.instances.get(body.instance).map_or(&body.address, |provider| &provider.instance.address);
         Visited { triggers: body.meta.triggers.clone(), ..Visited::new(subject, instance.clone()) }
     }
 
     /// A visit that found all as recorded is not kept in memory.
-    fn decided(&mut self, id: NodeId, visited: Visited) -> Decided {
-        self.graph.node_mut(id).head_changed |= visited.action == Action::NoOp;
-        if visited.reason.is_none() && visited.write == RecordWrite::Keep { Decided::Recorded } else { visited.into() }
+    fn outcome(&mut self, visited: Visited) -> Outcome {
+        self.node.head_changed |= visited.action == Action::NoOp;
+        if visited.reason.is_none() && visited.write == RecordWrite::Keep { Outcome::Recorded } else { visited.into() }
     }
 
     /// Sets the time of the last read.
-    fn touch(&mut self, id: NodeId) {
-        if let Some(head) = &mut self.graph.node_mut(id).head {
-            head.read_at = self.rules.options.now;
+    fn touch(&mut self) {
+        if let Some(head) = &mut self.node.head {
+            head.read_at = self.options.now;
         }
     }
 
     /// Notes a read, and its drift unless a killed run explains that.
-    fn note_read(&mut self, id: NodeId, visited: &Visited, recorded: Value) {
-        self.touch(id);
-        if visited.subject.has_drifted(&recorded, &visited.before) && self.prior.intents_of(self.graph.node(id)).is_empty() {
+    fn note_read(&mut self, visited: &Visited, recorded: Value) {
+        self.touch();
+        if visited.subject.has_drifted(&recorded, &visited.before) && !self.was_interrupted {
             self.report.drift.push(visited.subject.drift(recorded, visited.before.clone(), &visited.sensitive_before));
         }
     }
 
     /// The record, or a new one, with the type and the provider instance that its body has now.
-    fn rebound(&self, id: NodeId, visited: &Visited, body: &Body, record: Option<&Record>) -> Record {
+    fn rebound(&self, visited: &Visited, body: &Body, record: Option<&Record>) -> Record {
         let (type_name, binding, instance) = (body.type_name.to_string(), (*visited.subject.binding).clone(), visited.instance_address.clone());
         if let Some(record) = record {
             return Record { type_name, binding, instance, ..record.clone() };
         }
-        let dependencies = self.graph.node(id).edges.clone();
-        let head =
-            Head { fingerprint: None, read_at: self.rules.options.now, status: Status::Ready, kind: body.kind, has_deposed: false, dependencies };
+        let dependencies = self.node.edges.clone();
+        let head = Head { fingerprint: None, read_at: self.options.now, status: Status::Ready, kind: body.kind, has_deposed: false, dependencies };
         let (address, create_before_destroy) = (body.address.clone(), body.meta.create_before_destroy);
         Record {
             address,
@@ -212,16 +209,15 @@ impl Planner<'_> {
     }
 
     /// What has to be written so that the state holds `new` with `object` in place of `old`.
-    fn write(&self, id: NodeId, old: Option<&Record>, new: Record, object: Option<Object>) -> RecordWrite {
-        let node = self.graph.node(id);
+    fn write(&self, old: Option<&Record>, new: Record, object: Option<Object>) -> RecordWrite {
         let mut new = Record { object, ..new };
         if new.object.is_none() && new.deposed.is_empty() {
             return RecordWrite::Remove;
         }
-        if old == Some(&new) && self.prior.intents_of(node).is_empty() {
+        if old == Some(&new) && !self.was_interrupted {
             return RecordWrite::Keep;
         }
-        new.head.read_at = node.head.as_ref().map_or(new.head.read_at, |head| head.read_at);
+        new.head.read_at = self.node.head.as_ref().map_or(new.head.read_at, |head| head.read_at);
         // Only a plan that changes nothing brings the fingerprint back.
         new.head.fingerprint = None;
         if new.head.status == Status::Uncertain {

@@ -9,7 +9,7 @@ use pravo_model::specification::Body;
 use pravo_model::state::Record;
 use tokio::task::{JoinError, JoinSet};
 
-use super::examine::{self, Destroyable, Examine, Examined};
+use super::examine::{self, Examined, ExaminedDeletion, ResourceJob};
 use super::node::NodeId;
 use crate::calls::Calls;
 use crate::diagnose::Failed;
@@ -21,8 +21,8 @@ use crate::services::Services;
 use crate::subject::Subject;
 
 pub(super) enum Job {
-    Resource(Box<Examine>),
-    Data(Box<Examine>),
+    Resource(Box<ResourceJob>),
+    Data(Box<ResourceJob>),
     Open { subject: Subject, slot: Arc<Slot>, body: Box<Body> },
     Destroy { subject: Subject, slot: Option<Arc<Slot>>, record: Box<Record>, read: bool },
     Action { subject: Subject, slot: Arc<Slot>, config: Value },
@@ -32,7 +32,7 @@ pub(super) enum Job {
 impl Job {
     fn concurrency(&self, parallelism: usize) -> usize {
         match self {
-            Job::Resource(examine) => examine.subject.concurrency(parallelism),
+            Job::Resource(job) => job.subject.concurrency(parallelism),
             Job::Destroy { subject, .. } => subject.concurrency(parallelism),
             _ => parallelism,
         }
@@ -40,10 +40,10 @@ impl Job {
 }
 
 pub(super) enum JobResult {
-    Resource(Box<Examine>, Examined),
-    Data(Box<Examine>, Value),
+    Resource(Box<ResourceJob>, Examined),
+    Data(Box<ResourceJob>, Value),
     Open(Subject, Value),
-    Destroy(Subject, Box<Record>, Destroyable),
+    Destroy(Subject, Box<Record>, ExaminedDeletion),
     Action,
     Call(Call, Option<Value>),
 }
@@ -58,6 +58,7 @@ pub(super) struct Finished {
 /// Queued and running jobs.
 pub(super) struct Jobs {
     services: Arc<Services>,
+    interrupt: Interrupt,
     key: [u8; 32],
     parallelism: usize,
     queue: VecDeque<(Option<NodeId>, Job)>,
@@ -65,8 +66,8 @@ pub(super) struct Jobs {
 }
 
 impl Jobs {
-    pub(super) fn new(services: Arc<Services>, key: [u8; 32], parallelism: usize) -> Self {
-        Self { services, key, parallelism: parallelism.max(1), queue: VecDeque::new(), running: JoinSet::new() }
+    pub(super) fn new(services: Arc<Services>, interrupt: Interrupt, key: [u8; 32], parallelism: usize) -> Self {
+        Self { services, interrupt, key, parallelism: parallelism.max(1), queue: VecDeque::new(), running: JoinSet::new() }
     }
 
     pub(super) fn push(&mut self, node: Option<NodeId>, job: Job) {
@@ -80,14 +81,14 @@ impl Jobs {
     }
 
     /// Waits for a job to finish; `None` if there is none.
-    pub(super) async fn next(&mut self, interrupt: &Interrupt) -> Result<Option<Finished>, Failure> {
+    pub(super) async fn next(&mut self) -> Result<Option<Finished>, Failure> {
         self.start();
         if self.running.is_empty() {
             return Ok(None);
         }
         tokio::select! {
             finished = self.running.join_next() => finished.transpose().map_err(panicked),
-            () = interrupt.reached(1) => {
+            () = self.interrupt.reached(1) => {
                 self.services.pool.stop().await;
                 self.running.abort_all();
                 Err(Failure::interrupted())
@@ -96,9 +97,9 @@ impl Jobs {
     }
 
     /// Drops the queue and lets the running jobs end, so that their reads are cached.
-    pub(super) async fn abandon(&mut self, interrupt: &Interrupt) -> Result<(), Failure> {
+    pub(super) async fn abandon(&mut self) -> Result<(), Failure> {
         self.queue.clear();
-        while self.next(interrupt).await?.is_some() {}
+        while self.next().await?.is_some() {}
         Ok(())
     }
 
@@ -116,8 +117,8 @@ impl Jobs {
 
 async fn run(services: &Services, key: &[u8; 32], job: Job, diagnostics: &mut Vec<Diagnostic>) -> Result<JobResult, Failed> {
     match job {
-        Job::Resource(examine) => examine.resource(services, key, diagnostics).await.map(|examined| JobResult::Resource(examine, examined)),
-        Job::Data(examine) => examine.data(services, diagnostics).await.map(|value| JobResult::Data(examine, value)),
+        Job::Resource(job) => job.resource(services, key, diagnostics).await.map(|examined| JobResult::Resource(job, examined)),
+        Job::Data(job) => job.data(services, diagnostics).await.map(|value| JobResult::Data(job, value)),
         Job::Open { subject, slot, body } => {
             let value = services.ephemerals.open(&services.pool, &slot, &subject, &body.config, diagnostics).await?;
             Ok(JobResult::Open(subject, value))

@@ -1,17 +1,15 @@
 //! Moves: a record follows its struct to a new address.
 //!
-//! Kept true here: a record has one struct and a struct one record. Deliberately absent: chains and swaps, since the old address
-//! must have no struct any more.
+//! The old address must no longer have a struct, so there are neither chains nor swaps.
 
 use std::collections::HashMap;
 
 use pravo_diag::{Diagnostic, Span};
 use pravo_model::Address;
-use pravo_model::specification::{Body, Group};
+use pravo_model::specification::{Body, Group, Move};
 
-use super::node::NodeId;
-use super::planner::Planner;
-use crate::diagnose::Failed;
+use super::draft::Draft;
+use super::node::{Node, NodeId};
 use crate::fingerprint::Fingerprints;
 use crate::instances::ProviderInstance;
 use crate::shape::Shape;
@@ -26,124 +24,103 @@ pub(super) struct Moves {
     without_record: Vec<(NodeId, Address, Span)>,
 }
 
-impl Planner<'_> {
-    /// Finds the record of a struct, under its own address or under the one that `$from` names.
-    pub(super) fn claim(&mut self, id: NodeId, body: &Body) -> Result<(), Failed> {
-        if let Some(taken) = self.moved_from(&body.address) {
-            let (address, span) = (body.address.clone(), body.span);
-            let text = still_there(&taken, &address);
-            self.report.errors.push(Diagnostic::error("move.struct", text).at(span, "").with_help(ADVICE));
-            return Err(Failed);
+impl Moves {
+    /// Gives a node the head of its record, from its own address or from the one that `$from` names.
+    pub(super) fn claim(&mut self, draft: &mut Draft<'_>, id: NodeId, body: &Body) -> Result<(), Diagnostic> {
+        let (Draft { graph, prior, .. }, address) = (draft, &body.address);
+        if let Some(new) = self.records.get(address) {
+            return Err(Diagnostic::error("move.struct", still_there(new, address)).at(body.span, "").with_help(ADVICE));
         }
-        let own = self.prior.unclaimed.remove(&body.address);
-        let Some(from) = &body.meta.from else {
-            self.graph.node_mut(id).head = own;
+        let own = prior.unclaimed.remove(address);
+        let Some(Move { from, group, span, .. }) = &body.meta.from else {
+            graph.node_mut(id).head = own;
             return Ok(());
         };
-        if let Some(other) = self.moves.records.get(&from.from).filter(|other| **other != body.address) {
-            let text = format!("{} cannot move to both {other} and {}", from.from, body.address);
-            return self.refuse(text, from.span, "a record has one address: remove one of the two $from");
+        let refuse = |text: String, help: &str| Err(Diagnostic::error("move.refused", text).at(*span, "").with_help(help));
+        if let Some(other) = self.records.get(from).filter(|other| *other != address) {
+            return refuse(format!("{from} cannot move to both {other} and {address}"), "a record has one address: remove one of the two $from");
         }
-        let walked = self.graph.find(&from.from).filter(|old| *old != id && self.graph.node(*old).walked);
-        if walked.is_some_and(|old| self.graph.node(old).head.is_some()) {
-            return self.refuse(still_there(&body.address, &from.from), from.span, ADVICE);
+        if graph.find(from).is_some_and(|old| old != id && graph.node(old).walked && graph.node(old).head.is_some()) {
+            return refuse(still_there(address, from), ADVICE);
         }
-        let old = if from.from == body.address { None } else { self.prior.unclaimed.remove(&from.from) };
-        match (own, old) {
+        let node = graph.node_mut(id);
+        match (own, prior.unclaimed.remove(from)) {
             (Some(_), Some(_)) => {
-                let text = format!("{}: $from names {}, but the state has records at both addresses", body.address, from.from);
-                let advice = format!("pravo state rm {} forgets one of them, without deleting its object; or remove $from", body.address);
-                self.report.errors.push(Diagnostic::error("move.refused", text).at(from.span, "").with_help(advice));
-                Err(Failed)
+                let help = format!("pravo state rm {address} forgets one of them, without deleting its object; or remove $from");
+                return refuse(format!("{address}: $from names {from}, but the state has records at both addresses"), &help);
             }
-            (own, None) => {
-                if own.is_none() && !from.group {
-                    self.moves.without_record.push((id, from.from.clone(), from.span));
-                }
-                self.graph.node_mut(id).head = own;
-                Ok(())
-            }
+            (Some(own), None) => node.head = Some(own),
             (None, Some(old)) => {
-                let node = self.graph.node_mut(id);
-                node.head = Some(old);
-                node.previous = Some(from.from.clone());
-                self.moves.records.insert(from.from.clone(), body.address.clone());
-                Ok(())
+                (node.head, node.previous) = (Some(old), Some(from.clone()));
+                self.records.insert(from.clone(), address.clone());
             }
+            (None, None) if *group => {}
+            (None, None) => self.without_record.push((id, from.clone(), *span)),
         }
+        Ok(())
     }
 
-    /// Carries the fingerprint over if the provider instance moves along in the same group, and nothing else has changed.
-    pub(super) fn move_with_instance(&mut self, id: NodeId, body: &Body, known: &ProviderInstance, shape: Shape<'_>, now: Fingerprints) {
-        let node = self.graph.node_mut(id);
-        let old_instance = body.meta.from.as_ref().and_then(|from| from.instance.as_ref()).filter(|_| node.previous.is_some());
-        let before = old_instance.and_then(|instance| known.fingerprints_at(instance, &self.key, shape, body));
-        let (Some(before), Some(head)) = (before, &mut node.head) else { return };
-        if let Some(ignored) = [false, true].into_iter().find(|ignored| head.fingerprint == Some(before.select(*ignored))) {
-            head.fingerprint = Some(now.select(ignored));
-            node.moved_instance = Some(known.instance.address.clone());
-            node.head_changed = true;
-        }
-    }
-
-    fn moved_from(&self, address: &Address) -> Option<Address> {
-        self.moves.records.get(address).cloned()
-    }
-
-    fn refuse(&mut self, text: String, span: Span, advice: &str) -> Result<(), Failed> {
-        self.report.errors.push(Diagnostic::error("move.refused", text).at(span, "").with_help(advice));
-        Err(Failed)
-    }
-
-    /// What can only be said when every struct is known: groups whose old address is still in use, and moves that find no record
+    /// Once every struct is known: refuses groups whose old address is still in use, and warns of moves that find no record
     /// although one of the same type left the specification.
-    pub(super) fn check_moves(&mut self) {
-        let groups: Vec<Group> = std::mem::take(&mut self.moves.groups);
+    pub(super) fn check(&mut self, draft: &mut Draft<'_>) {
+        let groups: Vec<Group> = std::mem::take(&mut self.groups);
         for group in groups {
-            self.check_group_name(&group);
+            check_group_name(draft, &group);
             let has_record = |address: &Address| group.from.from.contains(address);
-            let records = self.prior.unclaimed.keys().chain(self.moves.records.keys()).any(has_record);
+            let records = draft.prior.unclaimed.keys().chain(self.records.keys()).any(has_record);
             let walked =
-                self.graph.iter().find(|(_, node)| node.walked && !group.address.contains(&node.address) && group.from.from.contains(&node.address));
+                draft.graph.iter().find(|(_, node)| node.walked && !group.address.contains(&node.address) && group.from.from.contains(&node.address));
             if let Some((_, node)) = walked
                 && (records || node.head.is_some())
             {
                 let text = still_there(&group.address, &node.address.clone());
-                self.report.errors.push(Diagnostic::error("move.refused", text).at(group.from.span, "").with_help(ADVICE));
+                draft.report.errors.push(Diagnostic::error("move.refused", text).at(group.from.span, "").with_help(ADVICE));
             }
         }
-        for (id, from, span) in std::mem::take(&mut self.moves.without_record) {
-            if let Some(candidate) = self.that_left(id) {
-                let text = format!("{}: $from names {from}, which has no record", self.graph.node(id).address);
+        for (id, from, span) in std::mem::take(&mut self.without_record) {
+            if let Some(candidate) = orphan_of_same_type(draft, id) {
+                let text = format!("{}: $from names {from}, which has no record", draft.graph.node(id).address);
                 let help = format!("{candidate} left the specification and has the same type: is it the one that moves?");
-                self.report.warnings.push(Diagnostic::warning("move.absent", text).at(span, "").with_help(help));
+                draft.report.warnings.push(Diagnostic::warning("move.absent", text).at(span, "").with_help(help));
             }
         }
     }
+}
 
-    /// Warns of a group whose `$from` names nothing that has records, where there is one that it could mean.
-    fn check_group_name(&mut self, group: &Group) {
-        let (address, from) = (&group.address, &group.from.from);
-        if self.prior.unclaimed.is_empty() || self.graph.iter().any(|(_, node)| address.contains(&node.address) && node.head.is_some()) {
-            return;
-        }
-        let new: Vec<NodeId> = self.graph.iter().filter(|(_, node)| address.contains(&node.address)).map(|(id, _)| id).collect();
-        if let Some((id, candidate)) = new.into_iter().find_map(|id| Some((id, self.that_left(id)?))) {
-            let text = format!("{address}: $from names {from}, which has no records below it");
-            let help = format!("{candidate} left the specification and has the type of {}: does its group move?", self.graph.node(id).address);
-            self.report.warnings.push(Diagnostic::warning("move.absent", text).at(group.from.span, "").with_help(help));
-        }
+/// Carries the fingerprint over if the provider instance moves along in the same group, and nothing else has changed.
+pub(super) fn move_with_instance(node: &mut Node, key: &[u8; 32], body: &Body, provider: &ProviderInstance, shape: Shape<'_>, now: Fingerprints) {
+    let old_instance = body.meta.from.as_ref().and_then(|from| from.instance.as_ref()).filter(|_| node.previous.is_some());
+    let before = old_instance.and_then(|instance| provider.fingerprints_at(instance, key, shape, body));
+    let (Some(before), Some(head)) = (before, &mut node.head) else { return };
+    if let Some(ignored) = [false, true].into_iter().find(|ignored| head.fingerprint == Some(before.select(*ignored))) {
+        head.fingerprint = Some(now.select(ignored));
+        node.moved_instance = Some(provider.instance.address.clone());
+        node.head_changed = true;
     }
+}
 
-    /// The first record of a node's type that left the specification.
-    fn that_left(&self, id: NodeId) -> Option<Address> {
-        let type_name = self.graph.node(id).visited()?.subject.type_name.clone();
-        let is_of_type = |address: &&Address| {
-            let record = self.request.state.record(address).ok().flatten();
-            record.is_some_and(|record| *record.type_name == *type_name)
-        };
-        self.prior.unclaimed.keys().filter(is_of_type).min().cloned()
+/// Warns of a group whose `$from` names nothing that has records, where there is one that it could mean.
+fn check_group_name(draft: &mut Draft<'_>, group: &Group) {
+    let (address, from) = (&group.address, &group.from.from);
+    if draft.prior.unclaimed.is_empty() || draft.graph.iter().any(|(_, node)| address.contains(&node.address) && node.head.is_some()) {
+        return;
     }
+    let new: Vec<NodeId> = draft.graph.iter().filter(|(_, node)| address.contains(&node.address)).map(|(id, _)| id).collect();
+    if let Some((id, candidate)) = new.into_iter().find_map(|id| Some((id, orphan_of_same_type(draft, id)?))) {
+        let text = format!("{address}: $from names {from}, which has no records below it");
+        let help = format!("{candidate} left the specification and has the type of {}: does its group move?", draft.graph.node(id).address);
+        draft.report.warnings.push(Diagnostic::warning("move.absent", text).at(group.from.span, "").with_help(help));
+    }
+}
+
+/// The first record of a node's type that left the specification.
+fn orphan_of_same_type(draft: &Draft<'_>, id: NodeId) -> Option<Address> {
+    let type_name = draft.graph.node(id).visited()?.subject.type_name.clone();
+    let is_of_type = |address: &&Address| {
+        let record = draft.prior.view.record(address).ok().flatten();
+        record.is_some_and(|record| *record.type_name == *type_name)
+    };
+    draft.prior.unclaimed.keys().filter(is_of_type).min().cloned()
 }
 
 const ADVICE: &str = "remove the struct at the old address, or remove $from to make a second object";

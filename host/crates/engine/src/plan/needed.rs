@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Dependencies};
 
-use super::node::Graph;
+use super::graph::Graph;
 
 #[derive(Default)]
 pub(super) struct NeededEphemerals {

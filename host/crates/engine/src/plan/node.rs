@@ -1,21 +1,17 @@
 //! The nodes of a plan: every address in the specification or the state.
 //!
-//! Kept true here: a node is small, since there is one for every address; its body is held only until it is decided, and what
-//! a decision needs beside the record lies behind a pointer that only visited nodes have.
-
-use std::collections::HashMap;
+//! There is one for every address, so a node is small: what only a visited one needs is boxed.
 
 use pravo_model::plan::{Action, Reason};
 use pravo_model::specification::{Body, Kind, QuestionId, Trigger};
 use pravo_model::state::{Fingerprint, Head, Record};
 use pravo_model::{Address, Dependencies, Path, Value};
 
-use super::waiting::{SharedDependencies, Vertex, Waits};
 use crate::subject::Subject;
 
 /// Number of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub(crate) struct NodeId(u32);
+pub(crate) struct NodeId(pub(super) u32);
 
 /// One address.
 pub(crate) struct Node {
@@ -46,12 +42,13 @@ pub(crate) struct Node {
     pub(crate) waiters: Vec<Vertex>,
     /// Questions that wait for this one.
     pub(crate) questions: Vec<(QuestionId, Path)>,
-    pub(crate) held: Option<Box<Body>>,
-    pub(crate) decided: Option<Decided>,
+    /// Kept only until its dependencies are decided.
+    pub(crate) body: Option<Box<Body>>,
+    pub(crate) outcome: Option<Outcome>,
 }
 
 /// What became of a node.
-pub(crate) enum Decided {
+pub(crate) enum Outcome {
     /// It is as it is recorded.
     Recorded,
     /// It has no object, and gets none in this plan.
@@ -89,7 +86,6 @@ pub(crate) struct Visited {
     /// Whether it counts as reached, with the reason.
     pub(crate) reason: Option<Reason>,
     pub(crate) action: Action,
-
     pub(crate) write: RecordWrite,
     pub(crate) before: Value,
     pub(crate) after: Value,
@@ -130,14 +126,14 @@ impl Visited {
     }
 }
 
-impl From<Visited> for Decided {
+impl From<Visited> for Outcome {
     fn from(visited: Visited) -> Self {
         Self::Visited(Box::new(visited))
     }
 }
 
 impl Node {
-    fn new(address: Address, kind: Kind) -> Self {
+    pub(super) fn new(address: Address, kind: Kind) -> Self {
         Self {
             address,
             kind,
@@ -155,8 +151,8 @@ impl Node {
             waits: Waits::default(),
             waiters: Vec::new(),
             questions: Vec::new(),
-            held: None,
-            decided: None,
+            body: None,
+            outcome: None,
         }
     }
 
@@ -167,15 +163,27 @@ impl Node {
 
     /// What was visited.
     pub(crate) fn visited(&self) -> Option<&Visited> {
-        match &self.decided {
-            Some(Decided::Visited(visited)) => Some(visited),
+        match &self.outcome {
+            Some(Outcome::Visited(visited)) => Some(visited),
             _ => None,
         }
     }
 
     /// Whether it is waited for although the specification has no such struct.
     pub(crate) fn is_dangling(&self) -> bool {
-        !self.walked && self.decided.is_none() && !(self.waiters.is_empty() && self.questions.is_empty())
+        !self.walked && self.outcome.is_none() && !(self.waiters.is_empty() && self.questions.is_empty())
+    }
+
+    /// What this node contributes to the [`Upstream`] of its dependents.
+    pub(super) fn as_upstream(&self) -> Upstream {
+        match &self.outcome {
+            Some(Outcome::Failed) => Upstream { failed: true, ..Upstream::default() },
+            Some(Outcome::Blocked) => Upstream { blocked: true, ..Upstream::default() },
+            Some(Outcome::Ephemeral(..) | Outcome::Action(_)) => {
+                Upstream { ephemeral: true, changes: self.waits.upstream.changes, ..Upstream::default() }
+            }
+            _ => Upstream { changes: self.has_action(), ..Upstream::default() },
+        }
     }
 
     /// Whether something is done with it.
@@ -184,55 +192,56 @@ impl Node {
     }
 }
 
-/// All nodes, found by address, and the junctions between them.
-#[derive(Default)]
-pub(crate) struct Graph {
-    nodes: Vec<Node>,
-    index: HashMap<Address, NodeId>,
-    pub(super) shared: SharedDependencies,
+/// What the decided dependencies of a node amount to.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Upstream {
+    /// One failed.
+    pub(crate) failed: bool,
+    /// One is held back.
+    pub(crate) blocked: bool,
+    /// One has an action.
+    pub(crate) changes: bool,
+    /// One is ephemeral.
+    pub(crate) ephemeral: bool,
 }
 
-impl Graph {
-    /// For a number of addresses that is known to be about right.
-    pub(crate) fn with_capacity(addresses: usize) -> Self {
-        Self { nodes: Vec::with_capacity(addresses), index: HashMap::with_capacity(addresses), shared: SharedDependencies::default() }
-    }
-
-    /// The node of an address, made where there is none yet.
-    pub(crate) fn enter(&mut self, address: &Address, kind: Kind) -> NodeId {
-        if let Some(id) = self.index.get(address) {
-            return *id;
+impl Upstream {
+    pub(super) fn with(self, other: Self) -> Self {
+        Self {
+            failed: self.failed || other.failed,
+            blocked: self.blocked || other.blocked,
+            changes: self.changes || other.changes,
+            ephemeral: self.ephemeral || other.ephemeral,
         }
-        let id = NodeId(u32::try_from(self.nodes.len()).unwrap_or(u32::MAX));
-        self.nodes.push(Node::new(address.clone(), kind));
-        self.index.insert(address.clone(), id);
-        id
+    }
+}
+
+/// How far the dependencies of something are.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Waits {
+    /// How many are not decided yet.
+    pub(crate) open: u32,
+    /// The results of the decided ones.
+    pub(crate) upstream: Upstream,
+}
+
+impl Waits {
+    pub(super) fn with(self, other: Self) -> Self {
+        Self { open: self.open + other.open, upstream: self.upstream.with(other.upstream) }
     }
 
-    /// The node of an address.
-    pub(crate) fn find(&self, address: &Address) -> Option<NodeId> {
-        self.index.get(address).copied()
+    /// One is decided; whether it was the last.
+    pub(super) fn release(&mut self, upstream: Upstream) -> bool {
+        self.open = self.open.saturating_sub(1);
+        self.upstream = self.upstream.with(upstream);
+        self.open == 0
     }
+}
 
-    /// A node.
-    #[expect(clippy::indexing_slicing, reason = "ids come from this graph only, and nodes are never removed")]
-    pub(crate) fn node(&self, id: NodeId) -> &Node {
-        &self.nodes[id.0 as usize]
-    }
-
-    /// A node.
-    #[expect(clippy::indexing_slicing, reason = "ids come from this graph only, and nodes are never removed")]
-    pub(crate) fn node_mut(&mut self, id: NodeId) -> &mut Node {
-        &mut self.nodes[id.0 as usize]
-    }
-
-    /// Every node in the order in which they were met.
-    pub(crate) fn iter(&self) -> impl Iterator<Item = (NodeId, &Node)> {
-        self.nodes.iter().enumerate().map(|(index, node)| (NodeId(index as u32), node))
-    }
-
-    /// The ids of all nodes.
-    pub(crate) fn ids(&self) -> impl Iterator<Item = NodeId> + use<> {
-        (0..self.nodes.len() as u32).map(NodeId)
-    }
+/// What depends on something, and may be depended on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum Vertex {
+    Node(NodeId),
+    /// Number of a junction in this plan.
+    Junction(usize),
 }

@@ -5,26 +5,24 @@
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 
-use pravo_diag::Diagnostic;
-
+use pravo_diag::{Diagnostic, Severity};
 use pravo_model::specification::{Answer, Body, Event, Instance, InstanceId, Kind, Question, QuestionId, Settings, Specification};
 use pravo_model::{Address, Path};
 
-use super::data::Content;
 use super::decide::Rules;
-use super::dispatch::Dispatched;
-use super::imports::Import;
-use super::jobs::{Job, Jobs};
-use super::moves::Moves;
+use super::dispatch::{Dispatched, Dispatcher};
+use super::draft::Draft;
+use super::imports::{Import, warn_of_duplicates};
+use super::integrate::Integrator;
+use super::jobs::{Finished, Job, JobResult, Jobs};
+use super::moves::{Moves, move_with_instance};
 use super::needed::NeededEphemerals;
-use super::node::{Decided, Graph, NodeId};
-use super::prior::Prior;
-use super::report::Report;
+use super::node::{NodeId, Outcome};
 use super::scope::Scope;
 use crate::answers::{self, Answers, UNKNOWN};
 use crate::conversation::{Batch, Ending, Participant, converse};
 use crate::deprecated::warnings;
-use crate::diagnose::Reporter;
+use crate::diagnose::{DEFERRED, Failed, Reporter};
 use crate::failure::Failure;
 use crate::fingerprint::plan_key;
 use crate::functions::Functions;
@@ -47,26 +45,16 @@ impl From<Failure> for Halt {
 }
 
 pub(super) struct Planner<'a> {
-    pub(super) request: &'a PlanRequest<'a>,
-    pub(super) rules: Rules<'a>,
-    pub(super) scope: Option<Scope>,
-    pub(super) services: Arc<Services>,
+    pub(super) draft: Draft<'a>,
+    pub(super) dispatcher: Dispatcher<'a>,
+    pub(super) answers: Answers,
+    pub(super) moves: Moves,
     /// The state's key for fingerprints.
     pub(super) key: [u8; 32],
-    pub(super) prior: Prior<'a>,
-    pub(super) instances: Instances,
+    imports: Vec<Import>,
     types: HashMap<(InstanceId, Kind, Arc<str>), Subject>,
-    pub(super) graph: Graph,
     /// Nodes whose dependencies are decided.
     ready: VecDeque<NodeId>,
-    pub(super) jobs: Jobs,
-    pub(super) answers: Answers,
-    pub(super) ephemerals: NeededEphemerals,
-    pub(super) moves: Moves,
-    pub(super) imports: Vec<Import>,
-    /// The plan's content so far: what the apply writes before its first step.
-    pub(super) writes: Content,
-    pub(super) report: Report,
 }
 
 impl Participant for Planner<'_> {
@@ -76,23 +64,23 @@ impl Participant for Planner<'_> {
     fn receive(&mut self, events: Vec<Event>, actions: Vec<Body>) -> Result<(), Halt> {
         for event in events {
             match event {
-                Event::Instance(instance) => self.announce(*instance),
-                Event::Body(body) => self.body(body, false),
+                Event::Instance(instance) => self.add_instance(*instance),
+                Event::Body(body) => self.add_body(body, false),
                 Event::Group(group) => self.moves.groups.push(group),
-                Event::Question(question) => self.question(question),
+                Event::Question(question) => self.add_question(question),
             }
         }
-        actions.into_iter().for_each(|action| self.body(Box::new(action), true));
-        self.answers.take_calls().into_iter().for_each(|call| self.jobs.push(None, Job::Call(call)));
+        actions.into_iter().for_each(|action| self.add_body(Box::new(action), true));
+        self.answers.take_calls().into_iter().for_each(|call| self.dispatcher.jobs.push(None, Job::Call(call)));
         loop {
             while let Some(id) = self.ready.pop_front() {
-                let dispatched = self.dispatch(id);
+                let dispatched = self.dispatcher.dispatch(&mut self.draft, id);
                 self.conclude(id, dispatched);
             }
-            if self.ephemerals.grew {
+            if self.dispatcher.ephemerals.grew {
                 return Err(Halt::Restart);
             }
-            let Some(finished) = self.jobs.try_next()? else { return Ok(()) };
+            let Some(finished) = self.dispatcher.jobs.try_next()? else { return Ok(()) };
             self.integrate(finished);
         }
     }
@@ -102,7 +90,7 @@ impl Participant for Planner<'_> {
     }
 
     async fn wait(&mut self, done: bool) -> Result<bool, Halt> {
-        let Some(finished) = self.jobs.next(&self.request.interrupt).await? else { return Ok(done && self.release_dangling()) };
+        let Some(finished) = self.dispatcher.jobs.next().await? else { return Ok(done && self.release_dangling()) };
         self.integrate(finished);
         Ok(true)
     }
@@ -110,63 +98,69 @@ impl Participant for Planner<'_> {
 
 impl<'a> Planner<'a> {
     pub(super) fn new(request: &'a PlanRequest<'a>, services: &Arc<Services>, settings: &Settings) -> Result<Self, Failure> {
-        let (key, prior) = (request.state.key(), Prior::read(request.state)?);
-        Ok(Self {
-            request,
+        let key = request.state.key();
+        let dispatcher = Dispatcher {
             rules: Rules { options: &request.options, default_age: settings.refresh },
             scope: (!request.options.invoke.is_empty()).then(Scope::default),
-            services: Arc::clone(services),
-            key,
-            graph: Graph::with_capacity(prior.unclaimed.len()),
-            prior,
+            pool: Arc::clone(&services.pool),
             instances: Instances::new(request.state.instances()?),
-            types: HashMap::new(),
-            ready: VecDeque::new(),
-            jobs: Jobs::new(Arc::clone(services), plan_key(&key), settings.parallelism),
-            answers: Answers::new(Functions::new(plan_key(&key), &[])),
             ephemerals: NeededEphemerals::default(),
-            moves: Moves::default(),
-            imports: Vec::new(),
-            writes: Content::default(),
-            report: Report::default(),
-        })
+            jobs: Jobs::new(Arc::clone(services), request.interrupt.clone(), plan_key(&key), settings.parallelism),
+        };
+        let (draft, answers) = (Draft::new(request.state)?, Answers::new(Functions::new(plan_key(&key), &[])));
+        Ok(Self { draft, dispatcher, answers, moves: Moves::default(), key, imports: Vec::new(), types: HashMap::new(), ready: VecDeque::new() })
     }
 
     /// Decides every body of the specification.
     pub(super) async fn run(&mut self, specification: &mut dyn Specification, ahead: Option<Batch>) -> Result<(), Halt> {
         match converse(specification, self, ahead).await? {
-            Ending::Invalid(errors) => self.report.errors.extend(errors),
-            Ending::Complete if self.graph.iter().all(|(_, node)| node.decided.is_some() || !node.walked) => {}
+            Ending::Invalid(errors) => self.draft.report.errors.extend(errors),
+            Ending::Complete if self.draft.graph.iter().all(|(_, node)| node.outcome.is_some() || !node.walked) => {}
             Ending::Complete | Ending::Stuck => {
-                self.report.check()?;
+                self.draft.report.check()?;
                 for (address, dependencies) in specification.waits() {
-                    let id = self.graph.enter(&address, Kind::Resource);
-                    self.graph.connect(id, dependencies);
+                    let id = self.draft.graph.enter(&address, Kind::Resource);
+                    self.draft.graph.connect(id, dependencies);
                 }
-                self.report.errors.push(super::cycle::explain(&self.graph, specification));
+                self.draft.report.errors.push(super::cycle::explain(&self.draft.graph, specification));
             }
         }
-        Ok(self.report.check()?)
+        self.draft.report.check()?;
+        self.moves.check(&mut self.draft);
+        warn_of_duplicates(std::mem::take(&mut self.imports), &self.dispatcher.instances, &mut self.draft.report);
+        Ok(())
+    }
+
+    /// Plans the deletion of the orphans: the records that no body has claimed.
+    pub(super) fn plan_orphans(&mut self) {
+        let mut orphans: Vec<Address> = self.draft.prior.unclaimed.keys().cloned().collect();
+        orphans.sort_by(|a, b| a.as_str().cmp(b.as_str()));
+        orphans.iter().for_each(|address| self.plan_deletion(address, false));
+    }
+
+    /// Plans the deletion of one record, unless the options keep or forget it.
+    pub(super) fn plan_deletion(&mut self, address: &Address, read: bool) {
+        let Some(head) = self.draft.prior.unclaimed.remove(address) else { return };
+        let id = self.draft.graph.enter(address, head.kind);
+        let node = self.draft.graph.node_mut(id);
+        (node.kind, node.head) = (head.kind, Some(head));
+        let dispatched = self.dispatcher.dispatch_deletion(&mut self.draft, id, address, read);
+        self.conclude(id, dispatched);
     }
 
     /// Finishes the jobs that were queued after the conversation.
     pub(super) async fn wait_for_all(&mut self) -> Result<(), Failure> {
-        while let Some(finished) = self.jobs.next(&self.request.interrupt).await? {
+        while let Some(finished) = self.dispatcher.jobs.next().await? {
             self.integrate(finished);
         }
         Ok(())
     }
 
-    pub(super) fn in_scope(&self, address: &Address) -> bool {
-        self.scope.as_ref().is_none_or(|scope| scope.holds(address))
-    }
-
-    /// A provider instance was found.
-    pub(super) fn announce(&mut self, instance: Instance) {
-        let providers = self.services.pool.providers();
+    pub(super) fn add_instance(&mut self, instance: Instance) {
+        let providers = self.dispatcher.pool.providers();
         if let Ok(schema) = providers.schema(&instance.binding.package) {
             let reporter = Reporter::new(&instance.address);
-            self.report.warnings.extend(warnings(
+            self.draft.report.warnings.extend(warnings(
                 &reporter,
                 &format!("the provider {}", instance.binding.package),
                 &schema.provider,
@@ -174,61 +168,59 @@ impl<'a> Planner<'a> {
             ));
         }
         match instances::fingerprint(&self.key, providers, &instance) {
-            Ok(fingerprint) => self.instances.add(instance, fingerprint),
+            Ok(fingerprint) => self.dispatcher.instances.add(instance, fingerprint),
             Err(failure) => {
-                self.report.errors.push(unavailable(failure).at(instance.span, ""));
-                self.instances.add(instance, None);
+                self.draft.report.errors.push(unavailable(failure).at(instance.span, ""));
+                self.dispatcher.instances.add(instance, None);
             }
         }
     }
 
-    fn question(&mut self, question: Question) {
+    fn add_question(&mut self, question: Question) {
         let Some((question, owner, path)) = self.answers.route(question) else { return };
-        let id = self.graph.enter(&owner, Kind::Resource);
-        let node = self.graph.node_mut(id);
-        if node.decided.is_some() { self.answer(id, question, &path) } else { node.questions.push((question, path)) }
+        let id = self.draft.graph.enter(&owner, Kind::Resource);
+        let node = self.draft.graph.node_mut(id);
+        if node.outcome.is_some() { self.answer(id, question, &path) } else { node.questions.push((question, path)) }
     }
 
-    fn body(&mut self, mut body: Box<Body>, is_action: bool) {
-        if let Some((_, import)) = self.rules.options.import.as_ref().filter(|(address, _)| *address == body.address) {
+    fn add_body(&mut self, mut body: Box<Body>, is_action: bool) {
+        if let Some((_, import)) = self.dispatcher.rules.options.import.as_ref().filter(|(address, _)| *address == body.address) {
             body.meta.import = Some(import.clone());
         }
-        let id = self.graph.enter(&body.address, body.kind);
-        let node = self.graph.node_mut(id);
+        let id = self.draft.graph.enter(&body.address, body.kind);
+        let node = self.draft.graph.node_mut(id);
         (node.walked, node.kind, node.is_action) = (true, body.kind, is_action);
-        let held = self.hold(id, body);
-        self.conclude(id, held);
+        let enqueued = self.enqueue(id, body);
+        self.conclude(id, enqueued);
     }
 
     /// Matches a body with its record, and keeps it until its dependencies are decided.
-    fn hold(&mut self, id: NodeId, body: Box<Body>) -> Dispatched {
-        let Some(known) = self.instances.get(body.instance).cloned() else {
+    fn enqueue(&mut self, id: NodeId, body: Box<Body>) -> Dispatched {
+        let Some(provider) = self.dispatcher.instances.get(body.instance).cloned() else {
             return Err(Diagnostic::error("engine.instance", format!("{}: its provider instance was not announced", body.address)).at(body.span, ""));
         };
-        let subject = if self.graph.node(id).is_action {
-            Subject::of_action(&self.services.pool, &known.binding, &body)?
+        let subject = if self.draft.graph.node(id).is_action {
+            Subject::of_action(&self.dispatcher.pool, &provider.binding, &body)?
         } else {
-            self.type_of(&body, &known)?
+            self.type_of(&body, &provider)?
         };
         if subject.deprecates() {
             let name = format!("the type {}", body.type_name);
-            self.report.warnings.extend(warnings(&Reporter::new(&body.address), &name, &subject.schema().block, &body.config));
+            self.draft.report.warnings.extend(warnings(&Reporter::new(&body.address), &name, &subject.schema().block, &body.config));
         }
         if body.kind != Kind::Ephemeral {
-            if self.claim(id, &body).is_err() {
-                return Ok(Some(Decided::Failed));
-            }
-            if let Some(fingerprints) = known.fingerprints(&self.key, subject.shape(), &body) {
-                self.move_with_instance(id, &body, &known, subject.shape(), fingerprints);
-                let node = self.graph.node_mut(id);
+            self.moves.claim(&mut self.draft, id, &body)?;
+            if let Some(fingerprints) = provider.fingerprints(&self.key, subject.shape(), &body) {
+                let node = self.draft.graph.node_mut(id);
+                move_with_instance(node, &self.key, &body, &provider, subject.shape(), fingerprints);
                 let ignored = node.head.as_ref().is_some_and(|head| head.fingerprint == Some(fingerprints.ignoring));
                 node.fingerprint = Some(fingerprints.select(ignored));
             }
         }
         self.imports.extend(Import::of(&body, &subject));
-        self.graph.connect(id, known.dependencies(&body));
-        let node = self.graph.node_mut(id);
-        (node.held, node.repeatable, node.expires) = (Some(body), subject.schema().repeatable, subject.schema().expires);
+        self.draft.graph.connect(id, provider.dependencies(&body));
+        let node = self.draft.graph.node_mut(id);
+        (node.body, node.repeatable, node.expires) = (Some(body), subject.schema().repeatable, subject.schema().expires);
         if node.waits.open == 0 {
             self.ready.push_back(id);
         }
@@ -236,56 +228,81 @@ impl<'a> Planner<'a> {
     }
 
     /// The type of a body, looked up once per instance. Its address is that of the first such body.
-    fn type_of(&mut self, body: &Body, known: &ProviderInstance) -> Result<Subject, Diagnostic> {
+    fn type_of(&mut self, body: &Body, provider: &ProviderInstance) -> Result<Subject, Diagnostic> {
         let key = (body.instance, body.kind, Arc::clone(&body.type_name));
         if let Some(subject) = self.types.get(&key) {
             return Ok(subject.clone());
         }
-        let subject = Subject::new(&self.services.pool, &known.binding, body.kind, &body.type_name, &body.address)?;
+        let subject = Subject::new(&self.dispatcher.pool, &provider.binding, body.kind, &body.type_name, &body.address)?;
         self.types.insert(key, subject.clone());
         Ok(subject)
     }
 
+    fn integrate(&mut self, Finished { node, result, mut diagnostics }: Finished) {
+        let Draft { graph, prior, content, report } = &mut self.draft;
+        let Some(id) = node else {
+            if let Ok(JobResult::Call(call, result)) = result {
+                self.answers.finish_call(&call, result, &mut diagnostics);
+            }
+            return report.add(diagnostics);
+        };
+        let (node, options, instances) = (graph.node_mut(id), self.dispatcher.rules.options, &self.dispatcher.instances);
+        let was_interrupted = !prior.intents_of(node).is_empty();
+        let outcome = match (result, diagnostics.iter_mut().find(|diagnostic| diagnostic.code == DEFERRED)) {
+            (Ok(result), _) => Integrator { node, was_interrupted, report, options, instances, key: &self.key }.integrate(result),
+            (Err(Failed), None) => Ok(Outcome::Failed),
+            (Err(Failed), Some(deferral)) => {
+                deferral.severity = Severity::Warning;
+                // The intents of a killed run stay open until the object can be read.
+                content.closes.retain(|(address, _)| address != node.stored_address());
+                Ok(Outcome::Blocked)
+            }
+        };
+        report.add(diagnostics);
+        self.conclude(id, outcome.map(Some));
+    }
+
     /// Settles a node that is decided or has failed: answers the questions about it, and releases what waited for it.
-    pub(super) fn conclude(&mut self, id: NodeId, dispatched: Dispatched) {
-        let decided = dispatched.unwrap_or_else(|error| {
-            self.report.errors.push(error);
-            Some(Decided::Failed)
+    fn conclude(&mut self, id: NodeId, dispatched: Dispatched) {
+        let outcome = dispatched.unwrap_or_else(|error| {
+            self.draft.report.errors.push(error);
+            Some(Outcome::Failed)
         });
-        let node = self.graph.node_mut(id);
-        if decided.is_none() || node.decided.is_some() {
+        let node = self.draft.graph.node_mut(id);
+        if outcome.is_none() || node.outcome.is_some() {
             return;
         }
-        node.decided = decided;
+        node.outcome = outcome;
         for (question, path) in std::mem::take(&mut node.questions) {
             self.answer(id, question, &path);
         }
-        self.ready.extend(self.graph.release_waiters(id));
+        self.ready.extend(self.draft.graph.release_waiters(id));
     }
 
     fn answer(&mut self, id: NodeId, question: QuestionId, path: &Path) {
-        let node = self.graph.node(id);
-        let answer = match &node.decided {
-            Some(Decided::Visited(visited)) => answers::from_object(&visited.subject, &visited.after, &visited.sensitive_after, path),
-            Some(Decided::Ephemeral(opened)) => answers::from_object(&opened.1, &opened.0, &[], path),
-            Some(Decided::Recorded) => {
-                let record = self.prior.load(node);
-                let answer = record.and_then(|record| record.map_or(Ok(UNKNOWN), |record| answers::from_record(&self.services.pool, &record, path)));
+        let node = self.draft.graph.node(id);
+        let answer = match &node.outcome {
+            Some(Outcome::Visited(visited)) => answers::from_object(&visited.subject, &visited.after, &visited.sensitive_after, path),
+            Some(Outcome::Ephemeral(opened)) => answers::from_object(&opened.1, &opened.0, &[], path),
+            Some(Outcome::Recorded) => {
+                let record = self.draft.prior.load(node);
+                let answer =
+                    record.and_then(|record| record.map_or(Ok(UNKNOWN), |record| answers::from_record(&self.dispatcher.pool, &record, path)));
                 answer.unwrap_or_else(|error| {
-                    self.report.errors.push(error);
+                    self.draft.report.errors.push(error);
                     Answer::Failed
                 })
             }
-            Some(Decided::Absent | Decided::Forgotten | Decided::Blocked | Decided::Action(_)) => UNKNOWN,
-            Some(Decided::Failed) | None => Answer::Failed,
+            Some(Outcome::Absent | Outcome::Forgotten | Outcome::Blocked | Outcome::Action(_)) => UNKNOWN,
+            Some(Outcome::Failed) | None => Answer::Failed,
         };
         self.answers.push(question, answer);
     }
 
     /// Settles the nodes that are waited for but were never walked; whether there were any.
     fn release_dangling(&mut self) -> bool {
-        let dangling: Vec<NodeId> = self.graph.ids().filter(|id| self.graph.node(*id).is_dangling()).collect();
-        dangling.iter().for_each(|id| self.conclude(*id, Ok(Some(Decided::Absent))));
+        let dangling: Vec<NodeId> = self.draft.graph.ids().filter(|id| self.draft.graph.node(*id).is_dangling()).collect();
+        dangling.iter().for_each(|id| self.conclude(*id, Ok(Some(Outcome::Absent))));
         !dangling.is_empty()
     }
 }

@@ -13,7 +13,7 @@ use crate::record;
 
 /// Heads and open intents, read at once, and records, read on demand.
 pub(super) struct Prior<'a> {
-    view: &'a dyn StateView,
+    pub(super) view: &'a dyn StateView,
     /// Heads that no node has taken yet. What remains has left the specification.
     pub(super) unclaimed: HashMap<Address, Head>,
     /// Addresses that have no record, only an interrupted create.

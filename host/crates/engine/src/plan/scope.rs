@@ -21,7 +21,7 @@ impl Scope {
 pub(crate) type Edges = HashMap<Address, Dependencies>;
 
 /// What the command line names.
-pub(crate) struct Named<'a> {
+pub(crate) struct Selection<'a> {
     pub(crate) targets: &'a [Address],
     pub(crate) excludes: &'a [Address],
     pub(crate) destroy: bool,
@@ -30,7 +30,7 @@ pub(crate) struct Named<'a> {
 }
 
 /// The scope; an address that names nothing is an error.
-pub(crate) fn scope(edges: &Edges, named: &Named<'_>) -> Result<Scope, Vec<Diagnostic>> {
+pub(crate) fn scope(edges: &Edges, named: &Selection<'_>) -> Result<Scope, Vec<Diagnostic>> {
     let unknown: Vec<Diagnostic> =
         named.targets.iter().chain(named.excludes).filter(|name| !edges.keys().any(|address| name.contains(address))).map(names_nothing).collect();
     if !unknown.is_empty() {
@@ -65,18 +65,6 @@ pub(crate) fn scope(edges: &Edges, named: &Named<'_>) -> Result<Scope, Vec<Diagn
 pub(crate) fn names_nothing(address: &Address) -> Diagnostic {
     Diagnostic::error("plan.address", format!("{address} names nothing in the specification or the state"))
         .with_help("pravo state list shows the addresses of the state")
-}
-
-/// The error for an address that must be one resource.
-pub(crate) fn names_group(address: &Address) -> Diagnostic {
-    Diagnostic::error("plan.address", format!("{address} is a group, not a resource"))
-        .with_help(format!("give each resource below it: pravo state list shows the addresses that start with {address}."))
-}
-
-/// The error for another name of a resource, where only its own is taken.
-pub(crate) fn names_originals(alias: &Address, originals: &[Address]) -> Diagnostic {
-    let originals = originals.iter().map(Address::as_str).collect::<Vec<_>>().join(", ");
-    Diagnostic::error("plan.address", format!("{alias} is another name of {originals}")).with_help(format!("give {originals}"))
 }
 
 /// What an address or a junction is led to by.
@@ -146,7 +134,7 @@ mod tests {
         let parse = |names: &[&str]| names.iter().map(|name| address(name)).collect::<Vec<_>>();
         let (targets, excludes) = (parse(targets), parse(excludes));
         let left = address("gone");
-        let scope = scope(&edges, &Named { targets: &targets, excludes: &excludes, destroy, left: [&left].into() });
+        let scope = scope(&edges, &Selection { targets: &targets, excludes: &excludes, destroy, left: [&left].into() });
         let mut held: Vec<String> = match scope {
             Ok(scope) => scope.0.iter().map(Address::to_string).collect(),
             Err(errors) => errors.into_iter().map(|error| error.summary).collect(),

@@ -14,21 +14,12 @@ use pravo_model::provider::{CurrentObject, Providers};
 use pravo_model::specification::Kind;
 use pravo_model::state::{Record, StateView};
 use pravo_model::{Path, PathStep, Value};
-use serde::{Deserialize, Serialize};
 
-use super::data::{Content, Plan, Step, Target, Task, Work};
+use super::data::{Content, Plan, Sealed, Step, StepTarget, Task, Work};
 use crate::pool::Pool;
 use crate::secrets::{MIN_LENGTH, quotes};
 use crate::subject::Subject;
 use crate::{marks, record};
-
-/// The encrypted objects of one of a plan's records.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Sealed {
-    put: usize,
-    nonce: [u8; 24],
-    objects: Vec<u8>,
-}
 
 impl Plan {
     /// Removes the tags whose values are in such secrets, and returns their names. The apply has to be given them again.
@@ -113,8 +104,8 @@ impl Content {
 
     fn read_again(&mut self, subject: &Subject, record: Record, sensitive: Vec<Path>) {
         self.steps.push(Step { task: Some(Task { target: self.targets.len(), work: Work::Read }), needs: Vec::new() });
-        let target = Target::new(subject, &record.instance, Action::Read, Reason::Deferred);
-        self.targets.push(Arc::new(Target { after: Value::Unknown, dependencies: record.head.dependencies, sensitive, ..target }));
+        let target = StepTarget::new(subject, &record.instance, Action::Read, Reason::Deferred);
+        self.targets.push(Arc::new(StepTarget { after: Value::Unknown, dependencies: record.head.dependencies, sensitive, ..target }));
     }
 
     /// The records to write, with their objects.

@@ -6,7 +6,6 @@ use pravo_model::state::Record;
 use pravo_model::{Dependencies, Value};
 
 use crate::pool::Pool;
-use crate::record;
 use crate::shape::{Shape, each};
 use crate::subject::Subject;
 
@@ -17,7 +16,7 @@ pub(super) fn of_record(pool: &Pool, instances: &[Instance], old: &Record) -> Re
     let instance = instance.ok_or_else(|| format!("its provider instance {} is not in the specification, or not known yet", old.instance))?;
     let object = old.object.as_ref().filter(|object| object.schema_version == subject.schema().version);
     let object = object.ok_or("it was recorded with another version of its provider's schema")?;
-    let value = record::restore(&subject, object);
+    let value = subject.restore(object);
     let body = Body {
         address: old.address.clone(),
         kind: Kind::Resource,

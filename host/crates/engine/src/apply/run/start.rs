@@ -10,7 +10,7 @@ use super::{Applier, Finished};
 use crate::apply::results::Produced;
 use crate::apply::schedule::{StepId, StepState};
 use crate::apply::step::{self, Job};
-use crate::plan::{Target, Work};
+use crate::plan::{StepTarget, Work};
 use crate::subject::Subject;
 use crate::{functions, instances};
 
@@ -48,21 +48,21 @@ impl Applier<'_> {
     }
 
     fn open(&mut self, body: Box<Body>) {
-        let Some(known) = self.instances.get(body.instance).cloned() else { return self.results.resolve(&body.address, None) };
+        let Some(provider) = self.instances.get(body.instance).cloned() else { return self.results.resolve(&body.address, None) };
         let context = Arc::clone(&self.context);
         self.jobs.spawn(async move {
             let (pool, mut diagnostics) = (&context.pool, Vec::new());
-            let subject = match known.subject(pool, &body) {
+            let subject = match provider.subject(pool, &body) {
                 Ok(subject) => subject,
                 Err(error) => return Finished::Open(body.address, None, vec![error]),
             };
-            let value = context.ephemerals.open(pool, &instances::slot(pool, &known), &subject, &body.config, &mut diagnostics).await;
+            let value = context.ephemerals.open(pool, &instances::slot(pool, &provider), &subject, &body.config, &mut diagnostics).await;
             Finished::Open(body.address, value.ok().map(|value| Produced { subject, value, sensitive: Vec::new() }), diagnostics)
         });
     }
 
     /// Whether the provider could not try the change. It may wait for another object, such as its namespace, and must not take that one's turn.
-    fn lacks_forecast(&self, target: &Target) -> bool {
+    fn lacks_forecast(&self, target: &StepTarget) -> bool {
         let Ok(schema) = self.context.pool.providers().schema(&target.binding.package) else { return false };
         schema.get(target.kind, &target.type_name).is_some_and(|schema| schema.volatile.iter().any(|name| target.after.attribute(name).is_unknown()))
     }
@@ -108,26 +108,26 @@ impl Applier<'_> {
     }
 
     /// `None` while the body is not known.
-    fn job_with_body(&mut self, step: StepId, work: &Work, target: &Arc<Target>) -> Result<Option<Job>, Diagnostic> {
+    fn job_with_body(&mut self, step: StepId, work: &Work, target: &Arc<StepTarget>) -> Result<Option<Job>, Diagnostic> {
         // An action may run more than once.
         let body = if *work == Work::Invoke { self.bodies.get(&target.address).cloned() } else { self.bodies.remove(&target.address) };
-        let Some((known, body)) = body.and_then(|body| Some((self.instances.get(body.instance)?, body))) else { return Ok(None) };
-        if !known.instance.config.is_wholly_known() {
-            let text = format!("{}: the configuration of its provider {} is still not known", target.address, known.instance.address);
+        let Some((provider, body)) = body.and_then(|body| Some((self.instances.get(body.instance)?, body))) else { return Ok(None) };
+        if !provider.instance.config.is_wholly_known() {
+            let text = format!("{}: the configuration of its provider {} is still not known", target.address, provider.instance.address);
             let help = "apply what it depends on as well: see --target and --exclude";
-            return Err(Diagnostic::error("apply.unknown", text).at(known.instance.span, "").with_help(help));
+            return Err(Diagnostic::error("apply.unknown", text).at(provider.instance.span, "").with_help(help));
         }
         let (pool, record) = (&self.context.pool, self.overlay.get(&target.address)?);
         let subject = match work {
-            Work::Invoke => Subject::of_action(pool, &known.binding, &body)?,
-            _ => known.subject(pool, &body)?.hiding_record(record.as_ref()),
+            Work::Invoke => Subject::of_action(pool, &provider.binding, &body)?,
+            _ => provider.subject(pool, &body)?.hiding_record(record.as_ref()),
         };
-        let (slot, fingerprints) = (instances::slot(pool, known), known.fingerprints(&self.key, subject.shape(), &body));
+        let (slot, fingerprints) = (instances::slot(pool, provider), provider.fingerprints(&self.key, subject.shape(), &body));
         Ok(Some(Job { step, work: work.clone(), target: Arc::clone(target), subject, slot, body: Some(body), fingerprints, record, replacing: None }))
     }
 
     /// `None` while the provider waits for an ephemeral. The record names type and instance: those of a new object may be others.
-    fn deletion(&mut self, step: StepId, work: &Work, target: &Arc<Target>) -> Result<Option<Job>, Diagnostic> {
+    fn deletion(&mut self, step: StepId, work: &Work, target: &Arc<StepTarget>) -> Result<Option<Job>, Diagnostic> {
         let record = self.overlay.get(&target.address)?;
         let (instance, binding, type_name) = match &record {
             Some(record) => (&record.instance, &record.binding, &record.type_name),
@@ -149,7 +149,7 @@ impl Applier<'_> {
     /// with ephemerals, they are opened first.
     fn is_configured(&self, instance: &Address) -> Result<bool, Diagnostic> {
         match self.instances.at(instance) {
-            Some(known) if known.instance.config.is_wholly_known() || known.instance.ephemeral.is_empty() => Ok(true),
+            Some(provider) if provider.instance.config.is_wholly_known() || provider.instance.ephemeral.is_empty() => Ok(true),
             Some(_) => {
                 let text = format!("the configuration of the provider instance {instance} is not known, for an ephemeral in it could not be opened");
                 Err(Diagnostic::error("provider.instance", text))

@@ -7,7 +7,7 @@ use pravo_model::Value;
 use pravo_model::provider::{ApplyRequest, Called, CurrentObject, FailureKind, Provider};
 use pravo_model::state::Object;
 
-use super::{Run, STILL};
+use super::{RunningStep, STILL};
 use crate::calls::Calls;
 use crate::compatible::assert_resource_compatible;
 use crate::diagnose::{Failed, Phase};
@@ -15,7 +15,7 @@ use crate::observer::{Operation, RunEvent};
 use crate::shape::{conforms, known_part, write_only_set};
 use crate::validity::Problem;
 
-impl Run<'_> {
+impl RunningStep<'_> {
     /// Calls the provider, and says every ten seconds that it still goes on.
     pub(super) async fn call(
         &mut self,

@@ -6,12 +6,12 @@ use pravo_model::plan::Action;
 use pravo_model::provider::{ApplyRequest, CurrentObject};
 use pravo_model::state::{Change, Deposed, Head, IntentAction, Object, Record, Status};
 
-use super::{Run, StepOutcome};
+use super::{RunningStep, StepOutcome};
 use crate::diagnose::{Failed, Phase};
 use crate::observer::Operation;
 use crate::record;
 
-impl Run<'_> {
+impl RunningStep<'_> {
     pub(super) async fn delete_current(&mut self) -> Result<StepOutcome, Failed> {
         let job = self.job;
         let Some((record, object)) = job.record.as_ref().and_then(|record| Some((record, record.object.clone()?))) else {
@@ -44,7 +44,7 @@ impl Run<'_> {
             deposed: others.clone(),
             ..record.clone()
         });
-        let (old, new) = (record::restore(&job.subject, &deposed.object), record::current(&job.subject, Some(record)));
+        let (old, new) = (job.subject.restore(&deposed.object), record::current(&job.subject, Some(record)));
         if let Some(rest) = rest.as_ref().filter(|_| job.subject.is_same_object(&old, &new)) {
             return self.forget_deposed(key, rest.clone(), operation).await;
         }

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use super::{Run, StepOutcome};
+use super::{RunningStep, StepOutcome};
 use crate::diagnose::{Failed, Phase};
 use crate::observer::InvocationEvent;
 
-impl Run<'_> {
+impl RunningStep<'_> {
     pub(super) async fn invoke(&mut self) -> Result<StepOutcome, Failed> {
         let (subject, observer) = (&self.job.subject, &self.context.observer);
         let config = subject.shape().complete(&self.body()?.config);

@@ -7,7 +7,7 @@ use pravo_model::specification::{Body, IgnoreChanges};
 use pravo_model::state::{Change, Deposed, Head, IntentAction, Object, Record, Status, Timestamp, TransactionId};
 use pravo_model::{Path, Value};
 
-use super::{Run, StepOutcome};
+use super::{RunningStep, StepOutcome};
 use crate::apply::results::Produced;
 use crate::calls::{Calls, Verdict};
 use crate::diagnose::Failed;
@@ -16,7 +16,7 @@ use crate::observer::Operation;
 use crate::shape::known_part;
 use crate::{marks, record};
 
-impl Run<'_> {
+impl RunningStep<'_> {
     /// A record for what is being made, with everything but its object.
     fn new_record(&self, body: &Body) -> Record {
         let target = &self.job.target;
@@ -62,7 +62,7 @@ impl Run<'_> {
         let job = self.job;
         let provider = self.context.pool.get(&job.slot, &mut self.done.diagnostics).await?;
         let private: &[u8] = if job.target.action.is_replace() { &job.target.private } else { &[] };
-        let (plan, config) = self.plan_again(&provider, &Value::Null, private, &IgnoreChanges::None).await?;
+        let (plan, config) = self.replan(&provider, &Value::Null, private, &IgnoreChanges::None).await?;
         let Some(body) = job.body.as_deref() else {
             return Err(Failed);
         };
@@ -167,7 +167,7 @@ impl Run<'_> {
         let Some(body) = job.body.as_deref() else {
             return Err(Failed);
         };
-        let (plan, config) = self.plan_again(&provider, &prior, &object.private, &body.meta.ignore_changes).await?;
+        let (plan, config) = self.replan(&provider, &prior, &object.private, &body.meta.ignore_changes).await?;
         let ignored = *ignore_changes(job.subject.shape(), &body.meta.ignore_changes, &prior, &config) != config;
         let mut base = self.new_record(body);
         base.head.status = record.head.status;

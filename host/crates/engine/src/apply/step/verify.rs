@@ -6,13 +6,13 @@ use pravo_model::Value;
 use pravo_model::provider::{ApplyRequest, CurrentObject, Provider};
 use pravo_model::state::{Change, Head, Record};
 
-use super::Run;
+use super::RunningStep;
 use crate::calls::{Calls, PlanInput, Verdict};
 use crate::diagnose::Failed;
 use crate::legacy;
 use crate::observer::Operation;
 
-impl Run<'_> {
+impl RunningStep<'_> {
     /// Records the result of a create or an update. One that deviates from its plan gets its fingerprint only once it is verified.
     pub(super) async fn record_applied(
         &mut self,

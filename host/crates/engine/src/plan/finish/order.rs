@@ -17,8 +17,8 @@ use pravo_model::specification::Trigger;
 use pravo_model::{Address, Dependencies, Junction, JunctionId};
 
 use self::sort::{explain, sorted};
-use super::data::{Step, Task, Work};
-use super::invocations::PlannedInvocation;
+use crate::plan::data::{Step, Task, Work};
+use crate::plan::dispatch::invocations::PlannedInvocation;
 
 /// What the order is made from.
 pub(crate) struct Ordered {
@@ -42,7 +42,7 @@ pub(super) struct Constraints<'a> {
 }
 
 /// A step whose needs are being found.
-struct Draft {
+struct DraftStep {
     task: Option<Task>,
     needs: BTreeSet<usize>,
 }
@@ -57,7 +57,7 @@ struct Deletion {
 
 #[derive(Default)]
 struct Steps<'t> {
-    steps: Vec<Draft>,
+    steps: Vec<DraftStep>,
     /// Step that makes, changes or reads a target.
     main: HashMap<&'t Address, usize>,
     /// Step that deletes a target's old object.
@@ -73,7 +73,7 @@ struct Steps<'t> {
 
 impl<'t> Steps<'t> {
     fn add(&mut self, task: Option<Task>, needs: impl IntoIterator<Item = usize>) -> usize {
-        self.steps.push(Draft { task, needs: needs.into_iter().collect() });
+        self.steps.push(DraftStep { task, needs: needs.into_iter().collect() });
         self.steps.len() - 1
     }
 

@@ -7,30 +7,31 @@ use pravo_model::Address;
 use pravo_model::plan::{Action, Invocation, Reason};
 use pravo_model::specification::{Specification, Trigger};
 
-use super::data::Target;
-use super::jobs::Job;
-use super::node::Decided;
-use super::planner::Planner;
+use super::Dispatcher;
 use crate::marks;
+use crate::plan::data::StepTarget;
+use crate::plan::draft::Draft;
+use crate::plan::jobs::Job;
+use crate::plan::node::Outcome;
 use crate::shape::{clear, without_write_only};
 use crate::subject::Subject;
 
 /// One run of an action: what is shown, and what the apply needs.
-pub(super) struct PlannedInvocation {
-    pub(super) shown: Invocation,
-    pub(super) target: Target,
+pub(crate) struct PlannedInvocation {
+    pub(crate) shown: Invocation,
+    pub(crate) target: StepTarget,
 }
 
-impl Planner<'_> {
+impl Dispatcher<'_> {
     /// Finds the invocations, and queues a job for each action among them.
-    pub(super) fn plan_invocations(&mut self, specification: &dyn Specification) -> Vec<PlannedInvocation> {
+    pub(crate) fn plan_invocations(&mut self, draft: &mut Draft<'_>, specification: &dyn Specification) -> Vec<PlannedInvocation> {
         let original = |name: &Address| match specification.originals(name).as_slice() {
             [original] => original.clone(),
             _ => name.clone(),
         };
         let mut wanted: Vec<_> = self.rules.options.invoke.iter().map(|name| (original(name), None)).collect();
         // `pravo import` changes nothing, so it triggers nothing.
-        for visited in self.graph.iter().filter_map(|(_, node)| node.visited()).filter(|_| self.rules.options.import.is_none()) {
+        for visited in draft.graph.iter().filter_map(|(_, node)| node.visited()).filter(|_| self.rules.options.import.is_none()) {
             let fired = visited.triggers.iter().filter(|(trigger, _)| fires(*trigger, visited.action));
             wanted.extend(fired.map(|(trigger, action)| (action.clone(), Some((visited.subject.address().clone(), *trigger)))));
         }
@@ -38,25 +39,31 @@ impl Planner<'_> {
 
         let (mut planned, mut queued) = (Vec::new(), HashSet::new());
         for (action, trigger) in wanted {
-            match self.plan_invocation(&action, trigger, queued.insert(action.clone())) {
+            match self.plan_invocation(draft, &action, trigger, queued.insert(action.clone())) {
                 Ok(invocation) => planned.push(invocation),
-                Err(error) => self.report.errors.push(error),
+                Err(error) => draft.report.errors.push(error),
             }
         }
         planned
     }
 
-    fn plan_invocation(&mut self, address: &Address, trigger: Option<(Address, Trigger)>, is_first: bool) -> Result<PlannedInvocation, Diagnostic> {
+    fn plan_invocation(
+        &mut self,
+        draft: &mut Draft<'_>,
+        address: &Address,
+        trigger: Option<(Address, Trigger)>,
+        is_first: bool,
+    ) -> Result<PlannedInvocation, Diagnostic> {
         let error =
             |what: &str, help: &str| Diagnostic::error("plan.action", format!("{address} {what}")).with_path(address.to_string()).with_help(help);
         let no_action = || error("is no action of the specification", "an action is a field such as restart: $provider.#Action.TYPE & {…}");
         let not_ready = || error("reads something that is not applied yet", "apply what it depends on first");
-        let id = self.graph.find(address).filter(|id| self.graph.node(*id).is_action).ok_or_else(no_action)?;
-        let Some(Decided::Action(body)) = &self.graph.node(id).decided else { return Err(not_ready()) };
-        let (body, mut dependencies) = (body.clone(), self.graph.node(id).edges.clone());
-        let known = self.instances.get(body.instance).cloned().ok_or_else(no_action)?;
-        let subject = Subject::of_action(&self.services.pool, &known.binding, &body)?;
-        let slot = self.slot(id, &body, &known);
+        let id = draft.graph.find(address).filter(|id| draft.graph.node(*id).is_action).ok_or_else(no_action)?;
+        let Some(Outcome::Action(body)) = &draft.graph.node(id).outcome else { return Err(not_ready()) };
+        let (body, mut dependencies) = (body.clone(), draft.graph.node(id).edges.clone());
+        let provider = self.instances.get(body.instance).cloned().ok_or_else(no_action)?;
+        let subject = Subject::of_action(&self.pool, &provider.binding, &body)?;
+        let slot = self.slot(&draft.graph, id, &body, &provider);
         let is_known = slot.is_some() && body.config.is_wholly_known();
         match &trigger {
             None if !is_known => return Err(not_ready()),
@@ -69,7 +76,7 @@ impl Planner<'_> {
         body.ephemeral.iter().for_each(|path| clear(&mut config, path.steps()));
         let config = without_write_only(subject.shape(), &config);
         let sensitive = marks::union([&body.sensitive, &subject.sensitive(&config)]);
-        let target = Target { dependencies, ..Target::new(&subject, &known.instance.address, Action::NoOp, Reason::Requested) };
+        let target = StepTarget { dependencies, ..StepTarget::new(&subject, &provider.instance.address, Action::NoOp, Reason::Requested) };
         let shown = Invocation {
             address: address.clone(),
             type_name: target.type_name.clone(),

@@ -5,21 +5,21 @@ use pravo_model::specification::{Answer, Body, Demand, Event, Input, Instance, O
 use pravo_model::{Address, Dependencies, Value};
 
 #[derive(Clone)]
-pub(super) struct Recital {
+pub(super) struct Replay {
     settings: Settings,
     sources: SourceMap,
     pub(super) instances: Vec<Instance>,
     pub(super) bodies: Vec<Body>,
 }
 
-impl Recital {
+impl Replay {
     /// An empty one with the settings of another.
     pub(super) fn new(like: &dyn Specification) -> Self {
         Self { settings: like.settings().clone(), sources: like.sources().clone(), instances: Vec::new(), bodies: Vec::new() }
     }
 }
 
-impl Specification for Recital {
+impl Specification for Replay {
     fn settings(&self) -> &Settings {
         &self.settings
     }

@@ -10,12 +10,12 @@ use pravo_model::state::{Change, Head, Status};
 use crate::fingerprint::{Fingerprints, plan_key};
 use crate::plan::Content;
 
-pub(super) struct Unsettled {
+pub(super) struct PendingFingerprints {
     heads: HashMap<Address, Head>,
     pub(super) changes: Vec<Change>,
 }
 
-impl Unsettled {
+impl PendingFingerprints {
     pub(super) fn new(content: &Content, key: &[u8; 32]) -> Self {
         let other_key = plan_key(key) != content.key;
         // In these plans "no action" does not mean that a record matches its body.

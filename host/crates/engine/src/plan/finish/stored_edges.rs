@@ -8,7 +8,7 @@ use pravo_model::dependencies::Parts;
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Dependencies, JunctionId};
 
-use super::node::Graph;
+use crate::plan::graph::Graph;
 
 pub(super) struct StoredEdges<'a> {
     graph: &'a Graph,

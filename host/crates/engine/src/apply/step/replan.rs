@@ -9,13 +9,13 @@ use pravo_model::Value;
 use pravo_model::provider::Provider;
 use pravo_model::specification::{Body, IgnoreChanges};
 
-use super::Run;
+use super::RunningStep;
 use crate::calls::{Calls, PlanInput, ResourcePlan, Verdict};
 use crate::compatible::assert_resource_compatible;
 use crate::diagnose::Failed;
 use crate::validity::Problem;
 
-impl<'a> Run<'a> {
+impl<'a> RunningStep<'a> {
     /// The body; an error where something in it is still unknown.
     pub(super) fn body(&mut self) -> Result<&'a Body, Failed> {
         let job = self.job;
@@ -33,7 +33,7 @@ impl<'a> Run<'a> {
     }
 
     /// What was planned, where planning again could not tell anything else; with the complete body.
-    fn planned_from_the_same(&self, prior: &Value, private: &[u8], ignore: &IgnoreChanges) -> Option<(ResourcePlan, Value)> {
+    fn reusable_plan(&self, prior: &Value, private: &[u8], ignore: &IgnoreChanges) -> Option<(ResourcePlan, Value)> {
         let target = &self.job.target;
         let planned_from = target.planned_from?;
         let shape = self.job.subject.shape();
@@ -48,7 +48,7 @@ impl<'a> Run<'a> {
     }
 
     /// Plans again with what is known now, and compares with what was shown.
-    pub(super) async fn plan_again(
+    pub(super) async fn replan(
         &mut self,
         provider: &Arc<dyn Provider>,
         prior: &Value,
@@ -56,7 +56,7 @@ impl<'a> Run<'a> {
         ignore: &IgnoreChanges,
     ) -> Result<(ResourcePlan, Value), Failed> {
         let body = self.body()?;
-        if let Some(planned) = self.planned_from_the_same(prior, private, ignore) {
+        if let Some(planned) = self.reusable_plan(prior, private, ignore) {
             return Ok(planned);
         }
         let subject = &self.job.subject;

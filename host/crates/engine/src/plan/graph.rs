@@ -1,4 +1,4 @@
-//! Tracks which nodes wait for which, and releases them as their dependencies are decided.
+//! The dependency graph of a plan. It releases each node once all its dependencies are decided.
 //!
 //! Shared sets of dependencies are vertices of their own, so N nodes that depend on the same M cost N + M notifications.
 
@@ -9,61 +9,7 @@ use pravo_model::dependencies::Parts;
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Dependencies, Junction, JunctionId};
 
-use super::node::{Decided, Graph, Node, NodeId};
-
-/// What the decided dependencies of a node amount to.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Upstream {
-    /// One failed.
-    pub(crate) failed: bool,
-    /// One is held back.
-    pub(crate) blocked: bool,
-    /// One has an action.
-    pub(crate) changes: bool,
-    /// One is ephemeral.
-    pub(crate) ephemeral: bool,
-}
-
-impl Upstream {
-    fn with(self, other: Self) -> Self {
-        Self {
-            failed: self.failed || other.failed,
-            blocked: self.blocked || other.blocked,
-            changes: self.changes || other.changes,
-            ephemeral: self.ephemeral || other.ephemeral,
-        }
-    }
-}
-
-/// How far the dependencies of something are.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Waits {
-    /// How many are not decided yet.
-    pub(crate) open: u32,
-    /// The results of the decided ones.
-    pub(crate) upstream: Upstream,
-}
-
-impl Waits {
-    fn with(self, other: Self) -> Self {
-        Self { open: self.open + other.open, upstream: self.upstream.with(other.upstream) }
-    }
-
-    /// One is decided; whether it was the last.
-    fn release(&mut self, upstream: Upstream) -> bool {
-        self.open = self.open.saturating_sub(1);
-        self.upstream = self.upstream.with(upstream);
-        self.open == 0
-    }
-}
-
-/// What depends on something, and may be depended on.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum Vertex {
-    Node(NodeId),
-    /// Number of a junction in this plan.
-    Junction(usize),
-}
+use super::node::{Node, NodeId, Upstream, Vertex, Waits};
 
 /// A junction in a plan.
 struct JunctionVertex {
@@ -74,28 +20,62 @@ struct JunctionVertex {
 
 /// The junctions of a plan.
 #[derive(Default)]
-pub(crate) struct SharedDependencies {
+struct SharedDependencies {
     junctions: Vec<JunctionVertex>,
     numbers: HashMap<JunctionId, usize>,
-    /// Sets behind junctions with what ephemerals depend on in their place.
+    /// A cache for [`Graph::without_ephemerals`].
     without_ephemerals: HashMap<JunctionId, Dependencies>,
 }
 
-impl Node {
-    /// What this node contributes to the [`Upstream`] of its dependents.
-    fn as_upstream(&self) -> Upstream {
-        match &self.decided {
-            Some(Decided::Failed) => Upstream { failed: true, ..Upstream::default() },
-            Some(Decided::Blocked) => Upstream { blocked: true, ..Upstream::default() },
-            Some(Decided::Ephemeral(..) | Decided::Action(_)) => {
-                Upstream { ephemeral: true, changes: self.waits.upstream.changes, ..Upstream::default() }
-            }
-            _ => Upstream { changes: self.has_action(), ..Upstream::default() },
-        }
-    }
+/// All nodes, found by address, and the junctions between them.
+#[derive(Default)]
+pub(crate) struct Graph {
+    nodes: Vec<Node>,
+    index: HashMap<Address, NodeId>,
+    shared: SharedDependencies,
 }
 
 impl Graph {
+    pub(crate) fn with_capacity(addresses: usize) -> Self {
+        Self { nodes: Vec::with_capacity(addresses), index: HashMap::with_capacity(addresses), shared: SharedDependencies::default() }
+    }
+
+    /// The node of an address, made where there is none yet.
+    pub(crate) fn enter(&mut self, address: &Address, kind: Kind) -> NodeId {
+        if let Some(id) = self.index.get(address) {
+            return *id;
+        }
+        let id = NodeId(u32::try_from(self.nodes.len()).unwrap_or(u32::MAX));
+        self.nodes.push(Node::new(address.clone(), kind));
+        self.index.insert(address.clone(), id);
+        id
+    }
+
+    /// The node of an address.
+    pub(crate) fn find(&self, address: &Address) -> Option<NodeId> {
+        self.index.get(address).copied()
+    }
+
+    #[expect(clippy::indexing_slicing, reason = "ids come from this graph only, and nodes are never removed")]
+    pub(crate) fn node(&self, id: NodeId) -> &Node {
+        &self.nodes[id.0 as usize]
+    }
+
+    #[expect(clippy::indexing_slicing, reason = "ids come from this graph only, and nodes are never removed")]
+    pub(crate) fn node_mut(&mut self, id: NodeId) -> &mut Node {
+        &mut self.nodes[id.0 as usize]
+    }
+
+    /// Every node in the order in which they were met.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (NodeId, &Node)> {
+        self.nodes.iter().enumerate().map(|(index, node)| (NodeId(index as u32), node))
+    }
+
+    /// The ids of all nodes.
+    pub(crate) fn ids(&self) -> impl Iterator<Item = NodeId> + use<> {
+        (0..self.nodes.len() as u32).map(NodeId)
+    }
+
     /// Lets a node wait for all that it depends on.
     pub(crate) fn connect(&mut self, id: NodeId, dependencies: Dependencies) {
         let waits = self.wait(Vertex::Node(id), &dependencies);
@@ -111,7 +91,7 @@ impl Graph {
                 for address in addresses {
                     let id = self.enter(address, Kind::Resource);
                     let node = self.node_mut(id);
-                    if node.decided.is_none() {
+                    if node.outcome.is_none() {
                         node.waiters.push(waiter);
                         waits.open += 1;
                     } else {
@@ -161,7 +141,7 @@ impl Graph {
             match waiter {
                 Vertex::Node(id) => {
                     let node = self.node_mut(id);
-                    if node.waits.release(upstream) && node.held.is_some() {
+                    if node.waits.release(upstream) && node.body.is_some() {
                         ready.push(id);
                     }
                 }

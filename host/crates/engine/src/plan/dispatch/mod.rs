@@ -1,0 +1,203 @@
+//! Acts on a body whose dependencies are decided: settles it at once, or queues a job for its provider.
+
+mod deletion;
+pub(super) mod invocations;
+
+use std::sync::Arc;
+
+use pravo_diag::Diagnostic;
+use pravo_model::Address;
+use pravo_model::plan::{Action, Reason};
+use pravo_model::specification::{Body, Kind};
+use pravo_model::state::Record;
+
+use super::decide::{Decision, Facts, Rules, Visit};
+use super::draft::Draft;
+use super::examine::{ResourceJob, Source};
+use super::graph::Graph;
+use super::jobs::{Job, Jobs};
+use super::needed::NeededEphemerals;
+use super::node::{Node, NodeId, Outcome, Visited};
+use super::scope::Scope;
+use crate::calls::ImportKey;
+use crate::instances::{self, Instances, ProviderInstance};
+use crate::options::Refresh;
+use crate::pool::{Pool, Slot};
+use crate::proposed::placeholder;
+use crate::subject::Subject;
+use crate::{marks, record};
+
+/// What became of a node; `None` while a job works on it.
+pub(super) type Dispatched = Result<Option<Outcome>, Diagnostic>;
+
+/// Decides which nodes need their provider, and owns the calls that follow.
+pub(super) struct Dispatcher<'a> {
+    pub(super) rules: Rules<'a>,
+    /// `None` if everything is planned.
+    pub(super) scope: Option<Scope>,
+    pub(super) pool: Arc<Pool>,
+    pub(super) instances: Instances,
+    pub(super) ephemerals: NeededEphemerals,
+    pub(super) jobs: Jobs,
+}
+
+impl Dispatcher<'_> {
+    pub(super) fn in_scope(&self, address: &Address) -> bool {
+        self.scope.as_ref().is_none_or(|scope| scope.holds(address))
+    }
+
+    pub(super) fn dispatch(&mut self, draft: &mut Draft<'_>, id: NodeId) -> Dispatched {
+        let Some(body) = draft.graph.node_mut(id).body.take() else { return Ok(None) };
+        draft.graph.settle_edges(id);
+        let node = draft.graph.node(id);
+        let Some(provider) = self.instances.get(body.instance).filter(|_| !node.waits.upstream.failed).cloned() else {
+            return Ok(Some(Outcome::Failed));
+        };
+        match body.kind {
+            _ if node.waits.upstream.blocked => Ok(Some(Outcome::Blocked)),
+            Kind::Ephemeral if node.is_action => Ok(Some(Outcome::Action(body))),
+            Kind::Ephemeral => self.dispatch_ephemeral(draft, id, body, &provider),
+            _ if !self.in_scope(&body.address) && node.head.is_none() => Ok(Some(Outcome::Absent)),
+            _ if !self.in_scope(&body.address) => {
+                draft.report.counts.not_read += 1;
+                Ok(Some(Outcome::Recorded))
+            }
+            kind if node.head.as_ref().is_some_and(|head| head.kind != kind) => Err(other_kind(&body)),
+            Kind::Resource => self.dispatch_resource(draft, id, body, &provider),
+            Kind::Data => self.dispatch_data(draft, id, body, &provider),
+        }
+    }
+
+    fn dispatch_resource(&mut self, draft: &mut Draft<'_>, id: NodeId, body: Box<Body>, provider: &ProviderInstance) -> Dispatched {
+        draft.close_intents(id);
+        let node = draft.graph.node(id);
+        let intents = draft.prior.intents_of(node).to_vec();
+        let facts = Facts {
+            body: &body,
+            fingerprint: node.fingerprint,
+            head: node.head.as_ref(),
+            intents: &intents,
+            dependency_changes: node.waits.upstream.changes,
+            repeatable: node.repeatable,
+            expires: node.expires,
+        };
+        match self.rules.decide(facts, || draft.prior.load(node))? {
+            Decision::Unchanged => {
+                draft.report.counts.not_read += 1;
+                Ok(Some(draft.unchanged(id)))
+            }
+            Decision::Uncertain(record) => Ok(Some(draft.block_uncertain(id, record))),
+            Decision::Visit(visit) => self.examine(draft, id, body, provider, visit),
+        }
+    }
+
+    fn examine(&mut self, draft: &mut Draft<'_>, id: NodeId, body: Box<Body>, provider: &ProviderInstance, mut visit: Visit) -> Dispatched {
+        let subject = provider.subject(&self.pool, &body)?.hiding_record(visit.record.as_ref());
+        let slot = self.slot(&draft.graph, id, &body, provider);
+        let source = self.source(draft.graph.node(id), &subject, &body, visit.record.as_ref())?;
+        match (&source, &slot) {
+            (Source::Import(_), None) => return Err(needs_provider("import.provider", "$import", &body, provider)),
+            (Source::Converted(_), None) => return Err(needs_provider("move.refused", "a move to another type", &body, provider)),
+            (_, None) if visit.reason == Some(Reason::Dependency) => visit.reason = Some(Reason::ProviderUnknown),
+            (Source::Record | Source::Converted(_), Some(_)) if visit.read => draft.report.counts.refreshed += 1,
+            (Source::Record | Source::Converted(_), Some(_)) => draft.report.counts.within_age += 1,
+            _ => {}
+        }
+        self.jobs.push(Some(id), Job::Resource(Box::new(ResourceJob { subject, slot, body, visit, source })));
+        Ok(None)
+    }
+
+    fn source(&self, node: &Node, subject: &Subject, body: &Body, record: Option<&Record>) -> Result<Source, Diagnostic> {
+        let Some(record) = record.filter(|record| record.object.is_some()) else {
+            return Ok(ImportKey::of(&body.meta).map_or(Source::Nothing, Source::Import));
+        };
+        let same_type = *record.type_name == *subject.type_name;
+        if same_type && record.binding.package == subject.binding.package {
+            return Ok(Source::Record);
+        }
+        let old = Subject::of_record(&self.pool, record).map(|old| {
+            let value = record::current(&old, Some(record));
+            (old.sensitive(&value), value)
+        });
+        match body.meta.from.as_ref().filter(|_| node.previous.is_some()) {
+            // The old type need not exist any more.
+            Some(_) if subject.converts_records() && record.deposed.is_empty() => {
+                Ok(Source::Converted(old.map(|(sensitive, _)| sensitive).unwrap_or_default()))
+            }
+            Some(from) if !same_type => {
+                let text = format!("{} is a {}, so its record cannot move to {}, a {}", from.from, record.type_name, body.address, body.type_name);
+                let help = "take $from away: the old object is destroyed, and a new one made";
+                Err(Diagnostic::error("move.refused", text).with_path(body.address.to_string()).at(from.span, "").with_help(help))
+            }
+            _ => old.map(|(sensitive, value)| Source::Retyped { value, sensitive }),
+        }
+    }
+
+    /// The provider of a body; `None` while its configuration is unknown. Asks for the ephemerals that either still lacks.
+    fn slot(&mut self, graph: &Graph, id: NodeId, body: &Body, provider: &ProviderInstance) -> Option<Arc<Slot>> {
+        let is_known = provider.instance.config.is_wholly_known();
+        let body_waits = body.ephemeral.iter().filter_map(|path| body.config.get(path)).any(|value| !value.is_wholly_known());
+        if body_waits || !is_known && !provider.instance.ephemeral.is_empty() {
+            self.ephemerals.add(graph, &graph.node(id).dependencies);
+        }
+        is_known.then(|| instances::slot(&self.pool, provider))
+    }
+
+    fn dispatch_data(&mut self, draft: &mut Draft<'_>, id: NodeId, body: Box<Body>, provider: &ProviderInstance) -> Dispatched {
+        let node = draft.graph.node(id);
+        let (subject, record) = (provider.subject(&self.pool, &body)?, draft.prior.load(node)?);
+        let must_wait = node.waits.upstream.changes;
+        let same = node.fingerprint.is_some() && node.head.as_ref().is_some_and(|head| head.fingerprint == node.fingerprint);
+        if !must_wait && same && self.rules.options.refresh == Refresh::Off {
+            return Ok(Some(draft.unchanged(id)));
+        }
+        let slot = self.slot(&draft.graph, id, &body, provider);
+        if must_wait || slot.is_none() || !body.config.is_wholly_known() {
+            let visited = Visited {
+                reason: Some(Reason::Deferred),
+                action: Action::Read,
+                before: record::current(&subject, record.as_ref()),
+                after: placeholder(subject.shape(), &subject.shape().complete(&body.config)),
+                sensitive_before: marks::recorded(record.as_ref()).to_vec(),
+                sensitive_after: body.sensitive,
+                ..Visited::new(subject, provider.instance.address.clone())
+            };
+            return Ok(Some(visited.into()));
+        }
+        draft.report.counts.refreshed += u64::from(record.is_some());
+        let reason = if record.is_none() { Some(Reason::New) } else { (!same).then_some(Reason::Configuration) };
+        let visit = Visit { record, reason, read: true, replace: false };
+        self.jobs.push(Some(id), Job::Data(Box::new(ResourceJob { subject, slot, body, visit, source: Source::Nothing })));
+        Ok(None)
+    }
+
+    fn dispatch_ephemeral(&mut self, draft: &mut Draft<'_>, id: NodeId, body: Box<Body>, provider: &ProviderInstance) -> Dispatched {
+        let subject = provider.subject(&self.pool, &body)?;
+        let can_open = body.config.is_wholly_known() && !draft.graph.node(id).waits.upstream.changes;
+        if can_open
+            && self.ephemerals.addresses.contains(&body.address)
+            && let Some(slot) = self.slot(&draft.graph, id, &body, provider)
+        {
+            self.jobs.push(Some(id), Job::Open { subject, slot, body });
+            return Ok(None);
+        }
+        let value = placeholder(subject.shape(), &subject.shape().complete(&body.config));
+        Ok(Some(Outcome::Ephemeral(Box::new((value, subject)))))
+    }
+}
+
+fn needs_provider(code: &'static str, what: &str, body: &Body, provider: &ProviderInstance) -> Diagnostic {
+    let (address, instance) = (&body.address, &provider.instance.address);
+    let text = format!("{address}: {what} needs a provider whose configuration is known, and {instance} depends on what is known after an apply");
+    Diagnostic::error(code, text).at(body.span, "")
+}
+
+fn other_kind(body: &Body) -> Diagnostic {
+    let (now, was) = match body.kind {
+        Kind::Data => ("data source", "resource"),
+        Kind::Resource | Kind::Ephemeral => ("resource", "data source"),
+    };
+    Diagnostic::error("plan.kind", format!("{}: it is a {now} now, but the state records a {was} there", body.address))
+        .at(body.span, "")
+        .with_help("give it another address, so that the old one leaves the specification")
+}

@@ -1,0 +1,51 @@
+//! The plan while it is being made.
+
+use pravo_diag::Diagnostic;
+use pravo_model::state::{IntentAction, Record, StateError, StateView};
+
+use super::data::Content;
+use super::graph::Graph;
+use super::node::{NodeId, Outcome};
+use super::prior::Prior;
+use super::recovery::uncertain;
+use super::report::Report;
+
+pub(super) struct Draft<'a> {
+    pub(super) prior: Prior<'a>,
+    pub(super) graph: Graph,
+    /// So far, only what the apply writes before its first step.
+    pub(super) content: Content,
+    pub(super) report: Report,
+}
+
+impl<'a> Draft<'a> {
+    pub(super) fn new(state: &'a dyn StateView) -> Result<Self, StateError> {
+        let prior = Prior::read(state)?;
+        Ok(Self { graph: Graph::with_capacity(prior.unclaimed.len()), prior, content: Content::default(), report: Report::default() })
+    }
+
+    pub(super) fn load(&mut self, id: NodeId) -> Result<Option<Record>, Diagnostic> {
+        self.prior.load(self.graph.node(id))
+    }
+
+    /// A record that nothing reached; only its edges may have changed.
+    pub(super) fn unchanged(&mut self, id: NodeId) -> Outcome {
+        let node = self.graph.node_mut(id);
+        node.head_changed |= node.head.as_ref().is_some_and(|head| head.dependencies != node.edges);
+        Outcome::Recorded
+    }
+
+    pub(super) fn block_uncertain(&mut self, id: NodeId, record: Record) -> Outcome {
+        self.report.blocked.push(uncertain(&record.address));
+        if !self.prior.intents_of(self.graph.node(id)).is_empty() {
+            self.content.puts.push(record);
+        }
+        Outcome::Blocked
+    }
+
+    /// Lets the apply close the intents that a killed run left for a node.
+    pub(super) fn close_intents(&mut self, id: NodeId) {
+        let intents = self.prior.intents_of(self.graph.node(id)).iter().filter(|intent| intent.action != IntentAction::DeleteDeposed);
+        self.content.closes.extend(intents.map(|intent| (intent.address.clone(), intent.deposed.clone())));
+    }
+}

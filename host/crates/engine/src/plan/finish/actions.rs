@@ -1,0 +1,63 @@
+//! Collects what the apply has to do from the decided nodes.
+
+use pravo_model::Value;
+use pravo_model::plan::{Action, Reason};
+use pravo_model::state::{Deposed, Record};
+
+use crate::failure::Failure;
+use crate::plan::data::StepTarget;
+use crate::plan::dispatch::Dispatcher;
+use crate::plan::draft::Draft;
+use crate::plan::node::{NodeId, Outcome};
+
+/// The action of a node, or the deletion of one of its deposed objects.
+pub(super) struct PlannedAction {
+    pub(super) node: NodeId,
+    pub(super) target: StepTarget,
+    pub(super) deposed: Option<String>,
+}
+
+/// Everything that has an action, in the order of addresses.
+pub(super) fn planned_actions(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<Vec<PlannedAction>, Failure> {
+    let mut actions = Vec::new();
+    for id in draft.graph.ids() {
+        let node = draft.graph.node(id);
+        if let Some(visited) = node.visited().filter(|visited| visited.action != Action::NoOp) {
+            let target = StepTarget {
+                after: visited.after.clone(),
+                dependencies: node.edges.clone(),
+                private: visited.private.clone(),
+                planned_from: visited.planned_from,
+                sensitive: visited.sensitive_after.clone(),
+                ..StepTarget::new(&visited.subject, &visited.instance_address, visited.action, visited.reason.unwrap_or(Reason::Configuration))
+            };
+            actions.push(PlannedAction { node: id, target, deposed: None });
+        }
+        let in_scope = dispatcher.in_scope(&node.address);
+        let is_blocked = matches!(node.outcome, Some(Outcome::Blocked));
+        if node.head.as_ref().is_some_and(|head| head.has_deposed) && in_scope && !is_blocked {
+            let record = draft.load(id).map_err(Failure::of)?;
+            actions.extend(record.iter().flat_map(|record| record.deposed.iter().map(move |deposed| deposed_deletion(id, record, deposed))));
+        }
+    }
+    actions.sort_by_cached_key(|action| (action.target.address.segments(), action.deposed.clone()));
+    Ok(actions)
+}
+
+fn deposed_deletion(node: NodeId, record: &Record, deposed: &Deposed) -> PlannedAction {
+    let target = StepTarget {
+        address: record.address.clone(),
+        kind: record.head.kind,
+        type_name: record.type_name.clone(),
+        binding: record.binding.clone(),
+        instance: record.instance.clone(),
+        action: Action::DeleteDeposed,
+        reason: Reason::Deposed,
+        after: Value::Null,
+        dependencies: record.head.dependencies.clone(),
+        private: deposed.object.private.clone(),
+        planned_from: None,
+        sensitive: Vec::new(),
+    };
+    PlannedAction { node, target, deposed: Some(deposed.key.clone()) }
+}

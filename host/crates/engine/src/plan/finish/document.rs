@@ -1,0 +1,189 @@
+//! What a plan shows: changes, drift, counts.
+
+use std::collections::BTreeMap;
+
+use pravo_diag::Diagnostic;
+use pravo_model::Value;
+use pravo_model::plan::{Action, PlanDocument, Reason, ResourceChange, Summary};
+use pravo_model::specification::Kind;
+
+use super::actions::PlannedAction;
+use crate::failure::Failure;
+use crate::options::{PlanOptions, Refresh};
+use crate::plan::draft::Draft;
+use crate::plan::node::{Node, NodeId, Outcome};
+use crate::pool::Pool;
+use crate::subject::Subject;
+use crate::{marks, record};
+
+pub(super) fn document(draft: &mut Draft<'_>, pool: &Pool, options: &PlanOptions, actions: &[PlannedAction]) -> Result<PlanDocument, Failure> {
+    let mut changes: BTreeMap<(Vec<pravo_model::Segment>, Option<String>), ResourceChange> = BTreeMap::new();
+    for action in actions {
+        let change = change(draft, pool, action);
+        changes.insert((action.target.address.segments(), action.deposed.clone()), change);
+    }
+    for id in draft.graph.ids() {
+        let node = draft.graph.node(id);
+        let is_import = node.visited().is_some_and(|visited| visited.import.is_some());
+        let is_forgotten =
+            matches!(node.outcome, Some(Outcome::Forgotten)) && node.kind == Kind::Resource && options.departures.forgets(&node.address);
+        if node.previous.is_none() && !is_import && !is_forgotten {
+            continue;
+        }
+        let key = (node.address.segments(), None);
+        if changes.contains_key(&key) {
+            continue;
+        }
+        if let Some(mut change) = change_without_action(draft, pool, id).map_err(Failure::of)? {
+            if is_forgotten {
+                (change.action, change.reason, change.after) = (Action::Forget, Reason::LeftSpecification, Value::Null);
+            }
+            changes.insert(key, change);
+        }
+    }
+    count(draft, options);
+    let changes: Vec<ResourceChange> = changes.into_values().collect();
+    let mut drift = std::mem::take(&mut draft.report.drift);
+    drift.sort_by_cached_key(|drift| drift.address.segments());
+    let blocked = draft.graph.iter().filter(|(_, node)| matches!(node.outcome, Some(Outcome::Blocked)));
+    let mut held_back: Vec<_> = blocked.map(|(_, node)| node.address.clone()).collect();
+    held_back.sort();
+    let warnings = std::mem::take(&mut draft.report.warnings);
+    Ok(PlanDocument { summary: summary(&changes), changes, drift, graph: draft.report.counts, held_back, warnings, invocations: Vec::new() })
+}
+
+fn count(draft: &mut Draft<'_>, options: &PlanOptions) {
+    let (mut planned, mut total) = (0, 0);
+    for (_, node) in draft.graph.iter() {
+        if node.kind == Kind::Ephemeral || !(node.walked || node.head.is_some()) {
+            continue;
+        }
+        let visited = node.visited();
+        let only_deposed = !node.walked && visited.is_some_and(|visited| visited.reason.is_none());
+        if only_deposed {
+            continue;
+        }
+        total += 1;
+        let reached = match &node.outcome {
+            Some(Outcome::Visited(visited)) => visited.reason.is_some(),
+            Some(Outcome::Blocked | Outcome::Forgotten) => true,
+            _ => false,
+        };
+        planned += u64::from(reached);
+    }
+    draft.report.counts.planned = planned;
+    draft.report.counts.total = total;
+    if options.refresh == Refresh::Off {
+        (draft.report.counts.within_age, draft.report.counts.not_read) = (0, 0);
+    }
+}
+
+fn change(draft: &mut Draft<'_>, pool: &Pool, action: &PlannedAction) -> ResourceChange {
+    if action.deposed.is_none()
+        && let Some(change) = change_of(draft.graph.node_mut(action.node))
+    {
+        return change;
+    }
+    let target = &action.target;
+    let (before, sensitive) = deposed_value(draft, pool, action);
+    ResourceChange {
+        address: target.address.clone(),
+        previous: None,
+        kind: target.kind,
+        type_name: target.type_name.clone(),
+        provider: target.binding.package.clone(),
+        action: Action::DeleteDeposed,
+        reason: Reason::Deposed,
+        import: None,
+        deposed: action.deposed.clone(),
+        before,
+        after: Value::Null,
+        replace_paths: Vec::new(),
+        sensitive,
+    }
+}
+
+fn deposed_value(draft: &Draft<'_>, pool: &Pool, action: &PlannedAction) -> (Value, Vec<pravo_model::Path>) {
+    let record = draft.prior.view.record(draft.graph.node(action.node).stored_address()).ok().flatten();
+    let deposed = record.as_ref().and_then(|record| record.deposed.iter().find(|deposed| Some(&deposed.key) == action.deposed.as_ref()));
+    let subject = record.as_ref().and_then(|record| Subject::of_record(pool, record).ok());
+    match (deposed, subject) {
+        (Some(deposed), Some(subject)) => {
+            let value = subject.restore(&deposed.object);
+            let mut sensitive = subject.sensitive(&value);
+            sensitive.extend(deposed.object.sensitive.clone());
+            (value, sensitive)
+        }
+        _ => (Value::Null, Vec::new()),
+    }
+}
+
+/// A move or an import of something that is otherwise as it is recorded.
+fn change_without_action(draft: &mut Draft<'_>, pool: &Pool, id: NodeId) -> Result<Option<ResourceChange>, Diagnostic> {
+    if let Some(change) = change_of(draft.graph.node_mut(id)) {
+        return Ok(Some(change));
+    }
+    let Some(record) = draft.load(id)? else {
+        return Ok(None);
+    };
+    let subject = Subject::of_record(pool, &record)?;
+    let value = record::current(&subject, Some(&record));
+    let mut sensitive = subject.sensitive(&value);
+    sensitive.extend(record.object.into_iter().flat_map(|object| object.sensitive));
+    Ok(Some(ResourceChange {
+        address: record.address,
+        previous: draft.graph.node(id).previous.clone(),
+        kind: record.head.kind,
+        type_name: record.type_name,
+        provider: record.binding.package,
+        action: Action::NoOp,
+        reason: Reason::Configuration,
+        import: None,
+        deposed: None,
+        before: value.clone(),
+        after: value,
+        replace_paths: Vec::new(),
+        sensitive,
+    }))
+}
+
+/// The change of a visited node, whose values are moved into it.
+fn change_of(node: &mut Node) -> Option<ResourceChange> {
+    let Some(Outcome::Visited(visited)) = &mut node.outcome else { return None };
+    // A path is hidden while either side is sensitive.
+    let [before, after] = [&visited.before, &visited.after].map(|value| visited.subject.sensitive(value));
+    let sensitive = marks::union([&before, &after, &visited.sensitive_before, &visited.sensitive_after]);
+    Some(ResourceChange {
+        address: node.address.clone(),
+        previous: node.previous.clone(),
+        kind: node.kind,
+        type_name: visited.subject.type_name.to_string(),
+        provider: visited.subject.binding.package.clone(),
+        action: visited.action,
+        reason: visited.reason.unwrap_or(Reason::Configuration),
+        import: visited.import.clone(),
+        deposed: None,
+        before: std::mem::take(&mut visited.before),
+        after: std::mem::take(&mut visited.after),
+        replace_paths: std::mem::take(&mut visited.replace_paths),
+        sensitive,
+    })
+}
+
+fn summary(changes: &[ResourceChange]) -> Summary {
+    let mut summary = Summary::default();
+    for change in changes {
+        summary.import += u64::from(change.import.is_some());
+        match change.action {
+            Action::Create => summary.add += 1,
+            Action::Update => summary.change += 1,
+            Action::DeleteThenCreate | Action::CreateThenDelete => {
+                summary.add += 1;
+                summary.destroy += 1;
+            }
+            Action::Delete | Action::DeleteDeposed => summary.destroy += 1,
+            Action::NoOp | Action::Read | Action::Forget => {}
+        }
+    }
+    summary
+}

@@ -1,0 +1,160 @@
+//! From decided nodes to a plan: what is done, what is recorded, what it rests on.
+
+mod actions;
+mod document;
+mod identities;
+mod order;
+mod propagate;
+mod stored_edges;
+
+use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
+
+use pravo_model::plan::{Action, PlanDocument};
+use pravo_model::state::{Head, Intent, Record};
+use pravo_model::{Address, Dependencies};
+
+use self::actions::{PlannedAction, planned_actions};
+use self::order::{Constraints, Ordered};
+use self::stored_edges::StoredEdges;
+use super::data::{Basis, Content, Plan};
+use super::dispatch::invocations::PlannedInvocation;
+use super::draft::Draft;
+use super::graph::Graph;
+use super::imports::only_adopt;
+use super::moves::Moves;
+use super::node::{NodeId, RecordWrite, Visited};
+use super::planner::Planner;
+use crate::failure::Failure;
+
+pub(super) fn finish(planner: Planner<'_>, invocations: Vec<PlannedInvocation>) -> Result<Plan, Failure> {
+    let Planner { mut draft, mut dispatcher, answers, moves, key, .. } = planner;
+    let options = dispatcher.rules.options;
+    if options.import.is_some() {
+        only_adopt(&mut draft.graph);
+    }
+    identities::check(&mut draft.graph, draft.prior.view, &mut draft.report)?;
+    let held_back = propagate::hold_back_deletions(&mut draft.graph);
+    draft.content.closes.retain(|(address, _)| !held_back.contains(address));
+    let successors = propagate::successors(&draft.graph);
+    propagate::make_way(&mut draft.graph, &successors);
+    let mut destroyed_first = propagate::spread_create_before_destroy(&mut draft.graph);
+    let actions = planned_actions(&mut draft, &dispatcher)?;
+    actions.iter().filter(|action| action.deposed.is_some()).for_each(|action| dispatcher.need_ephemerals_of(&draft.graph, &action.target.instance));
+    let stored = stored_edges(&draft.graph, &moves, &actions);
+
+    destroyed_first.extend(successors.iter().map(|(old, _)| old.clone()));
+    let constraints = Constraints { invocations: &invocations, successors: &successors };
+    let mut content = Content {
+        destroy: options.destroy,
+        partial: options.is_limited() && options.import.is_none(),
+        adopts_only: options.import.is_some(),
+        lock: options.lock.clone(),
+        key: crate::fingerprint::plan_key(&key),
+        moves: sorted_moves(&draft, &moves),
+        instances: dispatcher.instances.changed(&dispatcher.pool),
+        steps: order::steps(&ordered(&actions, &stored, &destroyed_first), constraints).map_err(Failure::of)?,
+        calls: answers.functions.digests(),
+        ephemerals: dispatcher.ephemerals.addresses.iter().cloned().collect(),
+        ..std::mem::take(&mut draft.content)
+    };
+    let (shown, invoked): (Vec<_>, Vec<_>) = invocations.into_iter().map(|invocation| (invocation.shown, invocation.target)).unzip();
+    let document = PlanDocument { invocations: shown, ..document::document(&mut draft, &dispatcher.pool, options, &actions)? };
+    add_writes(&mut draft, &mut content, &stored)?;
+    content.basis = basis(&mut draft, &moves, &actions)?;
+    content.targets = actions.into_iter().map(|action| action.target).chain(invoked).map(Arc::new).collect();
+    Ok(Plan { document, blocked: draft.report.blocked, content, ..Plan::default() })
+}
+
+fn sorted_moves(draft: &Draft<'_>, moves: &Moves) -> Vec<(Address, Address)> {
+    let recorded = moves.records.iter().filter(|(from, _)| !draft.prior.begun.contains(*from));
+    let mut moves: Vec<(Address, Address)> = recorded.map(|(from, to)| (from.clone(), to.clone())).collect();
+    moves.sort_by(|a, b| a.0.as_str().cmp(b.0.as_str()));
+    moves
+}
+
+/// What the recorded objects of the nodes with an action depend on.
+fn stored_edges(graph: &Graph, moves: &Moves, actions: &[PlannedAction]) -> HashMap<NodeId, Dependencies> {
+    let mut edges = StoredEdges::new(graph, &moves.records);
+    let resolve = |action: &PlannedAction| {
+        Some((action.node, edges.resolve(&graph.node(action.node).head.as_ref()?.dependencies).without(&action.target.address)))
+    };
+    actions.iter().filter(|action| action.deposed.is_none()).filter_map(resolve).collect()
+}
+
+/// Adds what is written before the first step. A record with an action gets its resolved edges, so that the order outlives a
+/// failed apply that has already forgotten the data sources.
+fn add_writes(draft: &mut Draft<'_>, content: &mut Content, stored: &HashMap<NodeId, Dependencies>) -> Result<(), Failure> {
+    for (id, node) in draft.graph.iter() {
+        let is_current = node.walked && !node.has_action();
+        let updated = |head: &Head| match is_current {
+            true => Head { fingerprint: node.fingerprint, dependencies: node.edges.clone(), ..head.clone() },
+            // An action whose body is the recorded one must not look done before it is.
+            false => Head {
+                fingerprint: head.fingerprint.filter(|recorded| node.fingerprint != Some(*recorded)),
+                dependencies: stored.get(&id).unwrap_or(&head.dependencies).clone(),
+                ..head.clone()
+            },
+        };
+        match (node.visited(), &node.head) {
+            (Some(Visited { write: RecordWrite::Put(record), import, .. }), _) => {
+                content.imports.extend(import.clone().map(|import| (node.address.clone(), import)));
+                content.puts.push(Record { head: updated(&record.head), ..(**record).clone() });
+            }
+            (Some(Visited { write: RecordWrite::Remove, .. }), _) => content.removes.push(node.address.clone()),
+            (_, Some(head)) if is_current && node.head_changed || node.has_action() && updated(head) != *head => {
+                match draft.prior.load(node).map_err(Failure::of)? {
+                    Some(record) if is_current && node.moved_instance.is_some() => content.puts.push(Record { head: updated(head), ..record }),
+                    _ => content.heads.push((node.address.clone(), updated(head))),
+                }
+            }
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+fn basis(draft: &mut Draft<'_>, moves: &Moves, actions: &[PlannedAction]) -> Result<Basis, Failure> {
+    let mut basis = Basis { abandoned: abandoned(draft.prior.intents.values().flatten()), ..Basis::default() };
+    for action in actions {
+        let node = draft.graph.node(action.node);
+        let stored = node.stored_address().clone();
+        if node.head.is_none() {
+            basis.absent.push(stored);
+        } else if action.deposed.is_none() {
+            if action.target.action == Action::Delete || action.target.action.is_replace() {
+                basis.destroyed.push(stored);
+            }
+            draft.load(action.node).map_err(Failure::of)?;
+        }
+    }
+    if !basis.destroyed.is_empty() {
+        basis.dependents = draft.prior.view.dependents(&basis.destroyed)?;
+    }
+    basis.absent.extend(moves.records.values().cloned());
+    basis.records = std::mem::take(&mut draft.prior.stamps).into_iter().collect();
+    basis.records.sort_by(|a, b| a.0.as_str().cmp(b.0.as_str()));
+    Ok(basis)
+}
+
+/// What an apply compares of intents that were left open.
+pub(crate) fn abandoned<'i>(intents: impl Iterator<Item = &'i Intent>) -> Vec<(Address, u64)> {
+    let mut abandoned: Vec<(Address, u64)> = intents.map(|intent| (intent.address.clone(), intent.transaction.0)).collect();
+    abandoned.sort();
+    abandoned
+}
+
+fn ordered(actions: &[PlannedAction], stored: &HashMap<NodeId, Dependencies>, destroyed_first: &HashSet<Address>) -> Vec<Ordered> {
+    let ordered = |PlannedAction { node, target, deposed }: &PlannedAction| {
+        let (dependencies, mut stored) = match deposed {
+            None => (target.dependencies.clone(), stored.get(node).cloned().unwrap_or_default()),
+            Some(_) => Default::default(),
+        };
+        // Its old object goes last, so what has to be destroyed first cannot wait for that.
+        if target.action == Action::CreateThenDelete && !destroyed_first.is_empty() {
+            stored = stored.iter().filter(|address| !destroyed_first.contains(*address)).cloned().collect();
+        }
+        Ordered { address: target.address.clone(), action: target.action, deposed: deposed.clone(), dependencies, stored }
+    };
+    actions.iter().map(ordered).collect()
+}

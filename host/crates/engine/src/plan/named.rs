@@ -1,0 +1,85 @@
+//! Checks the addresses that `--replace`, `--retry`, `pravo import` and `$forget` name, once all nodes are known.
+
+use pravo_diag::Diagnostic;
+use pravo_model::Address;
+use pravo_model::specification::{Kind, Specification};
+use pravo_model::state::Status;
+
+use super::draft::Draft;
+use super::graph::Graph;
+use super::scope::names_nothing;
+use crate::options::{Departures, PlanOptions};
+
+pub(super) fn check_options(graph: &Graph, options: &PlanOptions, specification: &dyn Specification) -> Vec<Diagnostic> {
+    let exists = |name: &Address| graph.find(name).map(|id| graph.node(id)).is_some_and(|node| node.walked || node.head.is_some());
+    let unknown = options.replace.iter().chain(&options.retry).filter(|name| !exists(name));
+    let mut errors: Vec<Diagnostic> =
+        unknown.map(|name| names_group_or_alias(graph, name, specification).unwrap_or_else(|| names_nothing(name))).collect();
+    errors.extend(options.replace.iter().filter_map(|name| cannot_be_replaced(graph, name)));
+    errors.extend(options.import.as_ref().and_then(|(address, _)| cannot_be_imported(graph, address, specification)));
+    errors
+}
+
+/// What is forgotten and still has a struct would be made a second time. A name without a record may be misspelled.
+pub(super) fn check_forgotten(draft: &mut Draft<'_>, departures: &Departures) {
+    for (named, span) in &departures.forget {
+        let left = || draft.prior.unclaimed.keys();
+        if let Some((_, node)) = draft.graph.iter().find(|(_, node)| node.walked && named.contains(&node.address)) {
+            let error = Diagnostic::error("plan.forget", format!("$forget names {named}, but {} is still in the specification", node.address));
+            draft.report.errors.push(error.at_known(*span).with_help("remove the resource; its object lives on"));
+        } else if !left().any(|address| named.contains(address))
+            && let Some(doomed) = left().filter(|address| !departures.forgets(address)).min()
+        {
+            let warning = Diagnostic::warning("plan.forget", format!("$forget names {named}, which has no record, but not {doomed}, which has left"));
+            draft.report.warnings.push(warning.at_known(*span).with_help("correct the address, or remove it if it has been applied"));
+        }
+    }
+}
+
+/// The error for a group or an alias where one resource is expected.
+fn names_group_or_alias(graph: &Graph, name: &Address, specification: &dyn Specification) -> Option<Diagnostic> {
+    match specification.originals(name).as_slice() {
+        [] => {
+            let mut addresses = graph.ids().map(|id| &graph.node(id).address);
+            addresses.any(|address| address != name && name.contains(address)).then(|| names_group(name))
+        }
+        originals => Some(names_alias(name, originals)),
+    }
+}
+
+fn cannot_be_replaced(graph: &Graph, name: &Address) -> Option<Diagnostic> {
+    let what = match graph.node(graph.find(name)?).kind {
+        Kind::Resource => return None,
+        Kind::Data => "a data source",
+        Kind::Ephemeral => "an ephemeral",
+    };
+    Some(Diagnostic::error("plan.address", format!("{name} is {what}: only resources can be replaced")))
+}
+
+fn cannot_be_imported(graph: &Graph, name: &Address, specification: &dyn Specification) -> Option<Diagnostic> {
+    let walked = graph.find(name).map(|id| graph.node(id)).filter(|node| node.walked);
+    if walked.is_none()
+        && let Some(error) = names_group_or_alias(graph, name, specification)
+    {
+        return Some(error);
+    }
+    let (why, help) = match walked {
+        Some(node) if node.kind != Kind::Resource => ("is no resource: only resources adopt objects", "name a resource"),
+        Some(node) if node.head.as_ref().is_some_and(|head| head.status != Status::Uncertain) => {
+            ("has a record already", "pravo state rm forgets it, and leaves the object")
+        }
+        Some(_) => return None,
+        None => ("is no resource of the specification", "write the resource first, then adopt the object"),
+    };
+    Some(Diagnostic::error("import.address", format!("{name} {why}")).with_help(help))
+}
+
+fn names_group(address: &Address) -> Diagnostic {
+    Diagnostic::error("plan.address", format!("{address} is a group, not a resource"))
+        .with_help(format!("give each resource below it: pravo state list shows the addresses that start with {address}."))
+}
+
+fn names_alias(alias: &Address, originals: &[Address]) -> Diagnostic {
+    let originals = originals.iter().map(Address::as_str).collect::<Vec<_>>().join(", ");
+    Diagnostic::error("plan.address", format!("{alias} is another name of {originals}")).with_help(format!("give {originals}"))
+}

@@ -1,0 +1,81 @@
+//! A first pass over the specification, with answers from the records. `--target`, `--exclude` and `--destroy` need it before they plan.
+
+use std::collections::HashMap;
+
+use pravo_diag::SourceMap;
+use pravo_model::Address;
+use pravo_model::specification::{Body, Instance, Specification};
+
+use super::prior::Prior;
+use super::scope::{Edges, Scope, Selection, scope};
+use crate::failure::Failure;
+use crate::options::PlanOptions;
+use crate::request::{Known, PlanRequest};
+use crate::services::Services;
+use crate::survey::{Found, Survey};
+
+/// The provider instances, and the bodies without their attributes.
+#[derive(Default)]
+pub(super) struct Surveyed {
+    pub(super) bodies: HashMap<Address, Body>,
+    pub(super) instances: Vec<Instance>,
+}
+
+impl Surveyed {
+    pub(super) async fn read(request: &PlanRequest<'_>, services: &Services, specification: &mut dyn Specification) -> Result<Surveyed, Failure> {
+        let mut surveyed = Surveyed::default();
+        let survey = Survey::new(request.state, &services.pool, Known::Records);
+        // A destroy needs its providers' ephemerals. Otherwise data sources are read, since they may decide which resources exist.
+        let survey = if request.options.destroy { survey.opening(services)? } else { survey.reading(services) };
+        let actions = survey
+            .run(specification, |found| match found {
+                Found::Instance(instance) => surveyed.instances.push(instance),
+                Found::Body(body) => {
+                    let body = Body { config: pravo_model::Value::Null, ..*body };
+                    surveyed.bodies.insert(body.address.clone(), body);
+                }
+            })
+            .await?;
+        if !request.options.destroy {
+            surveyed.bodies.extend(actions.into_iter().map(|action| (action.address.clone(), action)));
+        }
+        Ok(surveyed)
+    }
+
+    /// Direct dependencies of every address, for targets: of the specification, and as stored.
+    fn edges(&self, prior: &Prior<'_>, options: &PlanOptions) -> Edges {
+        let mut edges: Edges = prior.unclaimed.iter().map(|(address, head)| (address.clone(), head.dependencies.clone())).collect();
+        let instances: HashMap<_, _> = self.instances.iter().map(|instance| (instance.id, instance)).collect();
+        for (address, body) in &self.bodies {
+            let dependencies = edges.entry(address.clone()).or_default();
+            *dependencies = dependencies.union(&body.references).union(&body.depends_on);
+            // A target takes along what its actions read.
+            if !options.destroy {
+                *dependencies = dependencies.union(&body.meta.triggers.iter().map(|(_, action)| action.clone()).collect());
+            }
+            if let Some(instance) = instances.get(&body.instance) {
+                *dependencies = dependencies.union(&instance.dependencies);
+            }
+        }
+        edges
+    }
+
+    /// The addresses that `--target` and `--exclude` select.
+    pub(super) fn scope(&self, prior: &Prior<'_>, options: &PlanOptions, specification: &dyn Specification) -> Result<Scope, Failure> {
+        let edges = self.edges(prior, options);
+        let left = prior.unclaimed.keys().filter(|address| !self.bodies.contains_key(*address)).collect();
+        let [targets, excludes] = [&options.targets, &options.excludes].map(|names| resolve_aliases(names, &edges, specification));
+        let named = Selection { targets: &targets, excludes: &excludes, destroy: options.destroy, left };
+        scope(&edges, &named).map_err(|errors| Failure::new(errors, SourceMap::new()))
+    }
+}
+
+/// Replaces aliases by their targets. An alias stays too if a record still has its address.
+pub(super) fn resolve_aliases(names: &[Address], edges: &Edges, specification: &dyn Specification) -> Vec<Address> {
+    let meant = |name: &Address| {
+        let originals = specification.originals(name);
+        let is_own = originals.is_empty() || edges.keys().any(|address| name.contains(address));
+        Some(name.clone()).filter(|_| is_own).into_iter().chain(originals)
+    };
+    names.iter().flat_map(meant).collect()
+}
