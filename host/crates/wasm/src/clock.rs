@@ -1,59 +1,94 @@
-//! The clock of a guest that was granted none.
+//! Recognising a guest that waits for a clock which it was not granted.
+//!
+//! Without the grant, the wall clock stands at the start of 1970, and the monotonic clock advances only by the guest's own
+//! sleeps. So sleeping until a monotonic deadline works. Spinning on either clock, or sleeping until the wall clock moves, never ends.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use pravo_model::provider::Progress;
-use wasmtime_wasi::{HostMonotonicClock, HostWallClock};
-
-/// What is said of a call that takes long and keeps looking at a standing clock.
+/// What is said of a call that reaches a limit of time while it keeps reading the wall clock.
 pub(crate) const HINT: &str = "it keeps reading the clock, which stands still unless it is granted; allow it with $allow: clock: true";
 
-/// Measuring a time takes two readings; more are a sign of waiting.
-const HARMLESS_READINGS: u64 = 2;
+/// More readings than timestamps explain.
+const MAX_READINGS: u64 = 1_000_000;
 
-/// A clock that stands still at the beginning of 1970, and counts how often a call reads it.
-#[derive(Clone, Default)]
-pub(crate) struct Standing(Arc<AtomicU64>);
+/// Measuring a time takes two readings; more, with sleeps between them, are a loop.
+const HARMLESS_POLLS: u64 = 2;
 
-impl Standing {
-    pub(crate) fn reset(&self) {
-        self.0.store(0, Ordering::Relaxed);
-    }
+/// How long such a loop may sleep.
+const PATIENCE: Duration = Duration::from_secs(3);
 
-    pub(crate) fn is_awaited(&self) -> bool {
-        self.0.load(Ordering::Relaxed) > HARMLESS_READINGS
-    }
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Clock {
+    Wall,
+    Monotonic,
+}
 
-    /// Lasts as long as a call may, and tells the operator early where the guest seems to wait for this clock.
-    pub(crate) async fn watch(&self, limit: Duration, progress: Option<Progress>) {
-        let early = limit.min(Duration::from_secs(3));
-        tokio::time::sleep(early).await;
-        if let Some(progress) = progress.filter(|_| self.is_awaited()) {
-            progress(HINT);
+/// What a call has done with clocks that it was not granted.
+#[derive(Default)]
+pub(crate) struct Waiting {
+    wall_readings: u64,
+    idle: Idle,
+}
+
+/// Since the last use of a file or the network.
+#[derive(Default)]
+struct Idle {
+    readings: u64,
+    /// Readings of the wall clock that followed a sleep.
+    polls: u64,
+    slept: Duration,
+    has_just_slept: bool,
+}
+
+impl Waiting {
+    pub(crate) fn read(&mut self, clock: Clock) {
+        self.idle.readings += 1;
+        if clock == Clock::Wall {
+            self.wall_readings += 1;
+            self.idle.polls += u64::from(std::mem::take(&mut self.idle.has_just_slept));
         }
-        tokio::time::sleep(limit - early).await;
+    }
+
+    pub(crate) fn sleep(&mut self, time: Duration) {
+        // Timers take a millisecond at least.
+        self.idle.slept = self.idle.slept.saturating_add(time.max(Duration::from_millis(1)));
+        self.idle.has_just_slept = true;
+    }
+
+    /// The guest looked at a file or the network, so it may be waiting for those.
+    pub(crate) fn note_io(&mut self) {
+        self.idle = Idle::default();
+    }
+
+    pub(crate) fn is_endless(&self) -> bool {
+        self.idle.readings > MAX_READINGS || (self.idle.polls > HARMLESS_POLLS && self.idle.slept >= PATIENCE)
+    }
+
+    pub(crate) fn is_suspected(&self) -> bool {
+        self.wall_readings > HARMLESS_POLLS
     }
 }
 
-impl HostWallClock for Standing {
-    fn resolution(&self) -> Duration {
-        Duration::from_secs(1)
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn rounds_until_refused(clock: Clock, with_io: bool) -> Option<u32> {
+        let mut waiting = Waiting::default();
+        (1..1_000).find(|_| {
+            if with_io {
+                waiting.note_io();
+            }
+            waiting.sleep(Duration::from_millis(100));
+            waiting.read(clock);
+            waiting.is_endless()
+        })
     }
 
-    fn now(&self) -> Duration {
-        Duration::from_nanos(HostMonotonicClock::now(self))
-    }
-}
-
-impl HostMonotonicClock for Standing {
-    fn resolution(&self) -> u64 {
-        1_000_000_000
-    }
-
-    fn now(&self) -> u64 {
-        self.0.fetch_add(1, Ordering::Relaxed);
-        0
+    #[test]
+    fn only_a_loop_that_nothing_can_end_is_refused() {
+        assert_eq!(rounds_until_refused(Clock::Wall, false), Some(30));
+        assert_eq!(rounds_until_refused(Clock::Wall, true), None);
+        assert_eq!(rounds_until_refused(Clock::Monotonic, false), None);
     }
 }

@@ -8,21 +8,17 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 use pravo_model::capability::Grants;
 use pravo_model::provider::Provider;
 use sha2::{Digest, Sha256};
-use wasmtime::Engine;
-use wasmtime::component::Component;
 
 use crate::bindings::ProviderWorldPre;
-use crate::cache::Cache;
-use crate::engine;
 use crate::files::{Files, Protected};
-use crate::guest::{Guest, Shared};
+use crate::guest::Shared;
 use crate::limits::Limits;
+use crate::machine::{Loaded, Machine};
 use crate::manifest::{Inspection, LoadError, Manifest, inspect};
-use crate::net::{Cassette, Network, Proxies};
+use crate::net::{Cassette, CredentialFiles, Network, Proxies};
 use crate::pool::Pool;
 use crate::provider::WasmProvider;
 use crate::schema::SchemaCell;
-use crate::ticker::Ticker;
 
 /// What a host is made with.
 #[derive(Clone, Debug)]
@@ -42,27 +38,6 @@ pub struct WasmHost {
     machine: OnceLock<Result<Arc<Machine>, String>>,
     loaded: Mutex<HashMap<String, Weak<Loaded>>>,
     protected: Arc<Mutex<Vec<Protected>>>,
-}
-
-/// What all components share.
-pub(crate) struct Machine {
-    pub(crate) engine: Engine,
-    pub(crate) ticker: Ticker,
-    cache: Option<Cache>,
-}
-
-/// A component that is ready to be instantiated.
-pub(crate) struct Loaded {
-    pub(crate) machine: Arc<Machine>,
-    pub(crate) world: ProviderWorldPre<Guest>,
-    pub(crate) schema: SchemaCell,
-    inspection: Inspection,
-}
-
-impl Loaded {
-    pub(crate) fn is_first_world(&self) -> bool {
-        self.inspection.manifest.world == crate::manifest::FIRST_WORLD
-    }
 }
 
 impl fmt::Debug for WasmHost {
@@ -89,6 +64,11 @@ impl WasmHost {
         self.network.set_project(id);
     }
 
+    /// Runs the commands that give credentials in this directory, and not in the root. The first one stays.
+    pub fn set_command_directory(&self, directory: PathBuf) {
+        self.network.sources.command_directory.get_or_init(|| directory);
+    }
+
     /// Records or plays back all requests. The first cassette stays.
     pub fn set_cassette(&self, cassette: Cassette) {
         self.network.cassette.get_or_init(|| cassette);
@@ -101,7 +81,7 @@ impl WasmHost {
     /// Where its hash is not `sha256` (hexadecimal), or it is no component that this host runs.
     pub fn load(&self, bytes: &[u8], sha256: &str) -> Result<LoadedComponent, LoadError> {
         let inspection = inspect(bytes, &self.options.limits)?;
-        let found = hexadecimal(&Sha256::digest(bytes));
+        let found = format!("{:x}", Sha256::digest(bytes));
         if found != sha256.to_ascii_lowercase() {
             return Err(LoadError::Tampered { expected: sha256.chars().take(64).collect(), found });
         }
@@ -120,44 +100,15 @@ impl WasmHost {
 
     fn prepare(&self, bytes: &[u8], content_hash: &str, inspection: Inspection) -> Result<Loaded, LoadError> {
         let failed = |error: wasmtime::Error| LoadError::Compile(crate::text::one_line(&format!("{error:#}"), 2_000));
-        let machine = self.machine.get_or_init(|| Machine::new(&self.options)).clone().map_err(LoadError::Compile)?;
+        let machine = self
+            .machine
+            .get_or_init(|| Machine::new(&self.options.limits, self.options.cache_directory.as_deref()))
+            .clone()
+            .map_err(LoadError::Compile)?;
         let component = machine.component(bytes, content_hash).map_err(failed)?;
-        let linker = crate::guest::linker(&machine.engine).map_err(failed)?;
+        let linker = crate::linker::linker(&machine.engine).map_err(failed)?;
         let world = linker.instantiate_pre(&component).and_then(ProviderWorldPre::new).map_err(failed)?;
         Ok(Loaded { machine, world, schema: SchemaCell::default(), inspection })
-    }
-}
-
-fn hexadecimal(bytes: &[u8]) -> String {
-    use std::fmt::Write;
-    bytes.iter().fold(String::new(), |mut text, byte| {
-        // Writing to a text cannot fail.
-        let _ = write!(text, "{byte:02x}");
-        text
-    })
-}
-
-impl Machine {
-    fn new(options: &HostOptions) -> Result<Arc<Self>, String> {
-        let engine = engine::new(&options.limits).map_err(|error| format!("{error:#}"))?;
-        let ticker = Ticker::new(engine.clone()).map_err(|error| format!("no thread can be started: {error}"))?;
-        let cache = options.cache_directory.as_ref().and_then(|directory| {
-            Cache::open(directory).inspect_err(|error| tracing::warn!(target: "pravo::wasm", %error, "compiled components are not cached")).ok()
-        });
-        Ok(Arc::new(Self { engine, ticker, cache }))
-    }
-
-    fn component(&self, bytes: &[u8], content_hash: &str) -> wasmtime::Result<Component> {
-        let Some(cache) = &self.cache else { return Component::from_binary(&self.engine, bytes) };
-        let name = Cache::name(&self.engine, content_hash);
-        if let Some(component) = cache.load(&self.engine, &name) {
-            return Ok(component);
-        }
-        let component = Component::from_binary(&self.engine, bytes)?;
-        if let Err(error) = component.serialize().map_err(std::io::Error::other).and_then(|compiled| cache.store(&name, &compiled)) {
-            tracing::warn!(target: "pravo::wasm", %error, "a compiled component is not cached");
-        }
-        Ok(component)
     }
 }
 
@@ -189,8 +140,11 @@ impl LoadedComponent {
 
     /// A new, unconfigured provider with what it may do. `name` stands in messages. Nothing runs until it is called.
     pub fn provider(&self, name: &str, grants: &Grants) -> Arc<dyn Provider> {
-        let protected = self.protected.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        let files = Files::new(&self.options.root_directory, grants).protecting(protected);
+        let mut protected = self.protected.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let root = &self.options.root_directory;
+        let own = if grants.fs.is_empty() { CredentialFiles::default() } else { CredentialFiles::of(grants, root) };
+        protected.extend(own.all().cloned().map(Protected::Path));
+        let files = Files::new(root, grants).protecting(protected).concealing([own.secrets, own.scripts].concat());
         let shared = Shared::new(name, grants.clone(), self.options.limits.clone(), files, self.network.clone());
         Arc::new(WasmProvider::new(Pool::new(self.inner.clone(), Arc::new(shared))))
     }

@@ -3,35 +3,17 @@
 //! Every message names the provider and what it was doing; a limit comes with its value and how to raise it, a refusal with the
 //! grant that would allow it, a crash with the end of what the guest printed.
 
-use std::fmt;
-
-use pravo_model::capability::Capability;
 use pravo_model::provider::{FailureKind, ProviderFailure};
 use wasmtime::Trap;
 use wasmtime_wasi::I32Exit;
 use wasmtime_wasi::ResourceTableError;
 
-use crate::guest::{Guest, Shared};
+use crate::guest::{Denied, Guest, Shared};
 use crate::limits::{Exceeded, Limit};
 use crate::text::{one_line, printable, printable_end};
 
 /// The longest detail, in bytes.
 const MAX_DETAIL: usize = 32 << 10;
-
-/// Something that the guest was not granted and cannot go on without.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) struct Denied {
-    /// What it did.
-    pub(crate) what: &'static str,
-    /// What would allow it.
-    pub(crate) capability: Capability,
-}
-
-impl fmt::Display for Denied {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "it {}, which it was not granted; allow it with {}", self.what, self.capability.allow_text())
-    }
-}
 
 /// A provider that does not take its configuration, or never got one.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -67,7 +49,7 @@ pub(crate) fn timed_out(guest: &Guest, operation: &str, exceeded: Exceeded) -> P
 }
 
 fn explain(exceeded: Exceeded, guest: &Guest) -> String {
-    let waited = matches!(exceeded.limit, Limit::WallClock | Limit::CpuTime) && guest.clock.is_awaited();
+    let waited = matches!(exceeded.limit, Limit::WallClock | Limit::CpuTime) && guest.call.waiting.is_suspected();
     if waited { format!("{}; {exceeded}", crate::clock::HINT) } else { exceeded.to_string() }
 }
 

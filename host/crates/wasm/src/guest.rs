@@ -1,4 +1,4 @@
-//! What a guest sees of the world: the data of a store, and everything that is linked to its imports.
+//! What a guest sees of the world: the data of a store.
 //!
 //! Kept true here: WASI is linked because every language's standard library imports it, and gives nothing: no arguments, no
 //! directories, no sockets, no names, no input; of the environment only granted variables; a clock that stands still and
@@ -10,17 +10,14 @@ use std::time::Duration;
 use pravo_model::capability::{Capability, Grants};
 use pravo_model::provider::Progress;
 use tokio::sync::watch;
-use wasmtime::component::{HasSelf, Linker, ResourceTable};
-use wasmtime::{Engine, ResourceLimiter};
-use wasmtime_wasi::p2::bindings::random::random;
+use wasmtime::ResourceLimiter;
+use wasmtime::component::ResourceTable;
 use wasmtime_wasi::{Deterministic, WasiCtx, WasiCtxBuilder, WasiCtxView, WasiView};
 
-use crate::bindings::ProviderWorld;
-use crate::clock::Standing;
-use crate::failure::Denied;
+use crate::clock::Waiting;
 use crate::files::Files;
 use crate::limits::{Exceeded, Limit, Limits};
-use crate::log::LogRate;
+use crate::log_rate::LogRate;
 use crate::meter::Meter;
 use crate::net::{Egress, Network};
 use crate::tail::Tail;
@@ -100,6 +97,17 @@ pub(crate) struct Call {
     pub(crate) made: u64,
     /// Whether a request that writes went out and got no answer.
     pub(crate) unanswered: bool,
+    pub(crate) waiting: Waiting,
+}
+
+/// Something that the guest was not granted and cannot go on without.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("it {what}, which it was not granted; allow it with {}", capability.allow_text())]
+pub(crate) struct Denied {
+    /// What it did.
+    pub(crate) what: &'static str,
+    /// What would allow it.
+    pub(crate) capability: Capability,
 }
 
 /// The data of a store.
@@ -108,7 +116,8 @@ pub(crate) struct Guest {
     pub(crate) call: Call,
     pub(crate) memory: Memory,
     pub(crate) output: Tail,
-    pub(crate) clock: Standing,
+    /// Nanoseconds that it has slept: its monotonic clock, unless the real one is granted.
+    pub(crate) slept: u64,
     wasi: WasiCtx,
     table: ResourceTable,
 }
@@ -119,9 +128,14 @@ impl Guest {
         let mut table = ResourceTable::new();
         table.set_max_capacity(shared.limits.size(Limit::Handles));
         let memory = Memory { limit: shared.limits.size(Limit::Memory), used: 0, last: 0, refused: false };
-        let clock = Standing::default();
-        let wasi = wasi(&shared.grants, &output, &clock);
-        Self { shared, call: Call::default(), memory, output, clock, wasi, table }
+        let wasi = wasi(&shared.grants, &output);
+        Self { shared, call: Call::default(), memory, output, slept: 0, wasi, table }
+    }
+
+    /// Counts a sleep that begins now.
+    pub(crate) fn note_sleep(&mut self, nanoseconds: u64) {
+        self.slept = self.slept.saturating_add(nanoseconds);
+        self.call.waiting.sleep(Duration::from_nanos(nanoseconds));
     }
 
     /// The error that ends a call which exceeded a limit.
@@ -131,7 +145,7 @@ impl Guest {
     }
 }
 
-fn wasi(grants: &Grants, output: &Tail, clock: &Standing) -> WasiCtx {
+fn wasi(grants: &Grants, output: &Tail) -> WasiCtx {
     let mut builder = WasiCtxBuilder::new();
     builder.stdout(output.clone()).stderr(output.clone()).max_random_size(MAX_RANDOM);
     builder.allow_tcp(false).allow_udp(false).allow_ip_name_lookup(false);
@@ -139,9 +153,6 @@ fn wasi(grants: &Grants, output: &Tail, clock: &Standing) -> WasiCtx {
         if let Ok(value) = std::env::var(name.as_str()) {
             builder.env(name.as_str(), value);
         }
-    }
-    if !grants.clock {
-        builder.wall_clock(clock.clone()).monotonic_clock(clock.clone());
     }
     if !grants.random {
         builder.insecure_random(Deterministic::new(vec![0x5a])).insecure_random_seed(0);
@@ -152,28 +163,6 @@ fn wasi(grants: &Grants, output: &Tail, clock: &Standing) -> WasiCtx {
 impl WasiView for Guest {
     fn ctx(&mut self) -> WasiCtxView<'_> {
         WasiCtxView { ctx: &mut self.wasi, table: &mut self.table }
-    }
-}
-
-/// Real randomness, or a refusal: bytes that are not random would be worse than none.
-impl random::Host for Guest {
-    fn get_random_bytes(&mut self, length: u64) -> wasmtime::Result<Vec<u8>> {
-        self.check_random()?;
-        random::Host::get_random_bytes(self.wasi.random(), length)
-    }
-
-    fn get_random_u64(&mut self) -> wasmtime::Result<u64> {
-        self.check_random()?;
-        random::Host::get_random_u64(self.wasi.random())
-    }
-}
-
-impl Guest {
-    fn check_random(&self) -> wasmtime::Result<()> {
-        if self.shared.grants.random {
-            return Ok(());
-        }
-        Err(wasmtime::Error::new(Denied { what: "asked for randomness", capability: Capability::Random }))
     }
 }
 
@@ -241,15 +230,4 @@ impl ResourceLimiter for Memory {
     fn memories(&self) -> usize {
         MAX_CORE_INSTANCES
     }
-}
-
-/// Everything that a provider may import.
-pub(crate) fn linker(engine: &Engine) -> wasmtime::Result<Linker<Guest>> {
-    let mut linker = Linker::new(engine);
-    wasmtime_wasi::p2::add_to_linker_async(&mut linker)?;
-    linker.allow_shadowing(true);
-    random::add_to_linker::<Guest, HasSelf<Guest>>(&mut linker, |guest| guest)?;
-    linker.allow_shadowing(false);
-    ProviderWorld::add_to_linker::<Guest, HasSelf<Guest>>(&mut linker, |guest| guest)?;
-    Ok(linker)
 }

@@ -14,10 +14,10 @@ use wasmtime::{Store, UpdateDeadline};
 
 use crate::bindings::ProviderWorld;
 use crate::bindings::provider::ConfigureOutcome;
-use crate::component::Loaded;
 use crate::failure::{self, Refused};
 use crate::guest::{Call, Guest, Phase, Shared};
 use crate::limits::{Limit, Limits};
+use crate::machine::Loaded;
 use crate::meter::{Meter, Metered};
 
 /// One instance, perhaps not yet instantiated.
@@ -143,9 +143,7 @@ impl Pool {
         let (phase, progress, seconds) = applying.map_or((Phase::Plan, None, None), |own| (Phase::Apply, Some(own.progress), own.seconds));
         let limits = self.shared.limits.clone().for_apply(seconds);
         instance.limit_call(&limits);
-        let clock = instance.store.data().clock.clone();
-        clock.reset();
-        instance.store.data_mut().call = Call { meter: meter.clone(), progress: progress.clone(), ..Call::default() };
+        instance.store.data_mut().call = Call { meter: meter.clone(), progress, ..Call::default() };
         // Due at the next tick: the callback decides whether it is time.
         instance.store.set_epoch_deadline(1);
         let ticking = self.loaded.machine.ticker.run();
@@ -155,11 +153,7 @@ impl Pool {
             ready.store.data_mut().call.phase = phase;
             run(ready).await
         });
-        let outcome = tokio::select! {
-            biased;
-            outcome = call => Ok(outcome),
-            () = clock.watch(limits.time(Limit::WallClock), progress) => Err(limits.exceeded(Limit::WallClock)),
-        };
+        let outcome = tokio::time::timeout(limits.time(Limit::WallClock), call).await.map_err(|_| limits.exceeded(Limit::WallClock));
         drop(ticking);
         instance.store.data_mut().report_left_out();
         match outcome {

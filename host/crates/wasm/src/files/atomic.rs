@@ -1,13 +1,15 @@
 //! Replacing a file at once.
 //!
 //! Where the system can, the new contents have no name until they are complete, so that a kill leaves nothing behind. No system
-//! call links over an existing file: for that the contents get a fixed name for an instant, which the next write takes over.
+//! call links over an existing file: for that the contents get a fixed name for an instant, which the next write takes over. That
+//! name is in `.pravo`, or beside the file if it is on another file system.
 
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{PoisonError, RwLock};
 
-use cap_std::fs::{Dir, File, OpenOptions};
+use cap_std::ambient_authority;
+use cap_std::fs::{Dir, File, MetadataExt, OpenOptions};
 
 use super::entry::Entry;
 use super::error::{During, FileError, Step};
@@ -15,8 +17,8 @@ use super::operations::with_mode;
 use super::{Files, Last};
 use crate::bindings::files::ErrorCode;
 
-/// Held while a fixed name is in use.
-static RENAMING: Mutex<()> = Mutex::new(());
+/// Held for writing while a fixed name is in use, so that no other provider opens the contents by it.
+pub(super) static STAGING: RwLock<()> = RwLock::new(());
 
 /// New contents of a file, which nobody sees before the commit.
 pub(crate) struct Replacement {
@@ -26,6 +28,8 @@ pub(crate) struct Replacement {
     name: PathBuf,
     file: File,
     existed: bool,
+    /// The root's `.pravo`.
+    cache: PathBuf,
     /// The name that the contents have meanwhile.
     temporary: Option<PathBuf>,
 }
@@ -34,12 +38,12 @@ impl Files {
     /// Begins to replace a file, which keeps its mode. A link keeps being a link: what it leads to is replaced.
     pub(crate) fn begin_replacement(&self, path: &str, mode: u32) -> Result<Replacement, FileError> {
         let Entry { directory, name } = self.entry("open", path, Last::Followed)?;
-        Replacement::begin(path, directory, name, mode).map_err(|step| step.about(path))
+        Replacement::begin(path, directory, name, mode, Path::new(&self.root()).join(".pravo")).map_err(|step| step.about(path))
     }
 }
 
 impl Replacement {
-    fn begin(path: &str, holder: Dir, name: PathBuf, mode: u32) -> Result<Self, Step> {
+    fn begin(path: &str, holder: Dir, name: PathBuf, mode: u32, cache: PathBuf) -> Result<Self, Step> {
         let existing = match holder.symlink_metadata(&name) {
             Ok(metadata) if metadata.is_dir() => return Err(Step::host("open", ErrorCode::IsADirectory, "is a directory")),
             Ok(metadata) if !metadata.is_file() => {
@@ -56,7 +60,7 @@ impl Replacement {
                 (holder.open_with(&temporary, with_mode(OpenOptions::new().write(true).create_new(true), mode)).during("open")?, Some(temporary))
             }
         };
-        let replacement = Self { path: path.to_owned(), holder, name, file, existed: existing.is_some(), temporary };
+        let replacement = Self { path: path.to_owned(), holder, name, file, existed: existing.is_some(), cache, temporary };
         existing.map_or(Ok(()), |permissions| replacement.file.set_permissions(permissions)).during("chmod")?;
         Ok(replacement)
     }
@@ -74,23 +78,28 @@ impl Replacement {
     }
 
     fn rename(&mut self) -> io::Result<()> {
-        if self.temporary.is_none() && !self.existed && unnamed::link(&self.file, &self.holder, &self.name).is_ok() {
+        if let Some(temporary) = &self.temporary {
+            return self.holder.rename(temporary, &self.holder, &self.name).map(|()| self.temporary = None);
+        }
+        if !self.existed && unnamed::link(&self.file, &self.holder, &self.name).is_ok() {
             return Ok(());
         }
-        let _renaming = RENAMING.lock().unwrap_or_else(PoisonError::into_inner);
-        let temporary = match &self.temporary {
-            Some(temporary) => temporary,
-            None => {
-                let fixed = beside(&self.name, &format!("{:.16}", blake3::hash(self.name.as_os_str().as_encoded_bytes()).to_hex()));
-                // Usually nothing is there; any other failure shows in the link.
-                drop(self.holder.remove_file(&fixed));
-                unnamed::link(&self.file, &self.holder, &fixed)?;
-                self.temporary.insert(fixed)
-            }
+        let _staging = STAGING.write().unwrap_or_else(PoisonError::into_inner);
+        let (directory, staged) = self.stage()?;
+        directory.rename(&staged, &self.holder, &self.name).inspect_err(|_| drop(directory.remove_file(&staged)))
+    }
+
+    /// Gives unnamed contents the name from which they are renamed.
+    fn stage(&self) -> io::Result<(Dir, PathBuf)> {
+        let target = [&self.holder.dir_metadata()?.ino().to_le_bytes(), self.name.as_os_str().as_encoded_bytes()].concat();
+        let mark = format!("{:.16}", blake3::hash(&target).to_hex());
+        let link = |directory: Dir, name: PathBuf| {
+            // Usually nothing is there; any other failure shows in the link.
+            drop(directory.remove_file(&name));
+            unnamed::link(&self.file, &directory, &name).map(|()| (directory, name))
         };
-        self.holder.rename(temporary, &self.holder, &self.name)?;
-        self.temporary = None;
-        Ok(())
+        let in_cache = Dir::open_ambient_dir(&self.cache, ambient_authority()).and_then(|cache| link(cache, format!("staged-{mark}").into()));
+        in_cache.or_else(|_| link(self.holder.try_clone()?, beside(&self.name, &mark)))
     }
 }
 
@@ -139,5 +148,28 @@ mod unnamed {
 
     pub(super) fn link(_: &File, _: &Dir, _: &Path) -> io::Result<()> {
         Err(ErrorKind::Unsupported.into())
+    }
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_step_of_a_replacement_leaves_a_name_beside_the_file() {
+        let root = tempfile::tempdir().unwrap();
+        let (out, cache) = (root.path().join("out"), root.path().join(".pravo"));
+        std::fs::create_dir(&cache).unwrap();
+        let files = Files::new(root.path(), &serde_json::from_str(r#"{"fs": [{"path": "out", "access": "write"}]}"#).unwrap());
+        let begin = || files.begin_replacement("out/file", 0o644).unwrap();
+        let entries = || [&out, &cache].map(|directory| directory.read_dir().unwrap().count());
+        begin().commit(b"old").unwrap();
+        let killed = begin();
+        killed.writer().unwrap().write_all(b"half").unwrap();
+        assert_eq!(entries(), [1, 0]);
+        killed.stage().unwrap();
+        assert_eq!(entries(), [1, 1]);
+        begin().commit(b"new").unwrap();
+        assert_eq!((entries(), std::fs::read(out.join("file")).unwrap()), ([1, 0], b"new".to_vec()));
     }
 }

@@ -149,6 +149,11 @@ impl Guard {
     }
 }
 
+/// Whether a path leads to an open file.
+pub(super) fn is_same_file(file: impl AsFd, path: &Path) -> bool {
+    rustix::fs::fstat(file).is_ok_and(|stat| FileId::of(path) == Some(FileId(stat.st_dev.into(), stat.st_ino.into())))
+}
+
 fn identity(entry: &Entry) -> Option<FileId> {
     FileId::at(&entry.directory, &entry.name, AtFlags::SYMLINK_NOFOLLOW)
 }

@@ -18,6 +18,7 @@ impl From<FileError> for Error {
 impl Guest {
     /// Runs an operation where it may block.
     async fn on_files<T: Send + 'static>(&mut self, run: impl FnOnce(&Files) -> Result<T, FileError> + Send + 'static) -> Outcome<T> {
+        self.call.waiting.note_io();
         let files = self.shared.files.clone();
         let outcome = tokio::task::spawn_blocking(move || run(&files)).await.map_err(wasmtime::Error::new)?;
         Ok(outcome.map_err(Error::from))

@@ -48,6 +48,8 @@ pub(crate) struct Files {
     root: Steps,
     granted: Vec<Granted>,
     protected: Vec<Protected>,
+    /// Files that cannot be read.
+    concealed: Vec<PathBuf>,
     /// Made when something is first changed.
     guard: OnceLock<Guard>,
 }
@@ -64,7 +66,7 @@ struct Granted {
 }
 
 /// A path below a granted directory.
-struct Place {
+struct GrantedPath {
     directory: Arc<Dir>,
     /// The granted directory's absolute path.
     above: Steps,
@@ -86,12 +88,17 @@ impl Files {
             let path = Path::new(&root.absolute()).join(grant.path.as_str());
             Granted { spellings: spellings(&path), path, written: grant.clone(), directory: Mutex::default() }
         });
-        Self { granted: granted.collect(), root, protected: Vec::new(), guard: OnceLock::new() }
+        Self { granted: granted.collect(), root, protected: Vec::new(), concealed: Vec::new(), guard: OnceLock::new() }
     }
 
     /// Protects more than pravo's files in the root directory.
     pub(crate) fn protecting(self, protected: Vec<Protected>) -> Self {
         Self { protected, ..self }
+    }
+
+    /// Refuses to read these files, under any name.
+    pub(crate) fn concealing(self, concealed: Vec<PathBuf>) -> Self {
+        Self { concealed, ..self }
     }
 
     fn guard(&self) -> &Guard {
@@ -104,7 +111,7 @@ impl Files {
         self.root.absolute()
     }
 
-    /// Runs an operation on the place of a path; follows links out of one grant into another.
+    /// Runs an operation on a path below its grant; follows links out of one grant into another.
     fn at<T>(
         &self,
         verb: &'static str,
@@ -116,9 +123,9 @@ impl Files {
         check_text(verb, path)?;
         let mut target = self.absolute(path);
         for _ in 0..MAX_LINKS {
-            let place = self.place(verb, path, &target, access)?;
-            match run(&place.directory, &place.relative) {
-                Err(step) if step.is_escape() => match place.first_link(last) {
+            let found = self.locate(verb, path, &target, access)?;
+            match run(&found.directory, &found.relative) {
+                Err(step) if step.is_escape() => match found.first_link(last) {
                     Some(next) => target = next,
                     None => return Err(self.refusal(verb, path, &target, access)),
                 },
@@ -163,7 +170,7 @@ impl Files {
     }
 
     /// The narrowest grant that covers a path.
-    fn place(&self, verb: &'static str, path: &str, target: &Steps, access: Access) -> Result<Place, FileError> {
+    fn locate(&self, verb: &'static str, path: &str, target: &Steps, access: Access) -> Result<GrantedPath, FileError> {
         let candidates = self
             .granted
             .iter()
@@ -173,7 +180,7 @@ impl Files {
             return Err(self.refusal(verb, path, target, access));
         };
         let directory = grant.open(access).during("open the granted directory").map_err(|step| step.about(&grant.path.to_string_lossy()))?;
-        Ok(Place { directory, above: spelling.clone(), relative })
+        Ok(GrantedPath { directory, above: spelling.clone(), relative })
     }
 }
 
@@ -196,7 +203,7 @@ impl Granted {
     }
 }
 
-impl Place {
+impl GrantedPath {
     /// Where the first link on the way leads: a path that has to be resolved from the beginning.
     fn first_link(&self, last: Last) -> Option<Steps> {
         let steps: Vec<_> = self.relative.components().collect();

@@ -2,13 +2,16 @@
 
 use std::io::{self, Read, Write};
 use std::path::Path;
+use std::sync::PoisonError;
 
 use cap_std::fs::{Dir, DirBuilder, File, Metadata, OpenOptions};
 use pravo_model::capability::Access;
 use rustix::fs::OFlags;
 
+use super::atomic::STAGING;
 use super::entry::Entry;
 use super::error::{During, FileError, Step, too_large};
+use super::guard::is_same_file;
 use super::{Files, Last, rename_path};
 use crate::bindings::files::{self, ErrorCode, FileType, WriteMode};
 use crate::limits::{Limit, Limits};
@@ -23,8 +26,12 @@ impl Files {
     /// A regular file, opened for reading.
     pub(crate) fn open(&self, path: &str) -> Result<std::fs::File, FileError> {
         self.at("open", path, Access::Read, Last::Followed, |directory, relative| {
+            let _nothing_staged = STAGING.read().unwrap_or_else(PoisonError::into_inner);
             let file = directory.open_with(relative, &options(OpenOptions::new().read(true))).during("open")?;
             check_regular("read", &file, path)?;
+            if self.concealed.iter().any(|concealed| is_same_file(&file, concealed)) {
+                return Err(Step::host("open", ErrorCode::Denied, "permission denied: it gives this provider's credential, which only pravo reads"));
+            }
             Ok(file.into_std())
         })
     }

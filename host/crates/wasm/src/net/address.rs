@@ -4,10 +4,16 @@ use std::net::SocketAddr;
 
 use pravo_model::capability::Host;
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
+use url::Url;
 
 use super::error::{Error, ErrorCode};
 
-/// The system's resolver, without the addresses that the grant does not reach.
+/// The name and the port that a URL leads to.
+pub(super) fn host_of(url: &Url) -> Option<Host> {
+    format!("{}:{}", url.host_str()?.trim_end_matches('.'), url.port_or_known_default()?).parse().ok().filter(|host: &Host| !host.is_wildcard())
+}
+
+/// Resolves one host, whatever name the client asks for, and leaves out the addresses that the grant does not reach.
 #[derive(Clone)]
 pub(super) struct Resolver {
     pub(super) host: Host,
@@ -26,7 +32,10 @@ impl Resolve for Resolver {
     fn resolve(&self, name: Name) -> Resolving {
         let resolver = self.clone();
         Box::pin(async move {
-            let found = tokio::net::lookup_host((name.as_str(), 0)).await?.collect();
+            let own = resolver.host.name().trim_matches(['[', ']']);
+            // A final dot keeps the system from trying its search domains.
+            let name = if name.as_str().trim_end_matches('.') == own { name.as_str() } else { own };
+            let found = tokio::net::lookup_host((name, 0)).await?.collect();
             Ok(Box::new(resolver.filter(found)?.into_iter()) as Addrs)
         })
     }

@@ -8,27 +8,35 @@ use aws_sigv4::http_request::{
 };
 use aws_sigv4::sign::v4::SigningParams;
 use http::{HeaderName, HeaderValue};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
 
-use super::credential::Proof;
 use super::error::{Error, ErrorCode};
+
+/// S3 verifies the signature of a path with these characters encoded, however it was sent.
+const S3_PATH: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~').remove(b'/').remove(b'%');
 
 /// What a `credential_process` prints.
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
-struct Keys {
+pub(super) struct Keys {
     access_key_id: String,
     secret_access_key: String,
-    session_token: Option<String>,
-    expiration: Option<String>,
+    pub(super) session_token: Option<String>,
+    pub(super) expiration: Option<String>,
 }
 
 impl Keys {
-    fn from_environment() -> Option<Self> {
+    pub(super) fn from_json(json: &str) -> Result<Self, Error> {
+        serde_json::from_str(json).map_err(|_| ErrorCode::Credential.because("the AWS keys are not JSON with AccessKeyId and SecretAccessKey"))
+    }
+
+    pub(super) fn from_environment() -> Result<Self, Error> {
         let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
-        Some(Self {
-            access_key_id: variable("AWS_ACCESS_KEY_ID")?,
-            secret_access_key: variable("AWS_SECRET_ACCESS_KEY")?,
+        let required = |name| variable(name).ok_or_else(|| ErrorCode::Credential.because(format!("cannot sign the request: {name} is not set")));
+        Ok(Self {
+            access_key_id: required("AWS_ACCESS_KEY_ID")?,
+            secret_access_key: required("AWS_SECRET_ACCESS_KEY")?,
             session_token: variable("AWS_SESSION_TOKEN"),
             expiration: None,
         })
@@ -43,25 +51,17 @@ pub(super) struct Signer {
 }
 
 impl Signer {
-    /// From keys as JSON, or else from the environment.
-    pub(super) fn proof(region: &str, service: &str, json: Option<&str>) -> Result<Proof, Error> {
-        let keys = match json {
-            Some(json) => serde_json::from_str(json).map_err(|_| "the AWS keys are not JSON with AccessKeyId and SecretAccessKey"),
-            None => Keys::from_environment().ok_or("AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY must be set"),
-        };
-        let keys = keys.map_err(|reason| ErrorCode::Credential.because(reason))?;
-        let mut proof = Proof::default();
-        proof.expire_at(keys.expiration.as_deref());
-        proof.hide(keys.session_token.as_deref().unwrap_or_default());
+    pub(super) fn new(region: &str, service: &str, keys: Keys) -> Self {
         let credentials = Credentials::new(keys.access_key_id, keys.secret_access_key, keys.session_token, None, "pravo");
-        proof.signer = Some(Self { region: region.to_owned(), service: service.to_owned(), credentials });
-        Ok(proof)
+        Self { region: region.to_owned(), service: service.to_owned(), credentials }
     }
 
     /// Adds the signature. `digest` is the SHA-256 of the body, hexadecimal.
     pub(super) fn sign(&self, request: &mut reqwest::Request, digest: String, time: SystemTime) -> Result<(), Box<dyn std::error::Error>> {
         let mut settings = SigningSettings::default();
         if self.service.starts_with("s3") {
+            let path = utf8_percent_encode(request.url().path(), S3_PATH).to_string();
+            request.url_mut().set_path(&path);
             settings.percent_encoding_mode = PercentEncodingMode::Single;
             settings.uri_path_normalization_mode = UriPathNormalizationMode::Disabled;
             settings.payload_checksum_kind = PayloadChecksumKind::XAmzSha256;
@@ -89,9 +89,9 @@ mod tests {
     #[test]
     fn the_published_example_is_signed_alike() {
         let keys = r#"{"AccessKeyId":"AKIDEXAMPLE","SecretAccessKey":"wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY"}"#;
-        let signer = Signer::proof("us-east-1", "service", Some(keys)).unwrap().signer.unwrap();
+        let signer = Signer::new("us-east-1", "service", Keys::from_json(keys).unwrap());
         let mut request = reqwest::Request::new(http::Method::GET, "https://example.amazonaws.com/".parse().unwrap());
-        signer.sign(&mut request, crate::tests::hash(b""), humantime::parse_rfc3339("2015-08-30T12:36:00Z").unwrap()).unwrap();
+        signer.sign(&mut request, crate::tests::hash(b""), chrono::DateTime::parse_from_rfc3339("2015-08-30T12:36:00Z").unwrap().into()).unwrap();
         let signature = request.headers()["authorization"].to_str().unwrap();
         assert!(signature.ends_with("Signature=5fa00fa31553b73ebf1942676e86291e8372ff2a2260956d9b8aae1d763fbf31"), "{signature}");
     }

@@ -4,6 +4,8 @@ use std::error::Error as StdError;
 use std::io;
 
 use pravo_model::capability::Denial;
+use rustls::CertificateError;
+use rustls::pki_types::ServerName;
 
 pub(super) use crate::bindings::http::{Error, ErrorCode};
 use crate::files::FileError;
@@ -54,8 +56,10 @@ impl From<reqwest::Error> for Error {
         if let Some(own) = causes(&error).find_map(|cause| cause.downcast_ref::<Error>()) {
             return own.clone();
         }
-        if let Some(tls) = causes(&error).find_map(|cause| cause.downcast_ref::<rustls::Error>()) {
-            return ErrorCode::Tls.because(super::tls::explain(tls));
+        // In TLS 1.3 a server refuses a client's certificate after the client has connected. Other late errors may follow a request.
+        let is_handshake = |tls: &&rustls::Error| error.is_connect() || matches!(tls, rustls::Error::AlertReceived(_));
+        if let Some(tls) = causes(&error).find_map(|cause| cause.downcast_ref::<rustls::Error>()).filter(is_handshake) {
+            return ErrorCode::Tls.because(explain_tls(tls));
         }
         let reason = |root: &(dyn StdError + 'static)| root.downcast_ref::<io::Error>().map_or_else(|| root.to_string(), pravo_diag::reason);
         let reason = causes(&error).last().map(reason).unwrap_or_default();
@@ -68,5 +72,23 @@ impl From<reqwest::Error> for Error {
         } else {
             ErrorCode::Lost.because(format!("the connection ended without a usable response: {reason}"))
         }
+    }
+}
+
+fn explain_tls(error: &rustls::Error) -> String {
+    match error {
+        rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer | CertificateError::BadSignature) => {
+            "certificate signed by unknown authority; check the authority of the grant or the kubeconfig".to_owned()
+        }
+        rustls::Error::InvalidCertificate(CertificateError::ExpiredContext { .. } | CertificateError::NotValidYetContext { .. }) => {
+            "the server's certificate has expired or is not yet valid".to_owned()
+        }
+        rustls::Error::InvalidCertificate(reason @ CertificateError::NotValidForNameContext { expected: ServerName::IpAddress(_), .. }) => {
+            format!("the server's certificate does not fit, it doesn't contain any IP SANs for this address: {reason}")
+        }
+        rustls::Error::AlertReceived(rustls::AlertDescription::CertificateRequired) => "the server says: client certificate required".to_owned(),
+        rustls::Error::InvalidCertificate(reason) => format!("the server's certificate does not fit: {reason}"),
+        rustls::Error::InvalidMessage(_) => "the server does not speak TLS on this port: its answer does not look like a TLS handshake".to_owned(),
+        other => format!("the TLS handshake failed: {other}"),
     }
 }

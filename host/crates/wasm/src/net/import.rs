@@ -31,7 +31,9 @@ impl http::Host for Guest {
 
     async fn peer_certificates(&mut self, url: String, verify: bool) -> Outcome<Vec<Vec<u8>>> {
         let sender = Sender::new(&self.shared, &self.call);
-        Ok(sender.peer_certificates(url, verify).boxed().await)
+        let outcome = sender.peer_certificates(url, verify).boxed().await;
+        sender.account(&mut self.call);
+        Ok(outcome)
     }
 
     async fn current_cluster(&mut self) -> wasmtime::Result<Option<Cluster>> {
@@ -51,6 +53,7 @@ impl project::Host for Guest {
 
 impl wait::Host for Guest {
     async fn sleep(&mut self, milliseconds: u64) -> wasmtime::Result<bool> {
+        self.note_sleep(milliseconds.saturating_mul(1_000_000));
         let is_playing = self.shared.egress.network.cassette.get().is_some_and(Cassette::is_playing);
         Ok(self.shared.sleep(Duration::from_millis(if is_playing { 0 } else { milliseconds })).await)
     }

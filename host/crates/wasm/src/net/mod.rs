@@ -9,12 +9,15 @@ mod aws;
 mod cassette;
 mod client;
 mod credential;
+mod credential_files;
 mod error;
 mod import;
 mod kubeconfig;
 mod policy;
+mod proof;
 mod proxy;
 mod response;
+mod retry;
 mod route;
 mod secret;
 mod send;
@@ -25,19 +28,20 @@ mod tls;
 
 use std::collections::HashMap;
 use std::fmt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use pravo_model::capability::{ClusterSelector, Denial, Grants, Host};
 
 pub use cassette::Cassette;
+pub use credential_files::CredentialFiles;
 pub use kubeconfig::{KubeContext, KubeconfigError};
 pub use proxy::Proxies;
 use route::Route;
 
 /// What all providers of a host share, so that connections, tokens and limits per host outlive a provider.
 pub(crate) struct Network {
-    root: PathBuf,
+    pub(crate) sources: secret::Sources,
     proxies: Proxies,
     clients: client::Clients,
     throttles: throttle::Throttles,
@@ -50,7 +54,7 @@ pub(crate) struct Network {
 impl Network {
     pub(crate) fn new(root: &Path, proxies: Proxies) -> Self {
         Self {
-            root: root.to_owned(),
+            sources: secret::Sources { root: root.to_owned(), command_directory: OnceLock::new() },
             proxies,
             clients: client::Clients::default(),
             throttles: throttle::Throttles::default(),
@@ -87,7 +91,7 @@ impl Egress {
     pub(crate) fn select_cluster(&self, selector: Option<ClusterSelector>, grants: &Grants) -> Result<(), KubeconfigError> {
         *lock(&self.cluster) = None;
         let Some(selector) = selector else { return Ok(()) };
-        let context = KubeContext::load(&selector, &self.network.root)?;
+        let context = KubeContext::load(&selector, &self.network.sources.root)?;
         context.check(grants)?;
         let mut clusters = lock(&self.network.clusters);
         let known = clusters.get(&selector).filter(|route| route.cluster.as_ref() == Some(&context)).cloned();

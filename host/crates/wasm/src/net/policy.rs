@@ -9,15 +9,14 @@ use http::header::{self, HeaderMap, HeaderName, HeaderValue};
 use pravo_model::capability::{Host, HttpRequest, masked_query};
 use url::Url;
 
+use super::address::host_of;
+use super::client::{Connector, MAX_HEADER_BYTES, MAX_HEADERS};
 use super::error::{Error, ErrorCode};
-use super::route::{Route, host_of};
+use super::route::Route;
+use super::tls::{Identity, Settings, Trust};
 use crate::bindings::http::{Body, Headers, Request, TlsOptions};
 use crate::guest::{Phase, Shared};
 use crate::text::one_line;
-
-/// Bounds of the headers of a request or a response.
-pub(super) const MAX_HEADERS: usize = 256;
-pub(super) const MAX_HEADER_BYTES: u32 = 128 << 10;
 
 const MAX_URL: usize = 32 << 10;
 
@@ -56,6 +55,30 @@ pub(super) struct Checked {
     pub(super) retry: bool,
     pub(super) save_to: Option<String>,
     pub(super) tls: Option<TlsOptions>,
+}
+
+impl Checked {
+    /// The terms of its connection. `identity` is the operator's client certificate.
+    pub(super) async fn connector(&self, provider: &Shared, identity: Option<Identity>) -> Result<Connector, Error> {
+        let (network, cluster) = (&provider.egress.network, self.route.cluster.as_ref());
+        // A kubeconfig's proxy was approved with its cluster.
+        let proxy = match cluster.and_then(|cluster| cluster.proxy.clone()) {
+            Some(own) => Some(own),
+            None => network.proxies.approved(self.url.scheme(), &self.host, &provider.grants)?,
+        };
+        let trust = self.route.trust(&network.sources, &provider.limits).await?;
+        let mut tls = Settings {
+            proxy: proxy.as_ref().and_then(|proxy| proxy.tls_name(&self.host)).map(|name| (name, trust.clone().with_system())),
+            server_name: cluster.and_then(|cluster| cluster.server_name.clone()),
+            trust,
+            identity,
+        };
+        if let Some(own) = &self.tls {
+            tls.trust = if own.insecure { Trust::Anybody } else { own.roots.as_deref().map_or(Trust::System, |pem| Trust::Only(pem.into())) };
+            tls.identity = own.identity.as_ref().map(|own| Identity { certificate: own.certificate.as_str().into(), key: own.key.as_str().into() });
+        }
+        Ok(Connector { host: self.host.clone(), private: self.route.allows_private(), proxy, tls })
+    }
 }
 
 fn denied<T>(reason: impl Into<String>) -> Result<T, Error> {

@@ -1,59 +1,143 @@
 //! Proxies. One looks names up itself, so no address can be checked behind it: the operator approves the proxy instead.
 
-use http::{HeaderValue, Uri};
+use std::fmt;
+
 use hyper_util::client::proxy::matcher::Matcher;
 use pravo_model::capability::{Grants, Host};
+use rustls::pki_types::ServerName;
 use url::Url;
 
 use super::error::{Error, ErrorCode};
-use super::policy::Checked;
-use super::route::host_of;
 
-/// Which proxy leads to which host.
-#[derive(Debug)]
-pub struct Proxies(pub(super) Matcher);
+const SOCKS_PORT: u16 = 1080;
 
 #[derive(Clone, PartialEq, Eq)]
 pub(super) struct Proxy {
+    /// With its user and password.
     pub(super) url: Url,
-    pub(super) authorization: Option<HeaderValue>,
+    pub(super) host: Host,
 }
 
-fn intercept(matcher: &Matcher, scheme: &str, host: &Host) -> Option<Proxy> {
-    let uri: Uri = format!("{scheme}://{host}").replace('*', "any").parse().ok()?;
-    let found = matcher.intercept(&uri)?;
-    Some(Proxy { url: found.uri().to_string().parse().ok()?, authorization: found.basic_auth().cloned() })
+impl Proxy {
+    /// Errors do not quote the text, which may hold a password.
+    pub(super) fn parse(text: &str) -> Result<Self, String> {
+        let malformed = "it is not an http, https or socks5 URL";
+        let url = if text.contains("://") { Url::parse(text) } else { Url::parse(&format!("http://{text}")) };
+        let url = url.ok().filter(|url| matches!(url.scheme(), "http" | "https" | "socks5" | "socks5h")).ok_or(malformed)?;
+        let (name, port) = (url.host_str().unwrap_or_default().trim_end_matches('.'), url.port_or_known_default().unwrap_or(SOCKS_PORT));
+        let host = format!("{name}:{port}").parse().ok().filter(|host: &Host| !host.is_wildcard()).ok_or(malformed)?;
+        host.address().map_or(Ok(()), |address| host.check_address(address, true)).map_err(|denial| denial.to_string())?;
+        Ok(Self { url, host })
+    }
+
+    /// Its URL without user and password.
+    pub(super) fn origin(&self) -> String {
+        format!("{}://{}", self.url.scheme(), &self.url[url::Position::BeforeHost..url::Position::AfterPort])
+    }
+
+    /// The name by which a TLS handshake with the proxy is told from one with the server.
+    pub(super) fn tls_name(&self, server: &Host) -> Option<ServerName<'static>> {
+        let name = self.host.name();
+        (self.url.scheme() == "https" && name != server.name()).then(|| name.trim_matches(['[', ']']).to_owned().try_into().ok())?
+    }
+
+    /// A SOCKS proxy always looks the name up itself, as it does for kubectl.
+    pub(super) fn for_client(&self) -> reqwest::Result<reqwest::Proxy> {
+        let scheme = if self.url.scheme() == "socks5" { "socks5h" } else { self.url.scheme() };
+        reqwest::Proxy::all(format!("{scheme}://{}{}", &self.url[url::Position::BeforeUsername..url::Position::BeforeHost], self.host))
+    }
+}
+
+/// Which proxy leads to which host.
+pub struct Proxies {
+    http: Option<Result<Proxy, String>>,
+    https: Option<Result<Proxy, String>>,
+    exceptions: String,
+}
+
+impl fmt::Debug for Proxies {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Proxies").finish_non_exhaustive()
+    }
 }
 
 impl Proxies {
-    /// As `HTTPS_PROXY`, `HTTP_PROXY`, `ALL_PROXY` and `NO_PROXY` say.
+    /// As `HTTPS_PROXY`, `HTTP_PROXY`, `ALL_PROXY` and `NO_PROXY` say, or the same in lower case.
     pub fn from_environment() -> Self {
-        Self(Matcher::from_env())
+        Self::from_variables(|name| std::env::var(name).ok())
+    }
+
+    pub(super) fn from_variables(variable: impl Fn(&str) -> Option<String>) -> Self {
+        let value = |name: &str| [name, &name.to_lowercase()].into_iter().filter_map(&variable).find(|value| !value.trim().is_empty());
+        let proxy = |name| value(name).map(|text| Proxy::parse(text.trim()).map_err(|reason| format!("cannot use the proxy in {name}: {reason}")));
+        let [http, https] = ["HTTP_PROXY", "HTTPS_PROXY"].map(|name| proxy(name).or_else(|| proxy("ALL_PROXY")));
+        Self { http, https, exceptions: value("NO_PROXY").unwrap_or_default() }
     }
 
     /// The proxies that requests to a host would pass.
     pub fn before(&self, host: &Host) -> Vec<Host> {
-        ["https", "http"].into_iter().filter_map(|scheme| host_of(&self.find(scheme, host)?.url)).collect()
+        ["https", "http"].into_iter().filter_map(|scheme| Some(self.find(scheme, host)?.ok()?.host)).collect()
     }
 
-    fn find(&self, scheme: &str, host: &Host) -> Option<Proxy> {
+    fn find(&self, scheme: &str, host: &Host) -> Option<Result<Proxy, String>> {
+        let (proxy, port) = if scheme == "https" { (&self.https, 443) } else { (&self.http, 80) };
         let is_local = host.name() == "localhost" || host.address().is_some_and(|address| address.is_loopback() || address.is_unspecified());
-        intercept(&self.0, scheme, host).filter(|_| !is_local)
+        proxy.clone().filter(|_| !is_local && !self.is_exception(host.name(), host.port().unwrap_or(port)))
     }
 
-    /// The proxy of a request: its cluster's, which was approved with the cluster, or an approved one of the environment.
-    pub(super) fn approved(&self, request: &Checked, grants: &Grants) -> Result<Option<Proxy>, Error> {
-        let scheme = request.url.scheme();
-        if let Some(own) = request.route.cluster.as_ref().and_then(|cluster| cluster.proxy.as_ref()) {
-            return Ok(intercept(&Matcher::builder().all(own.as_str()).build(), scheme, &request.host));
+    /// The matcher knows domains, addresses and networks. Ports and `*.domain` are read as Go reads them.
+    fn is_exception(&self, name: &str, port: u16) -> bool {
+        let port = format!(":{port}");
+        let entries = self.exceptions.split([',', ' ']).map(|entry| match entry {
+            "*" => "*,0.0.0.0/0,::/0",
+            _ => entry.strip_suffix(&port).unwrap_or(entry).trim_matches(['*', '[', ']']),
+        });
+        let matcher = Matcher::builder().all("proxy.invalid").no(entries.collect::<Vec<_>>().join(",")).build();
+        format!("http://{}", name.replace('*', "any")).parse().is_ok_and(|uri| matcher.intercept(&uri).is_none())
+    }
+
+    /// The proxy before a host, which must be approved.
+    pub(super) fn approved(&self, scheme: &str, host: &Host, grants: &Grants) -> Result<Option<Proxy>, Error> {
+        match self.find(scheme, host).transpose().map_err(|reason| ErrorCode::Invalid.because(reason))? {
+            Some(proxy) if !grants.proxies.iter().any(|approved| approved.includes(&proxy.host)) => Err(ErrorCode::Denied.because(format!(
+                "the environment's proxy {} is not approved; run pravo init (if $allow lists proxies, add it there first), or add {} to NO_PROXY",
+                proxy.host,
+                host.name()
+            ))),
+            proxy => Ok(proxy),
         }
-        let Some(proxy) = self.find(scheme, &request.host) else { return Ok(None) };
-        let host = host_of(&proxy.url).filter(|_| matches!(proxy.url.scheme(), "http" | "https"));
-        let host = host.ok_or_else(|| ErrorCode::Invalid.because(format!("the environment's proxy {} is no HTTP proxy", proxy.url)))?;
-        if !grants.proxies.iter().any(|approved| approved.includes(&host)) {
-            let reason = format!("the environment's proxy {host} is not approved; run pravo init, or add {} to NO_PROXY", request.host.name());
-            return Err(ErrorCode::Denied.because(reason));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn found(variables: &[(&str, &str)], host: &str) -> Option<Result<String, String>> {
+        let proxies = Proxies::from_variables(|name| variables.iter().find(|(known, _)| *known == name).map(|(_, value)| (*value).to_owned()));
+        Some(proxies.find("https", &host.parse().unwrap())?.map(|proxy| proxy.host.to_string()))
+    }
+
+    #[test]
+    fn exceptions_are_read_as_other_tools_read_them() {
+        let is_direct = |exceptions, host| found(&[("https_proxy", "p:1"), ("no_proxy", exceptions)], host).is_none();
+        for exceptions in ["a.example", "x, .EXAMPLE", "*.example", "x example", "a.example:443", "*"] {
+            assert!(is_direct(exceptions, "a.example"), "{exceptions}");
         }
-        Ok(Some(proxy))
+        for exceptions in ["", "ample", "a.example:80", "b.a.example", "10.0.0.0/8"] {
+            assert!(!is_direct(exceptions, "a.example"), "{exceptions}");
+        }
+        for (exceptions, host) in [("10.0.0.0/8", "10.1.1.1"), ("*", "10.1.1.1"), ("[fc00::1]:1", "[fc00::1]:1"), ("", "localhost"), ("", "[::1]")] {
+            assert!(is_direct(exceptions, host), "{exceptions} {host}");
+        }
+    }
+
+    #[test]
+    fn a_proxy_that_cannot_be_used_is_not_passed_over() {
+        assert_eq!(found(&[("HTTPS_PROXY", ""), ("HTTP_PROXY", "x"), ("all_proxy", "socks5://me:a@b@p")], "a"), Some(Ok("p:1080".to_owned())));
+        for text in ["ftp://me:word@p", "http://me:word@p:x", "169.254.0.1:3128"] {
+            let error = found(&[("HTTPS_PROXY", text)], "a").unwrap().unwrap_err();
+            assert!(error.contains("HTTPS_PROXY") && !error.contains("word"), "{error}");
+        }
     }
 }

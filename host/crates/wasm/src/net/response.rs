@@ -31,6 +31,32 @@ impl Budget {
     }
 }
 
+/// What one attempt has taken of a budget. It is given back unless the guest gets the response.
+pub(super) struct Share<'b> {
+    budget: &'b Budget,
+    taken: u64,
+}
+
+impl<'b> Share<'b> {
+    pub(super) fn of(budget: &'b Budget) -> Self {
+        Self { budget, taken: 0 }
+    }
+
+    fn take(&mut self, bytes: u64) -> Result<(), Error> {
+        self.budget.take(bytes).map(|()| self.taken += bytes)
+    }
+
+    pub(super) fn keep(mut self) {
+        self.taken = 0;
+    }
+}
+
+impl Drop for Share<'_> {
+    fn drop(&mut self) {
+        self.budget.used.fetch_sub(self.taken, Ordering::Relaxed);
+    }
+}
+
 impl Response {
     pub(super) fn header(&self, name: &str) -> Option<&str> {
         self.headers.iter().find(|(found, _)| found == name).and_then(|(_, value)| str::from_utf8(value).ok())
@@ -51,7 +77,7 @@ fn mask(bytes: &mut [u8], hidden: &[String]) {
 }
 
 /// Status and headers.
-pub(super) fn head(response: &reqwest::Response, hidden: &[String], budget: &Budget) -> Result<Response, Error> {
+pub(super) fn head(response: &reqwest::Response, hidden: &[String], budget: &mut Share<'_>) -> Result<Response, Error> {
     let mut headers: Headers = response.headers().iter().map(|(name, value)| (name.to_string(), value.as_bytes().to_vec())).collect();
     policy::check_size(&headers)?;
     budget.take(policy::size(&headers))?;
@@ -62,7 +88,7 @@ pub(super) fn head(response: &reqwest::Response, hidden: &[String], budget: &Bud
 pub(super) async fn body(
     mut response: reqwest::Response,
     hidden: &[String],
-    budget: &Budget,
+    budget: &mut Share<'_>,
     mut sink: impl AsyncWrite + Unpin,
 ) -> Result<(), Error> {
     // The end of a chunk is held back, since a secret may go on in the next.

@@ -1,6 +1,5 @@
 //! A granted host with all that the operator bound to it.
 
-use std::path::Path;
 use std::sync::Arc;
 
 use pravo_model::capability::Host;
@@ -10,7 +9,7 @@ use url::Url;
 use super::credential::{Authenticator, Login};
 use super::error::Error;
 use super::kubeconfig::KubeContext;
-use super::secret;
+use super::secret::Sources;
 use super::tls::Trust;
 use crate::limits::Limits;
 
@@ -46,19 +45,14 @@ impl Route {
         url.path().strip_prefix(base).filter(|rest| rest.starts_with('/') && (base.is_empty() || !may_leave(rest)))
     }
 
-    pub(super) async fn trust(&self, root: &Path, limits: &Limits) -> Result<Trust, Error> {
+    pub(super) async fn trust(&self, sources: &Sources, limits: &Limits) -> Result<Trust, Error> {
         match (&self.cluster, &self.host.terms().authority) {
             (Some(cluster), _) => Ok(cluster.trust.clone()),
             (None, Some(source)) => {
-                let read = || async { secret::read(source, root, limits).await.map(Arc::from) };
+                let read = || async { sources.read(source, limits).await.map(Arc::from) };
                 Ok(Trust::SystemAnd(self.authority.get_or_try_init(read).await?.clone()))
             }
             (None, None) => Ok(Trust::System),
         }
     }
-}
-
-/// The name and the port that a URL leads to.
-pub(super) fn host_of(url: &Url) -> Option<Host> {
-    format!("{}:{}", url.host_str()?.trim_end_matches('.'), url.port_or_known_default()?).parse().ok().filter(|host: &Host| !host.is_wildcard())
 }

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
+use std::sync::OnceLock;
 
 use pravo_diag::reason;
 use pravo_model::capability::SecretSource;
@@ -14,19 +15,35 @@ use crate::limits::{Limit, Limits};
 /// Enough for a bundle of all public authorities.
 pub(super) const MAX_SECRET: u64 = 4 << 20;
 
-/// The text of a source, without the line end that editors and programs add.
-pub(super) async fn read(source: &SecretSource, root: &Path, limits: &Limits) -> Result<String, Error> {
-    let text = match source {
-        SecretSource::Env(name) => std::env::var(name.as_str()).map_err(|_| "it is not set".to_owned()),
-        SecretSource::File(path) => pravo_files::read_text(&locate(path, root), MAX_SECRET).map_err(|error| reason(&error)),
-        SecretSource::Command(words) => match words.split_first() {
-            Some((program, arguments)) => output(command(program, root).args(arguments).current_dir(root), limits).await,
-            None => Err("it names no program".to_owned()),
-        },
-    };
-    let text = text.and_then(|text| if text.trim().is_empty() { Err("it is empty".to_owned()) } else { Ok(text) });
-    let text = text.map_err(|reason| ErrorCode::Credential.because(format!("cannot get the credential from {source}: {reason}")))?;
-    Ok(text.trim_end_matches(['\r', '\n']).to_owned())
+/// Where files are read and commands run.
+pub(crate) struct Sources {
+    pub(super) root: PathBuf,
+    /// The root, unless this is set.
+    pub(crate) command_directory: OnceLock<PathBuf>,
+}
+
+impl Sources {
+    /// The text of a source, without the line end that editors and programs add.
+    pub(super) async fn read(&self, source: &SecretSource, limits: &Limits) -> Result<String, Error> {
+        let text = match source {
+            SecretSource::Env(name) => std::env::var(name.as_str()).map_err(|_| "it is not set".to_owned()),
+            SecretSource::File(path) => pravo_files::read_text(&locate(path, &self.root), MAX_SECRET).map_err(|error| reason(&error)),
+            SecretSource::Command(words) => match words.split_first() {
+                Some((program, arguments)) => output(self.command(program, &self.root).args(arguments), limits).await,
+                None => Err("it names no program".to_owned()),
+            },
+        };
+        let text = text.and_then(|text| if text.trim().is_empty() { Err("it is empty".to_owned()) } else { Ok(text) });
+        let text = text.map_err(|reason| ErrorCode::Credential.because(format!("cannot get the credential from {source}: {reason}")))?;
+        Ok(text.trim_end_matches(['\r', '\n']).to_owned())
+    }
+
+    /// A program on the `PATH` or, if its name has a slash, relative to a directory.
+    pub(super) fn command(&self, program: &str, directory: &Path) -> Command {
+        let mut command = Command::new(if program.contains('/') { locate(program, directory) } else { program.into() });
+        command.current_dir(self.command_directory.get().unwrap_or(&self.root)).stdin(Stdio::null());
+        command
+    }
 }
 
 /// A path as people write it: absolute, below `~/`, or relative to a directory.
@@ -35,15 +52,10 @@ pub(super) fn locate(path: &str, directory: &Path) -> PathBuf {
     std::path::absolute(&path).unwrap_or(path)
 }
 
-/// A program on the `PATH` or, if its name has a slash, relative to a directory.
-pub(super) fn command(program: &str, directory: &Path) -> Command {
-    Command::new(if program.contains('/') { locate(program, directory) } else { program.into() })
-}
-
 /// What a command prints. Its standard error stays the operator's: login helpers give their instructions there.
 pub(super) async fn output(command: &mut Command, limits: &Limits) -> Result<String, String> {
     let run = async {
-        let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).kill_on_drop(true).spawn()?;
+        let mut child = command.stdout(Stdio::piped()).kill_on_drop(true).spawn()?;
         let mut printed = Vec::new();
         if let Some(stdout) = child.stdout.take() {
             stdout.take(MAX_SECRET + 1).read_to_end(&mut printed).await?;

@@ -7,23 +7,16 @@ use std::time::{Duration, Instant, SystemTime};
 
 use sha2::{Digest, Sha256};
 
-use super::client::Connector;
-use super::credential::Proof;
 use super::error::{Error, ErrorCode};
 use super::policy::{self, Checked, Payload};
-use super::response::{self, Budget};
-use super::throttle::retry_after;
+use super::proof::Proof;
+use super::response::{self, Budget, Share};
+use super::retry::{self, Retries};
 use super::tls::{Probe, Trust};
 use crate::bindings::http::{Request, Response};
 use crate::files::Replacement;
 use crate::guest::{Call, Phase, Shared};
 use crate::limits::Limit;
-
-const MAX_ATTEMPTS: u32 = 4;
-const FIRST_BACKOFF: Duration = Duration::from_millis(200);
-
-/// The longest that one request waits between its attempts, in all.
-const PATIENCE: Duration = Duration::from_secs(60);
 
 /// The requests of one host call.
 pub(super) struct Sender<'a> {
@@ -44,6 +37,7 @@ impl<'a> Sender<'a> {
 
     /// Adds what was done to the guest's call.
     pub(super) fn account(self, call: &mut Call) {
+        call.waiting.note_io();
         (call.written, call.made, call.unanswered) = (self.written.used(), self.made.used(), self.unanswered.into_inner());
     }
 
@@ -54,9 +48,15 @@ impl<'a> Sender<'a> {
             let Some(cassette) = self.provider.egress.network.cassette.get() else { return self.attempts(&request, &shown).await };
             // A cassette holds the body, so it passes through memory.
             let file = self.destination(request.save_to.take()).await?;
-            let mut response = cassette.exchange(&request, self.attempts(&request, &shown)).await?;
+            let outcome = cassette.exchange(&request, self.attempts(&request, &shown)).await;
+            if cassette.is_playing() {
+                self.log(&shown, outcome.as_ref().ok(), outcome.as_ref().err(), Duration::ZERO);
+                self.unanswered.fetch_or(!request.is_read && retry::is_unanswered(&outcome), Ordering::Relaxed);
+            }
+            let mut response = outcome?;
             if let Some(file) = file.filter(|_| response.is_success()) {
                 let body = std::mem::take(&mut response.body);
+                self.written.take(body.len() as u64)?;
                 self.made.take(blocking(move || file.commit(&body)).await?)?;
             }
             Ok(response)
@@ -68,21 +68,13 @@ impl<'a> Sender<'a> {
         let shown = policy::describe("TLS", &url);
         let outcome = async {
             let request = self.check(Request::new("HEAD", url), &shown)?;
-            let mut connector = Connector::new(self.provider, &request, None).await?;
-            if request.url.scheme() != "https" || connector.proxy.as_ref().is_some_and(|proxy| proxy.url.scheme() == "https") {
-                return Err(ErrorCode::Invalid.because("certificates need an https URL, and no https proxy on the way"));
+            if request.url.scheme() != "https" {
+                return Err(ErrorCode::Invalid.because("certificates need an https URL"));
             }
-            if self.provider.egress.network.cassette.get().is_some() {
-                return Err(ErrorCode::Other.because("certificates cannot be recorded or played back"));
+            match self.provider.egress.network.cassette.get() {
+                Some(cassette) => cassette.certificates(&request, verify, self.handshake(&request, verify, &shown)).await,
+                None => self.handshake(&request, verify, &shown).await,
             }
-            if !verify {
-                connector.tls.trust = Trust::Anybody;
-            }
-            let probe = Arc::new(Probe::default());
-            let client = connector.client(Some(probe.clone()))?;
-            let ended = self.in_turn(&request, async { Ok(client.head(request.url.clone()).send().await?) }).await;
-            tracing::info!(target: "http", provider = %self.provider.name, "{shown}");
-            probe.chain().map_or_else(|| ended.map(|_| Vec::new()), Ok)
         };
         outcome.await.map_err(|error: Error| error.about(&shown))
     }
@@ -92,35 +84,60 @@ impl<'a> Sender<'a> {
         policy::check(self.provider, self.phase, request).inspect_err(log)
     }
 
-    async fn attempts(&self, request: &Checked, shown: &str) -> Result<Response, Error> {
-        let (mut attempt, mut patience) = (0, PATIENCE);
-        loop {
-            attempt += 1;
-            let proof = self.proof(request, None).await?;
-            let start = Instant::now();
-            let outcome = self.in_turn(request, self.exchange(request, &proof)).await;
-            let (status, error) = (outcome.as_ref().ok().map(|response| response.status), outcome.as_ref().err().map(|error| &error.message));
-            tracing::info!(target: "http", provider = %self.provider.name, status, error, time = %format_args!("{:.1?}", start.elapsed()), "{shown}");
-            self.unanswered.fetch_or(!request.is_read && is_unanswered(&outcome), Ordering::Relaxed);
-            if status == Some(401) && attempt < MAX_ATTEMPTS && self.proof(request, Some(&proof)).await? != proof {
-                continue;
-            }
-            let busy = outcome.as_ref().ok().filter(|response| matches!(response.status, 429 | 503));
-            let asked = busy.and_then(|response| retry_after(response.header("retry-after")?, SystemTime::now()));
-            if let Some(asked) = asked.filter(|asked| *asked <= PATIENCE) {
-                self.throttle(request).pause(asked);
-            }
-            let wait = asked.unwrap_or_else(|| (FIRST_BACKOFF * (1 << (attempt - 1))).mul_f32(0.5 + fastrand::f32()));
-            if attempt == MAX_ATTEMPTS || wait > patience || !may_repeat(request, &outcome) || !self.provider.sleep(wait).await {
-                return outcome;
-            }
-            patience -= wait;
+    async fn handshake(&self, request: &Checked, verify: bool, shown: &str) -> Result<Vec<Vec<u8>>, Error> {
+        let mut connector = request.connector(self.provider, None).await?;
+        if connector.proxy.as_ref().is_some_and(|proxy| proxy.url.scheme() == "https") && connector.tls.proxy.is_none() {
+            return Err(ErrorCode::Invalid.because("the certificates cannot be told from those of the https proxy, which has the same name"));
         }
+        if !verify {
+            connector.tls.trust = Trust::Anybody;
+        }
+        let probe = Arc::new(Probe::default());
+        let client = connector.client(Some(probe.clone()))?;
+        let (ended, time) =
+            self.in_turn(request, async { client.head(request.url.clone()).send().await.map_err(|error| connector.explain(error)) }).await;
+        let outcome = probe.chain().map_or_else(|| ended.map(|_| Vec::new()), Ok);
+        self.log(shown, None, outcome.as_ref().err(), time);
+        outcome
+    }
+
+    fn log(&self, shown: &str, response: Option<&Response>, error: Option<&Error>, time: Duration) {
+        let (status, error) = (response.map(|response| response.status), error.map(|error| &error.message));
+        tracing::info!(target: "http", provider = %self.provider.name, status, error, time = %format_args!("{time:.1?}"), "{shown}");
+    }
+
+    async fn attempts(&self, request: &Checked, shown: &str) -> Result<Response, Error> {
+        let mut retries = Retries::default();
+        loop {
+            let proof = self.proof(request, None).await.inspect_err(|error| self.log(shown, None, Some(error), Duration::ZERO))?;
+            let mut memory = Share::of(&self.memory);
+            let (outcome, time) = self.in_turn(request, self.exchange(request, &proof, &mut memory)).await;
+            self.log(shown, outcome.as_ref().ok(), outcome.as_ref().err(), time);
+            self.unanswered.fetch_or(!request.is_read && retry::is_unanswered(&outcome), Ordering::Relaxed);
+            if !self.await_retry(request, &proof, &outcome, &mut retries).await? {
+                return outcome.inspect(|_| memory.keep());
+            }
+        }
+    }
+
+    /// Waits for the next attempt; false if there is none.
+    async fn await_retry(&self, request: &Checked, proof: &Proof, outcome: &Result<Response, Error>, retries: &mut Retries) -> Result<bool, Error> {
+        if outcome.as_ref().is_ok_and(|response| response.status == 401) {
+            return Ok(retries.next(Some(Duration::ZERO)).is_some() && *self.proof(request, Some(proof)).await? != *proof);
+        }
+        let asked = outcome.as_ref().ok().and_then(retry::asked_wait);
+        if let Some(asked) = asked.filter(|asked| *asked <= retry::PATIENCE) {
+            self.throttle(request).pause(asked);
+        }
+        Ok(match retries.next(asked).filter(|_| retry::may_repeat(request, outcome)) {
+            Some(wait) => self.provider.sleep(wait).await,
+            None => false,
+        })
     }
 
     async fn proof(&self, request: &Checked, refused: Option<&Proof>) -> Result<Arc<Proof>, Error> {
         match &request.route.authenticator {
-            Some(authenticator) => authenticator.proof(refused, &self.provider.egress.network.root, &self.provider.limits).await,
+            Some(authenticator) => authenticator.proof(refused, &self.provider.egress.network.sources, &self.provider.limits).await,
             None => Ok(Arc::default()),
         }
     }
@@ -129,36 +146,56 @@ impl<'a> Sender<'a> {
         self.provider.egress.network.throttles.get(&request.host, self.provider.limits.size(Limit::Requests))
     }
 
-    /// Runs one attempt when the host's throttle lets it, within its time.
-    async fn in_turn<T>(&self, request: &Checked, attempt: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
+    /// Runs one attempt when the host's throttle lets it, within its time. Also tells how long it took.
+    async fn in_turn<T>(&self, request: &Checked, attempt: impl Future<Output = Result<T, Error>>) -> (Result<T, Error>, Duration) {
         let limits = &self.provider.limits;
         let rate = u32::try_from(limits.get(Limit::RequestRate)).unwrap_or(u32::MAX);
         let throttle = self.throttle(request);
         let _in_flight = tokio::select! {
             biased;
             permit = tokio::task::coop::unconstrained(throttle.enter(request.route.host.terms().rate.map_or(rate, |own| own.get().min(rate)))) => permit,
-            () = self.provider.stopped() => return Err(ErrorCode::Cancelled.because("interrupted before it was sent")),
+            () = self.provider.stopped() => return (Err(ErrorCode::Cancelled.because("interrupted before it was sent")), Duration::ZERO),
         };
         let most = limits.time(Limit::RequestTime);
         let own = request.timeout.filter(|own| *own < most);
-        tokio::time::timeout(own.unwrap_or(most), attempt).await.unwrap_or_else(|_| {
+        let start = Instant::now();
+        let outcome = tokio::time::timeout(own.unwrap_or(most), attempt).await.unwrap_or_else(|_| {
             let limit = own.map_or_else(|| limits.exceeded(Limit::RequestTime).to_string(), |own| format!("the provider waits {own:?}"));
             Err(ErrorCode::Timeout.because(format!("no complete response in time: {limit}")))
-        })
+        });
+        (outcome, start.elapsed())
     }
 
-    async fn exchange(&self, request: &Checked, proof: &Proof) -> Result<Response, Error> {
-        let client = self.provider.egress.network.clients.get(Connector::new(self.provider, request, proof.identity.clone()).await?)?;
+    async fn exchange(&self, request: &Checked, proof: &Proof, memory: &mut Share<'_>) -> Result<Response, Error> {
+        let connector = request.connector(self.provider, proof.identity.clone()).await?;
+        let client = self.provider.egress.network.clients.get(&connector)?;
         let file = self.destination(request.save_to.clone()).await?;
-        let incoming = client.execute(self.outgoing(request, proof).await?).await?;
-        let mut response = response::head(&incoming, &proof.hidden, &self.memory)?;
+        let mut outgoing = self.outgoing(request, proof).await?;
+        connector.announce(&mut outgoing);
+        let incoming = client.execute(outgoing).await.map_err(|error| connector.explain(error))?;
+        let outcome = self.receive(incoming, proof, file, memory).await;
+        // Whatever fails now, the server has acted and the guest does not learn how.
+        self.unanswered.fetch_or(!request.is_read && outcome.is_err(), Ordering::Relaxed);
+        outcome
+    }
+
+    async fn receive(
+        &self,
+        incoming: reqwest::Response,
+        proof: &Proof,
+        file: Option<Replacement>,
+        memory: &mut Share<'_>,
+    ) -> Result<Response, Error> {
+        let mut response = response::head(&incoming, &proof.hidden, memory)?;
         match file.filter(|_| response.is_success()) {
             Some(file) => {
-                response::body(incoming, &proof.hidden, &self.written, tokio::fs::File::from_std(file.writer()?)).await?;
+                let mut written = Share::of(&self.written);
+                response::body(incoming, &proof.hidden, &mut written, tokio::fs::File::from_std(file.writer()?)).await?;
                 self.made.take(1)?;
                 blocking(move || file.commit(&[])).await?;
+                written.keep();
             }
-            None => response::body(incoming, &proof.hidden, &self.memory, &mut response.body).await?,
+            None => response::body(incoming, &proof.hidden, memory, &mut response.body).await?,
         }
         Ok(response)
     }
@@ -208,25 +245,6 @@ impl Request {
     pub(super) fn new(method: &str, url: String) -> Self {
         Self { method: method.to_owned(), url, headers: Vec::new(), body: None, timeout_ms: None, retry: false, save_to: None, tls: None }
     }
-}
-
-/// Whether the server may have acted without saying so. A gateway answers 502 or 504 where it lost the answer itself.
-fn is_unanswered(outcome: &Result<Response, Error>) -> bool {
-    match outcome {
-        Ok(response) => matches!(response.status, 502 | 504),
-        Err(error) => matches!(error.code, ErrorCode::Lost | ErrorCode::Timeout | ErrorCode::Incomplete),
-    }
-}
-
-/// Whether another attempt can help and cannot harm: the server has not acted, or acting twice is as good as once.
-fn may_repeat(request: &Checked, outcome: &Result<Response, Error>) -> bool {
-    let is_idempotent = request.is_read || request.method.is_idempotent();
-    request.retry
-        && match outcome.as_ref().map(|response| response.status).map_err(|error| error.code) {
-            Ok(429) | Err(ErrorCode::Connect) => true,
-            Ok(500 | 502 | 503 | 504) | Err(ErrorCode::Lost | ErrorCode::Incomplete) => is_idempotent,
-            _ => false,
-        }
 }
 
 async fn blocking<T: Send + 'static, E: Into<Error>>(run: impl FnOnce() -> Result<T, E> + Send + 'static) -> Result<T, Error> {

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use pravo_model::capability::Host;
 use tokio::sync::{Semaphore, SemaphorePermit};
@@ -39,9 +39,11 @@ impl Throttle {
     /// Waits for a request's turn. It is in flight while the result is held.
     pub(super) async fn enter(&self, rate: u32) -> Option<SemaphorePermit<'_>> {
         let permit = self.in_flight.acquire().await.ok();
-        let wait = lock(&self.schedule).reserve(Instant::now(), rate);
-        if !wait.is_zero() {
+        let mut wait = lock(&self.schedule).reserve(Instant::now(), rate);
+        while !wait.is_zero() {
             tokio::time::sleep(wait).await;
+            // The host may have asked for a pause meanwhile.
+            wait = lock(&self.schedule).paused_until.saturating_duration_since(Instant::now());
         }
         permit
     }
@@ -72,12 +74,6 @@ impl Schedule {
     }
 }
 
-/// The wait that a `Retry-After` header asks for: seconds or a date.
-pub(super) fn retry_after(value: &str, now: SystemTime) -> Option<Duration> {
-    let date = || Some(httpdate::parse_http_date(value).ok()?.duration_since(now).unwrap_or_default());
-    value.trim().parse().ok().map(Duration::from_secs).or_else(date)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -90,11 +86,5 @@ mod tests {
         schedule.paused_until = now + Duration::from_secs(7);
         assert_eq!([(); 3].map(|()| schedule.reserve(now, 2).as_millis()), [7_000, 7_000, 7_500]);
         assert_eq!(schedule.reserve(now + Duration::from_secs(60), 2), Duration::ZERO);
-    }
-
-    #[test]
-    fn retry_after_is_seconds_or_a_date() {
-        let seconds = |value| retry_after(value, SystemTime::UNIX_EPOCH).map(|wait| wait.as_secs());
-        assert_eq!(["3", "Thu, 01 Jan 1970 00:00:09 GMT", "-1", "soon"].map(seconds), [Some(3), Some(9), None, None]);
     }
 }

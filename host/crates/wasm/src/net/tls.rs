@@ -30,6 +30,12 @@ pub(super) enum Trust {
     Anybody,
 }
 
+impl Trust {
+    pub(super) fn with_system(self) -> Self {
+        if let Self::Only(pem) = self { Self::SystemAnd(pem) } else { self }
+    }
+}
+
 /// A client certificate and its key; PEM.
 #[derive(Clone, PartialEq, Eq)]
 pub(super) struct Identity {
@@ -43,6 +49,8 @@ pub(super) struct Settings {
     pub(super) identity: Option<Identity>,
     /// The name that the certificate must have, where it is not the URL's.
     pub(super) server_name: Option<ServerName<'static>>,
+    /// A proxy that speaks TLS itself. A guest's settings never apply to it.
+    pub(super) proxy: Option<(ServerName<'static>, Trust)>,
 }
 
 /// Takes the server's chain, and ends the handshake once the server has proved that the chain is its own.
@@ -60,28 +68,21 @@ impl Probe {
 
 impl Settings {
     pub(super) fn config(&self, probe: Option<Arc<Probe>>) -> Result<ClientConfig, Error> {
-        let authorities = match &self.trust {
-            Trust::SystemAnd(pem) | Trust::Only(pem) => certificates(pem, "certificate authority")?,
-            Trust::System | Trust::Anybody => Vec::new(),
-        };
-        let mut roots = RootCertStore::empty();
-        roots.add_parsable_certificates(authorities.iter().cloned());
-        let verifier = Verifier { trust: self.trust.clone(), authorities, roots, server_name: self.server_name.clone(), probe };
+        let proxy = self.proxy.as_ref().map(|(name, trust)| Authorities::new(trust).map(|authorities| (name.clone(), authorities))).transpose()?;
+        let verifier = Verifier { server: Authorities::new(&self.trust)?, server_name: self.server_name.clone(), proxy, probe };
         let builder = ClientConfig::builder_with_provider(CRYPTO.clone()).with_safe_default_protocol_versions();
         let builder =
-            builder.map_err(|error| ErrorCode::Tls.because(explain(&error)))?.dangerous().with_custom_certificate_verifier(Arc::new(verifier));
-        let mut config = match &self.identity {
+            builder.map_err(|error| ErrorCode::Tls.because(error.to_string()))?.dangerous().with_custom_certificate_verifier(Arc::new(verifier));
+        Ok(match &self.identity {
             Some(identity) => builder.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(identity.certified()?))),
             None => builder.with_no_client_auth(),
-        };
-        config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
-        Ok(config)
+        })
     }
 }
 
 impl Identity {
     fn certified(&self) -> Result<CertifiedKey, Error> {
-        let key = PrivateKeyDer::from_pem_slice(self.key.as_bytes()).ok().and_then(|key| CRYPTO.key_provider.load_private_key(key).ok());
+        let key = PrivateKeyDer::from_pem_slice(&tidy(&self.key)).ok().and_then(|key| CRYPTO.key_provider.load_private_key(key).ok());
         let key = key.ok_or_else(|| ErrorCode::Invalid.because("the client's key is not an unencrypted RSA, ECDSA or Ed25519 key in PEM"))?;
         let certified = CertifiedKey::new(certificates(&self.certificate, "client certificate")?, key);
         // Other faults are for the server to judge: many take X.509 version 1, which rustls cannot parse.
@@ -92,34 +93,70 @@ impl Identity {
     }
 }
 
+/// PEM as it comes out of YAML, variables and joined files: indented, with `\n` for line ends, or without one between two blocks.
+fn tidy(pem: &str) -> Vec<u8> {
+    let pem = pem.replace("\\n", "\n").replace("-----BEGIN", "\n-----BEGIN");
+    pem.split(['\r', '\n']).map(str::trim).collect::<Vec<_>>().join("\n").into_bytes()
+}
+
 pub(super) fn certificates(pem: &str, what: &str) -> Result<Vec<CertificateDer<'static>>, Error> {
-    let found = CertificateDer::pem_slice_iter(pem.as_bytes()).collect::<Result<Vec<_>, _>>().ok().filter(|found| !found.is_empty());
+    let found = CertificateDer::pem_slice_iter(&tidy(pem)).collect::<Result<Vec<_>, _>>().ok().filter(|found| !found.is_empty());
     found.ok_or_else(|| ErrorCode::Invalid.because(format!("the {what} is not a certificate in PEM")))
 }
 
-pub(super) fn explain(error: &rustls::Error) -> String {
-    match error {
-        rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer | CertificateError::BadSignature) => {
-            "certificate signed by unknown authority; check the authority of the grant or the kubeconfig".to_owned()
+/// A [`Trust`], parsed.
+#[derive(Debug)]
+struct Authorities {
+    trust: Trust,
+    certificates: Vec<CertificateDer<'static>>,
+    roots: RootCertStore,
+}
+
+impl Authorities {
+    fn new(trust: &Trust) -> Result<Self, Error> {
+        let certificates = match trust {
+            Trust::SystemAnd(pem) | Trust::Only(pem) => certificates(pem, "certificate authority")?,
+            Trust::System | Trust::Anybody => Vec::new(),
+        };
+        let mut roots = RootCertStore::empty();
+        roots.add_parsable_certificates(certificates.iter().cloned());
+        Ok(Self { trust: trust.clone(), certificates, roots })
+    }
+
+    fn verify(
+        &self,
+        leaf: &CertificateDer<'_>,
+        chain: &[CertificateDer<'_>],
+        name: &ServerName<'_>,
+        now: UnixTime,
+    ) -> Result<ServerCertVerified, rustls::Error> {
+        if self.trust == Trust::Anybody {
+            return Ok(ServerCertVerified::assertion());
         }
-        rustls::Error::InvalidCertificate(CertificateError::ExpiredContext { .. } | CertificateError::NotValidYetContext { .. }) => {
-            "the server's certificate has expired or is not yet valid".to_owned()
+        let parsed = ParsedCertificate::try_from(leaf)?;
+        let signed_by = |roots| verify_server_cert_signed_by_trust_anchor(&parsed, roots, chain, now, CRYPTO.signature_verification_algorithms.all);
+        match signed_by(&self.roots) {
+            // The server presents the very certificate that is trusted. webpki checks its dates, then objects that it is marked as an authority.
+            Err(rustls::Error::InvalidCertificate(CertificateError::Other(_))) if self.certificates.iter().any(|own| own == leaf) => {}
+            Err(rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer | CertificateError::BadSignature))
+                if !matches!(self.trust, Trust::Only(_)) =>
+            {
+                signed_by(&SYSTEM_ROOTS)?
+            }
+            Err(rustls::Error::InvalidCertificate(CertificateError::Other(_))) if chain.is_empty() => {
+                return Err(CertificateError::UnknownIssuer.into());
+            }
+            outcome => outcome?,
         }
-        rustls::Error::InvalidCertificate(reason @ CertificateError::NotValidForNameContext { expected: ServerName::IpAddress(_), .. }) => {
-            format!("the server's certificate does not fit, it doesn't contain any IP SANs for this address: {reason}")
-        }
-        rustls::Error::AlertReceived(rustls::AlertDescription::CertificateRequired) => "the server says: client certificate required".to_owned(),
-        rustls::Error::InvalidCertificate(reason) => format!("the server's certificate does not fit: {reason}"),
-        rustls::Error::InvalidMessage(_) => "the server does not speak TLS on this port: its answer does not look like a TLS handshake".to_owned(),
-        other => format!("the TLS handshake failed: {other}"),
+        verify_server_name(&parsed, name)?;
+        Ok(ServerCertVerified::assertion())
     }
 }
 
 #[derive(Debug)]
 struct Verifier {
-    trust: Trust,
-    authorities: Vec<CertificateDer<'static>>,
-    roots: RootCertStore,
+    server: Authorities,
+    proxy: Option<(ServerName<'static>, Authorities)>,
     server_name: Option<ServerName<'static>>,
     probe: Option<Arc<Probe>>,
 }
@@ -128,7 +165,7 @@ type Signed = Result<HandshakeSignatureValid, rustls::Error>;
 
 impl Verifier {
     fn proved(&self, valid: HandshakeSignatureValid) -> Signed {
-        let Some(probe) = &self.probe else { return Ok(valid) };
+        let Some(probe) = self.probe.as_ref().filter(|probe| probe.presented.get().is_some()) else { return Ok(valid) };
         probe.proved.get_or_init(|| ());
         Err(CertificateError::ApplicationVerificationFailure.into())
     }
@@ -143,22 +180,13 @@ impl ServerCertVerifier for Verifier {
         _ocsp: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, rustls::Error> {
+        if let Some((_, authorities)) = self.proxy.as_ref().filter(|(proxy, _)| proxy == name) {
+            return authorities.verify(leaf, chain, name, now);
+        }
         if let Some(probe) = &self.probe {
             probe.presented.get_or_init(|| std::iter::once(leaf).chain(chain).map(|certificate| certificate.to_vec()).collect());
         }
-        if self.trust == Trust::Anybody {
-            return Ok(ServerCertVerified::assertion());
-        }
-        let parsed = ParsedCertificate::try_from(leaf)?;
-        let signed_by = |roots| verify_server_cert_signed_by_trust_anchor(&parsed, roots, chain, now, CRYPTO.signature_verification_algorithms.all);
-        match signed_by(&self.roots) {
-            // The server presents the very certificate that is trusted. webpki checks its dates, then objects that it is marked as an authority.
-            Err(rustls::Error::InvalidCertificate(CertificateError::Other(_))) if self.authorities.iter().any(|own| own == leaf) => {}
-            Err(_) if !matches!(self.trust, Trust::Only(_)) => signed_by(&SYSTEM_ROOTS)?,
-            outcome => outcome?,
-        }
-        verify_server_name(&parsed, self.server_name.as_ref().unwrap_or(name))?;
-        Ok(ServerCertVerified::assertion())
+        self.server.verify(leaf, chain, self.server_name.as_ref().unwrap_or(name), now)
     }
 
     fn verify_tls12_signature(&self, message: &[u8], leaf: &CertificateDer<'_>, signature: &DigitallySignedStruct) -> Signed {

@@ -51,7 +51,7 @@ async fn only_apply_writes() {
 
 #[tokio::test]
 async fn a_create_without_an_answer_is_not_taken_for_undone() {
-    let server = Server::plain(&[Answer::status(400), Answer::Cut("")]).await;
+    let server = Server::plain(&[Answer::status(400), Answer::Cut(""), Answer::Endless]).await;
     // No object, and one diagnostic that is an error.
     let failing = "(drop (call $send)) (i32.store (i32.const 6100) (i32.const 1)) (i32.store (i32.const 6020) (i32.const 6100))
         (i32.store (i32.const 6024) (i32.const 1)) (i32.const 6000)";
@@ -59,7 +59,9 @@ async fn a_create_without_an_answer_is_not_taken_for_undone() {
     let provider = Bench::new(Limits::default()).provider(&guest, &format!(r#"{{"net":[{}]}}"#, server.grant()));
     provider.configure(&empty()).await.unwrap();
     apply(&provider).await.unwrap();
-    assert_eq!(apply(&provider).await.unwrap_err().kind, FailureKind::TimedOut);
+    for _ in 0..2 {
+        assert_eq!(apply(&provider).await.unwrap_err().kind, FailureKind::TimedOut);
+    }
 }
 
 #[test]
@@ -85,33 +87,19 @@ async fn a_type_sets_the_time_of_its_apply_and_an_interrupt_ends_a_wait() {
 }
 
 #[tokio::test]
-async fn waiting_for_a_standing_clock_names_the_grant() {
+async fn without_the_clock_a_sleep_reaches_its_deadline_and_a_spin_is_refused() {
     let clock = "wasi:clocks/monotonic-clock@0.2.6";
-    let guest = guest()
-        .world("package wasi:clocks@0.2.6 { interface monotonic-clock { now: func() -> u64; } }", clock)
-        .import(clock, "now", "$now (result i64)")
-        .call("(loop (br_if 0 (i64.eqz (call $now)))) (unreachable)");
-    let failure = call(&Bench::new(Limits::default().with(Limit::CpuTime, 100)).provider(&guest, "{}")).await.unwrap_err();
-    assert!(failure.kind == FailureKind::Limit && failure.message.contains("$allow: clock: true"), "{failure}");
-}
-
-/// Prints what the sandbox adds to a request: `cargo test --release -p pravo-wasm overhead -- --ignored --nocapture`.
-#[tokio::test]
-#[ignore = "a measurement"]
-async fn overhead_of_a_request() {
-    const ROUNDS: u32 = 5_000;
-    let server = Server::plain(&[Answer::new(200, "", &[b'x'; 1_024])]).await;
-    let (url, grants) = (server.url("/"), format!(r#"{{"net":[{}]}}"#, server.grant()));
-    let provider = Bench::new(Limits::default().with(Limit::RequestRate, u64::MAX)).provider(&sending("GET", &url).call("(call $send)"), &grants);
-    let client = reqwest::Client::builder().no_proxy().build().unwrap();
-    let start = std::time::Instant::now();
-    for _ in 0..ROUNDS {
-        client.get(&url).send().await.unwrap().bytes().await.unwrap();
-    }
-    let direct = start.elapsed();
-    for _ in 0..ROUNDS {
-        call(&provider).await.unwrap();
-    }
-    println!("GET of 1 KiB on loopback: {:?} from the host, {:?} from a component", direct / ROUNDS, (start.elapsed() - direct) / ROUNDS);
-    assert_eq!(server.requests().len(), 2 * ROUNDS as usize);
+    let waiting = |pause: &str| {
+        let guest = guest()
+            .world("package wasi:clocks@0.2.6 { interface monotonic-clock { now: func() -> u64; } }", clock)
+            .import(clock, "now", "$now (result i64)")
+            .import("pravo:provider/wait@0.2.0", "sleep", "$sleep (param i64) (result i32)")
+            .call(&format!("(loop {pause} (br_if 0 (i64.lt_u (call $now) (i64.const 5000000)))) (i32.const {ZEROS})"));
+        Bench::new(Limits::default()).provider(&guest, "{}")
+    };
+    call(&waiting("(drop (call $sleep (i64.const 1)))")).await.unwrap();
+    assert_eq!(
+        call(&waiting("")).await.unwrap_err().message,
+        "the provider test/guest failed to call f: it keeps waiting for the clock, which it was not granted; allow it with $allow: clock: true"
+    );
 }

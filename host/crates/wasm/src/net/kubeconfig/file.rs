@@ -1,6 +1,6 @@
 //! The kubeconfig format, and how several files are merged.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
@@ -22,10 +22,10 @@ struct Document {
     users: Option<Vec<Named<User>>>,
 }
 
-#[derive(Deserialize)]
+#[derive(Clone, Deserialize)]
 struct Named<T> {
     name: String,
-    #[serde(alias = "cluster", alias = "context", alias = "user")]
+    #[serde(alias = "cluster", alias = "context", alias = "user", alias = "extension")]
     entry: Option<T>,
 }
 
@@ -45,6 +45,14 @@ pub(super) struct Server {
     pub(super) certificate_authority: Option<String>,
     pub(super) certificate_authority_data: Option<String>,
     pub(super) proxy_url: Option<String>,
+    extensions: Option<Vec<Named<serde_json::Value>>>,
+}
+
+impl Server {
+    /// What the cluster tells exec plugins.
+    pub(super) fn exec_config(&self) -> Option<serde_json::Value> {
+        self.extensions.iter().flatten().find(|extension| extension.name == "client.authentication.k8s.io/exec")?.entry.clone()
+    }
 }
 
 #[derive(Clone, Default, PartialEq, Deserialize)]
@@ -77,6 +85,7 @@ pub(super) struct Exec {
     pub(super) env: Option<Vec<Variable>>,
     pub(super) install_hint: Option<String>,
     pub(super) provide_cluster_info: Option<bool>,
+    pub(super) interactive_mode: Option<String>,
 }
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
@@ -133,26 +142,44 @@ impl Kubeconfig {
             };
             let (merged, directory) = (merged.get_or_insert_default(), path.parent().unwrap_or(path));
             merged.current_context = set(&merged.current_context).map(str::to_owned).or(document.current_context);
-            add(&mut merged.clusters, document.clusters, directory);
-            add(&mut merged.contexts, document.contexts, directory);
-            add(&mut merged.users, document.users, directory);
+            add(&mut merged.clusters, document.clusters, directory).map_err(invalid)?;
+            add(&mut merged.contexts, document.contexts, directory).map_err(invalid)?;
+            add(&mut merged.users, document.users, directory).map_err(invalid)?;
         }
         Ok(merged)
     }
 }
 
 fn parse(text: &str) -> Result<Document, String> {
-    // The parser's own message would quote the file, tokens included.
-    serde_saphyr::from_str::<Option<Document>>(text).map(Option::unwrap_or_default).map_err(|error| {
-        let place = error.location().map(|at| format!("line {}, column {}: ", at.line(), at.column())).unwrap_or_default();
-        format!("{place}this is not valid YAML, or not what a kubeconfig has at this place")
-    })
+    let mut documents = serde_saphyr::from_multiple::<Document>(text).map_err(|error| explain(&error, text))?;
+    if documents.len() > 1 {
+        return Err("it has several YAML documents; to merge kubeconfigs, list their files in KUBECONFIG".to_owned());
+    }
+    Ok(documents.pop().unwrap_or_default())
 }
 
-fn add<T: Default>(entries: &mut Entries<T>, found: Option<Vec<Named<T>>>, directory: &Path) {
+/// The parser's own message would quote the file, tokens included.
+fn explain(error: &serde_saphyr::Error, text: &str) -> String {
+    let line = error.location().and_then(|at| text.lines().nth(usize::try_from(at.line()).ok()?.checked_sub(1)?)).unwrap_or_default();
+    let cause = match error.without_snippet() {
+        serde_saphyr::Error::DuplicateMappingKey { .. } => "this key is there twice; to merge kubeconfigs, list their files in KUBECONFIG",
+        _ if line.trim_start_matches(' ').starts_with('\t') => "YAML is indented with spaces, and this line has a tab",
+        _ if line.contains('\u{a0}') => "this line has a no-break space",
+        _ if line.starts_with("```") => "a fence of Markdown is no part of the file",
+        _ => "this is not valid YAML, or not what a kubeconfig has at this place",
+    };
+    error.location().map(|at| format!("line {}, column {}: ", at.line(), at.column())).unwrap_or_default() + cause
+}
+
+fn add<T: Default>(entries: &mut Entries<T>, found: Option<Vec<Named<T>>>, directory: &Path) -> Result<(), String> {
+    let mut names = BTreeSet::new();
     for Named { name, entry } in found.into_iter().flatten() {
+        if !names.insert(name.clone()) {
+            return Err(format!("two entries of one list have the name {name:?}"));
+        }
         entries.entry(name).or_insert_with(|| Located { entry: entry.unwrap_or_default(), directory: directory.to_owned() });
     }
+    Ok(())
 }
 
 pub(super) fn find<'e, T>(entries: &'e Entries<T>, what: &str, name: &str) -> Result<&'e Located<T>, String> {

@@ -1,17 +1,24 @@
 //! The credentials of a kubeconfig's user, and the protocol of exec plugins (`client.authentication.k8s.io`).
 
+use std::io::IsTerminal;
+use std::process::Stdio;
+use std::time::{Duration, SystemTime};
+
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use serde::Deserialize;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::KubeContext;
 use super::file::{Exec, User, set};
 use crate::limits::Limits;
-use crate::net::credential::Proof;
 use crate::net::error::{Error, ErrorCode};
-use crate::net::secret;
+use crate::net::proof::Proof;
+use crate::net::secret::{self, Sources};
 use crate::net::tls::{Identity, Trust};
+
+/// A token file is read again after this time, since the kubelet replaces the tokens of service accounts.
+const TOKEN_FILE_AGE: Duration = Duration::from_secs(60);
 
 #[derive(Deserialize)]
 struct ExecCredential {
@@ -34,15 +41,18 @@ impl Secrets {
 }
 
 impl KubeContext {
-    pub(in crate::net) async fn login(&self, limits: &Limits) -> Result<Proof, Error> {
+    pub(in crate::net) async fn login(&self, sources: &Sources, limits: &Limits) -> Result<Proof, Error> {
         let failed = |reason: String| ErrorCode::Credential.because(format!("cannot get the kubeconfig's credential: {reason}"));
         let user = &self.user.entry;
         let mut secrets = self.written_secrets().map_err(failed)?;
-        if let Some(exec) = user.exec.as_ref().filter(|_| secrets.is_empty()) {
-            secrets = self.run(exec, limits).await.map_err(|reason| failed(format!("the exec plugin {:?}: {reason}", exec.command)))?;
+        if let Some(exec) = user.exec.as_ref().filter(|_| secrets.is_empty() && set(&user.username).is_none()) {
+            secrets = self.run(exec, sources, limits).await.map_err(|reason| failed(format!("the exec plugin {:?}: {reason}", exec.command)))?;
         }
         let mut proof = Proof::default();
         proof.expire_at(secrets.expiration_timestamp.as_deref());
+        if set(&user.token_file).is_some() {
+            proof.renew_at = Some(SystemTime::now() + TOKEN_FILE_AGE);
+        }
         match (set(&secrets.token), set(&user.username)) {
             (Some(token), _) => proof.bearer(token)?,
             (None, Some(name)) => proof.basic(name, set(&user.password).unwrap_or_default())?,
@@ -58,26 +68,46 @@ impl KubeContext {
 
     fn written_secrets(&self) -> Result<Secrets, String> {
         let user = &self.user.entry;
+        let read = |path| {
+            Some(self.user.read("tokenFile", path)?).filter(|text| !text.trim().is_empty()).ok_or_else(|| format!("tokenFile {path:?} is empty"))
+        };
         Ok(Secrets {
-            token: set(&user.token_file).map(|path| self.user.read("tokenFile", path)).transpose()?.or_else(|| user.token.clone()),
+            // The file wins as long as it can be read.
+            token: match (set(&user.token_file).map(read), set(&user.token)) {
+                (None | Some(Err(_)), Some(token)) => Some(token.to_owned()),
+                (from_file, _) => from_file.transpose()?,
+            },
             client_certificate_data: self.user.pem("client-certificate", &user.client_certificate_data, &user.client_certificate)?,
             client_key_data: self.user.pem("client-key", &user.client_key_data, &user.client_key)?,
             expiration_timestamp: None,
         })
     }
 
-    async fn run(&self, exec: &Exec, limits: &Limits) -> Result<Secrets, String> {
-        let cluster = exec.provide_cluster_info.unwrap_or(false).then(|| {
-            json!({
-                "server": self.cluster.server,
-                "certificate-authority-data": if let Trust::Only(pem) = &self.trust { Some(BASE64_STANDARD.encode(&**pem)) } else { None },
-                "insecure-skip-tls-verify": self.trust == Trust::Anybody,
-                "tls-server-name": self.server_name.as_ref().map(|name| name.to_str()),
-                "proxy-url": self.proxy.as_ref().map(url::Url::as_str),
-            })
-        });
-        let info = json!({"apiVersion": exec.api_version, "kind": "ExecCredential", "spec": {"interactive": false, "cluster": cluster}});
-        let mut command = secret::command(&exec.command, &self.user.directory);
+    /// What a plugin with `provideClusterInfo` is told.
+    fn cluster_info(&self) -> Value {
+        let fields = [
+            ("server", Some(json!(self.cluster.server))),
+            ("tls-server-name", self.server_name.as_ref().map(|name| json!(name.to_str()))),
+            ("insecure-skip-tls-verify", (self.trust == Trust::Anybody).then_some(json!(true))),
+            ("certificate-authority-data", if let Trust::Only(pem) = &self.trust { Some(json!(BASE64_STANDARD.encode(&**pem))) } else { None }),
+            ("proxy-url", self.proxy.as_ref().map(|proxy| json!(proxy.url.as_str()))),
+            ("config", Some(json!(self.exec_config))),
+        ];
+        fields.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
+    }
+
+    async fn run(&self, exec: &Exec, sources: &Sources, limits: &Limits) -> Result<Secrets, String> {
+        let interactive = match (set(&exec.interactive_mode), std::io::stdin().is_terminal()) {
+            (Some("Always"), false) => return Err("it has interactiveMode: Always, and the standard input is no terminal".to_owned()),
+            (mode, is_terminal) => is_terminal && mode != Some("Never"),
+        };
+        let cluster = (exec.provide_cluster_info == Some(true)).then(|| ("cluster", self.cluster_info()));
+        let spec: Value = cluster.into_iter().chain([("interactive", json!(interactive))]).collect();
+        let info = json!({"kind": "ExecCredential", "apiVersion": exec.api_version, "spec": spec});
+        let mut command = sources.command(&exec.command, &self.user.directory);
+        if interactive {
+            command.stdin(Stdio::inherit());
+        }
         command.args(exec.args.iter().flatten()).envs(exec.env.iter().flatten().map(|variable| (&variable.name, &variable.value)));
         let printed = secret::output(command.env("KUBERNETES_EXEC_INFO", info.to_string()), limits).await;
         let printed = printed.map_err(|reason| set(&exec.install_hint).into_iter().fold(reason, |reason, hint| format!("{reason}; {hint}")))?;

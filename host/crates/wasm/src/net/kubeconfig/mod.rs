@@ -10,7 +10,8 @@ use rustls::pki_types::ServerName;
 use sha2::{Digest, Sha256};
 use url::Url;
 
-use super::route::host_of;
+use super::address::host_of;
+use super::proxy::Proxy;
 use super::secret::locate;
 use super::tls::{self, Trust};
 use file::{Exec, Kubeconfig, Located, Server, User, find, set};
@@ -47,13 +48,15 @@ pub enum KubeconfigError {
 #[derive(Clone, PartialEq)]
 pub struct KubeContext {
     cluster: Cluster,
+    files: Vec<PathBuf>,
     user: Located<User>,
+    exec_config: Option<serde_json::Value>,
     pub(super) server: Url,
     pub(super) host: Host,
     pub(super) namespace: Option<String>,
     pub(super) trust: Trust,
     pub(super) server_name: Option<ServerName<'static>>,
-    pub(super) proxy: Option<Url>,
+    pub(super) proxy: Option<Proxy>,
 }
 
 impl KubeContext {
@@ -64,7 +67,7 @@ impl KubeContext {
     pub fn load(selector: &ClusterSelector, root: &Path) -> Result<Self, KubeconfigError> {
         let paths: Vec<PathBuf> = match (set(&selector.kubeconfig), std::env::var_os("KUBECONFIG").filter(|list| !list.is_empty())) {
             (Some(path), _) => vec![locate(path, root)],
-            (None, Some(list)) => std::env::split_paths(&list).collect(),
+            (None, Some(list)) => std::env::split_paths(&list).filter(|path| !path.as_os_str().is_empty()).collect(),
             (None, None) => vec![locate("~/.kube/config", root)],
         };
         Self::read(selector, &paths)
@@ -73,10 +76,10 @@ impl KubeContext {
     pub(super) fn read(selector: &ClusterSelector, paths: &[PathBuf]) -> Result<Self, KubeconfigError> {
         let path = paths.iter().map(|path| path.display().to_string()).collect::<Vec<_>>().join(", ");
         let kubeconfig = Kubeconfig::read(paths)?.ok_or_else(|| KubeconfigError::Missing(path.clone()))?;
-        Self::select(&kubeconfig, selector).map_err(|reason| KubeconfigError::Invalid { path, reason })
+        Self::select(&kubeconfig, selector, paths).map_err(|reason| KubeconfigError::Invalid { path, reason })
     }
 
-    fn select(kubeconfig: &Kubeconfig, selector: &ClusterSelector) -> Result<Self, String> {
+    fn select(kubeconfig: &Kubeconfig, selector: &ClusterSelector, files: &[PathBuf]) -> Result<Self, String> {
         let name = set(&selector.context).or(set(&kubeconfig.current_context));
         let name = name.ok_or("it has no current context; name one with context: \"…\" on the provider")?;
         let context = &find(&kubeconfig.contexts, "context", name)?.entry;
@@ -85,24 +88,55 @@ impl KubeContext {
         if user.entry.auth_provider.is_some() {
             return Err(format!("the user of the context {name:?} has an auth-provider, which is deprecated and not supported; use an exec plugin"));
         }
-        let (server, host) = address("server", set(&located.entry.server).unwrap_or_default())?;
-        let proxy = set(&located.entry.proxy_url).map(|text| address("proxy-url", text)).transpose()?.map(|(url, _)| url);
+        let (server, host) = server_url(set(&located.entry.server).unwrap_or_default())?;
+        let proxy = set(&located.entry.proxy_url).map(Proxy::parse).transpose().map_err(|reason| format!("proxy-url: {reason}"))?;
+        let exec_config =
+            located.entry.exec_config().filter(|_| user.entry.exec.as_ref().is_some_and(|exec| exec.provide_cluster_info == Some(true)));
         let (trust, authority) = trust(located)?;
         let server_name = set(&located.entry.tls_server_name);
         let cluster = Cluster {
             selector: selector.clone(),
             server: format!("{}{}", server.origin().ascii_serialization(), server.path().trim_end_matches('/')),
             authority: server_name.into_iter().fold(authority, |authority, name| format!("{authority} for {name}")),
-            proxy: proxy.as_ref().map(|url| url.origin().ascii_serialization()),
-            exec: user.entry.exec.as_ref().map(pinned_exec),
+            proxy: proxy.as_ref().map(Proxy::origin),
+            exec: user.entry.exec.as_ref().map(|exec| pinned_exec(exec, exec_config.as_ref())),
         };
         let server_name = server_name.map(|name| ServerName::try_from(name.to_owned())).transpose().map_err(|_| "tls-server-name is no host name")?;
-        Ok(Self { cluster, user, server, host, namespace: set(&context.namespace).map(str::to_owned), trust, server_name, proxy })
+        Ok(Self {
+            cluster,
+            files: files.to_vec(),
+            user,
+            exec_config,
+            server,
+            host,
+            namespace: set(&context.namespace).map(str::to_owned),
+            trust,
+            server_name,
+            proxy,
+        })
     }
 
     /// What is approved and pinned of it.
     pub fn cluster(&self) -> &Cluster {
         &self.cluster
+    }
+
+    /// The context's namespace.
+    pub fn namespace(&self) -> Option<&str> {
+        self.namespace.as_deref()
+    }
+
+    /// The kubeconfig's own files, and those with its user's secrets.
+    pub(super) fn secret_files(&self) -> impl Iterator<Item = PathBuf> {
+        let named = [&self.user.entry.token_file, &self.user.entry.client_key].into_iter().filter_map(set);
+        named.map(|path| self.user.directory.join(path)).chain(self.files.iter().cloned()).filter_map(|path| std::path::absolute(path).ok())
+    }
+
+    /// The exec plugin's command, its arguments and the values of its variables, with the directory at which the command's path starts.
+    pub(super) fn plugin(&self) -> Option<(Vec<String>, &Path)> {
+        let exec = self.user.entry.exec.as_ref()?;
+        let values = exec.env.iter().flatten().map(|variable| &variable.value);
+        Some(([&exec.command].into_iter().chain(exec.args.iter().flatten()).chain(values).cloned().collect(), &self.user.directory))
     }
 
     /// The server, unless the kubeconfig names a proxy of its own for it.
@@ -149,11 +183,11 @@ impl KubeContext {
     }
 }
 
-fn address(field: &str, text: &str) -> Result<(Url, Host), String> {
+fn server_url(text: &str) -> Result<(Url, Host), &'static str> {
     let url = if text.contains("://") { Url::parse(text) } else { Url::parse(&format!("https://{text}")) };
     let url = url.ok().filter(|url| matches!(url.scheme(), "http" | "https"));
     let host = url.as_ref().and_then(host_of);
-    url.zip(host).ok_or_else(|| format!("the cluster's {field} is not an http or https URL"))
+    url.zip(host).ok_or("the cluster's server is not an http or https URL")
 }
 
 /// Whom a cluster trusts, and how that is pinned.
@@ -171,7 +205,7 @@ fn trust(cluster: &Located<Server>) -> Result<(Trust, String), String> {
     }
 }
 
-fn pinned_exec(exec: &Exec) -> String {
+fn pinned_exec(exec: &Exec, config: Option<&serde_json::Value>) -> String {
     let rest = serde_json::json!([exec.args.as_deref().unwrap_or_default(), exec.env.as_deref().unwrap_or_default()]);
-    format!("{} sha256:{:x}", exec.command, Sha256::digest(rest.to_string()))
+    format!("{} sha256:{:x}", exec.command, Sha256::digest(rest.to_string() + &config.map(ToString::to_string).unwrap_or_default()))
 }

@@ -120,3 +120,22 @@ async fn certificates_are_fetched_without_a_request() {
     assert_fails(fetch(Client::new(json!({})), false).await, ErrorCode::Denied, "$allow");
     assert!(server.requests().is_empty());
 }
+
+#[tokio::test]
+async fn a_secret_is_masked_without_its_scheme_and_when_it_is_escaped() {
+    let own = certified("127.0.0.1");
+    let server = Server::tls(&own, None, &[Answer::new(401, "", br"correct/horse+ correct\/horse+ correct%2Fhorse%2B")]).await;
+    let client = client(&server, &own, json!({"header": {"name": "Authorization", "value": {"file": "secret"}}}));
+    client.write("secret", "Token correct/horse+ \n");
+    assert!(client.plan(server.get()).await.unwrap().body.iter().all(|byte| b"* ".contains(byte)));
+}
+
+#[test]
+fn pem_is_read_as_people_paste_it() {
+    let pem = certified("a").cert.pem();
+    let read = |text: &str| crate::net::tls::certificates(&text.repeat(2), "test").unwrap();
+    let line_ends = ["\r\n", "\r", "\n    ", " \n", "\\n"].map(|end| pem.replace('\n', end));
+    for text in line_ends.into_iter().chain([pem.trim().to_owned(), format!("\u{feff}{pem}"), format!("subject=a\n{pem}")]) {
+        assert_eq!(read(&text), read(&pem), "{text:?}");
+    }
+}

@@ -1,3 +1,4 @@
+use base64::prelude::{BASE64_STANDARD, Engine};
 use pravo_model::capability::ClusterSelector;
 
 use super::server::certified;
@@ -38,6 +39,11 @@ impl Client {
         let context = KubeContext::load(&selector(), self.root.path()).unwrap();
         self.shared.grants.clusters.insert(context.cluster().clone());
         context
+    }
+
+    fn connect(&mut self, text: &str) {
+        self.approve(text);
+        self.select(text).unwrap();
     }
 
     fn select(&self, text: impl AsRef<[u8]>) -> Result<(), String> {
@@ -91,6 +97,7 @@ fn a_change_of_what_is_pinned_asks_again() {
         let error = client.select(text.replace(old, new)).unwrap_err();
         assert!(error.contains(&format!("{part} changed")), "{error}");
     }
+    client.select(format!("---\n{text}---\n")).unwrap();
     let from_windows = format!("\u{feff}{}", text.replace('\n', "\r\n"));
     client.select(&from_windows).unwrap();
     client.select(from_windows.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>()).unwrap();
@@ -107,6 +114,10 @@ fn a_broken_kubeconfig_is_explained_and_not_quoted() {
         (text.replace("https", "ftp"), "server is not"),
         (text.replace(": ca", ": config"), "not a certificate"),
         (text.replace("token", "auth-provider"), "exec plugin"),
+        (format!("{text}{text}"), "line 11, column 1: this key is there twice"),
+        (format!("{text}---\n{text}"), "several YAML documents"),
+        (format!("{text}- name: u"), "two entries"),
+        (text.replace("    server", "\tserver"), "has a tab"),
         (String::new(), "no current context"),
     ] {
         let error = client.select(broken).unwrap_err();
@@ -121,4 +132,58 @@ fn of_several_files_the_first_wins() {
     client.write("second", kubeconfig("https://second.example", "{}"));
     let context = KubeContext::read(&ClusterSelector::default(), &["gone", "first", "second"].map(|name| client.root.path().join(name))).unwrap();
     assert_eq!((&*context.cluster().server, context.namespace.as_deref()), ("https://first.example:6443", Some("web")));
+}
+
+#[tokio::test]
+async fn a_client_certificate_and_a_server_name_are_presented() {
+    let (own, me) = (certified("api.invalid"), certified("me"));
+    let server = Server::tls(&own, Some(&me), &[Answer::status(200)]).await;
+    let mut client = Client::with_authority(own.cert.pem());
+    client.write("me", me.cert.pem());
+    let user = json!({"client-certificate": "me", "client-key-data": BASE64_STANDARD.encode(me.signing_key.serialize_pem())});
+    let text = kubeconfig(&server.url(""), &user.to_string());
+    client.connect(&text);
+    assert_fails(client.plan(server.get()).await, ErrorCode::Tls, "does not fit");
+    client.connect(&text.replace(": ca\n", ": ca\n    tls-server-name: api.invalid\n"));
+    client.plan(server.get()).await.unwrap();
+    assert_eq!(server.announced.lock().unwrap().as_deref(), Some("api.invalid"));
+    assert!(server.requests()[0].contains(&format!("host: {}\r\n", server.host())));
+}
+
+#[tokio::test]
+async fn a_plugin_learns_its_cluster_and_runs_again_when_its_token_has_expired() {
+    let own = certified("127.0.0.1");
+    let server = Server::tls(&own, None, &[Answer::status(200)]).await;
+    for (year, runs) in [(2000, 2), (4000, 1)] {
+        let mut client = Client::with_authority(own.cert.pem());
+        client.write("answer", json!({"status": {"token": "t", "expirationTimestamp": format!("{year}-01-01T00:00:00+02:00")}}).to_string());
+        let arguments = ["-c", r#"echo "$KUBERNETES_EXEC_INFO" >> log; cat answer"#];
+        let exec = json!({"apiVersion": "v1", "command": "sh", "args": arguments, "provideClusterInfo": true, "interactiveMode": "Never"});
+        let extension = ": ca\n    extensions: [{name: client.authentication.k8s.io/exec, extension: {audience: shop, port: 1}}]\n";
+        let text = kubeconfig(&server.url(""), &json!({"exec": exec}).to_string()).replace(": ca\n", extension);
+        client.connect(&text);
+        for _ in 0..2 {
+            client.plan(server.get()).await.unwrap();
+        }
+        let log = std::fs::read_to_string(client.root.path().join("log")).unwrap();
+        let told: Vec<_> = log.lines().map(|line| serde_json::from_str::<Value>(line).unwrap()["spec"].take()).collect();
+        let authority = BASE64_STANDARD.encode(own.cert.pem());
+        let cluster = json!({"server": server.url(""), "certificate-authority-data": authority, "config": {"audience": "shop", "port": 1}});
+        assert_eq!(told, vec![json!({"cluster": cluster, "interactive": false}); runs]);
+        assert!(client.select(text.replace("shop", "bank")).unwrap_err().contains("exec command changed"));
+    }
+}
+
+#[tokio::test]
+async fn a_token_file_lies_beside_its_own_kubeconfig_and_wins_if_it_can_be_read() {
+    let client = Client::with_authority(certified("a").cert.pem());
+    std::fs::create_dir(client.root.path().join("users")).unwrap();
+    client.write("users/config", "users: [{name: u, user: {token: inline, tokenFile: token}}]");
+    client.write("config", kubeconfig("https://a.example", "{token: overridden}"));
+    let context = KubeContext::read(&ClusterSelector::default(), &["users/config", "config"].map(|name| client.root.path().join(name))).unwrap();
+    for (file, sent) in [("token", "Bearer inline"), ("users/token", "Bearer filed")] {
+        client.write(file, "filed\r\n");
+        let proof = context.login(&client.shared.egress.network.sources, &client.shared.limits).await.unwrap();
+        assert!(proof.headers["authorization"] == sent && proof.renew_at.is_some());
+    }
 }

@@ -8,7 +8,6 @@ mod transfer;
 
 use std::sync::Arc;
 
-use hyper_util::client::proxy::matcher::Matcher;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -35,7 +34,7 @@ impl Client {
         let root = tempfile::tempdir().unwrap();
         let grants = serde_json::from_value(grants).unwrap();
         let files = Files::new(root.path(), &grants);
-        let network = Arc::new(Network::new(root.path(), Proxies(Matcher::builder().all(proxy).build())));
+        let network = Arc::new(Network::new(root.path(), Proxies::from_variables(|name| (name == "ALL_PROXY").then(|| proxy.to_owned()))));
         Self { shared: Shared::new("test/guest", grants, Limits::default(), files, network), root }
     }
 

@@ -47,6 +47,8 @@ pub struct Server {
     answers: Arc<[Answer]>,
     requests: Arc<Mutex<Vec<String>>>,
     connections: Arc<AtomicUsize>,
+    /// The name that the last handshake asked for.
+    pub announced: Arc<Mutex<Option<String>>>,
 }
 
 impl Server {
@@ -70,7 +72,7 @@ impl Server {
     async fn start(tls: Option<TlsAcceptor>, answers: &[Answer]) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let port = listener.local_addr().unwrap().port();
-        let handle = Self { port, tls, answers: answers.into(), requests: Arc::default(), connections: Arc::default() };
+        let handle = Self { port, tls, answers: answers.into(), requests: Arc::default(), connections: Arc::default(), announced: Arc::default() };
         let server = handle.clone();
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
@@ -78,7 +80,11 @@ impl Server {
                 let server = server.clone();
                 tokio::spawn(async move {
                     match &server.tls {
-                        Some(tls) => server.serve(tls.accept(stream).await?).await,
+                        Some(tls) => {
+                            let stream = tls.accept(stream).await?;
+                            *server.announced.lock().unwrap() = stream.get_ref().1.server_name().map(str::to_owned);
+                            server.serve(stream).await
+                        }
                         None => server.serve(stream).await,
                     }
                 });

@@ -4,7 +4,7 @@ use futures::FutureExt;
 
 use super::*;
 use crate::Cassette;
-use crate::net::client::{Connector, MAX_CLIENTS};
+use crate::net::client::MAX_CLIENTS;
 
 async fn outcome(answer: Answer, limit: Limit, value: u64) -> Result<Response, Error> {
     let server = Server::plain(&[answer]).await;
@@ -23,6 +23,16 @@ async fn responses_are_bounded_after_decoding() {
     for (headers, code) in [(format!("a: {}\r\n", "b".repeat(200_000)), ErrorCode::TooLarge), ("a: b\r\n".repeat(300), ErrorCode::Lost)] {
         assert_fails(outcome(Answer::new(200, &headers, b""), Limit::Transfer, 1 << 20).await, code, "head");
     }
+}
+
+#[tokio::test]
+async fn responses_share_a_limit_that_failed_attempts_do_not_use_up() {
+    let server = Server::plain(&[Answer::Endless, Answer::new(503, "retry-after: 0\r\n", &[0; 40_000]), Answer::new(200, "", &[0; 40_000])]).await;
+    let client = Client::of(&server).limit(Limit::Transfer, 64 << 10);
+    let sender = client.sender(Phase::Plan);
+    assert_fails(sender.send(server.get()).await, ErrorCode::TooLarge, "transfer");
+    assert_eq!(sender.send(Request { retry: true, ..server.get() }).await.unwrap().status, 200);
+    assert_fails(sender.send(server.get()).await, ErrorCode::TooLarge, "transfer");
 }
 
 #[tokio::test]
@@ -52,15 +62,6 @@ async fn bodies_come_from_and_go_to_granted_files() {
     assert_fails(copy("up", "down").await, ErrorCode::TooLarge, "PRAVO_LIMIT_WRITTEN");
     assert_eq!(std::fs::read(client.root.path().join("down")).unwrap().len(), 5_000);
     assert_eq!(client.root.path().read_dir().unwrap().count(), 2);
-}
-
-#[cfg(target_os = "linux")]
-#[test]
-fn an_unfinished_file_has_no_name_that_a_kill_could_leave() {
-    let client = Client::new(json!({"fs": [{"path": ".", "access": "write"}]}));
-    let unfinished = client.shared.files.begin_replacement("new", 0o644).unwrap();
-    unfinished.writer().unwrap().write_all(b"half").unwrap();
-    assert_eq!(client.root.path().read_dir().unwrap().count(), 0);
 }
 
 #[tokio::test]
@@ -113,7 +114,7 @@ async fn connections_are_kept_and_bounded() {
     let clients = &client.shared.egress.network.clients;
     for i in 0..2 * MAX_CLIENTS {
         let unsent = crate::net::policy::check(&client.shared, Phase::Plan, Request::new("GET", format!("https://h{i}.a.invalid"))).unwrap();
-        clients.get(Connector::new(&client.shared, &unsent, None).await.unwrap()).unwrap();
+        clients.get(&unsent.connector(&client.shared, None).await.unwrap()).unwrap();
     }
     assert_eq!(clients.0.lock().unwrap().len(), MAX_CLIENTS);
 }
@@ -135,4 +136,20 @@ async fn a_recording_is_played_back_without_the_server() {
     assert_fails(player.plan(server.request("GET", "/other")).await, ErrorCode::Other, "record again");
     assert_fails(player.plan(server.request("POST", "/")).await, ErrorCode::Denied, "only reads");
     assert_eq!(server.requests().len(), 2);
+}
+
+#[tokio::test]
+async fn errors_and_certificates_are_played_back_too() {
+    let own = super::server::certified("127.0.0.1");
+    let (secure, broken) = (Server::tls(&own, None, &[]).await, Server::plain(&[Answer::Cut("")]).await);
+    let file = tempfile::NamedTempFile::new().unwrap();
+    for open in [Cassette::record, Cassette::play] {
+        let client = Client::new(json!({"net": [secure.grant(), broken.grant()]}));
+        client.shared.egress.network.cassette.set(open(file.path()).unwrap()).unwrap();
+        let sender = client.sender(Phase::Plan);
+        assert_fails(sender.send(broken.get()).await, ErrorCode::Lost, "the connection ended");
+        assert_fails(sender.peer_certificates(secure.url(""), true).await, ErrorCode::Tls, "unknown authority");
+        assert_eq!(sender.peer_certificates(secure.url(""), false).await.unwrap(), [own.cert.der().to_vec()]);
+        assert_eq!((secure.connections(), broken.connections()), (2, 1));
+    }
 }

@@ -1,0 +1,61 @@
+//! The engine with its cache, and the components that it has compiled.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use wasmtime::Engine;
+use wasmtime::component::Component;
+
+use crate::bindings::ProviderWorldPre;
+use crate::cache::Cache;
+use crate::engine;
+use crate::guest::Guest;
+use crate::limits::Limits;
+use crate::manifest::Inspection;
+use crate::schema::SchemaCell;
+use crate::ticker::Ticker;
+
+/// What all components share.
+pub(crate) struct Machine {
+    pub(crate) engine: Engine,
+    pub(crate) ticker: Ticker,
+    cache: Option<Cache>,
+}
+
+impl Machine {
+    pub(crate) fn new(limits: &Limits, cache_directory: Option<&Path>) -> Result<Arc<Self>, String> {
+        let engine = engine::new(limits).map_err(|error| format!("{error:#}"))?;
+        let ticker = Ticker::new(engine.clone()).map_err(|error| format!("no thread can be started: {error}"))?;
+        let cache = cache_directory.and_then(|directory| {
+            Cache::open(directory).inspect_err(|error| tracing::warn!(target: "pravo::wasm", %error, "compiled components are not cached")).ok()
+        });
+        Ok(Arc::new(Self { engine, ticker, cache }))
+    }
+
+    pub(crate) fn component(&self, bytes: &[u8], content_hash: &str) -> wasmtime::Result<Component> {
+        let Some(cache) = &self.cache else { return Component::from_binary(&self.engine, bytes) };
+        let name = Cache::name(&self.engine, content_hash);
+        if let Some(component) = cache.load(&self.engine, &name) {
+            return Ok(component);
+        }
+        let component = Component::from_binary(&self.engine, bytes)?;
+        if let Err(error) = component.serialize().map_err(std::io::Error::other).and_then(|compiled| cache.store(&name, &compiled)) {
+            tracing::warn!(target: "pravo::wasm", %error, "a compiled component is not cached");
+        }
+        Ok(component)
+    }
+}
+
+/// A component that is ready to be instantiated.
+pub(crate) struct Loaded {
+    pub(crate) machine: Arc<Machine>,
+    pub(crate) world: ProviderWorldPre<Guest>,
+    pub(crate) schema: SchemaCell,
+    pub(crate) inspection: Inspection,
+}
+
+impl Loaded {
+    pub(crate) fn is_first_world(&self) -> bool {
+        self.inspection.manifest.world == crate::manifest::FIRST_WORLD
+    }
+}

@@ -1,0 +1,79 @@
+//! A credential as it goes on the wire.
+
+use std::time::{Duration, SystemTime};
+
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
+use http::header::{HeaderMap, HeaderName, HeaderValue};
+
+use super::aws::Signer;
+use super::error::{Error, ErrorCode};
+use super::tls::Identity;
+
+/// A shorter secret is not looked for in responses: it would be found in ordinary data.
+const MIN_HIDDEN: usize = 12;
+
+/// How long before its end a credential is renewed.
+const MARGIN: Duration = Duration::from_secs(10);
+
+/// What a credential adds to a request.
+#[derive(Default)]
+pub(super) struct Proof {
+    pub(super) headers: HeaderMap,
+    pub(super) identity: Option<Identity>,
+    pub(super) signer: Option<Signer>,
+    /// What is masked where a response repeats it.
+    pub(super) hidden: Vec<String>,
+    pub(super) renew_at: Option<SystemTime>,
+}
+
+impl Proof {
+    pub(super) fn header(&mut self, name: &str, value: &str) -> Result<(), Error> {
+        let key = HeaderName::try_from(name).map_err(|_| ErrorCode::Credential.because(format!("{name:?} is not the name of a header")))?;
+        let Ok(mut value) = HeaderValue::try_from(value) else {
+            return Err(ErrorCode::Credential.because(format!("the credential cannot be sent as the header {name:?}; is it more than one line?")));
+        };
+        value.set_sensitive(true);
+        self.headers.append(key, value);
+        Ok(())
+    }
+
+    /// Masks a secret as it is, and as JSON and URLs spell it.
+    pub(super) fn hide(&mut self, secret: &str) {
+        let in_json = secret.replace('\\', "\\\\").replace('"', "\\\"");
+        for spelling in [secret.to_owned(), in_json.replace('/', "\\/"), in_json, url::form_urlencoded::byte_serialize(secret.as_bytes()).collect()] {
+            if secret.len() >= MIN_HIDDEN && !self.hidden.contains(&spelling) {
+                self.hidden.push(spelling);
+            }
+        }
+    }
+
+    /// The value may have a scheme before the secret.
+    pub(super) fn secret_header(&mut self, name: &str, value: &str) -> Result<(), Error> {
+        self.hide(value.split_once(' ').map_or(value, |(_, secret)| secret));
+        self.hide(value);
+        self.header(name, value)
+    }
+
+    pub(super) fn bearer(&mut self, token: &str) -> Result<(), Error> {
+        self.secret_header("authorization", &format!("Bearer {}", token.trim()))
+    }
+
+    pub(super) fn basic(&mut self, user: &str, password: &str) -> Result<(), Error> {
+        self.hide(password);
+        self.secret_header("authorization", &format!("Basic {}", BASE64_STANDARD.encode(format!("{user}:{password}"))))
+    }
+
+    /// Takes an RFC 3339 time. Without one, the server's refusal shows the end.
+    pub(super) fn expire_at(&mut self, time: Option<&str>) {
+        let end = time.and_then(|time| chrono::DateTime::parse_from_rfc3339(time).ok()).map(SystemTime::from);
+        self.renew_at = end.map(|end| end - MARGIN.min(end.duration_since(SystemTime::now()).unwrap_or_default() / 2));
+    }
+}
+
+/// Whether a server sees the same.
+impl PartialEq for Proof {
+    fn eq(&self, other: &Self) -> bool {
+        (&self.headers, &self.identity, &self.signer) == (&other.headers, &other.identity, &other.signer)
+    }
+}
