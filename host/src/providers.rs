@@ -16,7 +16,7 @@ use pravo_model::schema::ProviderSchema;
 use pravo_model::state::{StateError, StateView};
 use pravo_registry::{About, Cache, Component, Lock, Options, Pinned, Requirement};
 use pravo_specification::{ProviderRequirement, Root};
-use pravo_wasm::{Cassette, HostOptions, KubeContext, Limits, LoadedComponent, WasmHost};
+use pravo_wasm::{Cassette, CredentialFiles, HostOptions, KubeContext, Limits, LoadedComponent, WasmHost};
 
 use self::binaries::Binaries;
 use crate::approval::trusted;
@@ -36,13 +36,19 @@ pub fn wasm_host(root: &Path) -> Result<WasmHost, Failure> {
     let variables = std::env::vars_os().map(|(name, value)| (name.to_string_lossy().into_owned(), value.to_string_lossy().into_owned()));
     let limits = Limits::from_environment(variables).map_err(|error| Failure::message("provider.limits", error.to_string()))?;
     let host = WasmHost::new(HostOptions { cache_directory: pravo_wasm::default_cache_directory(), limits, root_directory: root.to_owned() });
-    let named = |variable| std::env::var_os(variable).filter(|path| !path.is_empty()).map(PathBuf::from);
-    if let Some(path) = named(REPLAY) {
-        host.set_cassette(Cassette::play(&path).map_err(|error| Failure::file("read the recording", &path, &error))?);
-    } else if let Some(path) = named(RECORD) {
-        host.set_cassette(Cassette::record(&path).map_err(|error| Failure::file("record to", &path, &error))?);
+    trusted::confine(&host);
+    if let Some(cassette) = cassette()? {
+        host.set_cassette(cassette);
     }
     Ok(host)
+}
+
+fn cassette() -> Result<Option<Cassette>, Failure> {
+    let [replay, record] = [REPLAY, RECORD].map(|variable| std::env::var_os(variable).filter(|path| !path.is_empty()).map(PathBuf::from));
+    let playing = replay.as_ref().map(|path| Cassette::play(path).map_err(|error| Failure::file("read the recording", path, &error))).transpose()?;
+    let Some(path) = record.filter(|path| replay.as_ref() != Some(path)) else { return Ok(playing) };
+    let recording = playing.map_or_else(|| Cassette::record(&path), |playing| playing.recording_to(&path));
+    recording.map(Some).map_err(|error| Failure::file("record to", &path, &error))
 }
 
 /// What the registry is asked for beside what the specification imports: packages whose records the state still has, as the lock
@@ -95,7 +101,11 @@ fn current_clusters(approved: &Grants, root: &Path) -> Vec<(String, String)> {
     let selectors: BTreeSet<_> = approved.clusters.iter().map(|cluster| &cluster.selector).collect();
     let contexts =
         selectors.into_iter().filter_map(|selector| KubeContext::load(selector, root).ok()).filter(|context| context.check(approved).is_ok());
-    contexts.map(|context| (context.cluster().server.clone(), context.cluster().authority.clone())).collect()
+    let selected = |context: KubeContext| {
+        let namespace = context.namespace().map(|namespace| ("namespace".to_owned(), namespace.to_owned()));
+        [(context.cluster().server.clone(), context.cluster().authority.clone())].into_iter().chain(namespace)
+    };
+    contexts.flat_map(selected).collect()
 }
 
 /// The providers that a root may start.
@@ -151,6 +161,12 @@ impl HostProviders {
     pub fn check(&self, found: &[ProviderRequirement]) -> Result<(), Failure> {
         let packages = found.iter().filter_map(|requirement| self.packages.get(&requirement.package)?.as_ref().ok());
         packages.map(|package| package.pinned.component()).try_for_each(|component| component.map(drop).map_err(registry_failure))
+    }
+
+    /// The files that the commands for any provider's credentials name. They run outside the sandbox.
+    fn credential_scripts(&self) -> impl Iterator<Item = pravo_wasm::Protected> {
+        let scripts = self.packages.values().flatten().flat_map(|package| CredentialFiles::of(&package.pinned.locked.approved, &self.root).scripts);
+        scripts.map(pravo_wasm::Protected::Path)
     }
 
     fn package(&self, package: &str) -> Result<&Package, ProviderFailure> {
@@ -246,6 +262,9 @@ impl Providers for HostProviders {
         let locked = &package.pinned.locked;
         let name = locked.package.short();
         let grants = grants(&name, &parse_allow(&name, &binding.allow)?, &locked.needs, &locked.approved)?;
+        if !grants.fs.is_empty() {
+            self.protect(self.credential_scripts());
+        }
         // Loading may compile: the scheduler's threads go on with something else.
         let loaded = tokio::task::block_in_place(|| loaded(&self.host, package))?;
         Ok(loaded.provider(&name, &trusted::restrict(grants)))

@@ -13,6 +13,7 @@ use pravo_model::state::{StateStore, StateView};
 use pravo_specification::{Rejected, Root};
 use pravo_state::State;
 
+use crate::approval::trusted;
 use crate::evaluation::Evaluation;
 pub use crate::evaluation::options;
 use crate::exit::Failure;
@@ -68,6 +69,7 @@ impl Context {
         let providers = Arc::new(HostProviders::load(&self.directory, root.requirements())?);
         let (settings, root_settings) = root.all_settings(&|package| providers.schema(package))?;
         check_version(&settings, root.sources())?;
+        trusted::check_settings(&root_settings, &self.directory, evaluation)?;
         self.read_roots(&mut root, &root_settings)?;
         let store = Box::new(self.store(&root_settings.state)?);
         providers.protect(crate::protected::sources(&self.directory, root.sources()));
@@ -94,7 +96,7 @@ impl Context {
     /// The state that settings name.
     pub(crate) fn store(&self, settings: &StateSettings) -> Result<State, Failure> {
         if settings.keys.iter().any(|key| matches!(key, KeySource::Command(_))) {
-            crate::approval::trusted::forbid("run a command for the key of a state")?;
+            trusted::forbid("run a command for the key of a state")?;
         }
         Ok(State::new(settings, &self.directory, Arc::new(AtTerminal::new(self.terminal.clone(), self.interrupt.clone())))?)
     }
@@ -117,11 +119,13 @@ impl Context {
 
     /// A broken specification does not hide a state in the default place, unless it may name another.
     pub(crate) fn state_settings(&self, evaluation: &Evaluation) -> Result<StateSettings, Failure> {
-        self.settings(evaluation).map(|settings| settings.state).or_else(|failure| {
+        let settings = self.settings(evaluation).or_else(|failure| {
             let texts = || failure.sources.iter().filter(|(_, source)| !source.path().starts_with("pravo.dev")).map(|(_, source)| source.text());
             let may_name_another = texts().any(|text| text.contains("$settings")) && texts().any(|text| text.contains("state"));
-            if may_name_another || !self.directory.join(STATE).exists() { Err(failure) } else { Ok(StateSettings::default()) }
-        })
+            if may_name_another || !self.directory.join(STATE).exists() { Err(failure) } else { Ok(RootSettings::default()) }
+        })?;
+        trusted::check_settings(&settings, &self.directory, evaluation)?;
+        Ok(settings.state)
     }
 
     /// The settings, with the schemas of providers where they are there.

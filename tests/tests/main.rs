@@ -13,6 +13,7 @@ mod guide;
 mod init;
 mod kubernetes;
 mod misbehaviour;
+mod network;
 mod pages;
 mod plans;
 mod provider_conformance;

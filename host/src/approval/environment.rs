@@ -25,12 +25,14 @@ pub async fn approve(context: &Context, evaluation: &Evaluation, lock: &Lock, wi
     if lines.is_empty() {
         return Ok(false);
     }
+    let extended = Lock::new(entries).with_binaries(lock.binaries().cloned());
+    super::trusted::check(&extended, &context.directory)?;
     context.terminal.line(&format!("\n{}", lines.join("\n")));
     let explanation = "Only 'yes' will be accepted; pravo init --approve approves without asking.";
     if !without_asking && !context.terminal.confirm("Do you approve these connections?", explanation, &context.interrupt).await {
         return Err(Failure::message("init.not_approved", "the connections were not approved, and pravo.lock does not have them"));
     }
-    Lock::new(entries).with_binaries(lock.binaries().cloned()).write(&context.directory).map_err(|error| registry_failure(&error))
+    extended.write(&context.directory).map_err(|error| registry_failure(&error))
 }
 
 async fn instances(context: &Context, evaluation: &Evaluation) -> Result<Vec<Instance>, Failure> {

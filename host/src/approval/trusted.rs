@@ -1,15 +1,20 @@
 //! Plans of code that nobody has read yet.
 //!
-//! A pull request can edit `pravo.lock`. With `PRAVO_APPROVALS` naming the lock file of its target branch, only what that one
-//! approves counts, files are read-only, and nothing that the pull request can choose runs outside the sandbox.
+//! A pull request can edit `pravo.lock` and `$settings`. With `PRAVO_APPROVALS` naming the same root on its target branch, only
+//! what that one approves counts, nothing is written, and nothing that the pull request can choose runs outside the sandbox.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
-use pravo_model::capability::{Access, FileGrant, Grants, SecretSource};
-use pravo_registry::Lock;
-use pravo_wasm::KubeContext;
+use pravo_model::capability::{Access, FileGrant, Grants};
+use pravo_model::settings::{Location, RootSettings, StateSettings};
+use pravo_registry::{Lock, Locked};
+use pravo_specification::Root;
+use pravo_wasm::{CredentialFiles, WasmHost};
 
+use super::checkout::Checkout;
+use crate::evaluation::{Evaluation, options};
 use crate::exit::{Failure, registry_failure};
 
 const VARIABLE: &str = "PRAVO_APPROVALS";
@@ -34,37 +39,86 @@ pub fn check_root(root: &Path) -> Result<(), Failure> {
     check(&Lock::read(root).map_err(|error| registry_failure(&error))?.unwrap_or_default(), root)
 }
 
+/// Checks that no link lets a path leave the checkout.
+pub(crate) fn check_links(root: &Path) -> Result<(), Failure> {
+    if path().is_none() {
+        return Ok(());
+    }
+    let link = Checkout::around(root).stray_link().map_err(|error| Failure::file("search the checkout of", root, &error))?;
+    link.map_or(Ok(()), |link| forbid(&format!("accept the link {link:?}: it leads out of the checkout or nowhere, or stands for a file of pravo")))
+}
+
+/// Refuses a Terraform binary.
+pub(crate) fn forbid_binary(package: &str) -> Result<(), Failure> {
+    forbid(&format!("run the binary provider {}, whose requests it cannot check", package.trim_start_matches("pravo.dev/providers/")))
+}
+
 /// Checks that a lock approves nothing beyond the trusted one.
 pub fn check(lock: &Lock, root: &Path) -> Result<(), Failure> {
-    let Some(path) = path() else { return Ok(()) };
+    let Some(path) = path().map(|path| if path.is_dir() { path.join(pravo_registry::lock::FILE) } else { path }) else { return Ok(()) };
     let text = pravo_files::read_text(&path, MAX_LOCK).map_err(|error| Failure::file("read the approvals", &path, &error))?;
     let trusted = Lock::parse(&text, &path).map_err(|error| registry_failure(&error))?;
-    lock.binaries().try_for_each(|binary| forbid(&format!("run the binary provider {}, whose requests it cannot check", binary.package.short())))?;
+    lock.binaries().try_for_each(|binary| forbid_binary(&binary.package.short()))?;
+    let checkout = Checkout::around(root);
     for entry in lock.providers() {
-        let beyond = entry.approved.beyond(&trusted.get(&entry.package).map(|entry| entry.approved.clone()).unwrap_or_default());
+        let beyond = entry.approved.beyond(&approved_for(entry, &trusted));
         if !beyond.is_empty() {
             let summary = format!("provider {} needs what {} does not approve: {beyond}", entry.package.short(), path.display());
             return Err(Failure::of(Diagnostic::error("approvals.beyond", summary).with_help("review and merge the change of pravo.lock first")));
         }
-        if let Some(command) = commands(&entry.approved, root).find(|words| names_local_file(words, root)) {
-            forbid(&format!("run {command:?}, which names a file that the change may have edited"))?;
+        if let Some(script) = CredentialFiles::of(&entry.approved, root).scripts.iter().find(|file| file.starts_with(root) || checkout.contains(file))
+        {
+            forbid(&format!("run a command that names {:?}, which the change may have edited", script.strip_prefix(root).unwrap_or(script)))?;
         }
     }
     Ok(())
 }
 
-/// The commands that give credentials.
-fn commands(grants: &Grants, root: &Path) -> impl Iterator<Item = Vec<String>> {
-    let sources = grants.net.iter().flat_map(|host| host.terms().sources());
-    let own = sources.filter_map(|source| if let SecretSource::Command(words) = source { Some(words.clone()) } else { None });
-    own.chain(grants.clusters.iter().filter_map(move |cluster| KubeContext::load(&cluster.selector, root).ok()?.command_line()))
+/// A component sees the variables that it is granted, so those stay with the code that was reviewed.
+fn approved_for(entry: &Locked, trusted: &Lock) -> Grants {
+    let Some(reviewed) = trusted.get(&entry.package) else { return Grants::default() };
+    let mut approved = reviewed.approved.clone();
+    if reviewed.hash != entry.hash {
+        approved.env.clear();
+    }
+    approved
 }
 
-fn names_local_file(words: &[String], root: &Path) -> bool {
-    let is_local = |word: &str| Path::new(word).is_relative() || Path::new(word).starts_with(root);
-    let program = words.iter().find(|word| !word.contains('='));
-    let mut parts = words.iter().flat_map(|word| word.split([' ', '=']));
-    program.is_some_and(|program| program.contains('/') && is_local(program)) || parts.any(|part| is_local(part) && root.join(part).is_file())
+/// Checks that the states and policies outside the checkout are the target branch's. A store gets the operator's credentials, and an
+/// error in a policy quotes its file.
+pub(crate) fn check_settings(settings: &RootSettings, root: &Path, evaluation: &Evaluation) -> Result<(), Failure> {
+    let Some(path) = path() else { return Ok(()) };
+    let checkout = Checkout::around(root);
+    let is_inside = |file: &str| checkout.contains(&root.join(file));
+    let trusted = if path.is_dir() { settings_of(&path, evaluation)? } else { RootSettings::default() };
+    let is_approved = |state: &StateSettings| {
+        matches!(&state.location, Location::File(file) if is_inside(file))
+            || trusted.roots.values().chain([&trusted.state]).any(|known| (&known.location, &known.keys) == (&state.location, &state.keys))
+    };
+    let state = (!is_approved(&settings.state)).then(|| "state".to_owned());
+    let other = settings.roots.iter().find(|(_, state)| !is_approved(state)).map(|(name, _)| format!("roots.{}", name.escape_debug()));
+    let policy = settings.policies.iter().any(|policy| !is_inside(policy) && !trusted.policies.contains(policy)).then(|| "policies".to_owned());
+    let Some(field) = state.or(other).or(policy) else { return Ok(()) };
+    let summary = format!("$settings.{field} names a place outside the checkout that {} does not approve", path.display());
+    let help = if path.is_dir() {
+        "review and merge the change of $settings first".to_owned()
+    } else {
+        format!("a lock file has no settings: set {VARIABLE} to this root's directory in a checkout of the target branch")
+    };
+    Err(Failure::of(Diagnostic::error("approvals.settings", summary).with_help(help)))
+}
+
+/// With the tags of this run, of which the target branch need not know all.
+fn settings_of(directory: &Path, evaluation: &Evaluation) -> Result<RootSettings, Failure> {
+    let root = Root::load_with(evaluation.reader(directory)?.sharing_tags(), &options(evaluation))?;
+    Ok(root.all_settings(&|_| Ok(Arc::default()))?.1)
+}
+
+/// Keeps commands for credentials out of the checkout: programs such as `make` and `python -m` find code in their working directory.
+pub(crate) fn confine(host: &WasmHost) {
+    if path().is_some() {
+        host.set_command_directory(PathBuf::from("/"));
+    }
 }
 
 /// What is left of an instance's grants.

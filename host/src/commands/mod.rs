@@ -24,8 +24,9 @@ pub(crate) mod why;
 
 use clap::CommandFactory as _;
 
+use crate::approval::trusted;
 use crate::args::{Cli, Command};
-use crate::exit::Outcome;
+use crate::exit::{Failure, Outcome};
 use crate::workspace::Context;
 
 /// Runs a command.
@@ -33,9 +34,7 @@ use crate::workspace::Context;
 /// # Errors
 /// Where the command could not do what it was asked for.
 pub async fn run(context: &Context, command: Command) -> Outcome {
-    if matches!(command, Command::Apply(_) | Command::Destroy(_) | Command::Import(_)) {
-        crate::approval::trusted::forbid("apply changes")?;
-    }
+    check_unreviewed(context, &command)?;
     match command {
         Command::Init(arguments) => init::run(context, &arguments).await,
         Command::Plan(arguments) => plan::run(context, &arguments).await,
@@ -58,5 +57,30 @@ pub async fn run(context: &Context, command: Command) -> Outcome {
         Command::Version(arguments) => Ok(version::run(context, &arguments)),
         Command::Fmt(arguments) => fmt::run(context, &arguments),
         Command::Eval(arguments) => eval::run(context, &arguments),
+    }
+}
+
+/// What each command may do with code that nobody has read. There is no default, so that a new command needs a decision.
+fn check_unreviewed(context: &Context, command: &Command) -> Result<(), Failure> {
+    match command {
+        Command::Apply(_) | Command::Destroy(_) | Command::Import(_) | Command::Undo(_) => trusted::forbid("apply changes"),
+        Command::Drift(drift) if drift.accept => trusted::forbid("change the state"),
+        Command::State(state) if !state.only_reads() => trusted::forbid("change the state"),
+        Command::Provider(provider::Provider::Docs { .. } | provider::Provider::Inspect { .. })
+        | Command::Init(_)
+        | Command::Plan(_)
+        | Command::Query(_)
+        | Command::Drift(_)
+        | Command::Show(_)
+        | Command::Output(_)
+        | Command::Validate(_)
+        | Command::Graph(_)
+        | Command::Console(_)
+        | Command::Why(_)
+        | Command::State(_)
+        | Command::Fmt(_)
+        | Command::Eval(_) => trusted::check_links(&context.directory),
+        Command::Provider(_) => trusted::forbid("make, build or publish providers"),
+        Command::Completions(_) | Command::Manual(_) | Command::Version(_) => Ok(()),
     }
 }

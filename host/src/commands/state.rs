@@ -168,6 +168,13 @@ enum Command {
     Unfreeze,
 }
 
+impl State {
+    pub(super) fn only_reads(&self) -> bool {
+        use Command::{Diff, Graph, List, Lock, Log, Pull, Show};
+        matches!(self.command, List { .. } | Show { .. } | Graph { .. } | Log { .. } | Diff { .. } | Pull | Lock { r#break: false, .. })
+    }
+}
+
 pub(super) async fn run(context: &Context, State { command, evaluation }: State) -> Outcome {
     let settings = context.state_settings(&evaluation)?;
     let state = &context.store(&settings)?;

@@ -11,6 +11,7 @@ use pravo_model::schema::ProviderSchema;
 use pravo_registry::{ContentHash, Package, Requirement, binary};
 
 use super::{grants, parse_allow, registry_failure, unavailable};
+use crate::approval::trusted;
 use crate::exit::Failure;
 
 /// By package, or why one cannot be had that only the state may need.
@@ -44,6 +45,7 @@ impl Binaries {
             packages.insert(package.to_string(), installed.map(|installed| new(&package, Some(installed))).map_err(|error| error.to_string()));
         }
         packages.extend(running.iter().map(|package| (package.to_string(), Ok(new(package, None)))));
+        packages.keys().try_for_each(|package| trusted::forbid_binary(package))?;
         Ok(Self(packages))
     }
 

@@ -14,8 +14,7 @@ pub const MODULE: &str = "cue.mod";
 pub const SOURCE_SUFFIX: &str = ".cue";
 
 /// Why a write is refused.
-pub const DENIAL: &str =
-    "permission denied: it belongs to pravo (pravo.state*, pravo.lock, .pravo, cue.mod and the specification), and no provider may write it";
+pub const DENIAL: &str = "permission denied: it belongs to pravo (pravo.state*, pravo.lock, .pravo, cue.mod, the specification and sources of credentials), and no provider may write it";
 
 /// Whether a name in the root directory is reserved.
 pub fn in_root(name: &OsStr) -> bool {

@@ -6,6 +6,7 @@ use pravo_registry::{Error, Lock, Options, Requirement, Resolved, UserConfigurat
 use pravo_specification::Root;
 
 use super::Init;
+use crate::approval::trusted;
 use crate::exit::Failure;
 use crate::providers::{import_failure, left, requirements};
 use crate::workspace::Context;
@@ -28,19 +29,26 @@ impl Resolution {
             required.extend(left.into_iter().map(|requirement| with_locked_address(requirement, lock)));
         }
         let (options, lock, terminal) = (install_options(context, arguments).map_err(failed)?, lock.clone(), context.terminal.clone());
-        let task = tokio::task::spawn_blocking(move || Self::find(required, &lock, options, move |line| terminal.note(line)));
+        required.retain(|requirement| !requirement.package.parse().is_ok_and(|package| is_reattached(&package, &lock)));
+        let (components, binaries) = partition(&required, &lock, &options.common).map_err(failed)?;
+        // Before any registry is asked: the specification chooses its host.
+        binaries.iter().try_for_each(|binary| trusted::forbid_binary(&binary.package))?;
+        let task = tokio::task::spawn_blocking(move || Self::find(&components, &binaries, &lock, options, move |line| terminal.note(line)));
         task.await.map_err(|error| Failure::message("provider.registry", format!("installing the providers failed: {error}")))?.map_err(failed)
     }
 
-    fn find(mut required: Vec<Requirement>, lock: &Lock, options: InstallOptions, progress: impl Fn(&str) + 'static) -> Result<Self, Error> {
-        let is_reattached = |package: &pravo_registry::Package| lock.get(package).is_none() && pravo_legacy::is_reattached(&package.short());
-        required.retain(|requirement| !requirement.package.parse().is_ok_and(|package| is_reattached(&package)));
-        let (components, binaries) = partition(&required, lock, &options.common)?;
-        let components = pravo_registry::resolve(&components, Some(lock), &options.common)?;
+    fn find(
+        components: &[Requirement],
+        binaries: &[Requirement],
+        lock: &Lock,
+        options: InstallOptions,
+        progress: impl Fn(&str) + 'static,
+    ) -> Result<Self, Error> {
+        let components = pravo_registry::resolve(components, Some(lock), &options.common)?;
         // A root without binaries does not depend on Terraform's configuration.
-        let binaries = if binaries.is_empty() { Vec::new() } else { Installer::new(options, progress)?.resolve(&binaries, lock)? };
+        let binaries = if binaries.is_empty() { Vec::new() } else { Installer::new(options, progress)?.resolve(binaries, lock)? };
         let is_overridden = |entry: &LockedBinary| binaries.iter().any(|one| one.binary.is_override() && one.binary.locked.package == entry.package);
-        let kept = lock.binaries().filter(|entry| is_overridden(entry) || is_reattached(&entry.package)).cloned().collect();
+        let kept = lock.binaries().filter(|entry| is_overridden(entry) || is_reattached(&entry.package, lock)).cloned().collect();
         Ok(Self { components, binaries, kept })
     }
 
@@ -55,6 +63,10 @@ impl Resolution {
         let releases = self.binaries.iter().filter(|one| !one.binary.is_override()).map(|one| &one.binary.locked);
         Lock::new(self.components.iter().map(|one| one.locked.clone())).with_binaries(releases.chain(&self.kept).cloned())
     }
+}
+
+fn is_reattached(package: &pravo_registry::Package, lock: &Lock) -> bool {
+    lock.get(package).is_none() && pravo_legacy::is_reattached(&package.short())
 }
 
 /// Keeps a binary that only the state needs from being replaced by a component of the same name.

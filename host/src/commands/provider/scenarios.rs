@@ -7,6 +7,7 @@ use std::process::{Command, Stdio};
 use std::{fs, io};
 
 use pravo_diag::Diagnostic;
+use pravo_wasm::Cassette;
 
 use crate::exit::Failure;
 use crate::providers::{RECORD, REPLAY};
@@ -50,41 +51,58 @@ impl<'a> Scenario<'a> {
     }
 
     fn run(mut self) -> Result<(), Failure> {
-        self.pravo(&["init", "--approve"], None)?;
+        self.pravo(&["init", "--approve"], &[])?;
         let converged = self.step(APPLY).and_then(|()| self.step(PLAN));
+        if !self.record {
+            return converged.and_then(|()| self.step(DESTROY));
+        }
         // Also after a failure: a recording makes real objects.
-        match self.step(DESTROY) {
-            Err(mut failure) if self.record => {
-                self.copy.disable_cleanup(true);
-                failure
-                    .diagnostics
-                    .push(Diagnostic::error("provider.scenario", format!("objects may be left; their state is in {}", self.copy.path().display())));
-                Err(failure)
-            }
-            destroyed => converged.and(destroyed),
-        }?;
+        if let Err(mut failure) = self.step(DESTROY) {
+            self.copy.disable_cleanup(true);
+            let left = Diagnostic::error("provider.scenario", format!("objects may be left; their state is in {}", self.copy.path().display()));
+            failure.diagnostics = converged.err().into_iter().flat_map(|first| first.diagnostics).chain(failure.diagnostics).chain([left]).collect();
+            return Err(failure);
+        }
+        converged?;
         // The old recordings are replaced only by complete ones.
-        for name in [APPLY, PLAN, DESTROY].map(recording).iter().filter(|_| self.record) {
-            let path = self.original.join(name);
-            fs::copy(self.copy.path().join(name), &path).map_err(|error| Failure::file("write", &path, &error))?;
+        for name in [APPLY, PLAN, DESTROY].map(recording) {
+            let path = self.original.join(&name);
+            let written = fs::read(self.copy.path().join(name)).and_then(|bytes| pravo_files::replace(&path, &bytes));
+            written.map_err(|error| Failure::file("write", &path, &error))?;
         }
         Ok(())
     }
 
+    /// Every step is recorded in the copy. A playback fails also where the provider leaves out a write.
     fn step(&self, arguments: &[&str]) -> Result<(), Failure> {
-        self.pravo(arguments, Some((if self.record { RECORD } else { REPLAY }, recording(arguments))))
+        let [recorded, sent] = [self.original, self.copy.path()].map(|directory| directory.join(recording(arguments)));
+        if self.record {
+            return self.pravo(arguments, &[(RECORD, &sent)]);
+        }
+        self.pravo(arguments, &[(REPLAY, &recorded), (RECORD, &sent)])?;
+        let missing = Cassette::missing_writes(&recorded, &sent).map_err(|error| Failure::file("read the recording", &recorded, &error))?;
+        if missing.is_empty() { Ok(()) } else { Err(self.failure(arguments, &format!("These were recorded, and not sent:\n{}", missing.join("\n")))) }
     }
 
-    fn pravo(&self, arguments: &[&str], cassette: Option<(&str, String)>) -> Result<(), Failure> {
-        let run = |program| Command::new(program).args(arguments).envs(cassette).current_dir(&self.copy).stdin(Stdio::null()).output();
+    fn pravo(&self, arguments: &[&str], cassettes: &[(&str, &Path)]) -> Result<(), Failure> {
+        let run = |program| {
+            let mut command = Command::new(program);
+            command.env_remove(RECORD).env_remove(REPLAY).envs(cassettes.iter().copied());
+            command.args(arguments).current_dir(&self.copy).stdin(Stdio::null()).output()
+        };
         let output = std::env::current_exe().and_then(run).map_err(|error| Failure::file("run", self.original, &error))?;
         if output.status.success() {
-            return Ok(());
+            Ok(())
+        } else {
+            Err(self.failure(arguments, &String::from_utf8_lossy(&[output.stdout, output.stderr].concat())))
         }
+    }
+
+    fn failure(&self, arguments: &[&str], detail: &str) -> Failure {
         let summary = format!("the scenario {} fails at pravo {}", self.original.display(), arguments.join(" "));
-        let printed = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).trim().to_owned();
+        let diagnostic = Diagnostic::error("provider.scenario", summary).with_detail(detail.trim());
         let help = "if the requests are new or have changed on purpose, run pravo provider test --record";
-        Err(Failure::of(Diagnostic::error("provider.scenario", summary).with_detail(printed).with_help(help)))
+        Failure::of(if self.record { diagnostic } else { diagnostic.with_help(help) })
     }
 }
 

@@ -6,7 +6,7 @@ use std::net::IpAddr;
 use percent_encoding::percent_decode;
 use serde::de::IgnoredAny;
 
-use super::{Grants, Host};
+use super::{Credential, Grants, Host};
 
 /// `CONNECT` opens a tunnel; the others echo the request with its credential.
 const FORBIDDEN_METHODS: [&str; 3] = ["CONNECT", "TRACE", "TRACK"];
@@ -108,12 +108,21 @@ impl HttpRequest<'_> {
             is_stated_for(self.host)
                 && self.header("host").all(|name| name.parse().is_ok_and(|host| is_stated_for(&host) || host.includes(self.host)))
         };
-        if !matches!(self.method, "GET" | "HEAD" | "OPTIONS") && !is_stated() {
+        if !self.is_safe(grants) && !is_stated() {
             return Err(Denial::Write(format!("{} {}{}", self.method, self.path, masked_query(self.query))));
         }
         let in_header = self.headers.iter().find_map(|(name, _)| find(&OVERRIDE_HEADERS, &name.replace('_', "-")));
         let found = in_header.or_else(|| override_in_form(self.query.as_bytes())).or_else(|| self.override_in_body());
         found.map_or(Ok(()), |part| Err(Denial::Override(part)))
+    }
+
+    /// AWS's query APIs run any `Action` on a `GET` too, so there the action's name decides.
+    fn is_safe(&self, grants: &Grants) -> bool {
+        let is_aws = grants.grant_for(self.host).is_ok_and(|grant| matches!(grant.terms().credential, Some(Credential::Aws { .. })));
+        let is_action = |name: &str| find(&["Action", "Operation"], &percent_decode(name.as_bytes()).decode_utf8_lossy()).is_some();
+        let mut actions = self.query.split(['&', ';']).filter_map(|pair| pair.split_once('=')).filter(|(name, _)| is_action(name));
+        let actions_read = actions.all(|(_, action)| ["Describe", "Get", "List"].iter().any(|verb| action.starts_with(verb)));
+        matches!(self.method, "GET" | "HEAD" | "OPTIONS") && (!is_aws || (actions_read && self.body == Some(&[])))
     }
 
     /// The values of a header, in lower case.
@@ -191,6 +200,17 @@ mod tests {
     fn a_read_of_one_site_is_none_of_another() {
         assert_eq!(search(("Host", "a.example"), Some("")), Ok(()));
         assert!(search(("Host", "b.example"), Some("")).is_err());
+    }
+
+    #[test]
+    fn an_action_of_aws_is_judged_by_its_name() {
+        let grants =
+            serde_json::from_str(r#"{"net": ["other", {"host": "ec2", "credential": {"aws": {"region": "r", "service": "ec2"}}}]}"#).unwrap();
+        let is_read = |host: &str, query| {
+            HttpRequest { method: "GET", host: &host.parse().unwrap(), path: "/", query, headers: &[], body: Some(&[]) }.check_read(&grants).is_ok()
+        };
+        assert!(is_read("ec2", "Action=DescribeVpcs") && is_read("ec2", "") && is_read("other", "Action=DeleteVpc"));
+        assert!(!is_read("ec2", "Action=DeleteVpc") && !is_read("ec2", "Action=DescribeVpcs&%41ction=DeleteVpc"));
     }
 
     #[test]

@@ -18,6 +18,7 @@ use crate::bindings::http::{Body, Headers, Request, TlsOptions};
 use crate::guest::{Phase, Shared};
 use crate::text::one_line;
 
+const IDENTITY: &str = "identity";
 const MAX_URL: usize = 32 << 10;
 
 pub(super) enum Payload {
@@ -134,9 +135,15 @@ fn headers(written: &Headers) -> Result<HeaderMap, Error> {
             return Err(ErrorCode::Invalid.because(format!("the header {:?} has a malformed name or value", one_line(name, 80))));
         };
         // The client sets these: it frames the body, and must be able to decode the response.
-        if ![header::CONTENT_LENGTH, header::CONNECTION, header::ACCEPT_ENCODING].contains(&name) {
+        if ![header::CONTENT_LENGTH, header::CONNECTION, header::ACCEPT_ENCODING].contains(&name)
+            || (name == header::ACCEPT_ENCODING && value == IDENTITY)
+        {
             headers.append(name, value);
         }
+    }
+    // A part of a compressed body cannot be decoded.
+    if headers.contains_key(header::RANGE) {
+        headers.insert(header::ACCEPT_ENCODING, HeaderValue::from_static(IDENTITY));
     }
     Ok(headers)
 }

@@ -135,19 +135,19 @@ impl Authorities {
         }
         let parsed = ParsedCertificate::try_from(leaf)?;
         let signed_by = |roots| verify_server_cert_signed_by_trust_anchor(&parsed, roots, chain, now, CRYPTO.signature_verification_algorithms.all);
-        match signed_by(&self.roots) {
-            // The server presents the very certificate that is trusted. webpki checks its dates, then objects that it is marked as an authority.
-            Err(rustls::Error::InvalidCertificate(CertificateError::Other(_))) if self.certificates.iter().any(|own| own == leaf) => {}
-            Err(rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer | CertificateError::BadSignature))
-                if !matches!(self.trust, Trust::Only(_)) =>
-            {
-                signed_by(&SYSTEM_ROOTS)?
-            }
-            Err(rustls::Error::InvalidCertificate(CertificateError::Other(_))) if chain.is_empty() => {
-                return Err(CertificateError::UnknownIssuer.into());
-            }
-            outcome => outcome?,
-        }
+        // webpki checks dates first. Its `Other` is mostly a server's certificate that is marked as an authority, as `openssl req -x509` makes them.
+        let lacks_issuer = |error: &rustls::Error| {
+            matches!(
+                error,
+                rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer | CertificateError::BadSignature | CertificateError::Other(_))
+            )
+        };
+        let outcome = match signed_by(&self.roots) {
+            Err(error) if lacks_issuer(&error) && self.certificates.iter().any(|pinned| pinned == leaf) => Ok(()),
+            Err(error) if lacks_issuer(&error) && !matches!(self.trust, Trust::Only(_)) => signed_by(&SYSTEM_ROOTS),
+            outcome => outcome,
+        };
+        outcome.map_err(|error| if lacks_issuer(&error) { CertificateError::UnknownIssuer.into() } else { error })?;
         verify_server_name(&parsed, name)?;
         Ok(ServerCertVerified::assertion())
     }

@@ -52,15 +52,18 @@ async fn a_credential_goes_to_its_own_verified_host_only() {
 }
 
 #[tokio::test]
-async fn a_server_may_present_the_trusted_authority_itself_until_it_expires() {
-    for (year, is_valid) in [(4000, true), (2000, false)] {
+async fn a_server_may_present_the_trusted_certificate_itself_until_it_expires() {
+    let issuer = rcgen::Issuer::new(rcgen::CertificateParams::default(), rcgen::KeyPair::generate().unwrap());
+    for (year, is_authority) in [(4000, true), (2000, true), (4000, false), (2000, false)] {
         let mut parameters = rcgen::CertificateParams::new(["127.0.0.1".to_owned()]).unwrap();
-        parameters.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
+        parameters.is_ca = if is_authority { rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained) } else { rcgen::IsCa::NoCa };
         parameters.not_after = rcgen::date_time_ymd(year, 1, 1);
         let signing_key = rcgen::KeyPair::generate().unwrap();
-        let own = Certified { cert: parameters.self_signed(&signing_key).unwrap(), signing_key };
+        let cert = if is_authority { parameters.self_signed(&signing_key) } else { parameters.signed_by(&signing_key, &issuer) };
+        let own = Certified { cert: cert.unwrap(), signing_key };
         let server = Server::tls(&own, None, &[Answer::status(200)]).await;
-        assert_eq!(client(&server, &own, Value::Null).plan(server.get()).await.is_ok(), is_valid);
+        assert_eq!(client(&server, &own, Value::Null).plan(server.get()).await.is_ok(), year == 4000);
+        assert_fails(Client::of(&server).plan(server.get()).await, ErrorCode::Tls, if year == 4000 { "unknown authority" } else { "expired" });
     }
 }
 

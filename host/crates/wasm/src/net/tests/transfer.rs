@@ -153,3 +153,12 @@ async fn errors_and_certificates_are_played_back_too() {
         assert_eq!((secure.connections(), broken.connections()), (2, 1));
     }
 }
+
+#[tokio::test]
+async fn only_encodings_that_the_host_can_decode_are_asked_for() {
+    let server = Server::plain(&[Answer::status(200)]).await;
+    for (name, value, sent) in [("Accept-Encoding", "br", "gzip"), ("Accept-Encoding", "identity", "identity"), ("Range", "bytes=1-2", "identity")] {
+        Client::of(&server).plan(server.get().header(name, value)).await.unwrap();
+        assert!(server.requests().pop().unwrap().contains(&format!("accept-encoding: {sent}\r\n")), "{value}");
+    }
+}
