@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use pravo_model::schema::{AttributeKind, Nesting};
 use pravo_model::{Number, Path, PathStep, Type, Value};
 
+pub use crate::mismatch::Mismatch;
 use crate::object::Field;
 
 /// An attribute that may also be unset, or not known before the apply.
@@ -60,44 +61,7 @@ impl<T> From<Option<T>> for Attr<T> {
     }
 }
 
-/// A value that a Rust type cannot hold.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{path}: {problem}")]
-pub struct Mismatch {
-    /// The attribute.
-    pub path: Path,
-    /// Whether the only reason is that it is not known yet.
-    pub unknown: bool,
-    /// What is wrong.
-    pub problem: String,
-}
-
-impl Mismatch {
-    /// A value that is not of the type.
-    pub fn wrong(problem: impl Into<String>) -> Self {
-        Self { path: Path::root(), unknown: false, problem: problem.into() }
-    }
-
-    pub(crate) fn below(mut self, step: PathStep) -> Self {
-        self.path.0.insert(0, step);
-        self
-    }
-}
-
 /// Where nested structs stand in an attribute's type; checked when a provider is compiled.
-///
-/// ```compile_fail,E0080
-/// #[derive(pravo_sdk::Nested)]
-/// struct Cell {
-///     #[pravo(required, sensitive)]
-///     secret: String,
-/// }
-/// #[derive(pravo_sdk::Attributes)]
-/// struct Grid {
-///     #[pravo(required)]
-///     cells: Vec<Vec<Cell>>,
-/// }
-/// ```
 #[doc(hidden)]
 #[derive(Clone, Copy)]
 pub struct Form {

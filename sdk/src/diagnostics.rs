@@ -3,7 +3,7 @@
 use pravo_model::Path;
 pub use pravo_model::provider::ProviderDiagnostic as Diagnostic;
 
-use crate::attribute::Mismatch;
+use crate::mismatch::Mismatch;
 
 /// Makes diagnostics.
 pub trait DiagnosticExt: Sized {

@@ -10,29 +10,7 @@ use pravo_model::{Path, PathStep, Type, Value, msgpack};
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics};
 use crate::provider::{Configured, Kind, Server};
 
-/// What wit-bindgen makes of the world.
-#[allow(unsafe_code, missing_docs, clippy::all, clippy::pedantic)]
-pub mod bindings {
-    wit_bindgen::generate!({
-        path: "../wit/provider/v0_1",
-        world: "provider-world",
-        pub_export_macro: true,
-        export_macro_name: "export_component",
-        default_bindings_module: "::pravo_sdk::guest::bindings",
-    });
-}
-
-/// The imports that world 0.2 adds. A component imports only those that it calls.
-#[allow(unsafe_code, missing_docs, clippy::all, clippy::pedantic)]
-pub(crate) mod added {
-    wit_bindgen::generate!({
-        path: "../wit/provider/v0_2",
-        inline: "package pravo:sdk; world added { import pravo:provider/http@0.2.0; import pravo:provider/project@0.2.0; import pravo:provider/wait@0.2.0; }",
-        world: "pravo:sdk/added",
-        generate_all,
-    });
-}
-
+pub use crate::world::bindings;
 use bindings::exports::pravo::provider::provider::{ConfigureOutcome, Configured as ConfiguredHandle, Guest, GuestConfigured};
 use bindings::pravo::provider::types;
 
@@ -55,7 +33,8 @@ pub struct ConfiguredProvider {
 type Coded<T> = Result<T, Diagnostics>;
 
 fn decode(bytes: &[u8], kind: &Type, what: &str) -> Coded<Value> {
-    msgpack::decode_sparse(bytes, kind, Limits::default()).map_err(|error| {
+    // The size is for the host to limit: the operator can raise it.
+    msgpack::decode_sparse(bytes, kind, Limits { bytes: bytes.len(), ..Limits::default() }).map_err(|error| {
         Diagnostic::error("Undecodable value", format!("The host sent a {what} that does not fit the schema: {}.", error.problem))
             .at(error.path)
             .into()

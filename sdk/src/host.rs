@@ -25,7 +25,7 @@ pub enum Level {
 pub fn log(level: Level, message: &str) {
     #[cfg(target_arch = "wasm32")]
     {
-        use crate::guest::bindings::pravo::provider::host;
+        use crate::world::bindings::pravo::provider::host;
         let level = match level {
             Level::Trace => host::Level::Trace,
             Level::Debug => host::Level::Debug,
@@ -36,21 +36,21 @@ pub fn log(level: Level, message: &str) {
         host::log(level, message);
     }
     #[cfg(not(target_arch = "wasm32"))]
-    eprintln!("{level:?}: {message}");
+    sandbox::log(level, message);
 }
 
 /// Tells people how far the running operation is.
 pub fn progress(message: &str) {
     #[cfg(target_arch = "wasm32")]
-    crate::guest::bindings::pravo::provider::host::progress(message);
+    crate::world::bindings::pravo::provider::host::progress(message);
     #[cfg(not(target_arch = "wasm32"))]
-    sandbox::call(|call| call.progress.push(message.to_owned()));
+    sandbox::progress(message);
 }
 
 /// Whether the operator asked to end what is done soon.
 pub fn stopping() -> bool {
     #[cfg(target_arch = "wasm32")]
-    return crate::guest::bindings::pravo::provider::host::stopping();
+    return crate::world::bindings::pravo::provider::host::stopping();
     #[cfg(not(target_arch = "wasm32"))]
     sandbox::stopping()
 }
@@ -58,7 +58,7 @@ pub fn stopping() -> bool {
 /// An id that stays the same for the life of a state, to mark remote objects as this project's. `None` without a state.
 pub fn project_id() -> Option<String> {
     #[cfg(target_arch = "wasm32")]
-    return crate::guest::added::pravo::provider0_2_0::project::id();
+    return crate::world::added::pravo::provider0_2_0::project::id();
     #[cfg(not(target_arch = "wasm32"))]
     Some(crate::testing::PROJECT_ID.to_owned())
 }
@@ -69,7 +69,7 @@ pub fn project_id() -> Option<String> {
 /// If the operator interrupts the run.
 pub fn sleep(duration: Duration) -> Result<()> {
     #[cfg(target_arch = "wasm32")]
-    let completed = crate::guest::added::pravo::provider0_2_0::wait::sleep(duration.as_nanos().div_ceil(1_000_000).try_into().unwrap_or(u64::MAX));
+    let completed = crate::world::added::pravo::provider0_2_0::wait::sleep(duration.as_nanos().div_ceil(1_000_000).try_into().unwrap_or(u64::MAX));
     #[cfg(not(target_arch = "wasm32"))]
     let completed = sandbox::sleep(duration);
     if completed { Ok(()) } else { Err(Diagnostic::error("Interrupted", "The run was stopped while the provider waited.").into()) }

@@ -14,6 +14,9 @@
 //! ```
 
 mod error;
+mod json;
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) mod native;
 mod request;
 mod response;
 #[cfg(target_arch = "wasm32")]
@@ -21,9 +24,9 @@ mod wit;
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
-#[cfg(not(target_arch = "wasm32"))]
-use crate::testing::network as backend;
 pub use error::{Error, ErrorCode, Result};
+#[cfg(not(target_arch = "wasm32"))]
+use native as backend;
 pub use request::{Identity, Request, Tls};
 pub use response::Response;
 #[cfg(target_arch = "wasm32")]
@@ -63,7 +66,7 @@ pub fn current_cluster() -> Option<Cluster> {
     backend::current_cluster()
 }
 
-/// Percent-encodes a text for use as one path segment or query value.
+/// Percent-encodes a text for use as one path segment or query value. No encoding makes `.` or `..` an ordinary segment.
 pub fn escape(text: &str) -> String {
     const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
     utf8_percent_encode(text, RESERVED).to_string()

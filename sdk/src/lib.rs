@@ -52,7 +52,7 @@
 //!
 //! /// Where something is.
 //! #[derive(Attributes)]
-//! pub struct Place {
+//! pub struct Address {
 //!     /// The country.
 //!     #[pravo(required, replace)]
 //!     country: String,
@@ -66,7 +66,7 @@
 //! #[pravo(name = "demo_house")]
 //! pub struct House {
 //!     #[pravo(flatten)]
-//!     place: Place,
+//!     address: Address,
 //!     /// What it is known by.
 //!     #[pravo(computed)]
 //!     id: Attr<String>,
@@ -76,7 +76,7 @@
 //!     type Configuration = ();
 //!
 //!     fn create(mut planned: Self, _: &Context<'_, ()>) -> Result<Self> {
-//!         planned.id = planned.place.country.clone().into();
+//!         planned.id = planned.address.country.clone().into();
 //!         Ok(planned)
 //!     }
 //! }
@@ -102,6 +102,7 @@ pub mod guest;
 pub mod host;
 pub mod http;
 mod json;
+mod mismatch;
 mod nested;
 pub mod object;
 mod plan;
@@ -112,6 +113,8 @@ pub mod resource;
 pub mod testing;
 pub mod validators;
 pub mod wait;
+#[cfg(target_arch = "wasm32")]
+mod world;
 
 pub use attribute::{Attr, AttributeValue, Mismatch};
 pub use diagnostics::{Diagnostic, DiagnosticExt, Diagnostics, Result};
@@ -134,7 +137,8 @@ mod guide {}
 
 /// Makes the crate a component: exports the world's functions and writes the custom section `pravo:manifest`.
 ///
-/// The version is the crate's, unless `version: "1.2.3"` follows the name.
+/// The version is the crate's, unless `version: "1.2.3"` follows the name. The constant `PRAVO_NEEDS` has `needs`, for
+/// [`testing::Lab::with_needs`].
 ///
 /// ```ignore
 /// pravo_sdk::export_provider! {
@@ -147,6 +151,10 @@ mod guide {}
 macro_rules! export_provider {
     (name: $name:literal, $(version: $version:literal,)? needs: $needs:literal, provider: $provider:ident $(,)?) => {
         $crate::manifest!($name, $($version)?, $needs);
+
+        /// What the provider states that it needs, as JSON.
+        #[allow(dead_code)]
+        pub const PRAVO_NEEDS: &str = $needs;
 
         #[cfg(target_arch = "wasm32")]
         #[allow(unsafe_code)]

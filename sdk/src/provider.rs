@@ -70,7 +70,7 @@ impl<C: 'static> Provider<C> {
     /// Offers a resource.
     #[must_use]
     pub fn resource<R: Resource<Configuration = C>>(mut self) -> Self {
-        let (registered, mut schema) = Registered::<R>::new();
+        let (registered, mut schema) = Registered::<R>::named();
         R::schema(&mut schema);
         self.server.schema.resources.insert(R::NAME.to_owned(), schema);
         self.server.resources.insert(R::NAME, Box::new(registered));
@@ -80,7 +80,7 @@ impl<C: 'static> Provider<C> {
     /// Offers a data source.
     #[must_use]
     pub fn data_source<D: DataSource<Configuration = C>>(mut self) -> Self {
-        let (registered, mut schema) = Registered::<D>::new();
+        let (registered, mut schema) = Registered::<D>::named();
         D::schema(&mut schema);
         self.server.schema.data_sources.insert(D::NAME.to_owned(), schema);
         self.server.data_sources.insert(D::NAME, Box::new(registered));
@@ -90,7 +90,7 @@ impl<C: 'static> Provider<C> {
     /// Offers an ephemeral.
     #[must_use]
     pub fn ephemeral<E: Ephemeral<Configuration = C>>(mut self) -> Self {
-        let (registered, schema) = Registered::<E>::new();
+        let (registered, schema) = Registered::<E>::named();
         self.server.schema.ephemerals.insert(E::NAME.to_owned(), schema);
         self.server.ephemerals.insert(E::NAME, Box::new(registered));
         self

@@ -40,6 +40,8 @@ pub(crate) struct Registered<T> {
     has_write_only: bool,
     /// Whether a field can be null or unknown although its Rust type cannot hold that.
     has_stand_ins: bool,
+    /// Whether `plan_reads` keeps a field from the planning hooks.
+    has_blanks: bool,
     object: PhantomData<T>,
 }
 
@@ -60,7 +62,14 @@ impl<T: Object> Registered<T> {
         };
         let has_write_only = any(&fields, |field| field.attribute.write_only);
         let has_stand_ins = any(&fields, |field| lacks_null(field) || lacks_unknown(field));
-        (Self { fields, kind: schema.block.value_type(), has_write_only, has_stand_ins, object: PhantomData }, schema)
+        let has_blanks = any(&fields, |field| field.blank.is_some());
+        (Self { fields, kind: schema.block.value_type(), has_write_only, has_stand_ins, has_blanks, object: PhantomData }, schema)
+    }
+
+    /// The same for a type that is offered under its name.
+    pub(crate) fn named() -> (Self, ResourceSchema) {
+        const { assert!(!T::NAME.is_empty(), "a type needs #[pravo(name = \"…\")]") };
+        Self::new()
     }
 
     /// A configuration or a record as the struct.

@@ -32,7 +32,10 @@ pub trait Resource: Object + 'static {
         let _ = (config, diagnostics);
     }
 
-    /// Changes the plan of a creation or update. Not asked while something is unknown that the struct cannot hold.
+    /// Changes the plan of a creation or update.
+    ///
+    /// An unknown value in a field that is no [`crate::Attr`] puts this hook off until the apply. `#[pravo(plan_reads(a, b))]` on the
+    /// struct limits that to the named fields: the others that can be configured and are no `Attr` are then always empty here.
     fn plan(plan: &mut Plan<Self>) {
         let _ = plan;
     }

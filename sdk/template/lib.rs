@@ -67,14 +67,18 @@ pravo_sdk::export_provider! {
 
 #[cfg(test)]
 mod tests {
-    use pravo_sdk::testing::{Lab, with_root};
+    use pravo_sdk::testing::{Allocator, Lab, with_root};
     use pravo_sdk::{Result, Value};
+
+    /// Lets `Lab` apply the memory limit.
+    #[global_allocator]
+    static ALLOCATOR: Allocator = Allocator;
 
     #[test]
     fn a_card_is_written_and_removed() -> Result<()> {
         let root = tempfile::tempdir().expect("a directory can be made");
         with_root(root.path(), || {
-            let lab = Lab::new(super::provider())?;
+            let lab = Lab::with_needs(super::provider(), &Value::Null, super::PRAVO_NEEDS)?;
             let card = lab.create("greeting_card", &Value::object([("name", "Ann".into())]))?;
             assert_eq!(std::fs::read_to_string(root.path().join("Ann.card")).ok().as_deref(), Some("Hello, Ann!\n"));
             lab.delete("greeting_card", &card)?;

@@ -3,6 +3,7 @@
 //! The attributes are documented in `pravo-sdk`, where the macros are exported from.
 
 mod function;
+mod head;
 mod manifest;
 mod marks;
 mod object;

@@ -88,36 +88,23 @@ impl Marks {
         self.0.iter().map(call).collect()
     }
 
+    /// A word that does nothing here, and where it would.
+    fn without_effect(&self, role: Role) -> Option<(&Ident, &'static str)> {
+        let rules: [(&[&str], _, _); 3] = [
+            (&["replace", "keep_prior", "identity", "write_only"], role != Role::Unplanned, "in a resource"),
+            (&["keep_prior"], self.has("computed") && !self.has("default"), "on a computed attribute without a default"),
+            (&["validate"], self.find(&["required", "optional", "block"]).is_some(), "on an attribute that can be configured"),
+        ];
+        rules.into_iter().find_map(|(words, works, condition)| Some((self.find(words).filter(|_| !works)?, condition)))
+    }
+
     /// Compile-time checks that need the field's type, and a warning for a word that is harmless but has no effect.
     pub fn assertions(&self, field: &Field, role: Role) -> TokenStream {
         let (kind, is_block) = (&field.ty, self.has("block"));
-        let idle = self.find(&["replace", "keep_prior", "identity"]).filter(|_| role == Role::Unplanned).map(|word| {
-            let note = format!("`{word}` has an effect only in a resource");
+        let idle = self.without_effect(role).map(|(word, condition)| {
+            let note = format!("`{word}` has an effect only {condition}");
             quote_spanned!(word.span()=> #[deprecated(note = #note)] const NO_EFFECT: () = (); NO_EFFECT)
         });
         quote_spanned!(kind.span()=> const _: () = { <#kind as ::pravo_sdk::AttributeValue>::FORM.assert(#is_block); #idle };)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use syn::parse_quote;
-
-    use super::*;
-
-    #[test]
-    fn marks_that_cannot_work_are_refused() {
-        for (words, role, message) in [
-            (quote!(required, default = 1), Role::Resource, "`required` and `default`"),
-            (quote!(computed, write_only), Role::Nested, "`write_only` and `computed`"),
-            (quote!(optional, write_only, replace), Role::Resource, "version attribute"),
-            (quote!(block, sensitive), Role::Resource, "`block` and `sensitive`"),
-            (quote!(required, identity), Role::Nested, "top-level"),
-            (quote!(replace), Role::Resource, "nobody can set"),
-            (quote!(flatten, optional), Role::Resource, "stands alone"),
-        ] {
-            let error = Marks::parse(&parse_quote!(#[pravo(#words)] size: i64), role).err().unwrap();
-            assert!(error.to_string().contains(message), "{words}: {error}");
-        }
     }
 }

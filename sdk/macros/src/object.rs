@@ -2,8 +2,9 @@
 
 use proc_macro2::TokenStream;
 use quote::quote;
-use syn::{Attribute, Data, DeriveInput, Error, Expr, ExprLit, Field, Fields, Lit, LitInt, LitStr, Meta};
+use syn::{Attribute, Data, DeriveInput, Error, Expr, ExprLit, Field, Fields, Lit, Meta};
 
+use crate::head::Head;
 use crate::marks::{Marks, Role};
 
 /// Words that a schema or a plan has to reach.
@@ -17,7 +18,8 @@ pub fn derive(input: &DeriveInput, role: Role) -> Result<TokenStream, Error> {
         return Err(Error::new_spanned(input, "the attributes are named fields"));
     };
     let name = &input.ident;
-    let head = head(&input.attrs, role)?;
+    let head = Head::parse(input, fields, role)?;
+    let constants = &head.constants;
     let description = documentation(&input.attrs);
     let (mut definitions, mut assertions, mut rules) = (Vec::new(), Vec::new(), Vec::new());
     let (mut readers, mut writers) = (Vec::new(), Vec::new());
@@ -25,15 +27,16 @@ pub fn derive(input: &DeriveInput, role: Role) -> Result<TokenStream, Error> {
     for field in &fields.named {
         let (ident, label, kind) = (&field.ident, label(field), &field.ty);
         let marks = Marks::parse(field, role)?;
+        let unread = head.is_unread(field).then(|| quote!(.unread_by_plan()));
         if marks.has("flatten") {
             rules.push(quote!(<#kind as ::pravo_sdk::Object>::HAS_RULES));
-            definitions.push(quote!(fields.extend(<#kind as ::pravo_sdk::Object>::fields());));
+            definitions.push(quote!(for field in <#kind as ::pravo_sdk::Object>::fields() { fields.push(field #unread); }));
             flattened_readers.push(quote!(#ident: <#kind as ::pravo_sdk::Object>::from_value(value)?));
             flattened.push(quote!(::pravo_sdk::Object::to_value(&self.#ident)));
             continue;
         }
         let (calls, description) = (marks.calls(field)?, documentation(&field.attrs));
-        definitions.push(quote!(fields.push(::pravo_sdk::Field::new::<#kind>(#label).description(#description) #calls);));
+        definitions.push(quote!(fields.push(::pravo_sdk::Field::new::<#kind>(#label).description(#description) #calls #unread);));
         assertions.push(marks.assertions(field, role));
         rules.push(marks.find(&RULES).map_or_else(|| quote!(<#kind as ::pravo_sdk::AttributeValue>::FORM.has_rules()), |_| quote!(true)));
         readers.push((label.clone(), quote!(#ident: ::pravo_sdk::object::take(&mut members, #label)?)));
@@ -46,7 +49,7 @@ pub fn derive(input: &DeriveInput, role: Role) -> Result<TokenStream, Error> {
     let nested = (role == Role::Nested).then(|| attribute_value(name));
     Ok(quote! {
         impl ::pravo_sdk::Object for #name {
-            #head
+            #constants
             const DESCRIPTION: &'static str = #description;
             const HAS_RULES: bool = false #(| #rules)*;
             fn fields() -> ::std::vec::Vec<::pravo_sdk::Field> {
@@ -80,44 +83,6 @@ fn attribute_value(name: &syn::Ident) -> TokenStream {
             fn to_value(&self) -> ::pravo_sdk::Value { ::pravo_sdk::Object::to_value(self) }
         }
     }
-}
-
-/// The constants that `#[pravo(…)]` on the struct sets.
-fn head(attributes: &[Attribute], role: Role) -> Result<TokenStream, Error> {
-    let (mut name, mut version, mut deprecated, mut more) = (String::new(), 0_u64, quote!(None), Vec::new());
-    for attribute in attributes.iter().filter(|attribute| attribute.path().is_ident("pravo")) {
-        attribute.parse_nested_meta(|meta| {
-            match (meta.path.require_ident()?.to_string().as_str(), role) {
-                ("name", _) => name = meta.value()?.parse::<LitStr>()?.value(),
-                ("version", _) => version = meta.value()?.parse::<LitInt>()?.base10_parse()?,
-                ("deprecated", _) => deprecated = meta.value()?.parse().map(|text: LitStr| quote!(Some(#text)))?,
-                ("bulk", _) => more.push(quote! { const BULK: bool = true; }),
-                ("repeatable", Role::Resource) => more.push(quote! { const REPEATABLE: bool = true; }),
-                ("expires", Role::Resource) => more.push(quote! { const EXPIRES: bool = true; }),
-                ("plans_delete", Role::Resource) => more.push(quote! { const PLANS_DELETE: bool = true; }),
-                ("timeout", Role::Resource) => {
-                    let seconds = seconds(&meta.value()?.parse()?)?;
-                    more.push(quote! { const TIMEOUT_SECONDS: ::core::option::Option<u64> = ::core::option::Option::Some(#seconds); });
-                }
-                _ => {
-                    return Err(meta
-                        .error("a struct takes name, version and deprecated; a resource also bulk, repeatable, expires, plans_delete and timeout"));
-                }
-            }
-            Ok(())
-        })?;
-    }
-    Ok(quote! {
-        const NAME: &'static str = #name;
-        const VERSION: u64 = #version;
-        const DEPRECATED: ::core::option::Option<&'static str> = ::core::option::Option::#deprecated;
-        #(#more)*
-    })
-}
-
-fn seconds(text: &LitStr) -> Result<u64, Error> {
-    let seconds = humantime::parse_duration(&text.value()).ok().map(|duration| duration.as_secs());
-    seconds.filter(|seconds| (1..=86_400).contains(seconds)).ok_or_else(|| Error::new_spanned(text, r#"a timeout is from "1s" to "24h""#))
 }
 
 /// A field's name as attribute: without `r#`.

@@ -1,12 +1,16 @@
 //! Files of native tests: below a directory that the test names, one per thread.
 
 use std::cell::RefCell;
+use std::fmt::Display;
 use std::fs;
 use std::io::{self, ErrorKind, Write};
 use std::path::{Component, Path, PathBuf};
 
+use pravo_model::capability::Access;
+use pravo_model::limits::Limit;
+use pravo_model::reserved;
+
 use super::{Error, ErrorCode, FileType, Metadata, Result, WriteMode};
-use crate::testing::Limits;
 use crate::testing::sandbox::{call, scoped};
 
 thread_local! {
@@ -16,7 +20,7 @@ thread_local! {
 
 /// Runs something with a directory as the root that [`crate::files`] works below.
 pub fn with_root<T>(root: &Path, operation: impl FnOnce() -> T) -> T {
-    scoped(&ROOT, Some(root.to_owned()), || with_directory(root, operation))
+    scoped(&ROOT, Some(root.to_owned()), operation)
 }
 
 /// Runs something with a further directory granted.
@@ -34,36 +38,52 @@ fn resolved(path: &Path) -> PathBuf {
     })
 }
 
-/// Takes an amount off what the running call may still use.
-fn spend(path: &str, name: &str, amount: usize, left: fn(&mut Limits) -> &mut usize) -> Result<()> {
+fn refusal(code: ErrorCode, path: &str, reason: impl Display) -> Error {
+    Error { code, message: format!("{path}: {reason}") }
+}
+
+fn spend(path: &str, limit: Limit, amount: usize) -> Result<()> {
     call(|call| {
-        let left = left(&mut call.limits);
-        *left = left.checked_sub(amount).ok_or_else(|| Error { code: ErrorCode::Quota, message: format!("{path}: the {name} limit is exceeded") })?;
-        Ok(())
+        call.spend(limit, amount);
+        call.exceeded().map_or(Ok(()), |exceeded| Err(refusal(ErrorCode::Quota, path, exceeded)))
     })
 }
 
 fn transfer(path: &str, contents: &[u8]) -> Result<()> {
-    match call(|call| call.limits.transfer) {
-        limit if contents.len() > limit => {
-            Err(Error { code: ErrorCode::TooLarge, message: format!("{path}: larger than the transfer limit of {limit} bytes") })
-        }
-        _ => Ok(()),
-    }
+    call(|call| call.transfer(contents.len())).map_err(|exceeded| refusal(ErrorCode::TooLarge, path, exceeded))
 }
 
 fn count_new(path: &str) -> Result<()> {
-    spend(path, "files", usize::from(!place(path)?.exists()), |limits| &mut limits.files)
+    spend(path, Limit::Files, locate(path, Access::Write)?.ancestors().take_while(|entry| !entry.exists()).count())
 }
 
-/// The place of a path. Without a root every access is denied, as in a component without a grant.
-fn place(path: &str) -> Result<PathBuf> {
+/// The directories that are granted for an access.
+fn granted(root: &Path, access: Access) -> Vec<PathBuf> {
+    let mut directories = GRANTED.with_borrow(Clone::clone);
+    call(|call| match call.permissions.stated() {
+        Some(grants) => {
+            directories.extend(grants.fs.iter().filter(|grant| grant.access >= access).map(|grant| resolved(&root.join(grant.path.as_str()))))
+        }
+        None => directories.push(resolved(root)),
+    });
+    directories
+}
+
+/// Where a path leads, if that is allowed. Without a root every access is denied, as in a component without a grant.
+fn locate(path: &str, access: Access) -> Result<PathBuf> {
     if path.is_empty() || path.contains('\0') {
         return Err(Error { code: ErrorCode::InvalidPath, message: format!("{path:?} is no path") });
     }
-    ROOT.with_borrow(|root| root.as_ref().map(|root| root.join(path)))
-        .filter(|place| GRANTED.with_borrow(|granted| granted.iter().any(|directory| resolved(place).starts_with(directory))))
-        .ok_or_else(|| Error { code: ErrorCode::Denied, message: format!("{path}: no directory is granted that holds it") })
+    let not_granted = || refusal(ErrorCode::Denied, path, format!("no directory is granted that holds it, with {access} access"));
+    let root = ROOT.with_borrow(Clone::clone).ok_or_else(not_granted)?;
+    let target = resolved(&root.join(path));
+    if !granted(&root, access).iter().any(|directory| target.starts_with(directory)) {
+        return Err(not_granted());
+    }
+    if access == Access::Write && target.strip_prefix(resolved(&root)).is_ok_and(|below| below.iter().next().is_some_and(reserved::in_root)) {
+        return Err(refusal(ErrorCode::Denied, path, reserved::DENIAL));
+    }
+    Ok(root.join(path))
 }
 
 fn failure(path: &str, error: &io::Error) -> Error {
@@ -79,11 +99,11 @@ fn failure(path: &str, error: &io::Error) -> Error {
         ErrorKind::ResourceBusy => ErrorCode::Busy,
         _ => ErrorCode::Other,
     };
-    Error { code, message: format!("{path}: {error}") }
+    refusal(code, path, error)
 }
 
-fn at<T>(path: &str, operation: impl FnOnce(&Path) -> io::Result<T>) -> Result<T> {
-    operation(&place(path)?).map_err(|error| failure(path, &error))
+fn at<T>(path: &str, access: Access, operation: impl FnOnce(&Path) -> io::Result<T>) -> Result<T> {
+    operation(&locate(path, access)?).map_err(|error| failure(path, &error))
 }
 
 pub fn root() -> String {
@@ -95,7 +115,7 @@ pub fn read(path: &str) -> Result<Vec<u8>> {
 }
 
 pub fn read_unbounded(path: &str) -> Result<Vec<u8>> {
-    at(path, |place| fs::read(place))
+    at(path, Access::Read, |place| fs::read(place))
 }
 
 pub fn write(path: &str, contents: &[u8], how: WriteMode, mode: u32) -> Result<()> {
@@ -105,12 +125,12 @@ pub fn write(path: &str, contents: &[u8], how: WriteMode, mode: u32) -> Result<(
 
 pub fn write_unbounded(path: &str, contents: &[u8], how: WriteMode, mode: u32) -> Result<()> {
     count_new(path)?;
-    spend(path, "written", contents.len(), |limits| &mut limits.written)?;
-    at(path, |place| {
+    spend(path, Limit::Written, contents.len())?;
+    at(path, Access::Write, |place| {
         if how == WriteMode::Atomic {
-            let beside = place.with_added_extension("new");
+            let beside = place.with_added_extension("pravo-new");
             open(&beside, WriteMode::Truncate, mode)?.write_all(contents)?;
-            return fs::rename(beside, place);
+            return fs::rename(&beside, place).inspect_err(|_| drop(fs::remove_file(&beside)));
         }
         open(place, how, mode)?.write_all(contents)
     })
@@ -131,7 +151,7 @@ fn open(place: &Path, how: WriteMode, mode: u32) -> io::Result<fs::File> {
 }
 
 pub fn stat(path: &str, follow: bool) -> Result<Metadata> {
-    at(path, |place| {
+    at(path, Access::Read, |place| {
         let metadata = if follow { fs::metadata(place) } else { fs::symlink_metadata(place) }?;
         let kind = metadata.file_type();
         let file_type = if kind.is_file() {
@@ -153,7 +173,7 @@ pub fn stat(path: &str, follow: bool) -> Result<Metadata> {
 
 pub fn create_directory(path: &str, mode: u32, recursive: bool) -> Result<()> {
     count_new(path)?;
-    at(path, |place| {
+    at(path, Access::Write, |place| {
         let mut builder = fs::DirBuilder::new();
         builder.recursive(recursive);
         #[cfg(unix)]
@@ -165,18 +185,18 @@ pub fn create_directory(path: &str, mode: u32, recursive: bool) -> Result<()> {
 }
 
 pub fn remove_file(path: &str) -> Result<()> {
-    at(path, |place| fs::remove_file(place))
+    at(path, Access::Write, |place| fs::remove_file(place))
 }
 
 pub fn remove_directory(path: &str) -> Result<()> {
-    at(path, |place| fs::remove_dir(place))
+    at(path, Access::Write, |place| fs::remove_dir(place))
 }
 
 pub fn rename(old: &str, new: &str) -> Result<()> {
-    let new = place(new)?;
-    at(old, |place| fs::rename(place, new))
+    let new = locate(new, Access::Write)?;
+    at(old, Access::Write, |place| fs::rename(place, new))
 }
 
 pub fn list_directory(path: &str) -> Result<Vec<String>> {
-    at(path, |place| fs::read_dir(place)?.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned())).collect())
+    at(path, Access::Read, |place| fs::read_dir(place)?.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned())).collect())
 }

@@ -1,7 +1,7 @@
 //! Files through the host.
 
 use super::{Error, ErrorCode, FileType, Metadata, Result, WriteMode};
-use crate::guest::bindings::pravo::provider::files as host;
+use crate::world::bindings::pravo::provider::files as host;
 
 fn failure(error: host::Error) -> Error {
     let code = match error.code {

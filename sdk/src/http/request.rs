@@ -82,14 +82,20 @@ impl Request {
         Self::new("DELETE", url)
     }
 
-    /// Adds a header.
+    /// Adds a header. `Content-Type` replaces an earlier one.
     pub fn header(mut self, name: impl Into<String>, value: impl Into<String>) -> Self {
-        self.headers.push((name.into(), value.into()));
+        let name = name.into();
+        if name.eq_ignore_ascii_case("content-type") {
+            self.headers.retain(|(other, _)| !other.eq_ignore_ascii_case(&name));
+        }
+        self.headers.push((name, value.into()));
         self
     }
 
     /// Adds a query parameter, percent-encoded.
     pub fn query(mut self, name: &str, value: impl AsRef<str>) -> Self {
+        // A fragment is never sent, and would swallow the parameter.
+        self.url.truncate(self.url.find('#').unwrap_or(self.url.len()));
         let separator = if self.url.contains('?') { '&' } else { '?' };
         self.url += &format!("{separator}{}={}", escape(name), escape(value.as_ref()));
         self
@@ -136,8 +142,16 @@ impl Request {
 
     /// The path of the URL, with the query.
     pub fn path(&self) -> &str {
-        let rest = self.url.split_once("://").map_or(self.url.as_str(), |(_, rest)| rest);
-        rest.find(['/', '?']).map_or("/", |start| &rest[start..])
+        let (.., rest) = self.split_url();
+        if rest.is_empty() { "/" } else { rest }
+    }
+
+    /// The scheme with its `://`, the authority, and the path with the query.
+    pub(super) fn split_url(&self) -> (&str, &str, &str) {
+        let url = self.url.split('#').next().unwrap_or_default();
+        let (scheme, rest) = url.split_at(url.find("://").map_or(0, |end| end + 3));
+        let (authority, rest) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
+        (scheme, authority, rest)
     }
 
     /// Sends it. Any status is a response; see [`Response::error_for_status`].
@@ -149,9 +163,11 @@ impl Request {
         backend::send(self).map(|response| response.to(label))
     }
 
-    /// Method and URL for messages, without the query, which may hold secrets.
+    /// Method and URL for messages, without password and query, which may hold secrets.
     pub(crate) fn checked_label(&self) -> Result<String> {
-        let label = format!("{} {}", self.method, self.url.split(['?', '#']).next().unwrap_or_default());
+        let (scheme, authority, rest) = self.split_url();
+        let url = [scheme, authority.rsplit('@').next().unwrap_or_default(), rest].concat();
+        let label = format!("{} {}", self.method, url.split('?').next().unwrap_or_default());
         match &self.problem {
             Some(problem) => Err(Error::new(ErrorCode::Invalid, format!("{label}: {problem}"))),
             None => Ok(label),

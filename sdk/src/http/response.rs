@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use serde::de::DeserializeOwned;
 
-use super::{Error, ErrorCode, Result, find_header};
+use super::{Error, ErrorCode, Result, find_header, json};
 
 /// How many bytes of a body an error message quotes.
 const QUOTED: usize = 1000;
@@ -66,17 +66,18 @@ impl Response {
         String::from_utf8_lossy(&self.body)
     }
 
-    /// The body as JSON.
+    /// The body as JSON. Read a document whose keys others choose as one `serde_json::Value`: within another type, a `Value` takes
+    /// the keys `$serde_json::private::…` for markers of its library.
     ///
     /// # Errors
     /// If it does not fit `T`. The message quotes a body that is no JSON at all, such as a proxy's HTML page.
     pub fn json<T: DeserializeOwned>(&self) -> Result<T> {
         let body = self.body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&self.body);
-        serde_json::from_slice(body).map_err(|error| {
+        json::parse(body).map_err(|error| {
             // The JSON of a successful request may hold secrets.
             let is_json = matches!(body.trim_ascii_start().first(), Some(b'{' | b'[' | b'"'));
             let quote = if is_json { String::new() } else { self.quote() };
-            self.clone().into_error(ErrorCode::Decode, &format!(", but not with the expected JSON ({error}){quote}"))
+            self.clone().into_error(ErrorCode::Decode, &format!(", but not with the expected JSON ({}){quote}", json::reason(&error)))
         })
     }
 

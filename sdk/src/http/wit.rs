@@ -1,7 +1,7 @@
 //! Requests through the host.
 
 use super::{Cluster, Error, ErrorCode, Identity, Request, Response, Result, Tls};
-use crate::guest::added::pravo::provider0_2_0::http as host;
+use crate::world::added::pravo::provider0_2_0::http as host;
 
 fn failure(error: host::Error) -> Error {
     let code = match error.code {

@@ -1,5 +1,7 @@
 //! Plans resources: the schema's rules, then the type's own hooks.
 
+use std::borrow::Cow;
+
 use pravo_model::provider::{PlanRequest, PlannedObject, Reply};
 use pravo_model::{Path, PathStep, Value};
 
@@ -8,7 +10,7 @@ use crate::attribute::Mismatch;
 use crate::context::Context;
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics};
 use crate::host::{self, Level};
-use crate::nested::without;
+use crate::nested::{rewrite, without};
 use crate::object::Change;
 use crate::plan::{carry_over, fill, replace};
 use crate::resource::{Plan, Resource};
@@ -50,9 +52,12 @@ impl<R: Resource> Registered<R> {
         draft.object = fill(&self.fields, request);
         match self.typed(request, &draft.object) {
             Ok(mut plan) => {
-                draft.seen = (self.has_stand_ins || !request.config.is_wholly_known()).then(|| plan.planned.to_value());
-                if let Some(context) = &draft.context {
-                    plan.diagnostics.report(R::validate_with(&plan.config, context));
+                let may_differ = self.has_stand_ins || self.has_blanks || !request.config.is_wholly_known();
+                draft.seen = may_differ.then(|| plan.planned.to_value());
+                // A check needs the real values, and waits for the apply where the struct cannot hold them.
+                let whole = self.has_blanks.then(|| self.decode(&request.config));
+                if let (Some(context), Ok(config)) = (&draft.context, whole.as_ref().map_or(Ok(&plan.config), Result::as_ref)) {
+                    plan.diagnostics.report(R::validate_with(config, context));
                 }
                 if !plan.diagnostics.has_errors() {
                     R::plan(&mut plan);
@@ -67,12 +72,20 @@ impl<R: Resource> Registered<R> {
 
     fn typed(&self, request: &PlanRequest, object: &Value) -> Result<Plan<R>, Mismatch> {
         Ok(Plan {
-            prior: (!request.prior.is_null()).then(|| self.decode(&request.prior)).transpose()?,
-            config: self.decode(&request.config)?,
-            planned: self.decode_plan(object, &request.config)?,
+            prior: (!request.prior.is_null()).then(|| self.decode(&self.blanked(&request.prior))).transpose()?,
+            config: self.decode(&self.blanked(&request.config))?,
+            planned: self.decode_plan(&self.blanked(object), &request.config)?,
             replace: Vec::new(),
             diagnostics: Diagnostics::default(),
         })
+    }
+
+    /// An object without what the hooks do not read. Known values go too, so that the plan and the apply come to the same result.
+    fn blanked<'v>(&self, object: &'v Value) -> Cow<'v, Value> {
+        if !self.has_blanks {
+            return Cow::Borrowed(object);
+        }
+        Cow::Owned(rewrite(&self.fields, object, &Value::Null, &|field, _, _| field.blank.clone()))
     }
 
     fn finish(&self, draft: Draft<'_, R>) -> Reply<PlannedObject> {
@@ -106,7 +119,7 @@ fn postpone(type_name: &str, path: Path, diagnostics: &mut Diagnostics) {
     let detail = format!("{path} is not known yet, so {type_name} runs its own checks and planning during the apply.");
     match path.steps() {
         [PathStep::Attribute(name), _, ..] => {
-            let detail = format!("{detail} The provider can avoid this by declaring {name} as an Attr.");
+            let detail = format!("{detail} The provider can avoid this by declaring {name} as an Attr, or with a plan_reads(…) that leaves it out.");
             diagnostics.push(Diagnostic::warning("The provider has not checked this plan", detail).at_attribute(name));
         }
         _ => host::log(Level::Info, &detail),

@@ -149,8 +149,19 @@ fn upgrade<R: Resource>(kind: &Type, version: u64, stored: &[u8]) -> Result<Valu
     if version != R::VERSION {
         stored = R::upgrade(version, stored)?;
     }
-    if let (Some(attributes), Type::Object(known)) = (stored.as_object_mut(), kind) {
-        attributes.retain(|name, _| known.contains_key(name.as_str()));
-    }
+    drop_removed(&mut stored, kind);
     json::decode(&stored, kind).map_err(|error| broken(format!("The record does not fit {}: {error}.", R::NAME)).at(error.path.clone()).into())
+}
+
+/// Drops the attributes that the type no longer has, at every depth.
+fn drop_removed(stored: &mut serde_json::Value, kind: &Type) {
+    use serde_json::Value::{Array, Object};
+    match (stored, kind) {
+        (Object(attributes), Type::Object(kinds)) => {
+            attributes.retain(|name, value| kinds.get(name.as_str()).inspect(|kind| drop_removed(value, kind)).is_some());
+        }
+        (Object(entries), Type::Map(kind)) => entries.values_mut().for_each(|entry| drop_removed(entry, kind)),
+        (Array(elements), Type::List(kind) | Type::Set(kind)) => elements.iter_mut().for_each(|element| drop_removed(element, kind)),
+        _ => {}
+    }
 }

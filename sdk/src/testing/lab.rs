@@ -1,16 +1,18 @@
-//! A configured provider under test: calls within the sandbox's limits; data sources, ephemerals and functions.
+//! A configured provider under test: its grants, data sources, ephemerals and functions.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::time::Duration;
 
+use pravo_model::capability::{Allow, Grants};
 use pravo_model::contract::shape::Shape;
 use pravo_model::provider::{OpenedEphemeral, Reply};
 use pravo_model::schema::Block;
-use pravo_model::{Type, Value, codec, msgpack};
+use pravo_model::{Type, Value};
 
-use super::sandbox::{CALL, Call, Limits, scoped};
-use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics, Result};
+use super::host::Host;
+use super::limits::Limits;
+use super::sandbox::Permissions;
+use crate::diagnostics::{Diagnostic, DiagnosticExt, Result};
 use crate::provider::{Configured, Kind, Provider, Server};
 
 /// A configured provider, and the steps of an object's life as pravo takes them.
@@ -25,65 +27,8 @@ pub struct Lab {
     pub(super) private: RefCell<BTreeMap<(String, Value), Vec<u8>>>,
 }
 
-/// What surrounds every call.
-#[derive(Default)]
-pub(super) struct Host {
-    limits: Limits,
-    reads: Vec<String>,
-    warnings: RefCell<Vec<Diagnostic>>,
-    progress: RefCell<Vec<String>>,
-}
-
-impl Host {
-    /// A call before the apply.
-    pub(super) fn ask<T>(&self, operation: impl FnOnce() -> Reply<T>) -> Result<T> {
-        self.run(Call { limits: self.limits, reads: Some(self.reads.clone()), ..Call::default() }, operation)
-    }
-
-    /// A call that may change things, with the type's own time limit.
-    pub(super) fn apply<T>(&self, seconds: Option<u64>, operation: impl FnOnce() -> Reply<T>) -> Result<T> {
-        let limits = Limits { wall_clock: seconds.map_or(self.limits.wall_clock, Duration::from_secs), ..self.limits };
-        self.run(Call { limits, ..Call::default() }, operation)
-    }
-
-    fn run<T>(&self, call: Call, operation: impl FnOnce() -> Reply<T>) -> Result<T> {
-        let (reply, mut call) = scoped(&CALL, Some(call), || (operation(), CALL.take().unwrap_or_default()));
-        self.progress.borrow_mut().append(&mut call.progress);
-        self.warnings.borrow_mut().extend(reply.diagnostics.iter().filter(|diagnostic| !diagnostic.error).cloned());
-        if call.is_overdue() {
-            let limit = humantime::format_duration(call.limits.wall_clock);
-            let detail = format!("The call took more than {limit}. A resource type asks for more with #[pravo(timeout = \"1h\")].");
-            return Err(Diagnostic::error("The provider exceeded its wall-clock limit", detail).into());
-        }
-        let failed = reply.has_errors();
-        reply.value.filter(|_| !failed).ok_or(Diagnostics(reply.diagnostics))
-    }
-
-    /// A value as the provider receives it.
-    pub(super) fn sent(&self, value: &Value, kind: &Type) -> Result<Value> {
-        msgpack::encode(value, kind).and_then(|bytes| msgpack::decode_sparse(&bytes, kind, self.codec_limits())).map_err(untransferable)
-    }
-
-    /// A value as pravo receives it.
-    pub(super) fn received(&self, value: &Value, kind: &Type) -> Result<Value> {
-        msgpack::encode(value, kind).and_then(|bytes| msgpack::decode(&bytes, kind, self.codec_limits())).map_err(untransferable)
-    }
-
-    /// Checks that a result fits its type and is wholly known.
-    pub(super) fn result(&self, value: Value, kind: &Type) -> Result<Value> {
-        if !self.received(&value, kind)?.is_wholly_known() {
-            return Err(Diagnostic::error("Provider returned an unknown value", "Only a plan may hold unknown values.").into());
-        }
-        Ok(value)
-    }
-
-    fn codec_limits(&self) -> codec::Limits {
-        codec::Limits { bytes: self.limits.transfer, ..codec::Limits::default() }
-    }
-}
-
-fn untransferable(error: codec::CodecError) -> Diagnostics {
-    Diagnostic::error("The value cannot cross the sandbox's border", error.problem).at(error.path).into()
+fn invalid_grants(error: impl ToString) -> Diagnostic {
+    Diagnostic::error("Invalid grants", error.to_string())
 }
 
 fn checked(diagnostics: Vec<Diagnostic>) -> Reply<()> {
@@ -101,14 +46,34 @@ impl Lab {
         Self::with_reads(provider, config, &[])
     }
 
-    /// As [`Lab::configured`], for a provider whose manifest states `reads`, such as `POST /search`.
+    /// As [`Lab::configured`], for a provider whose manifest states `reads`, such as `POST /zones/*/search`.
     pub fn with_reads<C: 'static>(provider: Provider<C>, config: &Value, reads: &[&str]) -> Result<Self> {
+        let reads = reads.iter().map(|read| read.parse()).collect::<std::result::Result<_, _>>().map_err(invalid_grants)?;
+        Self::start(provider, config, Permissions { grants: Grants { reads, ..Grants::default() }, is_stated: false })
+    }
+
+    /// As [`Lab::configured`], with only the hosts, reads and directories that the manifest states: pass `PRAVO_NEEDS`, which
+    /// [`crate::export_provider!`] defines. The other constructors grant every host and the root directory.
+    pub fn with_needs<C: 'static>(provider: Provider<C>, config: &Value, needs: &str) -> Result<Self> {
+        Self::start(provider, config, Permissions { grants: serde_json::from_str(needs).map_err(invalid_grants)?, is_stated: true })
+    }
+
+    fn start<C: 'static>(provider: Provider<C>, config: &Value, permissions: Permissions) -> Result<Self> {
         let server = provider.serve();
-        let host = Host { reads: reads.iter().map(ToString::to_string).collect(), ..Host::default() };
+        let host = Host { permissions, ..Host::default() };
         let config = Shape::from(&server.schema().provider).complete(config);
         host.ask(|| checked(server.validate_provider(&config)))?;
         let configured = host.ask(|| server.configure(&config))?;
         Ok(Self { server, configured, host, private: RefCell::default() })
+    }
+
+    /// Changes the grants as an approved `$allow` does, such as `{"net": ["api.example.com"]}`. Nothing else is open afterwards.
+    pub fn allow(&mut self, allow: &str) -> Result<()> {
+        let (allow, needs) = (Allow::parse(allow).map_err(invalid_grants)?, &self.host.permissions.grants);
+        allow.asked().check_wildcards(needs).map_err(invalid_grants)?;
+        let grants = allow.effective(needs, &needs.union(&allow.asked())).map_err(invalid_grants)?;
+        self.host.permissions = Permissions { grants, is_stated: true };
+        Ok(())
     }
 
     /// The limits, to change them as an operator would.
@@ -135,7 +100,7 @@ impl Lab {
     /// Reads a data source.
     pub fn read_data(&self, type_name: &str, config: &Value) -> Result<Value> {
         let (config, kind) = self.validated(Kind::Data, type_name, config)?;
-        self.host.result(self.host.ask(|| self.server.read_data(&self.configured, type_name, &config))?, &kind)
+        self.host.data_result(self.host.ask(|| self.server.read_data(&self.configured, type_name, &config))?, &kind)
     }
 
     /// Opens an ephemeral, and gives its attributes.

@@ -1,37 +1,56 @@
 //! The host of native tests, one per thread: limits of a call, a clock that skips pauses, progress and interruption.
 
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::thread::LocalKey;
 use std::time::Duration;
 
-/// The sandbox's limits that a native test can apply. Memory and processor time need the real sandbox.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Limits {
-    /// Bytes of one value, file or HTTP body that crosses the border.
-    pub transfer: usize,
-    /// Bytes written to files in one call.
-    pub written: usize,
-    /// Files and directories created in one call.
-    pub files: usize,
-    /// Time that one call spends in pauses, unless the type has a `timeout`.
-    pub wall_clock: Duration,
+use pravo_model::capability::Grants;
+use pravo_model::limits::{Exceeded, Limit, Limits};
+
+/// What a provider under test may reach.
+#[derive(Clone, Default)]
+pub(crate) struct Permissions {
+    pub(crate) grants: Grants,
+    /// Whether the test gave the manifest's needs. If not, every host and the root directory are open.
+    pub(crate) is_stated: bool,
 }
 
-impl Default for Limits {
-    fn default() -> Self {
-        Self { transfer: 16 << 20, written: 256 << 20, files: 1_000, wall_clock: Duration::from_secs(120) }
+impl Permissions {
+    /// The grants, if they bound hosts and directories.
+    pub(crate) fn stated(&self) -> Option<&Grants> {
+        self.is_stated.then_some(&self.grants)
     }
 }
 
-/// The running call of a [`super::Lab`]. `written` and `files` count down.
+/// The running call of a [`super::Lab`].
 #[derive(Default)]
 pub(crate) struct Call {
     pub(crate) limits: Limits,
-    /// The requests that count as reads; `None` in an apply, which may send anything.
-    pub(crate) reads: Option<Vec<String>>,
+    pub(crate) permissions: Permissions,
+    /// Whether it comes before the apply.
+    pub(crate) is_planning: bool,
     pub(crate) progress: Vec<String>,
-    pub(crate) slept: Duration,
+    /// In the units of the limits.
+    pub(super) used: BTreeMap<Limit, u64>,
+}
+
+impl Call {
+    /// Counts towards a limit. Beyond it the call fails, whatever the provider does next.
+    pub(crate) fn spend(&mut self, limit: Limit, amount: impl TryInto<u64>) {
+        let used = self.used.entry(limit).or_default();
+        *used = used.saturating_add(amount.try_into().unwrap_or(u64::MAX));
+    }
+
+    pub(crate) fn exceeded(&self) -> Option<Exceeded> {
+        self.used.iter().find(|(limit, used)| **used > self.limits.get(**limit)).map(|(limit, _)| self.limits.exceeded(*limit))
+    }
+
+    /// Checks that so many bytes may cross the border at once.
+    pub(crate) fn transfer(&self, bytes: usize) -> Result<(), Exceeded> {
+        if bytes > self.limits.size(Limit::Transfer) { Err(self.limits.exceeded(Limit::Transfer)) } else { Ok(()) }
+    }
 }
 
 thread_local! {
@@ -43,9 +62,9 @@ thread_local! {
 /// Sets a thread's variable for the time of an operation.
 pub(crate) fn scoped<V, T>(key: &'static LocalKey<RefCell<V>>, value: V, operation: impl FnOnce() -> T) -> T {
     let before = key.replace(value);
-    let result = operation();
+    let result = catch_unwind(AssertUnwindSafe(operation));
     key.set(before);
-    result
+    result.unwrap_or_else(|panic| resume_unwind(panic))
 }
 
 /// Looks at the running call, or at a fresh one outside a [`super::Lab`].
@@ -59,18 +78,24 @@ pub fn with_interrupt<T>(after: Duration, operation: impl FnOnce() -> T) -> T {
 }
 
 pub(crate) fn stopping() -> bool {
-    INTERRUPT.with_borrow(|at| at.is_some_and(|at| SKIPPED.get() >= at)) || CALL.with_borrow(|call| call.as_ref().is_some_and(Call::is_overdue))
+    INTERRUPT.with_borrow(|at| at.is_some_and(|at| SKIPPED.get() >= at)) || call(|call| call.exceeded().is_some())
 }
 
 /// Whether the pause ran to its end.
 pub(crate) fn sleep(duration: Duration) -> bool {
     SKIPPED.set(SKIPPED.get().saturating_add(duration));
-    call(|call| call.slept = call.slept.saturating_add(duration));
+    call(|call| call.spend(Limit::WallClock, duration.as_nanos().div_ceil(1_000_000)));
     !stopping()
 }
 
-impl Call {
-    pub(crate) fn is_overdue(&self) -> bool {
-        self.slept > self.limits.wall_clock
-    }
+pub(crate) fn log(level: impl std::fmt::Debug, message: &str) {
+    call(|call| call.spend(Limit::Log, message.len() + 1));
+    eprintln!("{level:?}: {message}");
+}
+
+pub(crate) fn progress(message: &str) {
+    call(|call| {
+        call.spend(Limit::Log, message.len() + 1);
+        call.progress.push(message.to_owned());
+    });
 }

@@ -1,13 +1,17 @@
 //! The lab refuses what pravo refuses.
 
+use std::hint::black_box;
 use std::time::Duration;
 
 use pravo_sdk::files::{self, WriteMode};
-use pravo_sdk::http::Request;
-use pravo_sdk::testing::{Lab, with_root};
-use pravo_sdk::{Attr, Context, Plan, Provider, Resource, Result, host};
+use pravo_sdk::http::{Request, Response};
+use pravo_sdk::testing::{Allocator, Lab, with_root, with_server};
+use pravo_sdk::{Attr, Context, DataSource, Plan, Provider, Resource, Result, Value, host};
 
 use crate::{assert_fails, value};
+
+#[global_allocator]
+static ALLOCATOR: Allocator = Allocator;
 
 #[derive(Resource)]
 #[pravo(name = "faulty")]
@@ -39,7 +43,12 @@ impl Resource for Faulty {
             "slow" => host::sleep(Duration::from_secs(121))?,
             "outside" => write("../a", 1)?,
             "files" => write("a", 1).and(write("b", 1))?,
-            "written" => write("c", 11)?,
+            "written" => drop(write("c", 11)),
+            "memory" => drop(black_box(Vec::<u8>::with_capacity(257 << 20))),
+            "freed" => (0..3).for_each(|_| drop(black_box(Vec::<u8>::with_capacity(100 << 20)))),
+            "busy" => (0..10_000_000).for_each(|count| _ = black_box(count)),
+            "log" => host::progress(&"x".repeat(1 << 20)),
+            path if path.contains('.') => write(path, 1)?,
             _ => {}
         }
         Ok(Self { id: "id".into(), ..planned })
@@ -62,10 +71,65 @@ fn every_fault_fails_its_step() {
         ("large", "limit of 100"),
         ("slow", "wall-clock limit"),
         ("outside", "no directory is granted"),
-        ("files", "b: the files limit"),
-        ("written", "c: the written limit"),
+        ("files", "files limit of 1;"),
+        ("written", "written limit of 10 bytes"),
+        ("memory", "memory limit of 256MiB"),
+        ("log", "log limit of 1MiB"),
+        ("main.CUE", "it belongs to pravo"),
+        ("./pravo.state.lock", "it belongs to pravo"),
+        (".pravo/a", "it belongs to pravo"),
     ] {
         assert_fails(create(fault), message);
     }
-    create("none").unwrap();
+    create("freed").unwrap();
+    lab.limits_mut().cpu_time = Duration::from_millis(1);
+    assert_fails(lab.create("faulty", &value!({"fault": "busy"})), "cpu-time limit of 1ms");
+}
+
+#[test]
+fn only_stated_directories_are_written() -> Result<()> {
+    let root = tempfile::tempdir().unwrap();
+    std::fs::create_dir(root.path().join("out")).unwrap();
+    let needs = r#"{"fs": [{"path": ".", "access": "read"}, {"path": "out", "access": "write"}]}"#;
+    let lab = Lab::with_needs(Provider::new("1.0.0").resource::<Faulty>(), &Value::Null, needs)?;
+    let write = |path| with_root(root.path(), || lab.create("faulty", &value!({"fault": path})));
+    assert_fails(write("a.txt"), "with write access");
+    write("out/a.cue").map(drop)
+}
+
+#[derive(DataSource)]
+#[pravo(name = "search")]
+struct Search {
+    #[pravo(required)]
+    url: String,
+}
+
+impl DataSource for Search {
+    type Configuration = ();
+
+    fn read(config: Self, _: &Context<'_, ()>) -> Result<Self> {
+        Request::post(&config.url).send()?;
+        Ok(config)
+    }
+}
+
+#[test]
+fn requests_follow_the_manifest() -> Result<()> {
+    let needs = r#"{"net": ["*.a.example", "127.0.0.1"], "reads": ["POST /*/search?q=*"]}"#;
+    let mut lab = Lab::with_needs(Provider::new("1.0.0").data_source::<Search>(), &Value::Null, needs)?;
+    let post = |lab: &Lab, url| with_server(|_| Ok(Response::new(200)), || lab.read_data("search", &value!({"url": url})));
+    post(&lab, "https://API.a.example/v1/search?q=1#top")?;
+    for (url, message) in [
+        ("https://b.example/v1/search?q=1", "b.example:443 is not granted"),
+        ("https://api.a.example:8443/v1/search?q=1", "is not granted"),
+        ("http://127.0.0.1/v1/search?q=1", "is a private address"),
+        ("https://api.a.example/v1/search?q=1&delete=1", "only reads are sent"),
+        ("https://me:secret@api.a.example/", "POST https://api.a.example/: a URL is"),
+    ] {
+        assert_fails(post(&lab, url), message);
+    }
+    assert_fails(lab.allow(r#"{"net": ["*.b.example"]}"#), "no such wildcard");
+    lab.allow(r#"{"net": ["b.example"]}"#)?;
+    assert_fails(post(&lab, "https://api.a.example/v1/search?q=1"), "is not granted");
+    post(&lab, "https://b.example/v1/search?q=1").map(drop)
 }

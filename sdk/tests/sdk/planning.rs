@@ -84,8 +84,39 @@ impl Resource for Bare {
     }
 }
 
+#[derive(Resource)]
+#[pravo(name = "disk", plan_reads(size))]
+struct Disk {
+    #[pravo(required)]
+    size: i64,
+    #[pravo(required, replace)]
+    zone: String,
+    #[pravo(optional)]
+    tags: Option<BTreeSet<String>>,
+    #[pravo(computed)]
+    seen: Attr<String>,
+}
+
+impl Resource for Disk {
+    type Configuration = ();
+
+    fn validate_with(config: &Self, _: &Context<'_, ()>) -> Result<()> {
+        assert_eq!(config.zone, "north");
+        Ok(())
+    }
+
+    fn plan(plan: &mut Plan<Self>) {
+        let Self { size, zone, tags, .. } = &plan.config;
+        plan.planned.seen = format!("{size} [{zone}] {tags:?}").into();
+    }
+
+    fn create(planned: Self, _: &Context<'_, ()>) -> Result<Self> {
+        Ok(planned)
+    }
+}
+
 fn lab() -> Lab {
-    Lab::new(Provider::new("1.0.0").resource::<Wall>().resource::<Bare>()).unwrap()
+    Lab::new(Provider::new("1.0.0").resource::<Wall>().resource::<Bare>().resource::<Disk>()).unwrap()
 }
 
 #[test]
@@ -143,5 +174,25 @@ fn bare_types_can_be_optional_computed_and_validated() -> Result<()> {
     assert_fails(lab.create("bare", &value!({"name": "abcd"})), "at most 3, got: 4");
     assert_fails(lab.create("bare", &value!({"size": 3})), "one of [2, 4]");
     assert_fails(lab.create("bare", &value!({"whole": ["a", "c"]})), "got: \"c\"");
+    Ok(())
+}
+
+#[test]
+fn a_hook_depends_only_on_what_it_reads() -> Result<()> {
+    let lab = lab();
+    let made = lab.create("disk", &value!({"size": 1, "zone": "north", "tags": ["a"]}))?;
+    assert_eq!(made, value!({"size": 1, "zone": "north", "tags": ["a"], "seen": "1 [] None"}));
+    let plan = lab.plan("disk", &made, &value!({"size": 2, "zone": "?", "tags": ["?", "a"]}))?;
+    assert_eq!(plan.planned, value!({"size": 2, "zone": "?", "tags": ["?", "a"], "seen": "2 [] None"}));
+    assert_eq!(plan.requires_replace[0].to_string(), "zone");
+    assert!(lab.plan("disk", &made, &value!({"size": "?", "zone": "north"}))?.planned.attribute("seen").is_unknown());
+    assert_eq!(lab.warnings(), []);
+    Ok(())
+}
+
+#[test]
+fn attributes_that_are_gone_are_dropped_at_every_depth() -> Result<()> {
+    let stored = |rule: serde_json::Value| lab().upgrade("wall", 0, &serde_json::json!({"list": [rule], "map": {"a": rule}}));
+    assert_eq!(stored(serde_json::json!({"port": 1, "old": 2}))?, stored(serde_json::json!({"port": 1}))?);
     Ok(())
 }

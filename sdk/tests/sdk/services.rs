@@ -87,6 +87,7 @@ fn errors_keep_what_the_server_said() {
     assert_eq!((refused.status(), refused.message.as_str()), (Some(409), "GET https://a.example/x: the server answered 409: name taken"));
     assert!(get(200, "<html>Log in</html>").message.ends_with("<html>Log in</html>"));
     assert!(!get(200, r#"{"token": "secret"}"#).message.contains("secret"));
+    assert!(get(200, r#""secret""#).message.ends_with("JSON (expected i64 at line 1 column 8)"));
 }
 
 #[test]
@@ -94,4 +95,17 @@ fn json_keeps_numbers_exact_and_names_what_is_unknown() {
     let json = r#"{"a":[0.1,123456789012345678901234567890,null]}"#.parse().unwrap();
     assert_eq!(Value::from_json(&json).unwrap().to_json().unwrap(), json);
     assert_eq!(value!({"a": [1, "?"]}).to_json().unwrap_err().to_string(), "a[1]: the value is not known yet");
+}
+
+#[test]
+fn any_key_of_a_response_is_a_key() {
+    let json = serde_json::json!([{"$serde_json::private::Number": "1"}, {"$serde_json::private::RawValue": "x", "b": 1.5}]);
+    assert_eq!(Response::new(200).with_json(&json).json::<serde_json::Value>().unwrap(), json);
+}
+
+#[test]
+fn a_request_is_built_in_any_order() {
+    let request = Request::patch("https://a.example/x#top").json(&1).header("Content-Type", "application/merge-patch+json").query("a", "b");
+    assert_eq!(request.path(), "/x?a=b");
+    assert_eq!(request.headers, [("Content-Type".to_owned(), "application/merge-patch+json".to_owned())]);
 }

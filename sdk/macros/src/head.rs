@@ -1,0 +1,69 @@
+//! The words of `#[pravo(…)]` on a struct.
+
+use proc_macro2::TokenStream;
+use quote::quote;
+use syn::parse::{Parse, ParseStream};
+use syn::{DeriveInput, Error, Field, FieldsNamed, Ident, LitInt, LitStr};
+
+use crate::marks::Role;
+
+const USAGE: &str = "a struct takes name, version and deprecated; a resource also bulk, repeatable, expires, plans_delete, plan_reads and timeout";
+
+pub struct Head {
+    /// The constants of `Object` that the words set.
+    pub constants: TokenStream,
+    plan_reads: Option<Vec<Ident>>,
+}
+
+impl Head {
+    pub fn parse(input: &DeriveInput, fields: &FieldsNamed, role: Role) -> Result<Self, Error> {
+        let (mut name, mut version, mut deprecated, mut more) = (String::new(), 0_u64, quote!(None), Vec::new());
+        let mut plan_reads = None;
+        for attribute in input.attrs.iter().filter(|attribute| attribute.path().is_ident("pravo")) {
+            attribute.parse_nested_meta(|meta| {
+                match (meta.path.require_ident()?.to_string().as_str(), role) {
+                    ("name", _) => name = meta.value()?.parse::<LitStr>()?.value(),
+                    ("version", _) => version = meta.value()?.parse::<LitInt>()?.base10_parse()?,
+                    ("deprecated", _) => deprecated = meta.value()?.parse().map(|text: LitStr| quote!(Some(#text)))?,
+                    ("bulk", _) => more.push(quote! { const BULK: bool = true; }),
+                    ("repeatable", Role::Resource) => more.push(quote! { const REPEATABLE: bool = true; }),
+                    ("expires", Role::Resource) => more.push(quote! { const EXPIRES: bool = true; }),
+                    ("plans_delete", Role::Resource) => more.push(quote! { const PLANS_DELETE: bool = true; }),
+                    ("plan_reads", Role::Resource) => plan_reads = Some(field_names(meta.input, fields)?),
+                    ("timeout", Role::Resource) => {
+                        let seconds = seconds(&meta.value()?.parse()?)?;
+                        more.push(quote! { const TIMEOUT_SECONDS: ::core::option::Option<u64> = ::core::option::Option::Some(#seconds); });
+                    }
+                    _ => return Err(meta.error(USAGE)),
+                }
+                Ok(())
+            })?;
+        }
+        let constants = quote! {
+            const NAME: &'static str = #name;
+            const VERSION: u64 = #version;
+            const DEPRECATED: ::core::option::Option<&'static str> = ::core::option::Option::#deprecated;
+            #(#more)*
+        };
+        Ok(Self { constants, plan_reads })
+    }
+
+    /// Whether there is a `plan_reads` that leaves the field out.
+    pub fn is_unread(&self, field: &Field) -> bool {
+        self.plan_reads.as_ref().zip(field.ident.as_ref()).is_some_and(|(read, name)| !read.contains(name))
+    }
+}
+
+/// `(a, b)`.
+fn field_names(input: ParseStream<'_>, fields: &FieldsNamed) -> Result<Vec<Ident>, Error> {
+    let list;
+    syn::parenthesized!(list in input);
+    let exists = |name: &Ident| fields.named.iter().any(|field| field.ident.as_ref() == Some(name));
+    let names = list.parse_terminated(Ident::parse, syn::Token![,])?.into_iter();
+    names.map(|name| if exists(&name) { Ok(name) } else { Err(Error::new_spanned(name, "the struct has no such field")) }).collect()
+}
+
+fn seconds(text: &LitStr) -> Result<u64, Error> {
+    let seconds = humantime::parse_duration(&text.value()).ok().map(|duration| duration.as_secs());
+    seconds.filter(|seconds| (1..=86_400).contains(seconds)).ok_or_else(|| Error::new_spanned(text, r#"a timeout is from "1s" to "24h""#))
+}

@@ -1,0 +1,103 @@
+//! What surrounds every call of a [`super::Lab`]: limits, grants and the border that values cross.
+
+use std::cell::RefCell;
+
+use pravo_model::limits::{self, Exceeded, Limit};
+use pravo_model::provider::Reply;
+use pravo_model::{Type, Value, codec, msgpack};
+
+use super::limits::Limits;
+use super::meter::measure;
+use super::sandbox::{CALL, Call, Permissions, scoped};
+use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics, Result};
+
+#[derive(Default)]
+pub(super) struct Host {
+    pub(super) limits: Limits,
+    pub(super) permissions: Permissions,
+    pub(super) warnings: RefCell<Vec<Diagnostic>>,
+    pub(super) progress: RefCell<Vec<String>>,
+}
+
+impl Host {
+    /// A call before the apply.
+    pub(super) fn ask<T>(&self, operation: impl FnOnce() -> Reply<T>) -> Result<T> {
+        self.run(Call { is_planning: true, ..self.call(self.limits.for_host()) }, operation)
+    }
+
+    /// A call that may change things, with the type's own time limit.
+    pub(super) fn apply<T>(&self, seconds: Option<u64>, operation: impl FnOnce() -> Reply<T>) -> Result<T> {
+        self.run(self.call(self.limits.for_host().for_apply(seconds)), operation)
+    }
+
+    fn call(&self, limits: limits::Limits) -> Call {
+        Call { limits, permissions: self.permissions.clone(), ..Call::default() }
+    }
+
+    fn run<T>(&self, call: Call, operation: impl FnOnce() -> Reply<T>) -> Result<T> {
+        let ((reply, usage), mut call) = scoped(&CALL, Some(call), || (measure(operation), CALL.take().unwrap_or_default()));
+        self.progress.borrow_mut().append(&mut call.progress);
+        self.warnings.borrow_mut().extend(reply.diagnostics.iter().filter(|diagnostic| !diagnostic.error).cloned());
+        if usage.memory.is_none() && self.limits.memory != Limits::default().memory {
+            return Err(Diagnostic::error("Memory is not counted", "Make pravo_sdk::testing::Allocator the tests' #[global_allocator].").into());
+        }
+        call.spend(Limit::Memory, usage.memory.unwrap_or(0));
+        call.spend(Limit::CpuTime, usage.cpu_time.as_millis());
+        call.spend(Limit::WallClock, usage.elapsed.as_millis());
+        if let Some(exceeded) = call.exceeded() {
+            return Err(beyond(exceeded));
+        }
+        let failed = reply.has_errors();
+        reply.value.filter(|_| !failed).ok_or(Diagnostics(reply.diagnostics))
+    }
+
+    /// A value as the provider receives it.
+    pub(super) fn sent(&self, value: &Value, kind: &Type) -> Result<Value> {
+        msgpack::encode(value, kind).and_then(|bytes| msgpack::decode_sparse(&bytes, kind, any_size())).map_err(untransferable)
+    }
+
+    /// A value as pravo receives it.
+    pub(super) fn received(&self, value: &Value, kind: &Type) -> Result<Value> {
+        self.received_within(value, kind, self.limits.transfer)
+    }
+
+    fn received_within(&self, value: &Value, kind: &Type, most: usize) -> Result<Value> {
+        let bytes = msgpack::encode(value, kind).map_err(untransferable)?;
+        if bytes.len() > most {
+            return Err(beyond(self.limits.for_host().exceeded(Limit::Transfer)));
+        }
+        msgpack::decode(&bytes, kind, any_size()).map_err(untransferable)
+    }
+
+    /// Checks that a result fits its type and the limit, and is wholly known.
+    pub(super) fn result(&self, value: Value, kind: &Type) -> Result<Value> {
+        self.received(&value, kind).and_then(|_| known(value))
+    }
+
+    /// The same for the result of a data source.
+    pub(super) fn data_result(&self, value: Value, kind: &Type) -> Result<Value> {
+        self.received_within(&value, kind, self.limits.for_host().data_result()).and_then(|_| known(value))
+    }
+}
+
+fn known(result: Value) -> Result<Value> {
+    if !result.is_wholly_known() {
+        return Err(Diagnostic::error("Provider returned an unknown value", "Only a plan may hold unknown values.").into());
+    }
+    Ok(result)
+}
+
+fn any_size() -> codec::Limits {
+    codec::Limits { bytes: usize::MAX, ..codec::Limits::default() }
+}
+
+fn beyond(exceeded: Exceeded) -> Diagnostics {
+    let is_time = matches!(exceeded.limit, Limit::CpuTime | Limit::WallClock);
+    let help = if is_time { " A resource type asks for more with #[pravo(timeout = \"1h\")]." } else { "" };
+    let detail = format!("pravo would end this call: {exceeded} (in a test: Lab::limits_mut).{help}");
+    Diagnostic::error(format!("The provider exceeded its {} limit", exceeded.limit.name()), detail).into()
+}
+
+fn untransferable(error: codec::CodecError) -> Diagnostics {
+    Diagnostic::error("The value cannot cross the sandbox's border", error.problem).at(error.path).into()
+}

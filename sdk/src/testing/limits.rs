@@ -1,0 +1,54 @@
+//! The sandbox's limits as a test changes them.
+
+use std::time::Duration;
+
+use pravo_model::limits::{self, Limit};
+
+/// The limits of one call, with the sandbox's defaults. A native call cannot be stopped, so it fails when it returns.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Limits {
+    /// Bytes of one value, file or HTTP body that crosses the border.
+    pub transfer: usize,
+    /// Bytes written to files.
+    pub written: usize,
+    /// Files and directories created.
+    pub files: usize,
+    /// Bytes of log and progress text.
+    pub log: usize,
+    /// Bytes that are allocated at one time; counted by [`super::Allocator`].
+    pub memory: usize,
+    /// Processor time. A type's `timeout` stretches it.
+    pub cpu_time: Duration,
+    /// Time with the pauses that are skipped. A type's `timeout` stretches it.
+    pub wall_clock: Duration,
+}
+
+impl Default for Limits {
+    fn default() -> Self {
+        let host = limits::Limits::default();
+        Self {
+            transfer: host.size(Limit::Transfer),
+            written: host.size(Limit::Written),
+            files: host.size(Limit::Files),
+            log: host.size(Limit::Log),
+            memory: host.size(Limit::Memory),
+            cpu_time: host.time(Limit::CpuTime),
+            wall_clock: host.time(Limit::WallClock),
+        }
+    }
+}
+
+impl Limits {
+    pub(super) fn for_host(self) -> limits::Limits {
+        let milliseconds = |time: Duration| time.as_millis().try_into().unwrap_or(u64::MAX);
+        limits::Limits::default()
+            .with(Limit::Transfer, self.transfer as u64)
+            .with(Limit::Written, self.written as u64)
+            .with(Limit::Files, self.files as u64)
+            .with(Limit::Log, self.log as u64)
+            .with(Limit::Memory, self.memory as u64)
+            .with(Limit::CpuTime, milliseconds(self.cpu_time))
+            .with(Limit::WallClock, milliseconds(self.wall_clock))
+    }
+}

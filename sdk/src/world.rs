@@ -1,0 +1,24 @@
+//! The generated bindings of `wit/provider`.
+
+/// What wit-bindgen makes of the world.
+#[allow(unsafe_code, missing_docs, clippy::all, clippy::pedantic)]
+pub mod bindings {
+    wit_bindgen::generate!({
+        path: "../wit/provider/v0_1",
+        world: "provider-world",
+        pub_export_macro: true,
+        export_macro_name: "export_component",
+        default_bindings_module: "::pravo_sdk::guest::bindings",
+    });
+}
+
+/// The imports that world 0.2 adds. A component imports only those that it calls.
+#[allow(unsafe_code, missing_docs, clippy::all, clippy::pedantic)]
+pub(crate) mod added {
+    wit_bindgen::generate!({
+        path: "../wit/provider/v0_2",
+        inline: "package pravo:sdk; world added { import pravo:provider/http@0.2.0; import pravo:provider/project@0.2.0; import pravo:provider/wait@0.2.0; }",
+        world: "pravo:sdk/added",
+        generate_all,
+    });
+}
