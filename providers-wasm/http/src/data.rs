@@ -3,11 +3,13 @@
 use std::collections::BTreeMap;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
+use pravo_sdk::codec::normalized;
 use pravo_sdk::http::{Identity, Request, Tls};
 use pravo_sdk::validators::{at_least, conflicts_with, one_of, requires, titled};
 use pravo_sdk::{Attr, Context, DataSource, Diagnostic, DiagnosticExt, Diagnostics, Result};
 
 use crate::fetch::fetch;
+use crate::headers;
 use crate::retry::{Retry, milliseconds};
 use crate::url::Url;
 
@@ -51,10 +53,10 @@ pub struct Http {
     /// The headers of the response, named as in `Content-Type`; repeated ones are joined by commas.
     #[pravo(computed)]
     response_headers: Attr<BTreeMap<String, String>>,
-    /// The body as text.
+    /// The body as text, in Unicode's composed form.
     #[pravo(computed)]
     response_body: Attr<String>,
-    /// The body in base64.
+    /// The exact bytes of the body, in base64.
     #[pravo(computed)]
     response_body_base64: Attr<String>,
     /// The same as `response_body`.
@@ -70,30 +72,22 @@ impl Http {
         let mut request = Request::new(self.method.known().map_or("GET", String::as_str), url.target()).retry(false).tls(self.tls()?);
         request.body = self.request_body.known().map(|body| body.clone().into_bytes());
         request.timeout = milliseconds(&self.request_timeout_ms);
-        for (name, value) in self.request_headers.known().into_iter().flatten() {
-            let refuse = |summary, what| Err(Diagnostic::error(summary, format!("{name:?}: {what}.")).at_attribute("request_headers").into());
-            let Some(value) = value.known() else { return refuse("Value Conversion Error", "a header cannot be null; leave it out") };
-            if name.is_empty() || !name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"!#$%&'*+-.^_`|~".contains(&byte)) {
-                return refuse("Error making request", "invalid header field name");
-            }
-            if value.contains(|c: char| c.is_ascii_control() && c != '\t') {
-                return refuse("Error making request", "invalid header field value: it has a line break or another control character");
-            }
-            request = request.header(name.to_ascii_lowercase(), value.trim_ascii());
-        }
+        request.headers = headers::to_send(self.request_headers.known().into_iter().flatten())?;
         Ok(request)
     }
 
     fn tls(&self) -> Result<Tls> {
-        let pem = |name, attribute: &Attr<String>, summary| match attribute.known() {
-            Some(text) if !text.contains("-----BEGIN ") => {
-                Err(Diagnostic::error(summary, "Failed to find any PEM data. Only PEM encoded certificates are supported.").at_attribute(name))
+        let pem = |name, attribute: &Attr<String>, label: &str, summary| match attribute.known() {
+            Some(text) if !text.contains(&format!("{}-----", label.to_uppercase())) => {
+                let detail = format!("Failed to find any PEM data in {label} input. Only PEM encoded {label}s are supported.");
+                Err(Diagnostic::error(summary, detail).at_attribute(name))
             }
             text => Ok(text.cloned()),
         };
-        let roots = pem("ca_cert_pem", &self.ca_cert_pem, "Error configuring TLS client: can't add the CA certificate")?;
-        let certificate = pem("client_cert_pem", &self.client_cert_pem, "Error creating x509 key pair")?;
-        let key = pem("client_key_pem", &self.client_key_pem, "Error creating x509 key pair")?;
+        let roots =
+            pem("ca_cert_pem", &self.ca_cert_pem, "certificate", "Error configuring TLS client: can't add the CA certificate to certificate pool")?;
+        let certificate = pem("client_cert_pem", &self.client_cert_pem, "certificate", "Error creating x509 key pair")?;
+        let key = pem("client_key_pem", &self.client_key_pem, "key", "Error creating x509 key pair")?;
         Ok(Tls {
             roots,
             insecure: self.insecure == Attr::Known(true),
@@ -122,11 +116,11 @@ impl DataSource for Http {
         if str::from_utf8(&response.body).is_err() {
             context.warn(Diagnostic::warning("Response body is not recognized as UTF-8", "response_body_base64 has the exact bytes."));
         }
-        let body = Attr::Known(text(&response.body));
+        let body = Attr::Known(normalized(&text(&response.body)).into_owned());
         Ok(Self {
             status_code: i64::from(response.status).into(),
             response_body_base64: BASE64_STANDARD.encode(&response.body).into(),
-            response_headers: joined(response.headers).into(),
+            response_headers: headers::joined(response.headers).into(),
             response_body: body.clone(),
             body,
             id: config.url.clone(),
@@ -138,14 +132,4 @@ impl DataSource for Http {
 /// Bytes as text, with one U+FFFD for each invalid byte.
 fn text(bytes: &[u8]) -> String {
     bytes.utf8_chunks().flat_map(|chunk| std::iter::once(chunk.valid()).chain(chunk.invalid().iter().map(|_| "\u{fffd}"))).collect()
-}
-
-fn joined(headers: Vec<(String, String)>) -> BTreeMap<String, String> {
-    let capitalized = |word: &str| word.split_at_checked(1).map(|(first, rest)| first.to_ascii_uppercase() + rest).unwrap_or_default();
-    let is_framing = |name: &str, value: &str| name == "transfer-encoding" || (name == "connection" && value.eq_ignore_ascii_case("close"));
-    let mut all = BTreeMap::<String, Vec<String>>::new();
-    for (name, value) in headers.into_iter().filter(|(name, value)| !is_framing(name, value)) {
-        all.entry(name.split('-').map(capitalized).collect::<Vec<_>>().join("-")).or_default().push(value);
-    }
-    all.into_iter().map(|(name, values)| (name, values.join(", "))).collect()
 }

@@ -11,6 +11,9 @@ const MAX_REDIRECTS: usize = 10;
 /// Headers that do not follow a redirect to another origin.
 const ORIGIN_HEADERS: [&str; 5] = ["authorization", "www-authenticate", "cookie", "cookie2", "host"];
 
+/// Headers that go when a redirect drops the body.
+const BODY_HEADERS: [&str; 4] = ["content-type", "content-encoding", "content-language", "content-location"];
+
 pub fn fetch(request: &Request, url: &Url, retry: &Retry) -> Result<Response> {
     let mut attempts = 0;
     loop {
@@ -37,6 +40,7 @@ fn follow(mut request: Request, mut url: Url) -> http::Result<Response> {
         }
         if response.status <= 303 {
             request.body = None;
+            request.headers.retain(|(name, _)| !BODY_HEADERS.contains(&name.as_str()));
             if request.method == "POST" {
                 "GET".clone_into(&mut request.method);
             }

@@ -5,6 +5,7 @@
 
 mod data;
 mod fetch;
+mod headers;
 mod retry;
 mod url;
 

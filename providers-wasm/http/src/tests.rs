@@ -42,3 +42,12 @@ fn malformed_urls_send_nothing() {
         assert_eq!(read(&Script::new(), json!({"url": url})).unwrap_err().0[0].summary, "Error creating request", "{url}");
     }
 }
+
+#[test]
+fn headers_of_a_body_go_with_it() {
+    let script = Script::new().answer("GET /", redirect("/b")).answer("GET /b", Response::new(200));
+    let headers = json!({"Content-Type": "a/b", "Transfer-Encoding": "chunked", "Host": "", "A": "1", "a": "1"});
+    read(&script, json!({"url": "https://a.example", "request_body": "x", "request_headers": headers})).unwrap();
+    let sent: Vec<_> = script.requests().iter().map(|request| (request.headers.len(), request.body.is_some())).collect();
+    assert_eq!(sent, [(2, true), (1, false)]);
+}

@@ -9,6 +9,8 @@ use percent_encoding::{AsciiSet, percent_decode_str, utf8_percent_encode};
 /// What a URL must not hold, but often does.
 const STRAY: &AsciiSet = &AsciiSet::EMPTY.add(b' ').add(b'"').add(b'<').add(b'>').add(b'\\');
 
+const ADVICE: &str = "begin the URL with https:// or http://";
+
 /// An `http` or `https` URL. It is shown without user name, password and query, which may hold secrets.
 #[derive(Clone)]
 pub struct Url(IriRef<String>);
@@ -28,7 +30,10 @@ impl Url {
         let port = host.rsplit(']').next().and_then(|rest| rest.split_once(':')).map_or("", |(_, port)| port);
         let is_escape = |rest: &str| rest.get(..2).is_some_and(|digits| digits.bytes().all(|byte| byte.is_ascii_hexdigit()));
         Err(match scheme.as_str() {
-            other if other != "http" && other != "https" => format!("unsupported protocol scheme {other:?}; begin the URL with https:// or http://"),
+            "" if self.0.path().split('/').next().is_some_and(|first| first.contains(':')) => {
+                format!("missing protocol scheme (the first path segment in URL cannot contain colon); {ADVICE}")
+            }
+            other if other != "http" && other != "https" => format!("unsupported protocol scheme {other:?}; {ADVICE}"),
             _ if host.is_empty() => "no host in request URL".to_owned(),
             _ if host.starts_with('[') && !host.contains(']') => "missing ']' in host".to_owned(),
             _ if host.contains("%20") => "invalid character \" \" in host name".to_owned(),

@@ -14,10 +14,10 @@ pub const IMPORTED_TRIGGERS: Triggers = Attr::Known(BTreeMap::new());
 
 /// A timestamp's date and time of day, in its own zone.
 #[derive(Attributes, Default)]
-pub struct Parts {
+pub struct DateAndTime {
     /// The year.
     #[pravo(computed)]
-    year: Attr<i64>,
+    pub year: Attr<i64>,
     /// The month, from 1.
     #[pravo(computed)]
     month: Attr<i64>,
@@ -35,7 +35,7 @@ pub struct Parts {
     second: Attr<i64>,
 }
 
-impl From<Timestamp> for Parts {
+impl From<Timestamp> for DateAndTime {
     fn from(Timestamp { local, .. }: Timestamp) -> Self {
         let [month, day, hour, minute, second] =
             [local.month(), local.day(), local.hour(), local.minute(), local.second()].map(|part| i64::from(part).into());
@@ -47,7 +47,7 @@ impl From<Timestamp> for Parts {
 #[derive(Attributes, Default)]
 pub struct Moment {
     #[pravo(flatten)]
-    parts: Parts,
+    local: DateAndTime,
     /// Seconds since 1970-01-01T00:00:00Z.
     #[pravo(computed)]
     unix: Attr<i64>,
@@ -55,7 +55,7 @@ pub struct Moment {
 
 impl From<Timestamp> for Moment {
     fn from(time: Timestamp) -> Self {
-        Self { parts: time.into(), unix: time.unix().into() }
+        Self { local: time.into(), unix: time.unix().into() }
     }
 }
 

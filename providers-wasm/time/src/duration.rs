@@ -37,9 +37,11 @@ fn term(number: &str, unit: &str) -> Option<i128> {
     if !is_digits(&[whole, fraction].concat()) {
         return None;
     }
-    let fraction = fraction.get(..18).unwrap_or(fraction);
-    let scaled: i128 = [whole, fraction].concat().parse().ok()?;
-    Some(scaled.checked_mul(unit.into())? / 10_i128.pow(fraction.len().try_into().ok()?))
+    let fraction = fraction.get(..19).unwrap_or(fraction);
+    let value = |digits: &str| if digits.is_empty() { Some(0) } else { digits.parse::<u64>().ok() };
+    // Go rounds the fraction as a float.
+    let scale = 10_u64.pow(fraction.len().try_into().ok()?);
+    Some(i128::from(value(whole)?) * i128::from(unit) + (value(fraction)? as f64 * (unit as f64 / scale as f64)) as i128)
 }
 
 #[cfg(test)]
@@ -48,7 +50,9 @@ mod tests {
 
     #[test]
     fn durations() {
-        for (text, nanoseconds) in [("-0", 0), (".5s1.ns", 500_000_001), ("+1µs", 1_000), ("-9223372036854775808ns", i64::MIN)] {
+        for (text, nanoseconds) in
+            [("-0", 0), (".5s1.ns", 500_000_001), ("+1µs", 1_000), ("0.3333333333333333333h", 1200 * SECOND), ("-9223372036854775808ns", i64::MIN)]
+        {
             assert_eq!(parse(text), Some(nanoseconds), "{text}");
         }
         for text in ["", "1", "s", ".s", "1d", "1s2", "1.2.3s", "1 s", "--1s", "2562048h"] {

@@ -4,14 +4,14 @@ use chrono::Datelike;
 use pravo_sdk::function::Result;
 use pravo_sdk::{Attributes, FunctionError, Nested, Number, function};
 
-use crate::attributes::Parts;
+use crate::attributes::DateAndTime;
 use crate::duration::{self, SECOND};
 use crate::timestamp::{Timestamp, malformed};
 
 #[derive(Attributes)]
 struct Calendar {
     #[pravo(flatten)]
-    parts: Parts,
+    local: DateAndTime,
     year_day: i64,
     month_name: String,
     weekday: i64,
@@ -24,7 +24,7 @@ impl From<Timestamp> for Calendar {
     fn from(time: Timestamp) -> Self {
         let date = time.local.date();
         Self {
-            parts: time.into(),
+            local: time.into(),
             year_day: date.ordinal().into(),
             month_name: date.format("%B").to_string(),
             weekday: date.weekday().num_days_from_sunday().into(),
@@ -73,8 +73,15 @@ pub fn rfc3339_parse(timestamp: String) -> Result<WithUnix> {
 /// The parts of a time in seconds since 1970, in UTC. Sunday is weekday 0.
 #[function]
 pub fn unix_timestamp_parse(unix_timestamp: i64) -> Result<WithText> {
-    let time = Timestamp::from_unix(unix_timestamp).ok_or_else(|| invalid(format!("{unix_timestamp} seconds are more than 260,000 years.")))?;
-    Ok(WithText { calendar: time.into(), rfc3339: time.to_string() })
+    // The calendar repeats every 400 years, weekdays included. That reaches beyond the years that chrono has.
+    const CYCLE: i64 = 146_097 * 86_400;
+    let time = Timestamp::from_unix(unix_timestamp % CYCLE).ok_or_else(|| invalid("the time is out of range."))?;
+    let (mut calendar, skipped) = (Calendar::from(time), unix_timestamp / CYCLE * 400);
+    let year = i64::from(time.local.year()) + skipped;
+    calendar.local.year = year.into();
+    calendar.iso_year += skipped;
+    let rfc3339 = format!("{}{:04}{}", if year < 0 { "-" } else { "" }, year.abs(), time.local.format("-%m-%dT%H:%M:%SZ"));
+    Ok(WithText { calendar, rfc3339 })
 }
 
 /// The whole length of a duration such as `1h15m30.5s`, in each of several units.

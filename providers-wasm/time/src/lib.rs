@@ -28,3 +28,6 @@ pravo_sdk::export_provider! {
     needs: r#"{"clock": true}"#,
     provider: provider,
 }
+
+#[cfg(test)]
+mod tests;

@@ -1,6 +1,6 @@
 //! `time_offset`.
 
-use pravo_sdk::{Attr, Context, Diagnostics, Plan, Resource, Result};
+use pravo_sdk::{Attr, Context, DiagnosticExt, Diagnostics, Plan, Resource, Result};
 
 use crate::attributes::{IMPORTED_TRIGGERS, Moment, Triggers, require_one, split_id};
 use crate::timestamp::{self, Timestamp, Unit};
@@ -58,7 +58,8 @@ impl Offset {
 
     fn compute(&mut self) -> Result<()> {
         let base = Timestamp::settle(&mut self.base_rfc3339, Timestamp::now())?;
-        let time = self.offsets().into_iter().try_fold(base, |time, (count, unit)| time.shift(count.known().copied().unwrap_or(0), unit))?;
+        let time = self.offsets().into_iter().try_fold(base, |time, (count, unit)| time.shift(count.known().copied().unwrap_or(0), unit));
+        let time = time.map_err(|error| error.at_attribute("rfc3339"))?;
         (self.id, self.rfc3339, self.moment) = (base.to_string().into(), time.to_string().into(), time.into());
         Ok(())
     }
@@ -80,8 +81,7 @@ impl Resource for Offset {
     }
 
     fn create(mut planned: Self, _: &Context<'_, ()>) -> Result<Self> {
-        planned.compute()?;
-        Ok(planned)
+        planned.compute().map(|()| planned)
     }
 
     fn update(_: Self, planned: Self, context: &Context<'_, ()>) -> Result<Self> {

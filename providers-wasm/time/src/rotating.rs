@@ -1,7 +1,7 @@
 //! `time_rotating`.
 
 use pravo_sdk::validators::at_least;
-use pravo_sdk::{Attr, Context, Diagnostics, Path, Plan, Resource, Result};
+use pravo_sdk::{Attr, Context, DiagnosticExt, Diagnostics, Path, Plan, Resource, Result};
 
 use crate::attributes::{IMPORTED_TRIGGERS, Moment, Triggers, require_one, split_id};
 use crate::timestamp::{self, Timestamp, Unit};
@@ -58,7 +58,9 @@ impl Rotating {
     fn compute(&mut self) -> Result<()> {
         let base = Timestamp::settle(&mut self.rfc3339, Timestamp::now())?;
         let period = self.periods().into_iter().find_map(|(count, unit)| Some((*count.known().filter(|count| **count > 0)?, unit)));
-        let after_period = period.map_or(Ok(base), |(count, unit)| base.shift(count, unit))?;
+        // Only an import can lack both a period and a rotation time. It has expired.
+        let after_period = period.map_or(Ok(Timestamp::default()), |(count, unit)| base.shift(count, unit));
+        let after_period = after_period.map_err(|error| error.at_attribute("rotation_rfc3339"))?;
         self.moment = Timestamp::settle(&mut self.rotation_rfc3339, after_period)?.into();
         self.id = base.to_string().into();
         Ok(())
@@ -92,8 +94,7 @@ impl Resource for Rotating {
     }
 
     fn create(mut planned: Self, _: &Context<'_, ()>) -> Result<Self> {
-        planned.compute()?;
-        Ok(planned)
+        planned.compute().map(|()| planned)
     }
 
     fn update(_: Self, planned: Self, context: &Context<'_, ()>) -> Result<Self> {

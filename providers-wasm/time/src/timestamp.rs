@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use chrono::{DateTime, Datelike, NaiveDate, NaiveDateTime, TimeDelta, Timelike, Utc};
+use chrono::{DateTime, Datelike, NaiveDate, NaiveDateTime, TimeDelta, Utc};
 use pravo_sdk::{Attr, Diagnostic, DiagnosticExt, Problem, Result};
 
 const INVALID: &str = "Invalid RFC3339 String Value";
@@ -18,7 +18,7 @@ pub enum Unit {
 }
 
 /// A time with the zone that it was written in.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 pub struct Timestamp {
     pub local: NaiveDateTime,
     /// Minutes east of UTC.
@@ -71,7 +71,7 @@ impl Timestamp {
     }
 
     /// A day that its month does not have runs over into the next month.
-    pub fn shift(self, count: i64, unit: Unit) -> Result<Self> {
+    pub fn shift(self, count: i64, unit: Unit) -> std::result::Result<Self, Diagnostic> {
         let by = |delta: Option<TimeDelta>| self.local.checked_add_signed(delta?);
         let local = match unit {
             Unit::Years => count.checked_mul(12).and_then(|months| add_months(self.local, months)),
@@ -88,17 +88,7 @@ impl Timestamp {
 
 impl fmt::Display for Timestamp {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (time, sign) = (self.local, if self.local.year() < 0 { "-" } else { "" });
-        write!(
-            f,
-            "{sign}{:04}-{:02}-{:02}T{:02}:{:02}:{:02}",
-            time.year().abs(),
-            time.month(),
-            time.day(),
-            time.hour(),
-            time.minute(),
-            time.second()
-        )?;
+        write!(f, "{}", self.local.format("%Y-%m-%dT%H:%M:%S"))?;
         match self.offset {
             0 => f.write_str("Z"),
             offset => write!(f, "{}{:02}:{:02}", if offset < 0 { '-' } else { '+' }, offset.abs() / 60, offset.abs() % 60),

@@ -1,12 +1,11 @@
 //! The data source `tls_certificate`.
 
-use oxiri::Iri;
 use pravo_sdk::validators::conflicts_with;
 use pravo_sdk::{Attr, DataSource, Diagnostic, DiagnosticExt, Diagnostics, Result, http};
 
 use crate::encoding::{CERTIFICATE, failure, first_block, sha1_hex, text};
 use crate::x509::summary::Summary;
-use crate::{Context, Settings, validate};
+use crate::{Context, Settings, uri, validate};
 
 /// What a certificate says, or the certificates that a server presents.
 #[derive(DataSource)]
@@ -63,9 +62,8 @@ fn decode(content: &str) -> Result<Vec<u8>> {
 }
 
 fn fetch(url: &str, verify: bool, settings: &Settings) -> Result<Vec<Vec<u8>>> {
-    let url = Iri::parse(url).map_err(failure("Invalid URL"))?;
-    let host = url.authority().and_then(|authority| authority.rsplit('@').next()).unwrap_or_default();
-    let is_https = url.scheme().eq_ignore_ascii_case("https");
+    let url = uri::parse(url).map_err(failure("Invalid URL"))?;
+    let (host, is_https) = (uri::host(&url), url.scheme() == Some("https"));
     if !is_https && host.rsplit_once(':').is_none_or(|(_, port)| port.parse::<u16>().is_err()) {
         return Err(Diagnostic::error("URL malformed", format!("Port missing from URL: write tls://{host}:443.")).at_attribute("url").into());
     }

@@ -2,7 +2,6 @@
 
 use std::net::IpAddr;
 
-use oxiri::IriRef;
 use pravo_sdk::validators::{length, titled};
 use pravo_sdk::{Attr, Attributes, DiagnosticExt, Problem, Result};
 use x509_cert::der::asn1::Ia5String;
@@ -10,6 +9,7 @@ use x509_cert::ext::pkix::name::GeneralName;
 
 use crate::encoding::{Fallible, failure, text};
 use crate::key::Key;
+use crate::uri;
 use crate::validate::was_pem;
 use crate::x509::Applicant;
 use crate::x509::name::Subject;
@@ -53,10 +53,15 @@ impl Holder {
         let key = key.map_err(|error| failure("Failed to parse private key PEM")(error).at_attribute("private_key_pem"))?;
         self.key_algorithm = key.algorithm().into();
         let subject = self.subject.known().and_then(|subjects| subjects.first()).map(Subject::to_name).transpose().map_err(failure(summary))?;
+        for (name, texts) in [("ip_addresses", &self.ip_addresses), ("uris", &self.uris)] {
+            if texts.known().is_some_and(|texts| texts.contains(&Attr::Null)) {
+                return Err(failure("Value Conversion Error")("An element is null; leave it out.").at_attribute(name).into());
+            }
+        }
         let names = [
             names("dns_names", &self.dns_names, summary, dns_name)?,
             names("ip_addresses", &self.ip_addresses, "Invalid IP address", |text| Ok(text.parse::<IpAddr>()?.to_canonical().into()))?,
-            names("uris", &self.uris, "Invalid URI", uri)?,
+            names("uris", &self.uris, "Invalid URI", uri_name)?,
         ];
         let public_key = key.public().map_err(failure(summary))?;
         Ok((key, Applicant { subject: subject.unwrap_or_default(), names: names.concat(), public_key }))
@@ -71,11 +76,6 @@ fn dns_name(text: &str) -> Fallible<GeneralName> {
     Ok(GeneralName::DnsName(Ia5String::new(text).map_err(|_| "a DNS name is ASCII; write it in Punycode (xn--…)")?))
 }
 
-fn uri(text: &str) -> Fallible<GeneralName> {
-    let escaped = |c: char| if c == ' ' || !c.is_ascii() { pravo_sdk::http::escape(&c.to_string()) } else { c.to_string() };
-    let uri = IriRef::parse(text.chars().map(escaped).collect::<String>())?;
-    if uri.authority().is_some_and(|host| host.contains('[') != host.contains(']')) {
-        return Err("missing ']' in host".into());
-    }
-    Ok(GeneralName::UniformResourceIdentifier(Ia5String::new(uri.as_str())?))
+fn uri_name(text: &str) -> Fallible<GeneralName> {
+    Ok(GeneralName::UniformResourceIdentifier(Ia5String::new(uri::parse(text)?.as_str())?))
 }

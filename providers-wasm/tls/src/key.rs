@@ -67,7 +67,8 @@ impl Key {
                 let info = PrivateKeyInfo::from_der(block.contents())?;
                 Self::from_der(info.algorithm.oid, info.algorithm.parameters_oid().ok(), info.private_key)
             }
-            other => Err(format!("expected a PEM block PRIVATE KEY, RSA PRIVATE KEY or EC PRIVATE KEY, got {other:.40}").into()),
+            openssh::LABEL => Err("the key is in OpenSSH's form; use its private_key_pem, or convert it with `ssh-keygen -p -m PKCS8`".into()),
+            other => Err(format!("expected a private key in PKCS #1, SEC 1 or PKCS #8, got a PEM block {other:.40}").into()),
         }
     }
 

@@ -13,6 +13,7 @@ mod public_key;
 mod self_signed;
 mod settings;
 mod terms;
+mod uri;
 mod validate;
 mod x509;
 

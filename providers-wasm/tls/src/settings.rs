@@ -1,7 +1,7 @@
 //! The provider's configuration.
 
-use pravo_sdk::validators::length;
-use pravo_sdk::{Attr, Configuration, Nested};
+use pravo_sdk::validators::{each, length};
+use pravo_sdk::{Attr, Configuration, Nested, Problem};
 
 use crate::validate;
 
@@ -9,7 +9,7 @@ use crate::validate;
 #[derive(Configuration)]
 pub struct Settings {
     /// Only `from_env` works: in the sandbox the operator chooses the proxy, with `HTTPS_PROXY`.
-    #[pravo(block, validate = length(..=1))]
+    #[pravo(block, validate = length(..=1), validate = each::<Vec<_>, Proxy>(Proxy::check))]
     proxy: Attr<Vec<Proxy>>,
 }
 
@@ -27,6 +27,18 @@ struct Proxy {
     /// Whether the proxy comes from the environment.
     #[pravo(optional)]
     from_env: Attr<bool>,
+}
+
+impl Proxy {
+    fn check(&self) -> Result<(), Problem> {
+        let detail = match self {
+            Self { url: Attr::Known(_), from_env: Attr::Known(_), .. } => "url and from_env exclude each other: remove one.",
+            Self { username: Attr::Known(_), url: Attr::Null, .. } => "url must be set beside username.",
+            Self { password: Attr::Known(_), username: Attr::Null, .. } => "username must be set beside password.",
+            _ => return Ok(()),
+        };
+        Err(Problem::new("Invalid Attribute Combination", detail))
+    }
 }
 
 impl Settings {

@@ -1,7 +1,7 @@
 //! What both kinds of certificates share: their terms, how they are issued, and when they are renewed.
 
 use chrono::{DateTime, Datelike, SecondsFormat, TimeDelta, Utc};
-use pravo_sdk::validators::{at_least, at_most, each};
+use pravo_sdk::validators::{at_least, between, each};
 use pravo_sdk::{Attr, Attributes, Diagnostic, DiagnosticExt, Path, Result};
 use x509_cert::ext::Extension;
 use x509_cert::ext::pkix::{AuthorityKeyIdentifier, BasicConstraints, SubjectKeyIdentifier};
@@ -27,8 +27,8 @@ pub struct Terms {
     /// Whether it is a certificate authority.
     #[pravo(optional, default = false, replace)]
     is_ca_certificate: Attr<bool>,
-    /// How many intermediate authorities may follow an authority; any number if it is negative or not set.
-    #[pravo(optional, computed, keep_prior, replace, validate = at_most(255))]
+    /// How many intermediate authorities may follow an authority; any number if it is -1 or not set.
+    #[pravo(optional, computed, keep_prior, replace, validate = between(-1, 255))]
     max_path_length: Attr<i64>,
     /// Whether it has a subject key identifier. An authority always has one.
     #[pravo(optional, default = false, replace)]

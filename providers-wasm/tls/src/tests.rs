@@ -33,7 +33,7 @@ fn an_authority_says_what_was_configured() -> Result<()> {
     let lab = Lab::new(crate::provider())?;
     let config = json!({
         "private_key_pem": Key::generate("ED25519", 0, "").unwrap().to_pem().unwrap(),
-        "subject": [{"common_name": "Größe", "organization": "A, Inc", "street_address": ["b", "a"], "email_address": "a@b"}],
+        "subject": [{"common_name": "Größe", "organization": "A, Inc", "street_address": ["b", "a", "b"], "email_address": "a@b"}],
         "validity_period_hours": 1_000_000, "allowed_uses": ["cert_signing"], "is_ca_certificate": true, "max_path_length": 0,
     });
     let made = lab.create("tls_self_signed_cert", &Value::from_json(&config)?)?;
@@ -43,4 +43,19 @@ fn an_authority_says_what_was_configured() -> Result<()> {
     assert_eq!(read["max_path_length"], 0);
     assert_eq!(read["not_after"].as_str(), made.attribute("validity_end_time").as_str());
     Ok(())
+}
+
+#[test]
+fn uris_are_written_as_go_writes_them() {
+    assert_eq!(crate::uri::parse("SPIFFE://A.test/{ü} b#").unwrap().as_str(), "spiffe://A.test/%7B%C3%BC%7D%20b");
+    for text in ["a://b c/", "a://[::1", ":a", "a://b/%zz"] {
+        assert!(crate::uri::parse(text).is_err(), "{text}");
+    }
+}
+
+#[test]
+fn a_proxy_is_configured_in_one_way() {
+    let is_valid = |proxy| Lab::configured(crate::provider(), &Value::from_json(&json!({"proxy": [proxy]})).unwrap()).is_ok();
+    assert!(is_valid(json!({"from_env": true})) && is_valid(json!({"url": "http://a.test", "username": "a", "password": "b"})));
+    assert!(!is_valid(json!({"url": "http://a.test", "from_env": true})) && !is_valid(json!({"username": "a"})));
 }

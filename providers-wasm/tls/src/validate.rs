@@ -1,8 +1,9 @@
 //! Checks that several types share.
 
-use oxiri::Iri;
 use pravo_sdk::validators::{exactly_one_of, one_of, titled};
 use pravo_sdk::{Attr, Change, Diagnostics, Problem};
+
+use crate::uri;
 
 pub const MISMATCH: &str = "Invalid Attribute Value Match";
 
@@ -12,9 +13,9 @@ pub fn choice(choices: &'static [&'static str]) -> impl Fn(&String) -> Result<()
 
 /// A URL with a host and one of some schemes.
 pub fn url(schemes: &'static [&'static str]) -> impl Fn(&String) -> Result<(), Problem> {
-    move |text| match Iri::parse(text.as_str()).ok().filter(|url| url.authority().is_some_and(|host| !host.is_empty())) {
-        Some(url) if schemes.iter().any(|scheme| url.scheme().eq_ignore_ascii_case(scheme)) => Ok(()),
-        Some(url) => Err(Problem::new("Invalid URL scheme", format!("The scheme must be one of {schemes:?}, got: {:?}.", url.scheme()))),
+    move |text| match uri::parse(text).ok().filter(|url| !uri::host(url).is_empty()).as_ref().map(|url| url.scheme().unwrap_or_default()) {
+        Some(scheme) if schemes.contains(&scheme) => Ok(()),
+        Some(scheme) => Err(Problem::new("Invalid URL scheme", format!("The scheme must be one of {schemes:?}, got: {scheme:?}."))),
         None => Err(Problem::new("Invalid URL", "The URL is malformed or contains no host. Write it as https://example.com:8443.")),
     }
 }

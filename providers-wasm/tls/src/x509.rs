@@ -49,7 +49,14 @@ impl Applicant {
                 names.extend(SubjectAltName::from_der(extension.extn_value.as_bytes())?.0);
             }
         }
-        names.retain(|name| matches!(name, GeneralName::DnsName(_) | GeneralName::IpAddress(_) | GeneralName::UniformResourceIdentifier(_)));
+        let rank = |name: &GeneralName| match name {
+            GeneralName::DnsName(_) => Some(0),
+            GeneralName::IpAddress(_) => Some(1),
+            GeneralName::UniformResourceIdentifier(_) => Some(2),
+            _ => None,
+        };
+        names.retain(|name| rank(name).is_some());
+        names.sort_by_key(rank);
         Ok(Self { subject: name::well_known(&info.subject)?, names, public_key: info.public_key })
     }
 

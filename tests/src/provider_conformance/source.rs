@@ -32,7 +32,10 @@ pub fn instance(case: &Case, server: Option<&Server>, is_binary: bool) -> Json {
         _ if is_binary => json!({"$source": format!("terraform://hashicorp/{}", case.provider)}),
         Some(server) => {
             let hosts = [server.address, server.closed].map(|host| json!({"host": host, "private": true}));
-            json!({"$allow": {"net": hosts, "reads": ["POST /**"]}})
+            let paths = case.server["answers"].as_array().into_iter().flatten().filter_map(|answer| answer["path"].as_str());
+            let queries = paths.filter_map(|path| path.get(path.find('?')?..)).filter(|query| query.bytes().all(|byte| byte.is_ascii_graphic()));
+            let reads: Vec<_> = queries.chain([""]).map(|query| format!("POST /**{query}")).collect();
+            json!({"$allow": {"net": hosts, "reads": reads}})
         }
         None if case.is("outside") => json!({"$allow": {"fs": [{"path": ".", "access": "write"}, {"path": "/", "access": "read"}]}}),
         None => json!({}),

@@ -8,7 +8,7 @@ use rsa::{BigUint, RsaPrivateKey};
 use super::{ENCRYPTED, Key, curve};
 use crate::encoding::{Fallible, first_block, to_pem};
 
-const LABEL: &str = "OPENSSH PRIVATE KEY";
+pub const LABEL: &str = "OPENSSH PRIVATE KEY";
 const MAGIC: &[u8] = b"openssh-key-v1\0";
 const DAMAGED: &str = "the OpenSSH key is damaged";
 

@@ -1,5 +1,7 @@
 //! Distinguished names, ordered, encoded and printed as Go does.
 
+use std::collections::BTreeSet;
+
 use pravo_sdk::{Attr, Nested, Object, Value};
 use x509_cert::attr::AttributeTypeAndValue;
 use x509_cert::der::asn1::PrintableStringRef;
@@ -23,6 +25,9 @@ const PARTS: [(&str, &str, ObjectIdentifier); 9] = [
     ("common_name", "CN", oid::CN),
     ("serial_number", "SERIALNUMBER", oid::SERIAL_NUMBER),
 ];
+
+/// The parts that have one value: the last, unless it is empty.
+const SINGLE: [ObjectIdentifier; 2] = [oid::CN, oid::SERIAL_NUMBER];
 
 /// A distinguished name.
 #[derive(Nested)]
@@ -62,28 +67,38 @@ pub struct Subject {
 impl Subject {
     pub fn to_name(&self) -> Fallible<Name> {
         let object = self.to_value();
-        let mut sequence = Vec::new();
-        for (attribute, oid) in PARTS.map(|(attribute, _, oid)| (attribute, oid)).into_iter().chain([("email_address", EMAIL_ADDRESS)]) {
+        let parts = PARTS.map(|(attribute, _, oid)| (attribute, oid)).into_iter().chain([("email_address", EMAIL_ADDRESS)]);
+        build(parts.map(|(attribute, oid)| {
             let value = object.attribute(attribute);
-            let texts = value.as_list().unwrap_or(std::slice::from_ref(value)).iter().filter_map(Value::as_str);
-            let texts = texts.filter(|text| !text.is_empty() || ![oid::CN, oid::SERIAL_NUMBER].contains(&oid));
-            let mut set = Vec::new();
-            for text in texts {
-                let value = if oid == EMAIL_ADDRESS && text.is_ascii() { Any::new(Tag::Ia5String, text.as_bytes())? } else { encode(text)? };
-                set.push(AttributeTypeAndValue { oid, value });
-            }
-            if !set.is_empty() {
-                sequence.push(set.try_into()?);
-            }
-        }
-        Ok(RdnSequence(sequence))
+            (oid, value.as_list().unwrap_or(std::slice::from_ref(value)).iter().filter_map(Value::as_str).map(str::to_owned).collect())
+        }))
     }
 }
 
 /// The well-known parts of a name, in their usual order.
 pub fn well_known(name: &Name) -> Fallible<Name> {
-    let sets = PARTS.map(|(.., oid)| name.0.iter().flat_map(|set| set.0.iter()).filter(|part| part.oid == oid).cloned().collect::<Vec<_>>());
-    Ok(RdnSequence(sets.into_iter().filter(|set| !set.is_empty()).map(TryInto::try_into).collect::<Result<_, _>>()?))
+    build(PARTS.map(|(.., oid)| (oid, texts(name, oid))))
+}
+
+fn build(parts: impl IntoIterator<Item = (ObjectIdentifier, Vec<String>)>) -> Fallible<Name> {
+    let mut sequence = Vec::new();
+    for (oid, texts) in parts {
+        let mut set = Vec::new();
+        for text in texts.iter().filter(|text| !text.is_empty() || !SINGLE.contains(&oid)).collect::<BTreeSet<_>>() {
+            let value = if oid == EMAIL_ADDRESS && text.is_ascii() { Any::new(Tag::Ia5String, text.as_bytes())? } else { encode(text)? };
+            set.push(AttributeTypeAndValue { oid, value });
+        }
+        if !set.is_empty() {
+            sequence.push(set.try_into()?);
+        }
+    }
+    Ok(RdnSequence(sequence))
+}
+
+/// The values of one part.
+fn texts(name: &Name, oid: ObjectIdentifier) -> Vec<String> {
+    let mut all = name.0.iter().flat_map(|set| set.0.iter()).filter(|part| part.oid == oid).map(|part| decode(&part.value));
+    if SINGLE.contains(&oid) { all.next_back().into_iter().collect() } else { all.collect() }
 }
 
 fn encode(text: &str) -> Fallible<Any> {
@@ -103,8 +118,7 @@ pub fn display(name: &Name) -> Fallible<String> {
     let attributes: Vec<_> = name.0.iter().flat_map(|set| set.0.iter()).collect();
     let mut parts = Vec::new();
     for (_, short, oid) in PARTS.iter().rev() {
-        let values = attributes.iter().filter(|attribute| attribute.oid == *oid);
-        parts.push(values.map(|attribute| format!("{short}={}", escape(&decode(&attribute.value)))).collect::<Vec<_>>().join("+"));
+        parts.push(texts(name, *oid).iter().map(|text| format!("{short}={}", escape(text))).collect::<Vec<_>>().join("+"));
     }
     for attribute in attributes.iter().rev().filter(|attribute| !PARTS.iter().any(|(.., oid)| *oid == attribute.oid)) {
         parts.push(format!("{}=#{}", attribute.oid, hex::encode(encode(&decode(&attribute.value))?.to_der()?)));
