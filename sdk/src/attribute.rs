@@ -94,6 +94,10 @@ impl Form {
 ///
 /// A type other than [`Attr`] holds no unknown: while such an attribute is configured with an unknown, the provider's own checks
 /// wait for the apply. A type other than [`Attr`] and [`Option`] holds no null either: it is empty, zero or false where it has no value.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` cannot be the type of an attribute",
+    note = "use bool, i64, Number, String, Value, a #[derive(Nested)] struct, or an Attr, Option, Vec, BTreeSet or BTreeMap of these"
+)]
 pub trait AttributeValue: Sized {
     #[doc(hidden)]
     const FORM: Form = Form { is_object: false, has_rules: false, collections: 0 };

@@ -1,6 +1,6 @@
 //! What an operation has beside its object.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 
 use pravo_model::Value;
 use pravo_model::provider::Reply;
@@ -15,6 +15,8 @@ pub struct Context<'a, C> {
     warnings: RefCell<Vec<Diagnostic>>,
     partial: RefCell<Option<Value>>,
     private: RefCell<Vec<u8>>,
+    /// Set by the default of [`crate::Resource::plan_delete`].
+    pub(crate) ran_default: Cell<bool>,
 }
 
 impl<'a, C> Context<'a, C> {
@@ -24,7 +26,13 @@ impl<'a, C> Context<'a, C> {
     }
 
     pub(crate) fn with_private(configuration: &'a C, private: &[u8]) -> Self {
-        Self { configuration, warnings: RefCell::default(), partial: RefCell::default(), private: RefCell::new(private.to_vec()) }
+        Self {
+            configuration,
+            warnings: RefCell::default(),
+            partial: RefCell::default(),
+            private: RefCell::new(private.to_vec()),
+            ran_default: Cell::default(),
+        }
     }
 
     /// Says something beside the result.

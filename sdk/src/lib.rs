@@ -40,7 +40,7 @@
 //! ```
 //!
 //! and [`export_provider!`] makes a component of it. Field attributes: `required`, `optional`, `computed`, `sensitive`,
-//! `write_only`, `identity`; `replace` (a change needs a replacement; `replace = FUNCTION` decides), `keep_prior` (an update
+//! `write_only`, `identity`, `path`; `replace` (a change needs a replacement; `replace = FUNCTION` decides), `keep_prior` (an update
 //! does not make it unknown), `default = VALUE`, `validate = CHECK` ([`validators`]), `deprecated = TEXT`, `block`.
 //! All but `identity` and `block` work in `#[derive(Nested)]` too. [`Object`] lists what a struct takes.
 //!

@@ -49,11 +49,13 @@ impl<T: Object> Registered<T> {
     /// The type of a struct, and its schema.
     pub(crate) fn new() -> (Self, ResourceSchema) {
         let fields = prepared(T::fields());
+        let names = |is_marked: fn(&&Field) -> bool| fields.iter().filter(is_marked).map(|field| field.name.to_owned()).collect();
         let schema = ResourceSchema {
             version: T::VERSION,
             block: block::<T>(),
             bulk: T::BULK,
-            identity: fields.iter().filter(|field| field.identifies).map(|field| field.name.to_owned()).collect(),
+            identity: names(|field| field.identifies),
+            paths: Some(names(|field| field.is_path)),
             plans_destroy: T::PLANS_DELETE,
             repeatable: T::REPEATABLE,
             expires: T::EXPIRES,

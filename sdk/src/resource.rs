@@ -71,7 +71,8 @@ pub trait Resource: Object + 'static {
     /// # Errors
     /// Where the object must not be deleted.
     fn plan_delete(recorded: &Self, context: &Context<'_, Self::Configuration>) -> Result<()> {
-        let _ = (recorded, context);
+        let _ = recorded;
+        context.ran_default.set(true);
         Ok(())
     }
 

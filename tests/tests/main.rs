@@ -17,6 +17,8 @@ mod network;
 mod pages;
 mod plans;
 mod provider_conformance;
+mod provider_schemas;
 mod released_api;
 mod remote_state;
+mod sdk;
 mod tfstate;

@@ -12,7 +12,7 @@ use crate::stored;
 #[pravo(name = "local_file", repeatable)]
 pub struct File {
     /// Where the file is. Directories that are missing above it are made.
-    #[pravo(required, replace, identity)]
+    #[pravo(required, replace, identity, path)]
     filename: Attr<String>,
     /// The contents, as text.
     #[pravo(optional, replace)]

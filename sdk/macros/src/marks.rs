@@ -62,6 +62,9 @@ impl Marks {
                 return Err(Error::new_spanned(other, format!("`{one}` and `{other}` exclude each other: {reason}")));
             }
         }
+        if let Some(word) = self.find(&["path"]).filter(|_| !self.has("identity")) {
+            return Err(Error::new_spanned(word, "`path` works only beside `identity`"));
+        }
         match self.find(&["identity", "block"]).filter(|_| role == Role::Nested) {
             Some(word) => Err(Error::new_spanned(word, format!("`{word}` works only on a top-level attribute"))),
             None => Ok(()),
@@ -72,7 +75,7 @@ impl Marks {
     pub fn calls(&self, field: &Field) -> Result<TokenStream, Error> {
         let kind = &field.ty;
         let call = |(word, value): &(Ident, Option<Expr>)| match (word.to_string().as_str(), value) {
-            ("required" | "optional" | "computed" | "sensitive" | "write_only" | "keep_prior" | "identity" | "replace" | "block", None) => {
+            ("required" | "optional" | "computed" | "sensitive" | "write_only" | "keep_prior" | "identity" | "path" | "replace" | "block", None) => {
                 Ok(quote!(.#word()))
             }
             ("replace", Some(decide)) => Ok(quote!(.replace_if(#decide))),
@@ -81,7 +84,7 @@ impl Marks {
             ("deprecated", Some(reason)) => Ok(quote!(.deprecated(#reason))),
             _ => Err(Error::new_spanned(
                 word,
-                "a field takes required, optional, computed, sensitive, write_only, keep_prior, identity, block, replace, \
+                "a field takes required, optional, computed, sensitive, write_only, keep_prior, identity, path, block, replace, \
                  replace = FUNCTION, default = VALUE, validate = CHECK and deprecated = TEXT, or flatten alone",
             )),
         };

@@ -38,6 +38,7 @@ pub struct Field {
     pub(crate) default: Option<Value>,
     pub(crate) keeps_prior: bool,
     pub(crate) identifies: bool,
+    pub(crate) is_path: bool,
     pub(crate) replaces: Option<fn(Change<'_>) -> bool>,
     /// The fields of the nested struct, if it is or holds one.
     pub(crate) nested: Vec<Field>,
@@ -65,6 +66,7 @@ impl Field {
             default: None,
             keeps_prior: false,
             identifies: false,
+            is_path: false,
             replaces: None,
             nested,
             empty,
@@ -153,6 +155,13 @@ impl Field {
     #[must_use]
     pub fn identity(mut self) -> Self {
         self.identifies = true;
+        self
+    }
+
+    /// An identity that is a file's path: `./a` and `a` name the same object.
+    #[must_use]
+    pub fn path(mut self) -> Self {
+        self.is_path = true;
         self
     }
 

@@ -45,7 +45,7 @@ impl<R: Resource> Registered<R> {
         if request.proposed.is_null() {
             if let Some(context) = draft.context.as_ref().filter(|_| !request.prior.is_null()) {
                 let recorded = self.decode(&request.prior).map_err(Diagnostics::from);
-                draft.diagnostics.report(recorded.and_then(|recorded| R::plan_delete(&recorded, context)));
+                draft.diagnostics.report(recorded.and_then(|recorded| plan_delete(&recorded, context)));
             }
             return draft;
         }
@@ -112,6 +112,15 @@ impl<R: Resource> Registered<R> {
         diagnostics.extend(context.into_iter().flat_map(Context::into_warnings));
         Reply { value: Some(PlannedObject { planned, requires_replace, private }), diagnostics }
     }
+}
+
+/// pravo plans a deletion only for a marked type. `Lab` always does, so that a hook without the mark fails its first test.
+fn plan_delete<R: Resource>(recorded: &R, context: &Context<'_, R::Configuration>) -> crate::Result<()> {
+    let result = R::plan_delete(recorded, context);
+    if R::PLANS_DELETE || context.ran_default.get() {
+        return result;
+    }
+    Err(Diagnostic::error("The hook is never called", format!("{} has a plan_delete: mark it #[pravo(plans_delete)].", R::NAME)).into())
 }
 
 /// Reports that the hooks wait for the apply. A bare scalar asks for that by its type; in a collection it is easily overlooked.

@@ -68,12 +68,10 @@ impl Lab {
         Ok(replies.into_iter().map(|reply| self.record(type_name, self.host.ask(|| reply)?)).collect())
     }
 
-    /// Plans the deletion, if the type asks for that, and deletes.
+    /// Plans the deletion and deletes.
     pub fn delete(&self, type_name: &str, recorded: &Value) -> Result<()> {
-        let private = self.private(type_name, recorded);
-        if self.server.schema().resources.get(type_name).is_some_and(|schema| schema.plans_destroy) {
-            self.ask_plan(type_name, PlanRequest { prior: recorded.clone(), config: Value::Null, proposed: Value::Null, private: private.clone() })?;
-        }
+        let request = PlanRequest { prior: recorded.clone(), config: Value::Null, proposed: Value::Null, private: self.private(type_name, recorded) };
+        let private = self.ask_plan(type_name, request)?.private;
         self.ask_apply(type_name, &ApplyRequest { prior: recorded.clone(), planned: Value::Null, config: Value::Null, private }).map(drop)
     }
 

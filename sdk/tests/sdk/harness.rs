@@ -35,6 +35,10 @@ impl Resource for Faulty {
         Ok(())
     }
 
+    fn plan_delete(_: &Self, _: &Context<'_, ()>) -> Result<()> {
+        Ok(())
+    }
+
     fn create(planned: Self, _: &Context<'_, ()>) -> Result<Self> {
         let write = |path, size| files::write(path, &vec![0; size], WriteMode::Atomic, 0o600);
         match planned.fault.as_str() {
@@ -81,7 +85,7 @@ fn every_fault_fails_its_step() {
     ] {
         assert_fails(create(fault), message);
     }
-    create("freed").unwrap();
+    assert_fails(lab.delete("faulty", &create("freed").unwrap()), "mark it #[pravo(plans_delete)]");
     lab.limits_mut().cpu_time = Duration::from_millis(1);
     assert_fails(lab.create("faulty", &value!({"fault": "busy"})), "cpu-time limit of 1ms");
 }
