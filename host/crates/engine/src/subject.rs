@@ -97,6 +97,11 @@ impl Subject {
         self.schema.terraform.as_ref().is_some_and(|features| features.moves)
     }
 
+    /// Whether the provider may warn of, or refuse, the deletion within a replacement. Terraform's providers do not expect that call.
+    pub(crate) fn plans_destroy_in_replacement(&self) -> bool {
+        self.schema().plans_destroy && !self.schema.is_terraform()
+    }
+
     /// The attributes that identify the real object, if the type names any and they are known. Paths are normalised.
     pub(crate) fn identity(&self, object: &Value) -> Option<Vec<Value>> {
         let part = |name: &String| match object.attribute(name) {

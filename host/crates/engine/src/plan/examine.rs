@@ -93,7 +93,10 @@ impl ResourceJob {
             replace: self.visit.replace,
             tainted: reason == Some(Reason::Tainted) && !prior.value.is_null(),
         };
-        let plan = Some(calls.plan(&input).await?);
+        let plan = calls.plan(&input).await?;
+        if plan.verdict == Verdict::Replace && !prior.value.is_null() && self.subject.plans_destroy_in_replacement() {
+            calls.plan_destroy(&prior.value, &prior.private).await?;
+        }
         let shape = self.subject.shape();
         Ok(Examined {
             planned_from: input.digest(key, shape),
@@ -101,7 +104,7 @@ impl ResourceJob {
             recorded: recorded.value,
             current,
             reason,
-            plan,
+            plan: Some(plan),
         })
     }
 
