@@ -216,12 +216,12 @@ fn note(compared: Compared, report: &mut DriftReport, changes: &mut Vec<Change>)
         }
         return;
     }
-    let old = marks::recorded(Some(&record));
-    match accepted(&subject, &record, &current, old) {
+    let sensitive = marks::after_read(Some(&record), &recorded, &current.value);
+    match accepted(&subject, &record, &current, &sensitive) {
         Ok(change) => changes.push(change),
         Err(diagnostic) => report.errors.push(diagnostic),
     }
-    report.drift.push(subject.drift(recorded, current.value, old));
+    report.drift.push(subject.drift(recorded, current.value, &sensitive));
 }
 
 /// The record as it is once the drift is accepted.

@@ -35,6 +35,24 @@ pub(crate) fn retained(marks: &[Path], before: &Value, after: &Value) -> Vec<Pat
     marks.iter().filter(|mark| before.get(mark) == after.get(mark)).cloned().collect()
 }
 
+/// The marks of a record, and the places in lists to which a read has moved their values.
+pub(crate) fn after_read(record: Option<&Record>, before: &Value, after: &Value) -> Vec<Path> {
+    let mut moved = Vec::new();
+    for mark in recorded(record).iter().filter(|mark| before.get(mark).is_some() && before.get(mark) != after.get(mark)) {
+        moved.extend(at_any_index(mark, after).into_iter().filter(|place| after.get(place) == before.get(mark)));
+    }
+    union([recorded(record), &moved])
+}
+
+/// The paths into a value that differ from a path in their indexes at most.
+fn at_any_index(path: &Path, value: &Value) -> Vec<Path> {
+    let below = |place: &Path, step: &PathStep| match (step, value.get(place)) {
+        (PathStep::Index(_), Some(Value::List(elements))) => (0..elements.len() as u64).map(|index| place.then(PathStep::Index(index))).collect(),
+        _ => vec![place.then(step.clone())],
+    };
+    path.steps().iter().fold(vec![Path::root()], |places, step| places.iter().flat_map(|place| below(place, step)).collect())
+}
+
 /// The marks of an object: the inherited ones, those of its body, and wherever the provider has copied a marked string.
 pub(crate) fn of_object(body: &Body, object: &Value, inherited: &[Path]) -> Vec<Path> {
     let marks = union([&body.sensitive, inherited]);

@@ -52,7 +52,7 @@ impl Integrator<'_> {
             (_, value) => (value, &[]),
         };
         visited.before = before.clone();
-        visited.sensitive_before = marks::of_object(&body, before, &marks::union([marks::recorded(record), by_old_schema]));
+        visited.sensitive_before = marks::of_object(&body, before, &marks::union([&marks::after_read(record, &recorded, before), by_old_schema]));
         match plan {
             Some(plan) => self.take_plan(&mut visited, &body, &source, record, plan)?,
             None => visited.after = before.clone(),
@@ -148,9 +148,9 @@ impl Integrator<'_> {
             // Deposed objects have steps of their own.
             reason: record.object.is_some().then_some(reason),
             action: if before.is_null() { Action::NoOp } else { Action::Delete },
+            sensitive_before: marks::after_read(Some(record), &recorded, &before),
             before,
             private,
-            sensitive_before: marks::recorded(Some(record)).to_vec(),
             ..Visited::new(subject, record.instance.clone())
         };
         if let Some(current) = current {

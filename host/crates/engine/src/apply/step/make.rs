@@ -99,7 +99,9 @@ impl RunningStep<'_> {
         let Some(object) = object else {
             return self.create_failed(creates_first).await;
         };
-        base.head.status = if failed { Status::Tainted } else { Status::Ready };
+        // A service that works on its objects by itself may yet complete this one, and fill it with data: it is planned again, not replaced.
+        let is_tainted = failed && job.subject.schema().volatile.is_empty();
+        base.head.status = if is_tainted { Status::Tainted } else { Status::Ready };
         self.record_applied(&provider, &request, base, object, failed, operation).await.map(|()| StepOutcome::Added)
     }
 
