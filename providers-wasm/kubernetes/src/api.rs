@@ -4,9 +4,10 @@ use pravo_sdk::http::{self, Request, Response, escape};
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
 
-use crate::discovery::{Discovered, Kind};
-use crate::error::{Error, Result, Status};
+use crate::error::{Error, Result};
 use crate::id::{Id, group_of};
+use crate::kind::{Discovered, Kind};
+use crate::refusal::Status;
 
 /// A configured provider.
 pub struct Api {
@@ -110,7 +111,7 @@ pub fn object(outcome: http::Result<Response>) -> Result<Json> {
     Some(answer::<Json>(outcome)?).filter(|object| object["metadata"].is_object()).ok_or_else(|| unexpected("JSON"))
 }
 
-fn unexpected(what: &str) -> Error {
+pub fn unexpected(what: &str) -> Error {
     Error::Other(format!("The server answered with {what} that is not of the Kubernetes API. Is a proxy or a login page in between?"))
 }
 

@@ -6,7 +6,7 @@ use pravo_sdk::{Context, DataSource, Problem, Result, Value, http};
 use crate::api::{self, Api};
 use crate::id::is_name;
 use crate::manifest::stored;
-use crate::secrets::{self, check_paths};
+use crate::secrets::{self, check_sensitive};
 
 fn check_name(name: &str) -> std::result::Result<(), Problem> {
     if is_name(name) { Ok(()) } else { Err(Problem::new("Malformed name", "A name is not empty and has no / or %.")) }
@@ -29,7 +29,7 @@ pub struct One {
     #[pravo(optional, validate = |name: &String| check_name(name))]
     namespace: Option<String>,
     /// Paths in the object that are hidden like the values of a Secret.
-    #[pravo(optional, validate = |paths: &Vec<String>| check_paths(paths))]
+    #[pravo(optional, validate = |paths: &Vec<String>| check_sensitive(paths))]
     sensitive: Option<Vec<String>>,
     /// The object as the server keeps it.
     #[pravo(computed)]
@@ -46,7 +46,9 @@ impl DataSource for One {
     fn read(config: Self, context: &Context<'_, Api>) -> Result<Self> {
         let api = context.configuration;
         api.discovered.forget_failures();
-        let kind = api.kind(&config.api_version, &config.kind).map_err(|error| error.describe("read", &config.name, &api.server))?;
+        let kind = api
+            .kind(&config.api_version, &config.kind)
+            .map_err(|error| error.describe("read", &format!("{}/{}", config.kind, config.name), &api.server))?;
         let target = api.target(kind, config.namespace.as_deref(), &config.name);
         let object = api::object(http::Request::get(api.url(&target)).send()).and_then(stored);
         Ok(Self { object: object.map_err(|error| error.describe("read", &target.id.to_string(), &api.server))?, ..config })
@@ -73,7 +75,7 @@ pub struct Many {
     #[pravo(optional)]
     field_selector: Option<String>,
     /// Paths in each object that are hidden like the values of a Secret.
-    #[pravo(optional, validate = |paths: &Vec<String>| check_paths(paths))]
+    #[pravo(optional, validate = |paths: &Vec<String>| check_sensitive(paths))]
     sensitive: Option<Vec<String>>,
     /// The list of the objects as the server keeps them.
     #[pravo(computed)]

@@ -1,24 +1,12 @@
 //! Which kinds the server has, and under which paths. Only the versions that are used are asked for.
 
-use std::cell::RefCell;
-use std::collections::BTreeMap;
-
 use pravo_sdk::http::Request;
 use serde::Deserialize;
 
-use crate::api::{Api, answer, found};
+use crate::api::{Api, answer, found, unexpected};
 use crate::error::{Error, Result};
 use crate::id::group_of;
-
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
-pub struct Kind {
-    #[serde(skip)]
-    pub api_version: String,
-    pub kind: String,
-    #[serde(rename = "name")]
-    pub plural: String,
-    pub namespaced: bool,
-}
+use crate::kind::{Kind, is_built_in};
 
 #[derive(Deserialize)]
 struct ResourceList {
@@ -42,26 +30,30 @@ struct Version {
     group_version: String,
 }
 
-/// What was looked up, by `apiVersion` and kind. Failures are kept too, so that the objects of one call share them.
-#[derive(Default)]
-pub struct Discovered(RefCell<BTreeMap<(String, String), Result<Kind>>>);
-
-impl Discovered {
-    /// Kinds appear while pravo runs: every call, and every turn of a wait, begins with this.
-    pub fn forget_failures(&self) {
-        self.0.borrow_mut().retain(|_, found| found.is_ok());
-    }
-}
-
 impl Api {
     pub fn kind(&self, api_version: &str, kind: &str) -> Result<Kind> {
         let look_up = || {
             let list = found(answer::<ResourceList>(Request::get(self.version_url(api_version)).send()))?;
-            let mut kinds = list.into_iter().flat_map(|list| list.resources);
-            let served = kinds.find(|served| served.kind.eq_ignore_ascii_case(kind) && !served.plural.contains('/'));
-            Ok(Kind { api_version: api_version.to_owned(), ..served.ok_or_else(|| Error::NoKind(format!("{kind} in {api_version}")))? })
+            let kinds = list.map(|list| list.resources).unwrap_or_default();
+            let served = kinds.iter().find(|served| served.kind.eq_ignore_ascii_case(kind) && !served.plural.contains('/'));
+            let served = served.ok_or_else(|| Error::NoKind(format!("{kind} in {api_version}")))?;
+            let has_status = kinds.iter().any(|other| other.plural.strip_suffix("/status") == Some(&served.plural));
+            Ok(Kind { api_version: api_version.to_owned(), has_status, ..served.clone() })
         };
-        self.discovered.0.borrow_mut().entry((api_version.to_owned(), kind.to_owned())).or_insert_with(look_up).clone()
+        self.discovered.get_or(api_version, kind, look_up)
+    }
+
+    /// The kind of a manifest. A built-in one that is missing will not appear later, so the error says where it is instead.
+    pub fn kind_to_apply(&self, api_version: &str, kind: &str) -> Result<Kind> {
+        match self.kind(api_version, kind) {
+            Err(error @ Error::NoKind(_)) if is_built_in(api_version) => Err(Error::Other(match self.search(None, kind) {
+                Ok(other) => format!("The server has no kind {kind} in {api_version}, but in {}.", other.api_version),
+                Err(Error::Other(reason)) => reason,
+                Err(_) => error.to_string(),
+            })),
+            Ok(served) if served.kind != kind => Err(Error::Other(format!("The kind is spelled {}.", served.kind))),
+            outcome => outcome,
+        }
     }
 
     /// A kind in this version, or else in another: objects outlive the version that made them.
@@ -71,7 +63,8 @@ impl Api {
 
     /// A kind in its preferred version. Without a group, the first that has it, in the server's order.
     pub fn search(&self, group: Option<&str>, kind: &str) -> Result<Kind> {
-        let GroupList { groups } = answer(Request::get(format!("{}/apis", self.server)).send())?;
+        // Every API server has this path. A router without a route answers 404 in the same words, and all objects would seem gone.
+        let GroupList { groups } = found(answer(Request::get(format!("{}/apis", self.server)).send()))?.ok_or_else(|| unexpected("a 404"))?;
         let versions = groups.iter().flat_map(|group| &group.versions).map(|version| version.group_version.as_str());
         let mut failure = Error::NoKind(kind.to_owned());
         for version in std::iter::once("v1").chain(versions).filter(|version| group.is_none_or(|group| group == group_of(version))) {

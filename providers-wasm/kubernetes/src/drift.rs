@@ -8,7 +8,9 @@ use base64::prelude::BASE64_STANDARD;
 use pravo_sdk::Value;
 use serde_json::Value as Json;
 
-use crate::manifest::{SERVER_METADATA, is_core};
+use crate::error::Result;
+use crate::kind::Kind;
+use crate::manifest::{SERVER_ANNOTATIONS, SERVER_METADATA, is_core, stored};
 
 /// The field sets of all managers at one place. They show how the server merges there, without its schemas.
 struct Fields<'a>(Vec<&'a Json>);
@@ -43,20 +45,37 @@ impl<'a> Fields<'a> {
     }
 }
 
-/// The manifest with the changes from `old` to `new` in the fields that it sets.
-pub fn reflect(manifest: &Value, old: &Value, new: &Value, managed_fields: &Json) -> Value {
-    let fields = Fields(managed_fields.as_array().into_iter().flatten().map(|entry| &entry["fieldsV1"]).collect());
-    let inner =
-        |name: &str, own: &Value, old: &Value, new: &Value, fields: &Fields| part(own, old.attribute(name), new.attribute(name), &fields.field(name));
-    rewrite(manifest, |name, own| match name {
-        "apiVersion" | "status" => own.clone(),
-        "metadata" => rewrite(own, |field, own| match field {
-            _ if SERVER_METADATA.contains(&field) => own.clone(),
-            _ => inner(field, own, old.attribute(name), new.attribute(name), &fields.field(name)),
+/// The manifest with the changes from `old` to `live` in the fields that it sets, and `live` as it is stored.
+pub fn observe(manifest: &Value, old: &Value, mut live: Json, kind: &Kind) -> Result<(Value, Value)> {
+    let managers = live.pointer_mut("/metadata/managedFields").map(Json::take).unwrap_or_default();
+    let fields = Fields(managers.as_array().into_iter().flatten().map(|entry| &entry["fieldsV1"]).collect());
+    let new = stored(live)?;
+    let manifest = rewrite(manifest, |name, own| match name {
+        "apiVersion" => own.clone(),
+        "status" if kind.has_status => own.clone(),
+        "metadata" => metadata(own, old.attribute(name), new.attribute(name), &fields.field(name)),
+        "stringData" if is_core(manifest, "Secret") => part(own, &string_data(old), &string_data(&new), &fields.field("data")),
+        _ => field(name, own, old, &new, &fields),
+    });
+    Ok((manifest, new))
+}
+
+fn metadata(own: &Value, old: &Value, new: &Value, fields: &Fields) -> Value {
+    rewrite(own, |name, own| match name {
+        _ if own.is_null() || SERVER_METADATA.contains(&name) => own.clone(),
+        "annotations" => rewrite(own, |key, own| {
+            if SERVER_ANNOTATIONS.contains(&key) {
+                own.clone()
+            } else {
+                field(key, own, old.attribute(name), new.attribute(name), &fields.field(name))
+            }
         }),
-        "stringData" if is_core(manifest, "Secret") => part(own, &string_data(old), &string_data(new), &fields.field("data")),
-        _ => inner(name, own, old, new, &fields),
+        _ => field(name, own, old, new, fields),
     })
+}
+
+fn field(name: &str, own: &Value, old: &Value, new: &Value, fields: &Fields) -> Value {
+    part(own, old.attribute(name), new.attribute(name), &fields.field(name))
 }
 
 /// Maps the fields of a struct, and drops those that become null.
@@ -68,9 +87,10 @@ fn rewrite(own: &Value, change: impl Fn(&str, &Value) -> Value) -> Value {
 fn part(own: &Value, old: &Value, new: &Value, fields: &Fields) -> Value {
     match (own, new) {
         _ if old == new || own.is_null() => own.clone(),
-        (Value::Map(_), Value::Map(_) | Value::Null) if !fields.is_atomic() => {
-            rewrite(own, |name, own| part(own, old.attribute(name), new.attribute(name), &fields.field(name)))
-        }
+        // An empty struct that the server kept has a meaning, as `emptyDir: {}` has.
+        (Value::Map(entries), Value::Null) if entries.is_empty() && own == old => Value::Null,
+        (Value::List(elements), Value::Null) if elements.is_empty() => own.clone(),
+        (Value::Map(_), Value::Map(_) | Value::Null) if !fields.is_atomic() => rewrite(own, |name, own| field(name, own, old, new, fields)),
         (Value::List(own), Value::List(new)) => Value::List(list(own, old.as_list().unwrap_or_default(), new, fields)),
         _ => new.clone(),
     }
@@ -83,13 +103,19 @@ fn list(own: &[Value], old: &[Value], new: &[Value], fields: &Fields) -> Vec<Val
     };
     // A key that the manifest leaves out has a default, such as the protocol of a port. The server keeps the manifest's order.
     let fits = |own: &Value, other: &Value| keys.iter().all(|key| own.attribute(key).is_null() || own.attribute(key) == other.attribute(key));
-    let (mut unmatched, fields): (Vec<_>, _) = (old.iter().collect(), fields.elements());
+    let (mut unmatched, fields): (Vec<_>, _) = (old.iter().enumerate().collect(), fields.elements());
     let element = |own: &Value| {
-        let Some(at) = unmatched.iter().position(|old| fits(own, old)) else { return Some(own.clone()) };
-        let old = unmatched.remove(at);
-        new.iter().find(|new| fits(old, new)).map(|new| part(own, old, new, &fields))
+        let Some(at) = unmatched.iter().position(|(_, old)| fits(own, old)) else { return Some((None, own.clone())) };
+        let (was_at, old) = unmatched.remove(at);
+        let (is_at, new) = new.iter().enumerate().find(|(_, new)| fits(old, new))?;
+        Some((Some((was_at, is_at)), part(own, old, new, &fields)))
     };
-    own.iter().filter_map(element).collect()
+    let mut elements: Vec<_> = own.iter().filter_map(element).collect();
+    // The order matters too, as of init containers, unless admission has already changed the list.
+    if elements.iter().all(|(places, _)| places.is_some()) && elements.is_sorted_by_key(|(places, _)| *places) {
+        elements.sort_by_key(|(places, _)| places.map(|(_, is_at)| is_at));
+    }
+    elements.into_iter().map(|(_, element)| element).collect()
 }
 
 fn string_data(secret: &Value) -> Value {

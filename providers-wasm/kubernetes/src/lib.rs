@@ -5,19 +5,23 @@
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::expect_used))]
 
 mod api;
+mod body;
 mod data;
 mod discovery;
 mod drift;
 mod error;
 mod forecast;
 mod id;
+mod kind;
 mod list;
 mod manifest;
 mod object;
 mod ready;
+mod refusal;
 mod secrets;
 #[cfg(test)]
 mod tests;
+mod validate;
 
 use pravo_sdk::{Configuration, Diagnostic, DiagnosticExt, Provider, Result, host, http, validators};
 

@@ -8,8 +8,8 @@ use serde_json::Value as Json;
 use serde_json::value::RawValue;
 
 use crate::api::{self, Api, Target, answer, found};
-use crate::discovery::Kind;
 use crate::error::{Error, Result};
+use crate::kind::Kind;
 
 const PAGE: usize = 500;
 const MAX_RESTARTS: usize = 3;

@@ -90,9 +90,18 @@ fn has_condition(object: &Json, wanted: &str) -> Readiness {
 
 fn has_field(object: &Json, path: &str, wanted: &str) -> Readiness {
     let steps = pattern_steps(path).unwrap_or_default();
-    let found = steps.iter().fold(object, |value, step| step.parse().ok().and_then(|index: usize| value.get(index)).unwrap_or(&value[step]));
-    require(!found.is_null(), || format!("{path} is not set"))?;
-    require(wanted == "*" || plain(found) == wanted, || format!("{path} is {found}"))
+    let found = steps.iter().fold(vec![object], |values, step| values.into_iter().flat_map(|value| below(value, step)).collect());
+    let mut found = found.into_iter().filter(|value| !value.is_null()).peekable();
+    let first = *found.peek().ok_or_else(|| NotReady::Pending(format!("{path} is not set")))?;
+    require(wanted == "*" || found.any(|value| plain(value) == wanted), || format!("{path} is {first}"))
+}
+
+fn below<'o>(value: &'o Json, step: &str) -> Vec<&'o Json> {
+    match (value, step) {
+        (Json::Array(elements), "*") => elements.iter().collect(),
+        (Json::Array(elements), _) => step.parse().ok().and_then(|index: usize| elements.get(index)).into_iter().collect(),
+        _ => vec![&value[step]],
+    }
 }
 
 /// As `kubectl rollout status` judges it.

@@ -5,7 +5,17 @@ use base64::prelude::BASE64_STANDARD;
 use pravo_sdk::schema::{SensitiveRule, pattern_steps};
 use pravo_sdk::{Problem, Value};
 
-const OF_A_SECRET: [&str; 3] = ["data.*", "stringData.*", r#"metadata.annotations."kubectl.kubernetes.io/last-applied-configuration""#];
+use crate::manifest::LAST_APPLIED;
+
+/// The values of a Secret, and the annotations into which other tools copy them.
+const OF_A_SECRET: [&str; 6] = [
+    "data.*",
+    "stringData.*",
+    r#"metadata.annotations."kapp.k14s.io/original""#,
+    r#"metadata.annotations."banzaicloud.com/last-applied""#,
+    r#"metadata.annotations."objectset.rio.cattle.io/applied""#,
+    r#"metadata.annotations."openshift.io/token-secret.value""#,
+];
 
 /// The rules for the attributes that hold manifests or objects.
 pub fn rules(attributes: &[&str]) -> Vec<SensitiveRule> {
@@ -13,7 +23,7 @@ pub fn rules(attributes: &[&str]) -> Vec<SensitiveRule> {
         let rule = SensitiveRule { within: (*within).to_owned(), ..SensitiveRule::default() };
         [
             SensitiveRule { when: Some(("kind".into(), "Secret".to_owned())), paths: OF_A_SECRET.map(str::to_owned).into(), ..rule.clone() },
-            SensitiveRule { listed_in: Some("sensitive".into()), ..rule },
+            SensitiveRule { listed_in: Some("sensitive".into()), paths: vec![format!("metadata.annotations.{LAST_APPLIED:?}")], ..rule },
         ]
     };
     attributes.iter().flat_map(both).collect()
@@ -22,6 +32,16 @@ pub fn rules(attributes: &[&str]) -> Vec<SensitiveRule> {
 pub fn check_paths<'p>(paths: impl IntoIterator<Item = &'p String>) -> Result<(), Problem> {
     let malformed = paths.into_iter().find(|path| pattern_steps(path).is_none());
     malformed.map_or(Ok(()), |path| Err(Problem::new(format!("{path:?} is no path"), r#"Write paths such as spec.users[0].name or data."tls.key"."#)))
+}
+
+/// Refuses a path that begins with an attribute of the resource: it would hide nothing.
+pub fn check_sensitive(paths: &[String]) -> Result<(), Problem> {
+    for path in paths {
+        if let Some(("manifest" | "object" | "objects[*]" | "$", rest)) = path.split_once('.') {
+            return Err(Problem::new(format!("{path:?} hides nothing"), format!("Paths begin inside the object: write {rest:?}.")));
+        }
+    }
+    check_paths(paths)
 }
 
 /// A message without the secrets of a resource: as they are, quoted, or in base64.

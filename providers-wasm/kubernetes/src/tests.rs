@@ -6,9 +6,10 @@ use pravo_sdk::{Json as _, Value};
 use serde_json::{Value as Json, json};
 
 use crate::api::Api;
-use crate::discovery::Kind;
-use crate::error::{Error, Result};
+use crate::error::Result;
+use crate::kind::Kind;
 use crate::ready::{Awaited, NotReady};
+use crate::refusal::Status;
 
 const SERVER: &str = "https://cluster.example";
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
@@ -33,11 +34,14 @@ fn page(names: std::ops::Range<usize>, token: &str) -> Response {
     ok(&json!({"metadata": {"continue": token}, "items": names.map(item).collect::<Json>()}))
 }
 
+fn kind() -> Kind {
+    Kind { api_version: "v1".into(), kind: "ConfigMap".into(), plural: "configmaps".into(), namespaced: true, has_status: false }
+}
+
 /// Whether each of the ConfigMaps `0..count` exists.
 fn read(count: usize, script: &Script) -> Vec<Result<bool>> {
     let api = Api::new(SERVER.into(), "default".into(), "pravo".into());
-    let kind = Kind { api_version: "v1".into(), kind: "ConfigMap".into(), plural: "configmaps".into(), namespaced: true };
-    let targets: Vec<_> = (0..count).map(|name| api.target(kind.clone(), None, &name.to_string())).collect();
+    let targets: Vec<_> = (0..count).map(|name| api.target(kind(), None, &name.to_string())).collect();
     let found = script.run(|| Ok(api.get_all(&targets.iter().collect::<Vec<_>>()))).unwrap();
     found.into_iter().map(|found| found.map(|object| object.is_some())).collect()
 }
@@ -103,20 +107,28 @@ fn drift_follows_how_the_server_merges() {
         json!([["a"], ["a"], ["a", "b"], {}, ["a", "b"]]),
         json!([["a", "b"], ["a", "b"], ["c", "a"], {"v:\"a\"": {}}, ["a"]]),
         json!([[{"port": 53, "to": 1}], [port("TCP", 1)], [port("UDP", 3), port("TCP", 2)], keyed, [{"port": 53, "to": 2}]]),
+        json!([
+            [port("TCP", 1), port("UDP", 1)],
+            [port("TCP", 1), port("UDP", 1)],
+            [port("UDP", 1), port("TCP", 1)],
+            keyed,
+            [port("UDP", 1), port("TCP", 1)]
+        ]),
+        json!([{"emptyDir": {}}, {"emptyDir": {}}, {"hostPath": {}}, {"f:hostPath": {}}, {}]),
+        json!([{"a": [], "b": {}}, {"a": ["theirs"], "b": {"theirs": 1}}, {"c": 1}, {"f:c": {}}, {"a": [], "b": {}}]),
         json!([null, 1, 5, {}, null]),
     ] {
         let spec = |at: usize| value(&json!({"spec": case[at]}));
-        assert_eq!(crate::drift::reflect(&spec(0), &spec(1), &spec(2), &json!([{"fieldsV1": {"f:spec": case[3]}}])), spec(4), "{case}");
+        let live = json!({"spec": case[2], "metadata": {"managedFields": [{"fieldsV1": {"f:spec": case[3]}}]}});
+        assert_eq!(crate::drift::observe(&spec(0), &spec(1), live, &kind()).unwrap().0, spec(4), "{case}");
     }
 }
 
 #[test]
 fn only_immutable_fields_lead_to_a_replacement() {
     let replaces = |messages: &[&str]| {
-        let causes: Json = messages.iter().map(|message| json!({"field": "spec", "message": message})).collect();
-        Error::Status(serde_json::from_value(json!({"code": 422, "message": "", "details": {"causes": causes}})).unwrap())
-            .immutable_fields()
-            .is_some()
+        let causes: Json = messages.iter().map(|message| json!({"field": "spec", "reason": "FieldValueInvalid", "message": message})).collect();
+        serde_json::from_value::<Status>(json!({"code": 422, "message": "", "details": {"causes": causes}})).unwrap().immutable_fields().is_some()
     };
     assert!(replaces(&[r#"Invalid value: "a": field is immutable"#]));
     assert!(!replaces(&[r#"Invalid value: "immutable!": must be a label"#]));
@@ -145,5 +157,6 @@ fn waits_end_when_the_current_generation_is_ready() {
     assert_eq!(state(&complete, "Job", condition("Complete", 1)), "its controller has not seen the change");
     assert_eq!(state(&complete, "Job", condition("Complete", 2)), "ready");
     assert_eq!(state(&complete, "Job", condition("Failed", 2)), "failed");
+    assert_eq!(state(&json!({"fields": {"status.ports[*]": "443"}}), "Thing", json!({"ports": [80, 443]})), "ready");
     assert_eq!(state(&json!({"fields": {"status.ports[0]": "80"}}), "Thing", json!({"ports": [80]})), "ready");
 }

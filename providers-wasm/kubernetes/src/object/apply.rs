@@ -1,4 +1,4 @@
-//! Creating and updating, and waiting for the result.
+//! Creating and updating.
 
 use std::time::Duration;
 
@@ -8,14 +8,17 @@ use pravo_sdk::wait::{Poll, Wait};
 use serde_json::Value as Json;
 
 use super::claim::{Claim, adoption_mark, is_made_by, manager_of};
-use super::{Context, Object};
+use super::{Context, Object, settle};
 use crate::api::{self, Api, Target};
+use crate::body::body;
 use crate::error::{Error, Result};
-use crate::manifest::{body, stored};
-use crate::ready::NotReady;
+use crate::ready::Awaited;
 
-/// How long an object waits for its kind or its namespace.
+/// How long an object waits for its kind, its namespace or a webhook.
 const PREREQUISITES: Duration = Duration::from_mins(1);
+
+/// How often an object is tried while the server may still have the old schema of its kind: for some six seconds.
+const SCHEMA_ATTEMPTS: usize = 8;
 
 #[derive(Clone, Copy)]
 pub enum Mode {
@@ -27,6 +30,7 @@ pub enum Mode {
 pub fn creation(object: &Object, target: &Target, api: &Api) -> Result<Request> {
     let mut body = body(&object.manifest, &api.manager)?;
     body["metadata"]["resourceVersion"] = "1".into();
+    body["metadata"]["name"] = target.id.name.as_str().into();
     Ok(api.patch(target, &body, &api.manager, false))
 }
 
@@ -37,19 +41,32 @@ pub fn update(object: &Object, target: &Target, mark: &str, api: &Api) -> Result
 pub fn run(mut object: Object, mode: Mode, context: &Context) -> pravo_sdk::Result<Object> {
     let api = context.configuration;
     let prerequisites = Wait::new(format!("what {} needs on {}", object.title(), api.server), object.patience().min(PREREQUISITES));
+    let mut attempts = 0;
     let (target, live) = prerequisites.until(|| {
         api.discovered.forget_failures();
+        attempts += 1;
+        // If only the answer was lost, the second request finds the object by its mark.
         let mut attempt = || send(&mut object, mode, context);
-        match attempt().or_else(|error| if error.is_lost() { attempt() } else { Err(error) }) {
+        match attempt().or_else(|error| if error.is_transient() { attempt() } else { Err(error) }) {
             Ok(applied) => Ok(Poll::Ready(applied)),
-            Err(error) => Ok(Poll::Pending(format!("{} does not exist", error.missing().ok_or_else(|| object.failure("apply", &error, api))?))),
+            Err(error) => Ok(Poll::Pending(obstacle(&object, &error, attempts).ok_or_else(|| object.failure("apply", &error, api))?)),
         }
     })?;
     Claim::store(context, &target.id, &live);
-    (object.unchecked, object.object) = (Attr::Null, pravo_sdk::Value::Null);
-    // After a failure the record lacks `wait`, so that the next plan has something to do and waits again.
-    settle(&mut object, &target, live, api).inspect_err(|_| context.partial(&Object { wait: Attr::Null, ..object.clone() }))?;
+    (object.unchecked, object.prerequisite, object.object) = Default::default();
+    // After a failure the record has another `wait` than the resource, so that the next plan has something to do and waits again.
+    let wait = if object.wait.known().is_some() { Attr::Null } else { Awaited::default().into() };
+    settle::run(&mut object, &target, live, api).inspect_err(|_| context.partial(&Object { wait, ..object.clone() }))?;
     Ok(object)
+}
+
+/// What is in the way, if other objects of this run may be about to remove it.
+fn obstacle(object: &Object, error: &Error, attempts: usize) -> Option<String> {
+    let awaits_schema = object.prerequisite.known().is_some_and(|id| id.starts_with("CustomResourceDefinition.")) && attempts < SCHEMA_ATTEMPTS;
+    match error.status() {
+        Some(status) if status.is_webhook_down() || awaits_schema && status.is_about_schema() => Some(object.redact(&status.message)),
+        _ => error.missing().map(|missing| format!("{missing} does not exist")),
+    }
 }
 
 fn send(object: &mut Object, mode: Mode, context: &Context) -> Result<(Target, Json)> {
@@ -58,32 +75,21 @@ fn send(object: &mut Object, mode: Mode, context: &Context) -> Result<(Target, J
     object.id = target.id.to_string().into();
     let mark = match mode {
         Mode::Update => Claim::load(context).mark,
-        Mode::Create => match api::object(creation(object, &target, api)?.send()) {
+        Mode::Create => match write(object, creation(object, &target, api)?, context) {
             Err(error) if error.code() == Some(409) => {
                 let live = Some(api.get(&target)?.ok_or(error)?).filter(|live| is_made_by(live, &api.manager));
-                adoption_mark(&live.ok_or(Error::Foreign)?, &api.manager)
+                adoption_mark(&live.ok_or_else(|| Error::Foreign(target.id.clone()))?, &api.manager)
             }
             created => return Ok((target, created?)),
         },
     };
-    let live = api::object(update(object, &target, &mark, api)?.send())?;
+    let live = write(object, update(object, &target, &mark, api)?, context)?;
     Ok((target, live))
 }
 
-/// Waits until the object is ready, and keeps the latest that was seen of it.
-fn settle(object: &mut Object, target: &Target, applied: Json, api: &Api) -> pravo_sdk::Result<()> {
-    let awaited = object.wait.known().cloned().unwrap_or_default();
-    let mut applied = Some(applied);
-    let mut look = |object: &mut Object| {
-        let live = applied.take().map_or_else(|| api::object(Request::get(api.url(target)).send()), Ok)?;
-        let is_deleted = !live["metadata"]["deletionTimestamp"].is_null();
-        let readiness = if is_deleted { Err(NotReady::Failed("it is being deleted".to_owned())) } else { awaited.check(&live) };
-        object.object = stored(live)?;
-        match readiness {
-            Ok(()) => Ok(Poll::Ready(())),
-            Err(NotReady::Pending(state)) => Ok(Poll::Pending(object.redact(&state))),
-            Err(NotReady::Failed(state)) => Err(Error::Other(format!("It will not become ready: {state}"))),
-        }
-    };
-    Wait::new(target.id.to_string(), object.patience()).until(|| Ok(look(object).map_err(|error| object.failure("wait for", &error, api))?))
+/// Passes the server's warnings on, unless a dry run has shown them.
+fn write(object: &Object, request: Request, context: &Context) -> Result<Json> {
+    let outcome = request.send();
+    let warnings = if object.unchecked.known().is_some() { object.warnings(&outcome) } else { Vec::new() };
+    api::object(outcome).inspect(|_| warnings.into_iter().for_each(|warning| context.warn(warning)))
 }

@@ -9,16 +9,18 @@ use super::claim::Claim;
 use super::{Context, Object};
 use crate::api::{Target, answer, found};
 use crate::error::Result;
-use crate::manifest::mark;
+use crate::manifest::{is_terminating, mark};
 
 pub fn run(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
     let api = context.configuration;
     api.discovered.forget_failures();
     let failed = |error| object.failure("delete", &error, api);
     let Some((target, uid)) = begin(object, context).map_err(failed)? else { return Ok(()) };
-    Wait::new(format!("the deletion of {}", target.id), object.patience()).until(|| {
-        let left = api.get(&target).map_err(failed)?.filter(|live| live["metadata"]["uid"] == uid);
-        Ok(left.map_or(Poll::Ready(()), |live| Poll::Pending(holding(&live))))
+    Wait::new(format!("the deletion of {} on {}", target.id, api.server), object.patience()).until(|| match api.get(&target) {
+        Ok(Some(live)) if live["metadata"]["uid"] == uid => Ok(Poll::Pending(holding(&live))),
+        Ok(_) => Ok(Poll::Ready(())),
+        Err(error) if error.is_transient() => Ok(Poll::Pending(error.to_string())),
+        Err(error) => Err(failed(error).into()),
     })
 }
 
@@ -33,7 +35,7 @@ fn begin(object: &Object, context: &Context) -> Result<Option<(Target, Json)>> {
             .warn(Diagnostic::warning(format!("{} was left in place", target.id), "Another resource or somebody else has made or adopted it since."));
         return Ok(None);
     }
-    if live["metadata"]["deletionTimestamp"].is_null() {
+    if !is_terminating(&live) {
         let policy = object.deletion.known().map_or("Background", String::as_str);
         let options = json!({"apiVersion": "v1", "kind": "DeleteOptions", "propagationPolicy": policy, "preconditions": {"uid": uid}});
         found(answer::<Json>(Request::delete(api.url(&target)).json(&options).send()))?;
@@ -41,7 +43,13 @@ fn begin(object: &Object, context: &Context) -> Result<Option<(Target, Json)>> {
     Ok(Some((target, uid)))
 }
 
-fn holding(live: &Json) -> String {
+/// Why a deleted object is still there.
+pub fn holding(live: &Json) -> String {
+    let conditions = live["status"]["conditions"].as_array().into_iter().flatten().filter(|condition| condition["status"] == "True");
+    let reasons: Vec<_> = conditions.filter_map(|condition| condition["message"].as_str()).collect();
+    if live["kind"] == "Namespace" && !reasons.is_empty() {
+        return format!("it is not empty ({})", reasons.join("; "));
+    }
     // A Namespace has finalizers in its spec too.
     let lists = ["metadata", "spec"].into_iter().filter_map(|part| live[part]["finalizers"].as_array());
     match lists.flatten().filter_map(Json::as_str).collect::<Vec<_>>().join(", ") {

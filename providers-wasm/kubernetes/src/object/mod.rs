@@ -5,18 +5,21 @@ mod claim;
 mod delete;
 mod plan;
 mod read;
+mod replace;
+mod settle;
 
 use std::time::Duration;
 
 use pravo_sdk::schema::ResourceSchema;
-use pravo_sdk::{Attr, Diagnostic, DiagnosticExt, Diagnostics, Plan, Problem, Resource, Result, Value, validators};
+use pravo_sdk::{Attr, Diagnostic, DiagnosticExt, Diagnostics, Plan, Problem, Resource, Result, Value, http, validators};
 
-use crate::api::{Api, Target};
+use crate::api::{self, Api, Target};
 use crate::error::{self, Error};
 use crate::id::Id;
-use crate::manifest::{self, text};
+use crate::manifest::text;
 use crate::ready::{Awaited, ROLLED_OUT};
-use crate::secrets::{self, check_paths};
+use crate::secrets::{self, check_sensitive};
+use crate::validate::validate;
 
 type Context<'a> = pravo_sdk::Context<'a, Api>;
 
@@ -43,7 +46,7 @@ pub struct Object {
     #[pravo(optional, validate = validators::one_of(&["Background", "Foreground", "Orphan"]))]
     deletion: Attr<String>,
     /// Paths that are hidden like the values of a Secret, such as `spec.users[*].password`.
-    #[pravo(optional, validate = |paths: &Vec<String>| check_paths(paths))]
+    #[pravo(optional, validate = |paths: &Vec<String>| check_sensitive(paths))]
     sensitive: Attr<Vec<String>>,
     /// `Kind[.group]/[namespace/]name`, as `$import` takes it.
     #[pravo(computed)]
@@ -54,6 +57,9 @@ pub struct Object {
     /// In a plan without a dry run, the reason.
     #[pravo(computed)]
     unchecked: Attr<String>,
+    /// In a plan, the id of the namespace or the definition that has to be applied first.
+    #[pravo(computed)]
+    prerequisite: Attr<String>,
 }
 
 fn timeout(text: &str) -> std::result::Result<Duration, Problem> {
@@ -86,7 +92,7 @@ impl Object {
     fn destination(&self, api: &Api, before: Option<Id>) -> error::Result<Target> {
         let before = before.and_then(|id| id.namespace);
         let namespace = text(&self.manifest, &["metadata", "namespace"]).or(before.as_deref());
-        Ok(api.target(api.kind(self.field(&["apiVersion"]), self.field(&["kind"]))?, namespace, self.field(&["metadata", "name"])))
+        Ok(api.target(api.kind_to_apply(self.field(&["apiVersion"]), self.field(&["kind"]))?, namespace, self.field(&["metadata", "name"])))
     }
 
     /// Where the recorded object is.
@@ -96,11 +102,17 @@ impl Object {
     }
 
     fn title(&self) -> String {
-        self.id.known().cloned().unwrap_or_else(|| format!("{}/{}", self.field(&["kind"]), self.field(&["metadata", "name"])))
+        let parts = [&["kind"][..], &["metadata", "namespace"], &["metadata", "name"]].map(|fields| text(&self.manifest, fields));
+        self.id.known().cloned().unwrap_or_else(|| parts.into_iter().flatten().collect::<Vec<_>>().join("/"))
     }
 
     fn redact(&self, message: &str) -> String {
         secrets::redact(message, &pravo_sdk::Object::to_value(self))
+    }
+
+    /// What the server warns of in a response.
+    fn warnings(&self, outcome: &http::Result<http::Response>) -> Vec<Diagnostic> {
+        outcome.iter().flat_map(api::warnings).map(|warning| Diagnostic::warning(self.redact(&warning), "")).collect()
     }
 
     fn failure(&self, verb: &str, error: &Error, api: &Api) -> Diagnostic {
@@ -115,12 +127,14 @@ impl Resource for Object {
     fn schema(schema: &mut ResourceSchema) {
         schema.identity = vec!["id".to_owned()];
         schema.repeatable = true;
-        schema.volatile = vec!["object".into(), "unchecked".into()];
+        schema.volatile = vec!["object".into(), "unchecked".into(), "prerequisite".into()];
+        schema.prerequisite = Some("prerequisite".into());
+        schema.exclusive = true;
         schema.sensitive_rules = secrets::rules(&["manifest", "object"]);
     }
 
     fn validate(config: &Self, diagnostics: &mut Diagnostics) {
-        diagnostics.0.extend(manifest::validate(&config.manifest).err());
+        diagnostics.0.extend(validate(&config.manifest).err());
         let awaits_rollout = config.wait.known().is_some_and(|wait| wait.rollout == Attr::from(true));
         if let Some(kind) = text(&config.manifest, &["kind"]).filter(|kind| awaits_rollout && !ROLLED_OUT.contains(kind)) {
             diagnostics.push(Diagnostic::error(format!("A {kind} has no rollout"), "Wait for a condition or a field.").at_attribute("wait"));

@@ -1,16 +1,17 @@
 //! Refreshing records, and importing.
 
 use pravo_sdk::http::Request;
-use pravo_sdk::{Attr, Json as _, Value};
+use pravo_sdk::{Diagnostic, DiagnosticExt, Json as _, Value};
 use serde_json::{Value as Json, json};
 
 use super::claim::{Claim, is_made_by, manager_of};
+use super::delete::holding;
 use super::{Context, Object};
 use crate::api::{self, Target, found};
-use crate::drift::reflect;
+use crate::drift::observe;
 use crate::error::{Error, Result};
 use crate::id::Id;
-use crate::manifest::{stored, text};
+use crate::manifest::{is_terminating, mark, stored, text};
 
 pub fn all(recorded: Vec<(Object, &Context)>) -> Vec<pravo_sdk::Result<Option<Object>>> {
     let Some(api) = recorded.first().map(|(_, context)| context.configuration) else { return Vec::new() };
@@ -34,24 +35,50 @@ pub fn all(recorded: Vec<(Object, &Context)>) -> Vec<pravo_sdk::Result<Option<Ob
 }
 
 /// Brings a record up to date; false where the live object is not the record's.
-fn refresh(object: &mut Object, target: &Target, mut live: Json, context: &Context) -> Result<bool> {
+fn refresh(object: &mut Object, target: &Target, live: Json, context: &Context) -> Result<bool> {
     if object.uid().is_none() {
-        // The record of a create that never got its answer, and did not wait.
-        if !is_made_by(&live, &context.configuration.manager) {
-            return Ok(false);
-        }
-        Claim::store(context, &target.id, &live);
-        (object.object, object.wait, object.unchecked) = (stored(live)?, Attr::Null, Attr::Null);
-    } else if live["metadata"]["uid"].as_str() != object.uid() && !is_made_by(&live, manager_of(&Claim::load(context).mark)) {
+        return recover(object, target, live, context);
+    }
+    let claim = Claim::load(context);
+    let differs = |field| live["metadata"][field].as_str() != text(&object.object, &["metadata", field]);
+    if differs("uid") && !is_made_by(&live, manager_of(&claim.mark)) {
         // Somebody else's, of the same name. One that was restored from a backup still has the mark.
         return Ok(false);
-    } else if ["uid", "resourceVersion"].iter().any(|field| live["metadata"][field].as_str() != text(&object.object, &["metadata", field])) {
-        let managed_fields = live["metadata"].get_mut("managedFields").map(Json::take).unwrap_or_default();
-        let new = stored(live)?;
-        object.manifest = reflect(&object.manifest, &object.object, &new, &managed_fields);
-        object.object = new;
+    }
+    let warn = |what: &str, detail: &str| context.warn(Diagnostic::warning(format!("{} {what}", target.id), detail));
+    if is_terminating(&live) {
+        warn("is being deleted", &format!("It is still there because {}.", holding(&live)));
+    } else if mark(&live).is_some_and(|mark| mark != claim.mark) {
+        warn("was adopted by another resource", "Two resources for one object undo each other's changes; remove this one.");
+    }
+    if target.kind.api_version != object.field(&["apiVersion"]) {
+        // Fields may have other places in another version, so there is nothing to compare.
+        warn("cannot be checked for drift", &format!("Its apiVersion is no longer served; change it to {}.", target.kind.api_version));
+    } else if differs("uid") || differs("resourceVersion") {
+        (object.manifest, object.object) = observe(&object.manifest, &object.object, live, &target.kind)?;
     }
     Ok(true)
+}
+
+/// Completes the record of a create that never got its answer, and did not wait.
+fn recover(object: &mut Object, target: &Target, live: Json, context: &Context) -> Result<bool> {
+    if !is_made_by(&live, &context.configuration.manager) {
+        return Ok(false);
+    }
+    Claim::store(context, &target.id, &live);
+    (object.wait, object.unchecked, object.prerequisite) = Default::default();
+    // There is no answer to measure drift from. If others have written to the object since, the next plan applies the manifest again.
+    let mut managers = live["metadata"]["managedFields"].as_array().into_iter().flatten();
+    if managers.any(|entry| entry["manager"] != context.configuration.manager && entry["subresource"] != "status") {
+        object.manifest = naming(target)?;
+    }
+    object.object = stored(live)?;
+    Ok(true)
+}
+
+/// A manifest that sets no field.
+fn naming(target: &Target) -> Result<Value> {
+    Ok(Value::from_json(&json!({"apiVersion": target.kind.api_version, "kind": target.id.kind, "metadata": {"name": target.id.name}}))?)
 }
 
 /// The imported manifest only names the object: pravo has applied none of its fields yet.
@@ -64,6 +91,5 @@ pub fn import(text: &str, context: &Context) -> Result<Object> {
     let target = api.target(kind, id.namespace.as_deref(), &id.name);
     let live = api::object(Request::get(api.url(&target)).send())?;
     Claim::store(context, &target.id, &live);
-    let manifest = Value::from_json(&json!({"apiVersion": target.kind.api_version, "kind": target.id.kind, "metadata": {"name": id.name}}))?;
-    Ok(Object { manifest, id: target.id.to_string().into(), object: stored(live)?, ..Object::default() })
+    Ok(Object { manifest: naming(&target)?, id: target.id.to_string().into(), object: stored(live)?, ..Object::default() })
 }

@@ -1,0 +1,69 @@
+//! When a change needs a new object.
+
+use pravo_sdk::schema::pattern_steps;
+use pravo_sdk::{Path, Value};
+
+use super::Object;
+use super::apply::creation;
+use crate::api::{self, Api};
+use crate::error::{Error, Result};
+use crate::id::{Id, group_of};
+use crate::manifest::{self, NAMING, part, text};
+use crate::refusal::Status;
+
+/// Whether deleting the object deletes data or other objects that no manifest brings back.
+fn holds_data(object: &Object) -> bool {
+    match (group_of(object.field(&["apiVersion"])), object.field(&["kind"])) {
+        ("", "Namespace" | "PersistentVolume" | "PersistentVolumeClaim") | ("apiextensions.k8s.io", "CustomResourceDefinition") => true,
+        ("apps", "StatefulSet") => text(&object.object, &["spec", "persistentVolumeClaimRetentionPolicy", "whenDeleted"]) == Some("Delete"),
+        _ => false,
+    }
+}
+
+/// The fields by which a manifest names another object, or may.
+///
+/// A manifest that is unknown as a whole is taken to name the same, and so is an unknown name of an object with data. If it does not, the apply stops.
+pub fn for_name(prior: &Object, before: &Id, manifest: &Value) -> Vec<Path> {
+    let old = [Some(&before.group), Some(&before.kind), Some(&before.name), before.namespace.as_ref()];
+    let differs = |fields: &[&str], old: &str| match fields.iter().fold(manifest, |value, field| value.attribute(field)) {
+        Value::String(new) if fields == ["apiVersion"] => group_of(new) != old,
+        Value::String(new) => !new.is_empty() && new != old,
+        other => other.is_unknown() && !holds_data(prior),
+    };
+    let changed = NAMING.into_iter().zip(old).filter(|(fields, old)| old.is_some_and(|old| differs(fields, old)));
+    changed.map(|(fields, _)| manifest::path(fields)).collect()
+}
+
+/// The fields that force a replacement, after the server refused an update.
+///
+/// # Errors
+/// If the refusal has another cause, the object holds data, or the server would refuse the new object too.
+pub fn for_refusal(prior: &Object, planned: &Object, refusal: &Status, api: &Api) -> Result<Vec<Path>> {
+    let fields = refusal.immutable_fields().filter(|_| prior.manifest != planned.manifest).ok_or_else(|| Error::Status(refusal.clone()))?;
+    let declined =
+        |reason: &str| Error::Other(format!("{refusal}\n{reason}\nTo delete it and create it again nevertheless, name it with --replace."));
+    if holds_data(prior) {
+        return Err(declined("A replacement would delete what the object holds."));
+    }
+    match try_copy(planned, api) {
+        Err(Error::Status(status)) if status.is_about_being_a_copy() || status.missing().is_some() => {}
+        Err(Error::Status(status)) => return Err(declined(&format!("The server refuses a new object too: {status}"))),
+        outcome => outcome?,
+    }
+    Ok(fields.iter().map(|field| changed_path(field, &prior.manifest, &planned.manifest)).collect())
+}
+
+/// A dry run of the new object. Its own name is still taken, so it gets another that is valid wherever that is.
+fn try_copy(planned: &Object, api: &Api) -> Result<()> {
+    let mut target = planned.destination(api, planned.parsed_id())?;
+    let stem: String = target.id.name.chars().take(40).collect();
+    target.id.name = format!("{}-dry-run", stem.trim_end_matches('.'));
+    api::object(creation(planned, &target, api)?.query("dryRun", "All").send()).map(drop)
+}
+
+/// The deepest place on the way to a field at which two manifests differ. The server may name one that neither spells out.
+fn changed_path(field: &str, old: &Value, new: &Value) -> Path {
+    let mut fields = pattern_steps(field).unwrap_or_default();
+    while part(old, &fields) == part(new, &fields) && fields.pop().is_some() {}
+    manifest::path(&fields)
+}

@@ -1,0 +1,145 @@
+//! What a refusal of the API server means. Where Kubernetes has no code for something, its wording is read here and nowhere else.
+
+use std::fmt;
+
+use serde::Deserialize;
+
+/// `meta/v1.Status`.
+#[derive(Clone, Debug, Default, Deserialize)]
+pub struct Status {
+    pub code: u16,
+    pub message: String,
+    #[serde(default)]
+    pub details: Details,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default)]
+pub struct Details {
+    kind: String,
+    name: String,
+    causes: Vec<Cause>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default)]
+struct Cause {
+    reason: String,
+    message: String,
+    field: String,
+}
+
+/// How validation says that a field cannot change.
+const IMMUTABLE: [&str; 10] = [
+    "immutable",
+    "may not change",
+    "may not be changed",
+    "cannot change",
+    "cannot be changed",
+    "can not be modified",
+    "forbidden: updates to ",
+    "pod updates may not",
+    "failed rule: self == oldself",
+    "failed rule: oldself == self",
+];
+
+/// How admission says that a Pod names something that is not there.
+const MISSING_FOR_A_POD: [(&str, &str); 3] = [
+    ("error looking up service account", "its ServiceAccount"),
+    ("no PriorityClass with name", "its PriorityClass"),
+    ("pod rejected: RuntimeClass", "its RuntimeClass"),
+];
+
+const CAUSES_SHOWN: usize = 10;
+
+impl Cause {
+    fn is_immutable(&self) -> bool {
+        // Values may hold any word. They are quoted before the explanation, or in a diff on the following lines.
+        let line = self.message.lines().next().unwrap_or_default();
+        let explanation = match self.reason.as_str() {
+            "FieldValueForbidden" => line,
+            "FieldValueInvalid" => &line[["\": ", "}: ", "]: "].iter().filter_map(|end| line.rfind(end)).max().unwrap_or(0)..],
+            _ => return false,
+        };
+        IMMUTABLE.iter().any(|words| explanation.to_lowercase().contains(words))
+    }
+}
+
+impl Status {
+    fn has_only(&self, wanted: impl Fn(&Cause) -> bool) -> bool {
+        self.code == 422 && !self.details.causes.is_empty() && self.details.causes.iter().all(wanted)
+    }
+
+    /// The fields that cannot change, if nothing else is wrong. What an admission webhook forbids is not got around by a replacement.
+    pub fn immutable_fields(&self) -> Option<Vec<&str>> {
+        let is_immutable = self.has_only(Cause::is_immutable) && !self.message.starts_with("admission webhook");
+        is_immutable.then(|| self.details.causes.iter().map(|cause| &*cause.field).collect())
+    }
+
+    pub fn missing_namespace(&self) -> Option<&str> {
+        (self.code == 404 && self.details.kind == "namespaces").then_some(&self.details.name)
+    }
+
+    /// The object that has to exist first.
+    pub fn missing(&self) -> Option<String> {
+        match (self.code, &self.details) {
+            (404, Details { name, .. }) if name.is_empty() => Some("its kind".to_owned()),
+            (404, Details { kind, name, .. }) if kind == "namespaces" => Some(format!("the namespace {name}")),
+            (404, Details { kind, name, .. }) => Some(format!("{kind}/{name}")),
+            (403, _) => MISSING_FOR_A_POD.iter().find(|(words, _)| self.message.contains(words)).map(|(_, what)| (*what).to_owned()),
+            _ => None,
+        }
+    }
+
+    /// Whether the manifest does not fit the schema of its kind.
+    pub fn is_about_schema(&self) -> bool {
+        self.is_misshapen() || self.has_only(|cause| !cause.reason.is_empty())
+    }
+
+    /// An unknown field or a wrong type. The server reports these as its own fault.
+    fn is_misshapen(&self) -> bool {
+        self.code == 500
+            && ["failed to create typed patch object", "failed to convert new object"].iter().any(|words| self.message.starts_with(words))
+    }
+
+    pub fn is_webhook_down(&self) -> bool {
+        self.code == 500 && self.message.contains("failed calling webhook")
+    }
+
+    /// Whether the same request may succeed later.
+    pub fn is_transient(&self) -> bool {
+        matches!(self.code, 429 | 500..) && !self.is_misshapen()
+    }
+
+    /// Whether the copy of an object was refused only for its name, or for what the original still holds.
+    pub fn is_about_being_a_copy(&self) -> bool {
+        self.code == 409
+            || self.code == 403 && self.message.contains("exceeded quota")
+            || self.has_only(|cause| cause.field == "metadata.name" || cause.message.ends_with("already allocated"))
+    }
+
+    pub fn advice(&self) -> &'static str {
+        match self.code {
+            401 => "The kubeconfig's credential is wrong or has expired; log in again.",
+            403 if self.message.contains("cannot patch") => "The kubeconfig's user needs this right for a plan too, which is a dry run.",
+            409 if self.details.causes.iter().any(|cause| cause.reason == "FieldManagerConflict") => {
+                "Take these fields over with force: true, or leave them to that manager by removing them from the manifest."
+            }
+            429 => "The server stayed busy; try again later, or with a lower PRAVO_LIMIT_REQUEST_RATE.",
+            _ if self.is_misshapen() => "The manifest does not fit its kind; kubectl explain lists the fields and their types.",
+            _ => "",
+        }
+    }
+}
+
+/// The message, which has all causes on one line, or else the first causes on a line each.
+impl fmt::Display for Status {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let causes = &self.details.causes;
+        if causes.len() < 2 || !self.has_only(|cause| !cause.field.is_empty()) {
+            return f.write_str(self.message.trim_end());
+        }
+        write!(f, "{} fields are invalid{}", causes.len(), if causes.len() > CAUSES_SHOWN { ", among them" } else { "" })?;
+        causes.iter().take(CAUSES_SHOWN).try_for_each(|cause| write!(f, "\n  {}: {}", cause.field, cause.message.trim_end()))
+    }
+}

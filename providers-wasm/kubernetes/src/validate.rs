@@ -1,0 +1,66 @@
+//! What is checked without a server: that a manifest names one object, and that no secret stands where it would be shown.
+
+use pravo_sdk::{Diagnostic, DiagnosticExt, Value};
+
+use crate::id::{is_api_version, is_name};
+use crate::manifest::{NAMING, is_core, part, path, text};
+
+type Checked = Result<(), Diagnostic>;
+
+const FIELDS_OF_A_SECRET: [&str; 7] = ["apiVersion", "kind", "metadata", "type", "immutable", "data", "stringData"];
+
+pub fn validate(manifest: &Value) -> Checked {
+    is_one_object(manifest)?;
+    NAMING.iter().try_for_each(|fields| has_name(manifest, fields))?;
+    has_strings(manifest, &["metadata", "annotations"])?;
+    has_strings(manifest, &["metadata", "labels"])?;
+    if is_core(manifest, "Secret") { is_secret(manifest) } else { Ok(()) }
+}
+
+fn refuse(fields: &[&str], summary: &str, detail: &str) -> Checked {
+    Err(Diagnostic::error(summary, detail).at(path(fields)))
+}
+
+fn is_one_object(manifest: &Value) -> Checked {
+    let is_list = text(manifest, &["kind"]).is_some_and(|kind| kind.ends_with("List")) && part(manifest, &["metadata", "name"]).is_null();
+    let advice = match manifest {
+        Value::Map(_) if is_list => "Give each of its items a resource: for item in list.items {…}.",
+        Value::Map(_) | Value::Unknown => return Ok(()),
+        Value::List(_) => "Give each element a resource: for item in list {…}.",
+        _ => "Decode YAML with @embed or encoding/yaml, and give each object a resource.",
+    };
+    refuse(&[], "The manifest is not one object", advice)
+}
+
+fn has_name(manifest: &Value, fields: &[&str]) -> Checked {
+    let name = fields.join(".");
+    match (name.as_str(), part(manifest, fields)) {
+        ("metadata.namespace", Value::Null) | (_, Value::Unknown) => Ok(()),
+        ("metadata.namespace", Value::String(text)) if text.is_empty() => Ok(()),
+        ("apiVersion", Value::String(text)) if is_api_version(text) => Ok(()),
+        (_, Value::String(text)) if is_name(text) => Ok(()),
+        ("metadata.name", Value::Null) if !part(manifest, &["metadata", "generateName"]).is_null() => refuse(
+            &["metadata", "generateName"],
+            "The manifest has no metadata.name",
+            "Server-side apply cannot use generateName. For a unique name, append the hex of a random_id.",
+        ),
+        (_, Value::Null) => refuse(&[], &format!("The manifest has no {name}"), "Every manifest needs apiVersion, kind and metadata.name."),
+        _ => refuse(fields, &format!("The manifest's {name} is malformed"), "It must be a string that is not empty and has no / or %."),
+    }
+}
+
+fn has_strings(manifest: &Value, fields: &[&str]) -> Checked {
+    match part(manifest, fields) {
+        Value::Null | Value::Unknown => Ok(()),
+        Value::Map(entries) if entries.values().all(|value| matches!(value, Value::String(_) | Value::Unknown | Value::Null)) => Ok(()),
+        _ => refuse(fields, &format!("The manifest's {} must be a struct of strings", fields.join(".")), "Quote numbers and booleans."),
+    }
+}
+
+/// The server would quote a value of the wrong type, and a plan without a dry run would show a misspelled field.
+fn is_secret(manifest: &Value) -> Checked {
+    match manifest.as_map().into_iter().flatten().find(|(field, _)| !FIELDS_OF_A_SECRET.contains(&field.as_str())) {
+        Some((field, _)) => refuse(&[field], &format!("A Secret has no field {field}"), "Its values go into stringData, or as base64 into data."),
+        None => has_strings(manifest, &["data"]).and_then(|()| has_strings(manifest, &["stringData"])),
+    }
+}
