@@ -1,5 +1,5 @@
 #!/bin/bash
-# Runs etcd and a Kubernetes API server on loopback until standard input ends. There are no nodes and no controllers.
+# Runs etcd, a Kubernetes API server and some controllers on loopback until standard input ends. There are no nodes, so no pod runs.
 # Usage: cluster.sh DIR PORT PORT PORT. Prints a line when DIR/kubeconfig is ready; it has the contexts admin and nobody.
 set -euo pipefail
 cd "$1"
@@ -14,7 +14,7 @@ etcd --data-dir etcd --listen-client-urls "$etcd" --advertise-client-urls "$etcd
 kube-apiserver --etcd-servers="$etcd" --bind-address=127.0.0.1 --advertise-address=127.0.0.1 --secure-port="$4" --cert-dir=pki \
     --service-account-issuer=https://127.0.0.1 --service-account-key-file=accounts.key --service-account-signing-key-file=accounts.key \
     --token-auth-file=tokens.csv --authorization-mode=RBAC --service-cluster-ip-range=10.0.0.0/24 \
-    --disable-admission-plugins=ServiceAccount,StorageObjectInUseProtection --endpoint-reconciler-type=none &>server.log &
+    --disable-admission-plugins=StorageObjectInUseProtection --endpoint-reconciler-type=none &>server.log &
 
 cat >kubeconfig <<END
 current-context: admin
@@ -26,5 +26,7 @@ until kubectl --kubeconfig kubeconfig get --raw /readyz &>/dev/null; do
     if ! kill -0 $! || ((SECONDS > 180)); then tail server.log >&2 && exit 1; fi
     sleep 1
 done
+kube-controller-manager --kubeconfig=kubeconfig --secure-port=0 --leader-elect=false \
+    --controllers=namespace,serviceaccount,garbagecollector,deployment,replicaset,statefulset &>controllers.log &
 echo ready
 cat >/dev/null

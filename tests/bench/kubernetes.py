@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Times pravo beside kubectl on the same number of ConfigMaps. Needs etcd, kube-apiserver and kubectl on the PATH."""
+"""Times pravo beside kubectl on the same number of ConfigMaps. Needs etcd, kube-apiserver, kube-controller-manager and kubectl on the PATH."""
 
 import argparse
 import json
@@ -52,7 +52,8 @@ def measure(pravo, count):
     print(f"| {count} objects | pravo | kubectl | times faster |\n|---|---|---|---|")
     for value in ("new", "changed"):
         write(count, value)
-        row(f"apply, all {value}", timed([pravo, "apply", "--auto-approve"]), timed(["kubectl", "apply", *options]))
+        # With validation, some versions of kubectl spend 70 ms of their own on each document. The server validates either way.
+        row(f"apply, all {value}", timed([pravo, "apply", "--auto-approve"]), timed(["kubectl", "apply", "--validate=false", *options]))
     diff = timed(["kubectl", "diff", *options], 3)
     row("plan without changes", timed([pravo, "plan", "--detailed-exitcode"], 5), diff)
     row("plan --refresh=all", timed([pravo, "plan", "--detailed-exitcode", "--refresh=all"], 5), diff)

@@ -13,6 +13,10 @@ import k8s "pravo.dev/providers/pravo/kubernetes"
 $k8s: k8s.#Provider & {kubeconfig: "cluster.yaml"}
 "#;
 
+pub const APPLY: &str = "apply --auto-approve";
+pub const DESTROY: &str = "destroy --auto-approve --json";
+pub const CHECK: &str = "plan --refresh=all --detailed-exitcode";
+
 pub struct Cluster {
     script: Child,
     pub directory: Sandbox,
@@ -20,7 +24,7 @@ pub struct Cluster {
 
 impl Cluster {
     pub fn start() -> Option<Self> {
-        ["etcd", "kube-apiserver", "kubectl"].into_iter().try_for_each(|name| program(name).map(drop))?;
+        ["etcd", "kube-apiserver", "kube-controller-manager", "kubectl"].into_iter().try_for_each(|name| program(name).map(drop))?;
         let directory = Sandbox::new();
         let mut command = Command::new(repository().join("tests/cluster.sh"));
         command.arg(directory.path()).args([(); 3].map(|()| free_port().to_string())).stdin(Stdio::piped()).stdout(Stdio::piped());
@@ -34,19 +38,20 @@ impl Cluster {
     }
 
     /// Arguments are separated by blanks.
-    pub fn kubectl(&self, line: &str) -> String {
+    pub fn kubectl_command(&self, line: &str) -> Command {
         let mut command = Command::new("kubectl");
         command.args(["--kubeconfig=kubeconfig", "--cache-dir=cache"]).args(line.split_whitespace()).current_dir(self.directory.path());
-        Ran::from(command.output().expect("kubectl starts")).exits(0).stdout
+        command
+    }
+
+    #[track_caller]
+    pub fn kubectl(&self, line: &str) -> String {
+        Ran::from(self.kubectl_command(line).output().expect("kubectl starts")).exits(0).stdout
     }
 
     /// An initialised project with these declarations.
     pub fn project(&self, declarations: &str) -> Sandbox {
-        let project = Sandbox::with(HEAD);
-        project.write("cluster.yaml", self.kubeconfig());
-        project.pravo("init --approve").exits(0);
-        declare(&project, declarations);
-        project
+        project_at(&self.kubeconfig(), declarations)
     }
 }
 
@@ -55,6 +60,14 @@ impl Drop for Cluster {
         // This closes the script's input, which ends it.
         let _ = self.script.wait();
     }
+}
+
+pub fn project_at(kubeconfig: &str, declarations: &str) -> Sandbox {
+    let project = Sandbox::with(HEAD);
+    project.write("cluster.yaml", kubeconfig);
+    project.pravo("init --approve").exits(0);
+    declare(&project, declarations);
+    project
 }
 
 pub fn declare(project: &Sandbox, declarations: &str) {
@@ -76,6 +89,11 @@ pub fn run_until(project: &Sandbox, line: &str, words: &str) -> Child {
     let mut child = project.command(line).stdout(Stdio::piped()).spawn().expect("pravo starts");
     await_line(&mut child, words);
     child
+}
+
+#[track_caller]
+pub fn finish(command: Child) {
+    Ran::from(command.wait_with_output().expect("it ends")).exits(0);
 }
 
 /// Runs a command, checks its exit code and some of its words, and gives all that it printed.

@@ -1,0 +1,75 @@
+//! Objects from their creation to their deletion.
+
+use super::cluster::{APPLY, CHECK, Cluster, DESTROY, declare, finish, object, run, run_until};
+
+pub fn twelve_kinds(cluster: &Cluster) {
+    let project = cluster.project("$settings: parallelism: 2");
+    project.write("kinds.cue", include_str!("kinds.cue"));
+    run(&project, APPLY, 0, &["not checked this: the namespace shop", "not checked this: the kind Widget", "12 added"]);
+    run(&project, "output address", 0, &[&cluster.kubectl("-n shop get service web -o jsonpath={.spec.clusterIP}")]);
+
+    // Neither a status nor what others add is drift.
+    cluster.kubectl(r#"-n shop patch deployment web --subresource=status -p {"status":{"collisionCount":1}}"#);
+    cluster.kubectl(r#"-n shop patch deployment web -p {"spec":{"template":{"spec":{"containers":[{"name":"side","image":"x"}]}}}}"#);
+    run(&project, "drift", 0, &[]);
+    run(&project, CHECK, 0, &[]);
+
+    cluster.kubectl("-n shop set image deployment/web web=nginx:edge --field-manager=colleague");
+    cluster.kubectl("-n shop delete service web");
+    run(&project, "drift", 2, &["nginx:edge", "o.Service"]);
+    run(&project, CHECK, 1, &[r#"conflict with "colleague""#, "force: true"]);
+    declare(&project, r#"o: Deployment: force: true, _namespaced: {ConfigMap: data: greeting: "hi", Job: spec: completionMode: "Indexed"}"#);
+    run(&project, "apply --auto-approve --refresh=all", 0, &["forces replacement", "sessionAffinity", "2 added, 2 changed, 1 destroyed"]);
+    assert_eq!(cluster.kubectl("-n shop get deployment web -o jsonpath={..image}"), "x nginx:1.27");
+    run(&project, CHECK, 0, &[]);
+
+    run(&project, DESTROY, 0, &[]);
+    assert_eq!(cluster.kubectl("get namespace/shop crd/widgets.example.com --ignore-not-found"), "");
+}
+
+pub fn ownership(cluster: &Cluster) {
+    let taken = object("ConfigMap", "taken", r#"manifest: data: a: "1""#);
+    let project = cluster.project(&format!("a: {taken}"));
+    run(&project, "plan --out saved", 0, &[]);
+    cluster.kubectl("create configmap taken --from-literal=theirs=2");
+    for line in ["apply saved", "plan"] {
+        run(&project, line, 1, &[r#"$import: "ConfigMap/default/taken""#]);
+    }
+    declare(&project, &format!(r#"a: {taken}, a: $import: "configmap/default/taken""#));
+    run(&project, APPLY, 0, &["1 imported"]);
+    assert_eq!(cluster.kubectl("get configmap taken -o jsonpath={.data}"), r#"{"a":"1","theirs":"2"}"#);
+    run(&cluster.project(&format!("a: {taken}")), "plan", 1, &["this project did not make it"]);
+
+    let new = object("ConfigMap", "twice", "");
+    declare(&project, &format!("a: {taken}, b: {taken}, c: {new}, d: {new}"));
+    run(&project, "plan", 1, &["a and b are the same object", "c and d are the same object, ConfigMap/default/twice"]);
+
+    declare(&project, &format!("renamed: {taken}"));
+    run(&project, APPLY, 0, &[]);
+    run(&project, CHECK, 0, &[]);
+    run(&project, "plan --destroy --out saved", 0, &[]);
+    cluster.kubectl("delete configmap taken");
+    cluster.kubectl("create configmap taken");
+    run(&project, CHECK, 1, &["this project did not make it"]);
+    run(&project, "apply saved", 0, &["left in place"]);
+    cluster.kubectl("get configmap taken");
+}
+
+pub fn interruptions(cluster: &Cluster) {
+    let project = cluster.project(&format!("a: {}, done: a.object.data.done", object("ConfigMap", "slow", r#"wait: fields: "data.done": "*""#)));
+    let mut killed = run_until(&project, "apply --auto-approve --json", "data.done is not set");
+    killed.kill().and_then(|()| killed.wait()).expect("it ends");
+    let uid = cluster.kubectl("get configmap slow -o jsonpath={.metadata.uid}");
+    let resumed = run_until(&project, APPLY, "data.done is not set");
+    cluster.kubectl(r#"patch configmap slow -p {"data":{"done":"yes"}}"#);
+    finish(resumed);
+    run(&project, "output done", 0, &["yes"]);
+    run(&project, "state show a", 0, &[&uid]);
+
+    // Neither an updated object nor a new one is replaced after its wait has failed.
+    let [slow, new] = ["slow", "slower"].map(|name| object("ConfigMap", name, r#"wait: condition: "Ready", timeout: "1ms""#));
+    declare(&project, &format!("a: {slow}, b: {new}"));
+    for plan in ["1 to add, 1 to change, 0 to destroy", "0 to add, 2 to change, 0 to destroy"] {
+        run(&project, APPLY, 1, &[plan, "Timed out", "ConfigMap/default/slow on https://", "no condition Ready", "2 failed"]);
+    }
+}

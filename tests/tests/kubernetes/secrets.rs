@@ -1,0 +1,74 @@
+//! No output and no plan file has the value of a Secret.
+
+use pravo_tests::support::sandbox::Sandbox;
+
+use super::cluster::{CHECK, Cluster, declare, object, run};
+
+/// The secrets of these tests begin with `hunter`, and the cluster's token with `admin-`.
+#[track_caller]
+pub fn assert_hidden(printed: &str) {
+    let leaks: Vec<_> = printed.lines().filter(|line| ["hunter", "aHVudGVy", "admin-"].iter().any(|secret| line.contains(secret))).collect();
+    assert!(leaks.is_empty(), "{leaks:#?}");
+}
+
+fn saved(project: &Sandbox) -> String {
+    String::from_utf8_lossy(&std::fs::read(project.path().join("saved")).expect("it was saved")).into_owned()
+}
+
+/// Applies a saved plan, and gives the file with all that was printed.
+pub fn through_a_file(project: &Sandbox) -> String {
+    let printed = ["plan --refresh=all --json --out saved", "show saved", "apply saved", CHECK].map(|line| run(project, line, 0, &[])).concat();
+    printed + &saved(project)
+}
+
+pub fn in_every_step(cluster: &Cluster) {
+    let declarations = |key: &str, label: &str| {
+        let secret = object("Secret", "key", &format!(r#"manifest: stringData: {key}: "hunter-{key}""#));
+        let marked = object("ConfigMap", "marked", &format!(r#"manifest: metadata: labels: x: "{label}", sensitive: ["metadata.labels.x"]"#));
+        let read = r#"$k8s.#Data.kubernetes_objects & {api_version: "v1", kind: "Secret", field_selector: "metadata.name=key", $depends_on: [a]}"#;
+        format!("a: {secret}, b: {marked}, c: {read}, copy: a.object.data, all: c.objects")
+    };
+    let project = cluster.project(&declarations("old", "hunter1"));
+    let mut printed = run(&project, "apply --auto-approve --log http", 0, &["PATCH https://127.0.0.1", "status=201"]);
+    declare(&project, &declarations("new", "hunter2"));
+    printed += &through_a_file(&project);
+    for line in ["state show a", "state show c", "output", "plan --destroy"] {
+        printed += &run(&project, line, 0, &[]);
+    }
+    assert_eq!(cluster.kubectl("get secret key -o jsonpath={.data}"), r#"{"new":"aHVudGVyLW5ldw=="}"#);
+    cluster.kubectl(r#"patch secret key -p {"stringData":{"new":"hunter-changed"}}"#);
+    printed += &run(&project, "drift", 2, &["stringData"]);
+    declare(&project, &format!("{}, a: force: true", declarations("new", "hunter2")));
+    printed += &through_a_file(&project);
+    declare(&project, &declarations("new", "hunter is no label"));
+    printed += &run(&project, "plan", 1, &["Invalid value"]);
+
+    let read = r#"$k8s.#Data.kubernetes_object & {api_version: "v1", kind: "Secret", name: "key"}"#;
+    let adopted = object("Secret", "key", r#"$import: "Secret/key", manifest: stringData: new: "hunter-new""#);
+    let copy = object("Secret", "copy", "manifest: data: c.object.data");
+    printed += &through_a_file(&cluster.project(&format!("a: {adopted}, b: {copy}, c: {read}")));
+    assert_eq!(cluster.kubectl("get secret copy -o jsonpath={.data.new}"), "aHVudGVyLW5ldw==");
+    assert_hidden(&printed);
+}
+
+pub fn from_a_tag(cluster: &Cluster) {
+    let secret = object("Secret", r"\(_name)", r#"manifest: stringData: url: "db://app:\(_password)@db""#);
+    let project = cluster.project(&format!("_name: string @tag(name)\n_password: string @tag(password)\na: {secret}"));
+    for summary in ["1 added", "0 added"] {
+        run(&project, "plan --out saved -t name=tagged -t password=hunter-tag", 0, &["the tag password is in a secret"]);
+        assert_hidden(&saved(&project));
+        run(&project, "apply saved", 1, &["leaves out the tag password"]);
+        run(&project, "apply saved -t password=other", 1, &["the tag password has another value"]);
+        run(&project, "apply saved -t password=hunter-tag", 0, &[summary]);
+    }
+}
+
+pub fn moved_in_a_list(cluster: &Cluster) {
+    let spec = r#"manifest: template: spec: containers: [{name: "c", image: "i", env: [{name: "A"}, {name: "B", value: _password}]}], force: true"#;
+    let project = cluster.project(&format!("_password: \"hunter-moved\" @sensitive()\na: {}", object("PodTemplate", "moved", spec)));
+    assert_hidden(&through_a_file(&project));
+    cluster.kubectl(r#"patch podtemplate moved --type=json -p [{"op":"remove","path":"/template/spec/containers/0/env/0"}]"#);
+    assert_hidden(&run(&project, "drift --json", 2, &[]));
+    assert_hidden(&run(&project, "plan --destroy", 0, &[]));
+    assert_hidden(&through_a_file(&project));
+}
