@@ -1,6 +1,6 @@
 #!/bin/bash
-# Runs etcd, a Kubernetes API server and some controllers on loopback until standard input ends. There are no nodes, so no pod runs.
-# Usage: cluster.sh DIR PORT PORT PORT. Prints a line when DIR/kubeconfig is ready; it has the contexts admin and nobody.
+# Runs etcd, a Kubernetes API server and the named controllers on loopback until standard input ends. There are no nodes, so no pod runs.
+# Usage: cluster.sh DIR PORT PORT PORT [CONTROLLER,...]. Prints a line when DIR/kubeconfig is ready; it has the contexts admin and nobody.
 set -euo pipefail
 cd "$1"
 etcd=http://127.0.0.1:$2 peer=http://127.0.0.1:$3
@@ -26,7 +26,8 @@ until kubectl --kubeconfig kubeconfig get --raw /readyz &>/dev/null; do
     if ! kill -0 $! || ((SECONDS > 180)); then tail server.log >&2 && exit 1; fi
     sleep 1
 done
-kube-controller-manager --kubeconfig=kubeconfig --secure-port=0 --leader-elect=false \
-    --controllers=namespace,serviceaccount,garbagecollector,deployment,replicaset,statefulset &>controllers.log &
+if [ -n "${5:-}" ]; then
+    kube-controller-manager --kubeconfig=kubeconfig --secure-port=0 --leader-elect=false --controllers="$5" &>controllers.log &
+fi
 echo ready
 cat >/dev/null

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Times pravo beside kubectl on the same number of ConfigMaps. Needs etcd, kube-apiserver, kube-controller-manager and kubectl on the PATH."""
+"""Times pravo beside kubectl on the same number of ConfigMaps. Needs etcd, kube-apiserver and kubectl on the PATH."""
 
 import argparse
 import json
@@ -29,8 +29,10 @@ def timed(command, rounds=1):
     times = []
     for _ in range(rounds):
         start = time.perf_counter()
-        subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
+        ran = subprocess.run(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
         times.append(time.perf_counter() - start)
+        if ran.returncode:
+            raise SystemExit(f"{command} failed:\n{ran.stderr}")
     return statistics.median(times)
 
 
@@ -46,14 +48,18 @@ def row(name, ours, theirs):
 
 def measure(pravo, count):
     options = ["--server-side", "-n", "kubectl", "-f", "objects.yaml"]
+    # With validation, some versions of kubectl spend 70 ms of their own on each document. The server validates either way.
+    apply = ["kubectl", "apply", "--validate=false", *options]
     write(count, "")
     for command in (["kubectl", "create", "namespace", "pravo"], ["kubectl", "create", "namespace", "kubectl"], [pravo, "init", "--approve"]):
         timed(command)
     print(f"| {count} objects | pravo | kubectl | times faster |\n|---|---|---|---|")
     for value in ("new", "changed"):
         write(count, value)
-        # With validation, some versions of kubectl spend 70 ms of their own on each document. The server validates either way.
-        row(f"apply, all {value}", timed([pravo, "apply", "--auto-approve"]), timed(["kubectl", "apply", "--validate=false", *options]))
+        row(f"apply, all {value}", timed([pravo, "apply", "--auto-approve"]), timed(apply))
+    write(count, "planned")
+    timed([pravo, "plan", "--out", "saved"])
+    row("apply of a saved plan, all changed", timed([pravo, "apply", "saved"]), timed(apply))
     diff = timed(["kubectl", "diff", *options], 3)
     row("plan without changes", timed([pravo, "plan", "--detailed-exitcode"], 5), diff)
     row("plan --refresh=all", timed([pravo, "plan", "--detailed-exitcode", "--refresh=all"], 5), diff)

@@ -28,6 +28,7 @@ impl Cluster {
         let directory = Sandbox::new();
         let mut command = Command::new(repository().join("tests/cluster.sh"));
         command.arg(directory.path()).args([(); 3].map(|()| free_port().to_string())).stdin(Stdio::piped()).stdout(Stdio::piped());
+        command.arg("namespace,serviceaccount,garbagecollector,deployment,replicaset,statefulset");
         let mut cluster = Self { script: command.spawn().expect("the script starts"), directory };
         await_line(&mut cluster.script, "ready");
         Some(cluster)
