@@ -15,17 +15,10 @@ use crate::workspace::Context;
 
 /// Asks for the clusters and proxies that a lock file lacks, and writes them into it. Tells whether there were any.
 pub async fn approve(context: &Context, evaluation: &Evaluation, lock: &Lock, without_asking: bool) -> Result<bool, Failure> {
-    let mut entries = lock.providers().to_vec();
-    let instances = if entries.iter().any(|entry| entry.needs.kubeconfig) { instances(context, evaluation).await? } else { Vec::new() };
-    let mut lines = Vec::new();
-    for entry in &mut entries {
-        let contexts = selected(context, entry, &instances)?;
-        lines.extend(extend(&mut entry.approved, &contexts).into_iter().map(|line| format!("{} {line}", entry.package.short())));
-    }
+    let (extended, lines) = extended(context, evaluation, lock).await?;
     if lines.is_empty() {
         return Ok(false);
     }
-    let extended = Lock::new(entries).with_binaries(lock.binaries().cloned());
     super::trusted::check(&extended, &context.directory)?;
     context.terminal.line(&format!("\n{}", lines.join("\n")));
     let explanation = "Only 'yes' will be accepted; pravo init --approve approves without asking.";
@@ -33,6 +26,24 @@ pub async fn approve(context: &Context, evaluation: &Evaluation, lock: &Lock, wi
         return Err(Failure::message("init.not_approved", "the connections were not approved, and pravo.lock does not have them"));
     }
     extended.write(&context.directory).map_err(|error| registry_failure(&error))
+}
+
+/// A line for each cluster and proxy that a lock file lacks. None where that cannot be told: a job that only installs may lack the
+/// credentials of the state.
+pub(crate) async fn unapproved(context: &Context, evaluation: &Evaluation, lock: &Lock) -> Vec<String> {
+    extended(context, evaluation, lock).await.map(|(_, lines)| lines).unwrap_or_default()
+}
+
+/// The lock with this environment's clusters and proxies, and a line for each change.
+async fn extended(context: &Context, evaluation: &Evaluation, lock: &Lock) -> Result<(Lock, Vec<String>), Failure> {
+    let mut entries = lock.providers().to_vec();
+    let instances = if entries.iter().any(|entry| entry.needs.kubeconfig) { instances(context, evaluation).await? } else { Vec::new() };
+    let mut lines = Vec::new();
+    for entry in &mut entries {
+        let contexts = selected(context, entry, &instances)?;
+        lines.extend(extend(&mut entry.approved, &contexts).into_iter().map(|line| format!("{} {line}", entry.package.short())));
+    }
+    Ok((Lock::new(entries).with_binaries(lock.binaries().cloned()), lines))
 }
 
 async fn instances(context: &Context, evaluation: &Evaluation) -> Result<Vec<Instance>, Failure> {

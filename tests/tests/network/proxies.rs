@@ -14,6 +14,7 @@ fn https_passes_a_proxy_once_it_is_approved() {
         let proxy = Server::proxy(scheme, server.port);
         let variable = ("HTTPS_PROXY", &*with_password(&proxy));
         run(&project, "init", &[variable, ("no_proxy", "*.invalid")]).exits(0);
+        run(&project, "init --check", &[variable]).exits(1).says(&["pravo.lock is out of date", "needs proxy"]);
         let asked = run(&project, "init", &[variable]).exits(1).stdout;
         assert!(asked.contains(&format!("needs proxy {} (addresses behind it are not checked)", proxy.host)), "{asked}");
         run(&project, "plan", &[variable]).exits(1).says(&[&format!("proxy {} is not approved", proxy.host)]);
@@ -40,7 +41,7 @@ fn a_component_cannot_turn_off_the_check_of_a_proxy() {
 }
 
 #[test]
-fn a_kubeconfig_names_its_own_proxy() {
+fn a_cluster_is_pinned_with_its_own_proxy() {
     let server = Server::service("https");
     let proxy = Server::proxy("socks5", server.port);
     let project = Sandbox::new();
@@ -60,4 +61,11 @@ web: $k8s.#Resource.kubernetes_object & {manifest: {apiVersion: "v1", kind: "Con
     run(&project, "plan", &files).exits(1);
     assert_eq!(proxy.take()[0], "me:open@sesame api.invalid:6443");
     assert!(server.take()[0].ends_with(TOKEN));
+
+    run(&project, "init --check", &files).exits(0);
+    project.write("first", project.read("first").unwrap().replace(":6443'", ":7443'"));
+    run(&project, "init --check", &files).exits(1).says(&["needs cluster https://api.invalid:7443"]);
+    run(&project, "init --approve", &[files[0], ("PRAVO_APPROVALS", "pravo.lock")]).exits(1).says(&["does not approve: cluster"]);
+    run(&project, "plan", &files).exits(1).says(&["server changed since it was approved"]);
+    assert!(proxy.take().is_empty());
 }

@@ -63,6 +63,11 @@ pub(super) async fn run(context: &Context, arguments: &Init) -> Outcome {
         return Ok(Done::Failed);
     }
     fill_cache(directory, &approved).await?;
+    if arguments.check
+        && let lines @ [_, ..] = &*environment::unapproved(context, &arguments.evaluation, &lock).await
+    {
+        return Err(report::needs_init(report::OUTDATED, lines));
+    }
     let writes = !arguments.check && file.as_ref() != Some(&lock);
     if writes {
         lock.write(directory).map_err(failed)?;

@@ -10,6 +10,8 @@ use pravo_registry::{Lock, Package, Resolved};
 use super::resolution::Resolution;
 use crate::exit::Failure;
 
+pub(super) const OUTDATED: &str = "pravo.lock is out of date";
+
 /// Something that a provider needs, and whether it is approved.
 type Need = (String, bool);
 
@@ -73,7 +75,10 @@ pub(super) fn outdated(file: Option<&Lock>, wanted: &Lock) -> Failure {
         packages.into_iter().filter(|package| (before.get(package), before.binary(package)) != (wanted.get(package), wanted.binary(package)));
     let lines: Vec<String> =
         changed.map(|package| format!("{} {}", package.short(), change(entry(&before, package), entry(wanted, package)))).collect();
-    let summary = if file.is_some() { "pravo.lock is out of date" } else { "there is no pravo.lock" };
+    needs_init(if file.is_some() { OUTDATED } else { "there is no pravo.lock" }, &lines)
+}
+
+pub(super) fn needs_init(summary: &str, lines: &[String]) -> Failure {
     Failure::of(Diagnostic::error("init.outdated", summary).with_detail(lines.join("\n")).with_help("Run pravo init, and commit pravo.lock."))
 }
 

@@ -9,11 +9,10 @@ use std::path::{Path, PathBuf};
 use std::sync::{PoisonError, RwLock};
 
 use cap_std::ambient_authority;
-use cap_std::fs::{Dir, File, MetadataExt, OpenOptions};
+use cap_std::fs::{Dir, File, MetadataExt, OpenOptions, OpenOptionsExt};
 
-use super::entry::Entry;
+use super::entry::{Entry, MODE};
 use super::error::{During, FileError, Step};
-use super::operations::with_mode;
 use super::{Files, Last};
 use crate::bindings::files::ErrorCode;
 
@@ -57,7 +56,7 @@ impl Replacement {
             Some(file) => (file, None),
             None => {
                 let temporary = beside(&name, &format!("{:016x}", fastrand::u64(..)));
-                (holder.open_with(&temporary, with_mode(OpenOptions::new().write(true).create_new(true), mode)).during("open")?, Some(temporary))
+                (holder.open_with(&temporary, OpenOptions::new().write(true).create_new(true).mode(mode & MODE)).during("open")?, Some(temporary))
             }
         };
         let replacement = Self { path: path.to_owned(), holder, name, file, existed: existing.is_some(), cache, temporary };

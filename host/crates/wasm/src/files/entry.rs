@@ -12,6 +12,9 @@ use super::error::{During, Step};
 use super::{Last, MAX_LINKS};
 use crate::bindings::files::ErrorCode;
 
+/// Permission bits that a guest can ask for.
+pub(super) const MODE: u32 = 0o777;
+
 /// One name in a directory; it need not exist.
 pub(super) struct Entry {
     pub(super) directory: Dir,

@@ -9,7 +9,7 @@ use pravo_model::capability::Access;
 use rustix::fs::OFlags;
 
 use super::atomic::STAGING;
-use super::entry::Entry;
+use super::entry::{Entry, MODE};
 use super::error::{During, FileError, Step, too_large};
 use super::guard::is_same_file;
 use super::{Files, Last, rename_path};
@@ -18,9 +18,6 @@ use crate::limits::{Limit, Limits};
 
 /// Entries of a directory that are listed.
 const MAX_ENTRIES: usize = 100_000;
-
-/// Permission bits that a guest can ask for.
-const MODE: u32 = 0o777;
 
 impl Files {
     /// A regular file, opened for reading.
@@ -171,12 +168,6 @@ fn options(options: &mut OpenOptions) -> OpenOptions {
     #[cfg(unix)]
     cap_std::fs::OpenOptionsExt::custom_flags(options, i32::try_from(OFlags::NONBLOCK.bits()).unwrap_or_default());
     options.clone()
-}
-
-pub(super) fn with_mode(options: &mut OpenOptions, mode: u32) -> &mut OpenOptions {
-    #[cfg(unix)]
-    cap_std::fs::OpenOptionsExt::mode(options, mode & MODE);
-    options
 }
 
 fn directory_builder(mode: u32) -> DirBuilder {

@@ -25,7 +25,7 @@ pub(super) enum Login {
 }
 
 async fn obtain(credential: &Credential, sources: &Sources, limits: &Limits) -> Result<Proof, Error> {
-    let read = |source| sources.read(source, limits);
+    let read = |source| sources.read("credential", source, limits);
     let mut proof = Proof::default();
     match credential {
         Credential::Bearer(token) => proof.bearer(&read(token).await?)?,

@@ -49,7 +49,7 @@ impl Route {
         match (&self.cluster, &self.host.terms().authority) {
             (Some(cluster), _) => Ok(cluster.trust.clone()),
             (None, Some(source)) => {
-                let read = || async { sources.read(source, limits).await.map(Arc::from) };
+                let read = || async { sources.read("certificate authority", source, limits).await.map(Arc::from) };
                 Ok(Trust::SystemAnd(self.authority.get_or_try_init(read).await?.clone()))
             }
             (None, None) => Ok(Trust::System),

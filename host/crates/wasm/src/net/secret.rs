@@ -24,7 +24,7 @@ pub(crate) struct Sources {
 
 impl Sources {
     /// The text of a source, without the line end that editors and programs add.
-    pub(super) async fn read(&self, source: &SecretSource, limits: &Limits) -> Result<String, Error> {
+    pub(super) async fn read(&self, what: &str, source: &SecretSource, limits: &Limits) -> Result<String, Error> {
         let text = match source {
             SecretSource::Env(name) => std::env::var(name.as_str()).map_err(|_| "it is not set".to_owned()),
             SecretSource::File(path) => pravo_files::read_text(&locate(path, &self.root), MAX_SECRET).map_err(|error| reason(&error)),
@@ -34,7 +34,7 @@ impl Sources {
             },
         };
         let text = text.and_then(|text| if text.trim().is_empty() { Err("it is empty".to_owned()) } else { Ok(text) });
-        let text = text.map_err(|reason| ErrorCode::Credential.because(format!("cannot get the credential from {source}: {reason}")))?;
+        let text = text.map_err(|reason| ErrorCode::Credential.because(format!("cannot get the {what} from {source}: {reason}")))?;
         Ok(text.trim_end_matches(['\r', '\n']).to_owned())
     }
 

@@ -123,7 +123,8 @@ impl Cassette {
 fn read(path: &Path) -> io::Result<Exchanges> {
     let mut exchanges = Exchanges::new();
     for exchange in serde_json::Deserializer::from_str(&pravo_files::read_text(path, MAX_CASSETTE)?).into_iter() {
-        let Exchange { request, outcome } = exchange?;
+        let Exchange { request, outcome } =
+            exchange.map_err(|error| io::Error::other(format!("each line must be one recorded exchange in JSON: {error}")))?;
         exchanges.entry(request).or_default().push_back(outcome);
     }
     Ok(exchanges)

@@ -162,3 +162,11 @@ async fn only_encodings_that_the_host_can_decode_are_asked_for() {
         assert!(server.requests().pop().unwrap().contains(&format!("accept-encoding: {sent}\r\n")), "{value}");
     }
 }
+
+#[tokio::test]
+async fn a_released_recording_is_played_back() {
+    let client = Client::new(json!({"net": [{"host": "127.0.0.1:39481", "private": true}]}));
+    let fixture = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../tests/fixtures/recording-1.jsonl");
+    client.shared.egress.network.cassette.set(Cassette::play(fixture.as_ref()).unwrap()).unwrap();
+    assert_eq!(client.plan(Request::new("GET", "https://127.0.0.1:39481/x?k=v".to_owned())).await.unwrap().body, b"ok");
+}
