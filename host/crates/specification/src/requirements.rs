@@ -56,12 +56,12 @@ pub(crate) fn requirements<'a>(packages: impl IntoIterator<Item = &'a [File]>) -
             requirement.package.clone_from(package);
             requirement.imports.push(*span);
         }
-        let mut places = BTreeMap::new();
+        let mut by_path = BTreeMap::new();
         for (file, imports) in files.iter().zip(&imports) {
-            Reader { imports, places: &mut places }.declarations(file.body(), &mut Vec::new());
+            Scanner { imports, by_path: &mut by_path }.declarations(file.body(), &mut Vec::new());
         }
-        for place in places.into_values() {
-            place.collect(&mut found, &mut errors);
+        for declared in by_path.into_values() {
+            declared.collect(&mut found, &mut errors);
         }
     }
     for requirement in found.values() {
@@ -94,17 +94,17 @@ fn provider_imports(file: &File) -> BTreeMap<String, (String, Span)> {
 
 /// What is written under one path.
 #[derive(Default)]
-struct Context<'a> {
+struct Declared<'a> {
     packages: Vec<String>,
     fields: Vec<&'a Field>,
 }
 
-struct Reader<'a, 'i> {
+struct Scanner<'a, 'i> {
     imports: &'i BTreeMap<String, (String, Span)>,
-    places: &'i mut BTreeMap<Vec<String>, Context<'a>>,
+    by_path: &'i mut BTreeMap<Vec<String>, Declared<'a>>,
 }
 
-impl<'a> Reader<'a, '_> {
+impl<'a> Scanner<'a, '_> {
     fn declarations(&mut self, declarations: impl IntoIterator<Item = &'a Declaration>, path: &mut Vec<String>) {
         for declaration in declarations {
             match declaration {
@@ -131,7 +131,7 @@ impl<'a> Reader<'a, '_> {
     fn field(&mut self, field: &'a Field, path: &mut Vec<String>) {
         let label = label_text(&field.label);
         if matches!(label.as_str(), "$version" | "$source" | "$allow") {
-            self.places.entry(path.clone()).or_default().fields.push(field);
+            self.by_path.entry(path.clone()).or_default().fields.push(field);
             return;
         }
         path.push(label);
@@ -164,7 +164,7 @@ impl<'a> Reader<'a, '_> {
                     && name.name == "#Provider"
                     && let Some((package, _)) = self.imports.get(&package.name)
                 {
-                    self.places.entry(path.clone()).or_default().packages.push(package.clone());
+                    self.by_path.entry(path.clone()).or_default().packages.push(package.clone());
                 }
             }
             _ => {}
@@ -183,7 +183,7 @@ fn label_text(label: &Label) -> String {
     }
 }
 
-impl Context<'_> {
+impl Declared<'_> {
     fn collect(self, found: &mut BTreeMap<String, ProviderRequirement>, errors: &mut Vec<Diagnostic>) {
         for package in &self.packages {
             let Some(requirement) = found.get_mut(package) else { continue };

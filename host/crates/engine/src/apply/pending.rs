@@ -1,4 +1,4 @@
-//! Fingerprints that only the apply can tell: of records without an action whose bodies held unknowns in the plan, or whose
+//! Fingerprints that only the apply can compute: of records without an action whose bodies held unknowns in the plan, or whose
 //! state had no key yet.
 
 use std::collections::HashMap;

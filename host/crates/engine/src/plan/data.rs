@@ -230,7 +230,7 @@ pub(crate) struct Task {
 /// One step of an apply.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Step {
-    /// Nothing where it only stands between many that wait and the many that they wait for.
+    /// `None` for a barrier, which only orders other steps.
     pub(crate) task: Option<Task>,
     /// Indexes of the steps that must be done before.
     pub(crate) needs: Vec<usize>,

@@ -129,7 +129,7 @@ impl Graph {
         number
     }
 
-    /// Tells what waits for a node that it is decided; gives the nodes that wait for nothing else.
+    /// Notifies the waiters of a decided node; returns those that are now ready.
     pub(crate) fn release_waiters(&mut self, id: NodeId) -> Vec<NodeId> {
         let node = self.node_mut(id);
         let upstream = node.as_upstream();

@@ -1,4 +1,4 @@
-//! What a plan tells beside its changes.
+//! The counts, the drift and the diagnostics of a plan.
 
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::plan::{Drift, GraphCounts};

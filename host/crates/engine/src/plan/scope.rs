@@ -53,7 +53,7 @@ pub(crate) fn scope(edges: &Edges, named: &Selection<'_>) -> Result<Scope, Vec<D
         let excluded = if named.destroy { with_dependencies(excluded, edges) } else { with_dependents(&excluded, edges) };
         held.retain(|address| !excluded.contains(address));
         if !named.destroy {
-            // What somebody left out still uses is not deleted.
+            // What an excluded resource still uses is not deleted.
             let used = with_dependencies(excluded.into_iter().collect(), edges);
             held.retain(|address| !(named.left.contains(address) && used.contains(address)));
         }

@@ -7,7 +7,7 @@ use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::{Demand, Event};
 
-use super::edges::Edges;
+use super::edges::EdgeCache;
 use super::groups::Groups;
 use super::registry::Registry;
 use crate::evaluator::Evaluator;
@@ -23,7 +23,7 @@ pub(super) struct Context {
     pub(super) demand: Demand,
     pub(super) registry: Registry,
     pub(super) groups: Groups,
-    pub(super) edges: Edges,
+    pub(super) edges: EdgeCache,
     pub(super) events: Vec<Event>,
     pub(super) errors: Vec<Diagnostic>,
 }

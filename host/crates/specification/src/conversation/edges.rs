@@ -18,9 +18,8 @@ const SMALL: usize = 32;
 /// How many sets are tried as the base of a difference.
 const RECENT: usize = 4;
 
-/// A cache of converted sets.
 #[derive(Default)]
-pub(super) struct Edges {
+pub(super) struct EdgeCache {
     cache: Map<NodeSet, Owners>,
     /// The sets that were converted whole, newest first.
     recent: VecDeque<NodeSet>,
@@ -34,7 +33,7 @@ struct Owners {
     is_partial: bool,
 }
 
-impl Edges {
+impl EdgeCache {
     /// The resources in some sets, and the dependencies of the provider instances in them.
     pub(super) fn dependencies(&mut self, session: &mut Session, registry: &Registry, sets: &[NodeSet]) -> Dependencies {
         let set = sets.iter().fold(NodeSet::default(), |all, set| session.union(all, *set));

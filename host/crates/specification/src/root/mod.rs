@@ -118,7 +118,7 @@ impl Root {
         added.map_err(|diagnostics| Rejected { diagnostics, sources: self.sources().clone() })
     }
 
-    /// Reads what could stand in `$settings.state` from a text.
+    /// Parses a text in the form of `$settings.state`.
     ///
     /// # Errors
     /// What is wrong with it.

@@ -8,7 +8,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::settings::{Location, RootSettings};
 use pravo_model::specification::{Settings, VersionWish};
 
-use self::reader::{Reader, below};
+use self::reader::{SettingsReader, below};
 use crate::evaluator::Evaluator;
 use crate::nodes;
 use crate::tree::{Data, Tree};
@@ -28,7 +28,7 @@ pub(crate) fn settings(evaluator: &mut Evaluator) -> Result<(Settings, RootSetti
     if written.is_none() && nodes::is_final_error(&evaluator.session, root) {
         return Err(evaluator.errors(root));
     }
-    let mut reader = Reader { evaluator, errors: Vec::new() };
+    let mut reader = SettingsReader { evaluator, errors: Vec::new() };
     let (settings, mut of_root) = written.map(|tree| reader.settings(&tree)).unwrap_or_default();
     if let Some(forget) = forget {
         for text in reader.texts(&[FORGET], &forget) {
@@ -49,7 +49,7 @@ fn root_field(evaluator: &mut Evaluator, name: &str) -> Result<Option<Tree>, Vec
     if errors.is_empty() { Ok(Some(Tree::answered(&evaluator.session, node))) } else { Err(errors) }
 }
 
-impl Reader<'_> {
+impl SettingsReader<'_> {
     fn settings(&mut self, tree: &Tree) -> (Settings, RootSettings) {
         let (mut settings, mut root) = (Settings::default(), RootSettings::default());
         for (field, tree) in self.fields(&[SETTINGS], tree, &["refresh", "refresh_all", "parallelism", "policies", "state", "roots", "pravo"]) {
@@ -94,7 +94,7 @@ mod tests {
 
     fn read(text: &str) -> Result<Settings, Vec<String>> {
         let (evaluator, tree) = crate::fixtures::tree(text);
-        let mut reader = Reader { evaluator: &evaluator, errors: Vec::new() };
+        let mut reader = SettingsReader { evaluator: &evaluator, errors: Vec::new() };
         let (settings, _) = reader.settings(&tree);
         if reader.errors.is_empty() { Ok(settings) } else { Err(reader.errors.into_iter().map(|error| error.summary).collect()) }
     }

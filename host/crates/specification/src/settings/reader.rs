@@ -8,12 +8,12 @@ use crate::names::suggestion;
 use crate::nodes;
 use crate::tree::{Data, Field, Tree};
 
-pub(super) struct Reader<'a> {
+pub(super) struct SettingsReader<'a> {
     pub(super) evaluator: &'a Evaluator,
     pub(super) errors: Vec<Diagnostic>,
 }
 
-impl Reader<'_> {
+impl SettingsReader<'_> {
     /// The node at a path, or the last one on the way.
     fn node(&self, path: &[&str]) -> Node {
         let session = &self.evaluator.session;

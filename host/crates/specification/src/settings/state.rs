@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use pravo_model::settings::{Bucket, KeySource, Location, StateSettings};
 
-use super::reader::{Reader, below, name};
+use super::reader::{SettingsReader, below, name};
 use crate::tree::{Data, Field, Tree};
 
-impl Reader<'_> {
+impl SettingsReader<'_> {
     pub(super) fn state(&mut self, path: &[&str], tree: &Tree) -> StateSettings {
         let mut state = StateSettings::default();
         let mut stores = Vec::new();

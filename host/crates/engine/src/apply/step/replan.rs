@@ -32,7 +32,7 @@ impl<'a> RunningStep<'a> {
         Ok(body)
     }
 
-    /// What was planned, where planning again could not tell anything else; with the complete body.
+    /// The original plan and the complete configuration, if the inputs are unchanged.
     fn reusable_plan(&self, prior: &Value, private: &[u8], ignore: &IgnoreChanges) -> Option<(ResourcePlan, Value)> {
         let target = &self.job.target;
         let planned_from = target.planned_from?;

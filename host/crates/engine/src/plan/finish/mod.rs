@@ -34,18 +34,25 @@ pub(super) fn finish(planner: Planner<'_>, invocations: Vec<PlannedInvocation>) 
         only_adopt(&mut draft.graph);
     }
     identities::check(&mut draft.graph, draft.prior.view, &mut draft.report)?;
+
+    // One node's action may change those of others.
     let held_back = propagate::hold_back_deletions(&mut draft.graph);
     draft.content.closes.retain(|(address, _)| !held_back.contains(address));
     let successors = propagate::successors(&draft.graph);
     propagate::make_way(&mut draft.graph, &successors);
     let mut destroyed_first = propagate::spread_create_before_destroy(&mut draft.graph);
+    destroyed_first.extend(successors.iter().map(|(old, _)| old.clone()));
+
     let actions = planned_actions(&mut draft, &dispatcher)?;
     actions.iter().filter(|action| action.deposed.is_some()).for_each(|action| dispatcher.need_ephemerals_of(&draft.graph, &action.target.instance));
     let stored = stored_edges(&draft.graph, &moves, &actions);
-
-    destroyed_first.extend(successors.iter().map(|(old, _)| old.clone()));
     let constraints = Constraints { invocations: &invocations, successors: &successors };
-    let mut content = Content {
+    let steps = order::steps(&ordered(&actions, &stored, &destroyed_first), constraints).map_err(Failure::of)?;
+
+    let (shown, invoked): (Vec<_>, Vec<_>) = invocations.into_iter().map(|invocation| (invocation.shown, invocation.target)).unzip();
+    let document = PlanDocument { invocations: shown, ..document::document(&mut draft, &dispatcher.pool, options, &actions)? };
+    add_writes(&mut draft, &stored)?;
+    let content = Content {
         destroy: options.destroy,
         partial: options.is_limited() && options.import.is_none(),
         adopts_only: options.import.is_some(),
@@ -53,16 +60,13 @@ pub(super) fn finish(planner: Planner<'_>, invocations: Vec<PlannedInvocation>) 
         key: crate::fingerprint::plan_key(&key),
         moves: sorted_moves(&draft, &moves),
         instances: dispatcher.instances.changed(&dispatcher.pool),
-        steps: order::steps(&ordered(&actions, &stored, &destroyed_first), constraints).map_err(Failure::of)?,
+        basis: basis(&mut draft, &moves, &actions)?,
+        targets: actions.into_iter().map(|action| action.target).chain(invoked).map(Arc::new).collect(),
+        steps,
         calls: answers.functions.digests(),
         ephemerals: dispatcher.ephemerals.addresses.iter().cloned().collect(),
-        ..std::mem::take(&mut draft.content)
+        ..draft.content
     };
-    let (shown, invoked): (Vec<_>, Vec<_>) = invocations.into_iter().map(|invocation| (invocation.shown, invocation.target)).unzip();
-    let document = PlanDocument { invocations: shown, ..document::document(&mut draft, &dispatcher.pool, options, &actions)? };
-    add_writes(&mut draft, &mut content, &stored)?;
-    content.basis = basis(&mut draft, &moves, &actions)?;
-    content.targets = actions.into_iter().map(|action| action.target).chain(invoked).map(Arc::new).collect();
     Ok(Plan { document, blocked: draft.report.blocked, content, ..Plan::default() })
 }
 
@@ -84,7 +88,8 @@ fn stored_edges(graph: &Graph, moves: &Moves, actions: &[PlannedAction]) -> Hash
 
 /// Adds what is written before the first step. A record with an action gets its resolved edges, so that the order outlives a
 /// failed apply that has already forgotten the data sources.
-fn add_writes(draft: &mut Draft<'_>, content: &mut Content, stored: &HashMap<NodeId, Dependencies>) -> Result<(), Failure> {
+fn add_writes(draft: &mut Draft<'_>, stored: &HashMap<NodeId, Dependencies>) -> Result<(), Failure> {
+    let content = &mut draft.content;
     for (id, node) in draft.graph.iter() {
         let is_current = node.walked && !node.has_action();
         let updated = |head: &Head| match is_current {

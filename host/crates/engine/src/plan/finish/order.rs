@@ -3,7 +3,7 @@
 //! Kept true here: what is made waits for what it depends on; what is deleted waits for the delete or update of everything with a
 //! stored edge to it; a replacement is two steps with an edge of their own. The order is checked to be free of cycles.
 //!
-//! Where many wait for the same many, a step without a task stands between them, for each junction and each direction.
+//! Each junction gets a barrier step in each direction, so N steps that wait for the same M need N + M edges.
 
 mod sort;
 
