@@ -9,9 +9,15 @@ use super::registry::Registry;
 use crate::evaluator::Evaluator;
 use crate::nodes::{self, HostKind};
 
-/// The node at a path, or else the last node on it with the segment that it lacks.
-pub(super) fn find<'p>(evaluator: &Evaluator, path: &'p [Segment]) -> Result<Node, (Node, &'p Segment)> {
-    path.iter().try_fold(evaluator.session.root(), |node, segment| evaluator.child(node, segment).ok_or((node, segment)))
+/// Follows a path as far as it has nodes; returns the last of them and the rest of the path.
+pub(super) fn find<'p>(evaluator: &Evaluator, mut path: &'p [Segment]) -> (Node, &'p [Segment]) {
+    let mut node = evaluator.session.root();
+    while let [segment, rest @ ..] = path
+        && let Some(child) = evaluator.child(node, segment)
+    {
+        (node, path) = (child, rest);
+    }
+    (node, path)
 }
 
 /// The position of a path into a hosted struct, or of its longest prefix that exists.
@@ -39,7 +45,7 @@ pub(super) fn written_path(evaluator: &Evaluator, path: &Address) -> Option<Addr
 
 /// The targets of an alias, or of a struct or list of nothing but aliases.
 pub(super) fn originals(evaluator: &Evaluator, registry: &Registry, alias: &Address) -> Vec<Address> {
-    let Ok(node) = find(evaluator, &alias.segments()) else { return Vec::new() };
+    let (node, []) = find(evaluator, &alias.segments()) else { return Vec::new() };
     if let Some(original) = registry.follow_aliases(&evaluator.session, node).filter(|original| *original != node) {
         return evaluator.address(original).into_iter().collect();
     }

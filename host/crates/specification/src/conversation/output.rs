@@ -4,7 +4,7 @@ use pravo_cue::session::{Session, Shape, Want};
 use pravo_cue::{Node, Set, Value as CueValue};
 use pravo_diag::Diagnostic;
 use pravo_model::specification::{Kind, Output};
-use pravo_model::{Address, Path, Segment};
+use pravo_model::{Address, Path, PathStep, Segment, Value};
 
 use super::lookup;
 use super::scan::Scan;
@@ -29,7 +29,7 @@ impl Outputs {
 
     /// Raises the questions that the outputs need. Called in every turn, since an answer may add fields.
     pub(super) fn request(&mut self, evaluator: &mut Evaluator) {
-        let start = |path: &Vec<Segment>| expression(&mut evaluator.session, path).or_else(|| lookup::find(evaluator, path).ok());
+        let start = |path: &Vec<Segment>| expression(&mut evaluator.session, path).or_else(|| Some(find(evaluator, path).ok()?.0));
         let mut stack: Vec<Node> = self.paths.iter().rev().filter_map(start).collect();
         while let Some(node) = stack.pop() {
             let session = &mut evaluator.session;
@@ -53,10 +53,50 @@ impl Outputs {
 
 pub(super) fn read(evaluator: &mut Evaluator, path: Option<&str>) -> Result<Output, Vec<Diagnostic>> {
     let (segments, path) = (segments(path)?, path.unwrap_or_default());
-    let (node, name) = match expression(&mut evaluator.session, &segments) {
-        Some(node) => (node, "expression"),
-        None => (lookup::find(evaluator, &segments).map_err(|(parent, missing)| vec![no_such_field(evaluator, path, parent, missing)])?, path),
+    if let Some(node) = expression(&mut evaluator.session, &segments) {
+        return read_node(evaluator, node, "expression");
+    }
+    let missing = |help: String| vec![Diagnostic::error("specification.output", format!("there is no field {path}")).with_help(help)];
+    let (node, rest) = find(evaluator, &segments).map_err(|(parent, segment)| {
+        let fields: Vec<(String, Node)> = evaluator.fields(parent).collect();
+        missing(nearest(segment, fields.iter().map(|(name, _)| name.as_str())))
+    })?;
+    rest.iter().try_fold(read_node(evaluator, node, path)?, select).map_err(missing)
+}
+
+/// The node that a path is read from, and the rest of the path: the parts of a computed attribute exist only in its answer.
+fn find<'p>(evaluator: &Evaluator, path: &'p [Segment]) -> Result<(Node, &'p [Segment]), (Node, &'p Segment)> {
+    let (session, (node, rest)) = (&evaluator.session, lookup::find(evaluator, path));
+    let is_attribute = nodes::ancestors(session, node).skip(1).any(|ancestor| HostKind::of(session, ancestor).is_some());
+    match rest {
+        [missing, ..] if !is_attribute => Err((node, missing)),
+        _ => Ok((node, rest)),
+    }
+}
+
+/// One member of an output, with its marks. The error is a suggestion, unless the names are secret.
+fn select(Output { value, sensitive }: Output, segment: &Segment) -> Result<Output, String> {
+    let step = match segment {
+        Segment::Field(name) => PathStep::Attribute(name.into()),
+        Segment::Index(index) => PathStep::Index(*index),
+        Segment::Hidden(..) => return Err(String::new()),
     };
+    let member = match (&value, &step) {
+        (Value::Unknown, _) => Some(&value),
+        (Value::Map(entries), PathStep::Attribute(name)) => entries.get(name),
+        (Value::List(elements), PathStep::Index(index)) => elements.get(*index as usize),
+        _ => None,
+    };
+    let visible = value.as_map().filter(|_| !sensitive.contains(&Path::root())).into_iter().flatten();
+    let member = member.ok_or_else(|| nearest(segment, visible.map(|(name, _)| name.as_str())))?;
+    let marks = sensitive.iter().filter_map(|mark| match mark.steps() {
+        [] => Some(Path::root()),
+        [first, rest @ ..] => (*first == step).then(|| Path(rest.to_vec())),
+    });
+    Ok(Output { value: member.clone(), sensitive: marks.collect() })
+}
+
+fn read_node(evaluator: &Evaluator, node: Node, name: &str) -> Result<Output, Vec<Diagnostic>> {
     let is_incomplete = |field: &Tree| matches!(field.data, Data::Invalid(Defect::Incomplete(_) | Defect::Missing));
     let tree = export(evaluator, node, is_incomplete);
     let mut scan = Scan::of(&evaluator.session, &tree);
@@ -129,9 +169,6 @@ fn decimal_places(session: &Session, node: Node) -> Option<u16> {
     u16::try_from(number.to_decimal()?.fractional_digit_count()).ok().filter(|places| *places > 0)
 }
 
-fn no_such_field(evaluator: &Evaluator, path: &str, parent: Node, missing: &Segment) -> Diagnostic {
-    let error = Diagnostic::error("specification.output", format!("there is no field {path}"));
-    let Segment::Field(name) = missing else { return error };
-    let fields: Vec<(String, Node)> = evaluator.fields(parent).collect();
-    error.with_help(suggestion(name, fields.iter().map(|(name, _)| name.as_str())))
+fn nearest<'a>(missing: &Segment, fields: impl Iterator<Item = &'a str>) -> String {
+    if let Segment::Field(name) = missing { suggestion(name, fields) } else { String::new() }
 }

@@ -176,3 +176,17 @@ fn bytes_are_base64_in_an_attribute_of_any_type() {
     assert_eq!(*told.body("s").config.attribute("any"), Value::object([("data", Value::List(vec!["aGk=".into()]))]));
     check_refused("s: $cloud.#Resource.cloud_server & {name: 'hi'}", &no_answer, &["conflicting values 'hi' and string"]);
 }
+
+#[test]
+fn an_output_may_be_part_of_a_computed_attribute() {
+    let text = "image: $cloud.#Data.cloud_image & {name: \"i\"}\nalias: image";
+    for sensitive in [false, true] {
+        let versions = |_: &str| Answer::Known { value: Value::List(vec!["1".into(), "2".into()]), sensitive, ephemeral: false };
+        let expected = Output { value: "2".into(), sensitive: sensitive.then(pravo_model::Path::root).into_iter().collect() };
+        for path in ["image.versions[1]", "alias.versions[1]"] {
+            assert_eq!(output(text, Some(path), &versions), Ok(expected.clone()), "{path}");
+        }
+        assert!(output(text, Some("image.versions[2]"), &versions).unwrap_err().contains("there is no field image.versions[2]"));
+    }
+    assert_eq!(output(text, Some("image.versions[0]"), &unknown).unwrap().value, Value::Unknown);
+}
