@@ -4,10 +4,12 @@
 
 pub mod builtin;
 pub mod data;
+mod decimal;
 pub mod encode;
 mod kinds;
 mod number;
 pub mod packages;
+mod time;
 mod value;
 
 pub use kinds::Kinds;

@@ -6,12 +6,11 @@
 use std::cmp::Ordering;
 use std::sync::Arc;
 
-use bigdecimal::{BigDecimal, RoundingMode};
+use bigdecimal::BigDecimal;
 use num_bigint::BigInt;
 use num_traits::{Signed, ToPrimitive, Zero};
 
-/// How many significant digits a decimal has.
-pub const PRECISION: u64 = 34;
+use crate::decimal::{add_decimals, compare_decimals, decimal_text, divide_decimals, multiply_decimals, round};
 
 /// How many bits an integer may have: some 300,000 digits.
 pub const INTEGER_BITS: u64 = 1 << 20;
@@ -32,20 +31,6 @@ pub enum Number {
     NaN,
     /// Infinity, negative if true; some functions give it.
     Infinity(bool),
-}
-
-/// Rounds to [`PRECISION`] digits.
-pub fn round(decimal: &BigDecimal) -> BigDecimal {
-    if decimal.digits() <= PRECISION {
-        return decimal.clone();
-    }
-    let rounded = decimal.with_precision_round(std::num::NonZeroU64::new(PRECISION).unwrap_or(std::num::NonZeroU64::MIN), RoundingMode::HalfUp);
-    if rounded.digits() <= PRECISION {
-        return rounded;
-    }
-    // Nines were rounded up to a one and a zero more.
-    let (digits, scale) = rounded.as_bigint_and_exponent();
-    BigDecimal::new(digits / 10, scale - 1)
 }
 
 impl From<i64> for Number {
@@ -238,110 +223,6 @@ impl Number {
     }
 }
 
-/// The exponent of the first digit: 1 for `12.3`.
-fn adjusted(decimal: &BigDecimal) -> i64 {
-    let (_, scale) = decimal.as_bigint_and_exponent();
-    i64::try_from(decimal.digits()).unwrap_or(i64::MAX).saturating_sub(1).saturating_sub(scale)
-}
-
-/// How many bits the whole part of a decimal has, about.
-pub fn integer_bits(decimal: &BigDecimal) -> u64 {
-    // A digit takes less than 3.33 bits.
-    u64::try_from(adjusted(decimal)).unwrap_or(0).saturating_add(1).saturating_mul(10) / 3
-}
-
-/// How many digits the whole part of a quotient has, about; negative for small ones.
-pub fn quotient_digits(a: &BigDecimal, b: &BigDecimal) -> i64 {
-    adjusted(a).saturating_sub(adjusted(b))
-}
-
-/// How large the whole part of a quotient is, at most ten times too much; the largest number where it does not fit.
-pub fn quotient_size(a: &BigDecimal, b: &BigDecimal) -> usize {
-    if a.is_zero() || b.is_zero() {
-        return 0;
-    }
-    let digits = quotient_digits(a, b).saturating_sub(1);
-    u32::try_from(digits.max(0)).ok().and_then(|digits| 10_usize.checked_pow(digits)).unwrap_or(usize::MAX)
-}
-
-/// Compares without writing out the zeros of numbers of far apart sizes.
-fn compare_decimals(a: &BigDecimal, b: &BigDecimal) -> Option<Ordering> {
-    let signs = |d: &BigDecimal| {
-        if d.is_zero() {
-            0
-        } else if d.is_negative() {
-            -1
-        } else {
-            1
-        }
-    };
-    let (sa, sb) = (signs(a), signs(b));
-    if sa != sb || sa == 0 {
-        return Some(sa.cmp(&sb));
-    }
-    let by_size = adjusted(a).cmp(&adjusted(b));
-    if by_size != Ordering::Equal {
-        return Some(if sa < 0 { by_size.reverse() } else { by_size });
-    }
-    Some(a.cmp(b))
-}
-
-/// Adds without writing out the zeros between numbers of far apart sizes.
-fn add_decimals(a: BigDecimal, b: BigDecimal) -> BigDecimal {
-    if a.is_zero() || b.is_zero() {
-        let (zero, other) = if a.is_zero() { (a, b) } else { (b, a) };
-        let scale = other.fractional_digit_count();
-        return other.with_scale(zero.fractional_digit_count().clamp(scale, scale.saturating_add_unsigned(PRECISION)));
-    }
-    if quotient_digits(&a, &b).abs() <= 200 {
-        return a + b;
-    }
-    if adjusted(&a) > adjusted(&b) { a } else { b }
-}
-
-/// Multiplies with all places behind the point, also by one: `1.0 * 1.50` is `1.500`.
-fn multiply_decimals(a: BigDecimal, b: BigDecimal) -> BigDecimal {
-    let ((a, places), (b, more)) = (a.into_bigint_and_exponent(), b.into_bigint_and_exponent());
-    BigDecimal::new(a * b, places + more)
-}
-
-fn divide_decimals(a: &BigDecimal, b: &BigDecimal) -> Option<BigDecimal> {
-    if a.is_zero() {
-        let scale = a.as_bigint_and_exponent().1.saturating_sub(b.as_bigint_and_exponent().1);
-        return Some(BigDecimal::new(BigInt::zero(), i64::from(scale > 0)));
-    }
-    let (ia, sa) = a.as_bigint_and_exponent();
-    let (ib, sb) = b.as_bigint_and_exponent();
-    let want = i64::try_from(PRECISION).ok()? + 2;
-    let digits = |d: &BigDecimal| i64::try_from(d.digits()).unwrap_or(0);
-    let shift = (want + digits(b) - digits(a)).max(0);
-    let scaled = ia * BigInt::from(10).pow(u32::try_from(shift).ok()?);
-    let quotient = &scaled / &ib;
-    let exact = (&quotient * &ib) == scaled;
-    let scale = sa.checked_sub(sb)?.checked_add(shift)?;
-    // A digit more keeps the rounding right where the division does not come out even.
-    let result = if exact {
-        BigDecimal::new(quotient, scale)
-    } else {
-        let sign = if (scaled.is_negative()) != (ib.is_negative()) { -1 } else { 1 };
-        BigDecimal::new(quotient * BigInt::from(10) + BigInt::from(sign), scale.checked_add(1)?)
-    };
-    Some(reduce(&round(&result)))
-}
-
-/// Takes trailing zeros away, but leaves one where the result is a whole number and there is room for a place behind the point: `6 / 2` is
-/// `3.0`, `3e8 / 8` is `3.750e+7`, `3e40 / 8` is `3.75e+39`.
-fn reduce(decimal: &BigDecimal) -> BigDecimal {
-    let (mut digits, mut scale) = decimal.as_bigint_and_exponent();
-    let ten = BigInt::from(10);
-    while !digits.is_zero() && (&digits % &ten).is_zero() {
-        digits /= &ten;
-        scale -= 1;
-    }
-    let has_room = adjusted(decimal).saturating_add(2) <= i64::try_from(PRECISION).unwrap_or(i64::MAX);
-    if scale <= 0 && has_room { BigDecimal::new(digits * ten, scale + 1) } else { BigDecimal::new(digits, scale) }
-}
-
 impl PartialEq for Number {
     fn eq(&self, other: &Self) -> bool {
         self.compare(other) == Some(Ordering::Equal)
@@ -380,33 +261,6 @@ impl std::fmt::Display for Number {
             Self::Infinity(negative) => f.write_str(if *negative { "-Infinity" } else { "Infinity" }),
         }
     }
-}
-
-/// A decimal as CUE prints it: `3.0`, `0.001`, `1e-7`, `1.5e+400`.
-fn decimal_text(decimal: &BigDecimal) -> String {
-    let (digits, scale) = decimal.as_bigint_and_exponent();
-    let negative = digits.is_negative();
-    let text = digits.abs().to_string();
-    let exponent = -scale;
-    let first = exponent + text.len() as i64 - 1;
-    let body = if exponent <= 0 && first >= -6 {
-        if exponent == 0 {
-            format!("{text}.0")
-        } else {
-            let point = text.len() as i64 + exponent;
-            if point > 0 {
-                let (whole, part) = text.split_at(point as usize);
-                format!("{whole}.{part}")
-            } else {
-                format!("0.{}{text}", "0".repeat(point.unsigned_abs() as usize))
-            }
-        }
-    } else {
-        let (whole, part) = text.split_at(1);
-        let point = if part.is_empty() { String::new() } else { format!(".{part}") };
-        format!("{whole}{point}e{}{}", if first < 0 { '-' } else { '+' }, first.abs())
-    };
-    if negative { format!("-{body}") } else { body }
 }
 
 /// Quotient and remainder of integers.

@@ -29,11 +29,11 @@ pub trait Host {
     fn null_by_default(&mut self) -> Value;
     /// Whether x comes before y by a comparator `{T: _, x: T, y: T, less: bool}`.
     fn less(&mut self, comparator: Node, x: &Value, y: &Value) -> Result<bool, Failure>;
-    /// The evaluation itself, for functions that read how a constraint was written, and not only what it comes to.
+    /// The session, for functions that inspect how a constraint was written.
     fn session(&mut self) -> Option<&mut Session>;
     /// The bytes that values of this call may still take.
     fn budget(&self) -> usize;
-    /// Counts work that grows faster than the arguments, as if so many bytes were gone through; fails where it is too much.
+    /// Charges superlinear work, as the equivalent of scanning so many bytes. Fails at the limit.
     fn work(&mut self, bytes: usize) -> Result<(), Failure>;
 }
 

@@ -1,6 +1,6 @@
 //! Texts and labels by number.
 //!
-//! Kept true here: equal texts have equal numbers, so that names are compared as integers. Labels of hidden fields
+//! Equal texts have equal numbers, so that names are compared as integers. Labels of hidden fields
 //! carry the import path of their package.
 
 use std::sync::Arc;

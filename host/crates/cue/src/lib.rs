@@ -84,19 +84,31 @@
 //! assert!(shown.contains("wrong.cue:2:7"), "{shown}");
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
+
+// The modules are layers; each uses only those before it, which tests/layers.rs checks:
+// program, graph, limits, order, hosting, schedule, rules, report, eval, inspect, session, packages, compile, export.
 pub mod builtin;
+mod compile;
+mod eval;
 pub mod export;
+mod graph;
+mod hosting;
+mod inspect;
 mod intern;
+mod limits;
 mod map;
+mod order;
 pub mod packages;
 pub mod program;
+mod report;
+mod rules;
+mod schedule;
 pub mod session;
+mod suggest;
 
+pub use ::pravo_cue_syntax as syntax;
+pub use pravo_cue_library::{IntegerDivision, Kinds, Node, Number, Value, data};
+
+pub use graph::{QuestionId, QuestionId as Ask};
 pub use intern::{Label, LabelKind, Text, is_identifier};
 pub use map::{Map, Set};
-pub use pravo_cue_library::{IntegerDivision, Kinds, Node, Number, Value, data};
-pub use pravo_cue_syntax as syntax;
-
-/// A question of a session.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub struct Ask(pub u32);

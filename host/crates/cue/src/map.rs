@@ -1,6 +1,6 @@
 //! Hash tables for small keys: numbers of nodes, expressions and texts.
 //!
-//! Kept true here: the hash is quick and seeded at random, so that nobody can choose keys that collide. No output may
+//! The hash is quick and seeded at random, so that nobody can choose keys that collide. No output may
 //! depend on the order in which a table is read.
 
 /// A table.

@@ -10,7 +10,7 @@ use crate::Value;
 pub(super) fn decode(text: &str) -> Result<Value, DecodeError> {
     // A carriage return at the very end is dropped like one before a line break.
     let text = text.strip_suffix('\r').unwrap_or(text).replace("\r\n", "\n");
-    let mut reader = Reader { text: &text, at: 0 };
+    let mut reader = CsvReader { text: &text, at: 0 };
     let mut rows = Vec::new();
     let mut width = None;
     while reader.at < text.len() {
@@ -27,12 +27,12 @@ pub(super) fn decode(text: &str) -> Result<Value, DecodeError> {
     Ok(Value::List(rows))
 }
 
-struct Reader<'t> {
+struct CsvReader<'t> {
     text: &'t str,
     at: usize,
 }
 
-impl<'t> Reader<'t> {
+impl<'t> CsvReader<'t> {
     fn rest(&self) -> &'t str {
         self.text.get(self.at..).unwrap_or("")
     }

@@ -11,7 +11,7 @@ use pravo_cue_syntax::literal;
 
 /// The one value of a text.
 pub(super) fn decode(text: &str) -> Result<Value, DecodeError> {
-    let mut reader = Reader { text, at: 0 };
+    let mut reader = JsonReader { text, at: 0 };
     let value = reader.value(0)?;
     reader.blanks();
     if reader.at < text.len() { Err(reader.error("something follows the JSON value")) } else { Ok(value) }
@@ -25,7 +25,7 @@ pub(crate) fn check(text: &str) -> Result<(), DecodeError> {
 
 /// The values of a text, with blanks between them.
 pub(super) fn stream(text: &str) -> Result<Vec<Value>, DecodeError> {
-    let mut reader = Reader { text, at: 0 };
+    let mut reader = JsonReader { text, at: 0 };
     let mut values = Vec::new();
     loop {
         reader.blanks();
@@ -38,12 +38,12 @@ pub(super) fn stream(text: &str) -> Result<Vec<Value>, DecodeError> {
 
 const LONE_SURROGATE: &str = "the string has half of a surrogate pair, which is no character";
 
-struct Reader<'t> {
+struct JsonReader<'t> {
     text: &'t str,
     at: usize,
 }
 
-impl<'t> Reader<'t> {
+impl<'t> JsonReader<'t> {
     fn error(&self, message: impl Into<String>) -> DecodeError {
         DecodeError::at(message, self.text, self.at)
     }

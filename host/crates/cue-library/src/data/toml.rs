@@ -5,14 +5,14 @@
 
 use std::ops::Range;
 
+use pravo_cue_syntax::literal;
 use toml::Spanned;
 use toml::de::{DeFloat, DeInteger, DeTable, DeValue};
 
 use super::DecodeError;
-use super::located::{EntryLocation, Locations};
-use crate::packages::is_time;
+use super::locations::{EntryLocation, Locations};
+use crate::time::parse::is_time;
 use crate::{Number, Value};
-use pravo_cue_syntax::literal;
 
 /// The table of a text. The parser bounds how deep it is.
 pub(super) fn decode(text: &str) -> Result<(Value, Locations), DecodeError> {
@@ -20,29 +20,29 @@ pub(super) fn decode(text: &str) -> Result<(Value, Locations), DecodeError> {
         let start = error.span().map_or(0, |span| span.start);
         DecodeError::at(error.message().trim_end(), text, start)
     })?;
-    let places = Locations { at: table.span(), parts: members(table.get_ref()) };
-    Ok((Reader { text }.table(table.get_ref())?, places))
+    let locations = Locations { at: table.span(), parts: members(table.get_ref()) };
+    Ok((TomlReader { text }.table(table.get_ref())?, locations))
 }
 
 /// Where the fields of a table stand.
 fn members(table: &DeTable<'_>) -> Vec<EntryLocation> {
-    table.iter().map(|(name, value)| EntryLocation { label: name.span(), places: places(value) }).collect()
+    table.iter().map(|(name, value)| EntryLocation { label: name.span(), locations: locations(value) }).collect()
 }
 
-fn places(value: &Spanned<DeValue<'_>>) -> Locations {
+fn locations(value: &Spanned<DeValue<'_>>) -> Locations {
     let parts = match value.get_ref() {
-        DeValue::Array(elements) => elements.iter().map(|element| EntryLocation { label: 0..0, places: places(element) }).collect(),
+        DeValue::Array(elements) => elements.iter().map(|element| EntryLocation { label: 0..0, locations: locations(element) }).collect(),
         DeValue::Table(table) => members(table),
         _ => Vec::new(),
     };
     Locations { at: value.span(), parts }
 }
 
-struct Reader<'t> {
+struct TomlReader<'t> {
     text: &'t str,
 }
 
-impl Reader<'_> {
+impl TomlReader<'_> {
     fn error(&self, message: impl Into<String>, span: &Range<usize>) -> DecodeError {
         DecodeError::at(message, self.text, span.start)
     }

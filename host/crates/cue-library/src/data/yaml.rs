@@ -9,12 +9,14 @@ use std::sync::Arc;
 
 use saphyr_parser::{Event, Marker, Parser, ScalarStyle, ScanError, Span};
 
-use super::located::EntryLocation;
-use super::{DecodeError, Fields, Locations, MAXIMUM_DEPTH, scalar};
+use super::decoder::Fields;
+use super::locations::{EntryLocation, Locations};
+use super::{DecodeError, MAXIMUM_DEPTH, scalar};
 use crate::Value;
 
 /// How many nodes aliases may make: a short text could otherwise stand for a tree that fills the memory.
 const MAXIMUM_ALIAS_NODES: usize = 50_000;
+
 /// How many nodes anchors may name, counted once for each anchor around them, for each is kept.
 const MAXIMUM_ANCHOR_NODES: usize = 2_000_000;
 
@@ -30,15 +32,15 @@ pub(super) fn decode(text: &str) -> Result<Vec<(Value, Locations)>, DecodeError>
         let (event, span) = event.map_err(|error: ScanError| error_at(error.info(), error.marker()))?;
         builder.event(event, span)?;
     }
-    let characters = Characters::of(text);
-    for (_, places) in &mut builder.documents {
-        characters.place(places);
+    let characters = Offsets::of(text);
+    for (_, locations) in &mut builder.documents {
+        characters.place(locations);
     }
     Ok(builder.documents)
 }
 
 /// Where characters are in a text: the parser counts them, places are in bytes.
-struct Characters<'t> {
+struct Offsets<'t> {
     text: &'t str,
     /// The byte of every character whose number is a multiple of [`STEP`]; empty where each has one byte.
     bytes: Vec<usize>,
@@ -46,7 +48,7 @@ struct Characters<'t> {
 
 const STEP: usize = 256;
 
-impl<'t> Characters<'t> {
+impl<'t> Offsets<'t> {
     fn of(text: &'t str) -> Self {
         let bytes = if text.is_ascii() { Vec::new() } else { text.char_indices().step_by(STEP).map(|(at, _)| at).collect() };
         Self { text, bytes }
@@ -61,11 +63,11 @@ impl<'t> Characters<'t> {
         rest.char_indices().nth(character % STEP).map_or(self.text.len(), |(at, _)| start + at)
     }
 
-    fn place(&self, places: &mut Locations) {
-        places.at = self.byte(places.at.start)..self.byte(places.at.end);
-        for part in &mut places.parts {
+    fn place(&self, locations: &mut Locations) {
+        locations.at = self.byte(locations.at.start)..self.byte(locations.at.end);
+        for part in &mut locations.parts {
             part.label = self.byte(part.label.start)..self.byte(part.label.end);
-            self.place(&mut part.places);
+            self.place(&mut part.locations);
         }
     }
 }
@@ -76,10 +78,10 @@ fn error_at(message: impl Into<String>, marker: &Marker) -> DecodeError {
 
 /// A node that is complete.
 #[derive(Clone)]
-struct Built {
+struct Complete {
     value: Value,
     /// Where it stands, counted in characters.
-    places: Locations,
+    locations: Locations,
     /// The name that it gives a field; `None` if it cannot be one.
     label: Option<Arc<str>>,
     /// Whether it is the key `<<`.
@@ -89,7 +91,7 @@ struct Built {
 }
 
 /// A node that is not complete.
-struct Frame {
+struct Collection {
     anchor: usize,
     nodes: usize,
     start: usize,
@@ -111,8 +113,8 @@ enum Key {
 #[derive(Default)]
 struct Builder {
     documents: Vec<(Value, Locations)>,
-    stack: Vec<Frame>,
-    anchors: HashMap<usize, Built>,
+    stack: Vec<Collection>,
+    anchors: HashMap<usize, Complete>,
     /// How many characters a text has whose last line has content, but no end.
     open_end: Option<usize>,
     alias_nodes: usize,
@@ -133,8 +135,8 @@ impl Builder {
                     Content::List(elements) => Value::List(elements),
                     Content::Map { fields, .. } => Value::Struct(fields),
                 };
-                let places = Locations { at: frame.start..span.end.index(), parts: frame.parts };
-                self.complete(frame.anchor, Built { value, places, label: None, merge: false, nodes: frame.nodes + 1 }, &at)
+                let locations = Locations { at: frame.start..span.end.index(), parts: frame.parts };
+                self.complete(frame.anchor, Complete { value, locations, label: None, merge: false, nodes: frame.nodes + 1 }, &at)
             }
             Event::Scalar(text, style, anchor, tag) => {
                 let tag = tag.map(|tag| format!("{}{}", tag.handle, tag.suffix));
@@ -145,8 +147,8 @@ impl Builder {
                     None if self.names_field() => Value::Null,
                     None => return Err(error_at(format!("{text} is a float for YAML, but an integer for CUE"), &at)),
                 };
-                let places = Locations { at: at.index()..span.end.index(), parts: Vec::new() };
-                let built = Built { value, places, label: scalar.label, merge: scalar.merge, nodes: 1 };
+                let locations = Locations { at: at.index()..span.end.index(), parts: Vec::new() };
+                let built = Complete { value, locations, label: scalar.label, merge: scalar.merge, nodes: 1 };
                 self.complete(anchor, built, &at)
             }
             Event::Alias(anchor) => {
@@ -167,7 +169,7 @@ impl Builder {
 
     /// Whether the next node is the name of a field.
     fn names_field(&self) -> bool {
-        matches!(self.stack.last(), Some(Frame { content: Content::Map { key: None, .. }, .. }))
+        matches!(self.stack.last(), Some(Collection { content: Content::Map { key: None, .. }, .. }))
     }
 
     /// Whether a block ends with the text, in a line that has no end: then its last line has none either.
@@ -182,12 +184,12 @@ impl Builder {
         if self.stack.len() >= MAXIMUM_DEPTH {
             return Err(error_at(format!("lists and maps are nested deeper than {MAXIMUM_DEPTH} levels"), at));
         }
-        self.stack.push(Frame { anchor, nodes: 0, start: at.index(), parts: Vec::new(), content });
+        self.stack.push(Collection { anchor, nodes: 0, start: at.index(), parts: Vec::new(), content });
         Ok(())
     }
 
     /// Gives a node to what it is part of.
-    fn complete(&mut self, anchor: usize, built: Built, at: &Marker) -> Result<(), DecodeError> {
+    fn complete(&mut self, anchor: usize, built: Complete, at: &Marker) -> Result<(), DecodeError> {
         if anchor != 0 {
             self.anchor_nodes = self.anchor_nodes.saturating_add(built.nodes);
             if self.anchor_nodes > MAXIMUM_ANCHOR_NODES {
@@ -196,7 +198,7 @@ impl Builder {
             self.anchors.insert(anchor, built.clone());
         }
         let Some(frame) = self.stack.last_mut() else {
-            self.documents.push((built.value, built.places));
+            self.documents.push((built.value, built.locations));
             return Ok(());
         };
         frame.nodes += built.nodes;
@@ -204,16 +206,16 @@ impl Builder {
         match &mut frame.content {
             Content::List(elements) => {
                 elements.push(built.value);
-                parts.push(EntryLocation { label: 0..0, places: built.places });
+                parts.push(EntryLocation { label: 0..0, locations: built.locations });
             }
             Content::Map { fields, key, merged } => match key.take() {
-                None if built.merge => *key = Some((Key::Merge, built.places.at)),
+                None if built.merge => *key = Some((Key::Merge, built.locations.at)),
                 None => {
                     let label = built.label.ok_or_else(|| error_at("this cannot be the name of a field", at))?;
-                    *key = Some((Key::Label(label), built.places.at));
+                    *key = Some((Key::Label(label), built.locations.at));
                 }
                 Some((Key::Label(label), place)) => {
-                    let part = EntryLocation { label: place, places: built.places };
+                    let part = EntryLocation { label: place, locations: built.locations };
                     match merged {
                         Some(merged) => replace((fields, parts), merged, (label, built.value), part),
                         None => {
@@ -225,7 +227,7 @@ impl Builder {
                 Some((Key::Merge, _)) => {
                     let index = || fields.iter().enumerate().rev().map(|(at, (name, _))| (Arc::clone(name), at)).collect();
                     let merged = merged.get_or_insert_with(index);
-                    merge((fields, parts), merged, built.value, built.places).map_err(|message| error_at(message, at))?;
+                    merge((fields, parts), merged, built.value, built.locations).map_err(|message| error_at(message, at))?;
                 }
             },
         }
@@ -253,16 +255,16 @@ fn replace((fields, parts): Members<'_>, index: &mut HashMap<Arc<str>, usize>, (
 }
 
 /// What `<<` does. Of a list of maps, earlier ones win.
-fn merge((fields, parts): Members<'_>, index: &mut HashMap<Arc<str>, usize>, value: Value, places: Locations) -> Result<(), &'static str> {
+fn merge((fields, parts): Members<'_>, index: &mut HashMap<Arc<str>, usize>, value: Value, locations: Locations) -> Result<(), &'static str> {
     match value {
         Value::Struct(others) => {
-            for (other, part) in others.into_iter().zip(places.parts) {
+            for (other, part) in others.into_iter().zip(locations.parts) {
                 replace((&mut *fields, &mut *parts), index, other, part);
             }
         }
         Value::List(elements) => {
-            for (element, part) in elements.into_iter().zip(places.parts).rev() {
-                merge((&mut *fields, &mut *parts), index, element, part.places)?;
+            for (element, part) in elements.into_iter().zip(locations.parts).rev() {
+                merge((&mut *fields, &mut *parts), index, element, part.locations)?;
             }
         }
         _ => return Err("<< needs a map or a list of maps"),

@@ -216,7 +216,7 @@ fn is_title(text: &str) -> bool {
 fn is_time(text: &str) -> bool {
     let layouts = ["2006-1-2T15:4:5.999999999Z07:00", "2006-1-2t15:4:5.999999999Z07:00", "2006-1-2 15:4:5.999999999", "2006-1-2"];
     let year = text.bytes().take_while(u8::is_ascii_digit).count();
-    year == 4 && layouts.iter().any(|layout| crate::packages::is_time(layout, text))
+    year == 4 && layouts.iter().any(|layout| crate::time::parse::is_time(layout, text))
 }
 
 /// What may be a time, or a number of base 60 or 16, for some reader: digits and signs around one that times have.

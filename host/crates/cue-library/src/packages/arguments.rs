@@ -177,7 +177,7 @@ pub(super) fn from_float(value: f64) -> Result {
 
 /// A decimal, which is an integer where it has no fraction digits.
 pub(super) fn from_decimal(value: BigDecimal) -> Result {
-    let value = crate::number::round(&value);
+    let value = crate::decimal::round(&value);
     // Digits behind the point that are all zero do not make it another number here. Larger exponents stay decimals, for
     // their digits would not fit into memory.
     Ok(Value::Number(if value.fractional_digit_count().unsigned_abs() < MAXIMUM_EXPONENT && value.is_integer() {

@@ -172,14 +172,14 @@ fn range(a: &[Value], host: &mut dyn Host) -> Result {
         let sign = if upwards { "positive" } else { "negative" };
         return Err(Failure::eval(format!("end must be {word} than start when step is {sign}")));
     }
-    let count = crate::number::quotient_size(&(&end - &start), &step);
+    let count = crate::decimal::quotient_size(&(&end - &start), &step);
     args::check_size(host, count.saturating_mul(size_of::<Value>()))?;
     let mut out = Vec::new();
     let mut at = start;
     while if upwards { at < end } else { at > end } {
         out.push(args::from_decimal(at.clone())?);
         args::check_size(host, out.len().saturating_mul(size_of::<Value>()))?;
-        let next = crate::number::round(&(&at + &step));
+        let next = crate::decimal::round(&(&at + &step));
         if next == at {
             return Err(Failure::eval("the step is too small for the start"));
         }

@@ -159,13 +159,13 @@ fn order(a: &[Value]) -> Result<i32> {
 /// The whole number that a rounding gives.
 fn whole(a: &[Value], mode: RoundingMode) -> Result {
     let value = args::decimal(a, 0)?;
-    args::check_bits(crate::number::integer_bits(&value))?;
+    args::check_bits(crate::decimal::integer_bits(&value))?;
     int(value.with_scale_round(0, mode).into_bigint_and_scale().0)
 }
 
 /// The result of a series, with all digits of a decimal even where they are zeros; a whole number is an integer.
 fn to_all_digits(value: &BigDecimal) -> Result {
-    from_decimal(crate::number::round(value).with_prec(crate::number::PRECISION))
+    from_decimal(crate::decimal::round(value).with_prec(crate::decimal::PRECISION))
 }
 
 /// How many digits the steps of a series keep: those of a number, and some that rounding takes.
@@ -228,7 +228,7 @@ fn logarithm(a: &[Value], base: Option<i64>) -> Result {
     match base {
         None => to_all_digits(&natural),
         // What a logarithm to base 2 comes to has no zeros at its end.
-        Some(2) => from_decimal(crate::number::round(&cut(natural / natural_logarithm(&BigDecimal::from(2))?)).normalized()),
+        Some(2) => from_decimal(crate::decimal::round(&cut(natural / natural_logarithm(&BigDecimal::from(2))?)).normalized()),
         Some(base) => to_all_digits(&cut(natural / natural_logarithm(&BigDecimal::from(base))?)),
     }
 }
@@ -246,7 +246,7 @@ fn multiple_of(a: &[Value], _: &mut dyn Host) -> Result {
     if y.is_zero() {
         return Err(Failure::eval("division by zero"));
     }
-    let distance = crate::number::quotient_digits(&x, &y).unsigned_abs();
+    let distance = crate::decimal::quotient_digits(&x, &y).unsigned_abs();
     args::check_bits(distance.saturating_mul(10) / 3)?;
     boolean((x % y).is_zero())
 }
@@ -273,11 +273,11 @@ fn power(x: &BigDecimal, y: &BigDecimal) -> Result {
     let mut rest = exponent.unsigned_abs();
     while rest > 0 {
         if rest & 1 == 1 {
-            result = crate::number::round(&(result * &base));
+            result = crate::decimal::round(&(result * &base));
         }
         rest >>= 1;
         if rest > 0 {
-            base = crate::number::round(&(&base * &base));
+            base = crate::decimal::round(&(&base * &base));
         }
     }
     if exponent < 0 {

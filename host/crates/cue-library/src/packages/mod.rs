@@ -30,11 +30,8 @@ mod yaml;
 
 use crate::Kinds;
 use crate::builtin::Package;
-use net::escape_query as net_escape_query;
 pub use regexp::{Pattern, WORST_COMPILATION, compile as regular_expression};
 pub use strings::MAXIMUM_REPEAT;
-pub(crate) use time::is_time;
-pub(crate) use toml::encode as encode_toml;
 
 /// Every package, sorted by path.
 pub static PACKAGES: &[&Package] = &[

@@ -131,12 +131,12 @@ pub fn compile(pattern: &str) -> Result<Pattern> {
 /// A repetition stands behind no other, as in `a*+`.
 struct Translation<'p> {
     pattern: &'p str,
-    characters: Characters<'p>,
+    characters: Chars<'p>,
     in_class: bool,
     out: String,
 }
 
-type Characters<'p> = std::iter::Peekable<std::str::Chars<'p>>;
+type Chars<'p> = std::iter::Peekable<std::str::Chars<'p>>;
 
 fn translate(pattern: &str) -> Result<String> {
     let out = String::with_capacity(pattern.len() + 8);
@@ -248,14 +248,14 @@ impl Translation<'_> {
 }
 
 /// A flag that a group sets, as in `(?x)`, and that RE2 does not have.
-fn unknown_flag(characters: &Characters<'_>) -> Option<char> {
+fn unknown_flag(characters: &Chars<'_>) -> Option<char> {
     let mut flags = characters.clone().skip_while(|c| *c == '?').take_while(|c| c.is_ascii_alphabetic() || *c == '-');
     let is_group = characters.clone().next() == Some('?');
     if is_group { flags.find(|flag| !"imsUP-".contains(*flag)) } else { None }
 }
 
 /// What stands between braces that repeat: `2`, `2,` or `2,3`.
-fn repetition(characters: &Characters<'_>) -> Option<String> {
+fn repetition(characters: &Chars<'_>) -> Option<String> {
     let counts: String = characters.clone().take_while(|c| c.is_ascii_digit() || *c == ',').collect();
     let is_closed = characters.clone().nth(counts.len()) == Some('}');
     let (least, most) = counts.split_once(',').unwrap_or((&counts, ""));
@@ -263,7 +263,7 @@ fn repetition(characters: &Characters<'_>) -> Option<String> {
 }
 
 /// A character by its number in up to three octal digits.
-fn octal(first: char, characters: &mut Characters<'_>, out: &mut String) {
+fn octal(first: char, characters: &mut Chars<'_>, out: &mut String) {
     let mut number = first.to_digit(8).unwrap_or(0);
     for _ in 0..2 {
         let Some(digit) = characters.next_if(|c| c.is_digit(8)) else { break };
@@ -272,7 +272,7 @@ fn octal(first: char, characters: &mut Characters<'_>, out: &mut String) {
     out.push_str(&format!("\\x{{{number:x}}}"));
 }
 
-fn quoted(characters: &mut Characters<'_>, out: &mut String) {
+fn quoted(characters: &mut Chars<'_>, out: &mut String) {
     let mut text = String::new();
     while let Some(c) = characters.next() {
         if c == '\\' && characters.peek() == Some(&'E') {

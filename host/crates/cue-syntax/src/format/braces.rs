@@ -1,9 +1,10 @@
 //! Structs, lists and comprehensions.
 
-use super::declarations::{clause_space, label_space};
+use super::declarations::clause_space;
 use super::expressions::is_top;
+use super::labels::label_space;
 use super::printer::White;
-use super::{Formatter, Last};
+use super::{Formatter, LastToken};
 use crate::ast::*;
 
 impl<'a> Formatter<'a> {
@@ -31,7 +32,7 @@ impl<'a> Formatter<'a> {
         let mut white = White::NO_BLANK;
         if self.printer.line != line {
             white |= White::NEWLINE;
-            if !matches!(self.printer.last, Last::Operator("}" | "]")) {
+            if !matches!(self.printer.last, LastToken::Operator("}" | "]")) {
                 white |= White::NO_OVERRIDE;
             }
         }

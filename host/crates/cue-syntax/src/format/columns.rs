@@ -76,7 +76,7 @@ impl Columns {
 
     fn flush(&mut self) {
         let lines = std::mem::take(&mut self.lines);
-        let mut writer = Writer { lines: &lines, widths: Vec::new(), out: &mut self.out };
+        let mut writer = ColumnWriter { lines: &lines, widths: Vec::new(), out: &mut self.out };
         writer.block(0, lines.len());
         self.lines.push(Vec::new());
     }
@@ -89,13 +89,13 @@ impl Columns {
     }
 }
 
-struct Writer<'a> {
+struct ColumnWriter<'a> {
     lines: &'a [Vec<Cell>],
     widths: Vec<usize>,
     out: &'a mut String,
 }
 
-impl Writer<'_> {
+impl ColumnWriter<'_> {
     /// Writes lines whose first columns are decided.
     fn block(&mut self, mut start: usize, end: usize) {
         let column = self.widths.len();

@@ -1,5 +1,6 @@
 //! Declarations.
 
+use super::labels::{label_identifier, label_space};
 use super::printer::White;
 use super::{Formatter, begins_line, declaration_comments};
 use crate::ast::*;
@@ -39,17 +40,6 @@ fn field_has_label_comments(field: &Field) -> bool {
         Label::Alias(node) => &node.comments,
     };
     !comments.is_empty()
-}
-
-fn label_identifier(label: &Label) -> Option<&Identifier> {
-    match label {
-        Label::Identifier(node) => Some(node),
-        Label::Alias(node) => match &node.label {
-            Label::Identifier(node) => Some(node),
-            _ => None,
-        },
-        _ => None,
-    }
 }
 
 fn is_definition(field: &Field) -> bool {
@@ -311,26 +301,6 @@ impl<'a> Formatter<'a> {
         }
     }
 
-    /// An alias behind a label: one part of the field.
-    fn postfix_alias(&mut self, alias: &'a PostfixAlias) {
-        self.enter_part();
-        self.operator("~");
-        self.white(White::NO_BLANK);
-        alias.open.into_iter().for_each(|place| self.printer.place(place));
-        self.operator("(");
-        self.white(White::NO_BLANK);
-        if let Some(label) = &alias.label {
-            self.identifier(label);
-            self.operator(",");
-            self.white(White::NO_BLANK);
-        }
-        self.identifier(&alias.field);
-        alias.close.into_iter().for_each(|place| self.printer.place(place));
-        self.operator(")");
-        self.leave();
-        self.white(White::NO_BLANK);
-    }
-
     /// `let name = value`
     pub(super) fn let_(&mut self, node: &'a Let) {
         self.printer.space(node.space);
@@ -347,125 +317,6 @@ impl<'a> Formatter<'a> {
         self.operator("=");
         self.white(White::BLANK);
         self.expression(value);
-    }
-
-    fn import(&mut self, node: &'a Import) {
-        self.printer.space(node.space);
-        self.word("import");
-        self.white(White::BLANK);
-        let plain = |spec: &ImportSpec| spec.comments.groups().iter().all(|group| group.position > 1);
-        match node.specs.as_slice() {
-            [] => {
-                node.open.into_iter().for_each(|place| self.printer.place(place));
-                self.operator("(");
-                node.close.into_iter().for_each(|place| self.printer.place(place));
-                self.operator(")");
-                self.white(White::NEWLINE);
-                return;
-            }
-            [spec] if plain(spec) && node.open.is_none() => self.import_specs(&node.specs),
-            _ => {
-                node.open.into_iter().for_each(|place| self.printer.place(place));
-                self.operator("(");
-                self.white(White::NEWLINE | White::INDENT);
-                self.import_specs(&node.specs);
-                self.white(White::UNINDENT | White::NEWLINE);
-                node.close.into_iter().for_each(|place| self.printer.place(place));
-                self.operator(")");
-                self.white(White::NEWLINE);
-            }
-        }
-        self.white(White::SECTION | White::NO_OVERRIDE);
-    }
-
-    fn import_specs(&mut self, specs: &'a [ImportSpec]) {
-        self.enter_part();
-        for (at, spec) in specs.iter().enumerate() {
-            if at > 0 {
-                self.white(White::DECLARATION_COMMA);
-            }
-            self.enter(&spec.comments);
-            match &spec.name {
-                Some(name) => {
-                    self.label_name(name);
-                    self.white(White::BLANK);
-                }
-                None => self.next_part(),
-            }
-            self.enter(&spec.path.comments);
-            self.printer.space(spec.path.space);
-            self.printer.literal(&spec.path);
-            self.leave();
-            self.white(White::NEWLINE);
-            self.leave();
-        }
-        self.leave();
-    }
-
-    /// A name in the place of a label.
-    pub(super) fn label_name(&mut self, name: &'a Identifier) {
-        self.enter(&name.comments);
-        self.printer.space(name.space);
-        self.word(&name.name);
-        self.leave();
-    }
-
-    pub(super) fn label(&mut self, label: &'a Label) {
-        match label {
-            Label::Identifier(node) => self.label_name(node),
-            Label::Literal(node) => {
-                self.enter(&node.comments);
-                self.printer.space(node.space);
-                let unusual = node.text.starts_with("\"\"\"") || node.text.starts_with('#');
-                let value = if unusual { crate::literal::plain_string(&node.text) } else { None };
-                match value {
-                    Some(value) => self.word(&crate::literal::Form::STRING.quote(&value)),
-                    None => self.word(&node.text),
-                }
-                self.leave();
-            }
-            Label::Interpolation(node) => {
-                self.enter_part();
-                self.enter(&node.comments);
-                self.interpolation(node, 1);
-                self.leave();
-                self.leave();
-            }
-            Label::Parenthesised(node) => {
-                self.enter_part();
-                self.enter(&node.comments);
-                self.parenthesised(node, 1);
-                self.leave();
-                self.leave();
-            }
-            Label::Pattern(node) => {
-                self.enter_part();
-                self.enter(&node.comments);
-                self.list(node);
-                self.leave();
-                self.leave();
-            }
-            Label::Alias(node) => {
-                self.enter(&node.comments);
-                self.label_name(&node.name);
-                self.printer.place(node.equals);
-                self.operator("=");
-                self.label(&node.label);
-                self.leave();
-            }
-        }
-    }
-}
-
-/// The white space in front of a label.
-pub(super) fn label_space(label: &Label) -> Space {
-    match label {
-        Label::Identifier(node) => node.space,
-        Label::Literal(node) => node.space,
-        Label::Interpolation(node) => node.pieces.first().map_or(Space::Unset, |piece| piece.space),
-        Label::Parenthesised(node) => node.open.space,
-        Label::Pattern(node) => node.open.space,
-        Label::Alias(node) => node.name.space,
     }
 }
 

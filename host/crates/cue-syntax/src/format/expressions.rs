@@ -4,117 +4,11 @@
 //! blanks; deeper inside, all of them do. Looser operators always have blanks.
 
 use super::Formatter;
-use super::declarations::{clause_space, label_space};
+use super::declarations::clause_space;
+use super::labels::label_space;
+use super::operators::{HIGHEST, OperatorMix, UNARY, binary_text, precedence, unary_text};
 use super::printer::White;
 use crate::ast::*;
-
-/// The precedence of operators in front of an operand.
-const UNARY: u8 = 8;
-/// The precedence of selectors, calls and indices.
-const HIGHEST: u8 = 9;
-
-pub(super) fn precedence(operator: BinaryOperator) -> u8 {
-    use BinaryOperator as B;
-    match operator {
-        B::Disjunction => 1,
-        B::Unification => 2,
-        B::Or => 3,
-        B::And => 4,
-        B::Equal | B::NotEqual | B::Less | B::LessOrEqual | B::Greater | B::GreaterOrEqual | B::Match | B::NotMatch => 5,
-        B::Add | B::Subtract => 6,
-        B::Multiply | B::Divide => 7,
-    }
-}
-
-/// How an operator between two operands is written.
-pub fn binary_text(operator: BinaryOperator) -> &'static str {
-    use BinaryOperator as B;
-    match operator {
-        B::Disjunction => "|",
-        B::Unification => "&",
-        B::Or => "||",
-        B::And => "&&",
-        B::Equal => "==",
-        B::NotEqual => "!=",
-        B::Less => "<",
-        B::LessOrEqual => "<=",
-        B::Greater => ">",
-        B::GreaterOrEqual => ">=",
-        B::Match => "=~",
-        B::NotMatch => "!~",
-        B::Add => "+",
-        B::Subtract => "-",
-        B::Multiply => "*",
-        B::Divide => "/",
-    }
-}
-
-/// How an operator in front of an operand is written.
-pub fn unary_text(operator: UnaryOperator) -> &'static str {
-    use UnaryOperator as U;
-    match operator {
-        U::Plus => "+",
-        U::Minus => "-",
-        U::Not => "!",
-        U::Default => "*",
-        U::Less => "<",
-        U::LessOrEqual => "<=",
-        U::Greater => ">",
-        U::GreaterOrEqual => ">=",
-        U::NotEqual => "!=",
-        U::Equal => "==",
-        U::Match => "=~",
-        U::NotMatch => "!~",
-    }
-}
-
-/// Which operators an expression has outside of parentheses, and how loose a clash of signs makes it.
-#[derive(Default)]
-struct Mix {
-    sums: bool,
-    products: bool,
-    clash: u8,
-}
-
-impl Mix {
-    fn of(node: &Binary, mix: &mut Mix) {
-        let mut node = node;
-        loop {
-            let own = precedence(node.operator);
-            mix.sums |= own == 6;
-            mix.products |= own == 7;
-            match &node.right {
-                Expression::Binary(right) if precedence(right.operator) > own => Self::of(right, mix),
-                Expression::Unary(right) => {
-                    let clash = match (node.operator, right.operator) {
-                        (BinaryOperator::Divide, UnaryOperator::Default) => 8,
-                        (BinaryOperator::Add, UnaryOperator::Plus) => 6,
-                        (BinaryOperator::Subtract, UnaryOperator::Minus) => 6,
-                        _ => 0,
-                    };
-                    mix.clash = mix.clash.max(clash);
-                }
-                _ => {}
-            }
-            match &node.left {
-                Expression::Binary(left) if precedence(left.operator) >= own => node = left,
-                _ => return,
-            }
-        }
-    }
-
-    /// From which precedence on there are no blanks.
-    fn cutoff(node: &Binary, depth: usize) -> u8 {
-        let mut mix = Mix::default();
-        Self::of(node, &mut mix);
-        match (mix.clash, mix.sums && mix.products, depth) {
-            (1.., _, _) => mix.clash + 1,
-            (_, true, 1) => 7,
-            (_, false, 1) => 8,
-            _ => 6,
-        }
-    }
-}
 
 impl<'a> Formatter<'a> {
     /// The white space in front of the first token of an expression.
@@ -257,7 +151,7 @@ impl<'a> Formatter<'a> {
             return;
         }
         // The left side is walked in a loop, for it may be deep: first down to the leftmost operand, then back.
-        let mut levels = vec![(node, Mix::cutoff(node, depth), depth)];
+        let mut levels = vec![(node, OperatorMix::cutoff(node, depth), depth)];
         let mut left = &node.left;
         let mut left_depth = depth + left_step(left, own);
         let mut left_outer = own;
@@ -267,7 +161,7 @@ impl<'a> Formatter<'a> {
                 break;
             }
             self.enter(&inner.comments);
-            levels.push((inner, Mix::cutoff(inner, left_depth), left_depth));
+            levels.push((inner, OperatorMix::cutoff(inner, left_depth), left_depth));
             left = &inner.left;
             left_depth += left_step(left, inner_own);
             left_outer = inner_own;

@@ -9,17 +9,19 @@ mod braces;
 mod columns;
 mod declarations;
 mod expressions;
-pub use expressions::{binary_text, unary_text};
+mod imports;
+mod labels;
+mod operators;
 mod printer;
 mod simplify;
 #[cfg(test)]
 mod tests;
 mod written;
 
-use printer::{Last, Printer, White};
-use written::Written;
-
-use super::ast::{CommentGroup, Comments, Declaration, Expression, File, Space, Struct};
+use crate::ast::{CommentGroup, Comments, Declaration, Expression, File, Space, Struct};
+pub use operators::{binary_text, unary_text};
+use printer::{LastToken, Printer, White};
+use written::Verbatim;
 
 /// How a file is laid out.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -72,13 +74,13 @@ struct Formatter<'a> {
     printer: Printer,
     stack: Vec<Frame<'a>>,
     current: Frame<'a>,
-    written: Written,
+    written: Verbatim,
 }
 
 impl<'a> Formatter<'a> {
     fn new(text: &'a str, format: Format) -> Self {
         let current = Frame { comments: &[], position: 0, separator: White::NEWLINE, outer_separator: White::NEWLINE };
-        Self { text, format, printer: Printer::new(), stack: Vec::new(), current, written: Written::default() }
+        Self { text, format, printer: Printer::new(), stack: Vec::new(), current, written: Verbatim::default() }
     }
 
     /// Whether the text of a span is on one line; not so where it was not read from the text.
@@ -175,7 +177,7 @@ impl<'a> Formatter<'a> {
     }
 
     /// Writes a file. Also answers what there is to know of the comments inside its declarations.
-    fn finish(mut self, file: &'a File) -> (String, Written) {
+    fn finish(mut self, file: &'a File) -> (String, Verbatim) {
         self.enter(&file.comments);
         self.declarations(&file.declarations);
         self.leave();

@@ -44,7 +44,7 @@ bitflags::bitflags! {
 
 /// What was written last, as far as it matters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Last {
+pub(super) enum LastToken {
     Nothing,
     Integer,
     /// An operator or bracket.
@@ -61,7 +61,7 @@ pub(super) struct Printer {
     column: usize,
     /// How many line breaks were written.
     pub(super) line: usize,
-    pub(super) last: Last,
+    pub(super) last: LastToken,
     written: bool,
     space_before: bool,
     /// Whether a brace was opened on this line.
@@ -75,10 +75,10 @@ pub(super) struct Printer {
 }
 
 /// Whether two tokens without a blank between them would be read as others.
-fn must_be_apart(last: Last, next: &str) -> bool {
+fn must_be_apart(last: LastToken, next: &str) -> bool {
     match last {
-        Last::Integer => next == ".",
-        Last::Operator(last) => matches!(
+        LastToken::Integer => next == ".",
+        LastToken::Operator(last) => matches!(
             (last, next.as_bytes().first()),
             ("+", Some(b'+'))
                 | ("-", Some(b'-'))
@@ -90,7 +90,7 @@ fn must_be_apart(last: Last, next: &str) -> bool {
                 | ("&", Some(b'&'))
                 | ("|", Some(b'|'))
         ),
-        Last::Nothing | Last::Other => false,
+        LastToken::Nothing | LastToken::Other => false,
     }
 }
 
@@ -104,7 +104,7 @@ impl Printer {
             indent: 0,
             column: 1,
             line: 0,
-            last: Last::Nothing,
+            last: LastToken::Nothing,
             written: false,
             space_before: false,
             brace_on_line: false,
@@ -154,23 +154,23 @@ impl Printer {
         if must_be_apart(self.last, text) && !self.space_before {
             self.allowed |= White::BLANK;
         }
-        self.last = Last::Operator(text);
+        self.last = LastToken::Operator(text);
         self.write_text(text);
     }
 
     /// A keyword that has blanks on both sides.
     pub(super) fn keyword(&mut self, text: &str) {
-        if self.last != Last::Nothing && !self.space_before {
+        if self.last != LastToken::Nothing && !self.space_before {
             self.allowed |= White::BLANK;
         }
-        self.last = Last::Other;
+        self.last = LastToken::Other;
         self.write_text(text);
         self.allowed = White::BLANK;
     }
 
     /// A name, label, attribute or a word of the language.
     pub(super) fn word(&mut self, text: &str) {
-        self.last = Last::Other;
+        self.last = LastToken::Other;
         self.write_text(text);
     }
 
@@ -181,7 +181,7 @@ impl Printer {
             LiteralKind::Integer | LiteralKind::Float => number(&literal.text),
             _ => literal.text.clone(),
         };
-        self.last = if literal.kind == LiteralKind::Integer { Last::Integer } else { Last::Other };
+        self.last = if literal.kind == LiteralKind::Integer { LastToken::Integer } else { LastToken::Other };
         self.write_text(&text);
     }
 
@@ -232,7 +232,7 @@ impl Printer {
     }
 
     fn comment(&mut self, comment: &Comment) {
-        self.last = Last::Other;
+        self.last = LastToken::Other;
         self.write_text(&comment.text);
         self.in_comment = true;
         self.white(White::NEWLINE);

@@ -20,30 +20,30 @@ type Extent = (u32, u32);
 
 /// Which declarations have comments inside, and which stay as they were written.
 #[derive(Debug, Default)]
-pub(super) struct Written {
+pub(super) struct Verbatim {
     /// Those that stay, in the order of the text.
     kept: Vec<Extent>,
     /// Those with comments inside, as they are found.
     found: Vec<Extent>,
-    around: Around,
+    around: Enclosing,
 }
 
 /// The innermost declaration that is being laid out.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Around {
+pub(super) struct Enclosing {
     start: u32,
     end: u32,
     last_comment: u32,
     has_comment_inside: bool,
 }
 
-impl Written {
-    pub(super) fn enter(&mut self, span: Span) -> Around {
-        std::mem::replace(&mut self.around, Around { start: span.start, end: span.end, ..Around::default() })
+impl Verbatim {
+    pub(super) fn enter(&mut self, span: Span) -> Enclosing {
+        std::mem::replace(&mut self.around, Enclosing { start: span.start, end: span.end, ..Enclosing::default() })
     }
 
     /// `ends_in_comment`: whether nothing of the declaration was written behind its last comment.
-    pub(super) fn leave(&mut self, around: Around, ends_in_comment: bool) {
+    pub(super) fn leave(&mut self, around: Enclosing, ends_in_comment: bool) {
         let left = std::mem::replace(&mut self.around, around);
         self.around.last_comment = self.around.last_comment.max(left.last_comment);
         if left.has_comment_inside || left.last_comment > left.end && !ends_in_comment {
@@ -80,7 +80,7 @@ pub(super) fn lay_out(file: &File, text: &str, format: Format) -> String {
 
 /// A layout, and whether it is the usual one.
 fn pass(file: &File, text: &str, format: Format) -> (String, bool) {
-    let (out, Written { mut found, .. }) = Formatter::new(text, format).finish(file);
+    let (out, Verbatim { mut found, .. }) = Formatter::new(text, format).finish(file);
     if found.is_empty() || text.is_empty() {
         return (out, true);
     }

@@ -1,8 +1,8 @@
 //! Expressions.
 
-use super::super::ast::*;
-use super::super::token::{Token, TokenKind as T};
 use super::Parser;
+use crate::ast::*;
+use crate::token::TokenKind as T;
 
 impl Parser<'_> {
     /// Ends an open construct whose node is this expression.
@@ -152,36 +152,6 @@ impl Parser<'_> {
         }
     }
 
-    fn literal(&mut self, kind: LiteralKind) -> Expression {
-        Expression::Literal(Box::new(self.basic_literal(kind)))
-    }
-
-    pub(super) fn basic_literal(&mut self, kind: LiteralKind) -> Literal {
-        self.comments.open();
-        let (span, space) = (self.span(self.token.start, self.token.end), self.token.space);
-        let text = self.token.text.clone().into_owned();
-        self.next();
-        let literal = Literal { span, space, kind, text, comments: self.comments.close_new() };
-        self.check_literal(&literal);
-        literal
-    }
-
-    /// What the lexer lets pass, but no literal may be.
-    fn check_literal(&mut self, literal: &Literal) {
-        use super::super::literal;
-        let error = match literal.kind {
-            LiteralKind::String if literal::unescaped(&literal.text).is_some() => None,
-            LiteralKind::String => literal::string(&literal.text).err(),
-            LiteralKind::Integer | LiteralKind::Float => literal::number(&literal.text).err(),
-            _ => None,
-        };
-        // A number that only has no value can be laid out; what is evaluated refuses it.
-        let error = error.filter(|error| !matches!(error, literal::LiteralError::Fraction(_)));
-        if let Some(error) = error {
-            self.error(literal.span.start, literal.span.end, error.to_string());
-        }
-    }
-
     fn parenthesised(&mut self) -> Expression {
         self.comments.open();
         let open = self.place();
@@ -194,59 +164,6 @@ impl Parser<'_> {
         let span = self.span_from(open.offset);
         let comments = self.comments.close_new();
         Expression::Parenthesised(Box::new(Parenthesised { span, open, inner, close, comments }))
-    }
-
-    fn interpolation(&mut self) -> Interpolation {
-        self.comments.open();
-        self.comments.open_list();
-        self.comments.open();
-        let start = self.token.start;
-        let mut pieces = Vec::new();
-        let mut expressions = Vec::new();
-        let mut more = true;
-        let mut piece = self.piece();
-        while more && !self.gave_up {
-            // The parenthesis counts as a token of the piece.
-            self.comments.set_position(1);
-            self.comments.token();
-            self.comments.close(&piece.comments);
-            pieces.push(piece);
-            expressions.push(self.right_side());
-            self.comments.open();
-            if self.token.is_line_break() {
-                self.next();
-            }
-            if !self.at(T::RightParenthesis) {
-                self.error_expected("')' at the end of the interpolation");
-            }
-            self.peeked = None;
-            let space = self.token.space;
-            self.token = Token { space, ..self.lexer.resume_interpolation() };
-            more = self.at(T::Interpolation);
-            piece = self.piece();
-        }
-        self.comments.close(&piece.comments);
-        pieces.push(piece);
-        if pieces.len() == expressions.len() {
-            let comments = self.comments.reserve();
-            let span = self.span(self.last_end, self.last_end);
-            pieces.push(Literal { span, space: Space::None, kind: LiteralKind::String, text: ")\"".into(), comments });
-        }
-        self.comments.close_list();
-        let span = self.span_from(start);
-        let interpolation = Interpolation { span, pieces, expressions, comments: self.comments.close_new() };
-        if let Err(error) = super::super::literal::interpolation(&interpolation) {
-            self.error(start, span.end, error.to_string());
-        }
-        interpolation
-    }
-
-    /// The piece of an interpolation that is the current token.
-    fn piece(&mut self) -> Literal {
-        let (span, space) = (self.span(self.token.start, self.token.end), self.token.space);
-        let text = self.token.text.clone().into_owned();
-        self.next();
-        Literal { span, space, kind: LiteralKind::String, text, comments: self.comments.reserve() }
     }
 
     fn optional(&mut self, operand: Expression) -> Expression {
@@ -377,94 +294,8 @@ impl Parser<'_> {
         Expression::Postfix(Box::new(Postfix { span, operand, place, operator, comments }))
     }
 
-    fn list(&mut self) -> List {
-        let open = self.place();
-        self.next();
-        let mut elements = Vec::new();
-        let mut commas = Vec::new();
-        self.comments.open_list();
-        while !matches!(self.token.kind, T::RightBracket | T::Ellipsis | T::EndOfFile) {
-            commas.push(self.token.after_comma);
-            let (element, more) = self.list_element();
-            elements.push(element);
-            if !more {
-                break;
-            }
-        }
-        self.comments.close_list();
-        if self.at(T::Ellipsis) {
-            commas.push(self.token.after_comma);
-            elements.push(self.list_ellipsis());
-            if self.at_comma("list literal", &[T::RightBracket]) {
-                self.skip_comma();
-            }
-        }
-        let trailing_comma = self.token.after_comma;
-        let close = self.expect_closing(T::RightBracket, "list literal");
-        let without_commas = match commas.as_slice() {
-            [] => false,
-            [_] => !trailing_comma,
-            [_, rest @ ..] => rest.iter().any(|comma| !comma),
-        };
-        let span = self.span_from(open.offset);
-        List { span, open, elements, without_commas, close, comments: self.comments.reserve() }
-    }
-
-    fn list_ellipsis(&mut self) -> Expression {
-        let (start, space) = (self.token.start, self.token.space);
-        self.next();
-        let value = (!matches!(self.token.kind, T::Comma | T::RightBracket)).then(|| self.right_side());
-        let span = self.span_from(start);
-        Expression::Ellipsis(Box::new(Ellipsis { span, space, value, comments: self.comments.reserve() }))
-    }
-
-    fn list_element(&mut self) -> (Expression, bool) {
-        self.comments.open();
-        let (start, space) = (self.token.start, self.token.space);
-        let first = match self.token.kind {
-            T::For | T::If | T::Try => match self.comprehension_or_name() {
-                Ok(comprehension) => {
-                    let comprehension = Expression::Comprehension(Box::new(comprehension));
-                    if self.at_comma("list literal", &[T::RightBracket]) {
-                        self.skip_comma();
-                    }
-                    self.close_on(&comprehension);
-                    return (comprehension, true);
-                }
-                Err(name) => Expression::Identifier(Box::new(name)),
-            },
-            _ => self.unary(),
-        };
-        let expression = self.binary_tail(1, first);
-        let expression = self.value_alias(expression);
-        let more = self.list_comma();
-        if more {
-            self.skip_comma();
-        }
-        let expression = match expression {
-            Some(expression) => expression,
-            None => self.bad(start, space),
-        };
-        self.close_on(&expression);
-        (expression, more)
-    }
-
-    fn list_comma(&mut self) -> bool {
-        use super::super::experiments::LanguageVersion;
-        if self.options.version < LanguageVersion::new(0, 17, 0) && self.token.is_line_break() {
-            self.next();
-            if matches!(self.token.kind, T::RightBracket | T::For | T::If) {
-                return false;
-            }
-            let at = self.token.start;
-            self.error(at, at, "missing ',' before the line break in list literal");
-            return true;
-        }
-        self.at_comma("list literal", &[T::RightBracket, T::For, T::If])
-    }
-
     /// `X=x` where the expression is a name and `=` follows.
-    fn value_alias(&mut self, expression: Expression) -> Option<Expression> {
+    pub(super) fn value_alias(&mut self, expression: Expression) -> Option<Expression> {
         if !self.at(T::Bind) {
             return Some(expression);
         }

@@ -5,21 +5,25 @@
 //! `Bad` where it could not be read, never guessed.
 
 mod advice;
+mod clauses;
 mod comments;
 mod declarations;
 mod expressions;
 mod file;
+mod literals;
+mod recovery;
 
 use std::path::PathBuf;
 
 use pravo_diag::{Diagnostic, FileId, SourceMap, Span};
 
-use super::ast::*;
-use super::experiments::{Experiments, LanguageVersion};
-use super::lexer::Lexer;
-use super::token::{Token, TokenKind};
-use super::{MAXIMUM_CHAIN, MAXIMUM_DEPTH};
+use crate::ast::*;
+use crate::experiments::{Experiments, LanguageVersion};
+use crate::lexer::Lexer;
+use crate::token::{Token, TokenKind};
+use crate::{MAXIMUM_CHAIN, MAXIMUM_DEPTH};
 use comments::CommentState;
+use recovery::MAXIMUM_ERRORS;
 
 /// How a text is to be read.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -67,9 +71,6 @@ pub fn read_expression(sources: &mut SourceMap, name: impl Into<PathBuf>, text: 
     let parsed = parse_expression(sources, file, &Options::default());
     if parsed.diagnostics.is_empty() { Ok(parsed.expression) } else { Err(parsed.diagnostics) }
 }
-
-/// Errors after which the parser gives up.
-const MAXIMUM_ERRORS: usize = 10;
 
 struct Parser<'a> {
     text: &'a str,
@@ -233,32 +234,6 @@ impl<'a> Parser<'a> {
         }
     }
 
-    fn error(&mut self, start: u32, end: u32, message: impl Into<String>) {
-        self.error_with_help(start, end, message, "");
-    }
-
-    /// Reports an error, unless it is likely a consequence of one on the same line.
-    fn error_with_help(&mut self, start: u32, end: u32, message: impl Into<String>, help: &str) {
-        if self.gave_up {
-            return;
-        }
-        let line = self.line(start);
-        if self.last_error_line == Some(line) && !self.errors.is_empty() {
-            return;
-        }
-        self.last_error_line = Some(line);
-        self.errors.push((start, end, message.into(), help.to_owned()));
-        if self.errors.len() > MAXIMUM_ERRORS {
-            self.give_up();
-        }
-    }
-
-    fn give_up(&mut self) {
-        self.gave_up = true;
-        self.peeked = None;
-        self.token = Token { kind: TokenKind::EndOfFile, text: "".into(), ..self.token.clone() };
-    }
-
     /// Enters a construct that may be nested; `false` where it is nested too deep, and the parser has given up.
     fn enter(&mut self) -> bool {
         self.depth += 1;
@@ -289,20 +264,6 @@ impl<'a> Parser<'a> {
         self.error_with_help(start, end, message, "split the expression into several fields");
         self.give_up();
         false
-    }
-
-    fn error_expected(&mut self, what: &str) {
-        self.error_expected_with(what, self.advice().unwrap_or_default());
-    }
-
-    fn error_expected_with(&mut self, what: &str, help: &str) {
-        let found = match self.token.kind {
-            _ if self.token.is_line_break() => "a line break".to_owned(),
-            kind if kind.has_text() => format!("{} {}", kind.name(), shorten(&self.token.text)),
-            kind => kind.name().to_owned(),
-        };
-        let (start, end) = (self.token.start, self.token.end);
-        self.error_with_help(start, end, format!("expected {what}, found {found}"), help);
     }
 
     /// Goes on behind a token of a kind; where there is none, reports it and skips what is there.
@@ -364,45 +325,5 @@ impl<'a> Parser<'a> {
         if !matches!(self.token.kind, T::Identifier | T::String | T::Integer | T::Float | T::LeftBrace) {
             self.next();
         }
-    }
-
-    /// Skips to the next comma after an error.
-    fn synchronise(&mut self) {
-        loop {
-            match self.token.kind {
-                TokenKind::EndOfFile => return,
-                TokenKind::Comma => {
-                    let (at, count) = self.synchronised;
-                    if at == self.token.start && count < 10 {
-                        self.synchronised = (at, count + 1);
-                        return;
-                    }
-                    if at < self.token.start {
-                        self.synchronised = (self.token.start, 0);
-                        return;
-                    }
-                }
-                _ => {}
-            }
-            self.next();
-        }
-    }
-
-    fn diagnostics(&mut self) -> Vec<Diagnostic> {
-        self.take_lexical_errors();
-        let mut errors = std::mem::take(&mut self.errors);
-        errors.sort_by_key(|(start, ..)| *start);
-        errors
-            .into_iter()
-            .map(|(start, end, message, help)| Diagnostic::error("cue.syntax", message).at(self.span(start, end), "").with_help(help))
-            .collect()
-    }
-}
-
-/// The start of a text that may be long.
-fn shorten(text: &str) -> String {
-    match text.char_indices().nth(40) {
-        Some((end, _)) => format!("{}…", text.get(..end).unwrap_or("")),
-        None => text.to_owned(),
     }
 }

@@ -2,18 +2,18 @@
 //!
 //! The text is written without care for its looks, and then laid out like any other CUE: so it can be read again.
 
-use pravo_diag::Span;
-
 pub use pravo_cue_library::encode::cue::literal;
 pub(super) use pravo_cue_library::encode::cue::{kinds_text, scalar};
+use pravo_diag::Span;
 
+use super::astutil::{names, numbering, paths};
 use super::lets::Lets;
 use super::tree::{Class, Constraint, Content, Field, Problem, Tree};
-use crate::syntax::ast;
+use super::type_names::named;
+use crate::Kinds;
 use crate::syntax::format::{binary_text, unary_text};
 use crate::syntax::literal::quote_label;
-use crate::syntax::{Format, Options as ParseOptions, format_file, format_made, parse_file};
-use crate::{Kinds, Number, Value};
+use crate::syntax::{Format, Options as ParseOptions, ast, format_file, format_made, parse_file};
 
 /// What of a value is shown.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -26,7 +26,7 @@ pub struct Options {
 /// where something that is not evaluated refers to them.
 pub fn evaluated(tree: &Tree, options: Options, files: &[ast::File]) -> String {
     let mut out = String::new();
-    let writer = Writer { options, undecided: false, lets: Lets::of(files) };
+    let writer = ValueWriter { options, undecided: false, lets: Lets::of(files) };
     let tree = tree.decided();
     match (&tree.content, writer.visible(tree).next()) {
         (Content::Struct, _) => {
@@ -47,7 +47,7 @@ pub fn evaluated(tree: &Tree, options: Options, files: &[ast::File]) -> String {
         }
     }
     let text = super::with_bottoms(&lay_out(&format!("{}{out}", imports(&out, files))).replace('\t', "    "));
-    // A let at the top stands behind an empty line.
+    // A leading `let` follows an empty line.
     if out.starts_with("let ") && text.starts_with("let ") { format!("\n{text}") } else { text }
 }
 
@@ -59,19 +59,19 @@ fn imports(text: &str, files: &[ast::File]) -> String {
     let mut sources = pravo_diag::SourceMap::new();
     let file = sources.add("value", text);
     let parsed = parse_file(&sources, file, &ParseOptions::default());
-    let used = super::definition::undeclared(parsed.file);
+    let used = names::undeclared(parsed.file);
     let mut lines: Vec<String> = Vec::new();
     for name in used {
         let specs = files.iter().flat_map(ast::File::imports);
         let found = specs.filter_map(|spec| {
             let path = crate::syntax::literal::plain_string(&spec.path.text)?;
-            let own = super::definition::own_name(&path).to_owned();
+            let own = paths::own_name(&path).to_owned();
             let local = spec.name.as_ref().map_or(own.as_str(), |name| name.name.as_str());
             let written = if local == own { spec.path.text.clone() } else { format!("{local} {}", spec.path.text) };
             (local == name).then_some(written)
         });
-        // What an imported package says stands here as well, without its imports.
-        let standard = crate::packages::paths().filter(|path| super::definition::own_name(path) == name).map(|path| format!("{path:?}"));
+        // Text from imported packages may use standard packages that the files do not import.
+        let standard = crate::packages::paths().filter(|path| paths::own_name(path) == name).map(|path| format!("{path:?}"));
         lines.extend(found.chain(standard).take(1).filter(|line| !lines.contains(line)).collect::<Vec<_>>());
     }
     match lines.as_slice() {
@@ -86,10 +86,10 @@ pub(crate) fn value(tree: &Tree) -> String {
     written(tree, false)
 }
 
-/// The same; disjunctions with all their branches, or as their defaults.
+/// Like [`value`]. If `undecided`, disjunctions keep all branches instead of their default.
 pub(super) fn written(tree: &Tree, undecided: bool) -> String {
     let mut out = String::new();
-    Writer { options: Options { all: true }, undecided, lets: Lets::default() }.value(&mut out, tree);
+    ValueWriter { options: Options { all: true }, undecided, lets: Lets::default() }.value(&mut out, tree);
     out
 }
 
@@ -102,18 +102,18 @@ fn lay_out(text: &str) -> String {
         return text.to_owned();
     }
     if text.contains("let ") {
-        super::definition::number_lets(&mut parsed.file);
+        numbering::number_lets(&mut parsed.file);
     }
     format_file(&parsed.file, text, Format::default())
 }
 
-struct Writer {
+struct ValueWriter {
     options: Options,
     undecided: bool,
     lets: Lets,
 }
 
-impl Writer {
+impl ValueWriter {
     fn visible<'t>(&self, tree: &'t Tree) -> impl Iterator<Item = &'t Field> + use<'t> {
         let all = self.options.all;
         tree.fields.iter().filter(move |field| {
@@ -132,7 +132,7 @@ impl Writer {
         }
     }
 
-    /// The lets that a text refers to, of a struct that is declared at these places, or of the files.
+    /// The lets that a text refers to, of a struct that is declared at these spans, or of the files.
     fn lets(&self, spans: Option<&[Span]>, text: &str) -> String {
         if self.lets.is_empty() {
             return String::new();
@@ -212,7 +212,7 @@ impl Writer {
             }
             Content::Constraints { kinds, constraints } => self.constraints(out, *kinds, constraints),
             Content::Disjunction { branches, defaults } => {
-                // Several defaults that remain are what is left of the disjunction.
+                // With several defaults, only these are shown.
                 let shown = if *defaults > 1 && !self.undecided { branches.get(..*defaults) } else { branches.get(..) };
                 for (at, branch) in shown.unwrap_or(&[]).iter().enumerate() {
                     if at > 0 {
@@ -244,109 +244,6 @@ impl Writer {
         parts.extend(behind);
         out.push_str(&parts.join(" & "));
     }
-}
-
-/// The kinds that a constraint leaves by itself; most functions are about one.
-fn said_kinds(constraint: &Constraint, all: Kinds) -> Kinds {
-    let (operator, operand) = match constraint {
-        Constraint::Bound { operator, operand } => (operator, operand),
-        Constraint::Validator(text) if ["json.", "yaml."].iter().any(|package| text.starts_with(package)) => {
-            return Kinds(Kinds::STRING.0 | Kinds::BYTES.0);
-        }
-        Constraint::Validator(text) if ["net.IP", "matchN(", "matchIf("].iter().any(|front| text.starts_with(front)) => return everything(),
-        Constraint::Validator(text) if text.starts_with("math.") => return Kinds::NUMBER,
-        Constraint::Validator(_) => return all,
-    };
-    match (operator, &operand.content) {
-        (ast::UnaryOperator::NotEqual, Content::Scalar(Value::Null)) => Kinds(everything().0 & !Kinds::NULL.0),
-        (ast::UnaryOperator::NotEqual, Content::Scalar(Value::Number(_))) => Kinds::NUMBER,
-        (ast::UnaryOperator::NotEqual, Content::Scalar(value)) if value.kinds() == all => all,
-        (ast::UnaryOperator::Match | ast::UnaryOperator::NotMatch, _) if all == Kinds::STRING => all,
-        (ast::UnaryOperator::NotEqual, _) => everything(),
-        (ast::UnaryOperator::Match | ast::UnaryOperator::NotMatch, _) => Kinds(Kinds::STRING.0 | Kinds::BYTES.0),
-        (_, Content::Scalar(Value::Number(_))) => Kinds::NUMBER,
-        (_, Content::Scalar(value)) => value.kinds(),
-        _ => all,
-    }
-}
-
-fn everything() -> Kinds {
-    Kinds(Kinds::SCALAR.0 | Kinds::LIST.0 | Kinds::STRUCT.0)
-}
-
-/// The names of number types of a fixed size, with their bounds.
-fn number_types(integers: bool) -> Vec<(&'static str, Number, Number)> {
-    let power = |exponent: u32| num_bigint::BigInt::from(1) << exponent;
-    let mut out = Vec::new();
-    if !integers {
-        for (name, largest) in [("float32", LARGEST_FLOAT32), ("float64", LARGEST_FLOAT64)] {
-            let largest = largest.parse::<bigdecimal::BigDecimal>().map(Number::from);
-            out.extend(largest.map(|largest| (name, largest.negate(), largest)));
-        }
-        return out;
-    }
-    for (name, bits) in [("uint8", 8), ("uint16", 16), ("uint32", 32), ("uint64", 64), ("uint128", 128)] {
-        out.push((name, Number::Int(0), Number::from(power(bits) - 1)));
-    }
-    for (name, bits) in [("int8", 8), ("int16", 16), ("int32", 32), ("int64", 64), ("int128", 128)] {
-        out.push((name, Number::from(-power(bits - 1)), Number::from(power(bits - 1) - 1)));
-    }
-    out
-}
-
-const LARGEST_FLOAT32: &str = "3.40282346638528859811704183484516925440e+38";
-const LARGEST_FLOAT64: &str = "1.797693134862315708145274237317043567981e+308";
-
-/// A lower or upper bound among constraints: where it stands, its number, and whether it includes that.
-fn number_bound(constraints: &[&Constraint], exclusive: ast::UnaryOperator, inclusive: ast::UnaryOperator) -> Option<(usize, Number, bool)> {
-    constraints.iter().enumerate().find_map(|(at, constraint)| match constraint {
-        Constraint::Bound { operator, operand } if *operator == exclusive || *operator == inclusive => match &operand.content {
-            Content::Scalar(Value::Number(number)) => Some((at, number.clone(), *operator == inclusive)),
-            _ => None,
-        },
-        _ => None,
-    })
-}
-
-/// What of kinds and constraints is said with names: the texts that stand in front, the constraints that are left, and the texts behind.
-///
-/// A number with bounds on both sides is said with the name of its type, `>=0 & <=255` is `uint8`, or at least whether it has a sign.
-fn named(kinds: Kinds, constraints: &[Constraint]) -> (Vec<String>, Vec<&Constraint>, Vec<String>) {
-    use ast::UnaryOperator as Operator;
-    let all: Vec<&Constraint> = constraints.iter().collect();
-    let is_integer = kinds == Kinds::INT;
-    let said = constraints.iter().fold(Kinds::TOP, |said, constraint| said & said_kinds(constraint, kinds));
-    let unsaid = if said.0 & everything().0 != kinds.0 & everything().0 { vec![kinds_text(kinds)] } else { Vec::new() };
-    let low = number_bound(&all, Operator::Greater, Operator::GreaterOrEqual);
-    let high = number_bound(&all, Operator::Less, Operator::LessOrEqual);
-    let zero = Number::Int(0);
-    let (Some((low_at, low, low_included)), Some((high_at, high, high_included))) = (low.clone(), high) else {
-        let is_unsigned = matches!(&low, Some((_, low, true)) if *low == zero);
-        return if is_integer && all.len() == 1 && is_unsigned {
-            (vec!["uint".to_owned()], Vec::new(), Vec::new())
-        } else {
-            (unsaid, all, Vec::new())
-        };
-    };
-    let mut kept: Vec<usize> = (0..all.len()).filter(|at| *at != low_at && *at != high_at).collect();
-    let types = number_types(is_integer);
-    let found = types.iter().find(|(_, least, most)| low_included && high_included && *least == low && *most == high);
-    let mut front = Vec::new();
-    if let Some((name, ..)) = found {
-        front.push((*name).to_owned());
-    } else {
-        kept.insert(0, high_at);
-        if is_integer && !low.is_negative() {
-            front.push("uint".to_owned());
-        } else if is_integer {
-            front.push("int".to_owned());
-        }
-        if !(is_integer && low_included && low == zero) {
-            kept.insert(0, low_at);
-        }
-    }
-    let rest = kept.into_iter().filter_map(|at| all.get(at).copied()).collect();
-    (front, rest, if is_integer { Vec::new() } else { unsaid })
 }
 
 fn bottom(out: &mut String, problem: &Problem) {

@@ -4,7 +4,8 @@ pub use pravo_cue_library::encode::json::{NotConcrete, compact, pretty};
 use pravo_cue_library::encode::json::{line, write_compact, write_string};
 
 use crate::Node;
-use crate::session::{Concrete, LimitExceeded, Session};
+use crate::inspect::{Concrete, details};
+use crate::session::{LimitExceeded, Session};
 
 /// The deepest value that is written from a session.
 const MAXIMUM_DEPTH: usize = 400;
@@ -32,7 +33,7 @@ fn write_node(out: &mut String, session: &mut Session, node: Node, depth: usize)
         Some(Concrete::Scalar(value)) => Ok(write_compact(out, &value).ok()),
         Some(Concrete::List(elements)) => write_all(out, ('[', ']'), elements, depth, |out, element| write_node(out, session, element, depth + 1)),
         Some(Concrete::Struct(fields)) => write_all(out, ('{', '}'), fields, depth, |out, field| {
-            write_string(out, session.label_text_of(field), false);
+            write_string(out, details::label_text_of(session.graph(), field), false);
             out.push_str(": ");
             write_node(out, session, field, depth + 1)
         }),

@@ -1,11 +1,12 @@
 //! Lets of the sources, for values that are not evaluated and refer to them.
 //!
-//! Kept true here: a `let` is shown in the struct that declares it, and only where something that is shown refers to it.
+//! A `let` is shown in the struct that declares it, and only where something that is shown refers to it.
 
 use std::collections::HashMap;
 
 use pravo_diag::Span;
 
+use super::astutil::names;
 use crate::syntax::ast::*;
 use crate::syntax::{Options, parse_file};
 
@@ -31,7 +32,7 @@ impl Lets {
         self.scopes.is_empty()
     }
 
-    /// The lets that a text refers to and that are declared in structs at these places, or in files; with those that they refer to, in the
+    /// The lets that a text refers to and that are declared in structs at these spans, or in files; with those that they refer to, in the
     /// order of the sources.
     pub fn used(&self, spans: Option<&[Span]>, text: &str) -> Vec<(&str, &Expression)> {
         let mut here: Vec<Option<Span>> = spans.map_or_else(|| vec![None], |spans| spans.iter().copied().map(Some).collect());
@@ -94,5 +95,5 @@ impl Lets {
 fn undeclared(text: &str) -> Vec<String> {
     let mut sources = pravo_diag::SourceMap::new();
     let file = sources.add("value", text);
-    super::definition::undeclared(parse_file(&sources, file, &Options::default()).file)
+    names::undeclared(parse_file(&sources, file, &Options::default()).file)
 }

@@ -3,6 +3,7 @@
 //! Everything here starts from a [`tree::Tree`], so that nothing depends on how a value came to be; only
 //! [`definition`] starts from the sources.
 
+mod astutil;
 pub mod cue;
 mod definition;
 pub mod json;
@@ -11,9 +12,11 @@ mod snapshot;
 #[cfg(test)]
 mod tests;
 pub mod tree;
+mod type_names;
 pub mod values;
+
+pub use pravo_cue_library::encode::{toml, yaml};
 
 pub use definition::{definition, definition_at, definition_of};
 pub(crate) use definition::{shown, with_bottoms};
-pub use pravo_cue_library::encode::{toml, yaml};
 pub use snapshot::tree as tree_of;

@@ -1,9 +1,7 @@
-//! From a session to a [`Tree`].
+//! Converts nodes to a [`Tree`].
 //!
-//! Texts of constraints and of what is incomplete come from the sources: the session knows only where they stand.
-//!
-//! A tree draws from the session's budget what it takes, and what it will take to write it. So it is as large as can be written, and
-//! whoever writes it need not count.
+//! The texts of validators and incomplete values come from the sources. A tree is charged to the session's budget together with the text that
+//! it will become, so encoders need no limits of their own.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -13,15 +11,17 @@ use std::collections::HashMap;
 use pravo_diag::{SourceMap, Span};
 
 use super::tree::{Class, Code, Constraint, Content, Field, Openness, Pattern, Problem, Tree};
+use crate::inspect::{details, shapes};
 use crate::program::{Operator, Presence};
+use crate::rules::closedness;
 use crate::session::{Choice, Code as SessionCode, FieldClass, LimitExceeded, Session, Shape};
 use crate::syntax::{ast, literal};
 use crate::{Kinds, Node};
 
 /// The value of a settled node with everything below it.
 pub fn tree(session: &mut Session, node: Node, sources: &SourceMap) -> Result<Tree, LimitExceeded> {
-    let mut walk = Walk { session, sources, held: 0 };
-    let tree = walk.node(node, 0)?;
+    let mut builder = TreeBuilder { session, sources, held: 0 };
+    let tree = builder.node(node, 0)?;
     session.hold(0, node)?;
     Ok(tree)
 }
@@ -29,21 +29,21 @@ pub fn tree(session: &mut Session, node: Node, sources: &SourceMap) -> Result<Tr
 /// How many times its own length a text takes while it is written: it is made, read, and laid out.
 pub(super) const WRITTEN: usize = 4;
 
-struct Walk<'a> {
+struct TreeBuilder<'a> {
     session: &'a mut Session,
     sources: &'a SourceMap,
     /// How many bytes the tree takes so far, and the text that will be made of it.
     held: usize,
 }
 
-/// The validators of a value: where they stand, what they are called with, and the names of their functions.
+/// The spans, arguments and function names of a value's validators.
 struct Validators {
     spans: Vec<Span>,
     arguments: Vec<Arc<[crate::Value]>>,
     names: Vec<Option<String>>,
 }
 
-impl Walk<'_> {
+impl TreeBuilder<'_> {
     fn node(&mut self, node: Node, depth: usize) -> Result<Tree, LimitExceeded> {
         if let Some(exceeded) = self.session.too_deep(node, depth) {
             return Err(exceeded);
@@ -56,8 +56,8 @@ impl Walk<'_> {
 
     fn node_inside(&mut self, node: Node, depth: usize) -> Result<Tree, LimitExceeded> {
         if matches!(self.session.shape(node), Shape::Waiting) {
-            // What nobody asked for so far: fields of constraints and of branches.
-            self.session.settle_now(node)?;
+            // Fields of constraints and disjuncts may not be evaluated yet.
+            self.session.evaluator().settle_now(node)?;
         }
         let spans = self.session.spans(node);
         let content = match self.session.shape(node) {
@@ -76,7 +76,8 @@ impl Walk<'_> {
             Shape::List { open, .. } => self.list(node, open, depth)?,
             Shape::Pending(kinds) => Content::Kinds(kinds),
             Shape::Constraint { kinds, bounds, validators } => {
-                let (arguments, names) = (self.session.validator_arguments(node), self.session.validator_names(node));
+                let (arguments, names) =
+                    (details::validator_arguments(self.session.graph(), node), details::validator_names(self.session.graph(), node));
                 let equalities = self.equalities(node, depth)?;
                 self.constraint(kinds, bounds, equalities, &Validators { spans: validators, arguments, names })
             }
@@ -89,7 +90,7 @@ impl Walk<'_> {
         self.fields(node, &mut tree, depth)?;
         if self.session.is_closed(node) {
             tree.openness = Openness::Closed;
-            tree.closes_alone = self.session.closes_alone(node);
+            tree.closes_alone = closedness::is_closed_by_call(self.session.graph(), node);
         }
         Ok(tree)
     }
@@ -109,7 +110,7 @@ impl Walk<'_> {
         Ok(Content::List { elements, rest })
     }
 
-    /// How a scalar is written that a literal stands for, on one line.
+    /// The source spelling of a scalar, if it is a single-line literal.
     fn written(&self, node: Node, tree: &Tree) -> Option<Arc<str>> {
         let Content::Scalar(value) = &tree.content else { return None };
         let literal = |span: &Span| {
@@ -130,7 +131,7 @@ impl Walk<'_> {
         let mut arcs = self.session.arcs(node);
         let is_struct = match &tree.content {
             Content::Struct => true,
-            // What is known so far of a struct that may still come out.
+            // An incomplete struct shows the fields that it has so far.
             Content::Bottom(problem) => problem.code.is_incomplete() && self.session.is_struct(node),
             _ => false,
         };
@@ -163,7 +164,7 @@ impl Walk<'_> {
             };
             let mut value = self.node(arc.node, depth + 1)?;
             if arc.presence == Presence::Optional && is_wrong(&value) {
-                // Nobody has it: what is written is all there is to say.
+                // An optional field with an error shows its source.
                 value.written = self.source(arc.node, &value.spans, depth + 1).map(Into::into);
             }
             let name: Arc<str> = self.session.label_name(arc.label).into();
@@ -191,7 +192,7 @@ impl Walk<'_> {
     /// The structs and lists that a value is compared with.
     fn equalities(&mut self, node: Node, depth: usize) -> Result<Vec<Constraint>, LimitExceeded> {
         let mut out = Vec::new();
-        for (operator, target) in self.session.equalities(node) {
+        for (operator, target) in details::equalities(self.session.graph(), node) {
             let operand = Box::new(self.node(target, depth + 1)?);
             out.extend(bound_operator(operator).map(|operator| Constraint::Bound { operator, operand }));
         }
@@ -207,7 +208,7 @@ impl Walk<'_> {
         let Validators { spans, arguments, names } = validators;
         for (at, span) in spans.iter().enumerate() {
             let written = self.text(*span).unwrap_or("_");
-            // What is called by a name that was given to it is shown by its own.
+            // A function that is called through an alias is shown by its own name.
             let (callee, rest) = written.split_at(written.find('(').unwrap_or(written.len()));
             let own = names.get(at).and_then(Option::as_deref).filter(|_| !callee.contains('.'));
             let written = &*format!("{}{rest}", own.unwrap_or(callee));
@@ -258,20 +259,23 @@ impl Walk<'_> {
             spans: self.session.error_spans(node),
             source: if code.is_incomplete() { self.source_behind(node, spans, depth) } else { None },
             causes,
-            is_struct: code.is_incomplete() && self.session.is_struct_so_far(node),
+            is_struct: code.is_incomplete() && shapes::is_struct_so_far(self.session.graph(), node),
         }
     }
 
-    /// Where a value is nothing but a reference to something that is not known yet, the places of that.
+    /// Follows plain references to the incomplete node behind them, and returns it with its spans.
     fn behind_reference(&self, node: Node, spans: &[Span]) -> (Node, Vec<Span>) {
         let (mut node, mut spans) = (node, spans.to_vec());
         for _ in 0..64 {
             let [span] = spans.as_slice() else { break };
             let origins = self.session.origins(node);
             let Some(origin) = origins.iter().find(|origin| origin.bare && origin.at == *span && origin.target != node) else { break };
-            // A let has no name of its own to be shown under, and what an operand holds means nothing outside of it.
+            // The text of a `let` or operand has no meaning outside of its scope.
             let behind = self.session.spans(origin.target);
-            if self.session.label(origin.target) == crate::Label::NONE || self.session.is_operand(origin.target) || behind.is_empty() {
+            if self.session.label(origin.target) == crate::Label::NONE
+                || details::is_operand(self.session.graph(), origin.target)
+                || behind.is_empty()
+            {
                 break;
             }
             (node, spans) = (origin.target, behind);
@@ -306,7 +310,7 @@ impl Walk<'_> {
         let mut out = Cow::Borrowed(text);
         let uses: Vec<&(Span, Span)> = uses.iter().skip(from).take_while(|(at, _)| at.file == span.file && at.end <= span.end).collect();
         for (at, pattern) in uses.into_iter().rev() {
-            if let Some(label) = self.session.label_under(node, *pattern) {
+            if let Some(label) = details::label_under(self.session.graph(), node, *pattern) {
                 let range = (at.start - span.start) as usize..(at.end - span.start) as usize;
                 out.to_mut().replace_range(range, &crate::session::quote(&label));
             }
@@ -315,14 +319,14 @@ impl Walk<'_> {
     }
 }
 
-/// Whether a value, or one of its fields or elements, is an error for good.
+/// Whether a value, or one of its fields or elements, is a final error.
 fn is_wrong(tree: &Tree) -> bool {
     let elements = if let Content::List { elements, .. } = &tree.content { elements.as_slice() } else { &[] };
     let members = tree.fields.iter().filter(|field| field.constraint.is_none()).map(|field| &field.value);
     tree.problem().is_some_and(|problem| !problem.code.is_incomplete()) || elements.iter().chain(members).any(is_wrong)
 }
 
-/// What a part of a tree takes with its text; without its own parts.
+/// The bytes of a tree node and its text, without its children.
 fn own_size(tree: &Tree, depth: usize) -> usize {
     let text = match &tree.content {
         Content::Scalar(value) => value.size(),

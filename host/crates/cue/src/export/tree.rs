@@ -1,7 +1,7 @@
 //! A value after evaluation, as plain data: what exports print and tests compare.
 //!
-//! Kept true here: a tree refers to nothing outside of itself but source positions; everything that can be seen of a
-//! value is in it: kinds, constraints, defaults, closedness, fields of every class, errors with code and places.
+//! A tree refers to nothing outside of itself but source positions; everything that can be seen of a
+//! value is in it: kinds, constraints, defaults, closedness, fields of every class, errors with code and spans.
 
 use std::sync::Arc;
 
@@ -145,9 +145,9 @@ pub struct Pattern {
 /// The code of an error; only this steers evaluation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Code {
-    /// An error for good.
+    /// A final error.
     Eval,
-    /// An error for good, in the program's own words (`error("…")`).
+    /// A final error, in the program's own words (`error("…")`).
     User,
     /// A structure that contains itself.
     StructuralCycle,
@@ -180,11 +180,11 @@ impl Code {
 pub struct Problem {
     /// The code.
     pub code: Code,
-    /// What happened, without path and places.
+    /// What happened, without path and spans.
     pub message: String,
     /// The path that the error is about: `a.b[0]`.
     pub path: String,
-    /// All places that contributed; the first is the primary one.
+    /// All spans that contributed; the first is the primary one.
     pub spans: Vec<Span>,
     /// Where it is incomplete: the expression that is left, as CUE text.
     pub source: Option<String>,

@@ -4,7 +4,8 @@ use pravo_diag::Span;
 
 use super::snapshot::WRITTEN;
 use super::tree::{Class, Code, Content, Problem, Tree};
-use crate::session::{Concrete, LimitExceeded, Session};
+use crate::inspect::{Concrete, details};
+use crate::session::{LimitExceeded, Session};
 use crate::syntax::ast::Constraint;
 use crate::syntax::literal::quote_label;
 use crate::{Node, Value};
@@ -66,7 +67,7 @@ fn read_node(session: &mut Session, node: Node, depth: usize, held: &mut usize) 
     let Some(concrete) = session.concrete(node) else { return Ok(None) };
     let text = match &concrete {
         Concrete::Scalar(value) => value.size(),
-        Concrete::Struct(fields) => fields.iter().map(|field| session.label_text_of(*field).len()).sum(),
+        Concrete::Struct(fields) => fields.iter().map(|field| details::label_text_of(session.graph(), *field).len()).sum(),
         Concrete::List(_) => 0,
     };
     *held += size_of::<Value>() + WRITTEN * (text + 4 * depth);
@@ -77,9 +78,8 @@ fn read_node(session: &mut Session, node: Node, depth: usize, held: &mut usize) 
     Ok(match concrete {
         Concrete::Scalar(value) => Some(value),
         Concrete::List(elements) => read_all(&elements)?.map(Value::List),
-        Concrete::Struct(fields) => {
-            read_all(&fields)?.map(|values| Value::Struct(fields.iter().map(|field| session.label_text_of(*field).into()).zip(values).collect()))
-        }
+        Concrete::Struct(fields) => read_all(&fields)?
+            .map(|values| Value::Struct(fields.iter().map(|field| details::label_text_of(session.graph(), *field).into()).zip(values).collect())),
     })
 }
 

@@ -98,9 +98,9 @@ fn parse(pattern: &str, paths: Paths) -> Result<Vec<(bool, Vec<Step>)>> {
     Ok(pieces)
 }
 
-type Characters<'t> = std::iter::Peekable<std::str::Chars<'t>>;
+type Chars<'t> = std::iter::Peekable<std::str::Chars<'t>>;
 
-fn class(characters: &mut Characters<'_>, escapes: bool) -> Option<Step> {
+fn class(characters: &mut Chars<'_>, escapes: bool) -> Option<Step> {
     let negated = characters.next_if_eq(&'^').is_some();
     let mut ranges = Vec::new();
     while ranges.is_empty() || characters.next_if_eq(&']').is_none() {
@@ -112,7 +112,7 @@ fn class(characters: &mut Characters<'_>, escapes: bool) -> Option<Step> {
 }
 
 /// A character of a class; the class goes on behind it.
-fn member(characters: &mut Characters<'_>, escapes: bool) -> Option<char> {
+fn member(characters: &mut Chars<'_>, escapes: bool) -> Option<char> {
     let c = match characters.next()? {
         '-' | ']' => return None,
         '\\' if escapes => characters.next()?,

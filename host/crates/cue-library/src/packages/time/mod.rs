@@ -4,21 +4,22 @@
 //! in the wanted form. There is no clock and no table of time zones: names of zones other than UTC say nothing about the
 //! offset, as in CUE on a machine that runs in UTC.
 
-mod calendar;
 mod duration;
-mod format;
-mod layout;
-mod parse;
 
 use std::sync::Arc;
 
-use super::arguments::{self as args, INT, Result, STRING, boolean, function, int, string};
+use super::arguments as args;
+use super::arguments::{INT, Result, STRING, boolean, function, int, string};
 use crate::builtin::{Failure, Function, Host, Package};
+use crate::time::calendar::DateTime;
+use crate::time::format;
+use crate::time::parse::{self, is_time};
 use crate::{Kinds, Value};
-use calendar::Stamp;
 
 const S: Kinds = Kinds::STRING;
+
 const B: Kinds = Kinds::BOOL;
+
 const I: Kinds = Kinds::INT;
 
 const RFC3339_NANO: &str = "2006-01-02T15:04:05.999999999Z07:00";
@@ -45,7 +46,7 @@ const FUNCTIONS: &[Function] = &[
         // 64 bits, which end in the year 2262; behind them is what CUE gives, too.
         int(stamp.unix().wrapping_mul(1_000_000_000).wrapping_add(stamp.nanosecond))
     }),
-    function("Unix", &[INT, INT], S, |a, _| string(format::format(&Stamp::from_unix(args::integer(a, 0)?, args::integer(a, 1)?), RFC3339_NANO))),
+    function("Unix", &[INT, INT], S, |a, _| string(format::format(&DateTime::from_unix(args::integer(a, 0)?, args::integer(a, 1)?), RFC3339_NANO))),
 ];
 
 pub(super) static TIME: Package = Package {
@@ -93,16 +94,11 @@ Saturday:    6
 ",
 };
 
-/// Whether a text is a time in a layout.
-pub(crate) fn is_time(layout: &str, text: &str) -> bool {
-    parse::parse(layout, text).is_ok()
-}
-
 fn valid(text: &str, layout: &str) -> Result {
     if is_time(layout, text) { boolean(true) } else { Err(Failure::eval(format!("invalid time {text:?}"))) }
 }
 
-fn rfc3339(a: &[Value]) -> Result<Stamp> {
+fn rfc3339(a: &[Value]) -> Result<DateTime> {
     parse::parse(RFC3339_NANO, args::text(a, 0)?).map_err(Failure::Eval)
 }
 

@@ -1,20 +1,17 @@
-//! References that would mean something else in what is written.
+//! Repairs references that merging would shadow.
 //!
-//! Where structs are merged, labels lose their quotation marks, and a reference to a field further out may find a nearer one: the field
-//! gets an alias then, by which it is referred to. `cue` tells fields apart by their values. So it takes a reference to a field that is
-//! itself nothing but a reference, or whose value has an alias, for one that finds the wrong field, and gives it a `let` at the end of the
-//! file.
-//!
-//! Kept true here: the same references get a name of their own as in `cue`, in the same order, so that both write the same text.
+//! Merging unquotes labels, so a reference to an outer field may find a nearer one; the outer field then gets an alias. `cue` identifies
+//! fields by value, so it also treats references to aliases as shadowed and gives them a `let` at the end of the file. The same references are
+//! renamed here, in the same order, so that both print the same text.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use pravo_diag::{FileId, Span};
 
-use super::made;
-use super::unique::Draws;
-use super::visit::{self, Visit};
+use crate::export::astutil::build;
+use crate::export::astutil::unique::Suffixes;
+use crate::export::astutil::visit::{self, Visitor};
 use crate::syntax::ast::*;
 
 /// What is known of a field that has a path.
@@ -23,11 +20,11 @@ enum Link {
     Written(u32),
     /// References to it that were written before it.
     Waiting(Vec<u32>),
-    /// It was written behind references. Those that still come are left as they are.
+    /// It was written after references to it. Later references are left as they are.
     Past,
 }
 
-/// Which written reference means which written field. Both have numbers, which stand in place of their spans.
+/// Links references to fields in the output. Both carry numbers in their spans.
 #[derive(Default)]
 pub(super) struct Links {
     fields: HashMap<Arc<str>, Link>,
@@ -35,7 +32,7 @@ pub(super) struct Links {
     last: u32,
 }
 
-/// The place of something made that has a number.
+/// A span that encodes a number.
 fn place(number: u32) -> Span {
     Span::new(FileId(u32::MAX - number), 0, 0)
 }
@@ -50,7 +47,7 @@ impl Links {
         self.last
     }
 
-    /// A reference is written to what stands at a path; its span.
+    /// Records a reference to a path, and returns its span.
     pub fn refer(&mut self, path: Arc<str>) -> Span {
         let reference = self.next();
         match self.fields.entry(path).or_insert_with(|| Link::Waiting(Vec::new())) {
@@ -81,14 +78,14 @@ impl Links {
             return;
         }
         let mut renaming =
-            Renaming { meant: self.meant, used, draws: Draws::default(), scopes: Vec::new(), aliases: HashMap::new(), lets: Vec::new() };
+            Renaming { meant: self.meant, used, suffixes: Suffixes::default(), scopes: Vec::new(), aliases: HashMap::new(), lets: Vec::new() };
         visit::declarations(&mut file.declarations, &mut renaming);
         let Renaming { aliases, lets, .. } = renaming;
-        made::append(&mut file.declarations, lets);
+        build::append(&mut file.declarations, lets);
         if !aliases.is_empty() {
             file.visit_fields(&mut |field, _| {
                 if let Some(name) = aliases.get(&number(field.span)) {
-                    field.label = made::aliased(name, field.label.clone());
+                    field.label = build::aliased(name, field.label.clone());
                 }
             });
         }
@@ -98,7 +95,7 @@ impl Links {
 struct Renaming<'n> {
     meant: HashMap<u32, u32>,
     used: &'n mut HashSet<String>,
-    draws: Draws,
+    suffixes: Suffixes,
     /// The fields of the structs around by their labels; 0 for what no reference is taken to mean.
     scopes: Vec<HashMap<String, u32>>,
     /// The names of fields that a nearer one hides.
@@ -106,7 +103,7 @@ struct Renaming<'n> {
     lets: Vec<Declaration>,
 }
 
-impl Visit for Renaming<'_> {
+impl Visitor for Renaming<'_> {
     fn enter(&mut self, declarations: &[Declaration]) {
         let mut scope = HashMap::new();
         for declaration in declarations {
@@ -135,13 +132,13 @@ impl Visit for Renaming<'_> {
             identifier.name.clone_from(alias);
             return;
         }
-        let name = self.draws.number(&identifier.name, |name| !self.used.contains(name));
+        let name = self.suffixes.number(&identifier.name, |name| !self.used.contains(name));
         self.used.insert(name.clone());
         let old = std::mem::replace(&mut identifier.name, name.clone());
         if is_hidden {
             self.aliases.insert(field, name);
         } else {
-            self.lets.push(made::binding(&name, made::name(&old), Space::Section));
+            self.lets.push(build::binding(&name, build::name(&old), Space::Section));
         }
     }
 }

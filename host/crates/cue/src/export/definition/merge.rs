@@ -3,25 +3,27 @@
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
 
-use super::super::tree::{self, Content, Tree};
-use super::names::{Meaning, Names};
-use super::{Writer, made, order};
+use super::order;
+use super::writer::Writer;
 use crate::Kinds;
+use crate::export::astutil::build;
+use crate::export::astutil::names::{Names, Resolution};
+use crate::export::tree::{self, Content, Tree};
 use crate::syntax::ast::*;
 use crate::syntax::literal;
 
-/// What the declarations of one field come to.
+/// The conjuncts of one field, by class.
 #[derive(Default)]
-struct Parts<'e> {
+struct Conjuncts<'e> {
     /// What has no references in it.
     values: Vec<&'e Expression>,
-    /// What stands embedded.
+    /// Embedded values.
     embedded: Vec<Expression>,
-    /// What is joined with `&`.
+    /// Operands of `&`.
     joined: Vec<Expression>,
     /// The labels of each struct in order.
     orders: Vec<Vec<String>>,
-    fields: HashMap<String, Merged<'e>>,
+    fields: HashMap<String, MergedField<'e>>,
     attributes: Vec<Attribute>,
     is_struct: bool,
     open: bool,
@@ -29,7 +31,7 @@ struct Parts<'e> {
 }
 
 /// A field with all its declarations.
-struct Merged<'e> {
+struct MergedField<'e> {
     key: String,
     constraint: Option<Constraint>,
     declarations: Vec<&'e Field>,
@@ -59,7 +61,7 @@ fn stays_whole(node: &Struct, names: &Names) -> bool {
 }
 
 impl Writer {
-    /// The value that several expressions come to when they are unified; `tree` is what it evaluates to.
+    /// Merges expressions into one; `tree` is their evaluated value.
     pub(super) fn merged(&mut self, expressions: &[&Expression], tree: Option<&Tree>) -> Expression {
         stacker::maybe_grow(128 * 1024, 4 << 20, || self.merged_inside(expressions, tree))
     }
@@ -79,7 +81,7 @@ impl Writer {
             self.open_lets(expression, &mut lets);
             bare.push(expression);
         }
-        let mut parts = Parts::default();
+        let mut parts = Conjuncts::default();
         for expression in bare {
             self.add(&mut parts, expression, tree, false);
         }
@@ -88,8 +90,8 @@ impl Writer {
         match alias {
             None => result,
             Some(name) => Expression::Alias(Box::new(Alias {
-                span: made::nowhere(),
-                name: made::identifier(&name),
+                span: build::nowhere(),
+                name: build::identifier(&name),
                 equals: Place::default(),
                 value: result,
                 comments: Comments::default(),
@@ -97,7 +99,7 @@ impl Writer {
         }
     }
 
-    fn add<'e>(&mut self, parts: &mut Parts<'e>, expression: &'e Expression, tree: Option<&Tree>, embedded: bool) {
+    fn add<'e>(&mut self, parts: &mut Conjuncts<'e>, expression: &'e Expression, tree: Option<&Tree>, embedded: bool) {
         match expression {
             Expression::Parenthesised(node) => self.add(parts, &node.inner, tree, embedded),
             Expression::Struct(node) => self.add_struct(parts, node, if embedded { None } else { tree }),
@@ -122,7 +124,7 @@ impl Writer {
         }
     }
 
-    fn add_struct<'e>(&mut self, parts: &mut Parts<'e>, node: &'e Struct, tree: Option<&Tree>) {
+    fn add_struct<'e>(&mut self, parts: &mut Conjuncts<'e>, node: &'e Struct, tree: Option<&Tree>) {
         for declaration in &node.declarations {
             if let Declaration::Attribute(attribute) = declaration
                 && !self.is_shown
@@ -152,7 +154,7 @@ impl Writer {
                         }
                         Entry::Vacant(entry) => {
                             let key = entry.key().clone();
-                            entry.insert(Merged { key, constraint: field.constraint, declarations: vec![field] });
+                            entry.insert(MergedField { key, constraint: field.constraint, declarations: vec![field] });
                         }
                     }
                 }
@@ -171,7 +173,7 @@ impl Writer {
         }
     }
 
-    fn assemble(&mut self, mut parts: Parts<'_>, lets: &[pravo_diag::Span], tree: Option<&Tree>) -> Expression {
+    fn assemble(&mut self, mut parts: Conjuncts<'_>, lets: &[pravo_diag::Span], tree: Option<&Tree>) -> Expression {
         if !parts.values.is_empty() {
             let value = self.unified(&parts.values);
             parts.embedded.push(value);
@@ -189,14 +191,14 @@ impl Writer {
         let bindings = self.close_lets(lets);
         let close = (parts.closes || tree.is_some_and(|tree| tree.closes_alone)) && !parts.open;
         let wrap = |declarations: Vec<Declaration>| {
-            let inner = made::structure(declarations);
-            if close { made::call(made::name("close"), vec![inner]) } else { inner }
+            let inner = build::structure(declarations);
+            if close { build::call(build::name("close"), vec![inner]) } else { inner }
         };
         if fields.is_empty() && !parts.open {
             match parts.embedded.len() + parts.joined.len() {
-                0 if !attributed && bindings.is_empty() => return if parts.is_struct { wrap(Vec::new()) } else { made::name("_") },
+                0 if !attributed && bindings.is_empty() => return if parts.is_struct { wrap(Vec::new()) } else { build::name("_") },
                 1 => {
-                    let only = parts.joined.pop().or_else(|| parts.embedded.pop()).unwrap_or_else(|| made::name("_"));
+                    let only = parts.joined.pop().or_else(|| parts.embedded.pop()).unwrap_or_else(|| build::name("_"));
                     if !attributed && bindings.is_empty() {
                         return only;
                     }
@@ -208,10 +210,10 @@ impl Writer {
                 _ => {}
             }
         }
-        members.extend(parts.embedded.drain(..).map(made::embedding));
+        members.extend(parts.embedded.drain(..).map(build::embedding));
         members.extend(fields.into_iter().map(|field| Declaration::Field(Box::new(field))));
         if parts.open {
-            members.push(Declaration::Ellipsis(Box::new(made::ellipsis(None))));
+            members.push(Declaration::Ellipsis(Box::new(build::ellipsis(None))));
         }
         let members: Vec<Declaration> = bindings.into_iter().chain(members).collect();
         if parts.joined.is_empty() {
@@ -220,20 +222,20 @@ impl Writer {
         if parts.is_struct || !members.is_empty() {
             parts.joined.push(wrap(members));
         }
-        made::chain(BinaryOperator::Unification, parts.joined)
+        build::chain(BinaryOperator::Unification, parts.joined)
     }
 
-    fn field(&mut self, merged: &Merged<'_>, found: Option<&tree::Field>) -> Field {
+    fn field(&mut self, merged: &MergedField<'_>, found: Option<&tree::Field>) -> Field {
         let arc = found.map(|field| &field.value);
-        // What something else makes a field that is there is one here, too.
+        // A field that another conjunct makes regular is regular here too.
         let constraint = if found.is_some_and(|field| field.constraint.is_none()) { None } else { merged.constraint };
         let values: Vec<&Expression> = merged.declarations.iter().map(|field| &field.value).collect();
         let definitions = usize::from(merged.key.starts_with('#') || merged.key.starts_with("_#"));
-        self.part.iter_mut().for_each(|part| part.definitions += definitions);
+        self.excerpt.iter_mut().for_each(|part| part.definitions += definitions);
         let value = self.merged(&values, arc);
-        self.part.iter_mut().for_each(|part| part.definitions -= definitions);
-        let label = made::label(&merged.key, false);
-        let mut field = made::field(label, constraint, value);
+        self.excerpt.iter_mut().for_each(|part| part.definitions -= definitions);
+        let label = build::label(&merged.key, false);
+        let mut field = build::field(label, constraint, value);
         let path = merged.declarations.first().and_then(|field| self.names.path(field.span)).filter(|_| found.is_some());
         if let Some(path) = path {
             field.span = self.links.write(path.clone());
@@ -271,25 +273,25 @@ impl Writer {
     /// What an identifier is written as.
     pub(super) fn renamed(&mut self, identifier: &Identifier) -> Expression {
         let Some(meaning) = self.names.meaning(identifier).cloned() else {
-            return made::name(&identifier.name);
+            return build::name(&identifier.name);
         };
         let name = match meaning {
-            Meaning::Field | Meaning::Another(_) | Meaning::Quoted => {
-                let label = if let Meaning::Another(place) = meaning { self.names.label(place) } else { None };
-                let mut name = made::identifier(label.unwrap_or(&identifier.name));
+            Resolution::Field | Resolution::PostfixAlias(_) | Resolution::Quoted => {
+                let label = if let Resolution::PostfixAlias(place) = meaning { self.names.label(place) } else { None };
+                let mut name = build::identifier(label.unwrap_or(&identifier.name));
                 if let Some(path) = self.names.path(identifier.span).filter(|_| !self.is_shown && !self.is_apart) {
                     name.span = self.links.refer(self.names.shared(path));
                 }
                 return Expression::Identifier(Box::new(name));
             }
-            Meaning::Let(span) => self.refer_to_let(span),
-            Meaning::Pattern(span) | Meaning::Value(span) => self.aliases.get(&span).cloned(),
-            Meaning::Import(path, local) => {
+            Resolution::Let(span) => self.refer_to_let(span),
+            Resolution::Pattern(span) | Resolution::Value(span) => self.aliases.get(&span).cloned(),
+            Resolution::Import(path, local) => {
                 self.import(&path, &local);
                 Some(local)
             }
         };
-        made::name(&name.unwrap_or_else(|| identifier.name.clone()))
+        build::name(&name.unwrap_or_else(|| identifier.name.clone()))
     }
 }
 
@@ -298,7 +300,7 @@ fn is_of_file(attribute: &Attribute) -> bool {
     matches!(attribute.name(), "extern" | "experiment" | "if" | "ignore")
 }
 
-/// A field that is there in one place is there.
+/// The stronger of two field constraints.
 fn stronger(a: Option<Constraint>, b: Option<Constraint>) -> Option<Constraint> {
     match (a, b) {
         (None, _) | (_, None) => None,

@@ -1,17 +1,18 @@
 //! Values taken apart: those that hold together, and those of which one is chosen.
 
-use super::Written;
 use super::draft::{Draft, object};
+use super::refusal::Generated;
 use super::schemas::{Schemas, Subschema};
-use crate::session::{Choice, Makeup, Referent, Shape};
+use crate::inspect::{Composition, Referent, expressions, subsumption};
+use crate::session::{Choice, Shape};
 use crate::{Kinds, Node, Value};
 
 impl Schemas<'_> {
     /// What a value is a reference to, through all references.
-    pub fn behind(&mut self, node: Node) -> Written<Node> {
+    pub fn behind(&mut self, node: Node) -> Generated<Node> {
         let mut node = node;
         for _ in 0..64 {
-            match self.session.referent(node)? {
+            match expressions::referent(self.session.evaluator(), node)? {
                 Some(Referent::Field(target)) => node = target,
                 _ => break,
             }
@@ -20,39 +21,39 @@ impl Schemas<'_> {
     }
 
     /// The values that hold together in a value, each once.
-    pub fn conjuncts(&mut self, node: Node) -> Written<Vec<Node>> {
-        match self.session.makeup(node)? {
-            Makeup::All(parts) => {
+    pub fn conjuncts(&mut self, node: Node) -> Generated<Vec<Node>> {
+        match expressions::decompose(self.session.evaluator(), node)? {
+            Composition::And(parts) => {
                 let mut out = Vec::new();
                 for part in self.distinct(parts)? {
                     out.extend(self.deeper(|schemas| schemas.conjuncts(part))?);
                 }
                 Ok(out)
             }
-            Makeup::Whole | Makeup::Any(_) => Ok(vec![node]),
+            Composition::Atom | Composition::Or(_) => Ok(vec![node]),
         }
     }
 
     /// The values of which a value is one, and whether they are marked; none if it is no disjunction as it is written.
-    pub fn ways(&mut self, node: Node) -> Written<Vec<(Node, bool)>> {
-        let Makeup::Any(ways) = self.session.makeup(node)? else { return Ok(Vec::new()) };
+    pub fn disjuncts(&mut self, node: Node) -> Generated<Vec<(Node, bool)>> {
+        let Composition::Or(disjuncts) = expressions::decompose(self.session.evaluator(), node)? else { return Ok(Vec::new()) };
         let mut out: Vec<(Node, bool)> = Vec::new();
-        for (way, is_default) in ways {
-            let inner = self.deeper(|schemas| schemas.ways(way))?;
+        for (disjunct, is_default) in disjuncts {
+            let inner = self.deeper(|schemas| schemas.disjuncts(disjunct))?;
             if inner.is_empty() {
-                out.push((way, is_default));
+                out.push((disjunct, is_default));
             }
-            out.extend(inner.into_iter().map(|(way, marked)| (way, marked || is_default)));
+            out.extend(inner.into_iter().map(|(disjunct, marked)| (disjunct, marked || is_default)));
         }
         Ok(out)
     }
 
-    fn distinct(&mut self, parts: Vec<Node>) -> Written<Vec<Node>> {
+    fn distinct(&mut self, parts: Vec<Node>) -> Generated<Vec<Node>> {
         let mut out: Vec<Node> = Vec::new();
         for part in parts {
             let mut is_known = false;
             for other in &out {
-                is_known = is_known || self.is_closed(*other)? == self.is_closed(part)? && self.session.identical(*other, part)?;
+                is_known = is_known || self.is_closed(*other)? == self.is_closed(part)? && self.session.evaluator().identical(*other, part)?;
             }
             if !is_known {
                 out.push(part);
@@ -62,8 +63,8 @@ impl Schemas<'_> {
     }
 
     /// Whether a value is nothing but a reference to a definition, or to a part of one.
-    fn is_closed(&mut self, node: Node) -> Written<bool> {
-        let mut at = match self.session.referent(node)? {
+    fn is_closed(&mut self, node: Node) -> Generated<bool> {
+        let mut at = match expressions::referent(self.session.evaluator(), node)? {
             Some(Referent::Field(target)) => Some(target),
             _ => None,
         };
@@ -77,22 +78,22 @@ impl Schemas<'_> {
     }
 
     /// The ways without defaults that another way allows anyway.
-    pub fn without_covered_defaults(&mut self, ways: Vec<(Node, bool)>) -> Written<Vec<Node>> {
+    pub fn without_covered_defaults(&mut self, disjuncts: Vec<(Node, bool)>) -> Generated<Vec<Node>> {
         let mut left = Vec::new();
-        for (way, is_default) in &ways {
+        for (disjunct, is_default) in &disjuncts {
             let mut is_covered = false;
-            for (other, _) in ways.iter().filter(|(_, other_is_default)| *is_default && !other_is_default) {
-                is_covered = is_covered || self.session.covers(*other, *way)?;
+            for (other, _) in disjuncts.iter().filter(|(_, other_is_default)| *is_default && !other_is_default) {
+                is_covered = is_covered || subsumption::subsumes(self.session.evaluator(), *other, *disjunct)?;
             }
             if !is_covered {
-                left.push(*way);
+                left.push(*disjunct);
             }
         }
         self.distinct(left)
     }
 
     /// The same for what a disjunction came to. Defaults change places with what stands in front.
-    pub fn choices(&mut self, choices: Vec<(Choice, bool)>) -> Written<Vec<Subschema>> {
+    pub fn choices(&mut self, choices: Vec<(Choice, bool)>) -> Generated<Vec<Subschema>> {
         let others: Vec<_> = choices.iter().filter(|(_, is_default)| !is_default).cloned().collect();
         let (mut choices, mut front) = (choices, 0);
         for at in 0..choices.len() {
@@ -105,7 +106,7 @@ impl Schemas<'_> {
         for (choice, is_default) in choices {
             let mut is_covered = false;
             for (other, _) in others.iter().filter(|_| is_default) {
-                is_covered = is_covered || self.session.covers_choice(other, &choice)?;
+                is_covered = is_covered || subsumption::subsumes_choice(self.session.evaluator(), other, &choice)?;
             }
             if !is_covered {
                 parts.push(Subschema::from(choice));
@@ -115,7 +116,7 @@ impl Schemas<'_> {
     }
 
     /// Adds a choice between values.
-    pub fn disjunction(&mut self, draft: &mut Draft, parts: Vec<Subschema>) -> Written<()> {
+    pub fn disjunction(&mut self, draft: &mut Draft, parts: Vec<Subschema>) -> Generated<()> {
         if let [only] = parts.as_slice() {
             return self.evaluated(draft, only);
         }
@@ -131,7 +132,7 @@ impl Schemas<'_> {
             draft.set_once("nullable", Value::Bool(true));
         }
         match others.as_slice() {
-            [] if values.is_empty() || draft.around.is_some() => Ok(()),
+            [] if values.is_empty() || draft.parent.is_some() => Ok(()),
             [] => {
                 draft.set("enum", Value::List(values));
                 Ok(())
@@ -141,7 +142,7 @@ impl Schemas<'_> {
         }
     }
 
-    fn one_of(&mut self, draft: &mut Draft, values: Vec<Value>, others: &[Subschema]) -> Written<()> {
+    fn one_of(&mut self, draft: &mut Draft, values: Vec<Value>, others: &[Subschema]) -> Generated<()> {
         let mut schemas = Vec::new();
         for part in others {
             let mut branch = draft.branch();
@@ -157,7 +158,7 @@ impl Schemas<'_> {
         let mut values_of: Vec<Choice> = Vec::new();
         for part in others {
             values_of.push(match part {
-                Subschema::Written(node) => Choice::Node(self.behind(*node)?),
+                Subschema::Generated(node) => Choice::Node(self.behind(*node)?),
                 part => part.into(),
             });
         }
@@ -169,7 +170,7 @@ impl Schemas<'_> {
             // Exactly one schema must fit: what another one covers as well is taken out of the wider one.
             let mut covered = Vec::new();
             for (at, (narrow, schema)) in values_of.iter().zip(&schemas).enumerate() {
-                if at != index && self.session.covers_choice(wide, narrow)? {
+                if at != index && subsumption::subsumes_choice(self.session.evaluator(), wide, narrow)? {
                     let schema = Value::Struct(schema.clone());
                     self.take(schema.size())?;
                     covered.push(schema);
@@ -193,7 +194,7 @@ impl Schemas<'_> {
             Subschema::Scalar(value) => Some(value.clone()),
             Subschema::Kinds(Kinds::NULL) => Some(Value::Null),
             Subschema::Kinds(_) => None,
-            Subschema::Written(node) | Subschema::Evaluated(node) => match self.session.shape(*node) {
+            Subschema::Generated(node) | Subschema::Evaluated(node) => match self.session.shape(*node) {
                 Shape::Scalar(value) => Some(value),
                 _ => None,
             },

@@ -3,24 +3,16 @@
 use std::sync::Arc;
 
 use super::draft::{Members, member, text};
-use super::schemas::Schemas;
-use super::{Refusal, Written};
+use super::refusal::{Generated, Refusal};
+use super::schemas::{Config, Schemas, check};
 use crate::builtin::Failure;
+use crate::inspect::{details, expressions, shapes};
 use crate::program::Presence;
-use crate::session::Code;
-use crate::session::{FieldClass, Session, Shape};
+use crate::session::{Code, FieldClass, Session, Shape};
 use crate::{Kinds, Node, Value};
 
-/// What a caller chooses. That all references are resolved within the document needs no choice.
-pub(super) struct Config {
-    /// Whether a bound is excluded by a flag beside it, as in OpenAPI 3.0, or by a keyword of its own.
-    pub has_flags: bool,
-    /// Whether schemas are written where they are referred to.
-    pub expands: bool,
-}
-
 /// The document of a schema value.
-pub(super) fn write(session: &mut Session, config: Node, schema: Node) -> Written<Value> {
+pub(super) fn write(session: &mut Session, config: Node, schema: Node) -> Generated<Value> {
     check(session, config)?;
     if matches!(session.shape(config), Shape::Constraint { .. } | Shape::Disjunction(_)) && session.default_choice(config).is_none() {
         return Err(Failure::incomplete("the configuration is not concrete").into());
@@ -32,14 +24,14 @@ pub(super) fn write(session: &mut Session, config: Node, schema: Node) -> Writte
         other => return Err(Failure::eval(format!("unsupported version {other}")).into()),
     };
     let expands = match session.member(config, "expandReferences") {
-        Some(field) => matches!(session.concrete_value(field)?, Ok(Value::Bool(true))),
+        Some(field) => matches!(shapes::concrete_value(session.evaluator(), field)?, Ok(Value::Bool(true))),
         None => false,
     };
     let info = match session.member(config, "info") {
         Some(info) => Some(given_info(session, info)?),
         None => None,
     };
-    let named = session.named_argument(schema);
+    let named = expressions::named_argument(session.graph(), schema);
     let value = named.unwrap_or(schema);
     check(session, value)?;
     let schemas = Schemas::new(session, Config { has_flags, expands }, value, named.is_none()).all()?;
@@ -54,26 +46,14 @@ pub(super) fn write(session: &mut Session, config: Node, schema: Node) -> Writte
     Ok(Value::Struct(members.into_iter().map(|(name, value)| member(name, value)).collect()))
 }
 
-/// Reads a value; fails where it is an error.
-pub(super) fn check(session: &mut Session, node: Node) -> Written<()> {
-    session.ensure(node)?;
-    session.read(session.deref(node));
-    match session.shape(node) {
-        Shape::Bottom => session.concrete_value(node)?.map(|_| ()).map_err(Refusal::from),
-        Shape::Pending(_) | Shape::Struct { open_ended: true } => Err(Refusal::Unknown),
-        Shape::Waiting => Err(Failure::incomplete("a part of the schema is not known yet").into()),
-        _ => Ok(()),
-    }
-}
-
-fn version(session: &mut Session, config: Node) -> Written<Arc<str>> {
+fn version(session: &mut Session, config: Node) -> Generated<Arc<str>> {
     let Some(field) = session.member(config, "version") else {
         let label = session.regular_label("version");
         let may_come = session.kinds(config) == Kinds::STRUCT && session.allows_field(config, label);
         let code = if may_come { Code::Incomplete } else { Code::Eval };
         return Err(Some((code, "field not found: version".to_owned())).into());
     };
-    match session.concrete_value(field)?.map_err(Refusal::from)? {
+    match shapes::concrete_value(session.evaluator(), field)?.map_err(Refusal::from)? {
         Value::String(version) if version.is_empty() => Ok("3.0.0".into()),
         Value::String(version) => Ok(version),
         _ => Err(Failure::eval("the version must be a string").into()),
@@ -81,8 +61,8 @@ fn version(session: &mut Session, config: Node) -> Written<Arc<str>> {
 }
 
 /// The info section of the configuration. Required fields may be missing.
-fn given_info(session: &mut Session, node: Node) -> Written<Value> {
-    match session.concrete_value(node)? {
+fn given_info(session: &mut Session, node: Node) -> Generated<Value> {
+    match shapes::concrete_value(session.evaluator(), node)? {
         Ok(info) => Ok(info),
         Err(None) => Err(Refusal::Unknown),
         Err(Some((_, message))) => match session.tree(node) {
@@ -99,7 +79,7 @@ struct OwnInfo {
     version: Option<Arc<str>>,
 }
 
-fn own_info(session: &mut Session, schema: Node) -> Written<OwnInfo> {
+fn own_info(session: &mut Session, schema: Node) -> Generated<OwnInfo> {
     let mut own = OwnInfo::default();
     for field in session.arcs(schema) {
         if field.class != FieldClass::Regular || field.presence != Presence::Member {
@@ -126,7 +106,7 @@ fn renamed(attribute: &str) -> Option<String> {
     (!first.is_empty()).then(|| first.to_owned())
 }
 
-fn word(session: &Session, node: Option<Node>) -> Option<Arc<str>> {
+pub(super) fn word(session: &Session, node: Option<Node>) -> Option<Arc<str>> {
     match session.scalar(node?)? {
         Value::String(text) if !text.is_empty() => Some(text),
         _ => None,
@@ -134,16 +114,16 @@ fn word(session: &Session, node: Option<Node>) -> Option<Arc<str>> {
 }
 
 /// The info section by what the schema value says; title and version are always there.
-fn described(session: &mut Session, schema: Node, own: OwnInfo) -> Written<Value> {
+fn described(session: &mut Session, schema: Node, own: OwnInfo) -> Generated<Value> {
     let mut members: Members = match own.section {
-        Some(section) => match session.concrete_value(section)?.map_err(Refusal::from)? {
+        Some(section) => match shapes::concrete_value(session.evaluator(), section)?.map_err(Refusal::from)? {
             Value::Struct(members) => members,
             _ => Vec::new(),
         },
         None => Vec::new(),
     };
     let within = |name| own.section.and_then(|section| session.member(section, name));
-    let title = word(session, within("title")).unwrap_or_else(|| match session.documentation(schema).first() {
+    let title = word(session, within("title")).unwrap_or_else(|| match details::documentation(session.graph(), schema).first() {
         Some(first) => Arc::from(*first),
         None => Arc::from("Generated by cue."),
     });

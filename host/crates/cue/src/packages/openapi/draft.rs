@@ -3,8 +3,7 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use super::merged::Merged;
-use crate::Value;
+use crate::{Kinds, Node, Value};
 
 /// The members of a JSON object, in order.
 pub(super) type Members = Vec<(Arc<str>, Value)>;
@@ -46,7 +45,7 @@ pub(super) fn object(name: &str, value: Value) -> Value {
 
 /// What the schema says that a branch of it stands in.
 #[derive(Clone, Default)]
-pub(super) struct Around {
+pub(super) struct Parent {
     pub kind: Option<&'static str>,
     pub format: Option<&'static str>,
     /// Where references are expanded: the fields of all branches together.
@@ -61,7 +60,7 @@ pub(super) struct Draft {
     pub format: Option<&'static str>,
     pub is_deprecated: bool,
     /// `None` for a schema of its own, which alone has a description, a default and values to choose from.
-    pub around: Option<Around>,
+    pub parent: Option<Parent>,
     /// What the branches of this schema share.
     pub merged: Option<Rc<Merged>>,
     /// Keywords that stand once, however many values hold together.
@@ -74,19 +73,19 @@ pub(super) struct Draft {
 
 impl Draft {
     /// A schema of its own, or of a field in a branch.
-    pub fn new(around: Option<Around>) -> Self {
-        Self { around, ..Self::default() }
+    pub fn new(parent: Option<Parent>) -> Self {
+        Self { parent, ..Self::default() }
     }
 
     /// A branch of this schema.
     pub fn branch(&self) -> Self {
-        let around = self.around.clone().unwrap_or_else(|| Around { kind: self.kind, format: self.format, merged: self.merged.clone() });
-        Self { kind: self.kind, format: self.format, around: Some(around), ..Self::default() }
+        let parent = self.parent.clone().unwrap_or_else(|| Parent { kind: self.kind, format: self.format, merged: self.merged.clone() });
+        Self { kind: self.kind, format: self.format, parent: Some(parent), ..Self::default() }
     }
 
     /// What the fields of all branches together are, in a branch.
     pub fn shared(&self) -> Option<&Rc<Merged>> {
-        self.around.as_ref()?.merged.as_ref()
+        self.parent.as_ref()?.merged.as_ref()
     }
 
     /// Says the type where nothing said it before.
@@ -152,8 +151,8 @@ impl Draft {
         if self.is_deprecated {
             members.push(member("deprecated", Value::Bool(true)));
         }
-        let (kind, format) = match &self.around {
-            Some(around) => (self.kind.filter(|_| !expands && self.kind != around.kind), self.format.filter(|_| self.format != around.format)),
+        let (kind, format) = match &self.parent {
+            Some(parent) => (self.kind.filter(|_| !expands && self.kind != parent.kind), self.format.filter(|_| self.format != parent.format)),
             None => (self.kind, self.format),
         };
         members.extend(kind.map(|kind| member("type", text(kind))));
@@ -166,4 +165,34 @@ impl Draft {
 
 fn has(members: &Members, name: &str) -> bool {
     members.iter().any(|(other, _)| &**other == name)
+}
+
+/// What several values are together.
+#[derive(Default)]
+pub(super) struct Merged {
+    /// The different ones.
+    pub values: Vec<Node>,
+    /// The values of each field.
+    pub fields: Vec<(Arc<str>, Vec<Node>)>,
+    /// What other fields, or elements, must be.
+    pub rest: Vec<Node>,
+    pub is_open: bool,
+    pub kinds: Kinds,
+}
+
+impl Merged {
+    /// Whether it is one value, which says all by itself.
+    pub fn is_single(&self) -> bool {
+        self.values.len() == 1
+    }
+
+    /// The values of a field.
+    pub fn fields(&self, name: &str) -> Option<&[Node]> {
+        self.fields.iter().find(|(other, _)| &**other == name).map(|(_, values)| values.as_slice())
+    }
+
+    /// Whether something is said of fields of any name.
+    pub fn has_rest(&self) -> bool {
+        self.is_open || !self.rest.is_empty()
+    }
 }

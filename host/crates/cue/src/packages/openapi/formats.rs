@@ -2,6 +2,7 @@
 
 use bigdecimal::BigDecimal;
 
+use crate::inspect::{details, shapes};
 use crate::program::Operator;
 use crate::session::{Session, Shape};
 use crate::{Kinds, Node, Number, Value};
@@ -31,7 +32,7 @@ pub(super) fn compared(operator: Operator, value: &Value) -> Kinds {
 /// The format that a value says by its bounds or by what judges it; `is_call` where it is written as a call.
 pub(super) fn format(session: &Session, node: Node, is_call: bool) -> Option<&'static str> {
     let Shape::Constraint { bounds, validators, .. } = session.shape(node) else { return None };
-    let kinds = session.bounded_kinds(node);
+    let kinds = shapes::bounded_kinds(session.graph(), node);
     if validators.is_empty() {
         return match (kinds, bounds.as_slice()) {
             (Kinds::BYTES, []) => Some("binary"),
@@ -39,7 +40,7 @@ pub(super) fn format(session: &Session, node: Node, is_call: bool) -> Option<&'s
             _ => None,
         };
     }
-    let (names, arguments) = (session.validator_names(node), session.validator_arguments(node));
+    let (names, arguments) = (details::validator_names(session.graph(), node), details::validator_arguments(session.graph(), node));
     match (names.as_slice(), arguments.as_slice()) {
         ([Some(name)], _) if name == "time.Time" => Some("date-time"),
         ([Some(name)], [arguments]) if name == "time.Format" && is_call => match arguments.first()?.as_str()? {

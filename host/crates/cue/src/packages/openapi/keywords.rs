@@ -2,18 +2,19 @@
 
 use std::sync::Arc;
 
-use super::Written;
-use super::draft::{Around, Draft, Members, object, text};
+use super::draft::{Draft, Members, Parent, object, text};
 use super::formats::{compared, type_of};
+use super::refusal::Generated;
 use super::schemas::{Schemas, Subschema, is_internal};
 use crate::builtin::Failure;
+use crate::inspect::{details, fields};
 use crate::program::{Operator, Presence};
 use crate::session::{FieldClass, Shape};
 use crate::{Kinds, Node, Value};
 
 impl Schemas<'_> {
     /// Adds what a value came to.
-    pub fn evaluated(&mut self, draft: &mut Draft, value: &Subschema) -> Written<()> {
+    pub fn evaluated(&mut self, draft: &mut Draft, value: &Subschema) -> Generated<()> {
         let node = match value {
             Subschema::Scalar(value) => {
                 say_scalar(draft, value);
@@ -23,7 +24,7 @@ impl Schemas<'_> {
                 say_kinds(draft, *kinds);
                 return Ok(());
             }
-            Subschema::Written(node) | Subschema::Evaluated(node) => *node,
+            Subschema::Generated(node) | Subschema::Evaluated(node) => *node,
         };
         self.check(node)?;
         match self.session.shape(node) {
@@ -49,7 +50,7 @@ impl Schemas<'_> {
         Ok(())
     }
 
-    fn bound(&self, draft: &mut Draft, operator: Operator, operand: Value) -> Written<()> {
+    fn bound(&self, draft: &mut Draft, operator: Operator, operand: Value) -> Generated<()> {
         if matches!(draft.format, Some("int32" | "int64" | "float" | "double")) {
             // The format says it.
             return Ok(());
@@ -87,8 +88,8 @@ impl Schemas<'_> {
 
     /// Says what functions ask of a value, as far as there are keywords for it.
     fn validators(&self, draft: &mut Draft, node: Node) {
-        let arguments = self.session.validator_arguments(node);
-        for (name, arguments) in self.session.validator_names(node).into_iter().zip(arguments) {
+        let arguments = details::validator_arguments(self.session.graph(), node);
+        for (name, arguments) in details::validator_names(self.session.graph(), node).into_iter().zip(arguments) {
             let keyword = match name.as_deref() {
                 Some("list.UniqueItems") => {
                     draft.set("uniqueItems", Value::Bool(true));
@@ -109,11 +110,11 @@ impl Schemas<'_> {
         }
     }
 
-    fn object(&mut self, draft: &mut Draft, node: Node) -> Written<()> {
+    fn object(&mut self, draft: &mut Draft, node: Node) -> Generated<()> {
         draft.set_kind("object", None);
         let shared = draft.shared().cloned();
         let (mut required, mut properties) = (Vec::new(), Members::new());
-        for field in self.session.all_fields(node)? {
+        for field in fields::all_fields(self.session.evaluator(), node)? {
             let name = self.session.label_name(field.label);
             match field.class {
                 FieldClass::Regular => {
@@ -122,16 +123,16 @@ impl Schemas<'_> {
                     }
                     let schema = match shared.as_ref().and_then(|shared| shared.fields(&name)) {
                         Some(sources) => self.in_branch(sources, field.node)?,
-                        None => self.schema(&name, Subschema::Written(field.node), None)?,
+                        None => self.schema(&name, Subschema::Generated(field.node), None)?,
                     };
-                    if draft.around.is_none() || !schema.is_empty() {
+                    if draft.parent.is_none() || !schema.is_empty() {
                         properties.push((Arc::from(name), Value::Struct(schema)));
                     }
                 }
                 FieldClass::Definition if !is_internal(&name) => {
                     let mark = if field.presence == Presence::Optional { "?" } else { "" };
                     let name = format!("{}{mark}", name.trim_start_matches('#'));
-                    let schema = self.schema(&name, Subschema::Written(field.node), None)?;
+                    let schema = self.schema(&name, Subschema::Generated(field.node), None)?;
                     self.add_definition(&name, schema);
                 }
                 _ => {}
@@ -142,9 +143,9 @@ impl Schemas<'_> {
         }
         draft.add_properties(properties);
         if shared.is_none_or(|shared| !shared.has_rest())
-            && let Some(value) = self.session.any_field(node)?
+            && let Some(value) = fields::any_field(self.session.evaluator(), node)?
         {
-            let schema = self.schema("*", Subschema::Written(value), None)?;
+            let schema = self.schema("*", Subschema::Generated(value), None)?;
             if !schema.is_empty() {
                 draft.set_once("additionalProperties", Value::Struct(schema));
             }
@@ -153,33 +154,33 @@ impl Schemas<'_> {
     }
 
     /// The schema of a field in a branch, where all branches say together what it is.
-    fn in_branch(&mut self, sources: &[Node], field: Node) -> Written<Members> {
+    fn in_branch(&mut self, sources: &[Node], field: Node) -> Generated<Members> {
         let merged = self.merge(sources)?;
         if merged.is_single() {
             return Ok(Members::new());
         }
-        let around = Around { merged: Some(merged.into()), ..Around::default() };
-        self.schema("*", Subschema::Written(field), Some(around))
+        let parent = Parent { merged: Some(merged.into()), ..Parent::default() };
+        self.schema("*", Subschema::Generated(field), Some(parent))
     }
 
-    fn array(&mut self, draft: &mut Draft, node: Node) -> Written<()> {
+    fn array(&mut self, draft: &mut Draft, node: Node) -> Generated<()> {
         draft.set_kind("array", None);
         let mut items = Vec::new();
-        for element in self.session.elements(node)? {
-            items.push(Value::Struct(self.schema("*", Subschema::Written(element), None)?));
+        for element in fields::elements(self.session.evaluator(), node)? {
+            items.push(Value::Struct(self.schema("*", Subschema::Generated(element), None)?));
         }
         let count = items.len();
         if count > 0 {
             draft.set("items", Value::List(items));
         }
-        let Some(rest) = self.session.any_element(node)? else { return Ok(()) };
+        let Some(rest) = fields::any_element(self.session.evaluator(), node)? else { return Ok(()) };
         if count > 0 {
             draft.set("minItems", Value::integer(count as i64));
         }
-        let schema = self.schema("*", Subschema::Written(rest), None)?;
+        let schema = self.schema("*", Subschema::Generated(rest), None)?;
         if count > 0 {
             draft.set("additionalItems", Value::Struct(schema));
-        } else if draft.around.is_none() || !schema.is_empty() {
+        } else if draft.parent.is_none() || !schema.is_empty() {
             draft.set_once("items", Value::Struct(schema));
         }
         Ok(())
@@ -211,7 +212,7 @@ fn say_kinds(draft: &mut Draft, kinds: Kinds) {
 
 fn say_scalar(draft: &mut Draft, value: &Value) {
     say_kinds(draft, value.kinds());
-    if draft.around.is_none() {
+    if draft.parent.is_none() {
         draft.set("enum", Value::List(vec![value.clone()]));
     }
 }

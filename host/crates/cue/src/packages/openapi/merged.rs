@@ -4,62 +4,34 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use super::Written;
-use super::draft::{Draft, Members};
+use super::draft::{Draft, Members, Merged};
+use super::refusal::Generated;
 use super::schemas::{Schemas, Subschema};
 use crate::builtin::Failure;
-use crate::session::{Choice, FieldClass, Referent, Shape};
+use crate::inspect::{Referent, expressions, fields, subsumption};
+use crate::rules::closedness;
+use crate::session::{Choice, FieldClass, Shape};
 use crate::{Kinds, Node, Value};
-
-/// What several values are together.
-#[derive(Default)]
-pub(super) struct Merged {
-    /// The different ones.
-    values: Vec<Node>,
-    /// The values of each field.
-    fields: Vec<(Arc<str>, Vec<Node>)>,
-    /// What other fields, or elements, must be.
-    rest: Vec<Node>,
-    is_open: bool,
-    kinds: Kinds,
-}
-
-impl Merged {
-    /// Whether it is one value, which says all by itself.
-    pub fn is_single(&self) -> bool {
-        self.values.len() == 1
-    }
-
-    /// The values of a field.
-    pub fn fields(&self, name: &str) -> Option<&[Node]> {
-        self.fields.iter().find(|(other, _)| &**other == name).map(|(_, values)| values.as_slice())
-    }
-
-    /// Whether something is said of fields of any name.
-    pub fn has_rest(&self) -> bool {
-        self.is_open || !self.rest.is_empty()
-    }
-}
 
 impl Schemas<'_> {
     /// The schema of a value with everything that it refers to.
-    pub fn expanded(&mut self, node: Node) -> Written<Members> {
-        let behind = match self.session.referent(node)? {
+    pub fn expanded(&mut self, node: Node) -> Generated<Members> {
+        let behind = match expressions::referent(self.session.evaluator(), node)? {
             Some(Referent::Field(_)) => self.behind(node)?,
             _ => node,
         };
-        if self.around.contains(&behind) {
+        if self.parent.contains(&behind) {
             return Err(Failure::eval("a value refers to itself, and references are to be expanded").into());
         }
-        self.around.push(behind);
+        self.parent.push(behind);
         let merged = self.merge(&[node]);
         let schema = merged.and_then(|merged| self.common(merged, node));
-        self.around.pop();
+        self.parent.pop();
         schema
     }
 
     /// What values are together.
-    pub fn merge(&mut self, sources: &[Node]) -> Written<Merged> {
+    pub fn merge(&mut self, sources: &[Node]) -> Generated<Merged> {
         let mut merged = Merged::default();
         for source in sources {
             self.gather(&mut merged, *source)?;
@@ -67,19 +39,19 @@ impl Schemas<'_> {
         Ok(merged)
     }
 
-    fn gather(&mut self, merged: &mut Merged, node: Node) -> Written<()> {
+    fn gather(&mut self, merged: &mut Merged, node: Node) -> Generated<()> {
         self.check(node)?;
         merged.kinds = self.kinds(node)?;
         match self.session.shape(node) {
             Shape::Disjunction(choices) if merged.kinds == Kinds::STRUCT => {
                 for (choice, _) in choices {
-                    if let Choice::Node(way) = choice {
-                        self.deeper(|schemas| schemas.gather(merged, way))?;
+                    if let Choice::Node(disjunct) = choice {
+                        self.deeper(|schemas| schemas.gather(merged, disjunct))?;
                     }
                 }
             }
             Shape::Struct { .. } => {
-                for field in self.session.all_fields(node)? {
+                for field in fields::all_fields(self.session.evaluator(), node)? {
                     if field.class == FieldClass::Regular {
                         let name: Arc<str> = self.session.label_name(field.label).into();
                         match merged.fields.iter_mut().find(|(other, _)| *other == name) {
@@ -88,14 +60,14 @@ impl Schemas<'_> {
                         }
                     }
                 }
-                merged.rest.extend(self.session.any_field(node)?);
-                merged.is_open |= self.session.allows_more_fields(node);
+                merged.rest.extend(fields::any_field(self.session.evaluator(), node)?);
+                merged.is_open |= closedness::has_ellipsis(self.session.graph(), node);
             }
-            Shape::List { .. } => merged.rest.extend(self.session.any_element(node)?),
+            Shape::List { .. } => merged.rest.extend(fields::any_element(self.session.evaluator(), node)?),
             _ => {}
         }
         for known in merged.values.clone() {
-            if self.session.covers(known, node)? && self.session.covers(node, known)? {
+            if subsumption::subsumes(self.session.evaluator(), known, node)? && subsumption::subsumes(self.session.evaluator(), node, known)? {
                 return Ok(());
             }
         }
@@ -104,7 +76,7 @@ impl Schemas<'_> {
     }
 
     /// The schema of what values are together; `whole` is the value that they are the ways of, or one of them.
-    fn common(&mut self, merged: Merged, whole: Node) -> Written<Members> {
+    fn common(&mut self, merged: Merged, whole: Node) -> Generated<Members> {
         let mut draft = Draft::default();
         self.describe(&mut draft, whole);
         if merged.is_single() {
@@ -124,19 +96,19 @@ impl Schemas<'_> {
             draft.set_once(keyword, Value::Struct(schema));
         }
         draft.merged = Some(Rc::new(merged));
-        self.fill(draft, &Subschema::Written(whole))
+        self.fill(draft, &Subschema::Generated(whole))
     }
 
     /// The schema of the values that a field has in different ways.
-    fn together(&mut self, values: &[Node]) -> Written<Members> {
+    fn together(&mut self, values: &[Node]) -> Generated<Members> {
         self.deeper(|schemas| schemas.together_inside(values))
     }
 
-    fn together_inside(&mut self, values: &[Node]) -> Written<Members> {
+    fn together_inside(&mut self, values: &[Node]) -> Generated<Members> {
         let Some(first) = values.first().copied() else { return Ok(Members::new()) };
         let merged = self.merge(values)?;
         if merged.is_single() {
-            return self.schema("*", Subschema::Written(first), None);
+            return self.schema("*", Subschema::Generated(first), None);
         }
         let mut draft = Draft::default();
         self.describe(&mut draft, first);

@@ -13,13 +13,16 @@ mod draft;
 mod formats;
 mod keywords;
 mod merged;
+mod refusal;
 mod schemas;
 #[cfg(test)]
 mod tests;
 
+use pravo_cue_library::encode::json;
+
 use crate::builtin::{Failure, Function, Host, Package, Parameter};
-use crate::session::{Code, Stop};
 use crate::{Kinds, Value};
+use refusal::Refusal;
 
 const FUNCTIONS: &[Function] =
     &[Function { name: "MarshalSchema", parameters: &[Parameter::constraint(); 2], result: Kinds::STRING, validator: false, code: marshal }];
@@ -55,50 +58,15 @@ pub(super) static OPENAPI: Package = Package {
 ",
 };
 
-/// Why there is no document.
-enum Refusal {
-    /// The evaluation has to go on first, or met a limit.
-    Stop(Stop),
-    /// A part of the schema is not known before the apply.
-    Unknown,
-    /// It cannot be written.
-    Failure(Failure),
-}
-
-impl From<Stop> for Refusal {
-    fn from(stop: Stop) -> Self {
-        Self::Stop(stop)
-    }
-}
-
-impl From<Failure> for Refusal {
-    fn from(failure: Failure) -> Self {
-        Self::Failure(failure)
-    }
-}
-
-impl From<Option<(Code, String)>> for Refusal {
-    fn from(error: Option<(Code, String)>) -> Self {
-        match error {
-            Some((code, message)) => Self::Failure(if code.is_final() { Failure::Eval(message) } else { Failure::Incomplete(message) }),
-            None => Self::Unknown,
-        }
-    }
-}
-
-type Written<T> = Result<T, Refusal>;
-
 fn marshal(arguments: &[Value], host: &mut dyn Host) -> Result<Value, Failure> {
     let [Value::Handle(config), Value::Handle(schema)] = *arguments else { return Err(Failure::eval("the arguments are not two constraints")) };
     let session = host.session().ok_or_else(|| Failure::eval("there is no evaluation to read a schema from"))?;
     match document::write(session, config, schema) {
-        Ok(document) => {
-            crate::export::json::compact(&document).map(Value::string).map_err(|_| Failure::eval("a value of the schema has no form in JSON"))
-        }
+        Ok(document) => json::compact(&document).map(Value::string).map_err(|_| Failure::eval("a value of the schema has no form in JSON")),
         Err(Refusal::Failure(failure)) => Err(failure),
         Err(Refusal::Unknown) => Ok(Value::Partial { kinds: Kinds::STRING, unknown: true }),
         Err(Refusal::Stop(stop)) => {
-            session.interrupt(stop);
+            session.evaluator().interrupt(stop);
             Err(Failure::incomplete("the schema is not known yet"))
         }
     }

@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::document::{Config, check};
-use super::draft::{Around, Draft, Members, text};
+use super::draft::{Draft, Members, Parent, text};
 use super::formats::{format, type_of};
-use super::{Refusal, Written};
+use super::refusal::{Generated, Refusal};
 use crate::builtin::Failure;
+use crate::eval::Evaluator;
+use crate::inspect::{Composition, Referent, details, expressions, fields, shapes};
 use crate::program::Presence;
-use crate::session::Code;
-use crate::session::{Choice, FieldClass, Makeup, Referent, Session, Shape};
+use crate::session::{Choice, Code, FieldClass, Session, Shape};
 use crate::{Kinds, Node, Set, Value};
 
 /// How deep schemas may stand in each other.
@@ -24,7 +24,7 @@ pub(super) enum Subschema {
     /// Any value of some kinds.
     Kinds(Kinds),
     /// A value with the expressions that it was made of: references stay references.
-    Written(Node),
+    Generated(Node),
     /// What a value came to.
     Evaluated(Node),
 }
@@ -44,7 +44,7 @@ impl From<&Subschema> for Choice {
         match part {
             Subschema::Scalar(value) => Self::Scalar(value.clone()),
             Subschema::Kinds(kinds) => Self::Kinds(*kinds),
-            Subschema::Written(node) | Subschema::Evaluated(node) => Self::Node(*node),
+            Subschema::Generated(node) | Subschema::Evaluated(node) => Self::Node(*node),
         }
     }
 }
@@ -63,7 +63,7 @@ pub(super) struct Schemas<'s> {
     open: BTreeMap<String, (Vec<String>, Subschema)>,
     referred: Set<String>,
     /// Where references are expanded, the values that are being written.
-    pub around: Vec<Node>,
+    pub parent: Vec<Node>,
     depth: usize,
     /// How many bytes the schemas take so far, about.
     taken: usize,
@@ -72,17 +72,17 @@ pub(super) struct Schemas<'s> {
 impl<'s> Schemas<'s> {
     pub fn new(session: &'s mut Session, config: Config, schema: Node, is_top: bool) -> Self {
         let top = if is_top { schema } else { session.root() };
-        let (path, written, open, referred, around, depth, taken) = Default::default();
-        Self { session, config, schema, top, path, written, open, referred, around, depth, taken }
+        let (path, written, open, referred, parent, depth, taken) = Default::default();
+        Self { session, config, schema, top, path, written, open, referred, parent, depth, taken }
     }
 
     /// The schemas of all definitions, and of what they refer to.
-    pub fn all(mut self) -> Written<Value> {
-        for field in self.session.all_fields(self.schema)? {
+    pub fn all(mut self) -> Generated<Value> {
+        for field in fields::all_fields(self.session.evaluator(), self.schema)? {
             let name = self.session.label_name(field.label);
             if field.class == FieldClass::Definition && field.presence == Presence::Member && !is_internal(&name) {
                 let name = name.trim_start_matches('#').to_owned();
-                let schema = self.schema(&name, Subschema::Written(field.node), None)?;
+                let schema = self.schema(&name, Subschema::Generated(field.node), None)?;
                 self.written.insert(name, Value::Struct(schema));
             }
         }
@@ -101,12 +101,12 @@ impl<'s> Schemas<'s> {
         self.written.insert(name, Value::Struct(schema));
     }
 
-    /// The schema of a value under a name; `around` if it is a field of a branch.
-    pub fn schema(&mut self, name: &str, value: Subschema, around: Option<Around>) -> Written<Members> {
+    /// The schema of a value under a name; `parent` if it is a field of a branch.
+    pub fn schema(&mut self, name: &str, value: Subschema, parent: Option<Parent>) -> Generated<Members> {
         self.path.push(name.to_owned());
-        let schema = self.deeper(|schemas| match (&value, &around) {
-            (Subschema::Written(node), None) if schemas.config.expands => schemas.expanded(*node),
-            _ => schemas.fill(Draft::new(around), &value),
+        let schema = self.deeper(|schemas| match (&value, &parent) {
+            (Subschema::Generated(node), None) if schemas.config.expands => schemas.expanded(*node),
+            _ => schemas.fill(Draft::new(parent), &value),
         });
         self.path.pop();
         let schema = schema?;
@@ -115,7 +115,7 @@ impl<'s> Schemas<'s> {
     }
 
     /// Goes one step further down.
-    pub fn deeper<T>(&mut self, go: impl FnOnce(&mut Self) -> Written<T>) -> Written<T> {
+    pub fn deeper<T>(&mut self, go: impl FnOnce(&mut Self) -> Generated<T>) -> Generated<T> {
         if self.depth >= DEEPEST {
             return Err(Failure::eval("the schema is nested too deeply").into());
         }
@@ -126,64 +126,65 @@ impl<'s> Schemas<'s> {
     }
 
     /// Takes room for a part of the document.
-    pub fn take(&mut self, bytes: usize) -> Written<()> {
+    pub fn take(&mut self, bytes: usize) -> Generated<()> {
         self.taken += bytes;
-        if self.taken > self.session.budget() {
+        if self.taken > self.session.available() {
             return Err(Failure::Limit(format!("the document would take {} bytes", self.taken)).into());
         }
         Ok(())
     }
 
     /// Writes a value into a schema of its own.
-    pub fn fill(&mut self, mut draft: Draft, value: &Subschema) -> Written<Members> {
-        if let Subschema::Written(node) | Subschema::Evaluated(node) = *value {
+    pub fn fill(&mut self, mut draft: Draft, value: &Subschema) -> Generated<Members> {
+        if let Subschema::Generated(node) | Subschema::Evaluated(node) = *value {
             self.check(node)?;
-            if draft.around.is_none() {
+            if draft.parent.is_none() {
                 draft.kind = type_of(self.kinds(node)?);
             }
-            let is_call = matches!(self.session.makeup(node)?, Makeup::Whole) && self.session.referent(node)?.is_none();
+            let is_call = matches!(expressions::decompose(self.session.evaluator(), node)?, Composition::Atom)
+                && expressions::referent(self.session.evaluator(), node)?.is_none();
             draft.format = format(self.session, node, is_call);
             draft.is_deprecated = self.session.attributes(node).iter().any(|attribute| is_deprecation(attribute));
         }
         let is_reference = self.value(&mut draft, value)?;
         if is_reference {
             draft.kind = None;
-        } else if let (Subschema::Written(node), false) = (value, self.config.expands) {
+        } else if let (Subschema::Generated(node), false) = (value, self.config.expands) {
             self.describe(&mut draft, *node);
         }
         Ok(draft.finish(self.config.expands))
     }
 
     pub fn describe(&mut self, draft: &mut Draft, node: Node) {
-        let description = self.session.documentation(node).join("\n\n");
+        let description = details::documentation(self.session.graph(), node).join("\n\n");
         if !description.is_empty() {
             draft.set_once("description", text(description));
         }
     }
 
     /// The kinds that a value may have.
-    pub fn kinds(&mut self, node: Node) -> Written<Kinds> {
+    pub fn kinds(&mut self, node: Node) -> Generated<Kinds> {
         // A reference to a value that it stands in was not followed.
         let is_cycle = self.session.error_code(node) == Some(Code::Structural);
-        Ok(match self.session.referent(node)? {
-            Some(Referent::Field(target)) if is_cycle => self.session.bounded_kinds(target),
-            _ => self.session.bounded_kinds(node),
+        Ok(match expressions::referent(self.session.evaluator(), node)? {
+            Some(Referent::Field(target)) if is_cycle => shapes::bounded_kinds(self.session.graph(), target),
+            _ => shapes::bounded_kinds(self.session.graph(), node),
         })
     }
 
     /// Fails for an error. That a value contains itself is one only where it is followed.
-    pub fn check(&mut self, node: Node) -> Written<()> {
-        self.session.ensure(node)?;
+    pub fn check(&mut self, node: Node) -> Generated<()> {
+        self.session.evaluator().ensure(node)?;
         if self.session.error_code(node) == Some(Code::Structural) { Ok(()) } else { check(self.session, node) }
     }
 
     /// Adds a value to a schema; whether it is nothing but a reference to another.
-    pub fn value(&mut self, draft: &mut Draft, value: &Subschema) -> Written<bool> {
+    pub fn value(&mut self, draft: &mut Draft, value: &Subschema) -> Generated<bool> {
         self.deeper(|schemas| schemas.value_inside(draft, value))
     }
 
-    fn value_inside(&mut self, draft: &mut Draft, value: &Subschema) -> Written<bool> {
-        let Subschema::Written(node) = *value else {
+    fn value_inside(&mut self, draft: &mut Draft, value: &Subschema) -> Generated<bool> {
+        let Subschema::Generated(node) = *value else {
             self.evaluated(draft, value)?;
             if let Subschema::Evaluated(node) = *value {
                 self.default(draft, node)?;
@@ -212,7 +213,7 @@ impl<'s> Schemas<'s> {
             let whole = match rest.as_slice() {
                 _ if names.is_empty() => node,
                 [only] => *only,
-                several => self.session.together(several, node)?,
+                several => expressions::conjunction(self.session.evaluator(), several, node)?,
             };
             self.check(whole)?;
             if self.kinds(whole)?.intersects(Kinds::STRUCT) {
@@ -228,13 +229,13 @@ impl<'s> Schemas<'s> {
     }
 
     /// The name of the schema that a value refers to, which is written, too.
-    fn reference(&mut self, node: Node) -> Written<Option<String>> {
-        let referent = if self.config.expands { None } else { self.session.referent(node)? };
+    fn reference(&mut self, node: Node) -> Generated<Option<String>> {
+        let referent = if self.config.expands { None } else { expressions::referent(self.session.evaluator(), node)? };
         let ((names, start), value) = match referent {
             None => return Ok(None),
             Some(Referent::Function(name)) => ((vec![name.to_owned()], node), Subschema::Evaluated(node)),
-            Some(Referent::Field(target)) => match self.session.names_to(target, self.top) {
-                Ok(names) => (names, Subschema::Written(target)),
+            Some(Referent::Field(target)) => match details::names_to(self.session.graph(), target, self.top) {
+                Ok(names) => (names, Subschema::Generated(target)),
                 Err(what) => return Err(Failure::eval(format!("a schema refers to {what}, which has no name in a document")).into()),
             },
         };
@@ -247,23 +248,23 @@ impl<'s> Schemas<'s> {
     }
 
     /// Adds one of the values that hold together.
-    fn conjunct(&mut self, draft: &mut Draft, node: Node) -> Written<()> {
+    fn conjunct(&mut self, draft: &mut Draft, node: Node) -> Generated<()> {
         let node = if self.config.expands { self.behind(node)? } else { node };
-        let ways = self.ways(node)?;
-        if ways.is_empty() {
+        let disjuncts = self.disjuncts(node)?;
+        if disjuncts.is_empty() {
             return self.evaluated(draft, &Subschema::Evaluated(node));
         }
         let mut parts = Vec::new();
-        for way in self.without_covered_defaults(ways)? {
-            let is_reference = self.session.referent(way)?.is_some();
-            parts.push(if is_reference { Subschema::Written(way) } else { Subschema::Evaluated(way) });
+        for disjunct in self.without_covered_defaults(disjuncts)? {
+            let is_reference = expressions::referent(self.session.evaluator(), disjunct)?.is_some();
+            parts.push(if is_reference { Subschema::Generated(disjunct) } else { Subschema::Evaluated(disjunct) });
         }
         self.disjunction(draft, parts)
     }
 
     /// Says the default of a value, if it has one that is not just an empty list.
-    fn default(&mut self, draft: &mut Draft, node: Node) -> Written<()> {
-        if draft.around.is_some() {
+    fn default(&mut self, draft: &mut Draft, node: Node) -> Generated<()> {
+        if draft.parent.is_some() {
             return Ok(());
         }
         let default = match self.session.default_choice(node) {
@@ -279,8 +280,8 @@ impl<'s> Schemas<'s> {
         Ok(())
     }
 
-    fn concrete(&mut self, node: Node) -> Written<Value> {
-        self.session.concrete_value(node)?.map_err(Refusal::from)
+    fn concrete(&mut self, node: Node) -> Generated<Value> {
+        shapes::concrete_value(self.session.evaluator(), node)?.map_err(Refusal::from)
     }
 }
 
@@ -302,4 +303,25 @@ pub(super) fn is_internal(name: &str) -> bool {
 fn is_deprecation(attribute: &str) -> bool {
     let body = attribute.strip_prefix("@protobuf(").and_then(|rest| rest.strip_suffix(')'));
     body.is_some_and(|body| body.split(',').skip(1).any(|word| word.trim() == "deprecated"))
+}
+
+/// What a caller chooses. That all references are resolved within the document needs no choice.
+pub(super) struct Config {
+    /// Whether a bound is excluded by a flag beside it, as in OpenAPI 3.0, or by a keyword of its own.
+    pub has_flags: bool,
+    /// Whether schemas are written where they are referred to.
+    pub expands: bool,
+}
+
+/// Reads a value; fails where it is an error.
+pub(super) fn check(session: &mut Session, node: Node) -> Generated<()> {
+    session.evaluator().ensure(node)?;
+    let Evaluator { graph, tracer, .. } = session.evaluator();
+    tracer.read(graph, graph.deref(node));
+    match session.shape(node) {
+        Shape::Bottom => shapes::concrete_value(session.evaluator(), node)?.map(|_| ()).map_err(Refusal::from),
+        Shape::Pending(_) | Shape::Struct { open_ended: true } => Err(Refusal::Unknown),
+        Shape::Waiting => Err(Failure::incomplete("a part of the schema is not known yet").into()),
+        _ => Ok(()),
+    }
 }

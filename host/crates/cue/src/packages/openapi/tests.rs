@@ -5,7 +5,7 @@ use std::sync::Arc;
 use pravo_diag::{Diagnostic, SourceMap};
 
 use crate::Value;
-use crate::program::{LoadedPackage, Loader, build};
+use crate::compile::{LoadedPackage, Loader, build};
 use crate::session::{Code, Limits, Session, Want};
 use crate::syntax::{Options, parse_file};
 

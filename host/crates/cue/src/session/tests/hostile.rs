@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use super::*;
-use crate::program::{LoadedPackage, Loader};
+use crate::compile::{LoadedPackage, Loader};
 use crate::{export, packages};
 
 struct Standard;
@@ -206,8 +206,8 @@ fn definitions_in_definitions_are_counted_by_their_depth() {
 #[test]
 fn steps_grow_with_what_they_go_through() {
     let text = "g: {d: 2, if d > 1 {d: 3 & 3}, #G}\n#G: [for k, v in g {v}] & bool & ({c: g} & #G)";
-    let (mut session, _) = super::start(&[text], Vec::new());
-    session.budget.limits.steps = 300_000;
+    let (session, _) = super::start(&[text], Vec::new());
+    let mut session = Session::new(session.program().clone(), Limits { steps: 300_000, ..Limits::default() });
     let root = session.root();
     session.want(root, Want::Final);
     let exceeded = session.run().unwrap_err();

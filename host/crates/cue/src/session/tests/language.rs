@@ -1,6 +1,6 @@
 use super::{evaluate, evaluate_at, help};
+use crate::graph::FrameId;
 use crate::session::Code;
-use crate::session::graph::FrameId;
 
 fn check(source: &str, expected: &str) {
     assert_eq!(evaluate(&[source]), expected, "{source}");
@@ -352,8 +352,8 @@ fn what_is_not_there_cannot_be_called() {
 fn an_empty_document_is_null_by_default() {
     let (mut session, _) = super::start(&["a: 1"], Vec::new());
     let root = session.root();
-    let Ok(node) = session.inline_node(crate::program::NULL_BY_DEFAULT, FrameId::NONE, root) else { panic!("no node") };
-    session.settle_now(node).expect("within the limits");
+    let node = session.evaluator().inline_node(crate::program::NULL_BY_DEFAULT, FrameId::NONE, root);
+    session.evaluator().settle_now(node).expect("within the limits");
     assert_eq!(session.scalar(node), Some(crate::Value::Null));
 }
 

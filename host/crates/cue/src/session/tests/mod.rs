@@ -13,9 +13,9 @@ use std::sync::Arc;
 use pravo_diag::{Diagnostic, SourceMap, Style};
 
 use super::*;
-use crate::program::{LoadedPackage, Loader, build};
+use crate::compile::{LoadedPackage, Loader, build};
 use crate::syntax::{Options, parse_file};
-use crate::{Label, Value};
+use crate::{Label, Node, Value};
 
 /// Packages by import path, from texts.
 struct Texts(Vec<(&'static str, &'static str)>);

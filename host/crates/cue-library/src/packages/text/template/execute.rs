@@ -1,22 +1,19 @@
 //! Execution of templates.
 
 use std::borrow::Cow;
-use std::cmp::Ordering;
 
-use super::super::super::arguments::Result;
-use super::super::super::net_escape_query as escape_query;
-use super::parse::{Node, Operand, Pipeline, Templates};
-use super::{escape_html, escape_js, print};
+use super::functions::{MaybeValue, builtin, error, is_true};
+use super::print;
+use super::tree::{Node, Operand, Pipeline, Templates};
+use crate::Value;
 use crate::builtin::Failure;
-use crate::{Number, Value};
+use crate::packages::arguments::Result;
 
 /// How many nodes an execution may visit.
 const MAXIMUM_STEPS: usize = 2_000_000;
+
 /// How deep templates may call each other.
 const MAXIMUM_DEPTH: usize = 1_000;
-
-/// What a command gives; nothing where a field does not exist.
-type Got<'d> = Option<Cow<'d, Value>>;
 
 /// Why a list of nodes ended before its end.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -35,21 +32,17 @@ pub(super) fn execute(templates: &Templates, data: &Value, budget: usize, steps:
     ended.map(|()| state.out)
 }
 
-fn error(message: impl std::fmt::Display) -> Failure {
-    Failure::eval(format!("template: {message}"))
-}
-
 struct State<'d> {
     templates: &'d Templates,
     out: String,
-    variables: Vec<(&'d str, Got<'d>)>,
+    variables: Vec<(&'d str, MaybeValue<'d>)>,
     steps: usize,
     depth: usize,
     budget: usize,
 }
 
 impl<'d> State<'d> {
-    fn call(&mut self, name: &str, dot: Got<'d>) -> Result<()> {
+    fn call(&mut self, name: &str, dot: MaybeValue<'d>) -> Result<()> {
         let nodes = self.templates.get(name).ok_or_else(|| error(format!("template {name:?} not defined")))?;
         if self.depth >= MAXIMUM_DEPTH {
             return Err(error(format!("exceeded maximum template depth ({MAXIMUM_DEPTH})")));
@@ -63,7 +56,7 @@ impl<'d> State<'d> {
         Ok(())
     }
 
-    fn nodes(&mut self, nodes: &'d [Node], dot: &Got<'d>) -> Result<Flow> {
+    fn nodes(&mut self, nodes: &'d [Node], dot: &MaybeValue<'d>) -> Result<Flow> {
         for node in nodes {
             self.step()?;
             if self.out.len() > self.budget {
@@ -85,7 +78,7 @@ impl<'d> State<'d> {
         Ok(())
     }
 
-    fn node(&mut self, node: &'d Node, dot: &Got<'d>) -> Result<Flow> {
+    fn node(&mut self, node: &'d Node, dot: &MaybeValue<'d>) -> Result<Flow> {
         match node {
             Node::Text(text) => self.out.push_str(text),
             Node::Action(pipeline) => {
@@ -119,7 +112,7 @@ impl<'d> State<'d> {
         Ok(Flow::Next)
     }
 
-    fn choose(&mut self, pipeline: &'d Pipeline, body: &'d [Node], otherwise: &'d [Node], dot: &Got<'d>, with: bool) -> Result<Flow> {
+    fn choose(&mut self, pipeline: &'d Pipeline, body: &'d [Node], otherwise: &'d [Node], dot: &MaybeValue<'d>, with: bool) -> Result<Flow> {
         let outer = self.variables.len();
         let value = self.pipeline(pipeline, dot)?;
         let flow = match is_true(&value) {
@@ -131,7 +124,7 @@ impl<'d> State<'d> {
         Ok(flow)
     }
 
-    fn range(&mut self, pipeline: &'d Pipeline, body: &'d [Node], otherwise: &'d [Node], dot: &Got<'d>) -> Result<Flow> {
+    fn range(&mut self, pipeline: &'d Pipeline, body: &'d [Node], otherwise: &'d [Node], dot: &MaybeValue<'d>) -> Result<Flow> {
         let outer = self.variables.len();
         let value = self.pipeline(pipeline, dot)?;
         let mut ran = false;
@@ -159,15 +152,15 @@ impl<'d> State<'d> {
     }
 
     /// Gives a variable of a range its value for one round.
-    fn bind(&mut self, name: &'d str, value: Got<'d>, assigns: bool, from: usize) -> Result<()> {
+    fn bind(&mut self, name: &'d str, value: MaybeValue<'d>, assigns: bool, from: usize) -> Result<()> {
         let declared = self.variables.iter_mut().skip(if assigns { 0 } else { from }).rev().find(|(own, _)| *own == name);
         let slot = declared.ok_or_else(|| error(format!("undefined variable: ${name}")))?;
         slot.1 = value.filter(|value| **value != Value::Null);
         Ok(())
     }
 
-    fn pipeline(&mut self, pipeline: &'d Pipeline, dot: &Got<'d>) -> Result<Got<'d>> {
-        let mut value: Option<Got<'d>> = None;
+    fn pipeline(&mut self, pipeline: &'d Pipeline, dot: &MaybeValue<'d>) -> Result<MaybeValue<'d>> {
+        let mut value: Option<MaybeValue<'d>> = None;
         for command in &pipeline.commands {
             let result = self.command(command, dot, value.take())?;
             // Null at the end of a command is nothing.
@@ -183,7 +176,7 @@ impl<'d> State<'d> {
         Ok(value)
     }
 
-    fn command(&mut self, operands: &'d [Operand], dot: &Got<'d>, last: Option<Got<'d>>) -> Result<Got<'d>> {
+    fn command(&mut self, operands: &'d [Operand], dot: &MaybeValue<'d>, last: Option<MaybeValue<'d>>) -> Result<MaybeValue<'d>> {
         let Some((first, others)) = operands.split_first() else {
             return Ok(None);
         };
@@ -199,7 +192,7 @@ impl<'d> State<'d> {
         self.operand(first, dot)
     }
 
-    fn operand(&mut self, operand: &'d Operand, dot: &Got<'d>) -> Result<Got<'d>> {
+    fn operand(&mut self, operand: &'d Operand, dot: &MaybeValue<'d>) -> Result<MaybeValue<'d>> {
         match operand {
             Operand::Dot => Ok(dot.clone()),
             Operand::Nil => Ok(Some(Cow::Owned(Value::Null))),
@@ -216,7 +209,7 @@ impl<'d> State<'d> {
         }
     }
 
-    fn function(&mut self, name: &str, operands: &'d [Operand], dot: &Got<'d>, last: Option<Got<'d>>) -> Result<Got<'d>> {
+    fn function(&mut self, name: &str, operands: &'d [Operand], dot: &MaybeValue<'d>, last: Option<MaybeValue<'d>>) -> Result<MaybeValue<'d>> {
         if name == "and" || name == "or" {
             return self.short_circuit(name == "or", operands, dot, last);
         }
@@ -237,7 +230,7 @@ impl<'d> State<'d> {
         Ok(Some(Cow::Owned(result)))
     }
 
-    fn short_circuit(&mut self, or: bool, operands: &'d [Operand], dot: &Got<'d>, last: Option<Got<'d>>) -> Result<Got<'d>> {
+    fn short_circuit(&mut self, or: bool, operands: &'d [Operand], dot: &MaybeValue<'d>, last: Option<MaybeValue<'d>>) -> Result<MaybeValue<'d>> {
         if operands.is_empty() && last.is_none() {
             return Err(error("and and or need an argument"));
         }
@@ -252,21 +245,8 @@ impl<'d> State<'d> {
     }
 }
 
-fn is_true(value: &Got<'_>) -> bool {
-    match value.as_deref() {
-        None | Some(Value::Null) => false,
-        Some(Value::Bool(value)) => *value,
-        Some(Value::Number(number)) => !number.is_zero(),
-        Some(Value::String(text)) => !text.is_empty(),
-        Some(Value::Bytes(bytes)) => !bytes.is_empty(),
-        Some(Value::List(elements)) => !elements.is_empty(),
-        Some(Value::Struct(fields)) => !fields.is_empty(),
-        Some(_) => true,
-    }
-}
-
 /// The field at the end of a chain of names.
-fn fields<'d>(value: Got<'d>, names: &[String]) -> Result<Got<'d>> {
+pub(super) fn fields<'d>(value: MaybeValue<'d>, names: &[String]) -> Result<MaybeValue<'d>> {
     let mut value = value;
     for name in names {
         // What nothing has is nothing.
@@ -286,10 +266,10 @@ fn fields<'d>(value: Got<'d>, names: &[String]) -> Result<Got<'d>> {
     Ok(value)
 }
 
-type Element<'d> = (Option<Value>, Got<'d>);
+type Element<'d> = (Option<Value>, MaybeValue<'d>);
 
 /// What a range goes over: elements with their indexes, fields by name, numbers below a number.
-fn elements(value: Got<'_>, pairs: bool) -> Result<Box<dyn Iterator<Item = Element<'_>> + '_>> {
+pub(super) fn elements(value: MaybeValue<'_>, pairs: bool) -> Result<Box<dyn Iterator<Item = Element<'_>> + '_>> {
     let index = |at: usize| Some(Value::integer(at as i64));
     Ok(match value {
         None => Box::new(std::iter::empty()),
@@ -323,134 +303,4 @@ fn elements(value: Got<'_>, pairs: bool) -> Result<Box<dyn Iterator<Item = Eleme
             }
         },
     })
-}
-
-fn builtin(name: &str, arguments: &[&Value], literals: &[bool], budget: usize) -> Result<Value> {
-    let text = |text: String| Ok(Value::string(text));
-    let boolean = |value: bool| Ok(Value::Bool(value));
-    match (name, arguments) {
-        ("print", values) => text(print::joined(values)),
-        ("println", values) => text(print::line(values)),
-        ("printf", [Value::String(format), values @ ..]) => text(print::formatted(format, values, literals, budget)?),
-        ("html", values) => text(escape_html(&print::joined(values))),
-        ("js", values) => text(escape_js(&print::joined(values))),
-        ("urlquery", values) => text(escape_query(&print::joined(values))),
-        ("len", [value]) => length(value),
-        ("not", [value]) => boolean(!is_true(&Some(Cow::Borrowed(*value)))),
-        ("index", [value, indexes @ ..]) => indexes.iter().try_fold((*value).clone(), |value, index| item(&value, index)),
-        ("slice", [value, indexes @ ..]) => slice(value, indexes),
-        ("eq", [first, others @ ..]) if !others.is_empty() => {
-            for other in others {
-                if equal(first, other)? {
-                    return boolean(true);
-                }
-            }
-            boolean(false)
-        }
-        ("ne", [a, b]) => boolean(!equal(a, b)?),
-        ("lt", [a, b]) => boolean(order(a, b)? == Ordering::Less),
-        ("le", [a, b]) => boolean(order(a, b)? != Ordering::Greater),
-        ("gt", [a, b]) => boolean(order(a, b)? == Ordering::Greater),
-        ("ge", [a, b]) => boolean(order(a, b)? != Ordering::Less),
-        ("call", _) => Err(error("call of what is no function")),
-        _ => Err(error(format!("wrong number or type of arguments for {name}"))),
-    }
-}
-
-fn length(value: &Value) -> Result<Value> {
-    let length = match value {
-        Value::String(text) => text.len(),
-        Value::Bytes(bytes) => bytes.len(),
-        Value::List(elements) => elements.len(),
-        Value::Struct(fields) => fields.len(),
-        other => return Err(error(format!("len of type {}", other.kinds()))),
-    };
-    Ok(Value::integer(length as i64))
-}
-
-fn position(index: &Value, limit: usize) -> Result<usize> {
-    let at = match index {
-        Value::Number(number) if number.is_integer() => number.to_i64().and_then(|at| usize::try_from(at).ok()),
-        other => return Err(error(format!("cannot index with type {}", other.kinds()))),
-    };
-    at.filter(|at| *at <= limit).ok_or_else(|| error("index out of range"))
-}
-
-fn item(value: &Value, index: &Value) -> Result<Value> {
-    let out_of_range = || error("index out of range");
-    match (value, index) {
-        (Value::List(elements), index) => elements.get(position(index, elements.len())?).cloned().ok_or_else(out_of_range),
-        (Value::String(text), index) => {
-            let byte = text.as_bytes().get(position(index, text.len())?).copied();
-            byte.map(|byte| Value::integer(i64::from(byte))).ok_or_else(out_of_range)
-        }
-        (Value::Bytes(bytes), index) => {
-            let byte = bytes.get(position(index, bytes.len())?).copied();
-            byte.map(|byte| Value::integer(i64::from(byte))).ok_or_else(out_of_range)
-        }
-        (Value::Struct(_), Value::String(name)) => Ok(value.field(name).cloned().unwrap_or(Value::Null)),
-        (Value::Null, _) => Err(error("index of untyped nil")),
-        (other, _) => Err(error(format!("can't index item of type {}", other.kinds()))),
-    }
-}
-
-fn slice(value: &Value, indexes: &[&Value]) -> Result<Value> {
-    let length = match value {
-        Value::String(text) if indexes.len() < 3 => text.len(),
-        Value::Bytes(bytes) => bytes.len(),
-        Value::List(elements) => elements.len(),
-        other => {
-            return Err(error(format!("can't slice item of type {} this way", other.kinds())));
-        }
-    };
-    let mut bounds = vec![0, length];
-    for (at, index) in indexes.iter().enumerate() {
-        let position = position(index, length)?;
-        match bounds.get_mut(at) {
-            Some(bound) => *bound = position,
-            None => bounds.push(position),
-        }
-    }
-    if indexes.len() > 3 || !bounds.is_sorted() {
-        return Err(error("invalid slice index"));
-    }
-    let range = match bounds.as_slice() {
-        [start, end, ..] => *start..*end,
-        _ => 0..length,
-    };
-    Ok(match value {
-        Value::String(text) => Value::string(String::from_utf8_lossy(text.as_bytes().get(range).unwrap_or(&[]))),
-        Value::Bytes(bytes) => Value::Bytes(bytes.get(range).unwrap_or(&[]).into()),
-        Value::List(elements) => Value::List(elements.get(range).unwrap_or(&[]).to_vec()),
-        _ => Value::Null,
-    })
-}
-
-fn incompatible(a: &Value, b: &Value) -> Failure {
-    error(format!("incompatible types for comparison: {} and {}", a.kinds(), b.kinds()))
-}
-
-fn both_of_a_kind(a: &Number, b: &Number) -> bool {
-    a.is_integer() == b.is_integer()
-}
-
-fn equal(a: &Value, b: &Value) -> Result<bool> {
-    match (a, b) {
-        (Value::Null, other) | (other, Value::Null) => Ok(*other == Value::Null),
-        (Value::Number(x), Value::Number(y)) if both_of_a_kind(x, y) => Ok(x.compare(y) == Some(Ordering::Equal)),
-        (Value::Bool(_), Value::Bool(_)) | (Value::String(_), Value::String(_)) => Ok(a == b),
-        (Value::List(_) | Value::Struct(_) | Value::Bytes(_), Value::List(_) | Value::Struct(_) | Value::Bytes(_)) => {
-            Err(error("lists and maps cannot be compared"))
-        }
-        _ => Err(incompatible(a, b)),
-    }
-}
-
-fn order(a: &Value, b: &Value) -> Result<Ordering> {
-    match (a, b) {
-        (Value::Number(x), Value::Number(y)) if both_of_a_kind(x, y) => x.compare(y).ok_or_else(|| incompatible(a, b)),
-        (Value::String(x), Value::String(y)) => Ok(x.cmp(y)),
-        (Value::Number(_) | Value::String(_), Value::Number(_) | Value::String(_)) => Err(incompatible(a, b)),
-        _ => Err(error("invalid type for comparison")),
-    }
 }

@@ -4,15 +4,20 @@
 //! how deep actions nest, how many steps an execution takes, how much it writes. Deliberately absent: methods and
 //! functions as values, which data does not have.
 
+mod escape;
 mod execute;
+mod functions;
 mod lex;
+mod literals;
 mod parse;
 mod print;
+mod tree;
 
-use super::super::arguments::{self as args, ANY, Result, STRING, function, string};
-use super::super::html;
 use crate::builtin::{Function, Host, Package};
+use crate::packages::arguments as args;
+use crate::packages::arguments::{ANY, Result, STRING, function, string};
 use crate::{Kinds, Value};
+use escape::{escape_html, escape_js};
 
 const S: Kinds = Kinds::STRING;
 
@@ -35,27 +40,4 @@ fn escaped(a: &[Value], host: &mut dyn Host, escape: fn(&str) -> String) -> Resu
     let text = args::text(a, 0)?;
     args::check_size(host, text.len().saturating_mul(6))?;
     string(escape(text))
-}
-
-/// Text for HTML; a zero, which HTML cannot have, is replaced.
-fn escape_html(text: &str) -> String {
-    html::escape(text).replace('\0', "\u{fffd}")
-}
-
-/// Text for a string of JavaScript, which may stand in HTML.
-fn escape_js(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    for c in text.chars() {
-        match c {
-            '\\' | '\'' | '"' => {
-                out.push('\\');
-                out.push(c);
-            }
-            '<' | '>' | '&' | '=' => out.push_str(&format!("\\u{:04X}", u32::from(c))),
-            c if c < ' ' => out.push_str(&format!("\\u{:04X}", u32::from(c))),
-            c if c.is_ascii() || super::super::strconv::is_printable(c) => out.push(c),
-            c => out.push_str(&format!("\\u{:04X}", u32::from(c))),
-        }
-    }
-    out
 }

@@ -1,0 +1,104 @@
+//! Labels and their aliases.
+
+use super::Formatter;
+use super::printer::White;
+use crate::ast::*;
+
+pub(super) fn label_identifier(label: &Label) -> Option<&Identifier> {
+    match label {
+        Label::Identifier(node) => Some(node),
+        Label::Alias(node) => match &node.label {
+            Label::Identifier(node) => Some(node),
+            _ => None,
+        },
+        _ => None,
+    }
+}
+
+impl<'a> Formatter<'a> {
+    /// A postfix alias.
+    pub(super) fn postfix_alias(&mut self, alias: &'a PostfixAlias) {
+        self.enter_part();
+        self.operator("~");
+        self.white(White::NO_BLANK);
+        alias.open.into_iter().for_each(|place| self.printer.place(place));
+        self.operator("(");
+        self.white(White::NO_BLANK);
+        if let Some(label) = &alias.label {
+            self.identifier(label);
+            self.operator(",");
+            self.white(White::NO_BLANK);
+        }
+        self.identifier(&alias.field);
+        alias.close.into_iter().for_each(|place| self.printer.place(place));
+        self.operator(")");
+        self.leave();
+        self.white(White::NO_BLANK);
+    }
+
+    /// A name in the place of a label.
+    pub(super) fn label_name(&mut self, name: &'a Identifier) {
+        self.enter(&name.comments);
+        self.printer.space(name.space);
+        self.word(&name.name);
+        self.leave();
+    }
+
+    pub(super) fn label(&mut self, label: &'a Label) {
+        match label {
+            Label::Identifier(node) => self.label_name(node),
+            Label::Literal(node) => {
+                self.enter(&node.comments);
+                self.printer.space(node.space);
+                let unusual = node.text.starts_with("\"\"\"") || node.text.starts_with('#');
+                let value = if unusual { crate::literal::plain_string(&node.text) } else { None };
+                match value {
+                    Some(value) => self.word(&crate::literal::Form::STRING.quote(&value)),
+                    None => self.word(&node.text),
+                }
+                self.leave();
+            }
+            Label::Interpolation(node) => {
+                self.enter_part();
+                self.enter(&node.comments);
+                self.interpolation(node, 1);
+                self.leave();
+                self.leave();
+            }
+            Label::Parenthesised(node) => {
+                self.enter_part();
+                self.enter(&node.comments);
+                self.parenthesised(node, 1);
+                self.leave();
+                self.leave();
+            }
+            Label::Pattern(node) => {
+                self.enter_part();
+                self.enter(&node.comments);
+                self.list(node);
+                self.leave();
+                self.leave();
+            }
+            Label::Alias(node) => {
+                self.enter(&node.comments);
+                self.label_name(&node.name);
+                self.printer.place(node.equals);
+                self.operator("=");
+                self.label(&node.label);
+                self.leave();
+            }
+        }
+    }
+}
+
+/// The white space in front of a label.
+pub(super) fn label_space(label: &Label) -> Space {
+    match label {
+        Label::Identifier(node) => node.space,
+        Label::Literal(node) => node.space,
+        Label::Interpolation(node) => node.pieces.first().map_or(Space::Unset, |piece| piece.space),
+        Label::Parenthesised(node) => node.open.space,
+        Label::Pattern(node) => node.open.space,
+        Label::Alias(node) => node.name.space,
+    }
+}

@@ -1,0 +1,91 @@
+//! Reports syntax errors and recovers from them.
+
+use pravo_diag::Diagnostic;
+
+use super::Parser;
+use crate::token::{Token, TokenKind};
+
+/// Errors after which the parser gives up.
+pub(super) const MAXIMUM_ERRORS: usize = 10;
+
+impl<'a> Parser<'a> {
+    pub(super) fn error(&mut self, start: u32, end: u32, message: impl Into<String>) {
+        self.error_with_help(start, end, message, "");
+    }
+
+    /// Reports an error, unless it is likely a consequence of one on the same line.
+    pub(super) fn error_with_help(&mut self, start: u32, end: u32, message: impl Into<String>, help: &str) {
+        if self.gave_up {
+            return;
+        }
+        let line = self.line(start);
+        if self.last_error_line == Some(line) && !self.errors.is_empty() {
+            return;
+        }
+        self.last_error_line = Some(line);
+        self.errors.push((start, end, message.into(), help.to_owned()));
+        if self.errors.len() > MAXIMUM_ERRORS {
+            self.give_up();
+        }
+    }
+
+    pub(super) fn give_up(&mut self) {
+        self.gave_up = true;
+        self.peeked = None;
+        self.token = Token { kind: TokenKind::EndOfFile, text: "".into(), ..self.token.clone() };
+    }
+
+    pub(super) fn error_expected(&mut self, what: &str) {
+        self.error_expected_with(what, self.advice().unwrap_or_default());
+    }
+
+    fn error_expected_with(&mut self, what: &str, help: &str) {
+        let found = match self.token.kind {
+            _ if self.token.is_line_break() => "a line break".to_owned(),
+            kind if kind.has_text() => format!("{} {}", kind.name(), shorten(&self.token.text)),
+            kind => kind.name().to_owned(),
+        };
+        let (start, end) = (self.token.start, self.token.end);
+        self.error_with_help(start, end, format!("expected {what}, found {found}"), help);
+    }
+
+    /// Skips to the next comma after an error.
+    pub(super) fn synchronise(&mut self) {
+        loop {
+            match self.token.kind {
+                TokenKind::EndOfFile => return,
+                TokenKind::Comma => {
+                    let (at, count) = self.synchronised;
+                    if at == self.token.start && count < 10 {
+                        self.synchronised = (at, count + 1);
+                        return;
+                    }
+                    if at < self.token.start {
+                        self.synchronised = (self.token.start, 0);
+                        return;
+                    }
+                }
+                _ => {}
+            }
+            self.next();
+        }
+    }
+
+    pub(super) fn diagnostics(&mut self) -> Vec<Diagnostic> {
+        self.take_lexical_errors();
+        let mut errors = std::mem::take(&mut self.errors);
+        errors.sort_by_key(|(start, ..)| *start);
+        errors
+            .into_iter()
+            .map(|(start, end, message, help)| Diagnostic::error("cue.syntax", message).at(self.span(start, end), "").with_help(help))
+            .collect()
+    }
+}
+
+/// The start of a text that may be long.
+fn shorten(text: &str) -> String {
+    match text.char_indices().nth(40) {
+        Some((end, _)) => format!("{}…", text.get(..end).unwrap_or("")),
+        None => text.to_owned(),
+    }
+}

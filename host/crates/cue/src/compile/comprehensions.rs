@@ -1,0 +1,86 @@
+//! Lowers comprehensions.
+
+use super::lowering::Lowering;
+use super::scopes::{Binding, Scope};
+use crate::intern::Label;
+use crate::program::{Declared, Expr, ExprId, LoweredClause, LoweredComprehension};
+use crate::syntax::ast;
+
+impl<'c, 'a> Lowering<'c, 'a> {
+    pub(super) fn comprehension(&mut self, comprehension: &'a ast::Comprehension) -> u32 {
+        let mut clauses = Vec::new();
+        let mut frames = 0;
+        for clause in &comprehension.clauses {
+            match clause {
+                ast::Clause::For(for_) => {
+                    let source = self.expression(&for_.source);
+                    let mut scope = Scope { is_clause: true, ..Scope::default() };
+                    if let Some(key) = &for_.key {
+                        scope.names.insert(&key.name, Binding::FrameLabel);
+                    }
+                    scope.names.insert(&for_.value.name, Binding::This);
+                    self.enter(scope);
+                    frames += 1;
+                    clauses.push(LoweredClause::For { source });
+                }
+                ast::Clause::If(if_) => clauses.push(LoweredClause::If(self.expression(&if_.condition))),
+                ast::Clause::Let(binding) => {
+                    let value = self.expression(&binding.value);
+                    let mut scope = Scope { is_clause: true, ..Scope::default() };
+                    scope.names.insert(&binding.name.name, Binding::This);
+                    scope.watched.push((&binding.name, false));
+                    self.enter(scope);
+                    frames += 1;
+                    clauses.push(LoweredClause::Let(value));
+                }
+                ast::Clause::Try(try_) => match &try_.binding {
+                    None => clauses.push(LoweredClause::Try(ExprId::NONE)),
+                    Some(binding) => {
+                        let value = self.expression(&binding.value);
+                        let mut scope = Scope { is_clause: true, ..Scope::default() };
+                        scope.names.insert(&binding.name.name, Binding::This);
+                        self.enter(scope);
+                        frames += 1;
+                        clauses.push(LoweredClause::TryLet(value));
+                    }
+                },
+            }
+        }
+        let around = self.repeated_by;
+        if frames > 0 {
+            self.repeated_by = Some(comprehension.span);
+        }
+        let value = self.expression(&comprehension.value);
+        self.repeated_by = around;
+        for clause in &mut clauses {
+            if let LoweredClause::Try(body) = clause {
+                *body = value;
+            }
+        }
+        for _ in 0..frames {
+            self.pop_scope();
+        }
+        let fallback = comprehension.fallback.as_ref().map(|fallback| {
+            let id = self.braces(&fallback.body);
+            self.code.add(Expr::Struct(id), fallback.body.span)
+        });
+        let labels = match (self.code.expr(value), fallback) {
+            (Expr::Struct(id), None) => self.static_labels(id),
+            _ => None,
+        };
+        self.code.comprehensions.push(LoweredComprehension { clauses, value, fallback, labels, span: comprehension.span });
+        self.code.comprehensions.len() as u32 - 1
+    }
+
+    fn static_labels(&self, id: u32) -> Option<Vec<Label>> {
+        let literal = self.code.structs.get(id as usize)?;
+        literal
+            .declarations
+            .iter()
+            .map(|declared| match declared {
+                Declared::Field(field) => Some(field.label),
+                _ => None,
+            })
+            .collect()
+    }
+}

@@ -1,0 +1,108 @@
+//! Declares the names of fields, aliases and lets in their scopes.
+
+use super::lowering::Lowering;
+use super::scopes::{Binding, Scope};
+use crate::intern::is_identifier;
+use crate::program::{ExprId, LoweredLet};
+use crate::syntax::ast;
+
+impl<'c, 'a> Lowering<'c, 'a> {
+    /// Declares the names of a struct's fields, aliases and lets.
+    pub(super) fn declare(&mut self, scope: &mut Scope<'a>, declarations: &[&'a ast::Declaration]) {
+        scope.names.reserve(declarations.len());
+        for declaration in declarations {
+            match declaration {
+                ast::Declaration::Field(field) => self.declare_field(scope, field),
+                ast::Declaration::Let(binding) => {
+                    let name = self.code.interner.text(&binding.name.name);
+                    self.code.lets.push(LoweredLet { value: ExprId::NONE, name });
+                    let id = self.code.lets.len() as u32 - 1;
+                    if scope.names.insert(&binding.name.name, Binding::Let(id)).is_some() {
+                        let text = format!("cannot have both a let and another declaration named \"{}\"", binding.name.name);
+                        self.error("cue.alias", text, binding.name.span, "rename one of them");
+                    }
+                    scope.watched.push((&binding.name, false));
+                }
+                _ => {}
+            }
+        }
+    }
+
+    fn declare_field(&mut self, scope: &mut Scope<'a>, field: &'a ast::Field) {
+        let mut label = &field.label;
+        let mut alias: Option<&'a ast::Identifier> = None;
+        if let ast::Label::Alias(outer) = label {
+            alias = Some(&outer.name);
+            label = &outer.label;
+        }
+        if let Some(postfix) = &field.alias {
+            alias = Some(&postfix.field).filter(|field| field.name != "_");
+            self.declare_key(scope, label, postfix);
+        }
+        if let ast::Label::Identifier(identifier) = label
+            && let Some(resolved) = self.label_of(label)
+        {
+            if scope.bound(&identifier.name).is_some() {
+                self.clash(identifier);
+            } else {
+                scope.names.insert(&identifier.name, Binding::Field(resolved));
+            }
+        }
+        if let ast::Label::Literal(literal) = label {
+            scope.quoted.extend(literal.text.strip_prefix('"').and_then(|text| text.strip_suffix('"')).filter(|name| is_identifier(name)));
+        }
+        let Some(alias) = alias else { return };
+        let meaning = match label {
+            ast::Label::Pattern(_) => return,
+            ast::Label::Interpolation(interpolation) => Binding::Interpolated(interpolation),
+            ast::Label::Parenthesised(inner) => Binding::Dynamic(&inner.inner),
+            _ => match self.label_of(label) {
+                Some(label) => Binding::Field(label),
+                None => return,
+            },
+        };
+        if scope.names.insert(&alias.name, meaning).is_some() {
+            let text = format!("alias \"{}\" already declared in the same scope", alias.name);
+            self.error("cue.alias", text, alias.span, "rename one of them");
+        }
+        scope.watched.push((alias, false));
+    }
+
+    /// The name of a field's label, in `label~(K,V)`.
+    fn declare_key(&mut self, scope: &mut Scope<'a>, label: &'a ast::Label, postfix: &'a ast::PostfixAlias) {
+        let Some(key) = postfix.label.as_ref().filter(|key| key.name != "_") else { return };
+        let meaning = match label {
+            ast::Label::Pattern(_) => return,
+            ast::Label::Interpolation(interpolation) => Binding::InterpolatedLabel(interpolation),
+            ast::Label::Parenthesised(inner) => Binding::DynamicLabel(&inner.inner),
+            _ => match self.label_of(label) {
+                Some(label) => Binding::Label(label),
+                None => return,
+            },
+        };
+        scope.names.insert(&key.name, meaning);
+    }
+
+    /// Goes into a scope, whose names must not be both fields and aliases or lets, not even one within the other.
+    pub(super) fn enter(&mut self, scope: Scope<'a>) {
+        self.scopes.clashes(&scope).into_iter().for_each(|identifier| self.clash(identifier));
+        self.scopes.stack.push(scope);
+    }
+
+    fn clash(&mut self, identifier: &ast::Identifier) {
+        let text = format!("cannot have both a field and an alias or let named \"{}\", not even one within the other", identifier.name);
+        self.error("cue.alias", text, identifier.span, "rename one of them");
+    }
+
+    pub(super) fn pop_scope(&mut self) {
+        let Some(scope) = self.scopes.stack.pop() else { return };
+        for (identifier, used) in scope.watched {
+            if !used {
+                let text = format!("unreferenced alias or let clause {}", identifier.name);
+                let is_type = self.predeclared(&identifier.name, identifier.span).is_some();
+                let help = if is_type { "a default is marked with *, and stands beside the type: `*1 | int`" } else { "remove it, or use it" };
+                self.error("cue.unused", text, identifier.span, help);
+            }
+        }
+    }
+}

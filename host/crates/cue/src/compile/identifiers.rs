@@ -1,0 +1,221 @@
+//! Resolves identifiers: names in scope first, then predeclared ones.
+
+use pravo_diag::Span;
+
+use super::lowering::{ImportTarget, Lowering};
+use super::scopes::Binding;
+use super::standalone::standard;
+use crate::intern::Label;
+use crate::program::{Core, Expr, ExprId, Imported, Operator};
+use crate::suggest::nearest;
+use crate::syntax::ast;
+use crate::{Kinds, Number};
+
+/// What other languages call something that CUE has.
+fn elsewhere(name: &str) -> Option<&'static str> {
+    Some(match name {
+        "True" | "TRUE" | "yes" | "Yes" | "YES" | "on" | "On" | "ON" => "true",
+        "False" | "FALSE" | "no" | "No" | "NO" | "off" | "Off" | "OFF" => "false",
+        "None" | "none" | "nil" | "Null" | "NULL" | "undefined" => "null",
+        "str" | "String" | "text" => "string",
+        "integer" | "Int" => "int",
+        "boolean" | "Bool" => "bool",
+        "any" => "_",
+        _ => return None,
+    })
+}
+
+/// How often computed labels may refer to each other in a file.
+const MAXIMUM_NESTED_LABELS: u32 = 10_000;
+
+impl<'c, 'a> Lowering<'c, 'a> {
+    pub(super) fn identifier(&mut self, identifier: &'a ast::Identifier) -> ExprId {
+        let span = identifier.span;
+        let name = identifier.name.as_str();
+        if name == "_" {
+            return self.code.add(Expr::Kind(Kinds::TOP), span);
+        }
+        if let Some((up, meaning)) = self.scopes.find(name) {
+            return self.meaning(up, meaning, span);
+        }
+        if let Some(label) = self.package_names.get(name) {
+            return self.package_field(*label, span);
+        }
+        if name == "self"
+            && self.experiments.postfix_alias
+            && let Some(up) = self.scopes.nearest_struct()
+        {
+            return self.code.add(Expr::This { up }, span);
+        }
+        if let Some(expr) = self.predeclared(name, span) {
+            return expr;
+        }
+        if self.outer.is_some_and(|outer| outer.open) {
+            let label = self.code.interner.identifier(name, self.package);
+            return self.package_field(label, span);
+        }
+        let help = self.advice(name);
+        self.error("cue.reference", format!("reference \"{name}\" not found"), span, &help);
+        self.code.add(Expr::Bad, span)
+    }
+
+    /// What is likely meant by a name that means nothing.
+    fn advice(&mut self, name: &str) -> String {
+        if self.scopes.is_quoted(name) {
+            return format!("a label in quotation marks has no name: write {name}: without them, or give the field an alias, X=\"{name}\":");
+        }
+        if let Some(path) = standard(name) {
+            let imported = self.targets.iter().position(|target| matches!(target, ImportTarget::Standard(package, _) if package.path == path));
+            let Some(index) = imported else { return format!("add import \"{path}\"") };
+            if let Some(used) = self.used_imports.get_mut(index) {
+                *used = true;
+            }
+            let local = self.scopes.import(index).unwrap_or(name);
+            return format!("the package is imported under the name {local}");
+        }
+        let near = nearest(name, self.scopes.visible().chain(self.package_names.keys().map(String::as_str)));
+        let meant = near.or_else(|| elsewhere(name).map(str::to_owned));
+        meant.map(|meant| format!("did you mean \"{meant}\"?")).unwrap_or_default()
+    }
+
+    /// A top-level field of the package, or of the package that a standalone expression is evaluated in.
+    fn package_field(&mut self, label: Label, span: Span) -> ExprId {
+        let Some(outer) = self.outer else {
+            let up = self.scopes.stack.len().saturating_sub(1) as u32;
+            return self.code.add(Expr::Field { up, label }, span);
+        };
+        self.code.imports.push(Imported::Package(outer.package));
+        let base = self.code.add(Expr::Import(self.code.imports.len() as u32 - 1), span);
+        self.code.add(Expr::Select { base, label }, span)
+    }
+
+    fn meaning(&mut self, up: u32, meaning: Binding<'a>, span: Span) -> ExprId {
+        let expr = match meaning {
+            Binding::Field(label) => Expr::Field { up, label },
+            Binding::Let(id) => Expr::Let { up, id },
+            Binding::This => Expr::This { up },
+            Binding::FrameLabel => {
+                self.code.pattern_labels.extend(self.scopes.pattern(up).map(|value| (span, value)));
+                Expr::FrameLabel { up }
+            }
+            Binding::Dynamic(label) => {
+                let index = self.aliased_label(label.span(), span, |lowering| lowering.expression(label));
+                let base = self.code.add(Expr::This { up }, span);
+                Expr::Index { base, index }
+            }
+            Binding::Interpolated(label) => {
+                let index = self.aliased_label(label.span, span, |lowering| lowering.interpolation(label));
+                let base = self.code.add(Expr::This { up }, span);
+                Expr::Index { base, index }
+            }
+            Binding::Label(label) => Expr::Text(label.text()),
+            Binding::DynamicLabel(label) => return self.aliased_label(label.span(), span, |lowering| lowering.expression(label)),
+            Binding::InterpolatedLabel(label) => return self.aliased_label(label.span, span, |lowering| lowering.interpolation(label)),
+            Binding::Import(index) => {
+                if let Some(used) = self.used_imports.get_mut(index) {
+                    *used = true;
+                }
+                let imported = match self.targets.get(index) {
+                    Some(ImportTarget::Package(imported) | ImportTarget::Standard(_, imported)) => *imported,
+                    None => Imported::Missing,
+                };
+                self.code.imports.push(imported);
+                Expr::Import(self.code.imports.len() as u32 - 1)
+            }
+        };
+        self.code.add(expr, span)
+    }
+
+    /// Lowers the computed label that an alias stands for, where the alias is used. Such labels may use aliases themselves.
+    fn aliased_label(&mut self, label: Span, at: Span, lower: impl FnOnce(&mut Self) -> ExprId) -> ExprId {
+        self.nested_labels += u32::from(!self.labels.is_empty());
+        if self.labels.contains(&label) || self.nested_labels > MAXIMUM_NESTED_LABELS {
+            if !self.is_cyclic {
+                self.error("cue.alias", "cyclic reference in field alias".to_owned(), at, "give the label a name with let, and use that");
+            }
+            self.is_cyclic = true;
+            return self.code.add(Expr::Bad, at);
+        }
+        self.labels.push(label);
+        let lowered = lower(self);
+        self.labels.pop();
+        lowered
+    }
+
+    pub(super) fn predeclared(&mut self, name: &str, span: Span) -> Option<ExprId> {
+        if name == "__closeAll" {
+            return Some(self.code.add(Expr::Core(Core::CloseAll), span));
+        }
+        let name = name.strip_prefix("__").unwrap_or(name);
+        let kinds = match name {
+            // A wish about how values are kept, which means nothing here.
+            "no_sharing" => Kinds::TOP,
+            "bool" => Kinds::BOOL,
+            "int" => Kinds::INT,
+            "float" => Kinds::FLOAT,
+            "number" => Kinds::NUMBER,
+            "string" => Kinds::STRING,
+            "bytes" => Kinds::BYTES,
+            "float32" | "float64" => return Some(self.float_range(name == "float32", span)),
+            _ => return self.integer_range(name, span).or_else(|| self.core(name, span)),
+        };
+        Some(self.code.add(Expr::Kind(kinds), span))
+    }
+
+    fn core(&mut self, name: &str, span: Span) -> Option<ExprId> {
+        let core = match name {
+            "len" => Core::Len,
+            "close" => Core::Close,
+            "and" => Core::And,
+            "or" => Core::Or,
+            "div" => Core::Div,
+            "mod" => Core::Mod,
+            "quo" => Core::Quo,
+            "rem" => Core::Rem,
+            "error" => Core::Error,
+            "matchN" => Core::MatchN,
+            "matchIf" => Core::MatchIf,
+            _ => return None,
+        };
+        Some(self.code.add(Expr::Core(core), span))
+    }
+
+    fn between(&mut self, kinds: Kinds, low: Number, high: Option<Number>, span: Span) -> ExprId {
+        let mut operands = vec![self.code.add(Expr::Kind(kinds), span).0];
+        let low = self.code.number(low, span);
+        operands.push(self.code.add(Expr::Bound { operator: Operator::GreaterOrEqual, operand: low }, span).0);
+        if let Some(high) = high {
+            let high = self.code.number(high, span);
+            operands.push(self.code.add(Expr::Bound { operator: Operator::LessOrEqual, operand: high }, span).0);
+        }
+        let operands = self.code.range(&operands);
+        self.code.add(Expr::Unify(operands), span)
+    }
+
+    fn integer_range(&mut self, name: &str, span: Span) -> Option<ExprId> {
+        if name == "rune" {
+            return Some(self.between(Kinds::INT, Number::Int(0), Some(Number::Int(0x0010_ffff)), span));
+        }
+        let (unsigned, bits) = match name.strip_prefix("uint") {
+            Some(bits) => (true, bits),
+            None => (false, name.strip_prefix("int")?),
+        };
+        if unsigned && bits.is_empty() {
+            return Some(self.between(Kinds::INT, Number::Int(0), None, span));
+        }
+        let bits: u32 = match bits {
+            "8" | "16" | "32" | "64" | "128" => bits.parse().ok()?,
+            _ => return None,
+        };
+        let power = |bits: u32| num_bigint::BigInt::from(1) << bits;
+        let (low, high) = if unsigned { (num_bigint::BigInt::from(0), power(bits) - 1) } else { (-power(bits - 1), power(bits - 1) - 1) };
+        Some(self.between(Kinds::INT, Number::from(low), Some(Number::from(high)), span))
+    }
+
+    fn float_range(&mut self, small: bool, span: Span) -> ExprId {
+        let text = if small { "3.40282346638528859811704183484516925440e+38" } else { "1.797693134862315708145274237317043567981e+308" };
+        let high = text.parse::<bigdecimal::BigDecimal>().unwrap_or_default();
+        let low = Number::from(-high.clone());
+        self.between(Kinds::NUMBER, low, Some(Number::from(high)), span)
+    }
+}

@@ -1,0 +1,124 @@
+//! The state of lowering one file.
+
+use pravo_diag::{Diagnostic, Span};
+
+use super::scopes::Scopes;
+use crate::Map;
+use crate::builtin::Package as Standard;
+use crate::intern::{Label, Text};
+use crate::program::{Code, Imported};
+use crate::syntax::ast::{self, Expression, LiteralKind};
+use crate::syntax::literal;
+
+/// The target of an import.
+#[derive(Clone, Copy)]
+pub(super) enum ImportTarget {
+    /// A standard package; the rest of it, written in CUE, is a package too.
+    Standard(&'static Standard, Imported),
+    /// A package of the program.
+    Package(Imported),
+}
+
+/// The package that a standalone expression is evaluated in.
+#[derive(Clone, Copy)]
+pub(super) struct OuterPackage {
+    /// Its number.
+    pub package: u32,
+    /// Whether it may have fields that are not seen before it is evaluated.
+    pub open: bool,
+}
+
+/// Lowers one file.
+pub(super) struct Lowering<'c, 'a> {
+    pub code: &'c mut Code,
+    pub diagnostics: &'c mut Vec<Diagnostic>,
+    /// The import path of the package, for hidden fields.
+    pub package: &'a str,
+    /// Labels that the files of the package declare at the top.
+    pub package_names: &'a Map<String, Label>,
+    /// The package whose names these are, where it is not this one.
+    pub outer: Option<OuterPackage>,
+    /// Standard packages that are referred to without an import, where that may be.
+    pub missing_imports: Vec<String>,
+    pub targets: Vec<ImportTarget>,
+    pub scopes: Scopes<'a>,
+    pub experiments: crate::syntax::Experiments,
+    pub used_imports: Vec<bool>,
+    /// The labels of the enclosing fields.
+    pub path: Vec<Label>,
+    /// Doc comments that pass to an inner field: in `a: b: 1` they belong to `b`.
+    pub above: Vec<Text>,
+    /// The computed labels that are being lowered where their aliases are used.
+    pub labels: Vec<Span>,
+    /// How many computed labels were lowered inside others.
+    pub nested_labels: u32,
+    /// Whether a cycle among labels was reported.
+    pub is_cyclic: bool,
+    /// The comprehension that is being lowered, if its clauses may yield more than once.
+    pub repeated_by: Option<Span>,
+}
+
+/// Where standard packages lie.
+pub(super) const STANDARD: &[&str] = &["", "encoding/", "crypto/", "text/", "math/"];
+
+impl<'c, 'a> Lowering<'c, 'a> {
+    pub fn new(
+        code: &'c mut Code,
+        diagnostics: &'c mut Vec<Diagnostic>,
+        package: &'a str,
+        package_names: &'a Map<String, Label>,
+        targets: Vec<ImportTarget>,
+        experiments: crate::syntax::Experiments,
+    ) -> Self {
+        let used_imports = vec![false; targets.len()];
+        Self {
+            code,
+            diagnostics,
+            package,
+            package_names,
+            outer: None,
+            missing_imports: Vec::new(),
+            targets,
+            scopes: Scopes::default(),
+            experiments,
+            used_imports,
+            path: Vec::new(),
+            above: Vec::new(),
+            labels: Vec::new(),
+            nested_labels: 0,
+            is_cyclic: false,
+            repeated_by: None,
+        }
+    }
+
+    pub(super) fn error(&mut self, code: &str, summary: String, span: Span, help: &str) {
+        let step = |label: &Label| {
+            let name = self.code.interner.name(*label).0;
+            if label.is_regular() { literal::quote_label(name) } else { name.to_owned() }
+        };
+        let path = self.path.iter().map(step).collect::<Vec<_>>().join(".");
+        let diagnostic = Diagnostic::error(code, if path.is_empty() { summary } else { format!("{path}: {summary}") });
+        let diagnostic = diagnostic.with_path(path).at(span, "");
+        self.diagnostics.push(if help.is_empty() { diagnostic } else { diagnostic.with_help(help) });
+    }
+
+    pub(super) fn label_of(&mut self, label: &ast::Label) -> Option<Label> {
+        match label {
+            ast::Label::Identifier(identifier) => Some(self.code.interner.identifier(&identifier.name, self.package)),
+            ast::Label::Literal(literal) => match literal.kind {
+                LiteralKind::String => Some(self.code.interner.regular(&literal::label(&literal.text))),
+                _ => Some(self.code.interner.regular(&literal.text)),
+            },
+            ast::Label::Alias(alias) => self.label_of(&alias.label),
+            _ => None,
+        }
+    }
+}
+
+pub(super) fn unparenthesised(expression: &Expression) -> &Expression {
+    let mut expression = expression;
+    while let Expression::Parenthesised(inner) = expression {
+        expression = &inner.inner;
+    }
+    expression
+}

@@ -1,0 +1,132 @@
+//! Lexical scopes.
+
+use pravo_diag::Span;
+
+use crate::Map;
+use crate::intern::Label;
+use crate::syntax::ast::{Expression, Identifier, Interpolation};
+
+/// What a name is bound to. The depth of its scope is the number of frames up.
+#[derive(Clone, Copy)]
+pub(super) enum Binding<'a> {
+    /// A field of the scope's struct.
+    Field(Label),
+    /// A field whose label is computed.
+    Dynamic(&'a Expression),
+    /// A field whose label is an interpolation.
+    Interpolated(&'a Interpolation),
+    /// The label itself of a field that is not computed.
+    Label(Label),
+    /// The label itself of a field whose label is computed.
+    DynamicLabel(&'a Expression),
+    /// The label itself of a field whose label is an interpolation.
+    InterpolatedLabel(&'a Interpolation),
+    /// A `let`, by number.
+    Let(u32),
+    /// The node of the frame.
+    This,
+    /// The label of the frame.
+    FrameLabel,
+    /// An import, by number in the file.
+    Import(usize),
+}
+
+/// The names of one frame.
+#[derive(Default)]
+pub(super) struct Scope<'a> {
+    pub names: Map<&'a str, Binding<'a>>,
+    /// Aliases and lets that must be used, each with whether it was.
+    pub watched: Vec<(&'a Identifier, bool)>,
+    /// An alias that the enclosing scope declares too. A use here counts there.
+    pub repeated: Option<&'a str>,
+    /// The value of the pattern whose label has a name here.
+    pub pattern: Option<Span>,
+    /// An alias that is declared here and need not be used: of a pattern's label, or of a field whose label is computed.
+    pub alias: Option<&'a Identifier>,
+    /// The labels in quotation marks, which no name refers to.
+    pub quoted: Vec<&'a str>,
+    /// Whether it is the frame of a struct or list (what `self` means).
+    pub is_struct: bool,
+    /// Whether a clause declares its names: these count as fields, also that of a `let`.
+    pub is_clause: bool,
+}
+
+impl<'a> Scope<'a> {
+    /// Declares an alias of the node of the frame.
+    pub fn declare(&mut self, name: &'a Identifier) {
+        self.names.insert(&name.name, Binding::This);
+        self.watched.push((name, false));
+    }
+
+    /// The aliases and lets that are declared here.
+    fn bindings(&self) -> impl Iterator<Item = &'a Identifier> {
+        let watched = self.watched.iter().filter(|_| !self.is_clause).map(|(identifier, _)| *identifier);
+        watched.chain(self.alias)
+    }
+
+    /// Where a name is declared as an alias or `let`.
+    pub fn bound(&self, name: &str) -> Option<&'a Identifier> {
+        self.bindings().find(|identifier| identifier.name == name)
+    }
+}
+
+/// The enclosing scopes, outermost first.
+#[derive(Default)]
+pub(super) struct Scopes<'a> {
+    pub stack: Vec<Scope<'a>>,
+}
+
+impl<'a> Scopes<'a> {
+    /// What a name means, and how many frames up.
+    pub fn find(&mut self, name: &str) -> Option<(u32, Binding<'a>)> {
+        let (up, meaning, repeated) = self.stack.iter().rev().enumerate().find_map(|(up, scope)| {
+            let meaning = scope.names.get(name)?;
+            Some((up, *meaning, scope.repeated == Some(name)))
+        })?;
+        for scope in self.stack.iter_mut().rev().skip(up).take(1 + usize::from(repeated)) {
+            if let Some(watched) = scope.watched.iter_mut().find(|(identifier, _)| identifier.name == name) {
+                watched.1 = true;
+            }
+        }
+        Some((up as u32, meaning))
+    }
+
+    /// The aliases and lets that clash with a field, import or variable of the same name: one of the two is in a new scope, the other in
+    /// the nearest scope around it that has the name.
+    pub fn clashes(&self, new: &Scope<'a>) -> Vec<&'a Identifier> {
+        let around = |name: &str| self.stack.iter().rev().find(|scope| scope.names.contains_key(name));
+        let own = new.bindings().filter(|identifier| around(&identifier.name).is_some_and(|scope| scope.bound(&identifier.name).is_none()));
+        let outer = self.stack.iter().flat_map(Scope::bindings).filter(|identifier| {
+            let name = identifier.name.as_str();
+            let nearest = || around(name).and_then(|scope| scope.bound(name));
+            new.names.contains_key(name) && new.bound(name).is_none() && nearest().is_some_and(|nearest| std::ptr::eq(nearest, *identifier))
+        });
+        own.chain(outer).collect()
+    }
+
+    /// The value of the pattern whose label a name so many frames up is.
+    pub fn pattern(&self, up: u32) -> Option<Span> {
+        self.stack.iter().rev().nth(up as usize)?.pattern
+    }
+
+    /// How many frames up the nearest struct is.
+    pub fn nearest_struct(&self) -> Option<u32> {
+        self.stack.iter().rev().position(|scope| scope.is_struct).map(|up| up as u32)
+    }
+
+    /// The name of an import.
+    pub fn import(&self, index: usize) -> Option<&'a str> {
+        let names = &self.stack.first()?.names;
+        names.iter().find(|(_, meaning)| matches!(meaning, Binding::Import(other) if *other == index)).map(|(name, _)| *name)
+    }
+
+    /// Whether a field of this name is declared in quotation marks.
+    pub fn is_quoted(&self, name: &str) -> bool {
+        self.stack.iter().any(|scope| scope.quoted.contains(&name))
+    }
+
+    /// Every name that is visible, for suggestions.
+    pub fn visible(&self) -> impl Iterator<Item = &str> {
+        self.stack.iter().flat_map(|scope| scope.names.keys().copied())
+    }
+}

@@ -1,0 +1,252 @@
+//! Lowers files, struct literals and their fields.
+
+use std::sync::Arc;
+
+use pravo_diag::Span;
+
+use super::lowering::{Lowering, unparenthesised};
+use super::scopes::{Binding, Scope};
+use crate::intern::{Label, Text};
+use crate::program::{Declared, Expr, FieldDeclaration, Presence, Slot, StructLiteral};
+use crate::syntax::ast::{self, Expression};
+
+impl<'c, 'a> Lowering<'c, 'a> {
+    /// Lowers a file; the number of its struct.
+    pub fn file(&mut self, file: &'a ast::File, imports: &[(&'a str, Span, bool)]) -> u32 {
+        let mut scope = Scope { is_struct: true, ..Scope::default() };
+        for (index, (name, ..)) in imports.iter().enumerate() {
+            scope.names.insert(name, Binding::Import(index));
+        }
+        let declarations: Vec<&ast::Declaration> = file.body().collect();
+        let id = self.structure(scope, &declarations, file.span);
+        if let Some(literal) = self.code.structs.get_mut(id as usize) {
+            literal.braces = false;
+        }
+        for (index, (name, span, _)) in imports.iter().enumerate() {
+            if !self.used_imports.get(index).copied().unwrap_or(true) {
+                self.error("cue.unused", format!("imported and not used: \"{name}\""), *span, "remove the import");
+            }
+        }
+        id
+    }
+
+    fn structure(&mut self, mut scope: Scope<'a>, declarations: &[&'a ast::Declaration], span: Span) -> u32 {
+        self.declare(&mut scope, declarations);
+        self.enter(scope);
+        let mut literal = StructLiteral {
+            declarations: Vec::with_capacity(declarations.len()),
+            constraints: Vec::new(),
+            patterns: false,
+            open: false,
+            host: None,
+            embeds: false,
+            braces: false,
+            grouped: false,
+            explicit_open: self.experiments.explicit_open,
+            deferred: false,
+            redeclares: false,
+            repeated_by: self.repeated_by,
+            attributes: None,
+            span,
+        };
+        let mut attributes = Vec::new();
+        for declaration in declarations {
+            self.declaration(declaration, &mut literal, &mut attributes);
+        }
+        if !attributes.is_empty() {
+            literal.attributes = Some(attributes.into());
+        }
+        literal.braces = matches!(literal.declarations.as_slice(), [Declared::Embedding(_)]) && !literal.open;
+        literal.constraints.sort_by_key(|(label, _)| *label);
+        let is_constrained = |label: Label| literal.constraints.binary_search_by_key(&label, |(other, _)| *other).is_ok();
+        literal.redeclares = !literal.constraints.is_empty()
+            && literal
+                .declarations
+                .iter()
+                .any(|declared| matches!(declared, Declared::Field(field) if field.presence == Presence::Member && is_constrained(field.label)));
+        self.pop_scope();
+        self.code.structs.push(literal);
+        self.code.structs.len() as u32 - 1
+    }
+
+    fn declaration(&mut self, declaration: &'a ast::Declaration, literal: &mut StructLiteral, attributes: &mut Vec<Text>) {
+        match declaration {
+            ast::Declaration::Field(field) => {
+                let comments = self.comments_above(field);
+                if let Some(declared) = self.field(field) {
+                    self.document(&declared, comments);
+                    match &declared {
+                        Declared::Field(field) if field.presence != Presence::Member => {
+                            literal.constraints.push((field.label, literal.declarations.len() as u32));
+                        }
+                        Declared::Pattern { .. } => literal.patterns = true,
+                        Declared::Dynamic { .. } => literal.deferred = true,
+                        _ => {}
+                    }
+                    literal.declarations.push(declared);
+                }
+            }
+            ast::Declaration::Let(binding) => {
+                if let Some((0, Binding::Let(id))) = self.peek_let(&binding.name.name) {
+                    let value = self.expression(&binding.value);
+                    if let Some(lowered) = self.code.lets.get_mut(id as usize) {
+                        lowered.value = value;
+                    }
+                }
+            }
+            ast::Declaration::Embedding(embedding) => {
+                let value = self.expression(&embedding.value);
+                literal.embeds = true;
+                literal.declarations.push(Declared::Embedding(value));
+            }
+            ast::Declaration::Comprehension(comprehension) => {
+                let id = self.comprehension(comprehension);
+                literal.deferred = true;
+                literal.embeds = true;
+                literal.declarations.push(Declared::Comprehension(id));
+            }
+            ast::Declaration::Ellipsis(_) => literal.open = true,
+            ast::Declaration::Attribute(attribute) => {
+                let text = self.code.interner.text(&attribute.text);
+                attributes.push(text);
+                if attribute.name() == "host" {
+                    literal.host = Some(self.code.interner.text(attribute.body().trim()));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn peek_let(&self, name: &str) -> Option<(u32, Binding<'a>)> {
+        self.scopes.stack.last().and_then(|scope| scope.names.get(name)).map(|meaning| (0, *meaning))
+    }
+
+    fn attributes(&mut self, attributes: &[ast::Attribute]) -> Option<Arc<[Text]>> {
+        if attributes.is_empty() {
+            return None;
+        }
+        Some(attributes.iter().map(|attribute| self.code.interner.text(&attribute.text)).collect())
+    }
+
+    fn field(&mut self, field: &'a ast::Field) -> Option<Declared> {
+        let presence = match field.constraint {
+            None => Presence::Member,
+            Some(ast::Constraint::Optional) => Presence::Optional,
+            Some(ast::Constraint::Required) => Presence::Required,
+        };
+        let attributes = self.attributes(&field.attributes);
+        let (alias, label) = match &field.label {
+            ast::Label::Alias(alias) => (Some(&alias.name), &alias.label),
+            label => (None, label),
+        };
+        let mut frame = Scope::default();
+        if let Some(postfix) = &field.alias {
+            if let Some(key) = &postfix.label {
+                frame.names.insert(&key.name, Binding::FrameLabel);
+            }
+            match label {
+                ast::Label::Identifier(_) | ast::Label::Literal(_) => {}
+                _ if postfix.field.name == "_" => {}
+                ast::Label::Pattern(_) => frame.declare(&postfix.field),
+                _ => {
+                    frame.names.insert(&postfix.field.name, Binding::This);
+                    frame.repeated = Some(&postfix.field.name);
+                    frame.alias = Some(&postfix.field);
+                }
+            }
+        }
+        match label {
+            ast::Label::Pattern(list) => {
+                let element = list.elements.first()?;
+                let pattern = match element {
+                    Expression::Alias(inner) => {
+                        frame.names.insert(&inner.name.name, Binding::FrameLabel);
+                        frame.pattern = Some(unparenthesised(&field.value).span());
+                        frame.alias = Some(&inner.name);
+                        self.expression(&inner.value)
+                    }
+                    other => self.expression(other),
+                };
+                if let Some(alias) = alias {
+                    frame.declare(alias);
+                }
+                let slot = self.slot(frame, &field.value);
+                self.code.note_general(slot.value);
+                Some(Declared::Pattern { pattern, slot })
+            }
+            ast::Label::Interpolation(interpolation) => {
+                if let Some(alias) = alias {
+                    frame.names.insert(&alias.name, Binding::This);
+                    frame.repeated = Some(&alias.name);
+                    frame.alias = Some(alias);
+                }
+                let label = self.interpolation(interpolation);
+                let slot = self.slot(frame, &field.value);
+                Some(Declared::Dynamic { label, presence, slot, attributes })
+            }
+            ast::Label::Parenthesised(inner) => {
+                let label = self.expression(&inner.inner);
+                let slot = self.slot(frame, &field.value);
+                Some(Declared::Dynamic { label, presence, slot, attributes })
+            }
+            _ => {
+                let span = label.span();
+                let label = self.label_of(label)?;
+                self.path.push(label);
+                let slot = self.slot(frame, &field.value);
+                self.path.pop();
+                Some(Declared::Field(FieldDeclaration { label, presence, slot, span, attributes }))
+            }
+        }
+    }
+
+    /// The value of a field, pattern or element, with the frame that its aliases need.
+    pub(super) fn slot(&mut self, mut frame: Scope<'a>, value: &'a Expression) -> Slot {
+        let mut value = value;
+        if let Expression::Alias(alias) = value
+            && let Expression::Struct(structure) = &alias.value
+        {
+            // The alias means the struct that the literal ends up in, wherever it is referred to from.
+            let names = !frame.names.is_empty();
+            if names {
+                self.enter(frame);
+            }
+            let mut scope = Scope { is_struct: true, ..Scope::default() };
+            scope.names.insert(&alias.name.name, Binding::This);
+            scope.watched.push((&alias.name, false));
+            let declarations: Vec<&ast::Declaration> = structure.declarations.iter().collect();
+            let id = self.structure(scope, &declarations, structure.span);
+            let value = self.code.add(Expr::Struct(id), structure.span);
+            if names {
+                self.pop_scope();
+            }
+            return Slot { value, framed: names };
+        }
+        let mut carried = false;
+        if let Expression::Alias(alias) = value {
+            frame.names.insert(&alias.name.name, Binding::This);
+            frame.watched.push((&alias.name, false));
+            value = &alias.value;
+            carried = true;
+        }
+        if self.experiments.postfix_alias && matches!(unparenthesised(value), Expression::List(_)) {
+            // `self` in a list means the list.
+            frame.is_struct = true;
+        }
+        if frame.names.is_empty() && !frame.is_struct {
+            return Slot { value: self.expression(value), framed: false };
+        }
+        self.enter(frame);
+        let value = self.expression(value);
+        self.pop_scope();
+        if carried {
+            self.code.carried.push(value);
+        }
+        Slot { value, framed: true }
+    }
+
+    pub(super) fn braces(&mut self, structure: &'a ast::Struct) -> u32 {
+        let declarations: Vec<&ast::Declaration> = structure.declarations.iter().collect();
+        self.structure(Scope { is_struct: true, ..Scope::default() }, &declarations, structure.span)
+    }
+}

@@ -1,0 +1,198 @@
+//! One attempt to settle a node: expand its conjuncts, run its tasks, decide its disjunctions, check it.
+
+use super::evaluator::Evaluator;
+use crate::graph::{BottomId, Flags, NO_NODE, Phase, Run, Stop, Task, TraceId, Wait};
+use crate::program::ExprId;
+use crate::rules::{closedness, conditionals, cycles, structs};
+use crate::schedule::{pending, queue};
+use crate::{Kinds, Node};
+
+impl Evaluator {
+    /// One attempt to settle a node.
+    pub(super) fn advance(&mut self, node: Node) -> Run<()> {
+        self.step(node, ExprId::NONE)?;
+        self.graph.clear(node, Flags::PARKED);
+        if let Some(state) = self.graph.node_mut(node).state.as_deref_mut() {
+            state.clear_waits();
+        }
+        self.seal(node)?;
+        let parent = self.graph.node(node).parent;
+        if parent != NO_NODE && self.graph.has(parent, Flags::REFERENCE) && self.graph.node(node).label.is_index() {
+            let outer = self.tracer.begin_reads();
+            let pointed = self.settle_pointer(node);
+            let read = self.tracer.end_reads(outer);
+            pointed?;
+            self.tracer.add_to(&mut self.graph, node, read);
+            self.settled(node);
+            return Ok(());
+        }
+        for _ in 0..10_000 {
+            self.expand(node)?;
+            match self.run_tasks(node) {
+                Err(Stop::Wait(_)) if pending::waits_for_itself(&self.graph, node) && self.decide_one(node)? => continue,
+                other => other?,
+            }
+            if !self.schedule.is_sealed(&self.graph, node) {
+                self.seal(node)?;
+                if !self.schedule.is_sealed(&self.graph, node) {
+                    return Err(Stop::Wait(Wait::Sealed(node)));
+                }
+            }
+            self.seal_sources(node)?;
+            if pending::is_unfinished(&self.graph, node) {
+                continue;
+            }
+            if self.settle_disjunctions(node)? {
+                continue;
+            }
+            if self.graph.node(node).forward != NO_NODE {
+                self.graph.node_mut(node).phase = Phase::Settled;
+                return Ok(());
+            }
+            if self.ask_if_needed(node)? {
+                if self.graph.node(node).forward != NO_NODE {
+                    self.graph.node_mut(node).phase = Phase::Settled;
+                    return Ok(());
+                }
+                continue;
+            }
+            self.finish(node)?;
+            if pending::is_unfinished(&self.graph, node) {
+                continue;
+            }
+            self.settled(node);
+            return Ok(());
+        }
+        Err(self.budget.exceed(&self.graph, "rounds for one value", 10_000, node, ExprId::NONE))
+    }
+
+    fn settled(&mut self, node: Node) {
+        // A failed node is marked too, since its message may contain the value.
+        self.tracer.mark_attributes(&mut self.graph, node);
+        self.graph.node_mut(node).phase = Phase::Settled;
+        if let Some(state) = self.graph.node_mut(node).state.as_deref_mut() {
+            state.settled();
+        }
+        if self.graph.node(node).flags.intersects(Flags::FINAL | Flags::BODY) {
+            queue::count_host_copies(&mut self.graph, &self.tracer, node);
+        }
+        self.schedule.want_below(&mut self.graph, &self.tracer, node);
+    }
+
+    /// Runs the tasks of a node until none can go on.
+    fn run_tasks(&mut self, node: Node) -> Run<()> {
+        loop {
+            let mut progress = self.run_pass(node, false)?;
+            progress |= self.run_pass(node, true)?;
+            let Some(state) = self.graph.state(node) else { return Ok(()) };
+            if state.tasks.is_empty() {
+                return Ok(());
+            }
+            if progress {
+                continue;
+            }
+            let late = state.tasks.iter().all(|task| matches!(task, Task::Comprehension { .. } | Task::Dynamic { .. } | Task::Pattern { .. }));
+            if late && !self.graph.has(node, Flags::ASSUME_SEALED) && pending::waits_below(&self.graph, node) {
+                if self.graph.has(node, Flags::ASSUME_UNNAMED) {
+                    conditionals::order(&mut self.graph, &self.tracer, node);
+                }
+                self.schedule.let_fields_settle(&mut self.graph, node);
+                continue;
+            }
+            let wait = state.waits.last().copied().unwrap_or(Wait::Settled(node));
+            return Err(Stop::Wait(wait));
+        }
+    }
+
+    fn run_pass(&mut self, node: Node, late: bool) -> Run<bool> {
+        let mut progress = false;
+        let mut index = 0;
+        while let Some(task) = self.graph.state(node).and_then(|state| state.tasks.get(index)).copied() {
+            let is_late = matches!(task, Task::Comprehension { .. } | Task::Dynamic { .. });
+            if is_late != late {
+                index += 1;
+                continue;
+            }
+            let outer = self.tracer.begin_reads();
+            let running = self.schedule.set_running(task.info());
+            let result = self.run_task(node, task);
+            self.schedule.set_running(running);
+            let read = self.tracer.end_reads(outer);
+            match result {
+                Ok(()) => {
+                    progress = true;
+                    let read = self.tracer.own_reads(&self.graph, task, read);
+                    if read != TraceId::NONE {
+                        self.tracer.add_to(&mut self.graph, node, read);
+                    }
+                    self.graph.state_mut(node).tasks.remove(task);
+                }
+                Err(Stop::Limit) => return Err(Stop::Limit),
+                Err(Stop::Wait(wait)) => {
+                    let state = self.graph.state_mut(node);
+                    if !state.waits.contains(&wait) {
+                        state.waits.push(wait);
+                    }
+                    index += 1;
+                }
+            }
+        }
+        Ok(progress)
+    }
+
+    fn run_task(&mut self, node: Node, task: Task) -> Run<()> {
+        match task {
+            Task::Conjunct(conjunct) => self.unify_computed(node, conjunct),
+            Task::Comprehension { id, env, info } => self.run_comprehension(node, id, env, info),
+            Task::Dynamic { literal, index, env, info } => self.unify_dynamic(node, literal, index, env, info),
+            Task::Pattern { pattern, slot, env, info } => self.unify_computed_pattern(node, pattern, slot, env, info),
+            Task::List(conjunct) => self.unify_computed_list(node, conjunct),
+        }
+    }
+
+    /// Settles the parent if it can be, so that nothing can be added to a node any more.
+    fn seal(&mut self, node: Node) -> Run<()> {
+        if self.schedule.is_sealed(&self.graph, node) {
+            return Ok(());
+        }
+        let parent = self.graph.node(node).parent;
+        if parent != NO_NODE && !self.graph.has(parent, Flags::ON_STACK) {
+            self.try_settle(parent)?;
+        }
+        Ok(())
+    }
+
+    fn seal_sources(&mut self, node: Node) -> Run<()> {
+        let sources = match self.graph.node_mut(node).state.as_deref_mut() {
+            Some(state) if !state.sources.is_empty() => state.sources.clone(),
+            _ => return Ok(()),
+        };
+        for source in sources {
+            self.seal(source)?;
+            if !self.schedule.is_sealed(&self.graph, source) {
+                return Err(Stop::Wait(Wait::Sealed(source)));
+            }
+        }
+        self.graph.state_mut(node).sources.clear();
+        Ok(())
+    }
+
+    /// The checks that need the complete node: cycles, closedness and validators.
+    fn finish(&mut self, node: Node) -> Run<()> {
+        let data = self.graph.node(node);
+        if data.kinds == Kinds::TOP
+            && data.scalar.is_none()
+            && data.flags.contains(Flags::EMBEDS)
+            && !data.flags.contains(Flags::UNKNOWN)
+            && data.bottom == BottomId::NONE
+            && structs::defaults_to_struct(&self.graph, node)
+        {
+            self.graph.node_mut(node).kinds = Kinds::STRUCT;
+        }
+        if self.graph.has(node, Flags::CYCLIC) {
+            cycles::check(&mut self.graph, &self.tracer, node);
+        }
+        closedness::check(&mut self.graph, &self.tracer, node);
+        self.check_validators(node)
+    }
+}

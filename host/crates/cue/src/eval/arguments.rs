@@ -1,0 +1,272 @@
+//! Evaluates the arguments of functions of the standard packages.
+
+use std::sync::Arc;
+
+use super::evaluator::Evaluator;
+use crate::builtin::{Function, Parameter};
+use crate::graph::{BottomId, ErrorCode, Flags, FrameId, Graph, NoValue, OneOfMany, Operand, Reason, Run, Stop, StructInfo, Target};
+use crate::hosting::{Tracer, attributes, owners};
+use crate::intern::Label;
+use crate::program::{ExprId, Operands, Presence};
+use crate::rules::unknowns;
+use crate::{Kinds, Node, Value};
+
+/// What a function does with the parts of a list or struct that need not be concrete.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ElementUse {
+    /// It reads them.
+    Read,
+    /// It hands them on as they are.
+    Kept,
+    /// It inspects them, which takes defaults, and passes the result through.
+    Decided,
+}
+
+impl ElementUse {
+    fn of(function: Function, parameter: Parameter) -> Self {
+        match (function.result == Kinds::LIST, parameter.kinds == Kinds::TOP) {
+            (false, _) => Self::Read,
+            (true, false) => Self::Kept,
+            (true, true) => Self::Decided,
+        }
+    }
+}
+
+impl Evaluator {
+    /// Evaluates arguments, from a parameter on.
+    pub(super) fn arguments(
+        &mut self,
+        function: Function,
+        from: usize,
+        operands: Operands,
+        env: FrameId,
+        at: Node,
+    ) -> Run<Result<Vec<Value>, Operand>> {
+        let mut out = Vec::new();
+        let mut unknown = false;
+        for index in 1..operands.count {
+            let operand = self.program.code.operand(operands, index);
+            let Some(parameter) = function.parameters.get(index as usize - 1 + from) else { break };
+            if parameter.constraint {
+                match self.resolve(operand, env, at)? {
+                    Target::Node(..) | Target::Scalar(_) => {}
+                    Target::Bottom(bottom) => return Ok(Err(Operand::Bottom(bottom))),
+                    Target::Unknown(..) => {
+                        unknown = true;
+                        continue;
+                    }
+                }
+                // An inline node, because it is the reference to a definition that closes it.
+                let target = self.inline_node(operand, env, at);
+                self.ensure(target)?;
+                out.push(Value::Handle(self.graph.deref(target)));
+                continue;
+            }
+            let value = match self.eval_as(parameter.kinds, operand, env, at)? {
+                Operand::Scalar(scalar) => self.graph.scalars.value(scalar),
+                Operand::Unknown(_) => {
+                    unknown = true;
+                    continue;
+                }
+                Operand::Bottom(bottom) => return Ok(Err(Operand::Bottom(bottom))),
+                Operand::Node(node) => {
+                    if !self.graph.node(node).kinds.intersects(parameter.kinds) {
+                        return Ok(Err(self.wrong_kind(operand, parameter.kinds, self.graph.node(node).kinds, at)));
+                    }
+                    let value = if parameter.loose { self.loose_tree(node, ElementUse::of(function, *parameter))? } else { self.value_tree(node)? };
+                    match value {
+                        Ok(value) => value,
+                        Err(NoValue::Unknown) => {
+                            unknown = true;
+                            continue;
+                        }
+                        Err(NoValue::Bottom(bottom)) => return Ok(Err(Operand::Bottom(bottom))),
+                        Err(NoValue::Open(kinds)) => {
+                            return Ok(Err(Operand::Bottom(self.bottom_at(ErrorCode::Incomplete, at, Reason::NotConcrete(kinds), operand))));
+                        }
+                    }
+                }
+            };
+            if !value.kinds().intersects(parameter.kinds) {
+                return Ok(Err(self.wrong_kind(operand, parameter.kinds, value.kinds(), at)));
+            }
+            out.push(value);
+        }
+        if unknown {
+            return Ok(Err(Operand::Unknown(function.result)));
+        }
+        Ok(Ok(out))
+    }
+
+    /// A list or struct as a value, with handles for parts that are not concrete or that must keep their constraints.
+    pub(super) fn loose_tree(&mut self, node: Node, parts: ElementUse) -> Run<Result<Value, NoValue>> {
+        let node = self.graph.deref(node);
+        if !self.graph.is_composite(node) || self.graph.has(node, Flags::OPEN_ENDED) {
+            return self.value_tree(node);
+        }
+        let list = self.graph.node(node).kinds == Kinds::LIST;
+        let mut out = Vec::new();
+        for arc in self.order.arcs(&self.graph, node) {
+            let label = self.graph.node(arc).label;
+            if self.graph.node(arc).presence != Presence::Member || !(label.is_index() || label.is_regular()) {
+                continue;
+            }
+            self.ensure(arc)?;
+            let value = match decided_list(&self.graph, arc).filter(|_| list) {
+                Some(nested) => stacker::maybe_grow(128 * 1024, 4 * 1024 * 1024, || self.loose_tree(nested, parts))?,
+                None => self.value_tree(arc)?,
+            };
+            let value = match value {
+                Ok(value) => passed_through(&self.graph, &self.tracer, arc, value, parts),
+                Err(NoValue::Bottom(bottom)) if self.graph.code_of(bottom).is_final() => return Ok(Err(NoValue::Bottom(bottom))),
+                Err(NoValue::Unknown) => return Ok(Err(NoValue::Unknown)),
+                Err(_) => Value::Handle(self.graph.deref(arc)),
+            };
+            out.push((label, value));
+        }
+        if list {
+            out.sort_by_key(|(label, _)| label.id());
+            return Ok(Ok(Value::List(out.into_iter().map(|(_, value)| value).collect())));
+        }
+        let fields = out.into_iter().map(|(label, value)| (Arc::clone(self.graph.scalars.texts.get(label.text())), value));
+        Ok(Ok(Value::Struct(fields.collect())))
+    }
+
+    fn wrong_kind(&mut self, operand: ExprId, wanted: Kinds, found: Kinds, at: Node) -> Operand {
+        let reason = Reason::Text(format!("cannot use a value of type {found} as {wanted} in this argument"));
+        Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, operand))
+    }
+
+    /// The nodes of the arguments that functions may ask about.
+    pub(super) fn argument_nodes(&mut self, function: Function, operands: Operands, env: FrameId, at: Node) -> Run<Vec<Option<Node>>> {
+        let mut nodes = Vec::new();
+        if !function.parameters.iter().any(|parameter| parameter.loose) {
+            return Ok(nodes);
+        }
+        for (index, parameter) in (1..operands.count).zip(function.parameters) {
+            let operand = self.program.code.operand(operands, index);
+            nodes.push(match parameter.loose {
+                true => match self.eval(operand, env, at)? {
+                    Operand::Node(node) => Some(node),
+                    _ => None,
+                },
+                false => None,
+            });
+        }
+        Ok(nodes)
+    }
+
+    /// A value as a tree for a function: everything below is settled, questions are asked.
+    pub(crate) fn value_tree(&mut self, node: Node) -> Run<Result<Value, NoValue>> {
+        stacker::maybe_grow(128 * 1024, 4 * 1024 * 1024, || match self.value_of(node)? {
+            Operand::Scalar(scalar) => Ok(Ok(self.graph.scalars.value(scalar))),
+            Operand::Unknown(_) => Ok(Err(NoValue::Unknown)),
+            Operand::Bottom(bottom) => Ok(Err(NoValue::Bottom(bottom))),
+            Operand::Node(node) => self.value_tree_of_parts(node),
+        })
+    }
+
+    /// Like [`Self::value_tree`], for a node that is evaluated already.
+    fn value_tree_of_parts(&mut self, node: Node) -> Run<Result<Value, NoValue>> {
+        let node = self.graph.deref(node);
+        if !self.graph.is_composite(node) {
+            return Ok(Err(NoValue::Open(self.graph.node(node).kinds)));
+        }
+        if self.graph.has(node, Flags::OPEN_ENDED) {
+            return Ok(Err(NoValue::Unknown));
+        }
+        let list = self.graph.node(node).kinds == Kinds::LIST;
+        let mut fields = Vec::new();
+        let (mut unread, mut stop) = (None, OneOfMany::default());
+        for arc in self.order.arcs(&self.graph, node) {
+            let (label, presence) = (self.graph.node(arc).label, self.graph.node(arc).presence);
+            if presence == Presence::Required && label.is_regular() {
+                let bottom = self.bottom(ErrorCode::Incomplete, arc, Reason::RequiredMissing(label), Vec::new());
+                unread = unread.or(Some(NoValue::Bottom(bottom)));
+            }
+            if presence != Presence::Member || !(label.is_index() || label.is_regular()) {
+                continue;
+            }
+            match self.value_tree(arc) {
+                Err(Stop::Limit) => return Err(Stop::Limit),
+                Err(other) => stop.offer(other, arc.0),
+                // An error outweighs an unknown: no answer can mend it.
+                Ok(Err(other)) => unread = unread.filter(|first| !matches!(first, NoValue::Unknown)).or(Some(other)),
+                Ok(Ok(value)) => fields.push((label, value)),
+            }
+        }
+        if let Some(stop) = stop.chosen() {
+            return Err(stop);
+        }
+        if let Some(unread) = unread {
+            return Ok(Err(unread));
+        }
+        if list {
+            fields.sort_by_key(|(label, _)| label.id());
+            return Ok(Ok(Value::List(fields.into_iter().map(|(_, value)| value).collect())));
+        }
+        let fields = fields.into_iter().map(|(label, value)| (Arc::clone(self.graph.scalars.texts.get(label.text())), value));
+        Ok(Ok(Value::Struct(fields.collect())))
+    }
+
+    /// The error of a list, unknown in whole or in part, that has an element of none of the wanted kinds.
+    pub(super) fn wrong_element(&mut self, wanted: Kinds, list: ExprId, env: FrameId, at: Node) -> Run<Option<BottomId>> {
+        let (declared, elements) = match self.resolve(list, env, at)? {
+            Target::Node(node, _) => {
+                let node = self.read_answered(node)?;
+                (attributes::declared_type(&self.graph, &self.tracer, node), self.graph.data_arcs(node))
+            }
+            Target::Unknown(_, declared) => (declared, Vec::new()),
+            Target::Scalar(_) | Target::Bottom(_) => return Ok(None),
+        };
+        let declared = declared.and_then(|declared| self.program.code.part_type(self.program.code.non_null_type(declared), Label::index(0)));
+        let mut kinds =
+            elements.iter().map(|element| self.graph.kinds(*element)).chain(declared.map(|element| self.program.code.possible_kinds(element)));
+        Ok(kinds.find(|kinds| !kinds.intersects(wanted)).map(|found| unknowns::wrong_type(&mut self.graph, &self.tracer, found, wanted, list, at)))
+    }
+}
+
+/// The list that a node is, a default taken.
+fn decided_list(graph: &Graph, node: Node) -> Option<Node> {
+    let node = graph.deref(node);
+    let decided = graph.default_node(node).unwrap_or(node);
+    (graph.node(decided).kinds == Kinds::LIST && graph.is_composite(decided)).then_some(decided)
+}
+
+/// Whether a part has more to it than its data: defaults, closedness, hidden fields, optional fields or patterns. A hosted part counts
+/// as data, so that it is read and not repeated.
+fn is_more_than_data(graph: &Graph, tracer: &Tracer, part: Node) -> bool {
+    let mut stack = vec![part];
+    let mut more = false;
+    while let Some(node) = stack.pop() {
+        let node = graph.deref(node);
+        if graph.has(node, Flags::HOSTED) || graph.state(node).is_some_and(|state| !state.asked.is_empty() || !state.askable.is_empty()) {
+            return false;
+        }
+        more |= graph.state(node).is_some_and(|state| !state.disjuncts.is_empty() || !state.requirements.is_empty() || !state.patterns.is_empty());
+        let data = graph.node(node);
+        more |= graph.is_open_list(node);
+        more |= data.arcs.iter().map(|arc| graph.node(*arc).label).any(|label| label.is_hidden() || label.is_definition());
+        more |= data
+            .structs
+            .iter()
+            .filter_map(|StructInfo { literal, .. }| graph.code().struct_literal(*literal))
+            .any(|literal| literal.open || !literal.constraints.is_empty());
+        stack.extend(graph.node(node).arcs.iter().copied());
+    }
+    more && (!tracer.is_active() || !owners::is_in_body(graph, graph.deref(part)))
+}
+
+/// An element for a function that passes it through: a handle if it is more than data.
+fn passed_through(graph: &Graph, tracer: &Tracer, part: Node, value: Value, parts: ElementUse) -> Value {
+    let part = graph.deref(part);
+    let part = match parts {
+        ElementUse::Read => return value,
+        ElementUse::Decided if graph.default_of(part).is_some() => graph.default_node(part),
+        ElementUse::Decided | ElementUse::Kept => Some(part),
+    };
+    match part {
+        Some(part) if !matches!(value, Value::List(_)) && is_more_than_data(graph, tracer, part) => Value::Handle(part),
+        _ => value,
+    }
+}

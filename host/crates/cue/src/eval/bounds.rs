@@ -1,0 +1,136 @@
+//! Bounds: `>x`, `=~x`, `!=x`, also on structs and lists.
+
+use std::sync::Arc;
+
+use super::evaluator::Evaluator;
+use crate::graph::{Bound, Check, Conjunct, ErrorCode, Flags, Operand, Reason, Run, Scalar, Stop, Validator};
+use crate::limits::LimitExceeded;
+use crate::program::{ExprId, FunctionId, Operator};
+use crate::rules::bounds;
+use crate::schedule::deadlocks;
+use crate::{Kinds, Node};
+
+impl Evaluator {
+    /// Adds a bound.
+    fn unify_bound(&mut self, node: Node, bound: Bound) -> Run<()> {
+        let kinds = match bound.operator {
+            Operator::Match | Operator::NotMatch => Kinds::STRING | Kinds::BYTES,
+            Operator::Equal | Operator::NotEqual => Kinds::TOP,
+            _ => {
+                let kind = self.graph.scalars.kind(bound.value);
+                if kind.intersects(Kinds::NUMBER) { Kinds::NUMBER } else { kind }
+            }
+        };
+        let kinds = match (bound.operator, bound.value) {
+            (Operator::NotEqual, Scalar::Null) => Kinds(Kinds::TOP.0 & !Kinds::NULL.0),
+            (Operator::Equal | Operator::NotEqual, value) => {
+                let kind = self.graph.scalars.kind(value);
+                if kind.intersects(Kinds::NUMBER) { Kinds::NUMBER } else { kind }
+            }
+            _ => kinds,
+        };
+        self.unify_kinds(node, kinds, bound.expr)?;
+        let state = self.graph.state_mut(node);
+        if !state.bounds.iter().any(|other| other.expr == bound.expr && other.value == bound.value) {
+            state.bounds.push(bound);
+            bounds::simplify(&mut self.graph, &mut self.budget, node);
+        }
+        bounds::check(&mut self.graph, &self.tracer, &mut self.budget, node);
+        Ok(())
+    }
+
+    /// Unifies a bound with the value of its operand.
+    pub(super) fn unify_computed_bound(&mut self, node: Node, conjunct: Conjunct, operator: Operator, operand: ExprId) -> Run<()> {
+        let equality = matches!(operator, Operator::Equal | Operator::NotEqual);
+        let wanted = match operator {
+            Operator::Equal | Operator::NotEqual => Kinds::TOP,
+            Operator::Match | Operator::NotMatch => Kinds::STRING,
+            _ => Kinds::NUMBER | Kinds::STRING | Kinds::BYTES,
+        };
+        match self.eval_as(wanted, operand, conjunct.env, node)? {
+            Operand::Scalar(value) => match bounds::invalid_operand(&mut self.graph, &mut self.budget, operator, value) {
+                Some(reason) => {
+                    self.fail_at(ErrorCode::Eval, node, reason, conjunct.expr);
+                    Ok(())
+                }
+                None => self.unify_bound(node, Bound { operator, value, expr: conjunct.expr }),
+            },
+            Operand::Unknown(kinds) => {
+                self.graph.set(node, Flags::UNKNOWN);
+                let kinds = if kinds.intersects(Kinds::NUMBER) { kinds | Kinds::NUMBER } else { kinds };
+                if operator == Operator::NotEqual { Ok(()) } else { self.unify_kinds(node, kinds, conjunct.expr) }
+            }
+            Operand::Bottom(bottom) => {
+                self.graph.fail(node, bottom);
+                Ok(())
+            }
+            Operand::Node(target) if equality && self.graph.is_composite(target) => self.unify_equality(node, conjunct, operator, target),
+            Operand::Node(target) => {
+                let val = if self.graph.is_composite(target) {
+                    let reason = Reason::Text(format!("invalid operand for bound {}: {}", operator.text(), self.graph.node(target).kinds));
+                    Operand::Bottom(self.bottom_at(ErrorCode::Eval, node, reason, conjunct.expr))
+                } else {
+                    self.not_concrete(target, operand, node)
+                };
+                self.unify_operand(node, val, conjunct)
+            }
+        }
+    }
+
+    /// Fails the nodes that violate a postponed bound.
+    pub(super) fn check_postponed(&mut self) -> Result<(), LimitExceeded> {
+        for (node, conjunct) in self.schedule.take_postponed() {
+            match self.satisfies_postponed(node, conjunct) {
+                Ok(true) => {}
+                Ok(false) | Err(Stop::Wait(_)) => {
+                    self.fail_at(ErrorCode::Cycle, node, Reason::Cycle, conjunct.expr);
+                }
+                Err(Stop::Limit) => return Err(self.budget.limit_error(&self.graph)),
+            }
+        }
+        Ok(())
+    }
+
+    fn satisfies_postponed(&mut self, node: Node, conjunct: Conjunct) -> Run<bool> {
+        let Some((operator, operand)) = deadlocks::bound_of(&self.graph, conjunct) else { return Ok(true) };
+        let (Operand::Scalar(value), Operand::Scalar(scalar)) = (self.eval(operand, conjunct.env, node)?, self.value_of(node)?) else {
+            return Ok(false);
+        };
+        Ok(bounds::invalid_operand(&mut self.graph, &mut self.budget, operator, value).is_none()
+            && bounds::satisfies(&mut self.graph, &mut self.budget, scalar, Bound { operator, value, expr: conjunct.expr }))
+    }
+
+    /// Adds `==x` or `!=x` for a struct or list, as a validator.
+    fn unify_equality(&mut self, node: Node, conjunct: Conjunct, operator: Operator, target: Node) -> Run<()> {
+        self.unify_kinds(node, self.graph.node(target).kinds, conjunct.expr)?;
+        let check = if operator == Operator::Equal { Check::Equal } else { Check::NotEqual };
+        let state = self.graph.state_mut(node);
+        if !state.validators.iter().any(|other| (other.expr, other.env) == (conjunct.expr, conjunct.env)) {
+            let nodes: Arc<[Node]> = Arc::from([target]);
+            let core = Some((check, nodes));
+            state.validators.push(Validator {
+                opens: None,
+                expr: conjunct.expr,
+                env: conjunct.env,
+                function: FunctionId(0),
+                arguments: Arc::from(&[][..]),
+                core,
+            });
+        }
+        Ok(())
+    }
+
+    /// The error of `==x` or `!=x` for a value, if it fails.
+    pub(super) fn check_equality(&mut self, value: Node, target: Node, wanted: bool) -> Run<Option<(ErrorCode, String)>> {
+        if self.tracer.is_active() && self.has_unknown_part(Operand::Node(target))? {
+            return Ok(None);
+        }
+        Ok(match self.equal_nodes(value, target)? {
+            Ok(equal) if equal != wanted => {
+                let operator = if wanted { Operator::Equal } else { Operator::NotEqual };
+                Some((ErrorCode::Eval, format!("invalid value: out of bound {}{}", operator.text(), self.graph.node(target).kinds)))
+            }
+            Ok(_) | Err(_) => None,
+        })
+    }
+}

@@ -1,0 +1,139 @@
+//! What a function of the standard packages can ask of the evaluation that calls it.
+
+use std::sync::Arc;
+
+use super::evaluator::Evaluator;
+use crate::builtin::{Demand, Failure, Host, Openness};
+use crate::graph::{Conjunct, Datum, Flags, FrameId, Operand, ROOT, Run, Scalar};
+use crate::intern::Label;
+use crate::program::{NULL_BY_DEFAULT, Presence};
+use crate::rules::{errors, structs};
+use crate::session::Session;
+use crate::{Node, Value};
+
+/// How deep checks of encoded data may nest. Each level of real data is quoted once more, so it stays far below this.
+const NESTED_CHECKS: usize = 32;
+
+/// The evaluator as a function of a standard package sees it.
+pub(super) struct Caller<'s> {
+    pub eval: &'s mut Evaluator,
+
+    /// The nodes of loose arguments.
+    pub arguments: Vec<Option<Node>>,
+    pub validates: bool,
+}
+
+impl Caller<'_> {
+    /// Unifies a constraint with a value on a node of its own, and lets `judge` read that. If it has to wait, the call is interrupted, and
+    /// goes on with the same node when it is repeated.
+    fn probe<T>(
+        &mut self,
+        constraint: Node,
+        value: Value,
+        judge: impl FnOnce(&mut Evaluator, Node) -> Run<Result<T, Failure>>,
+    ) -> Result<T, Failure> {
+        let eval = &mut *self.eval;
+        if eval.calls.interrupted.is_some() {
+            return Err(Failure::incomplete("a constraint is not known yet"));
+        }
+        let waiting = eval.calls.probes.get(&constraint).into_iter().flatten().find(|(other, _)| *other == value).map(|(_, probe)| *probe);
+        let probe = waiting.unwrap_or_else(|| {
+            let probe = eval.graph.new_node(ROOT, Label::NONE, Presence::Member);
+            eval.graph.set(probe, Flags::FORCE_SEALED);
+            for expr in [eval.graph.push_datum(Datum::Node(constraint)), eval.graph.push_datum(Datum::Value(value.clone()))] {
+                eval.graph.node_mut(probe).conjuncts.push(Conjunct::bare(expr));
+            }
+            probe
+        });
+        judge(eval, probe).unwrap_or_else(|stop| {
+            eval.calls.probes.entry(constraint).or_default().push((value, probe));
+            eval.calls.interrupted = Some(stop);
+            Err(Failure::incomplete("a constraint is not known yet"))
+        })
+    }
+}
+
+impl Host for Caller<'_> {
+    fn accepts(&mut self, constraint: Node, value: &Value, demand: Demand) -> Result<(), Failure> {
+        let check = (self.eval.graph.node(constraint).conjuncts.first().map(|conjunct| conjunct.expr), value.clone());
+        let running = &self.eval.calls.accepting;
+        if running.len() >= NESTED_CHECKS || running.contains(&check) {
+            return Err(Failure::eval("structural cycle: the constraint contains this call"));
+        }
+        self.eval.calls.accepting.push(check);
+        let result = self.probe(constraint, value.clone(), |eval, probe| meets(eval, probe, demand));
+        self.eval.calls.accepting.pop();
+        result
+    }
+
+    fn openness(&mut self, argument: usize) -> Openness {
+        let Some(node) = self.arguments.get(argument).copied().flatten() else { return Openness::default() };
+        let node = self.eval.graph.deref(node);
+        if let Some(list) = self.eval.graph.state(node).and_then(|state| state.list.as_ref()) {
+            return Openness { open: list.length.is_none(), constraints: 0 };
+        }
+        // No name that a definition could list.
+        let fresh = self.eval.graph.scalars.texts.regular("\u{0}");
+        let constraints = structs::missing_fields(&self.eval.graph, node);
+        let has_patterns = self.eval.graph.state(node).is_some_and(|state| !state.patterns.is_empty());
+        Openness { open: has_patterns || !self.eval.is_closed_to(node, fresh), constraints }
+    }
+
+    fn validates(&self) -> bool {
+        self.validates
+    }
+
+    fn alike(&mut self, a: Node, b: Node) -> bool {
+        self.eval.identical(a, b).unwrap_or(false)
+    }
+
+    // The disjunction itself would have to be the same node each time that a branch repeats the call.
+    fn null_by_default(&mut self) -> Value {
+        Value::Handle(self.eval.inline_node(NULL_BY_DEFAULT, FrameId::NONE, ROOT))
+    }
+
+    fn less(&mut self, comparator: Node, x: &Value, y: &Value) -> Result<bool, Failure> {
+        if self.eval.graph.is_incomplete(comparator) {
+            return Err(Failure::Incomplete("the comparator is not concrete".into()));
+        }
+        let pair = Value::Struct(vec![(Arc::from("x"), x.clone()), (Arc::from("y"), y.clone())]);
+        self.probe(comparator, pair, is_less)
+    }
+
+    fn session(&mut self) -> Option<&mut Session> {
+        Some(Session::wrapping(self.eval))
+    }
+
+    fn budget(&self) -> usize {
+        self.eval.budget.available(&self.eval.graph)
+    }
+
+    fn work(&mut self, bytes: usize) -> Result<(), Failure> {
+        self.eval.budget.charge(bytes);
+        if self.eval.budget.is_out_of_steps() { Err(Failure::Limit("steps".into())) } else { Ok(()) }
+    }
+}
+
+/// Whether the unification of a value and a constraint meets a demand.
+fn meets(eval: &mut Evaluator, probe: Node, demand: Demand) -> Run<Result<(), Failure>> {
+    if eval.has_final_error(probe)? {
+        return Ok(Err(Failure::Eval(eval.report().bottom_text(errors::first_below(&eval.graph, probe)))));
+    }
+    Ok(match demand {
+        Demand::Present if errors::lacks_required(&eval.graph, probe) => Err(Failure::incomplete("a required field is missing")),
+        Demand::Concrete if errors::lacks_required(&eval.graph, probe) => Err(Failure::eval("a required field is missing")),
+        Demand::Concrete if eval.value_tree(probe)?.is_err() => Err(Failure::eval("a part of the value is not concrete")),
+        _ => Ok(()),
+    })
+}
+
+/// The field `less` of a comparator that has its `x` and `y`.
+fn is_less(eval: &mut Evaluator, probe: Node) -> Run<Result<bool, Failure>> {
+    eval.ensure_arcs(probe)?;
+    let Some(less) = eval.graph.member(probe, "less") else { return Ok(Err(Failure::eval("the comparator has no field less"))) };
+    Ok(match eval.value_of(less)? {
+        Operand::Scalar(Scalar::Bool(value)) => Ok(value),
+        Operand::Bottom(bottom) => Err(Failure::Eval(eval.report().bottom_text(bottom))),
+        _ => Err(Failure::incomplete("the comparator's less is not concrete")),
+    })
+}

@@ -1,0 +1,194 @@
+//! Finds the function of a call and calls it.
+
+use pravo_cue_library::packages::element_kinds;
+
+use super::caller::Caller;
+use super::evaluator::Evaluator;
+use crate::builtin::{Failure, Function};
+use crate::graph::{BottomId, Conjunct, Datum, ErrorCode, Flags, FrameId, Graph, Operand, Reason, Run, Validator};
+use crate::intern::Label;
+use crate::program::{Core, Expr, ExprId, FunctionId, Operands, Presence};
+use crate::rules::errors;
+use crate::{IntegerDivision, Kinds, Node, Value};
+
+impl Evaluator {
+    /// A call as an operand.
+    pub(super) fn call(&mut self, expr: ExprId, operands: Operands, env: FrameId, at: Node) -> Run<Operand> {
+        let function = self.program.code.callee(operands);
+        match self.program.code.expr(function) {
+            Expr::Core(core) => match core {
+                Core::Len => self.len(expr, operands, env, at),
+                Core::Div => self.divide(IntegerDivision::Div, expr, operands, env, at),
+                Core::Mod => self.divide(IntegerDivision::Mod, expr, operands, env, at),
+                Core::Quo => self.divide(IntegerDivision::Quo, expr, operands, env, at),
+                Core::Rem => self.divide(IntegerDivision::Rem, expr, operands, env, at),
+                _ => {
+                    let node = self.inline_node(expr, env, at);
+                    self.value_of(node)
+                }
+            },
+            _ => match self.callee(function, expr, env, at)? {
+                Ok((_, package, function)) => self.call_function(expr, package, function, operands, env, at),
+                Err(val) => Ok(val),
+            },
+        }
+    }
+
+    /// The function that an expression means.
+    fn callee(&mut self, function: ExprId, call: ExprId, env: FrameId, at: Node) -> Run<Result<(FunctionId, &'static str, Function), Operand>> {
+        let (index, other) = match self.program.code.expr(function) {
+            Expr::Function(index) => (Some(FunctionId(index)), None),
+            _ => match self.eval_as(Kinds::FUNCTION, function, env, at)? {
+                Operand::Bottom(bottom) if errors::is_missing_in_package(&self.graph, bottom) => {
+                    return Ok(Err(Operand::Bottom(errors::as_final(&mut self.graph, &self.tracer, bottom, at))));
+                }
+                Operand::Bottom(bottom) if errors::is_undefined(&self.graph, bottom) => (None, None),
+                val @ (Operand::Bottom(_) | Operand::Unknown(_)) => return Ok(Err(val)),
+                Operand::Scalar(_) => (None, None),
+                Operand::Node(node) => (function_of(&self.graph, node), Some(node)),
+            },
+        };
+        if let Some(index) = index {
+            let found = self.program.code.function(index).copied();
+            return Ok(match found {
+                Some((package, function)) => Ok((index, package, function)),
+                None => Err(Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, Reason::Compile, call))),
+            });
+        }
+        let open = other.is_some_and(|node| self.graph.node(node).kinds.intersects(Kinds::FUNCTION));
+        let (code, text) = if open {
+            (ErrorCode::Incomplete, "cannot call a value that is not concrete")
+        } else {
+            (ErrorCode::Eval, "cannot call a value that is not a function")
+        };
+        Ok(Err(Operand::Bottom(self.bottom_at(code, at, Reason::Text(text.into()), call))))
+    }
+
+    pub(super) fn argument_count(&mut self, expr: ExprId, operands: Operands, name: &str, low: u32, high: u32, at: Node) -> Option<BottomId> {
+        let count = operands.count - 1;
+        if count >= low && count <= high {
+            return None;
+        }
+        let problem = if count < low { "not enough" } else { "too many" };
+        let reason = Reason::Text(format!("{problem} arguments in call to {name} (have {count}, want {low})"));
+        Some(self.bottom_at(ErrorCode::Eval, at, reason, expr))
+    }
+
+    /// A call that is unified with a node.
+    pub(super) fn unify_call(&mut self, node: Node, conjunct: Conjunct, operands: Operands) -> Run<()> {
+        let function = self.program.code.callee(operands);
+        match self.program.code.expr(function) {
+            Expr::Core(core @ (Core::Close | Core::CloseAll | Core::And | Core::Or | Core::Error | Core::MatchN | Core::MatchIf)) => {
+                self.unify_predeclared(node, conjunct, core, operands)
+            }
+            Expr::Core(_) => {
+                let val = self.call(conjunct.expr, operands, conjunct.env, node)?;
+                self.unify_operand(node, val, conjunct)
+            }
+            _ => match self.callee(function, conjunct.expr, conjunct.env, node)? {
+                Ok((index, _, function))
+                    if function.validator
+                        && (operands.count as usize) == function.parameters.len()
+                        && function.parameters.last().is_none_or(|parameter| !parameter.optional) =>
+                {
+                    self.unify_validator(node, conjunct, index, function, operands)
+                }
+                Ok((_, package, function)) => {
+                    let val = self.call_function(conjunct.expr, package, function, operands, conjunct.env, node)?;
+                    self.unify_operand(node, val, conjunct)
+                }
+                Err(val) => self.unify_operand(node, val, conjunct),
+            },
+        }
+    }
+
+    /// A function that is not called: a validator if it has one parameter, otherwise a function value.
+    pub(super) fn unify_function(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
+        if let Expr::Function(index) = self.program.code.expr(conjunct.expr) {
+            let index = FunctionId(index);
+            let found = self.program.code.function(index).copied();
+            if let Some((_, function)) = found
+                && function.validator
+                && function.parameters.iter().filter(|parameter| !parameter.optional).count() == 1
+            {
+                return self.add_validator(node, conjunct, index, function, Vec::new());
+            }
+            self.unify_kinds(node, Kinds::FUNCTION, conjunct.expr)?;
+            let before = self.graph.state_mut(node).function.get_or_insert((index, conjunct.expr)).0;
+            if before != index {
+                let reason = Reason::Text("two different functions".into());
+                self.fail_at(ErrorCode::Eval, node, reason, conjunct.expr);
+            }
+            return Ok(());
+        }
+        let reason = Reason::Text("a function is no value: call it".into());
+        self.fail_at(ErrorCode::Eval, node, reason, conjunct.expr);
+        Ok(())
+    }
+
+    fn call_function(&mut self, expr: ExprId, package: &str, function: Function, operands: Operands, env: FrameId, at: Node) -> Run<Operand> {
+        let needed = function.parameters.iter().filter(|parameter| !parameter.optional).count() as u32;
+        let name = format!("{package}.{}", function.name);
+        if let Some(bottom) = self.argument_count(expr, operands, &name, needed, function.parameters.len() as u32, at) {
+            return Ok(Operand::Bottom(bottom));
+        }
+        let arguments = match self.arguments(function, 0, operands, env, at)? {
+            Ok(arguments) => arguments,
+            Err(unknown @ Operand::Unknown(_)) => {
+                let Some(wanted) = element_kinds(package, function.name) else { return Ok(unknown) };
+                return Ok(self.wrong_element(wanted, self.program.code.operand(operands, 1), env, at)?.map_or(unknown, Operand::Bottom));
+            }
+            Err(val) => return Ok(val),
+        };
+        // A result is about as large as the arguments. Functions that can grow more check the budget themselves.
+        let size = arguments.iter().map(Value::size).sum();
+        self.budget.charge(size);
+        self.budget.reserve(&self.graph, size, at, expr)?;
+        let nodes = self.argument_nodes(function, operands, env, at)?;
+        let result = (function.code)(&arguments, &mut Caller { eval: self, arguments: nodes, validates: false });
+        self.calls.interrupted.take().map_or(Ok(()), Err)?;
+        match result {
+            Ok(value) => {
+                let size = value.size();
+                self.budget.charge(size);
+                self.budget.reserve(&self.graph, size, at, expr)?;
+                if let Some(scalar) = self.graph.scalars.value_scalar(&value) {
+                    return Ok(Operand::Scalar(scalar));
+                }
+                let node = self.graph.new_node(at, Label::NONE, Presence::Member);
+                self.graph.set(node, Flags::FORCE_SEALED);
+                self.graph.clear(node, Flags::TEMPLATE);
+                let datum = self.graph.push_datum(Datum::Value(value));
+                self.graph.node_mut(node).conjuncts.push(Conjunct::bare(datum));
+                self.ensure(node)?;
+                Ok(Operand::Node(node))
+            }
+            Err(failure) => self.failed_call(expr, &name, failure, at),
+        }
+    }
+
+    fn failed_call(&mut self, expr: ExprId, name: &str, failure: Failure, at: Node) -> Run<Operand> {
+        let (code, text) = match failure {
+            Failure::Incomplete(text) => (ErrorCode::Incomplete, text),
+            Failure::Eval(text) => (ErrorCode::Eval, text),
+            Failure::Limit(_) => return Err(self.budget.exceeded_in_call(&self.graph, at, expr)),
+        };
+        let reason = Reason::Text(format!("error in call to {name}: {text}"));
+        Ok(Operand::Bottom(self.bottom_at(code, at, reason, expr)))
+    }
+}
+
+/// The function that a node holds, including a validator without arguments.
+fn function_of(graph: &Graph, node: Node) -> Option<FunctionId> {
+    let state = graph.state(graph.deref(node))?;
+    match (state.function, state.validators.as_slice()) {
+        (Some((index, _)), _) => Some(index),
+        (None, [only]) if is_bare_function(graph, only) => Some(only.function),
+        _ => None,
+    }
+}
+
+/// Whether a validator is a function that was not called yet.
+fn is_bare_function(graph: &Graph, validator: &Validator) -> bool {
+    validator.core.is_none() && matches!(graph.code().expr(validator.expr), Expr::Function(_))
+}

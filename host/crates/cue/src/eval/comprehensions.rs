@@ -1,0 +1,295 @@
+//! Comprehensions and computed labels.
+
+use std::sync::Arc;
+
+use super::evaluator::Evaluator;
+use crate::graph::{
+    BottomId, Conjunct, ErrorCode, Flags, FrameId, Id, InfoId, NodeState, OneOfMany, Operand, Phase, Reason, Run, Scalar, Stop, Task, Wait, spans,
+};
+use crate::intern::Label;
+use crate::order::iteration;
+use crate::program::{ComprehensionId, Declared, Element, Expr, ExprId, ListId, LoweredClause, Presence, Slot, StructId};
+use crate::rules::{cycles, embedding};
+use crate::{Kinds, Node};
+
+/// The result of the clauses.
+enum Yield {
+    /// The frames of each round.
+    Frames(Vec<FrameId>),
+    /// Not known before an answer.
+    Unknown,
+    Bottom(BottomId),
+}
+
+impl Evaluator {
+    /// Runs the clauses: the frames that the body is evaluated in.
+    fn clauses(&mut self, node: Node, id: ComprehensionId, env: FrameId) -> Run<Yield> {
+        let program = Arc::clone(&self.program);
+        let Some(comprehension) = program.code.comprehension(id) else { return Ok(Yield::Frames(Vec::new())) };
+        let mut frames = vec![env];
+        let (mut unknown, mut stop, mut bottom) = (false, OneOfMany::default(), None);
+        for clause in &comprehension.clauses {
+            let mut next = Vec::new();
+            for frame in frames {
+                match self.clause(node, *clause, frame, &mut next) {
+                    Ok(None) => {}
+                    Ok(Some(Operand::Bottom(other))) => {
+                        bottom = bottom.or(Some(other));
+                    }
+                    Ok(Some(_)) => unknown = true,
+                    Err(Stop::Limit) => return Err(Stop::Limit),
+                    Err(other) => stop.offer(other, frame.index()),
+                }
+            }
+            frames = next;
+        }
+        if let Some(stop) = stop.chosen() {
+            return Err(stop);
+        }
+        if let Some(bottom) = bottom {
+            return Ok(Yield::Bottom(bottom));
+        }
+        if unknown {
+            return Ok(Yield::Unknown);
+        }
+
+        Ok(Yield::Frames(frames))
+    }
+
+    /// Runs one clause in one frame. Returns the error or unknown that stops it, if any.
+    fn clause(&mut self, node: Node, clause: LoweredClause, frame: FrameId, next: &mut Vec<FrameId>) -> Run<Option<Operand>> {
+        match clause {
+            LoweredClause::If(condition) => match self.eval_as(Kinds::BOOL, condition, frame, node)? {
+                Operand::Scalar(Scalar::Bool(true)) => next.push(frame),
+                Operand::Scalar(Scalar::Bool(false)) => {}
+                Operand::Node(other) if self.graph.is_incomplete(other) => {
+                    let kinds = self.graph.node(other).kinds;
+                    let code = if kinds.intersects(Kinds::BOOL) { ErrorCode::Incomplete } else { ErrorCode::Eval };
+                    return Ok(Some(Operand::Bottom(self.bottom_at(code, node, Reason::NotConcrete(kinds), condition))));
+                }
+                Operand::Scalar(_) | Operand::Node(_) => {
+                    let reason = Reason::Text("the condition of an if clause must be true or false".into());
+                    return Ok(Some(Operand::Bottom(self.bottom_at(ErrorCode::Eval, node, reason, condition))));
+                }
+                other => return Ok(Some(other)),
+            },
+            LoweredClause::Let(value) => {
+                let target = self.inline_node(value, frame, node);
+                next.push(self.graph.alias_frame(frame, target, Label::NONE));
+            }
+            LoweredClause::Try(body) => {
+                if self.succeeds(body, frame, node)? {
+                    next.push(frame);
+                }
+            }
+            LoweredClause::TryLet(value) => {
+                if self.succeeds(value, frame, node)? {
+                    let target = self.inline_node(value, frame, node);
+                    next.push(self.graph.alias_frame(frame, target, Label::NONE));
+                }
+            }
+            LoweredClause::For { source } => return self.for_clause(node, source, frame, next),
+        }
+        Ok(None)
+    }
+
+    fn for_clause(&mut self, node: Node, source: ExprId, frame: FrameId, next: &mut Vec<FrameId>) -> Run<Option<Operand>> {
+        let over = match self.eval_as(Kinds::LIST | Kinds::STRUCT, source, frame, node)? {
+            Operand::Node(over) => over,
+            Operand::Unknown(kinds) => return Ok(Some(Operand::Unknown(kinds))),
+            Operand::Bottom(bottom) => return Ok(Some(Operand::Bottom(bottom))),
+            Operand::Scalar(scalar) => {
+                let reason = Reason::Text(format!("cannot range over {}: it must be a list or a struct", self.graph.scalars.display(scalar)));
+                return Ok(Some(Operand::Bottom(self.bottom_at(ErrorCode::Eval, node, reason, source))));
+            }
+        };
+        self.ensure_arcs(over)?;
+        let over = self.graph.deref(over);
+        if self.graph.node(over).bottom != BottomId::NONE {
+            return Ok(Some(Operand::Bottom(self.graph.node(over).bottom)));
+        }
+        if self.graph.has(over, Flags::OPEN_ENDED) {
+            return Ok(Some(Operand::Unknown(Kinds::TOP)));
+        }
+        let kinds = self.graph.node(over).kinds;
+        if !self.graph.is_composite(over) {
+            let code = if kinds.intersects(Kinds::STRUCT | Kinds::LIST) { ErrorCode::Incomplete } else { ErrorCode::Eval };
+            let reason = Reason::Text(format!("cannot range over a value of type {kinds}: it must be a list or a struct"));
+            return Ok(Some(Operand::Bottom(self.bottom_at(code, node, reason, source))));
+        }
+        if self.graph.node(over).phase != Phase::Settled {
+            let unknown = |state: &NodeState| {
+                let length = state.list.as_ref().and_then(|list| list.length);
+                length.is_none() && state.tasks.iter().any(|task| matches!(task, Task::List(_)))
+            };
+            if kinds == Kinds::LIST && self.graph.state(over).is_some_and(unknown) {
+                let reason = Reason::Text("cannot range over a list that is being made".into());
+                return Ok(Some(Operand::Bottom(self.bottom_at(ErrorCode::Incomplete, node, reason, source))));
+            }
+            self.graph.set(over, Flags::ITERATED);
+        }
+        // Iteration follows insertion order; only output is sorted.
+        let arcs = if kinds == Kinds::LIST { self.order.arcs(&self.graph, over) } else { iteration::arcs(&self.graph, over) };
+        for arc in arcs {
+            let data = self.graph.node(arc);
+            let label = data.label;
+            if data.presence == Presence::Optional || !(label.is_regular() || label.is_index()) {
+                continue;
+            }
+            if data.presence == Presence::Required {
+                let bottom = self.bottom_at(ErrorCode::Incomplete, node, Reason::RequiredMissing(label), source);
+                return Ok(Some(Operand::Bottom(bottom)));
+            }
+            self.step(node, source)?;
+            next.push(self.graph.alias_frame(frame, arc, label));
+        }
+        Ok(None)
+    }
+
+    /// Runs a comprehension of a struct.
+    pub(super) fn run_comprehension(&mut self, node: Node, id: ComprehensionId, env: FrameId, info: InfoId) -> Run<()> {
+        let program = Arc::clone(&self.program);
+        let Some(comprehension) = program.code.comprehension(id) else { return Ok(()) };
+        match self.clauses(node, id, env)? {
+            Yield::Unknown => {
+                self.graph.set(node, Flags::OPEN_ENDED);
+                cycles::note_value(&mut self.graph, node, info);
+                self.tracer.note_open(&mut self.graph, node, id);
+                Ok(())
+            }
+            Yield::Bottom(bottom) => {
+                self.graph.fail(node, bottom);
+                Ok(())
+            }
+            Yield::Frames(frames) => {
+                // A secret condition marks the fields that it adds. A secret `for` source also gives labels, so it marks the whole struct.
+                if !comprehension.clauses.iter().any(|clause| matches!(clause, LoweredClause::For { .. })) {
+                    self.tracer.marks_become_guards();
+                }
+                let info = self.tracer.guarded(&mut self.graph, info);
+                if frames.is_empty() && !comprehension.clauses.is_empty() {
+                    return match comprehension.fallback {
+                        Some(fallback) => self.unify(node, Conjunct { expr: fallback, env, info }),
+                        None => Ok(()),
+                    };
+                }
+                // Each round is an embedding of its own: a definition in one does not refuse the fields of another.
+                let embeds = frames.len() > 1 && self.program.code.possible_kinds(comprehension.value) != Kinds::STRUCT;
+                for frame in frames {
+                    let info = if embeds { embedding::embedded_info(&mut self.graph, info, true) } else { info };
+                    self.unify(node, Conjunct { expr: comprehension.value, env: frame, info })?;
+                }
+                Ok(())
+            }
+        }
+    }
+
+    /// Unifies a list literal with comprehensions.
+    pub(super) fn unify_computed_list(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
+        let Expr::List(list) = self.program.code.expr(conjunct.expr) else { return Ok(()) };
+        let program = Arc::clone(&self.program);
+        let Some(elements) = program.code.list(ListId(list)) else { return Ok(()) };
+        let mut out: Vec<(Slot, FrameId)> = Vec::new();
+        let mut rest = None;
+        let (mut stop, mut unknown) = (None, false);
+        for element in elements {
+            match element {
+                Element::Value(slot) => out.push((*slot, conjunct.env)),
+                Element::Rest(value) => rest = Some(value.map(|expr| Conjunct { expr, ..conjunct })),
+                Element::Comprehension(id) => {
+                    let Some(comprehension) = program.code.comprehension(ComprehensionId(*id)) else { continue };
+                    match self.clauses(node, ComprehensionId(*id), conjunct.env) {
+                        Err(Stop::Limit) => return Err(Stop::Limit),
+                        Err(other) => stop = stop.or(Some(other)),
+                        Ok(Yield::Unknown) => {
+                            unknown = true;
+                            self.tracer.note_open(&mut self.graph, node, ComprehensionId(*id));
+                        }
+                        Ok(Yield::Bottom(bottom)) => {
+                            self.graph.fail(node, bottom);
+                            return Ok(());
+                        }
+                        Ok(Yield::Frames(frames)) => {
+                            if frames.is_empty()
+                                && let Some(fallback) = comprehension.fallback
+                            {
+                                out.push((Slot { value: fallback, framed: false }, conjunct.env));
+                            }
+                            out.extend(frames.into_iter().map(|frame| (Slot { value: comprehension.value, framed: false }, frame)));
+                        }
+                    }
+                }
+            }
+        }
+        if let Some(stop) = stop {
+            if stop == Stop::Wait(Wait::Settled(node)) {
+                self.unify_leading_elements(node, conjunct, elements)?;
+            }
+            return Err(stop);
+        }
+        if unknown {
+            self.graph.set(node, Flags::OPEN_ENDED | Flags::UNKNOWN);
+            return Ok(());
+        }
+        let info = self.tracer.guarded(&mut self.graph, conjunct.info);
+        let count = out.len() as u32;
+        for (index, (slot, env)) in out.into_iter().enumerate() {
+            self.element(node, index as u32, |eval, arc| eval.add_slot(arc, slot, env, info, node, false))?;
+        }
+        self.constrain_length(node, count, rest, conjunct.expr)
+    }
+
+    /// Unifies the elements in front of the first comprehension of a list, which that comprehension may read.
+    fn unify_leading_elements(&mut self, node: Node, list: Conjunct, elements: &[Element]) -> Run<()> {
+        for (index, element) in (0..).zip(elements) {
+            let Element::Value(slot) = element else { break };
+            self.element(node, index, |eval, arc| eval.add_slot(arc, *slot, list.env, list.info, node, false))?;
+        }
+        Ok(())
+    }
+
+    /// Unifies a field whose label is computed: a declaration of a struct literal.
+    pub(super) fn unify_dynamic(&mut self, node: Node, literal: StructId, index: u32, env: FrameId, info: InfoId) -> Run<()> {
+        let program = Arc::clone(&self.program);
+        let Some(Declared::Dynamic { label, presence, slot, attributes }) = program.code.declaration(literal, index) else { return Ok(()) };
+        let (label, presence) = (*label, *presence);
+        let text = match self.eval_as(Kinds::STRING, label, env, node)? {
+            Operand::Scalar(Scalar::Text(text)) => text,
+            Operand::Unknown(_) => {
+                self.graph.set(node, Flags::OPEN_ENDED);
+                let span = spans::of_expr(&self.graph, label);
+                self.tracer.note_open_at(&mut self.graph, node, span);
+                return Ok(());
+            }
+            Operand::Bottom(bottom) => {
+                self.graph.fail(node, bottom);
+                return Ok(());
+            }
+            Operand::Node(other) if self.graph.is_incomplete(other) => {
+                let kinds = self.graph.node(other).kinds;
+                self.fail_at(ErrorCode::Incomplete, node, Reason::NotConcrete(kinds), label);
+                return Ok(());
+            }
+            _ => {
+                let reason = Reason::Text("a computed label must be a string".into());
+                self.fail_at(ErrorCode::Eval, node, reason, label);
+                return Ok(());
+            }
+        };
+        let arc_label = Label::regular(text);
+        if presence == Presence::Member && self.graph.has(node, Flags::ITERATED) && self.graph.find_arc(node, arc_label).is_none() {
+            let text = format!("adding field {} is not allowed: the fields were gone through already", self.graph.scalars.texts.get(text));
+            self.fail_at(ErrorCode::Eval, node, Reason::Text(text), label);
+            return Ok(());
+        }
+        let info = self.tracer.guarded(&mut self.graph, info);
+        let arc = self.arc(node, arc_label, presence, |eval, arc| {
+            eval.tracer.mark_label(&mut eval.graph, arc);
+            eval.add_slot(arc, *slot, env, info, node, presence == Presence::Member)
+        })?;
+        if let Some(attributes) = attributes {
+            self.graph.add_attributes(arc, attributes);
+        }
+        Ok(())
+    }
+}

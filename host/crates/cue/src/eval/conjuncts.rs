@@ -1,0 +1,282 @@
+//! Unifies a node with one conjunct: literals at once, everything else as a task.
+
+use thin_vec::ThinVec;
+
+use super::evaluator::Evaluator;
+use crate::graph::{
+    Conjunct, Datum, ErrorCode, Flags, Graph, InfoId, OccurrenceId, Operand, Phase, Reason, Run, Scalar, Target, Task, Term, TraceId,
+};
+use crate::hosting::attributes;
+use crate::program::{Expr, ExprId, Operands, StructId};
+use crate::rules::{cycles, references};
+use crate::{Kinds, Node};
+
+impl Evaluator {
+    /// Unifies a node with its unprocessed conjuncts.
+    pub(super) fn expand(&mut self, node: Node) -> Run<()> {
+        loop {
+            let data = self.graph.node(node);
+            let Some(conjunct) = data.conjuncts.get(data.processed as usize).copied() else { break };
+            self.graph.node_mut(node).processed += 1;
+            self.unify(node, conjunct)?;
+        }
+        self.unify_postponed(node)?;
+        if self.graph.node(node).phase == Phase::New {
+            self.graph.node_mut(node).phase = Phase::Expanded;
+        }
+        Ok(())
+    }
+
+    /// Unifies a node with one conjunct.
+    pub(super) fn unify(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
+        self.budget.count_conjunct();
+        self.step(node, conjunct.expr)?;
+        let trace = self.graph.info(conjunct.info).trace;
+        if trace != TraceId::NONE {
+            self.tracer.add_to(&mut self.graph, node, trace);
+        }
+        cycles::note_conjunct(&mut self.graph, node, conjunct.info);
+        match conjunct.expr.term() {
+            Term::Expr => {}
+            Term::Datum(_) => return self.unify_datum(node, conjunct),
+            Term::File(literal) => {
+                cycles::note_value(&mut self.graph, node, conjunct.info);
+                return self.unify_struct(node, literal, conjunct);
+            }
+        }
+        let expr = self.program.code.expr(conjunct.expr);
+        if expr.is_literal() && !(self.graph.has(node, Flags::UNROOTED) && self.program.code.is_braces(expr)) {
+            cycles::note_value(&mut self.graph, node, conjunct.info);
+        }
+        if let Some(scalar) = Scalar::literal(expr) {
+            return self.unify_scalar(node, scalar, conjunct.expr);
+        }
+        match expr {
+            Expr::Bottom => {
+                self.fail_at(ErrorCode::User, node, Reason::Explicit, conjunct.expr);
+                Ok(())
+            }
+            Expr::Bad => {
+                self.fail_at(ErrorCode::Eval, node, Reason::Compile, conjunct.expr);
+                Ok(())
+            }
+            Expr::Kind(kinds) => {
+                if kinds == Kinds::TOP {
+                    self.graph.set(node, Flags::TOP);
+                }
+                self.unify_kinds(node, kinds, conjunct.expr)
+            }
+            Expr::Struct(_) | Expr::List(_) => self.unify_literal(node, conjunct),
+            Expr::Unify(operands) => self.unify_conjunction(node, conjunct, operands),
+            Expr::Disjunction(_) => self.unify_disjunction(node, conjunct),
+            Expr::FrameLabel { up } => match self.graph.frame_label(conjunct.env, up) {
+                Some(scalar) => self.unify_scalar(node, scalar, conjunct.expr),
+                None => self.unify_kinds(node, Kinds::STRING, conjunct.expr),
+            },
+            _ => {
+                if is_duplicate(&self.graph, node, conjunct) {
+                    return Ok(());
+                }
+                let state = self.graph.state_mut(node);
+                state.seen.push(conjunct);
+                state.tasks.push(Task::Conjunct(conjunct));
+                Ok(())
+            }
+        }
+    }
+
+    fn unify_conjunction(&mut self, node: Node, conjunct: Conjunct, operands: Operands) -> Run<()> {
+        for index in 0..operands.count {
+            let expr = self.program.code.operand(operands, index);
+            self.unify(node, Conjunct { expr, ..conjunct })?;
+        }
+        Ok(())
+    }
+
+    fn unify_literal(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
+        match self.program.code.expr(conjunct.expr) {
+            Expr::Struct(literal) => self.unify_struct(node, StructId(literal), conjunct),
+            Expr::List(_) => {
+                // Again for another occurrence: each definition needs its own evidence for the fields of the elements. Two embeddings of one literal
+                // accept each other's.
+                let occurrence = self.graph.info(conjunct.info).occurrence;
+                let is_equivalent = |other: OccurrenceId| {
+                    other == occurrence
+                        || (self.graph.occurrences.would_accept(occurrence, other) && self.graph.occurrences.would_accept(other, occurrence))
+                };
+                let mut seen = self.graph.state(node).into_iter().flat_map(|state| &state.seen);
+                if !seen.any(|Conjunct { expr, env, info }| {
+                    (*expr, *env) == (conjunct.expr, conjunct.env) && is_equivalent(self.graph.info(*info).occurrence)
+                }) {
+                    self.graph.state_mut(node).seen.push(conjunct);
+                    self.unify_kinds(node, Kinds::LIST, conjunct.expr)?;
+                    self.unify_list(node, conjunct)?;
+                }
+                Ok(())
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn unify_datum(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
+        let Some(datum) = self.graph.datum_of(conjunct.expr).cloned() else { return Ok(()) };
+        match datum {
+            Datum::Scalar(scalar) => {
+                cycles::note_value(&mut self.graph, node, conjunct.info);
+                self.unify_scalar(node, scalar, conjunct.expr)
+            }
+            Datum::Value(value) => self.unify_value(node, &value, conjunct),
+            Datum::Or(..) => self.unify_disjunction(node, conjunct),
+            Datum::Node(target) => self.unify_reference(node, target, conjunct, false),
+            Datum::List(elements) => self.unify_elements(node, &elements, conjunct),
+            Datum::Unknown(kinds) => {
+                self.graph.set(node, Flags::UNKNOWN);
+                self.unify_kinds(node, kinds, conjunct.expr)
+            }
+            Datum::Bottom(bottom) => {
+                self.graph.fail(node, bottom);
+                Ok(())
+            }
+        }
+    }
+
+    /// Adds a conjunct to a node, and to the nodes that referred to it before it was sealed.
+    pub(crate) fn add_conjunct(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
+        let node = self.graph.deref(node);
+        // Comparing them is cheaper than following them.
+        self.graph.count_visits(self.graph.node(node).conjuncts.len() / 4);
+        let data = self.graph.node_mut(node);
+        if data.conjuncts.contains(&conjunct) {
+            return Ok(());
+        }
+        data.conjuncts.push(conjunct);
+        let (parent, is_new) = (data.parent, data.phase == Phase::New);
+        if is_new
+            && self.tracer.is_active()
+            && self.graph.has(parent, Flags::BODY)
+            && self.graph.node(parent).phase == Phase::Settled
+            && !attributes::is_only_declared(&self.graph, node)
+        {
+            self.schedule.want_final(&mut self.graph, &self.tracer, node);
+        }
+        cycles::note_conjunct(&mut self.graph, node, conjunct.info);
+        let subscribers = self.graph.state(node).map_or_else(ThinVec::new, |state| state.subscribers.clone());
+        for (subscriber, info) in subscribers {
+            if cycles::is_back_flow(&self.graph, conjunct, node, subscriber) {
+                continue;
+            }
+            let mapped = references::rebase(&mut self.graph, &mut self.tracer, conjunct, info, subscriber);
+            self.unify_late(subscriber, mapped)?;
+        }
+        if self.graph.node(node).phase != Phase::New {
+            self.reopen(node)?;
+        }
+        Ok(())
+    }
+
+    /// Unifies a conjunct with a node that may be settled already.
+    fn unify_late(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
+        let node = self.graph.deref(node);
+        self.unify(node, conjunct)?;
+        if self.graph.node(node).phase != Phase::New {
+            self.reopen(node)?;
+        }
+        Ok(())
+    }
+
+    fn reopen(&mut self, node: Node) -> Run<()> {
+        if self.graph.has(node, Flags::ON_STACK) {
+            return self.expand(node);
+        }
+        if self.graph.node(node).phase == Phase::Settled {
+            self.graph.node_mut(node).phase = Phase::Expanded;
+        }
+        self.expand(node)?;
+        self.schedule.enqueue(&mut self.graph, node);
+        Ok(())
+    }
+
+    /// Computes an expression and unifies the node with the result.
+    pub(super) fn unify_computed(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
+        let expr = self.program.code.expr(conjunct.expr);
+        if self.program.code.is_reference(conjunct.expr) {
+            let target = self.resolve(conjunct.expr, conjunct.env, node)?;
+            return match self.shortcut(node, target)? {
+                Target::Node(target, definition) => self.unify_reference(node, target, conjunct, definition),
+                Target::Scalar(scalar) => self.unify_scalar(node, scalar, conjunct.expr),
+                Target::Unknown(kinds, _) => {
+                    self.graph.set(node, Flags::UNKNOWN);
+                    self.unify_kinds(node, kinds, conjunct.expr)
+                }
+                Target::Bottom(bottom) => {
+                    self.graph.fail(node, bottom);
+                    Ok(())
+                }
+            };
+        }
+        if !matches!(expr, Expr::Try(_) | Expr::Open(_) | Expr::Call(_)) {
+            cycles::note_value(&mut self.graph, node, conjunct.info);
+        }
+        match expr {
+            Expr::Bound { operator, operand } => self.unify_computed_bound(node, conjunct, operator, operand),
+            Expr::Open(inner) => self.unify_open(node, conjunct, inner),
+            Expr::Call(operands) => self.unify_call(node, conjunct, operands),
+            Expr::Core(_) | Expr::Function(_) => self.unify_function(node, conjunct),
+            _ => {
+                let val = self.eval(conjunct.expr, conjunct.env, node)?;
+                self.unify_operand(node, val, conjunct)
+            }
+        }
+    }
+
+    fn unify_open(&mut self, node: Node, conjunct: Conjunct, inner: ExprId) -> Run<()> {
+        match self.resolve(inner, conjunct.env, node)? {
+            Target::Node(target, _) => self.unify_reference(node, target, conjunct, true),
+            Target::Scalar(scalar) => self.unify_scalar(node, scalar, conjunct.expr),
+            Target::Unknown(..) => {
+                self.graph.set(node, Flags::UNKNOWN);
+                Ok(())
+            }
+            Target::Bottom(bottom) => {
+                self.graph.fail(node, bottom);
+                Ok(())
+            }
+        }
+    }
+
+    pub(super) fn unify_operand(&mut self, node: Node, val: Operand, conjunct: Conjunct) -> Run<()> {
+        match val {
+            Operand::Scalar(scalar) => self.unify_scalar(node, scalar, conjunct.expr),
+            Operand::Node(target) => self.unify_reference(node, target, conjunct, false),
+            Operand::Unknown(kinds) => {
+                self.graph.set(node, Flags::UNKNOWN);
+                cycles::note_value(&mut self.graph, node, conjunct.info);
+                self.unify_kinds(node, kinds, conjunct.expr)
+            }
+            Operand::Bottom(bottom) => {
+                self.graph.fail(node, bottom);
+                Ok(())
+            }
+        }
+    }
+
+    /// Unifies postponed cyclic references once the node has a conjunct that is not cyclic.
+    fn unify_postponed(&mut self, node: Node) -> Run<()> {
+        let waiting = |eval: &Self| eval.graph.state(node).is_some_and(|state| !state.cyclic.is_empty());
+        while waiting(self) && self.graph.has(node, Flags::ACYCLIC_VALUE) {
+            for conjunct in std::mem::take(&mut self.graph.state_mut(node).cyclic) {
+                let state = self.graph.state_mut(node);
+                state.seen.retain(|seen| (seen.expr, seen.env) != (conjunct.expr, conjunct.env));
+                self.unify(node, conjunct)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Whether a node already has this conjunct, from the same occurrence and branch.
+fn is_duplicate(graph: &Graph, node: Node, conjunct: Conjunct) -> bool {
+    let place = |info: InfoId| (graph.info(info).occurrence, graph.info(info).within);
+    let same = |Conjunct { expr, env, info }: &Conjunct| (*expr, *env) == (conjunct.expr, conjunct.env) && place(*info) == place(conjunct.info);
+    graph.state(node).is_some_and(|state| state.seen.iter().any(same))
+}

@@ -1,0 +1,306 @@
+//! Decides disjunctions.
+//!
+//! Branches are first filtered without being evaluated. If one is left, it is unified with the node itself. If several are, each is tried
+//! on a *fork*; forks that fail or equal another are dropped.
+
+use smallvec::SmallVec;
+
+use super::evaluator::Evaluator;
+use crate::graph::{
+    BottomId, ChosenBranch, Conjunct, DefaultMark, DefaultMode, Disjunct, ErrorCode, Flags, Graph, Hosted, Leaf, NodeState, Reason, Run, Scalar,
+    state,
+};
+use crate::program::ExprId;
+use crate::rules::{Branches, FEW, branches, closedness, cycles, defaults, forks, structs};
+use crate::{Kinds, Map, Node};
+
+/// A disjunction and the branches of it that are left.
+struct Group {
+    disjunction: Conjunct,
+    left: Branches,
+}
+
+impl Evaluator {
+    pub(super) fn unify_disjunction(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
+        // A template's `null | string` is never printed, so it can be kept as two kinds.
+        if self.graph.info(conjunct.info).hosted != Hosted::No
+            && let Some(union) = self.program.code.kind_union(conjunct.expr)
+        {
+            self.unify_kinds(node, union, conjunct.expr)?;
+            // There is only one null.
+            return if self.graph.node(node).kinds == Kinds::NULL { self.unify_scalar(node, Scalar::Null, conjunct.expr) } else { Ok(()) };
+        }
+        if let Some((branch, mode)) = forks::choice(&self.graph, node, conjunct) {
+            return self.unify_branch(node, conjunct, branch, mode);
+        }
+        let choice =
+            self.graph.state(node).and_then(|state| state.chosen.iter().find(|choice| (choice.expr, choice.env) == (conjunct.expr, conjunct.env)));
+        if let Some(ChosenBranch { branch, mode, .. }) = choice.copied() {
+            // The branch once more, but maybe by another definition.
+            return self.unify_branch(node, conjunct, branch, mode);
+        }
+        let state = self.graph.state_mut(node);
+        let known = state.disjunctions.iter().map(|other| (other.expr, other.env)).chain(state.decided.iter().map(|mark| (mark.expr, mark.env)));
+        if !known.into_iter().any(|other| other == (conjunct.expr, conjunct.env)) {
+            state.disjunctions.push(conjunct);
+        } else if !state.repeated_disjunctions.contains(&conjunct) && state.repeated_disjunctions.len() < 1_000 {
+            state.repeated_disjunctions.push(conjunct);
+        }
+        Ok(())
+    }
+
+    /// Decides the disjunctions of a node as far as possible. Returns whether the node got a conjunct.
+    pub(super) fn settle_disjunctions(&mut self, node: Node) -> Run<bool> {
+        let Some(state) = self.graph.state(node) else { return Ok(false) };
+        if state.disjunctions.is_empty() {
+            return Ok(false);
+        }
+        if self.graph.node(node).bottom != BottomId::NONE && self.graph.code_of(self.graph.node(node).bottom).is_final() {
+            self.graph.state_mut(node).disjunctions.clear();
+            return Ok(false);
+        }
+        if state.forks.is_none() {
+            if branches::drop_unions(&mut self.graph, node) {
+                return Ok(false);
+            }
+            let Some(groups) = self.filter_disjunctions(node)? else { return Ok(true) };
+            let is_unknown = self.graph.has(node, Flags::UNKNOWN) && self.graph.node(node).scalar.is_none();
+            if is_unknown || groups.iter().all(|group| is_unset_attribute(&self.graph, group)) {
+                let mut kinds = self.graph.node(node).kinds;
+                for group in &groups {
+                    kinds = kinds & group.left.iter().fold(Kinds::NONE, |all, branch| all | self.program.code.possible_kinds(branch.expr));
+                }
+                self.graph.node_mut(node).kinds = kinds;
+                self.graph.state_mut(node).disjunctions.clear();
+                return Ok(false);
+            }
+            if let Some(joined) = self.decide_scalars(node, &groups)? {
+                return Ok(joined);
+            }
+            let Some(Group { disjunction, left }) = groups.into_iter().next() else { return Ok(false) };
+            if self.graph.state(node).is_some_and(|state| state.choices.len() > 100) {
+                self.fail_at(ErrorCode::Structural, node, Reason::Structural, disjunction.expr);
+                self.graph.state_mut(node).disjunctions.clear();
+                return Ok(true);
+            }
+            forks::create(&mut self.graph, &mut self.budget, node, disjunction, &left);
+        }
+        self.evaluate_forks(node)
+    }
+
+    /// Unifies the only remaining branch of a disjunction while tasks still wait. Returns whether there was one.
+    pub(super) fn decide_one(&mut self, node: Node) -> Run<bool> {
+        let waiting = self.graph.state(node).is_some_and(|state| !state.disjunctions.is_empty() && state.forks.is_none());
+        Ok(waiting && self.filter_disjunctions(node)?.is_none())
+    }
+
+    /// The disjunctions of a node with their remaining branches, or `None` if filtering decided one.
+    fn filter_disjunctions(&mut self, node: Node) -> Run<Option<SmallVec<[Group; 1]>>> {
+        let disjunctions: SmallVec<[Conjunct; 2]> =
+            self.graph.state(node).map_or_else(SmallVec::new, |state| SmallVec::from_slice(&state.disjunctions));
+        let mut groups = SmallVec::new();
+        for disjunction in disjunctions {
+            let branches = branches::flatten(&self.graph, disjunction);
+            let mut left = Branches::new();
+            for branch in &branches {
+                if !self.conflicts(node, branch.expr, disjunction)? {
+                    left.push(*branch);
+                }
+            }
+            match left.as_slice() {
+                [] => {
+                    self.fail_empty_disjunction(node, disjunction, &branches);
+                    return Ok(None);
+                }
+                [only] => {
+                    let choice = ChosenBranch { expr: disjunction.expr, env: disjunction.env, branch: only.expr, mode: only.mode };
+                    let state = self.graph.state_mut(node);
+                    state.disjunctions.retain(|other| *other != disjunction);
+                    state::push_lean(&mut state.chosen, choice);
+                    for conjunct in branches::repetitions(&self.graph, node, disjunction) {
+                        self.unify_branch(node, conjunct, only.expr, only.mode)?;
+                    }
+                    return Ok(None);
+                }
+                _ => groups.push(Group { disjunction, left }),
+            }
+        }
+        Ok(Some(groups))
+    }
+
+    /// Unifies the chosen branch of a disjunction and records its default mark.
+    fn unify_branch(&mut self, node: Node, disjunction: Conjunct, branch: ExprId, mode: DefaultMode) -> Run<()> {
+        let mark = branches::mark(&self.graph, disjunction, mode);
+        let decided = &mut self.graph.state_mut(node).decided;
+        if !decided.contains(&mark) {
+            state::push_lean(decided, mark);
+        }
+        let info = cycles::branch_info(&mut self.graph, disjunction);
+        self.unify(node, Conjunct { expr: branch, info, ..disjunction })
+    }
+
+    /// Decides disjunctions of literal scalars and kinds without forks.
+    fn decide_scalars(&mut self, node: Node, groups: &[Group]) -> Run<Option<bool>> {
+        let data = self.graph.node(node);
+        if !data.arcs.is_empty() || !data.structs.is_empty() || data.scalar.is_some() || data.bottom != BottomId::NONE {
+            return Ok(None);
+        }
+        let base = data.kinds;
+        let is_more =
+            |state: &NodeState| !state.bounds.is_empty() || !state.validators.is_empty() || state.list.is_some() || state.function.is_some();
+        if data.state.as_deref().is_some_and(is_more) {
+            return Ok(None);
+        }
+        let Some(state) = self.graph.state(node) else { return Ok(None) };
+        // Without a mark there is no default, whichever combination leads to a value.
+        let is_unmarked = state.canonical.is_none()
+            && state.decided.iter().all(|mark| mark.mode == DefaultMode::Maybe)
+            && groups.iter().flat_map(|group| &group.left).all(|branch| branch.mode == DefaultMode::Maybe);
+        let is_alone = state.canonical.is_none() && state.decided.is_empty() && groups.len() == 1;
+        if (is_unmarked || is_alone) && groups.iter().all(|group| group.left.len() <= FEW) {
+            return self.decide_few(node, base, groups);
+        }
+        let combinations = if is_unmarked { Vec::new() } else { vec![state.decided.to_vec()] };
+        let mut all = vec![Leaf { value: Disjunct::Kinds(base), combinations }];
+        for Group { disjunction, left } in groups {
+            let occurrences = branches::repetitions(&self.graph, node, *disjunction);
+            let mut next: Vec<Leaf> = Vec::new();
+            let mut places: Map<Disjunct, usize> = Map::default();
+            for old in &all {
+                self.budget.charge(left.len() * size_of::<Leaf>());
+                for branch in left {
+                    let Some(simple) = branches::simple(&self.graph, branch.expr) else { return Ok(None) };
+                    let Some(met) = branches::meet(&self.graph, old.value, simple) else { continue };
+                    let mark = || occurrences.iter().map(|conjunct| branches::mark(&self.graph, *conjunct, branch.mode));
+                    let combinations = old.combinations.iter().map(|combination| combination.iter().copied().chain(mark()).collect()).collect();
+                    let known = places.get(&met).copied().or_else(|| position_of_equal(&self.graph, met, &next));
+                    match known.and_then(|at| next.get_mut(at)) {
+                        Some(other) => defaults::add_combinations(other, combinations),
+                        None => {
+                            places.insert(met, next.len());
+                            next.push(Leaf { value: met, combinations });
+                        }
+                    }
+                }
+            }
+            all = next;
+        }
+        self.conclude(node, all).map(Some)
+    }
+
+    /// Decides small disjunctions of which at most one has a default.
+    fn decide_few(&mut self, node: Node, base: Kinds, groups: &[Group]) -> Run<Option<bool>> {
+        let mut all: SmallVec<[(Disjunct, bool); 4]> = SmallVec::from_slice(&[(Disjunct::Kinds(base), false)]);
+        for group in groups {
+            for (old, _) in std::mem::take(&mut all) {
+                for branch in &group.left {
+                    let Some(simple) = branches::simple(&self.graph, branch.expr) else { return Ok(None) };
+                    let Some(met) = branches::meet(&self.graph, old, simple) else { continue };
+                    let default = branch.mode == DefaultMode::Is;
+                    match all.iter_mut().find(|(other, _)| branches::same_disjunct(&self.graph, *other, met)) {
+                        Some((_, known)) => *known |= default,
+                        None => all.push((met, default)),
+                    }
+                }
+            }
+        }
+        self.set_disjuncts(node, &all).map(Some)
+    }
+
+    /// Resolves the defaults among the surviving leaves and stores the result.
+    pub(super) fn conclude(&mut self, node: Node, leaves: Vec<Leaf>) -> Run<bool> {
+        let mut all = defaults::resolve(&leaves);
+        let state = self.graph.state_mut(node);
+        if state.canonical.is_some() {
+            state.leaves = leaves.into();
+            // That the fork is the default, and so all of it, tells none of its values from the others.
+            if all.iter().all(|(_, default)| *default) {
+                all.iter_mut().for_each(|(_, default)| *default = false);
+            }
+        }
+        self.set_disjuncts(node, &all)
+    }
+
+    /// Stores the remaining disjuncts. A single one becomes the value of the node.
+    fn set_disjuncts(&mut self, node: Node, all: &[(Disjunct, bool)]) -> Run<bool> {
+        let state = self.graph.state_mut(node);
+        let first = state.disjunctions.first().map_or(ExprId::NONE, |conjunct| conjunct.expr);
+        let decided = std::mem::take(&mut state.disjunctions);
+        let done =
+            decided.iter().map(|conjunct| DefaultMark { expr: conjunct.expr, env: conjunct.env, mode: DefaultMode::Maybe, within: ExprId::NONE });
+        state.decided.reserve_exact(decided.len());
+        state.decided.extend(done);
+        if state.forks.is_some() {
+            state.forks = None;
+        }
+        match all {
+            [] => {
+                self.fail_at(ErrorCode::Eval, node, Reason::Disjunction(Vec::new()), first);
+                return Ok(true);
+            }
+            [(Disjunct::Scalar(scalar), _)] => self.unify_scalar(node, *scalar, first)?,
+            [(Disjunct::Kinds(kinds), _)] => {
+                if *kinds == Kinds::TOP {
+                    self.graph.set(node, Flags::TOP);
+                }
+                self.unify_kinds(node, *kinds, first)?;
+            }
+            [(Disjunct::Node(only), _)] => {
+                self.forward(node, *only)?;
+                return Ok(false);
+            }
+            _ => {
+                let kinds = all.iter().fold(Kinds::NONE, |kinds, (disjunct, _)| {
+                    kinds
+                        | match disjunct {
+                            Disjunct::Scalar(scalar) => self.graph.scalars.kind(*scalar),
+                            Disjunct::Kinds(kinds) => *kinds,
+                            Disjunct::Node(node) => self.graph.node(*node).kinds,
+                        }
+                });
+                self.graph.node_mut(node).kinds = kinds;
+                self.graph.state_mut(node).disjuncts = all.into();
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    /// Adds a leaf, or merges it into an equal one. Only the leaves at `similar` can be equal.
+    pub(super) fn add_leaf(&mut self, all: &mut Vec<Leaf>, similar: &mut Vec<usize>, leaf: Leaf) -> Run<()> {
+        for &index in similar.iter() {
+            let Some(other) = all.get(index).map(|other| other.value) else { break };
+            if self.same_value(other, leaf.value)? {
+                // What is a struct only because it embeds nothing can still become more than `{}`, and `...` allows more.
+                let more = |a, b| {
+                    structs::is_struct_by_default(&self.graph, b) && !structs::is_struct_by_default(&self.graph, a)
+                        || closedness::has_ellipsis(&self.graph, b) && !closedness::has_ellipsis(&self.graph, a)
+                };
+                let wider = matches!((other, leaf.value), (Disjunct::Node(a), Disjunct::Node(b)) if more(a, b));
+                if let Some(other) = all.get_mut(index) {
+                    if wider {
+                        other.value = leaf.value;
+                    }
+                    defaults::add_combinations(other, leaf.combinations);
+                }
+                return Ok(());
+            }
+        }
+        similar.push(all.len());
+        all.push(leaf);
+        Ok(())
+    }
+}
+
+/// Whether a disjunction is a host's `null | T` that no value has decided. Only an answer can: forks would evaluate all of `T` in vain.
+fn is_unset_attribute(graph: &Graph, group: &Group) -> bool {
+    graph.info(group.disjunction.info).hosted == Hosted::Askable
+        && matches!(group.left.as_slice(), [null, _] if graph.code().possible_kinds(null.expr) == Kinds::NULL)
+        && group.left.iter().all(|branch| branch.mode == DefaultMode::Maybe)
+}
+
+/// The position of an equal number or byte string that has another id.
+fn position_of_equal(graph: &Graph, value: Disjunct, leaves: &[Leaf]) -> Option<usize> {
+    let may_differ = matches!(value, Disjunct::Scalar(Scalar::Number(_) | Scalar::Bytes(_)));
+    if may_differ { leaves.iter().position(|leaf| branches::same_disjunct(graph, leaf.value, value)) } else { None }
+}

@@ -1,0 +1,108 @@
+//! The state of an evaluation.
+
+use std::sync::Arc;
+
+use pravo_diag::Span;
+
+use crate::graph::{BottomId, ErrorCode, FrameId, Graph, MAP_ENTRY, Reason, Run, Stop, TraceId};
+use crate::hosting::{Questions, Tracer};
+use crate::limits::{Budget, Limits};
+use crate::order::FieldOrder;
+use crate::program::{ExprId, LetId, Program};
+use crate::report::Report;
+use crate::rules::errors;
+use crate::schedule::Schedule;
+use crate::{Map, Node, Value};
+
+/// Owns the parts of an evaluation, and lends each function below it the ones that it needs.
+pub(crate) struct Evaluator {
+    pub program: Arc<Program>,
+    pub graph: Graph,
+    pub schedule: Schedule,
+    pub budget: Budget,
+    pub order: FieldOrder,
+    pub questions: Questions,
+    pub tracer: Tracer,
+    pub(super) memo: Memo,
+    pub(super) calls: Calls,
+}
+
+/// Results that a repeated task or a fork finds again.
+#[derive(Default)]
+pub(super) struct Memo {
+    pub lets: Map<(LetId, FrameId), Node>,
+    /// The nodes of operands, by expression, frame and fork.
+    pub inline: Map<(ExprId, FrameId, Node), Node>,
+    /// The disjunction that a call of `or` made, and what it read.
+    pub or_calls: Map<(ExprId, FrameId), (ExprId, TraceId)>,
+    /// Where a chain of references leads.
+    pub chain_ends: Map<Node, Node>,
+    /// Where a reference marked with `?` found nothing.
+    pub missed: Vec<Node>,
+}
+
+/// The functions and validators that are running.
+#[derive(Default)]
+pub(super) struct Calls {
+    /// Each running `matchN`, `matchIf` or `==x`, with the size of its data.
+    pub checking: Vec<(ExprId, usize)>,
+    /// Each constraint that encoded data is being checked against, with that data.
+    pub accepting: Vec<(Option<ExprId>, Value)>,
+    /// The nodes that interrupted calls go on with, by constraint and value.
+    pub probes: Map<Node, Vec<(Value, Node)>>,
+    /// Why the running function cannot go on.
+    pub interrupted: Option<Stop>,
+}
+
+impl Evaluator {
+    pub(crate) fn new(program: Arc<Program>, limits: Limits) -> Self {
+        let mut graph = Graph::new(Arc::clone(&program));
+        graph.package_root(0);
+        Self {
+            graph,
+            schedule: Schedule::default(),
+            budget: Budget::new(limits),
+            order: FieldOrder::default(),
+            questions: Questions::default(),
+            tracer: Tracer::new(&program.code),
+            memo: Memo::default(),
+            calls: Calls::default(),
+            program,
+        }
+    }
+
+    /// Counts a step of the work on a node, and checks the limits.
+    pub(crate) fn step(&mut self, at: Node, expr: ExprId) -> Run<()> {
+        if self.budget.measures_next() {
+            self.measure_tables();
+        }
+        self.budget.count_step(&self.graph, at, expr)
+    }
+
+    /// Tells the budget the size of the tables that it cannot see.
+    pub(super) fn measure_tables(&mut self) {
+        let entries = self.memo.or_calls.len() + self.memo.lets.len() + self.memo.inline.len() + self.questions.count() as usize;
+        self.budget.set_tables(entries * MAP_ENTRY + self.schedule.memory());
+    }
+
+    /// Notes why the running function cannot go on. It is called again when the wait has ended.
+    pub(crate) fn interrupt(&mut self, stop: Stop) {
+        self.calls.interrupted = Some(stop);
+    }
+
+    pub(crate) fn report(&self) -> Report<'_> {
+        Report { graph: &self.graph, tracer: &self.tracer }
+    }
+
+    pub(super) fn bottom(&mut self, code: ErrorCode, node: Node, reason: Reason, spans: Vec<Span>) -> BottomId {
+        errors::create(&mut self.graph, &self.tracer, code, node, reason, spans)
+    }
+
+    pub(super) fn bottom_at(&mut self, code: ErrorCode, at: Node, reason: Reason, expr: ExprId) -> BottomId {
+        errors::create_at(&mut self.graph, &self.tracer, code, at, reason, expr)
+    }
+
+    pub(super) fn fail_at(&mut self, code: ErrorCode, node: Node, reason: Reason, expr: ExprId) {
+        errors::fail_at(&mut self.graph, &self.tracer, code, node, reason, expr)
+    }
+}

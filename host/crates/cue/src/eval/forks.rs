@@ -1,0 +1,184 @@
+//! Evaluates the forks of a disjunction.
+
+use thin_vec::ThinVec;
+
+use super::evaluator::Evaluator;
+use crate::graph::{BottomId, CycleType, ErrorCode, Flags, Leaf, OneOfMany, Reason, Run, Stop, spans};
+use crate::intern::Label;
+use crate::program::{ExprId, Presence};
+use crate::rules::{FEW, defaults, equality, errors, references};
+use crate::{Map, Node};
+
+/// How many levels of fields tell the branches of a large disjunction apart before they are compared.
+const DIGEST_DEPTH: u32 = 4;
+
+impl Evaluator {
+    /// Evaluates the forks and keeps those that do not fail. Incomplete ones are dropped too: the node is sealed, so nothing can complete
+    /// them.
+    pub(super) fn evaluate_forks(&mut self, node: Node) -> Run<bool> {
+        let Some(forks) = self.graph.state(node).and_then(|state| state.forks.clone()) else { return Ok(false) };
+        if let Some(case) = self.only_case(node, &forks.live)? {
+            self.tracer.add_to(&mut self.graph, case, self.tracer.reads());
+            return self.conclude(node, defaults::leaves_of(&self.graph, case));
+        }
+        let mut leaves: Vec<Leaf> = Vec::new();
+        let mut by_digest: Map<u64, Vec<usize>> = Map::default();
+        let mut known = Vec::new();
+        let mut failed = Vec::new();
+        let mut stop = None;
+        for fork in &forks.live {
+            match self.error_in(*fork) {
+                Err(Stop::Limit) => return Err(Stop::Limit),
+                Err(other) => {
+                    stop = stop.or(Some(other));
+                    continue;
+                }
+                Ok(bottom) => {
+                    // The reads of a branch decided whether it survives.
+                    let read = self.graph.node(self.graph.deref(*fork)).trace;
+                    self.tracer.add_to(&mut self.graph, node, read);
+                    if bottom != BottomId::NONE {
+                        failed.push(bottom);
+                        continue;
+                    }
+                }
+            }
+            for mut leaf in defaults::leaves_of(&self.graph, *fork) {
+                defaults::unite_keys(&self.graph, &mut leaf, &mut known);
+                let digest = if forks.live.len() > FEW { equality::digest(&self.graph, leaf.value, DIGEST_DEPTH) } else { 0 };
+                self.add_leaf(&mut leaves, by_digest.entry(digest).or_default(), leaf)?;
+            }
+        }
+        if let Some(stop) = stop {
+            return Err(stop);
+        }
+        if leaves.is_empty() {
+            let spans = vec![spans::of_expr(&self.graph, forks.disjunction.0)];
+            let some = |code| failed.iter().any(|bottom| self.graph.code_of(*bottom) == code);
+            let code = [ErrorCode::Cycle, ErrorCode::Incomplete].into_iter().find(|code| some(*code)).unwrap_or(ErrorCode::Eval);
+            let bottom = self.bottom(code, node, Reason::Disjunction(failed), spans);
+            self.graph.fail(node, bottom);
+            let state = self.graph.state_mut(node);
+            state.disjunctions.clear();
+            state.forks = None;
+            return Ok(true);
+        }
+        // The surviving branches have completed the node.
+        if self.graph.error_code(node) == Some(ErrorCode::Incomplete) {
+            self.graph.node_mut(node).bottom = BottomId::NONE;
+        }
+        self.conclude(node, leaves)
+    }
+
+    /// In a recursive call such as `#F & {in: x}`: the one fork that accepts the arguments. Its other fields are left unevaluated, as
+    /// in a call without cases, so that the recursion goes only as deep as its result is read.
+    fn only_case(&mut self, call: Node, forks: &[Node]) -> Run<Option<Node>> {
+        if !self.graph.has(call, Flags::BINDING) || !self.graph.has(call, Flags::CYCLIC) || self.graph.has(call, Flags::CYCLIC_ANCESTOR) {
+            return Ok(None);
+        }
+        let is_argument =
+            |arc: &&Node| self.graph.node(**arc).conjuncts.iter().any(|conjunct| self.graph.info(conjunct.info).cycle != CycleType::Cyclic);
+        let arguments: Vec<Label> = self.graph.node(call).arcs.iter().filter(is_argument).map(|arc| self.graph.node(*arc).label).collect();
+        let mut accepting = None;
+        for &fork in forks {
+            if self.accepts_arguments(fork, &arguments)? && accepting.replace(fork).is_some() {
+                return Ok(None);
+            }
+        }
+        Ok(accepting)
+    }
+
+    fn accepts_arguments(&mut self, fork: Node, arguments: &[Label]) -> Run<bool> {
+        self.ensure_arcs(fork)?;
+        for label in arguments {
+            let Some(argument) = self.graph.field(fork, *label) else { continue };
+            let is_refused = self.has_final_error(argument)?;
+            self.tracer.read(&self.graph, argument);
+            if is_refused {
+                return Ok(false);
+            }
+        }
+        Ok(self.graph.error_code(fork).is_none())
+    }
+
+    /// The error that eliminates a fork, or `BottomId::NONE`.
+    fn error_in(&mut self, fork: Node) -> Run<BottomId> {
+        if self.has_final_error(fork)? {
+            return Ok(errors::first_below(&self.graph, fork));
+        }
+        Ok(errors::in_members(&self.graph, fork))
+    }
+
+    /// Whether there is a final error at or below a node. Stops at the first.
+    pub(super) fn has_final_error(&mut self, node: Node) -> Run<bool> {
+        self.look_for_errors(node, false)
+    }
+
+    /// Evaluates a node and everything below it, past errors; whether there are final ones.
+    pub(super) fn evaluate_below(&mut self, node: Node) -> Run<bool> {
+        self.look_for_errors(node, true)
+    }
+
+    fn look_for_errors(&mut self, node: Node, past_errors: bool) -> Run<bool> {
+        let mut found = false;
+        let mut stack = vec![node];
+        let mut stop = OneOfMany::default();
+        while let Some(node) = stack.pop() {
+            self.step(node, ExprId::NONE)?;
+            match self.ensure_arcs(node) {
+                Ok(()) => {}
+                Err(Stop::Limit) => return Err(Stop::Limit),
+                Err(other) => {
+                    let at = self.graph.deref(node);
+                    let bottom = self.graph.node(at).bottom;
+                    if bottom == BottomId::NONE || !self.graph.code_of(bottom).is_final() {
+                        if !self.graph.has(at, Flags::ON_STACK) {
+                            stop.offer(other, at.0);
+                        }
+                        continue;
+                    }
+                }
+            }
+            let node = self.graph.deref(node);
+            let data = self.graph.node(node);
+            found |= data.bottom != BottomId::NONE && self.graph.code_of(data.bottom).is_final();
+            if found && !past_errors {
+                return Ok(true);
+            }
+            stack.extend(data.arcs.iter().rev().filter(|arc| {
+                let arc = self.graph.node(**arc);
+                arc.presence != Presence::Optional && !arc.flags.contains(Flags::ON_STACK)
+            }));
+        }
+        stop.chosen().map_or(Ok(found), Err)
+    }
+
+    /// Replaces a node by the chosen fork.
+    pub(super) fn forward(&mut self, node: Node, fork: Node) -> Run<()> {
+        self.graph.node_mut(node).forward = fork;
+        self.graph.node_mut(fork).presence = self.graph.node(node).presence;
+        let wanted = self.graph.node(node).flags & (Flags::FINAL | Flags::BODY);
+        if !wanted.is_empty() {
+            self.schedule.want_with(&mut self.graph, &self.tracer, fork, wanted);
+        }
+        // Nodes that refer to one of the old fields get the conjuncts of the new one.
+        for arc in self.graph.node(node).arcs.clone() {
+            let label = self.graph.node(arc).label;
+            let Some(new) = self.graph.find_arc(fork, label) else { continue };
+            let subscribers = self.graph.state(arc).map_or_else(ThinVec::new, |state| state.subscribers.clone());
+            self.graph.node_mut(arc).forward = new;
+            for (subscriber, info) in subscribers {
+                // The fork and its fields have followed their own references.
+                if self.graph.is_at_or_below(subscriber, node) {
+                    continue;
+                }
+                for conjunct in self.graph.node(new).conjuncts.clone() {
+                    let mapped = references::rebase(&mut self.graph, &mut self.tracer, conjunct, info, subscriber);
+                    self.add_conjunct(subscriber, mapped)?;
+                }
+            }
+            self.schedule.wake(&mut self.graph, arc);
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,293 @@
+//! Asks the host for fields that are not concrete, and unifies them with the answers.
+
+use std::sync::Arc;
+
+use thin_vec::ThinVec;
+
+use super::evaluator::Evaluator;
+use crate::graph::{
+    BottomId, Conjunct, ConjunctInfo, Datum, Disjunct, ErrorCode, Flags, FrameId, Hosted, InfoId, NO_NODE, NoValue, Phase, Reason, Run, Scalar, Stop,
+    TraceId, Wait, spans, state,
+};
+use crate::hosting::{Answer, Marks, QuestionState, Trace, attributes, owners};
+use crate::intern::{Label, Text};
+use crate::program::Presence;
+use crate::{Kinds, Node, QuestionId, Value};
+
+/// A sentinel among the questions of a node: asking failed.
+const FAILED: QuestionId = QuestionId(u32::MAX);
+
+impl Evaluator {
+    /// Records the marks of a node whose conjuncts the running task copies.
+    pub(super) fn read_marks(&mut self, node: Node) {
+        if !self.tracer.is_active() {
+            return;
+        }
+        // Settling applies the attributes of the template.
+        match self.ensure(node) {
+            Ok(()) | Err(_) => {}
+        }
+        let Trace { marks, guard_marks, .. } = self.tracer.traces.get(self.graph.node(self.graph.deref(node)).trace);
+        if marks.with(guard_marks) != Marks::default() {
+            let number = self.tracer.traces.intern(Trace { marks, guard_marks, ..Trace::default() });
+            self.tracer.add_read(number);
+        }
+    }
+
+    /// Marks a node as hosted. Returns the info for the fields of the template.
+    pub(super) fn unify_host(&mut self, node: Node, kind: Text, info: InfoId) -> Run<InfoId> {
+        self.tracer.activate();
+        self.graph.set(node, Flags::HOSTED);
+        let mut data = self.graph.info(info);
+        let mut owner = if data.via == NO_NODE { node } else { self.owner_of(data.via)? };
+        if self.graph.has(owner, Flags::BINDING) && !self.graph.has(node, Flags::BINDING) {
+            // A `let` or operand acts as a template: each instance is its own owner.
+            owner = node;
+            data.via = NO_NODE;
+        }
+        let state = self.graph.state_mut(node);
+        state.host = Some(kind);
+        if state.owner.is_none() {
+            state.owner = Some(owner);
+            state.presence = data.trace;
+        }
+        Ok(self.graph.push_info(ConjunctInfo { owner, hosted: Hosted::Inside, ..data }))
+    }
+
+    fn owner_of(&mut self, via: Node) -> Run<Node> {
+        let via = self.graph.deref(via);
+        if self.graph.node(via).phase == Phase::New {
+            self.try_settle(via)?;
+        }
+        let via = self.graph.deref(via);
+        Ok(self.graph.state(via).and_then(|state| state.owner).unwrap_or(via))
+    }
+
+    /// For a field of a hosted node that is read by others: the node with its answer.
+    pub(crate) fn answered(&mut self, node: Node) -> Run<Option<Node>> {
+        let node = self.graph.deref(node);
+        if !attributes::askable(&self.graph, &self.tracer, node).iter().any(|info| owners::is_own(&self.graph, node, info.owner)) {
+            return Ok(None);
+        }
+        if self.graph.node(node).phase != Phase::Settled {
+            self.ensure_arcs(node)?;
+        }
+        let node = self.graph.deref(node);
+        if attributes::has_value(&self.graph, node) {
+            return Ok(None);
+        }
+        if let Some(shadow) = self.graph.state(node).and_then(|state| state.shadow) {
+            return Ok(Some(shadow));
+        }
+        let data = self.graph.node(node);
+        let (parent, label) = (data.parent, data.label);
+        let shadow = self.graph.new_node(parent, label, Presence::Member);
+        self.graph.set(shadow, Flags::FORCE_SEALED);
+        let conjuncts = self.graph.node(node).conjuncts.clone();
+        for conjunct in conjuncts {
+            let info = self.graph.info(conjunct.info);
+            let via = if info.via == NO_NODE { node } else { info.via };
+            let info = self.graph.push_info(ConjunctInfo { via, ..info });
+            self.graph.node_mut(shadow).conjuncts.push(Conjunct { info, ..conjunct });
+        }
+        self.graph.state_mut(shadow).canonical = Some(node);
+        self.graph.state_mut(node).shadow = Some(shadow);
+        Ok(Some(shadow))
+    }
+
+    /// Asks for a declared attribute that is not concrete. Returns whether the node changed.
+    pub(super) fn ask_if_needed(&mut self, node: Node) -> Run<bool> {
+        let asked = self.graph.state(node).map_or(&[][..], |state| &state.asked);
+        if !self.tracer.is_active() || asked.contains(&FAILED) {
+            return Ok(false);
+        }
+        let has_value = asked.is_empty() && attributes::has_value(&self.graph, node);
+        if has_value && self.graph.node(node).scalar.is_none() {
+            return Ok(false);
+        }
+        if self.graph.is_composite(node) && !attributes::is_empty_open_list(&self.graph, node) {
+            return Ok(false);
+        }
+        let askable = attributes::askable(&self.graph, &self.tracer, node);
+        let shadow_of = self.graph.state(node).and_then(|state| state.canonical);
+        let is_shadow = shadow_of.is_some_and(|of| self.graph.state(of).and_then(|state| state.shadow) == Some(node));
+        let has_own = askable.iter().any(|info| owners::is_own(&self.graph, node, info.owner));
+        for info in &askable {
+            // An instance does not ask on behalf of the template that it is made from.
+            if has_own && self.graph.has(self.graph.deref(info.owner), Flags::TEMPLATE) {
+                continue;
+            }
+            let is_mine = is_shadow || !owners::is_own(&self.graph, node, info.owner);
+            if is_mine
+                && !askable.iter().any(|other| attributes::forwards(&self.graph, *other, *info) && !attributes::forwards(&self.graph, *info, *other))
+            {
+                let original = if info.via == NO_NODE { node } else { self.graph.deref(info.via) };
+                // If only the reader gives a value, the answer is still needed to check it.
+                if has_value && original != node && self.has_own_value(original)? {
+                    continue;
+                }
+                let path = owners::path_below(&self.graph, info.owner, original);
+                if self.ask_once(node, info.owner, path, original)? {
+                    return Ok(true);
+                }
+            }
+        }
+        Ok(false)
+    }
+
+    /// Whether a field of a hosted node has a value without an answer.
+    fn has_own_value(&mut self, node: Node) -> Run<bool> {
+        self.ensure(node)?;
+        Ok(attributes::has_value(&self.graph, self.graph.deref(node)))
+    }
+
+    /// Asks unless the node has the answer already. Returns whether the node changed.
+    fn ask_once(&mut self, node: Node, owner: Node, path: Vec<Label>, original: Node) -> Run<bool> {
+        let Some(question) = self.ask(node, owner, path, original)? else { return Ok(true) };
+        if self.graph.state(node).is_some_and(|state| state.asked.contains(&question)) {
+            return Ok(false);
+        }
+        let answer = self.questions.get(question).and_then(|data| data.answer.clone());
+        match answer {
+            None => Err(Stop::Wait(Wait::Answer(question))),
+            Some(answer) => {
+                self.take_answer(node, question, answer)?;
+                Ok(true)
+            }
+        }
+    }
+
+    /// The question for an attribute, or for the call of a function. `None` where the node has become unknown.
+    fn ask(&mut self, node: Node, owner: Node, path: Vec<Label>, original: Node) -> Run<Option<QuestionId>> {
+        if let Some(question) = self.questions.find(owner, &path) {
+            return Ok(Some(question));
+        }
+        let function = owners::host_kind(&self.graph, owner) == Some("function");
+        let call = if function {
+            match self.call_arguments(owner, path.first().copied())? {
+                Ok(arguments) => Some(arguments),
+                Err(NoValue::Bottom(bottom)) => {
+                    self.graph.fail(node, bottom);
+                    self.graph.state_mut(node).asked.push(FAILED);
+                    return Ok(None);
+                }
+                Err(NoValue::Unknown) => {
+                    self.graph.set(node, Flags::UNKNOWN);
+                    self.graph.state_mut(node).disjuncts.clear();
+                    self.tracer.add_to(&mut self.graph, node, self.tracer.reads());
+                    return Ok(None);
+                }
+                Err(NoValue::Open(kinds)) => {
+                    let bottom = self.bottom(ErrorCode::Incomplete, node, Reason::NotConcrete(kinds), Vec::new());
+                    self.graph.fail(node, bottom);
+                    self.graph.state_mut(node).asked.push(FAILED);
+                    return Ok(None);
+                }
+            }
+        } else {
+            None
+        };
+        let at = spans::of_node(&self.graph, node);
+        let bound = self.graph.node(self.graph.deref(original)).kinds;
+        let read = if call.is_some() { self.tracer.reads() } else { TraceId::NONE };
+        let question = QuestionState { owner, path, bound, at, call, read, answer: None, marks: Marks::default(), waiters: Vec::new() };
+        Ok(Some(self.questions.raise(question)))
+    }
+
+    fn call_arguments(&mut self, owner: Node, result: Option<Label>) -> Run<Result<Value, NoValue>> {
+        self.ensure_arcs(owner)?;
+        let owner = self.graph.deref(owner);
+        let mut fields = Vec::new();
+        let mut reading = self.tracer.reads();
+        for arc in self.order.arcs(&self.graph, owner) {
+            let data = self.graph.node(arc);
+            let label = data.label;
+            if !label.is_regular() || Some(label) == result || data.presence == Presence::Optional {
+                continue;
+            }
+            if data.presence == Presence::Required {
+                let at = spans::of_node(&self.graph, owner).into_iter().collect();
+                let bottom = self.bottom(ErrorCode::Incomplete, owner, Reason::RequiredMissing(label), at);
+                return Ok(Err(NoValue::Bottom(bottom)));
+            }
+            match self.value_tree(arc)? {
+                Ok(value) => fields.push((Arc::clone(self.graph.scalars.texts.get(label.text())), value)),
+                Err(unread) => {
+                    reading = self.tracer.traces.union(reading, self.graph.node(self.graph.deref(arc)).trace);
+                    self.tracer.add_read(reading);
+                    return Ok(Err(unread));
+                }
+            }
+            reading = self.tracer.traces.union(reading, self.graph.node(self.graph.deref(arc)).trace);
+        }
+        self.tracer.add_read(reading);
+        Ok(Ok(Value::Struct(fields)))
+    }
+
+    /// The error for an attribute whose type has only `null` in common with its reader.
+    fn never_fits(&mut self, node: Node, question: QuestionId) -> Option<BottomId> {
+        let declared = self.questions.get(question)?.bound;
+        let values = Kinds(declared.0 & !Kinds::NULL.0);
+        if self.graph.node(node).scalar != Some(Scalar::Null) || declared == Kinds::TOP || values.is_empty() {
+            return None;
+        }
+        let reason = Reason::Text(format!("a value of type {values} does not fit here"));
+        Some(self.bottom(ErrorCode::Eval, node, reason, Vec::new()))
+    }
+
+    fn take_answer(&mut self, node: Node, question: QuestionId, answer: Answer) -> Run<()> {
+        let (marks, owner, arguments) =
+            self.questions.get(question).map_or((Marks::default(), NO_NODE, TraceId::NONE), |data| (data.marks, data.owner, data.read));
+        let read = self.tracer.traces.of_answer(owner, question, marks);
+        let read = self.tracer.traces.union(read, arguments);
+        self.tracer.add_to(&mut self.graph, node, read);
+        state::push_lean(&mut self.graph.state_mut(node).asked, question);
+        let datum = match answer {
+            Answer::Known(value) => Datum::Value(value),
+            Answer::Unknown => match self.never_fits(node, question) {
+                Some(bottom) => Datum::Bottom(bottom),
+                None => Datum::Unknown(Kinds::TOP),
+            },
+            Answer::Failed(diagnostic) => {
+                let bottom = self.bottom(ErrorCode::Eval, node, Reason::Failed(diagnostic), Vec::new());
+                Datum::Bottom(bottom)
+            }
+        };
+        let expr = self.graph.push_datum(datum);
+        let info = self.graph.push_info(ConjunctInfo { trace: read, ..ConjunctInfo::NONE });
+        let conjunct = Conjunct { expr, env: FrameId::NONE, info };
+        if self.graph.state(node).is_none_or(|state| state.disjuncts.iter().all(is_kind)) {
+            // If only kinds are left (`string | null`), the node's kinds suffice to check the answer.
+            let state = self.graph.state_mut(node);
+            state.disjuncts.clear();
+            state.leaves = ThinVec::new();
+            self.graph.node_mut(node).conjuncts.push(conjunct);
+            return Ok(());
+        }
+        // Decide the disjunctions again, with the answer as a conjunct.
+        let data = self.graph.node(node);
+        let (parent, label, presence, trace) = (data.parent, data.label, data.presence, data.trace);
+        let flags = data.flags & (Flags::TEMPLATE | Flags::FORCE_SEALED | Flags::REFERENCE);
+        let mut conjuncts = data.conjuncts.clone();
+        conjuncts.push(conjunct);
+        let (choices, canonical, asked) = self
+            .graph
+            .state(node)
+            .map_or((ThinVec::new(), None, ThinVec::new()), |state| (state.choices.clone(), state.canonical, state.asked.clone()));
+        let decided = self.graph.new_node(parent, label, presence);
+        let data = self.graph.node_mut(decided);
+        data.flags = flags;
+        data.conjuncts = conjuncts;
+        data.trace = trace;
+        let state = self.graph.state_mut(decided);
+        state.choices = choices;
+        state.canonical = Some(canonical.unwrap_or(node));
+        state.asked = asked;
+        self.forward(node, decided)
+    }
+}
+
+/// Whether a disjunct is a kind, and no default.
+fn is_kind((disjunct, default): &(Disjunct, bool)) -> bool {
+    !default && matches!(disjunct, Disjunct::Kinds(_) | Disjunct::Scalar(Scalar::Null))
+}

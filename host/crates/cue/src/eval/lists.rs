@@ -1,0 +1,112 @@
+//! List literals: elements, length, and what further elements must be.
+
+use std::sync::Arc;
+
+use super::evaluator::Evaluator;
+use crate::graph::{Conjunct, Datum, ErrorCode, FrameId, Reason, Run, Task};
+use crate::intern::Label;
+use crate::program::{Element, Expr, ExprId, ListId, Presence};
+use crate::rules::cycles;
+use crate::{Kinds, Node};
+
+impl Evaluator {
+    /// Unifies a list of nodes.
+    pub(super) fn unify_elements(&mut self, node: Node, elements: &[Node], conjunct: Conjunct) -> Run<()> {
+        cycles::note_value(&mut self.graph, node, conjunct.info);
+        self.unify_kinds(node, Kinds::LIST, conjunct.expr)?;
+        for (index, element) in elements.iter().enumerate() {
+            let expr = self.graph.push_datum(Datum::Node(*element));
+            self.element(node, index as u32, |eval, arc| {
+                let info = eval.child_info(conjunct.info, arc, node, false);
+                eval.add_conjunct(arc, Conjunct { expr, env: FrameId::NONE, info })
+            })?;
+        }
+        self.constrain_length(node, elements.len() as u32, None, conjunct.expr)
+    }
+
+    pub(super) fn unify_list(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
+        let Expr::List(list) = self.program.code.expr(conjunct.expr) else { return Ok(()) };
+        let program = Arc::clone(&self.program);
+        let Some(elements) = program.code.list(ListId(list)) else { return Ok(()) };
+        if elements.iter().any(|element| matches!(element, Element::Comprehension(_))) {
+            self.graph.state_mut(node).tasks.push(Task::List(conjunct));
+            return Ok(());
+        }
+        let mut index = 0;
+        let mut rest = None;
+        for element in elements {
+            match element {
+                Element::Value(slot) => {
+                    self.element(node, index, |eval, arc| eval.add_slot(arc, *slot, conjunct.env, conjunct.info, node, false))?;
+                    index += 1;
+                }
+                Element::Rest(value) => {
+                    rest = Some(value.map(|expr| Conjunct { expr, ..conjunct }));
+                }
+                Element::Comprehension(_) => {}
+            }
+        }
+        self.constrain_length(node, index, rest, conjunct.expr)
+    }
+
+    /// Finds or creates an element and calls `fill` on it.
+    pub(super) fn element(&mut self, node: Node, index: u32, fill: impl FnOnce(&mut Self, Node) -> Run<()>) -> Run<()> {
+        self.arc(node, Label::index(index as usize), Presence::Member, fill)?;
+        let list = self.graph.state_mut(node).list.get_or_insert_default();
+        list.known = list.known.max(index + 1);
+        Ok(())
+    }
+
+    /// Constrains the length of a list, and the elements beyond it.
+    pub(super) fn constrain_length(&mut self, node: Node, count: u32, rest: Option<Option<Conjunct>>, expr: ExprId) -> Run<()> {
+        let list = self.graph.state_mut(node).list.get_or_insert_default();
+        let known = list.known;
+        let conflict = match (list.length, &rest) {
+            (Some(length), None) if length != count => Some(length),
+            (Some(length), Some(_)) if length < count => Some(length),
+            (None, None) if known > count => Some(known),
+            _ => None,
+        };
+        if let Some(length) = conflict {
+            self.fail_at(ErrorCode::Eval, node, Reason::ListLength(length, count), expr);
+            return Ok(());
+        }
+        match rest {
+            None => list.length = Some(count),
+            Some(rest) => {
+                list.rests.push((count, rest));
+                if let Some(conjunct) = rest {
+                    for arc in self.graph.node(node).arcs.clone() {
+                        let label = self.graph.node(arc).label;
+                        if label.is_index() && label.id() >= count {
+                            let info = cycles::optional_info(&mut self.graph, conjunct.info);
+                            let info = self.child_info(info, arc, node, false);
+                            self.add_conjunct(arc, Conjunct { info, ..conjunct })?;
+                        }
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn constrain_element(&mut self, node: Node, arc: Node, index: u32) -> Run<()> {
+        let Some(list) = self.graph.state(node).and_then(|state| state.list.clone()) else { return Ok(()) };
+        if let Some(length) = list.length
+            && index >= length
+        {
+            let bottom = self.bottom(ErrorCode::Eval, node, Reason::ListLength(length, index + 1), Vec::new());
+            self.graph.fail(node, bottom);
+        }
+        for (from, rest) in list.rests {
+            if let Some(conjunct) = rest
+                && index >= from
+            {
+                let info = cycles::optional_info(&mut self.graph, conjunct.info);
+                let info = self.child_info(info, arc, node, false);
+                self.add_conjunct(arc, Conjunct { info, ..conjunct })?;
+            }
+        }
+        Ok(())
+    }
+}

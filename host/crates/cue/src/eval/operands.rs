@@ -1,0 +1,242 @@
+//! Evaluates expressions as operands.
+
+use std::io::Write as _;
+use std::sync::Arc;
+
+use super::evaluator::Evaluator;
+use crate::graph::{BottomId, Conjunct, Datum, Disjunct, ErrorCode, Flags, FrameId, Operand, Phase, Reason, Run, Scalar, Stop, Target};
+use crate::intern::Label;
+use crate::program::{Expr, ExprId, Operands, Presence};
+use crate::rules::unknowns;
+use crate::schedule::pending;
+use crate::{Kinds, Node};
+
+impl Evaluator {
+    /// The value of an operand, with defaults taken. An ambiguous disjunction is incomplete.
+    pub(super) fn eval(&mut self, expr: ExprId, env: FrameId, at: Node) -> Run<Operand> {
+        match self.eval_open(expr, env, at)? {
+            Operand::Node(node) if self.graph.is_undecided(node) => Ok(self.not_concrete(node, expr, at)),
+            val => Ok(val),
+        }
+    }
+
+    /// Like [`Self::eval`], but an ambiguous disjunction is returned as a node.
+    pub(super) fn eval_open(&mut self, expr: ExprId, env: FrameId, at: Node) -> Run<Operand> {
+        self.budget.enter_expression(&self.graph, at, expr)?;
+        let val = stacker::maybe_grow(64 * 1024, 4 * 1024 * 1024, || self.eval_inner(expr, env, at));
+        self.budget.leave_expression();
+        val
+    }
+
+    fn eval_inner(&mut self, expr: ExprId, env: FrameId, at: Node) -> Run<Operand> {
+        self.step(at, expr)?;
+        let found = self.program.code.expr(expr);
+        if let Some(scalar) = Scalar::literal(found) {
+            return Ok(Operand::Scalar(scalar));
+        }
+        match found {
+            Expr::FrameLabel { up } => Ok(self.graph.frame_label(env, up).map_or(Operand::Unknown(Kinds::STRING), Operand::Scalar)),
+            Expr::Bottom => Ok(Operand::Bottom(self.bottom_at(ErrorCode::User, at, Reason::Explicit, expr))),
+            Expr::Bad => Ok(Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, Reason::Compile, expr))),
+            Expr::Interpolation { pieces, bytes } => self.interpolate(expr, pieces, bytes, env, at),
+            Expr::Not(operand) | Expr::Negate(operand) | Expr::Plus(operand) => self.unary(expr, operand, env, at),
+            Expr::Binary { operator, left, right } => self.binary(expr, operator, left, right, env, at),
+            Expr::Slice(operands) => self.slice(expr, operands, env, at),
+            Expr::Call(operands) => match self.call(expr, operands, env, at)? {
+                Operand::Node(node) => self.value_of(node),
+                other => Ok(other),
+            },
+            Expr::Open(inner) => self.eval(inner, env, at),
+            _ => match self.resolve(expr, env, at)? {
+                Target::Node(node, _) => self.value_of(node),
+                Target::Scalar(scalar) => Ok(Operand::Scalar(scalar)),
+                Target::Unknown(kinds, _) => Ok(Operand::Unknown(kinds)),
+                Target::Bottom(bottom) => Ok(Operand::Bottom(bottom)),
+            },
+        }
+    }
+
+    /// Evaluates a node for a reader. Returns the node with its value, which includes the host's answer.
+    pub(super) fn read_answered(&mut self, node: Node) -> Run<Node> {
+        let mut node = self.graph.deref(node);
+        self.ensure(node)?;
+        node = self.graph.deref(node);
+        if let Some(answered) = self.answered(node)? {
+            node = self.graph.deref(answered);
+            self.ensure(node)?;
+            node = self.graph.deref(node);
+        }
+        self.tracer.read(&self.graph, node);
+        Ok(node)
+    }
+
+    /// The value of a node, its default taken.
+    pub(super) fn value_of(&mut self, node: Node) -> Run<Operand> {
+        let node = self.read_answered(node)?;
+        let data = self.graph.node(node);
+        if data.bottom != BottomId::NONE {
+            return Ok(Operand::Bottom(data.bottom));
+        }
+        if let Some(scalar) = data.scalar {
+            return Ok(Operand::Scalar(scalar));
+        }
+        if data.phase != Phase::Settled {
+            if pending::is_undetermined(&self.graph, node) {
+                let bottom = self.bottom(ErrorCode::Cycle, node, Reason::Cycle, Vec::new());
+                return Ok(Operand::Bottom(bottom));
+            }
+            return Ok(Operand::Node(node));
+        }
+        if data.flags.contains(Flags::UNKNOWN) && !self.graph.is_composite(node) {
+            return Ok(Operand::Unknown(data.kinds));
+        }
+        match self.graph.default_of(node) {
+            Some(Disjunct::Scalar(scalar)) => Ok(Operand::Scalar(scalar)),
+            Some(Disjunct::Node(default)) if default != node => self.value_of(default),
+            _ => Ok(Operand::Node(node)),
+        }
+    }
+
+    pub(super) fn not_concrete(&mut self, node: Node, expr: ExprId, at: Node) -> Operand {
+        let kinds = self.graph.node(node).kinds;
+        Operand::Bottom(self.bottom_at(ErrorCode::Incomplete, at, Reason::NotConcrete(kinds), expr))
+    }
+
+    fn interpolate(&mut self, expr: ExprId, pieces: Operands, bytes: bool, env: FrameId, at: Node) -> Run<Operand> {
+        let mut out: Vec<u8> = Vec::new();
+        let (mut unknown, mut bottom, mut stop) = (false, None, None);
+        for index in 0..pieces.count {
+            let piece = self.program.code.operand(pieces, index);
+            match self.eval_as(Kinds::BOOL | Kinds::NUMBER | Kinds::STRING | Kinds::BYTES, piece, env, at) {
+                Err(Stop::Limit) => return Err(Stop::Limit),
+                Err(other) => stop = stop.or(Some(other)),
+                Ok(Operand::Unknown(_)) => unknown = true,
+                Ok(Operand::Bottom(other)) => bottom = bottom.or(Some(other)),
+                Ok(Operand::Node(node)) => {
+                    let composite = self.graph.is_composite(node);
+                    let val = if composite {
+                        let reason = Reason::Text(format!("invalid interpolation: cannot use a value of type {} here", self.graph.node(node).kinds));
+                        Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, piece))
+                    } else {
+                        self.not_concrete(node, piece, at)
+                    };
+                    if let Operand::Bottom(other) = val {
+                        bottom = bottom.or(Some(other));
+                    }
+                }
+                Ok(Operand::Scalar(scalar)) => {
+                    self.budget.check_size(&self.graph, out.len().saturating_add(self.graph.scalars.size(scalar)), at, expr)?;
+                    self.budget.charge_scalar(&self.graph, scalar);
+                    match scalar {
+                        Scalar::Text(text) => out.extend_from_slice(self.graph.scalars.texts.get(text).as_bytes()),
+                        Scalar::Bytes(data) => out.extend_from_slice(self.graph.scalars.bytes_of(data)),
+                        Scalar::Int(value) => {
+                            let _ = write!(out, "{value}");
+                        }
+                        Scalar::Bool(value) => out.extend_from_slice(if value { b"true" } else { b"false" }),
+                        Scalar::Null => {
+                            let reason = Reason::Text("invalid interpolation: cannot use null here".into());
+                            bottom = bottom.or(Some(self.bottom_at(ErrorCode::Eval, at, reason, piece)));
+                        }
+                        Scalar::Number(_) => {
+                            out.extend(self.graph.scalars.number_of(scalar).into_iter().flat_map(|number| number.in_text().into_bytes()));
+                        }
+                    }
+                }
+            }
+        }
+        if let Some(stop) = stop {
+            return Err(stop);
+        }
+        if let Some(bottom) = bottom {
+            return Ok(Operand::Bottom(bottom));
+        }
+        if unknown {
+            return Ok(Operand::Unknown(if bytes { Kinds::BYTES } else { Kinds::STRING }));
+        }
+        self.budget.reserve(&self.graph, out.len(), at, expr)?;
+        Ok(Operand::Scalar(if bytes {
+            self.graph.scalars.bytes_scalar(Arc::from(out))
+        } else {
+            Scalar::Text(self.graph.scalars.texts.text(&String::from_utf8_lossy(&out)))
+        }))
+    }
+
+    /// Slices of lists, strings and bytes.
+    fn slice(&mut self, expr: ExprId, operands: Operands, env: FrameId, at: Node) -> Run<Operand> {
+        let base = self.program.code.operand(operands, 0);
+        let base = self.eval_as(Kinds::LIST | Kinds::STRING | Kinds::BYTES, base, env, at)?;
+        let mut ends = [None, None];
+        for (index, end) in ends.iter_mut().enumerate() {
+            let operand = self.program.code.operand(operands, index as u32 + 1);
+            if self.program.code.expr(operand) == Expr::Bad {
+                continue;
+            }
+            *end = match self.eval_as(Kinds::INT, operand, env, at)? {
+                Operand::Scalar(Scalar::Int(value)) => Some(value),
+                Operand::Unknown(_) if matches!(base, Operand::Bottom(_)) => return Ok(base),
+                Operand::Unknown(_) => return Ok(Operand::Unknown(self.graph.kinds_of(base))),
+                Operand::Bottom(bottom) => return Ok(Operand::Bottom(bottom)),
+                Operand::Node(node) if self.graph.is_incomplete(node) => return Ok(self.not_concrete(node, operand, at)),
+                _ => {
+                    let reason = Reason::Text("slice index must be an integer".into());
+                    return Ok(Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, operand)));
+                }
+            };
+        }
+        let length = match base {
+            Operand::Unknown(kinds) => return Ok(Operand::Unknown(kinds)),
+            Operand::Bottom(bottom) => return Ok(Operand::Bottom(bottom)),
+            Operand::Scalar(Scalar::Text(text)) => self.graph.scalars.texts.get(text).len(),
+            Operand::Scalar(Scalar::Bytes(bytes)) => self.graph.scalars.bytes_of(bytes).len(),
+            Operand::Node(node) if self.graph.node(node).kinds == Kinds::LIST => self.graph.list_length(node) as usize,
+            Operand::Node(node) if self.graph.is_incomplete(node) => return Ok(self.not_concrete(node, expr, at)),
+            _ => {
+                let reason = Reason::Text("cannot slice this value: it must be a list, string or bytes".into());
+                return Ok(Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, expr)));
+            }
+        };
+        let (low, high) = (ends[0].unwrap_or(0), ends[1].unwrap_or(length as i64));
+        let range = match (usize::try_from(low), usize::try_from(high)) {
+            (Ok(low), Ok(high)) if low <= high && high <= length => low..high,
+            _ => {
+                let reason = Reason::Text(format!("slice bounds out of range [{low}:{high}] with length {length}"));
+                return Ok(Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, expr)));
+            }
+        };
+        match base {
+            Operand::Scalar(Scalar::Bytes(bytes)) => {
+                let part: Arc<[u8]> = Arc::from(self.graph.scalars.bytes_of(bytes).get(range).unwrap_or(&[]));
+                Ok(Operand::Scalar(self.graph.scalars.bytes_scalar(part)))
+            }
+            Operand::Scalar(Scalar::Text(text)) => {
+                let part = String::from_utf8_lossy(self.graph.scalars.texts.get(text).as_bytes().get(range).unwrap_or(&[])).into_owned();
+                Ok(Operand::Scalar(Scalar::Text(self.graph.scalars.texts.text(&part))))
+            }
+            Operand::Node(node) => {
+                let elements: Vec<Node> = range.filter_map(|index| self.graph.find_arc(node, Label::index(index))).collect();
+                Ok(Operand::Node(self.list_of(&elements, at)?))
+            }
+            _ => Ok(base),
+        }
+    }
+
+    /// A new list of nodes.
+    fn list_of(&mut self, elements: &[Node], at: Node) -> Run<Node> {
+        let list = self.graph.new_node(at, Label::NONE, Presence::Member);
+        self.graph.set(list, Flags::FORCE_SEALED);
+        let expr = self.graph.push_datum(Datum::List(Arc::from(elements)));
+        self.graph.node_mut(list).conjuncts.push(Conjunct::bare(expr));
+        self.ensure(list)?;
+        Ok(list)
+    }
+
+    /// Evaluates an operand. An unknown is narrowed to the wanted kinds, and is an error if it has none of them.
+    pub(super) fn eval_as(&mut self, wanted: Kinds, expr: ExprId, env: FrameId, at: Node) -> Run<Operand> {
+        Ok(match self.eval(expr, env, at)? {
+            Operand::Unknown(kinds) if kinds.intersects(wanted) => Operand::Unknown(kinds & wanted),
+            Operand::Unknown(kinds) => Operand::Bottom(unknowns::wrong_type(&mut self.graph, &self.tracer, kinds, wanted, expr, at)),
+            known => known,
+        })
+    }
+}

@@ -1,0 +1,200 @@
+//! Pattern constraints, `[string]: T`, and which labels a struct allows.
+
+use std::sync::Arc;
+
+use thin_vec::ThinVec;
+
+use super::evaluator::Evaluator;
+use crate::graph::{BottomId, Conjunct, Disjunct, Flags, FrameId, InfoId, Matcher, OccurrenceId, Pattern, Run, Scalar, StructInfo, Task};
+use crate::intern::Label;
+use crate::program::{Declared, Expr, ExprId, Operator, Presence, Slot};
+use crate::rules::{OccurrenceList, bounds, closedness, cycles};
+use crate::schedule::pending;
+use crate::{Kinds, Node};
+
+impl Evaluator {
+    /// Unifies a pattern; one that must be computed becomes a task.
+    pub(super) fn unify_pattern(&mut self, node: Node, pattern: ExprId, slot: Slot, env: FrameId, info: InfoId) -> Run<()> {
+        let matcher = match self.program.code.expr(pattern) {
+            Expr::Kind(kinds) => {
+                if !kinds.intersects(Kinds::STRING) {
+                    return Ok(());
+                }
+                Matcher::All
+            }
+            Expr::Text(text) => Matcher::Text(text),
+            Expr::Bound { operator: operator @ (Operator::Match | Operator::NotMatch), operand } => match self.program.code.expr(operand) {
+                Expr::Text(text) => match bounds::regex(&mut self.graph, &mut self.budget, text) {
+                    Some(regex) => Matcher::Regex(regex, operator == Operator::Match),
+                    None => {
+                        self.graph.state_mut(node).tasks.push(Task::Pattern { pattern, slot, env, info });
+                        return Ok(());
+                    }
+                },
+                _ => {
+                    self.graph.state_mut(node).tasks.push(Task::Pattern { pattern, slot, env, info });
+                    return Ok(());
+                }
+            },
+            _ => {
+                self.graph.state_mut(node).tasks.push(Task::Pattern { pattern, slot, env, info });
+                return Ok(());
+            }
+        };
+        self.add_pattern(node, Pattern { matcher, slot, env, info })
+    }
+
+    pub(super) fn unify_computed_pattern(&mut self, node: Node, pattern: ExprId, slot: Slot, env: FrameId, info: InfoId) -> Run<()> {
+        let target = self.inline_node(pattern, env, node);
+        self.ensure(target)?;
+        let target = self.graph.deref(target);
+        let bottom = self.graph.node(target).bottom;
+        if bottom != BottomId::NONE {
+            self.graph.fail(node, bottom);
+            return Ok(());
+        }
+        self.add_pattern(node, Pattern { matcher: Matcher::Node(target), slot, env, info })
+    }
+
+    fn add_pattern(&mut self, node: Node, pattern: Pattern) -> Run<()> {
+        let state = self.graph.state_mut(node);
+        let same = |other: &Pattern| other.slot == pattern.slot && other.env == pattern.env && other.info == pattern.info;
+        if state.patterns.iter().any(same) {
+            return Ok(());
+        }
+        state.patterns.push(pattern.clone());
+        for at in 0..self.graph.node(node).arcs.len() {
+            let Some(arc) = self.graph.node(node).arcs.get(at).copied() else { break };
+            self.apply_pattern(node, &pattern, arc)?;
+        }
+        Ok(())
+    }
+
+    /// Gives an arc a pattern's value, if it matches.
+    pub(super) fn apply_pattern(&mut self, node: Node, pattern: &Pattern, arc: Node) -> Run<()> {
+        let label = self.graph.node(arc).label;
+        if label.is_regular() && self.matches(&pattern.matcher, label) {
+            let info = cycles::optional_info(&mut self.graph, pattern.info);
+            self.add_slot(arc, pattern.slot, pattern.env, info, node, false)?;
+        }
+        Ok(())
+    }
+
+    /// Whether a pattern covers a label.
+    fn matches(&mut self, matcher: &Matcher, label: Label) -> bool {
+        let text = label.text();
+        match matcher {
+            Matcher::All => true,
+            Matcher::Text(other) => *other == text,
+            Matcher::Regex(pattern, positive) => {
+                let text = Arc::clone(self.graph.scalars.texts.get(text));
+                self.budget.charge(pattern.effort(text.len()));
+                pattern.regex.is_match(&text) == *positive
+            }
+            Matcher::Node(node) => self.admits(*node, Scalar::Text(text)),
+        }
+    }
+
+    /// Whether a settled node admits a scalar.
+    pub(crate) fn admits(&mut self, node: Node, scalar: Scalar) -> bool {
+        let node = self.graph.deref(node);
+        let data = self.graph.node(node);
+        if data.bottom != BottomId::NONE || !data.kinds.intersects(self.graph.scalars.kind(scalar)) {
+            return false;
+        }
+        if let Some(own) = data.scalar {
+            return self.graph.scalars.same(own, scalar);
+        }
+        let Some(state) = self.graph.state(node) else { return true };
+        let (bounds, validators, disjuncts) = (state.bounds.clone(), state.validators.clone(), state.disjuncts.clone());
+        if bounds.into_iter().any(|bound| !bounds::satisfies(&mut self.graph, &mut self.budget, scalar, bound)) {
+            return false;
+        }
+        if !validators.iter().all(|validator| self.validates(validator, scalar, node)) {
+            return false;
+        }
+        disjuncts.is_empty()
+            || disjuncts.iter().any(|(disjunct, _)| match disjunct {
+                Disjunct::Scalar(other) => self.graph.scalars.same(*other, scalar),
+                Disjunct::Kinds(kinds) => kinds.intersects(self.graph.scalars.kind(scalar)),
+                Disjunct::Node(other) => self.admits(*other, scalar),
+            })
+    }
+
+    /// Whether the node is closed and refuses a label. Inherited requirements do not count.
+    pub(super) fn is_closed_to(&mut self, node: Node, label: Label) -> bool {
+        if !closedness::has_requirements(&self.graph, node) || !closedness::is_restricted(label) {
+            return false;
+        }
+        let evidence = self.evidence_for(node, label);
+        match self.graph.state(node).filter(|state| !state.requirements.is_empty()) {
+            Some(state) => state.requirements.iter().any(|requirement| {
+                !evidence.iter().any(|evidence| self.graph.occurrences.accepts_evidence(*requirement, *evidence))
+                    && !closedness::is_inherited(&self.graph, *requirement, node)
+            }),
+            // Inside a definition, only a node with a struct literal is closed.
+            None => evidence.is_empty() && !self.graph.node(node).structs.is_empty(),
+        }
+    }
+
+    /// Whether a field of this label may be added.
+    pub(crate) fn allows(&mut self, node: Node, label: Label) -> bool {
+        let node = self.graph.deref(node);
+        if !closedness::is_restricted(label) {
+            return true;
+        }
+        let evidence = self.evidence_for(node, label);
+        let requirements = self.graph.state(node).map_or_else(ThinVec::new, |state| state.requirements.clone());
+        if requirements.is_empty() && self.graph.is_definition(node) {
+            return !evidence.is_empty();
+        }
+        requirements.iter().all(|requirement| evidence.iter().any(|evidence| self.graph.occurrences.accepts_evidence(*requirement, *evidence)))
+    }
+
+    /// The occurrences that allow a field of this label.
+    fn evidence_for(&mut self, node: Node, label: Label) -> OccurrenceList {
+        let mut evidence = closedness::open_evidence(&self.graph, node);
+        let structs = self.graph.node(node).structs.clone();
+        for StructInfo { literal, info, .. } in structs {
+            let declared = self.program.code.struct_literal(literal).is_some_and(|structure| {
+                structure.constraints.binary_search_by_key(&label, |(other, _)| *other).is_ok()
+                    || structure.declarations.iter().any(|declared| matches!(declared, Declared::Field(field) if field.label == label))
+            });
+            if declared {
+                evidence.push(self.graph.info(info).occurrence);
+            }
+        }
+        if let Some(arc) = self.graph.find_arc(node, label) {
+            let conjuncts = self.graph.node(arc).conjuncts.clone();
+            evidence.extend(conjuncts.iter().map(|conjunct| self.graph.info(conjunct.info).occurrence));
+        }
+        if label.is_regular() {
+            for at in 0..self.graph.state(node).map_or(0, |state| state.patterns.len()) {
+                let Some(pattern) = self.graph.state(node).and_then(|state| state.patterns.get(at)).cloned() else { break };
+                if self.matches(&pattern.matcher, label) {
+                    evidence.push(self.graph.info(pattern.info).occurrence);
+                }
+            }
+        }
+        evidence
+    }
+
+    /// Whether `closed`, referred to from an occurrence, would disallow a field of `node`.
+    pub(super) fn disallows_fields_of(&mut self, closed: Node, node: Node, occurrence: OccurrenceId) -> bool {
+        if self.graph.has(closed, Flags::EMBEDS) && self.graph.node(closed).structs.is_empty() {
+            return false;
+        }
+        let mut labels = Vec::new();
+        for arc in &self.graph.node(node).arcs {
+            let data = self.graph.node(*arc);
+            if data.presence != Presence::Member || !closedness::is_restricted(data.label) {
+                continue;
+            }
+            let backed = |conjunct: &Conjunct| self.graph.occurrences.would_accept(occurrence, self.graph.info(conjunct.info).occurrence);
+            if !data.conjuncts.iter().any(backed) {
+                labels.push(data.label);
+            }
+        }
+        labels.into_iter().any(|label| !self.allows(closed, label) && !pending::may_allow(&self.graph, closed, label))
+    }
+}

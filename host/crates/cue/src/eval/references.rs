@@ -1,0 +1,168 @@
+//! Unifies a node with the target of a reference, by adding the conjuncts of that target.
+
+use std::sync::Arc;
+
+use thin_vec::ThinVec;
+
+use super::evaluator::Evaluator;
+use crate::graph::{BottomId, Closing, Conjunct, ConjunctInfo, Flags, Hosted, InfoId, NO_NODE, Operand, Phase, Run, Stop, Target};
+use crate::hosting::attributes;
+use crate::intern::Label;
+use crate::program::{Declared, Expr, ExprId, StructId};
+use crate::rules::{Detected, cycles, embedding, references};
+use crate::{Kinds, Node};
+
+impl Evaluator {
+    /// Unifies a node with the conjuncts of a reference's target.
+    pub(super) fn unify_reference(&mut self, node: Node, target: Node, conjunct: Conjunct, definition: bool) -> Run<()> {
+        let target = self.graph.deref(target);
+        if target == node {
+            return Ok(());
+        }
+        if let Some(result) = self.result_of_call(target)? {
+            references::note_origin(&mut self.graph, node, target, conjunct);
+            self.tracer.read(&self.graph, target);
+            return match result {
+                Operand::Scalar(scalar) => self.unify_scalar(node, scalar, conjunct.expr),
+                _ => {
+                    self.graph.set(node, Flags::UNKNOWN);
+                    self.unify_kinds(node, self.graph.node(target).kinds, conjunct.expr)
+                }
+            };
+        }
+        let info = self.graph.info(conjunct.info);
+        let mut info = match cycles::detect(&mut self.graph, &self.tracer, node, target, conjunct, info) {
+            Detected::Unify(info) => info,
+            Detected::Same | Detected::Postponed => return Ok(()),
+        };
+        info.occurrence = embedding::of_reference(&mut self.graph, node, target, conjunct, info.occurrence);
+        if embedding::is_opened(&self.graph, conjunct) {
+            info.occurrence = self.graph.occurrences.push(info.occurrence, false, Closing::Opened);
+        } else if definition {
+            info.occurrence = embedding::definition_occurrence(&mut self.graph, info.occurrence, target, node);
+        }
+        let walked = !self.graph.has(target, Flags::TEMPLATE);
+        if walked {
+            info.via = target;
+            self.read_marks(target);
+        }
+        let base = self.graph.push_info(info);
+        references::note_origin(&mut self.graph, node, target, conjunct);
+        let mut occurrences = Vec::new();
+        if !self.schedule.is_sealed(&self.graph, target) {
+            self.graph.state_mut(target).subscribers.push((node, base));
+            self.graph.state_mut(node).sources.push(target);
+        } else if self.graph.node(target).conjuncts.len() > 1 && references::is_pure_alias(&self.graph, &self.schedule, node, target, conjunct) {
+            occurrences = embedding::copy_occurrences(&mut self.graph, target, info.occurrence);
+        }
+        let mut index = 0;
+        while let Some(other) = self.graph.node(target).conjuncts.get(index).copied() {
+            let base = occurrences.get(index).map_or(base, |&occurrence| self.graph.push_info(ConjunctInfo { occurrence, ..info }));
+            let mapped = references::rebase(&mut self.graph, &mut self.tracer, other, base, node);
+            let info = self.graph.info(mapped.info);
+            if info.hosted == Hosted::Askable {
+                attributes::note_askable(&mut self.graph, node, info);
+            }
+            self.unify(node, mapped)?;
+            index += 1;
+        }
+        for info in self.graph.state(target).map_or_else(ThinVec::new, |state| state.askable.clone()) {
+            attributes::note_askable(&mut self.graph, node, info);
+        }
+        if self.graph.node(target).flags.contains(Flags::REFERENCE) {
+            self.graph.set(node, Flags::REFERENCE);
+        }
+        Ok(())
+    }
+
+    /// The scalar or unknown of a field that is only a call. With a host, referrers share it, so that they do not each repeat the call
+    /// after every answer.
+    fn result_of_call(&mut self, target: Node) -> Run<Option<Operand>> {
+        let [only] = self.graph.node(target).conjuncts.as_slice() else { return Ok(None) };
+        let is_call = matches!(self.program.code.expr(only.expr), Expr::Call(_));
+        if !self.tracer.is_active() || !is_call || self.graph.node(target).flags.intersects(Flags::TEMPLATE | Flags::ON_STACK | Flags::FROZEN) {
+            return Ok(None);
+        }
+        match self.ensure(target) {
+            Ok(()) => {}
+            Err(Stop::Wait(_)) if !self.questions.any_open() => return Ok(None),
+            Err(stop) => return Err(stop),
+        }
+        let data = self.graph.node(target);
+        if data.phase != Phase::Settled || data.forward != NO_NODE || data.bottom != BottomId::NONE {
+            return Ok(None);
+        }
+        let is_unknown = data.flags.contains(Flags::UNKNOWN) && !data.kinds.intersects(Kinds::STRUCT | Kinds::LIST);
+        Ok(data.scalar.map(Operand::Scalar).or(is_unknown.then_some(Operand::Unknown(data.kinds))))
+    }
+
+    /// Derives the info of a field's conjunct from that of the enclosing literal.
+    pub(super) fn child_info(&mut self, info: InfoId, arc: Node, parent: Node, declared: bool) -> InfoId {
+        let data = self.graph.info(info);
+        if data.via == NO_NODE && data.hosted == Hosted::No && data.within == ExprId::NONE {
+            return info;
+        }
+        let mut child = ConjunctInfo { within: ExprId::NONE, ..data };
+        if data.via != NO_NODE {
+            let via = self.graph.deref(data.via);
+            if via == parent {
+                child.via = NO_NODE;
+            } else {
+                if self.graph.node(via).phase != Phase::Settled
+                    && !self.graph.has(via, Flags::ON_STACK)
+                    && self.graph.find_arc(via, self.graph.node(arc).label).is_none()
+                {
+                    // Errors and waits of the original are its own; it is asked for here by name only.
+                    let _ = self.ensure_arcs(via);
+                }
+                let via = self.graph.deref(via);
+                // An instance of a template is no copy, even if the template is reached through an alias.
+                child.via =
+                    self.graph.find_arc(via, self.graph.node(arc).label).filter(|via| !self.graph.has(*via, Flags::TEMPLATE)).unwrap_or(NO_NODE);
+            }
+        }
+        if self.graph.node(arc).label.is_definition() {
+            child.hosted = Hosted::No;
+            child.owner = NO_NODE;
+        } else if data.hosted != Hosted::No {
+            child.hosted = if declared { Hosted::Askable } else { Hosted::Inside };
+        }
+        if child == data { info } else { self.graph.push_info(child) }
+    }
+
+    /// Settles an element of a `@reference()` list: its targets are recorded, not unified.
+    pub(super) fn settle_pointer(&mut self, node: Node) -> Run<()> {
+        for conjunct in self.graph.node(node).conjuncts.clone() {
+            self.point_at(node, conjunct)?;
+        }
+        let count = self.graph.node(node).conjuncts.len() as u32;
+        self.graph.node_mut(node).processed = count;
+        Ok(())
+    }
+
+    fn point_at(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
+        if !conjunct.expr.is_expression() {
+            return self.unify(node, conjunct);
+        }
+        if self.program.code.is_reference(conjunct.expr) {
+            match self.resolve(conjunct.expr, conjunct.env, node)? {
+                Target::Node(target, _) => references::note_origin(&mut self.graph, node, target, conjunct),
+                Target::Bottom(bottom) => self.graph.fail(node, bottom),
+                _ => self.graph.set(node, Flags::UNKNOWN),
+            }
+            return Ok(());
+        }
+        if let Expr::Struct(literal) = self.program.code.expr(conjunct.expr) {
+            let program = Arc::clone(&self.program);
+            let declarations = program.code.declarations(StructId(literal));
+            if let [Declared::Embedding(value)] = declarations {
+                let env = self.graph.push_frame(conjunct.env, node, Label::NONE);
+                return self.point_at(node, Conjunct { expr: *value, env, ..conjunct });
+            }
+        }
+        match self.program.code.expr(conjunct.expr) {
+            Expr::Kind(_) => Ok(()),
+            _ => self.unify(node, conjunct),
+        }
+    }
+}

@@ -1,0 +1,307 @@
+//! Resolves references, selectors and indices to nodes.
+
+use super::evaluator::Evaluator;
+use crate::graph::{BottomId, Conjunct, ErrorCode, Flags, FrameId, NO_NODE, Operand, Phase, Reason, Run, Scalar, Stop, Target, versions};
+use crate::hosting::attributes;
+use crate::intern::Label;
+use crate::program::{Expr, ExprId, Imported, LetId, Presence};
+use crate::rules::{cycles, errors, unknowns};
+use crate::schedule::pending;
+use crate::{Kinds, Node};
+
+impl Evaluator {
+    /// Resolves an expression. One that is not a reference gets an inline node. Inside a fork, the forked node resolves to that fork.
+    pub(crate) fn resolve(&mut self, expr: ExprId, env: FrameId, at: Node) -> Run<Target> {
+        Ok(match self.resolve_any(expr, env, at)? {
+            Target::Node(node, definition) => Target::Node(versions::own_version(&self.graph, node, at), definition),
+            other => other,
+        })
+    }
+
+    fn resolve_any(&mut self, expr: ExprId, env: FrameId, at: Node) -> Run<Target> {
+        self.step(at, expr)?;
+        match self.program.code.expr(expr) {
+            Expr::Field { up, label } => {
+                let node = self.graph.frame(self.graph.frame_up(env, up)).node;
+                let node = self.graph.deref(node);
+                if let Some(arc) = self.graph.find_arc(node, label)
+                    && self.graph.node(arc).presence == Presence::Member
+                {
+                    self.tracer.read_owner(&self.graph, arc);
+                    return Ok(Target::Node(arc, label.is_definition()));
+                }
+                self.select(node, label, expr, at)
+            }
+            Expr::This { up } => Ok(Target::Node(self.graph.frame(self.graph.frame_up(env, up)).node, false)),
+            Expr::FrameLabel { up } => Ok(match self.graph.frame_label(env, up) {
+                Some(scalar) => Target::Scalar(scalar),
+                None => Target::Unknown(Kinds::STRING, None),
+            }),
+            Expr::Let { up, id } => {
+                let frame = self.graph.frame_up(env, up);
+                Ok(Target::Node(self.let_node(LetId(id), frame), false))
+            }
+            Expr::Import(index) => match self.program.code.imports.get(index as usize) {
+                Some(Imported::Package(package)) => Ok(Target::Node(self.graph.package_root(*package), false)),
+                _ => Ok(Target::Bottom(self.bottom_at(ErrorCode::Eval, at, Reason::Compile, expr))),
+            },
+            Expr::Select { base, label } => {
+                let (node, definition) = match self.base(base, env, at)? {
+                    Target::Node(node, definition) => (node, definition),
+                    Target::Unknown(kinds, declared) => {
+                        return Ok(unknowns::select_unknown(&mut self.graph, &self.tracer, kinds, declared, label, expr, at));
+                    }
+                    Target::Bottom(bottom) => return Ok(Target::Bottom(bottom)),
+                    Target::Scalar(_) => {
+                        return Ok(Target::Bottom(self.bottom_at(ErrorCode::Eval, at, Reason::Undefined(label, NO_NODE), expr)));
+                    }
+                };
+                match self.select(node, label, expr, at)? {
+                    Target::Node(node, other) => Ok(Target::Node(node, other || definition)),
+                    other => Ok(other),
+                }
+            }
+            Expr::Index { base, index } => self.resolve_index(expr, base, index, env, at),
+            Expr::Try(inner) => self.resolve_tried(inner, env, at),
+            _ => Ok(Target::Node(self.inline_node(expr, env, at), false)),
+        }
+    }
+
+    fn resolve_index(&mut self, expr: ExprId, base: ExprId, index: ExprId, env: FrameId, at: Node) -> Run<Target> {
+        let base = self.base(base, env, at);
+        let index = self.eval(index, env, at);
+        let base = base?;
+        match base {
+            Target::Node(..) | Target::Unknown(..) => {}
+            Target::Bottom(_) => return Ok(base),
+            Target::Scalar(_) => {
+                let reason = Reason::Text("invalid operand: a scalar cannot be indexed".into());
+                return Ok(Target::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, expr)));
+            }
+        }
+        let label = match index? {
+            Operand::Scalar(Scalar::Text(text)) => Label::regular(text),
+            Operand::Scalar(Scalar::Int(index)) if (0..i64::from(u32::MAX >> 3)).contains(&index) => Label::index(index as usize),
+            Operand::Unknown(index) => return self.index_by_unknown(base, index, expr, at),
+            Operand::Bottom(bottom) => return Ok(Target::Bottom(bottom)),
+            Operand::Node(node) => {
+                let kinds = self.graph.node(node).kinds;
+                // `_` is neither a string nor a number yet, and not refused as an operand of the others either.
+                let open = self.graph.is_incomplete(node) && (kinds != Kinds::TOP || self.graph.node(node).phase != Phase::Settled);
+                let code = if open { ErrorCode::Incomplete } else { ErrorCode::Eval };
+                return Ok(Target::Bottom(self.bottom_at(code, at, Reason::NotConcrete(kinds), expr)));
+            }
+            Operand::Scalar(_) => {
+                let reason = Reason::Text("invalid index: it must be a string or an integer that is not negative".into());
+                return Ok(Target::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, expr)));
+            }
+        };
+        let (node, definition) = match base {
+            Target::Node(node, definition) => (node, definition),
+            Target::Unknown(kinds, declared) => return Ok(unknowns::select_unknown(&mut self.graph, &self.tracer, kinds, declared, label, expr, at)),
+            other => return Ok(other),
+        };
+        if label.is_index() {
+            self.ensure(node)?;
+            let node = self.graph.deref(node);
+            if self.graph.node(node).kinds & Kinds::LIST == Kinds::NONE && !self.graph.is_undecided(node) && !self.graph.has(node, Flags::UNKNOWN) {
+                let reason = Reason::Text("invalid index: a struct is indexed by a string".into());
+                return Ok(Target::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, expr)));
+            }
+            // Which element this is depends on whatever produced the earlier ones.
+            self.tracer.read(&self.graph, node);
+        }
+        match self.select(node, label, expr, at)? {
+            Target::Node(node, other) => Ok(Target::Node(node, other || definition)),
+            other => Ok(other),
+        }
+    }
+
+    /// The node that something is selected from: hosted fields answered, defaults taken.
+    fn base(&mut self, expr: ExprId, env: FrameId, at: Node) -> Run<Target> {
+        match self.resolve(expr, env, at)? {
+            Target::Node(node, definition) => Ok(match self.answered(node)? {
+                Some(node) => Target::Node(node, definition),
+                None => Target::Node(node, definition),
+            }),
+            other => Ok(other),
+        }
+    }
+
+    /// The node of an operand that is no reference: one for each expression and frame.
+    pub(crate) fn inline_node(&mut self, expr: ExprId, env: FrameId, at: Node) -> Node {
+        let fork = versions::fork_around(&self.graph, expr, env, at);
+        if let Some(node) = self.memo.inline.get(&(expr, env, fork)) {
+            return *node;
+        }
+        let node = self.graph.new_node(at, Label::NONE, Presence::Member);
+        self.graph.set(node, Flags::FORCE_SEALED | Flags::INLINE | Flags::UNROOTED | Flags::BINDING);
+        if !self.graph.has(at, Flags::TEMPLATE) {
+            self.graph.clear(node, Flags::TEMPLATE);
+        }
+        let info = cycles::inherited_info(&mut self.graph, &self.schedule);
+        self.graph.node_mut(node).conjuncts.push(Conjunct { expr, env, info });
+        self.memo.inline.insert((expr, env, fork), node);
+        if cycles::recurs(&self.graph, node) {
+            self.graph.node_mut(node).conjuncts.clear();
+            errors::fail_structural(&mut self.graph, &self.tracer, node, expr);
+        }
+        node
+    }
+
+    fn let_node(&mut self, id: LetId, frame: FrameId) -> Node {
+        if let Some(node) = self.memo.lets.get(&(id, frame)) {
+            return *node;
+        }
+        let parent = self.graph.frame(frame).node;
+        let node = self.graph.new_node(parent, Label::NONE, Presence::Member);
+        self.graph.set(node, Flags::FORCE_SEALED | Flags::BINDING);
+        if !self.graph.has(parent, Flags::TEMPLATE) {
+            self.graph.clear(node, Flags::TEMPLATE);
+        }
+        let value = self.program.code.binding(id).map_or(ExprId::NONE, |lowered| lowered.value);
+        let info = cycles::inherited_info(&mut self.graph, &self.schedule);
+        self.graph.node_mut(node).conjuncts.push(Conjunct { expr: value, env: frame, info });
+        self.memo.lets.insert((id, frame), node);
+        node
+    }
+
+    /// `node.label`
+    fn select(&mut self, node: Node, label: Label, expr: ExprId, at: Node) -> Run<Target> {
+        let mut node = self.graph.deref(node);
+        let mut found = None;
+        if self.graph.node(node).phase != Phase::Settled {
+            match self.ensure_arcs(node) {
+                Ok(()) => {}
+                Err(Stop::Wait(wait)) => {
+                    let now = self.graph.deref(node);
+                    found = self.graph.find_arc(now, label).filter(|arc| self.graph.node(*arc).presence == Presence::Member);
+                    let choosing = self.graph.state(now).is_some_and(|state| !state.disjunctions.is_empty()) && !self.graph.has(now, Flags::ON_STACK);
+                    if found.is_none() && self.graph.node(now).scalar.is_some() && label.is_regular() {
+                        // A scalar has no fields, whatever else of it is not known yet.
+                        return Ok(Target::Bottom(self.without_fields(now, expr, at)));
+                    }
+                    if found.is_none() || choosing {
+                        return if found.is_none() && self.schedule.never_gains(&self.graph, now, label) {
+                            self.absent(now, label, expr, at)
+                        } else {
+                            Err(Stop::Wait(wait))
+                        };
+                    }
+                }
+                Err(stop) => return Err(stop),
+            }
+            node = self.graph.deref(node);
+        }
+        if let Some(original) = cycles::aliased_ancestor(&self.graph, node) {
+            return self.select(original, label, expr, at);
+        }
+        if found.is_none() && self.graph.state(node).is_some_and(|state| !state.disjuncts.is_empty()) {
+            self.tracer.read_marks_of_whole(&mut self.graph, node);
+            return self.select_decided(node, label, expr, at);
+        }
+        if found.is_none() {
+            found = self.graph.find_arc(node, label).filter(|arc| self.graph.node(*arc).presence == Presence::Member);
+        }
+        if let Some(arc) = found {
+            let bottom = self.graph.node(node).bottom;
+            if bottom != BottomId::NONE && self.graph.code_of(bottom).is_final() {
+                return Ok(Target::Bottom(bottom));
+            }
+            self.tracer.read_owner(&self.graph, arc);
+            self.tracer.read_marks_of_whole(&mut self.graph, node);
+            return Ok(Target::Node(arc, label.is_definition()));
+        }
+        self.absent(node, label, expr, at)
+    }
+
+    /// Selects from the default of a disjunction. Without a default the result is incomplete, even if all branches have the field.
+    fn select_decided(&mut self, node: Node, label: Label, expr: ExprId, at: Node) -> Run<Target> {
+        match self.graph.default_node(node) {
+            Some(default) if default != node => self.select(default, label, expr, at),
+            _ if self.graph.default_of(node).is_some() => self.absent(node, label, expr, at),
+            _ => {
+                let kinds = self.graph.node(node).kinds;
+                Ok(Target::Bottom(self.bottom_at(ErrorCode::Incomplete, at, Reason::NotConcrete(kinds), expr)))
+            }
+        }
+    }
+
+    /// The result of selecting a missing field: an error, or unknown if an answer may add it.
+    fn absent(&mut self, node: Node, label: Label, expr: ExprId, at: Node) -> Run<Target> {
+        let data = self.graph.node(node);
+        if data.bottom != BottomId::NONE {
+            let bottom = data.bottom;
+            if pending::may_change(&self.graph, bottom) {
+                return Ok(Target::Bottom(bottom));
+            }
+            let code = self.graph.code_of(bottom);
+            // The error of a node applies to its fields.
+            return Ok(Target::Bottom(if code == ErrorCode::Cycle {
+                self.bottom_at(code, at, Reason::Undefined(label, node), expr)
+            } else {
+                bottom
+            }));
+        }
+        if let Some(code) = pending::may_gain(&self.graph, node, label) {
+            return Ok(Target::Bottom(self.bottom_at(code, at, Reason::MayChange(label, node), expr)));
+        }
+        if data.flags.intersects(Flags::UNKNOWN | Flags::OPEN_ENDED) {
+            self.tracer.read(&self.graph, node);
+            let (kinds, declared) = (self.graph.node(node).kinds, attributes::declared_type(&self.graph, &self.tracer, node));
+            return Ok(unknowns::select_unknown(&mut self.graph, &self.tracer, kinds, declared, label, expr, at));
+        }
+        let scalar = data.scalar.is_some() || !data.kinds.intersects(Kinds::STRUCT | Kinds::LIST);
+        if self.graph.find_arc(node, label).is_some_and(|arc| self.graph.node(arc).presence == Presence::Required) {
+            return Ok(Target::Bottom(self.bottom_at(ErrorCode::Incomplete, at, Reason::RequiredMissing(label), expr)));
+        }
+        if self.graph.declares_constraint(node, label) {
+            return Ok(Target::Bottom(self.bottom_at(ErrorCode::Incomplete, at, Reason::OptionalReference(label), expr)));
+        }
+        let is_list = data.kinds == Kinds::LIST;
+        if scalar && label.is_regular() {
+            return Ok(Target::Bottom(self.without_fields(node, expr, at)));
+        }
+        let has_length = self.graph.state(node).and_then(|state| state.list.as_ref()).is_some_and(|list| list.length.is_some());
+        // Hidden fields and definitions may be added to any value.
+        let final_ =
+            if label.is_index() { scalar || is_list && has_length } else { label.is_regular() && (is_list || self.is_closed_to(node, label)) };
+        // A branch that is not chosen yet may have it.
+        let choosing = self.graph.state(node).is_some_and(|state| !state.disjunctions.is_empty());
+        let code = if final_ && !choosing { ErrorCode::Eval } else { ErrorCode::Incomplete };
+        Ok(Target::Bottom(self.bottom_at(code, at, Reason::Undefined(label, node), expr)))
+    }
+
+    /// The error of a selection from something that has no fields.
+    fn without_fields(&mut self, node: Node, expr: ExprId, at: Node) -> BottomId {
+        let kinds = self.graph.node(node).kinds;
+        let operand = match self.program.code.expr(expr) {
+            Expr::Select { base, .. } | Expr::Index { base, .. } => format!(" {}", self.report().expr_text(base, kinds)),
+            _ => String::new(),
+        };
+        self.bottom_at(ErrorCode::Eval, at, Reason::Text(format!("invalid operand{operand} (found {kinds}, want list or struct)")), expr)
+    }
+
+    /// `base[index]`, where the index is unknown.
+    fn index_by_unknown(&mut self, base: Target, index: Kinds, expr: ExprId, at: Node) -> Run<Target> {
+        let kinds = match base {
+            Target::Node(node, _) => match self.ensure(node) {
+                Err(Stop::Limit) => return Err(Stop::Limit),
+                Ok(()) | Err(Stop::Wait(_)) => self.graph.kinds(node),
+            },
+            Target::Unknown(kinds, _) => kinds,
+            Target::Scalar(_) | Target::Bottom(_) => Kinds::TOP,
+        };
+        let (found, wanted) = match (kinds.intersects(Kinds::LIST), kinds.intersects(Kinds::STRUCT)) {
+            (true, true) => (index, Kinds::INT | Kinds::STRING),
+            (true, false) => (index, Kinds::INT),
+            (false, true) => (index, Kinds::STRING),
+            (false, false) => (kinds, Kinds::LIST | Kinds::STRUCT),
+        };
+        Ok(if found.intersects(wanted) {
+            Target::Unknown(Kinds::TOP, None)
+        } else {
+            Target::Bottom(unknowns::wrong_type(&mut self.graph, &self.tracer, found, wanted, expr, at))
+        })
+    }
+}

@@ -1,0 +1,131 @@
+//! The main loop, and evaluation on demand.
+
+use super::evaluator::Evaluator;
+use crate::Node;
+use crate::graph::{Flags, FrameId, NO_NODE, Operand, Phase, Run, Stop, Wait};
+use crate::limits::LimitExceeded;
+use crate::program::ExprId;
+use crate::rules::errors;
+use crate::schedule::pending;
+
+impl Evaluator {
+    /// Settles a node. `Err` says what it waits for; it is tried again when that has happened.
+    pub(crate) fn ensure(&mut self, node: Node) -> Run<()> {
+        let node = self.graph.deref(node);
+        if self.graph.has(node, Flags::FROZEN) {
+            return Ok(());
+        }
+        self.attempt(node)
+    }
+
+    fn attempt(&mut self, node: Node) -> Run<()> {
+        let data = self.graph.node(node);
+        if data.phase == Phase::Settled {
+            return Ok(());
+        }
+        let early = |eval: &Self| {
+            if eval.graph.node(node).scalar.is_some() { Ok(()) } else { Err(Stop::Wait(Wait::Settled(node))) }
+        };
+        if data.flags.contains(Flags::ON_STACK) {
+            // While a disjunction is being decided, the node's scalar must not influence the decision.
+            let choosing = data.state.as_ref().is_some_and(|state| !state.disjunctions.is_empty());
+            return if choosing { Err(Stop::Wait(Wait::Settled(node))) } else { early(self) };
+        }
+        if data.flags.contains(Flags::PARKED) && !self.schedule.is_ready(&self.graph, &self.questions, node) {
+            return early(self);
+        }
+        if !self.schedule.descend() {
+            self.schedule.enqueue(&mut self.graph, node);
+            return early(self);
+        }
+        self.graph.set(node, Flags::ON_STACK);
+        let outer = self.tracer.begin_reads();
+        let result = stacker::maybe_grow(128 * 1024, 4 * 1024 * 1024, || self.advance(node));
+        self.tracer.end_reads(outer);
+        self.graph.clear(node, Flags::ON_STACK);
+        self.schedule.ascend();
+        match result {
+            Ok(()) => {
+                self.schedule.wake(&mut self.graph, node);
+                self.graph.trim_state(node);
+                // What it was replaced by may have to be settled yet.
+                if self.graph.node(node).forward == NO_NODE { Ok(()) } else { self.ensure(node) }
+            }
+            Err(Stop::Limit) => Err(Stop::Limit),
+            Err(Stop::Wait(wait)) => {
+                self.budget.count_parking();
+                self.schedule.park(&mut self.graph, &mut self.questions, node, wait);
+                early(self)
+            }
+        }
+    }
+
+    /// Like [`Self::ensure`], for readers of fields: a known scalar is not enough.
+    pub(crate) fn ensure_arcs(&mut self, node: Node) -> Run<()> {
+        self.ensure(node)?;
+        let node = self.graph.deref(node);
+        let data = self.graph.node(node);
+        if data.phase == Phase::Settled || data.flags.contains(Flags::FROZEN) {
+            return Ok(());
+        }
+        Err(Stop::Wait(Wait::Settled(node)))
+    }
+
+    /// Evaluates until all wanted nodes are settled or wait for an answer.
+    pub(crate) fn run(&mut self) -> Result<(), LimitExceeded> {
+        while let Some(node) = self.schedule.next_node(&mut self.graph, &self.questions) {
+            let result = self.attempt(self.graph.deref(node));
+            self.schedule.end_attempt(&mut self.graph, &self.tracer, node);
+            if let Err(Stop::Limit) = result {
+                return Err(self.budget.limit_error(&self.graph));
+            }
+        }
+        if self.questions.any_open() {
+            return Ok(());
+        }
+        self.check_assumed()?;
+        self.check_postponed()?;
+        self.measure_tables();
+        self.budget.check_memory(&self.graph)
+    }
+
+    /// Settles one node as far as it goes without questions; for tools that look at single values.
+    pub(crate) fn settle_now(&mut self, node: Node) -> Result<(), LimitExceeded> {
+        self.schedule.enqueue(&mut self.graph, node);
+        self.run()
+    }
+
+    /// Fails the nodes that assumed a field to be absent which is now present.
+    fn check_assumed(&mut self) -> Result<(), LimitExceeded> {
+        for assumed in self.schedule.take_assumed() {
+            let outer = self.tracer.begin_reads();
+            let now = self.presence_of(assumed.operand, assumed.env, assumed.at);
+            self.tracer.end_reads(outer);
+            match now {
+                Ok(true) => {
+                    let bottom = errors::as_cycle(&mut self.graph, &self.tracer, assumed.bottom);
+                    self.graph.fail(pending::field_around(&self.graph, assumed.at), bottom);
+                }
+                Ok(false) | Err(Stop::Wait(_)) => {}
+                Err(Stop::Limit) => return Err(self.budget.limit_error(&self.graph)),
+            }
+        }
+        Ok(())
+    }
+
+    fn presence_of(&mut self, operand: ExprId, env: FrameId, at: Node) -> Run<bool> {
+        Ok(match self.eval(operand, env, at)? {
+            Operand::Bottom(_) => false,
+            Operand::Node(node) => !self.graph.is_incomplete(node),
+            Operand::Scalar(_) | Operand::Unknown(_) => true,
+        })
+    }
+
+    /// Like [`Self::ensure`], for a caller that goes on if the node has to wait.
+    pub(super) fn try_settle(&mut self, node: Node) -> Run<()> {
+        match self.ensure(node) {
+            Err(Stop::Wait(_)) => Ok(()),
+            result => result,
+        }
+    }
+}

@@ -1,0 +1,98 @@
+//! Unifies a node with scalars, kinds and data.
+
+use super::evaluator::Evaluator;
+use crate::graph::{BottomId, Conjunct, Culprit, Datum, ErrorCode, Flags, FrameId, Reason, Run, Scalar, TraceId, spans};
+use crate::intern::Label;
+use crate::program::{ExprId, Presence};
+use crate::rules::{bounds, closedness, cycles, errors};
+use crate::{Kinds, Node, Value};
+
+impl Evaluator {
+    /// Unifies a node with a scalar.
+    pub(super) fn unify_scalar(&mut self, node: Node, scalar: Scalar, expr: ExprId) -> Run<()> {
+        if let Some(old) = self.graph.node(node).scalar {
+            if !self.graph.scalars.same(old, scalar) {
+                let reason = Reason::Conflict(Culprit::Scalar(old), Culprit::Scalar(scalar));
+                let spans = spans::of_conflict(&self.graph, node, expr);
+                let bottom = self.bottom(ErrorCode::Eval, node, reason, spans);
+                self.graph.fail(node, bottom);
+            }
+            return Ok(());
+        }
+        let kind = self.graph.scalars.kind(scalar);
+        self.unify_kinds(node, kind, expr)?;
+        if self.graph.node(node).bottom == BottomId::NONE || !self.graph.code_of(self.graph.node(node).bottom).is_final() {
+            self.graph.node_mut(node).scalar = Some(scalar);
+            bounds::check(&mut self.graph, &self.tracer, &mut self.budget, node);
+            self.schedule.wake(&mut self.graph, node);
+        }
+        Ok(())
+    }
+
+    /// Narrows the kinds of a node.
+    pub(crate) fn unify_kinds(&mut self, node: Node, kinds: Kinds, expr: ExprId) -> Run<()> {
+        let old = self.graph.node(node).kinds;
+        let new = old & kinds;
+        if new.is_empty() && !old.is_empty() {
+            let reason = Reason::Conflict(errors::node_culprit(&self.graph, node), errors::expr_culprit(&self.graph, expr, kinds));
+            let spans = spans::of_conflict(&self.graph, node, expr);
+            let bottom = self.bottom(ErrorCode::Eval, node, reason, spans);
+            self.graph.fail(node, bottom);
+            return Ok(());
+        }
+        self.graph.node_mut(node).kinds = new;
+        Ok(())
+    }
+
+    /// Unifies a node with a value.
+    pub(super) fn unify_value(&mut self, node: Node, value: &Value, conjunct: Conjunct) -> Run<()> {
+        match value {
+            Value::List(elements) => {
+                cycles::note_value(&mut self.graph, node, conjunct.info);
+                self.unify_kinds(node, Kinds::LIST, conjunct.expr)?;
+                for (index, element) in elements.iter().enumerate() {
+                    self.element(node, index as u32, |eval, arc| eval.add_value(arc, element, conjunct, node))?;
+                }
+                self.constrain_length(node, elements.len() as u32, None, conjunct.expr)
+            }
+            Value::Struct(fields) => {
+                self.graph.set(node, Flags::STRUCT);
+                if self.graph.info(conjunct.info).trace == TraceId::NONE {
+                    self.graph.set(node, Flags::DATA);
+                    closedness::require(&mut self.graph, node, conjunct.info);
+                }
+                cycles::note_value(&mut self.graph, node, conjunct.info);
+                self.unify_kinds(node, Kinds::STRUCT, conjunct.expr)?;
+                for (label, field) in fields {
+                    let label = Label::regular(self.graph.scalars.texts.text(label));
+                    self.arc(node, label, Presence::Member, |eval, arc| eval.add_value(arc, field, conjunct, node))?;
+                }
+                Ok(())
+            }
+            Value::Partial { kinds, unknown } => {
+                if *unknown {
+                    self.graph.set(node, Flags::UNKNOWN);
+                }
+                self.unify_kinds(node, *kinds, conjunct.expr)
+            }
+            Value::Handle(target) => self.unify_reference(node, *target, conjunct, false),
+            scalar => match self.graph.scalars.value_scalar(scalar) {
+                Some(scalar) => {
+                    cycles::note_value(&mut self.graph, node, conjunct.info);
+                    self.unify_scalar(node, scalar, conjunct.expr)
+                }
+                None => Ok(()),
+            },
+        }
+    }
+
+    fn add_value(&mut self, arc: Node, value: &Value, conjunct: Conjunct, parent: Node) -> Run<()> {
+        let datum = match self.graph.scalars.value_scalar(value) {
+            Some(scalar) => Datum::Scalar(scalar),
+            None => Datum::Value(value.clone()),
+        };
+        let expr = self.graph.push_datum(datum);
+        let info = self.child_info(conjunct.info, arc, parent, false);
+        self.add_conjunct(arc, Conjunct { expr, env: FrameId::NONE, info })
+    }
+}

@@ -1,0 +1,133 @@
+//! The state of writing a definition, and the `let`s in scope.
+
+use std::collections::{BTreeMap, HashMap};
+
+use pravo_diag::Span;
+
+use super::excerpt::Excerpt;
+use super::links::Links;
+use crate::export::astutil::build;
+use crate::export::astutil::names::Names;
+use crate::export::astutil::unique::Suffixes;
+use crate::syntax::ast::*;
+
+/// What is written so far.
+#[derive(Default)]
+pub(super) struct Writer {
+    pub names: Names,
+    /// The number of enclosing structs.
+    pub depth: usize,
+    /// The packages that are referred to: path and local name.
+    pub imported: BTreeMap<(String, String), ()>,
+    /// The order in which they were first referred to.
+    pub import_order: Vec<(String, String)>,
+    /// The name of each `let` that is referred to, with its value.
+    pub lets: HashMap<Span, LetBinding>,
+    /// Names given to lets: the span of the first with it.
+    pub let_names: HashMap<String, Span>,
+    /// The names of aliases, by their spans.
+    pub aliases: HashMap<Span, String>,
+    pub links: Links,
+    /// Whether references are taken as they are.
+    pub is_apart: bool,
+    /// The source of suffixes for unique names.
+    pub suffixes: Suffixes,
+    /// Whether an incomplete value is shown. Single-field structs then keep their braces.
+    pub is_shown: bool,
+    /// Set if only one field of the package is written.
+    pub excerpt: Option<Excerpt>,
+}
+
+/// A `let` that is in scope.
+pub(super) struct LetBinding {
+    pub name: String,
+    pub source: Expression,
+    /// Its value, once it was referred to.
+    pub value: Option<Expression>,
+}
+
+impl Writer {
+    pub(super) fn collapse(&self, field: &mut Field) {
+        if !self.is_shown {
+            build::collapse(field);
+        }
+    }
+
+    /// A package is referred to by a local name.
+    pub(super) fn import(&mut self, path: &str, local: &str) {
+        let key = (path.to_owned(), local.to_owned());
+        if self.imported.insert(key.clone(), ()).is_none() {
+            self.import_order.push(key);
+        }
+    }
+
+    /// A name that nothing else has.
+    pub(super) fn unused(&mut self, base: &str) -> String {
+        let (used, lets) = (&self.names.used, &self.let_names);
+        let name = self.suffixes.name(base, |name| !used.contains(name) && !lets.contains_key(name));
+        self.names.used.insert(name.clone());
+        name
+    }
+
+    /// Brings the `let`s of the structs in an expression into scope, and adds their spans to `out`.
+    pub(super) fn open_lets(&mut self, expression: &Expression, out: &mut Vec<Span>) {
+        match expression {
+            Expression::Struct(node) => {
+                for declaration in &node.declarations {
+                    match declaration {
+                        Declaration::Let(binding) => {
+                            let span = binding.name.span;
+                            let entry = LetBinding { name: binding.name.name.clone(), source: binding.value.clone(), value: None };
+                            self.lets.insert(span, entry);
+                            out.push(span);
+                        }
+                        Declaration::Embedding(embedding) => self.open_lets(&embedding.value, out),
+                        _ => {}
+                    }
+                }
+            }
+            Expression::Parenthesised(node) => self.open_lets(&node.inner, out),
+            Expression::Binary(node) => node.operands().into_iter().for_each(|operand| self.open_lets(operand, out)),
+            Expression::Unary(node) => self.open_lets(&node.operand, out),
+            Expression::Call(node) => node.arguments.iter().for_each(|argument| self.open_lets(argument, out)),
+            Expression::List(node) => node.elements.iter().for_each(|element| self.open_lets(element, out)),
+            Expression::Selector(node) => self.open_lets(&node.operand, out),
+            Expression::Index(node) => self.open_lets(&node.operand, out),
+            _ => {}
+        }
+    }
+
+    /// The declarations of the lets that were referred to.
+    pub(super) fn close_lets(&mut self, spans: &[Span]) -> Vec<Declaration> {
+        let mut out = Vec::new();
+        for span in spans {
+            if let Some(LetBinding { name, value: Some(value), .. }) = self.lets.remove(span) {
+                out.push(build::binding(&name, value, Space::Unset));
+            }
+        }
+        out
+    }
+
+    /// The name by which a `let` is referred to. Its value is written at the first reference.
+    pub(super) fn refer_to_let(&mut self, span: Span) -> Option<String> {
+        let binding = self.lets.get(&span)?;
+        if binding.value.is_some() {
+            return Some(binding.name.clone());
+        }
+        let (source, mut name) = (binding.source.clone(), binding.name.clone());
+        let taken = self.let_names.get(&name).is_some_and(|other| *other != span) || self.names.used.contains(&name);
+        if taken {
+            name = self.unused(&name);
+        }
+        self.let_names.insert(name.clone(), span);
+        if let Some(binding) = self.lets.get_mut(&span) {
+            binding.name.clone_from(&name);
+            binding.value = Some(build::name("_"));
+        }
+        let value = self.raw(&source);
+        if let Some(binding) = self.lets.get_mut(&span) {
+            binding.value = Some(value);
+        }
+        Some(name)
+    }
+}

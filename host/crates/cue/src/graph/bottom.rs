@@ -1,0 +1,110 @@
+//! Errors as data: CUE's *bottom*.
+//!
+//! A [`Reason`] is worded when it is reported. The exceptions are [`Reason::Text`], which is formatted where the error arises, and
+//! [`Reason::Failed`], which the host has worded. No decision depends on either text.
+
+use pravo_diag::{Diagnostic, Span};
+
+use super::ids::BottomId;
+use super::scalars::Scalar;
+use crate::intern::Label;
+use crate::program::{ExprId, ListId, Operator, StructId};
+use crate::{Kinds, Node};
+
+/// The class of an error.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ErrorCode {
+    /// A final error.
+    Eval,
+    /// The program asked for it with `error(…)`.
+    User,
+    /// More information could resolve it.
+    Incomplete,
+    /// A value that needs itself.
+    Cycle,
+    /// A structure that contains itself.
+    Structural,
+}
+
+impl ErrorCode {
+    /// Whether nothing can resolve it.
+    pub fn is_final(self) -> bool {
+        !matches!(self, Self::Incomplete | Self::Cycle)
+    }
+}
+
+/// What went wrong.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Reason {
+    /// The value of the node so far, and the one that conflicts with it.
+    Conflict(Culprit, Culprit),
+    /// A refused field, and the closed struct that refuses it.
+    NotAllowed(Label, Node),
+    Text(String),
+    /// A field that is not there, and the node that it was looked for in.
+    Undefined(Label, Node),
+    OptionalReference(Label),
+    /// A field that is absent so far, but that its reader may add.
+    MayChange(Label, Node),
+    RequiredMissing(Label),
+    NotConcrete(Kinds),
+    Cycle,
+    Structural,
+    OutOfBound(Scalar, Operator, Scalar),
+    Explicit,
+    Compile,
+    Disjunction(Vec<BottomId>),
+    Operands(Operator, Kinds, Kinds),
+    /// A value that is not known yet, but cannot have a kind that is needed.
+    WrongType {
+        found: Kinds,
+        wanted: Kinds,
+    },
+    Failed(Box<Diagnostic>),
+    ListLength(u32, u32),
+}
+
+impl Reason {
+    /// The bytes that it holds on the heap.
+    pub fn size(&self) -> usize {
+        match self {
+            Self::Text(text) => text.capacity(),
+            Self::Disjunction(parts) => size_of_val(parts.as_slice()),
+            _ => 0,
+        }
+    }
+}
+
+/// An error as data.
+#[derive(Clone, Debug)]
+pub(crate) struct BottomData {
+    pub code: ErrorCode,
+    pub node: Node,
+    pub reason: Reason,
+    pub spans: Vec<Span>,
+    /// Whether it was made from something that must not be shown.
+    pub secret: bool,
+}
+
+/// One side of a conflict.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Culprit {
+    Scalar(Scalar),
+    Kinds(Kinds),
+    /// A node that consists of this struct literal.
+    Struct(StructId),
+    /// A node that has this list literal.
+    List(ListId),
+    /// An expression, and the kinds to show if it has no short form.
+    Expr(ExprId, Kinds),
+}
+
+/// Truncates a message that is too long to read.
+pub(crate) fn truncate(text: &mut String) {
+    const LONGEST: usize = 4_000;
+    if text.len() > LONGEST {
+        text.truncate(text.floor_char_boundary(LONGEST));
+        text.push('…');
+        text.shrink_to_fit();
+    }
+}

@@ -1,0 +1,60 @@
+//! The struct literals of a node. A comprehension can add thousands, so a *wide* node has an index of them.
+
+use super::ids::{FrameId, InfoId};
+use super::node::StructInfo;
+use super::state;
+use super::store::Graph;
+use crate::Node;
+use crate::intern::Label;
+use crate::program::StructId;
+
+/// The number of literals that makes a node wide.
+const MANY: usize = 32;
+
+impl Graph {
+    /// Whether a literal has been unified with a node in this environment.
+    pub(crate) fn has_literal(&self, node: Node, literal: StructId, env: FrameId) -> bool {
+        let structs = &self.node(node).structs;
+        if structs.len() < MANY {
+            return structs.iter().any(|StructInfo { literal: other, frame, .. }| *other == literal && self.frame(*frame).up == env);
+        }
+        self.wide.get(&node).is_some_and(|wide| wide.literals.contains(&(literal, env)))
+    }
+
+    /// Adds a literal with the frame that it pushed.
+    pub(crate) fn push_literal(&mut self, node: Node, literal: StructId, frame: FrameId, info: InfoId) {
+        let structs = &mut self.node_mut(node).structs;
+        state::push_lean(structs, StructInfo { literal, frame, info });
+        let count = structs.len();
+        if count < MANY {
+            return;
+        }
+        let mut wide = self.wide.remove(&node).unwrap_or_default();
+        let first = if count == MANY { 0 } else { count - 1 };
+        for (at, StructInfo { literal, frame, .. }) in self.node(node).structs.iter().enumerate().skip(first) {
+            wide.literals.insert((*literal, self.frame(*frame).up));
+            if self.code().struct_literal(*literal).is_some_and(|structure| !structure.constraints.is_empty()) {
+                wide.constraining.push(at as u32);
+            }
+        }
+        self.wide.insert(node, wide);
+    }
+
+    /// Whether the literals of a node are indexed.
+    pub(crate) fn is_wide(&self, node: Node) -> bool {
+        self.node(node).structs.len() >= MANY
+    }
+
+    /// The n-th literal of a node. Of a wide node, only literals with optional or required fields count.
+    pub(crate) fn constraining_literal(&self, node: Node, is_wide: bool, index: usize) -> Option<StructInfo> {
+        let at = if is_wide { *self.wide.get(&node)?.constraining.get(index)? as usize } else { index };
+        self.node(node).structs.get(at).copied()
+    }
+
+    /// Whether some struct in the node declares a field of this label, as optional or required.
+    pub(crate) fn declares_constraint(&self, node: Node, label: Label) -> bool {
+        self.node(node).structs.iter().any(|StructInfo { literal, .. }| {
+            self.code().struct_literal(*literal).is_some_and(|literal| literal.constraints.binary_search_by_key(&label, |(other, _)| *other).is_ok())
+        })
+    }
+}

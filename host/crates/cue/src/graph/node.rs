@@ -1,0 +1,89 @@
+//! A node: CUE's *vertex*.
+
+use smallvec::SmallVec;
+use thin_vec::ThinVec;
+
+use super::conjunct::Conjunct;
+use super::flags::Flags;
+use super::ids::{BottomId, FrameId, InfoId, NO_NODE, TraceId};
+use super::scalars::Scalar;
+use super::state::NodeState;
+use crate::intern::Label;
+use crate::program::{Presence, StructId};
+use crate::{Kinds, Node, Set};
+
+/// How far a node is evaluated.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Phase {
+    /// Nothing was done.
+    New,
+    /// All literals are in, tasks may be left.
+    Expanded,
+    /// Its value and its set of fields are decided.
+    Settled,
+}
+
+/// A node.
+#[derive(Clone, Debug)]
+pub(crate) struct NodeData {
+    pub parent: Node,
+    pub label: Label,
+    pub conjuncts: SmallVec<[Conjunct; 2]>,
+    pub arcs: ThinVec<Node>,
+    /// The struct literals in it: literal, the frame that it pushed, info.
+    pub structs: ThinVec<StructInfo>,
+    pub scalar: Option<Scalar>,
+    pub state: Option<Box<NodeState>>,
+    pub processed: u32,
+    pub bottom: BottomId,
+    pub trace: TraceId,
+    pub forward: Node,
+    pub flags: Flags,
+    /// How many nodes are above.
+    pub level: u32,
+    pub kinds: Kinds,
+    pub phase: Phase,
+    pub presence: Presence,
+}
+
+impl NodeData {
+    /// A regular field without conjuncts.
+    pub fn new(parent: Node, label: Label) -> Self {
+        Self {
+            parent,
+            label,
+            conjuncts: SmallVec::new(),
+            arcs: ThinVec::new(),
+            structs: ThinVec::new(),
+            scalar: None,
+            state: None,
+            processed: 0,
+            bottom: BottomId::NONE,
+            trace: TraceId::NONE,
+            forward: NO_NODE,
+            flags: Flags::empty(),
+            level: 0,
+            kinds: Kinds::TOP,
+            phase: Phase::New,
+            presence: Presence::Member,
+        }
+    }
+}
+
+/// An index of the struct literals of a wide node.
+#[derive(Debug, Default)]
+pub(super) struct Wide {
+    /// Each literal with its environment.
+    pub(super) literals: Set<(StructId, FrameId)>,
+    /// The positions of those with optional or required fields.
+    pub(super) constraining: Vec<u32>,
+}
+
+/// A struct literal that was unified with a node.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct StructInfo {
+    pub literal: StructId,
+    /// The frame that the literal pushed.
+    pub frame: FrameId,
+    pub info: InfoId,
+}

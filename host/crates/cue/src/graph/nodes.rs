@@ -1,0 +1,195 @@
+//! Creates nodes and arcs, and looks them up.
+
+use std::sync::Arc;
+
+use super::conjunct::Conjunct;
+use super::flags::Flags;
+use super::ids::{BottomId, NO_NODE};
+use super::node::{NodeData, Phase};
+use super::state::{self, NodeState, RareState};
+use super::store::Graph;
+use crate::Node;
+use crate::intern::{Label, Text};
+use crate::program::{ExprId, LoweredPackage, Presence, StructId};
+
+/// The number of arcs from which a node indexes them by label.
+const INDEXED_ARCS: usize = 13;
+
+impl Graph {
+    pub(crate) fn package_root(&mut self, index: u32) -> Node {
+        if let Some(Some(node)) = self.roots.get(index as usize) {
+            return *node;
+        }
+        let node = self.new_node(NO_NODE, Label::NONE, Presence::Member);
+        if index != 0 {
+            self.node_mut(node).flags |= Flags::TEMPLATE;
+        }
+        if let Some(slot) = self.roots.get_mut(index as usize) {
+            *slot = Some(node);
+        }
+        let program = Arc::clone(self.program());
+        let files = program.packages.get(index as usize).map_or(&[][..], |package| &package.files);
+        for literal in files {
+            self.node_mut(node).conjuncts.push(Conjunct::bare(ExprId::file(StructId(*literal))));
+        }
+        node
+    }
+
+    pub(crate) fn new_node(&mut self, parent: Node, label: Label, presence: Presence) -> Node {
+        let (mut flags, mut level) = (Flags::empty(), 0);
+        if parent != NO_NODE {
+            let above = self.node(parent);
+            flags = above.flags & (Flags::TEMPLATE | Flags::UNROOTED | Flags::FORKED | Flags::BINDING);
+            level = above.level.saturating_add(1);
+        }
+        if label.is_definition() || (label == Label::NONE && parent != NO_NODE) || presence != Presence::Member {
+            flags |= Flags::TEMPLATE;
+        }
+        self.nodes.push(NodeData { flags, level, presence, ..NodeData::new(parent, label) });
+        Node(self.nodes.len() as u32 - 1)
+    }
+
+    /// The data of a node. An id of another session reads as an empty, settled node.
+    pub(crate) fn node(&self, node: Node) -> &NodeData {
+        self.nodes.get(node.0 as usize).unwrap_or_else(|| {
+            static FOREIGN: std::sync::LazyLock<NodeData> =
+                std::sync::LazyLock::new(|| NodeData { phase: Phase::Settled, ..NodeData::new(NO_NODE, Label::NONE) });
+            &FOREIGN
+        })
+    }
+
+    pub(crate) fn node_mut(&mut self, node: Node) -> &mut NodeData {
+        let index = if (node.0 as usize) < self.nodes.len() { node.0 as usize } else { 0 };
+        &mut self.nodes[index]
+    }
+
+    pub(crate) fn state(&self, node: Node) -> Option<&NodeState> {
+        self.node(node).state.as_deref()
+    }
+
+    pub(crate) fn state_mut(&mut self, node: Node) -> &mut NodeState {
+        if self.node(node).state.is_none() {
+            self.count_heap(size_of::<NodeState>() + size_of::<RareState>());
+        }
+        self.node_mut(node).state.get_or_insert_default()
+    }
+
+    pub(crate) fn has(&self, node: Node, flag: Flags) -> bool {
+        self.node(node).flags.intersects(flag)
+    }
+
+    pub(crate) fn set(&mut self, node: Node, flag: Flags) {
+        self.node_mut(node).flags |= flag;
+    }
+
+    pub(crate) fn clear(&mut self, node: Node, flag: Flags) {
+        self.node_mut(node).flags &= !flag;
+    }
+
+    /// Follows forwarding from a node to the fork that replaced it.
+    pub(crate) fn deref(&self, node: Node) -> Node {
+        let mut node = node;
+        for _ in 0..64 {
+            let next = self.node(node).forward;
+            if next == NO_NODE {
+                break;
+            }
+            node = next;
+        }
+        node
+    }
+
+    /// The arc of a label, if there is one, whatever its presence.
+    pub(crate) fn find_arc(&self, node: Node, label: Label) -> Option<Node> {
+        let data = self.node(node);
+        if data.arcs.len() >= INDEXED_ARCS
+            && let Some(index) = data.state.as_ref().and_then(|state| state.index.as_ref())
+        {
+            return index.get(&label).and_then(|at| data.arcs.get(*at as usize)).copied();
+        }
+        data.arcs.iter().copied().find(|arc| self.node(*arc).label == label)
+    }
+
+    /// Attaches the attributes of a field.
+    pub(crate) fn add_attributes(&mut self, arc: Node, attributes: &Arc<[Text]>) {
+        let state = self.state_mut(arc);
+        if state.attributes.iter().any(|other| Arc::ptr_eq(other, attributes)) {
+            return;
+        }
+        state::push_lean(&mut state.attributes, Arc::clone(attributes));
+        if attributes.iter().any(|text| &**self.scalars.texts.get(*text) == "@reference()") {
+            self.set(arc, Flags::REFERENCE);
+        }
+    }
+
+    /// Sets the error of a node. The first final error is kept.
+    pub(crate) fn fail(&mut self, node: Node, bottom: BottomId) {
+        let old = self.node(node).bottom;
+        if old == BottomId::NONE || (!self.code_of(old).is_final() && self.code_of(bottom).is_final()) {
+            self.node_mut(node).bottom = bottom;
+        }
+    }
+
+    /// Whether a node is another one, or below it.
+    pub(crate) fn is_at_or_below(&self, node: Node, above: Node) -> bool {
+        let mut at = node;
+        while at != NO_NODE && at != above {
+            at = self.node(at).parent;
+        }
+        at == above
+    }
+
+    /// The labels that lead from a node to one below it.
+    pub(crate) fn labels_below(&self, above: Node, node: Node) -> Vec<Label> {
+        let mut labels = Vec::new();
+        let mut at = node;
+        while at != above && at != NO_NODE {
+            let data = self.node(at);
+            labels.push(data.label);
+            at = data.parent;
+        }
+        labels.reverse();
+        labels
+    }
+
+    /// Frees the state of a node if it is empty.
+    pub(crate) fn trim_state(&mut self, node: Node) {
+        self.node_mut(node).state.take_if(|state| state.shed());
+    }
+
+    /// The field of a node, if it is there.
+    pub(crate) fn field(&self, node: Node, label: Label) -> Option<Node> {
+        let node = self.deref(node);
+        self.find_arc(node, label).filter(|arc| self.node(*arc).presence == Presence::Member).map(|arc| self.deref(arc))
+    }
+
+    /// The regular field of a name, if it is there.
+    pub(crate) fn member(&self, node: Node, name: &str) -> Option<Node> {
+        self.field(node, Label::regular(self.scalars.texts.find(name)?))
+    }
+
+    pub(crate) fn node_count(&self) -> usize {
+        self.nodes.len()
+    }
+
+    /// The package whose root a node is.
+    pub(crate) fn package_of(&self, node: Node) -> Option<&LoweredPackage> {
+        self.program().packages.get(self.roots.iter().position(|root| *root == Some(node))?)
+    }
+
+    /// Adds an arc with a label that the node does not have yet.
+    pub(crate) fn push_arc(&mut self, node: Node, label: Label, presence: Presence) -> Node {
+        let arc = self.new_node(node, label, presence);
+        self.node_mut(node).arcs.push(arc);
+        let count = self.node(node).arcs.len();
+        if count == INDEXED_ARCS {
+            let index = self.node(node).arcs.iter().map(|arc| self.node(*arc).label).zip(0..).collect();
+            self.state_mut(node).index = Some(Box::new(index));
+        } else if count > INDEXED_ARCS
+            && let Some(index) = self.state_mut(node).index.as_mut()
+        {
+            index.insert(label, count as u32 - 1);
+        }
+        arc
+    }
+}

@@ -1,0 +1,147 @@
+//! The tree of uses of definitions and of embeddings, from which closedness is computed.
+
+use std::cell::Cell;
+
+use super::ids::{MAP_ENTRY, OccurrenceId, Table};
+use crate::{Map, Node};
+
+/// How an occurrence closes its structs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Closing {
+    No,
+    Recursive,
+    /// This node only (`close`).
+    Once(Node),
+    /// It reopens the occurrences inside it (`x...`).
+    Opened,
+}
+
+/// One occurrence of a definition, or a step between occurrences.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Occurrence {
+    pub parent: OccurrenceId,
+    /// Whether it is embedded in its parent (so that the parent may add fields to it).
+    pub embedded: bool,
+    pub closing: Closing,
+    /// The nearest closing occurrence, including itself.
+    pub nearest: OccurrenceId,
+    pub depth: u32,
+}
+
+/// All occurrences of a session.
+pub(crate) struct Occurrences {
+    entries: Table<OccurrenceId, Occurrence>,
+    /// Uses of definitions, by enclosing occurrence, definition and level.
+    definitions: Map<(OccurrenceId, Node, u32), OccurrenceId>,
+    /// Embedded references, by the occurrence of their literal and their target.
+    embeddings: Map<(OccurrenceId, Node), OccurrenceId>,
+    /// Entries that were visited and are not counted as steps yet.
+    visits: Cell<usize>,
+}
+
+impl Occurrences {
+    pub fn new() -> Self {
+        let top = Occurrence { parent: OccurrenceId::NONE, embedded: false, closing: Closing::No, nearest: OccurrenceId::NONE, depth: 0 };
+        Self { entries: Table::new(top), definitions: Map::default(), embeddings: Map::default(), visits: Cell::default() }
+    }
+
+    /// An estimate of the bytes in use.
+    pub(super) fn memory(&self) -> usize {
+        self.entries.bytes() + (self.definitions.len() + self.embeddings.len()) * MAP_ENTRY
+    }
+
+    /// The entries that were visited since the last call.
+    pub(super) fn take_visits(&self) -> usize {
+        self.visits.take()
+    }
+
+    /// Finds or creates the occurrence of a definition.
+    pub(crate) fn definition(&mut self, parent: OccurrenceId, target: Node, level: u32) -> OccurrenceId {
+        let key = (parent, target, level);
+        if let Some(occurrence) = self.definitions.get(&key) {
+            return *occurrence;
+        }
+        let occurrence = self.push(parent, false, Closing::Recursive);
+        self.definitions.insert(key, occurrence);
+        occurrence
+    }
+
+    /// The first occurrence by which the same literal embedded this target.
+    pub(crate) fn embedding(&mut self, occurrence: OccurrenceId, target: Node) -> OccurrenceId {
+        let literal = self.get(occurrence).parent;
+        *self.embeddings.entry((literal, target)).or_insert(occurrence)
+    }
+
+    /// A new occurrence.
+    pub(crate) fn push(&mut self, parent: OccurrenceId, embedded: bool, closing: Closing) -> OccurrenceId {
+        let id = self.entries.next_id();
+        let above = self.entries.get(parent).copied();
+        let nearest = if closing == Closing::No { above.map_or(OccurrenceId::NONE, |above| above.nearest) } else { id };
+        let depth = above.map_or(0, |above| above.depth) + 1;
+        self.entries.push(Occurrence { parent, embedded, closing, nearest, depth });
+        id
+    }
+
+    pub(crate) fn get(&self, id: OccurrenceId) -> Occurrence {
+        self.entries[id]
+    }
+
+    /// Whether an occurrence is that of a literal in another.
+    pub(crate) fn is_literal_of(&self, own: OccurrenceId, around: OccurrenceId) -> bool {
+        let data = self.get(own);
+        own != OccurrenceId::NONE && data.parent == around && data.closing == Closing::No && !data.embedded
+    }
+
+    pub(crate) fn is_ancestor(&self, above: OccurrenceId, below: OccurrenceId) -> bool {
+        let limit = self.get(above).depth;
+        let mut at = below;
+        let mut walked = 0;
+        while at != above {
+            let data = self.get(at);
+            if at == OccurrenceId::NONE || data.depth <= limit {
+                break;
+            }
+            at = data.parent;
+            walked += 1;
+        }
+        self.visits.update(|sum| sum + walked);
+        at == above
+    }
+
+    /// The innermost occurrence that contains both.
+    pub(crate) fn common_ancestor(&self, mut one: OccurrenceId, mut other: OccurrenceId) -> OccurrenceId {
+        while one != other {
+            self.visits.update(|sum| sum + 1);
+            let (a, b) = (self.get(one), self.get(other));
+            if a.depth >= b.depth { one = a.parent } else { other = b.parent }
+        }
+        one
+    }
+
+    /// Whether a definition that is referred to from an occurrence would accept evidence from another.
+    pub(crate) fn would_accept(&self, occurrence: OccurrenceId, evidence: OccurrenceId) -> bool {
+        occurrence != evidence && !self.is_ancestor(occurrence, evidence) && self.accepts_evidence(occurrence, evidence)
+    }
+
+    /// Whether evidence from one occurrence is accepted by a requirement.
+    pub(crate) fn accepts_evidence(&self, requirement: OccurrenceId, evidence: OccurrenceId) -> bool {
+        let (mut low, mut other) = (requirement, evidence);
+        let mut child = None;
+        let mut walked = 0;
+        while low != other {
+            walked += 1;
+            let (a, b) = (self.get(low), self.get(other));
+            if a.depth >= b.depth {
+                child = Some(low);
+                low = a.parent;
+            } else {
+                other = b.parent;
+            }
+        }
+        self.visits.update(|sum| sum + walked);
+        match child {
+            None => true,
+            Some(child) => self.get(child).embedded,
+        }
+    }
+}

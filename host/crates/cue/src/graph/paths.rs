@@ -1,0 +1,58 @@
+//! Labels and paths as text.
+
+use std::fmt::Write as _;
+
+use super::ids::NO_NODE;
+use super::scalars;
+use super::store::Graph;
+use crate::Node;
+use crate::intern::{Label, LabelKind, is_identifier};
+
+pub(crate) fn label_text(graph: &Graph, label: Label) -> String {
+    match label.kind() {
+        LabelKind::Index => label.id().to_string(),
+        LabelKind::Anonymous => String::new(),
+        LabelKind::Regular => {
+            let text = graph.scalars.texts.get(label.text());
+            let plain = is_identifier(text) && !text.starts_with('_') && !text.starts_with('#');
+            if plain { text.to_string() } else { scalars::quote(text) }
+        }
+        LabelKind::Definition => graph.scalars.texts.get(label.text()).to_string(),
+        LabelKind::Hidden | LabelKind::HiddenDefinition => {
+            let (name, package) = graph.scalars.texts.name(label);
+            let main = graph.program().packages.first().map_or("", |package| &package.path);
+            if package == main { name.to_owned() } else { format!("{name}({package})") }
+        }
+    }
+}
+
+pub(crate) fn path(graph: &Graph, node: Node) -> String {
+    let mut labels = Vec::new();
+    let mut at = node;
+    while at != NO_NODE && labels.len() < 10_000 {
+        let data = graph.node(at);
+        labels.push(data.label);
+        at = data.parent;
+    }
+    let mut out = String::new();
+    for label in labels.into_iter().rev() {
+        match label.kind() {
+            LabelKind::Anonymous => {}
+            LabelKind::Index => {
+                let _ = write!(out, "[{}]", label.id());
+            }
+            _ => {
+                if !out.is_empty() {
+                    out.push('.');
+                }
+                out.push_str(&label_text(graph, label));
+            }
+        }
+    }
+    out
+}
+
+/// The text of a label, without quotes and without the package of a hidden one.
+pub(crate) fn label_name(graph: &Graph, label: Label) -> String {
+    if label.is_index() { label.id().to_string() } else { graph.scalars.texts.name(label).0.to_owned() }
+}

@@ -1,0 +1,218 @@
+//! The state that only some nodes need. It is boxed, so that plain fields stay small.
+
+use std::sync::Arc;
+
+use pravo_diag::Span;
+use thin_vec::ThinVec;
+
+use super::conjunct::{Conjunct, ConjunctInfo, Followed};
+use super::constraints::{Bound, Pattern, Validator};
+use super::disjuncts::{ChosenBranch, DefaultMark, Disjunct, Forks, Leaf};
+use super::ids::{InfoId, OccurrenceId, TraceId};
+use super::tasks::Tasks;
+use super::waits::Wait;
+use crate::intern::{Label, Text};
+use crate::program::{ExprId, FunctionId};
+use crate::{Map, Node, QuestionId};
+
+/// What is known of a list.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ListShape {
+    /// The length, if some conjunct fixes it.
+    pub length: Option<u32>,
+    /// For each open list, the index at which its `...` starts and the constraint.
+    pub rests: ThinVec<(u32, Option<Conjunct>)>,
+    /// How many elements there are.
+    pub known: u32,
+}
+
+/// Constraints, tasks and disjunctions of a node.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct NodeState {
+    pub tasks: Tasks,
+    /// The lists and computed conjuncts that were processed.
+    pub seen: ThinVec<Conjunct>,
+    pub bounds: ThinVec<Bound>,
+    pub patterns: ThinVec<Pattern>,
+    pub list: Option<Box<ListShape>>,
+    pub disjunctions: ThinVec<Conjunct>,
+    pub disjuncts: ThinVec<(Disjunct, bool)>,
+    /// The default marks of decided disjunctions.
+    pub decided: ThinVec<DefaultMark>,
+    /// The branch of each of these.
+    pub chosen: ThinVec<ChosenBranch>,
+    pub requirements: ThinVec<OccurrenceId>,
+    pub origins: ThinVec<Followed>,
+    rare: Option<Box<RareState>>,
+}
+
+/// The part of [`NodeState`] that few nodes need. It is reached through `Deref`, and allocated on the first write.
+#[derive(Clone, Debug)]
+pub(crate) struct RareState {
+    pub waits: ThinVec<Wait>,
+    pub waiters: ThinVec<Node>,
+    pub subscribers: ThinVec<(Node, InfoId)>,
+    /// Targets of references that were not sealed when their conjuncts were copied.
+    pub sources: ThinVec<Node>,
+    pub cyclic: ThinVec<Conjunct>,
+    pub validators: ThinVec<Validator>,
+    /// The function that it is, and the expression that names it.
+    pub function: Option<(FunctionId, ExprId)>,
+    /// Branches that are being tried.
+    pub forks: Option<Box<Forks>>,
+    pub index: Option<Box<Map<Label, u32>>>,
+    pub attributes: ThinVec<Arc<[Text]>>,
+    pub host: Option<Text>,
+    pub owner: Option<Node>,
+    /// What the existence of the hosted struct depends on.
+    pub presence: TraceId,
+    /// Template declarations that arrived through references.
+    pub askable: ThinVec<ConjunctInfo>,
+    /// The questions whose answers it has.
+    pub asked: ThinVec<QuestionId>,
+    pub shadow: Option<Node>,
+    /// Disjunctions that came once more, by other occurrences.
+    pub repeated_disjunctions: ThinVec<Conjunct>,
+    /// In a fork with further disjunctions: the surviving values.
+    pub leaves: ThinVec<Leaf>,
+    /// In a fork: which branch was chosen.
+    pub choices: ThinVec<ChosenBranch>,
+    /// In a fork: the node that it is a version of.
+    pub canonical: Option<Node>,
+    /// Comprehensions that wait for an unknown.
+    pub open: ThinVec<(Span, TraceId)>,
+}
+
+impl RareState {
+    /// The state of a node that needs none of this.
+    const NONE: Self = Self {
+        waits: ThinVec::new(),
+        waiters: ThinVec::new(),
+        subscribers: ThinVec::new(),
+        sources: ThinVec::new(),
+        cyclic: ThinVec::new(),
+        validators: ThinVec::new(),
+        function: None,
+        forks: None,
+        index: None,
+        attributes: ThinVec::new(),
+        host: None,
+        owner: None,
+        presence: TraceId::NONE,
+        askable: ThinVec::new(),
+        asked: ThinVec::new(),
+        shadow: None,
+        repeated_disjunctions: ThinVec::new(),
+        leaves: ThinVec::new(),
+        choices: ThinVec::new(),
+        canonical: None,
+        open: ThinVec::new(),
+    };
+
+    fn is_bare(&self) -> bool {
+        let Self {
+            waits,
+            waiters,
+            subscribers,
+            sources,
+            cyclic,
+            validators,
+            function,
+            forks,
+            index,
+            attributes,
+            host,
+            owner,
+            presence,
+            askable,
+            asked,
+            shadow,
+            repeated_disjunctions,
+            leaves,
+            choices,
+            canonical,
+            open,
+        } = self;
+        waits.is_empty()
+            && waiters.is_empty()
+            && subscribers.is_empty()
+            && sources.is_empty()
+            && cyclic.is_empty()
+            && validators.is_empty()
+            && function.is_none()
+            && forks.is_none()
+            && index.is_none()
+            && attributes.is_empty()
+            && host.is_none()
+            && owner.is_none()
+            && *presence == TraceId::NONE
+            && askable.is_empty()
+            && asked.is_empty()
+            && shadow.is_none()
+            && repeated_disjunctions.is_empty()
+            && leaves.is_empty()
+            && choices.is_empty()
+            && canonical.is_none()
+            && open.is_empty()
+    }
+}
+
+impl std::ops::Deref for NodeState {
+    type Target = RareState;
+
+    fn deref(&self) -> &RareState {
+        static EMPTY: RareState = RareState::NONE;
+        self.rare.as_deref().unwrap_or(&EMPTY)
+    }
+}
+
+impl std::ops::DerefMut for NodeState {
+    fn deref_mut(&mut self) -> &mut RareState {
+        self.rare.get_or_insert_with(|| Box::new(RareState::NONE))
+    }
+}
+
+impl NodeState {
+    /// Frees the state that only an unsettled node needs.
+    pub fn settled(&mut self) {
+        self.seen = ThinVec::new();
+        self.tasks = Tasks::default();
+        if let Some(rare) = self.rare.as_deref_mut() {
+            rare.waits = ThinVec::new();
+            rare.cyclic = ThinVec::new();
+        }
+    }
+
+    /// Forgets what the node waited for.
+    pub fn clear_waits(&mut self) {
+        if let Some(rare) = self.rare.as_deref_mut() {
+            rare.waits.clear();
+        }
+    }
+
+    /// Frees the rare state if it is empty. Returns whether all state is empty.
+    pub fn shed(&mut self) -> bool {
+        self.rare.take_if(|rare| rare.is_bare());
+        let Self { tasks, seen, bounds, patterns, list, disjunctions, disjuncts, decided, chosen, requirements, origins, rare } = self;
+        tasks.is_empty()
+            && seen.is_empty()
+            && bounds.is_empty()
+            && patterns.is_empty()
+            && list.is_none()
+            && disjunctions.is_empty()
+            && disjuncts.is_empty()
+            && decided.is_empty()
+            && chosen.is_empty()
+            && requirements.is_empty()
+            && origins.is_empty()
+            && rare.is_none()
+    }
+}
+
+/// Pushes to a long-lived list without the usual spare capacity; most such lists have one entry.
+pub(crate) fn push_lean<T>(list: &mut ThinVec<T>, entry: T) {
+    if list.is_empty() {
+        list.reserve_exact(1);
+    }
+    list.push(entry);
+}

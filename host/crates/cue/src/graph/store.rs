@@ -1,0 +1,198 @@
+//! The tables of a graph. Entries are only appended, so ids stay valid.
+
+use std::cell::Cell;
+use std::sync::Arc;
+
+use pravo_diag::Span;
+
+use super::bottom::{self, BottomData, ErrorCode, Reason};
+use super::conjunct::{ConjunctInfo, Datum, Frame, Reference};
+use super::ids::{BottomId, DatumId, FrameId, InfoId, MAP_ENTRY, NO_NODE, ReferenceId, Table};
+use super::node::{NodeData, Wide};
+use super::occurrences::Occurrences;
+use super::scalars::{Scalar, Scalars};
+use super::terms::Term;
+use crate::intern::{Label, LabelKind};
+use crate::program::{Code, ExprId, Program};
+use crate::{Map, Node};
+
+/// Nodes and everything that they refer to.
+pub(crate) struct Graph {
+    pub scalars: Scalars,
+    pub occurrences: Occurrences,
+    program: Arc<Program>,
+    pub(super) nodes: Vec<NodeData>,
+    /// The root of each package that was used.
+    pub(super) roots: Vec<Option<Node>>,
+    pub(super) wide: Map<Node, Wide>,
+    frames: Table<FrameId, Frame>,
+    alias_frames: Map<Frame, FrameId>,
+    infos: Table<InfoId, ConjunctInfo>,
+    references: Table<ReferenceId, Reference>,
+    bottoms: Table<BottomId, BottomData>,
+    data: Table<DatumId, Datum>,
+    /// Bytes that are held outside of the tables.
+    heap: usize,
+    /// List entries that were visited and are not charged as steps yet.
+    visits: Cell<usize>,
+}
+
+impl Graph {
+    /// A graph without nodes.
+    pub(crate) fn new(program: Arc<Program>) -> Self {
+        Self {
+            scalars: Scalars::new(&program.code),
+            occurrences: Occurrences::new(),
+            nodes: Vec::new(),
+            frames: Table::new(Frame { up: FrameId::NONE, node: NO_NODE, label: Label::NONE }),
+            infos: Table::new(ConjunctInfo::NONE),
+            references: Table::new(Reference { target: NO_NODE, at: NO_NODE, expr: ExprId::NONE, level: 0, next: ReferenceId::NONE }),
+            bottoms: Table::new(BottomData { code: ErrorCode::Eval, node: NO_NODE, reason: Reason::Explicit, spans: Vec::new(), secret: false }),
+            data: Table::new(Datum::Scalar(Scalar::Null)),
+            roots: vec![None; program.packages.len()],
+            alias_frames: Map::default(),
+            wide: Map::default(),
+            heap: 0,
+            visits: Cell::default(),
+            program,
+        }
+    }
+
+    pub(crate) fn frame(&self, env: FrameId) -> Frame {
+        self.frames[env]
+    }
+
+    pub(crate) fn frame_up(&self, env: FrameId, up: u32) -> FrameId {
+        let mut env = env;
+        for _ in 0..up {
+            env = self.frame(env).up;
+        }
+        env
+    }
+
+    pub(crate) fn push_frame(&mut self, up: FrameId, node: Node, label: Label) -> FrameId {
+        self.frames.push(Frame { up, node, label })
+    }
+
+    /// The frame of a field's alias: one for each frame and field.
+    pub(crate) fn alias_frame(&mut self, up: FrameId, node: Node, label: Label) -> FrameId {
+        let frame = Frame { up, node, label };
+        if let Some(env) = self.alias_frames.get(&frame) {
+            return *env;
+        }
+        let env = self.push_frame(up, node, label);
+        self.alias_frames.insert(frame, env);
+        env
+    }
+
+    pub(crate) fn info(&self, info: InfoId) -> ConjunctInfo {
+        self.infos[info]
+    }
+
+    pub(crate) fn push_info(&mut self, info: ConjunctInfo) -> InfoId {
+        if self.infos[self.infos.last_id()] == info {
+            return self.infos.last_id();
+        }
+        self.infos.push(info)
+    }
+
+    /// Stores a datum, and returns the id by which a conjunct refers to it.
+    pub(crate) fn push_datum(&mut self, datum: Datum) -> ExprId {
+        self.heap += match &datum {
+            Datum::Value(value) => value.size(),
+            Datum::List(elements) => size_of_val(&**elements),
+            Datum::Or(_, branches) => size_of_val(&**branches),
+            Datum::Scalar(_) | Datum::Node(_) | Datum::Unknown(_) | Datum::Bottom(_) => 0,
+        };
+        ExprId::datum(self.data.push(datum))
+    }
+
+    pub(crate) fn datum_of(&self, expr: ExprId) -> Option<&Datum> {
+        if let Term::Datum(id) = expr.term() { self.data.get(id) } else { None }
+    }
+
+    pub(crate) fn bottom_data(&self, bottom: BottomId) -> Option<&BottomData> {
+        self.bottoms.get(bottom)
+    }
+
+    pub(crate) fn code_of(&self, bottom: BottomId) -> ErrorCode {
+        self.bottom_data(bottom).map_or(ErrorCode::Eval, |data| data.code)
+    }
+
+    /// The label of a frame as a scalar.
+    pub(crate) fn frame_label(&self, env: FrameId, up: u32) -> Option<Scalar> {
+        let frame = self.frame(self.frame_up(env, up));
+        label_scalar(frame.label)
+    }
+
+    /// Counts visited list entries, which the next step charges to the budget.
+    pub(crate) fn count_visits(&self, entries: usize) {
+        self.visits.set(self.visits.get().saturating_add(entries));
+    }
+
+    pub(crate) fn program(&self) -> &Arc<Program> {
+        &self.program
+    }
+
+    pub(crate) fn code(&self) -> &Code {
+        &self.program.code
+    }
+
+    pub(crate) fn reference(&self, id: ReferenceId) -> Option<&Reference> {
+        self.references.get(id)
+    }
+
+    pub(crate) fn push_reference(&mut self, reference: Reference) -> ReferenceId {
+        self.references.push(reference)
+    }
+
+    /// The value of a literal or datum that is a scalar.
+    pub(crate) fn scalar_of(&self, expr: ExprId) -> Option<Scalar> {
+        match self.datum_of(expr) {
+            Some(Datum::Scalar(scalar)) => Some(*scalar),
+            _ => Scalar::literal(self.code().expr(expr)),
+        }
+    }
+
+    pub(crate) fn push_bottom(&mut self, mut bottom: BottomData) -> BottomId {
+        if let Reason::Text(text) = &mut bottom.reason {
+            bottom::truncate(text);
+        }
+        self.count_heap(bottom.reason.size() + bottom.spans.capacity() * size_of::<Span>());
+        self.bottoms.push(bottom)
+    }
+
+    /// Whether any error was ever created.
+    pub(crate) fn has_bottoms(&self) -> bool {
+        self.bottoms.last_id() != BottomId::NONE
+    }
+
+    /// Takes the counted visits in whole batches. Returns the number of batches.
+    pub(crate) fn take_visits(&self, batch: usize) -> usize {
+        let visits = self.visits.get() + self.occurrences.take_visits();
+        self.visits.set(visits % batch);
+        visits / batch
+    }
+
+    /// Counts memory that is held outside of the tables.
+    pub(crate) fn count_heap(&mut self, bytes: usize) {
+        self.heap = self.heap.saturating_add(bytes);
+    }
+
+    /// An estimate of the bytes in use.
+    pub(crate) fn memory(&self) -> usize {
+        let nodes = self.nodes.capacity() * size_of::<NodeData>() + self.nodes.len() * 4 * size_of::<Node>();
+        let tables = self.frames.bytes() + self.infos.bytes() + self.references.bytes() + self.bottoms.bytes() + self.data.bytes();
+        let maps = (self.wide.len() + self.alias_frames.len()) * MAP_ENTRY;
+        self.heap.saturating_add(nodes + tables + maps + self.scalars.memory() + self.occurrences.memory())
+    }
+}
+
+/// A label as a scalar.
+fn label_scalar(label: Label) -> Option<Scalar> {
+    match label.kind() {
+        LabelKind::Index => Some(Scalar::Int(i64::from(label.id()))),
+        LabelKind::Anonymous => None,
+        _ => Some(Scalar::Text(label.text())),
+    }
+}

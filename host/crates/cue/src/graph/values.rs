@@ -1,0 +1,138 @@
+//! What is known of the value of a node.
+
+use super::bottom::ErrorCode;
+use super::disjuncts::Disjunct;
+use super::flags::Flags;
+use super::ids::{BottomId, NO_NODE};
+use super::operand::Operand;
+use super::store::Graph;
+use crate::intern::Label;
+use crate::program::Presence;
+use crate::{Kinds, Node};
+
+impl Graph {
+    /// Whether a struct or list has reached the node, so that its arcs can be read before it settles.
+    pub(crate) fn has_structure(&self, node: Node) -> bool {
+        let data = self.node(node);
+        !data.arcs.is_empty() || !data.structs.is_empty() || data.state.as_ref().is_some_and(|state| state.list.is_some())
+    }
+
+    /// Whether several branches of a disjunction are left, and none is the default.
+    pub(crate) fn is_undecided(&self, node: Node) -> bool {
+        self.state(node).is_some_and(|state| !state.disjuncts.is_empty()) && self.default_of(node).is_none()
+    }
+
+    /// Whether a node is a struct or list for certain.
+    pub(crate) fn is_composite(&self, node: Node) -> bool {
+        let data = self.node(node);
+        data.kinds.is_one()
+            && data.kinds.intersects(Kinds::STRUCT | Kinds::LIST)
+            && (!data.flags.contains(Flags::UNKNOWN) || !data.arcs.is_empty())
+            && data.state.as_ref().is_none_or(|state| state.disjuncts.is_empty())
+            && !self.is_only_validated(node)
+    }
+
+    /// Whether only a validator restricts the node to a struct or list.
+    pub(crate) fn is_only_validated(&self, node: Node) -> bool {
+        let data = self.node(node);
+        let Some(state) = data.state.as_ref() else { return false };
+        !state.validators.is_empty() && state.list.is_none() && !data.flags.contains(Flags::STRUCT) && data.arcs.is_empty()
+    }
+
+    /// Whether more information could make a node concrete.
+    pub(crate) fn is_incomplete(&self, node: Node) -> bool {
+        let node = self.deref(node);
+        let data = self.node(node);
+        data.bottom == BottomId::NONE
+            && data.scalar.is_none()
+            && !(data.kinds.is_one() && data.kinds.intersects(Kinds::STRUCT | Kinds::LIST) && !self.is_only_validated(node))
+            || (data.bottom != BottomId::NONE && !self.code_of(data.bottom).is_final())
+    }
+
+    /// How many elements a list has.
+    pub(crate) fn list_length(&self, node: Node) -> u32 {
+        self.state(node).and_then(|state| state.list.as_ref()).map_or(0, |list| list.known.max(list.length.unwrap_or(0)))
+    }
+
+    pub(crate) fn is_open_list(&self, node: Node) -> bool {
+        self.state(node).and_then(|state| state.list.as_ref()).is_some_and(|list| list.length.is_none())
+    }
+
+    /// The default of a settled node, if it is decided.
+    pub(crate) fn default_of(&self, node: Node) -> Option<Disjunct> {
+        let disjuncts = &self.state(node)?.disjuncts;
+        let mut defaults = disjuncts.iter().filter(|(_, default)| *default);
+        match (defaults.next(), defaults.next()) {
+            (Some((only, _)), None) => Some(*only),
+            _ => None,
+        }
+    }
+
+    /// The node that is the default.
+    pub(crate) fn default_node(&self, node: Node) -> Option<Node> {
+        match self.default_of(node) {
+            Some(Disjunct::Node(node)) => Some(self.deref(node)),
+            _ => None,
+        }
+    }
+
+    /// Whether the node is a definition or a part of one.
+    pub(crate) fn is_definition(&self, node: Node) -> bool {
+        let mut at = node;
+        while at != NO_NODE {
+            let data = self.node(at);
+            if data.label.is_definition() {
+                return true;
+            }
+            at = data.parent;
+        }
+        false
+    }
+
+    /// Whether a node is no field of the result: the value of an operand or of a `let`, or below one.
+    pub(crate) fn is_unnamed(&self, node: Node) -> bool {
+        let data = self.node(node);
+        data.flags.contains(Flags::UNROOTED) || (data.label == Label::NONE && data.parent != NO_NODE)
+    }
+
+    /// The regular fields and elements that are present.
+    pub(crate) fn data_arcs(&self, node: Node) -> Vec<Node> {
+        let counts = |arc: &Node| {
+            let arc = self.node(*arc);
+            arc.presence == Presence::Member && (arc.label.is_regular() || arc.label.is_index())
+        };
+        self.node(node).arcs.iter().copied().filter(counts).collect()
+    }
+
+    pub(crate) fn kinds_of(&self, val: Operand) -> Kinds {
+        match val {
+            Operand::Scalar(scalar) => self.scalars.kind(scalar),
+            Operand::Unknown(kinds) => kinds,
+            Operand::Node(node) => self.node(node).kinds,
+            Operand::Bottom(_) => Kinds::NONE,
+        }
+    }
+
+    /// The kinds that a node may have.
+    pub(crate) fn kinds(&self, node: Node) -> Kinds {
+        self.node(self.deref(node)).kinds
+    }
+
+    /// The code of a node's own error.
+    pub(crate) fn error_code(&self, node: Node) -> Option<ErrorCode> {
+        let data = self.node(self.deref(node));
+        (data.bottom != BottomId::NONE).then(|| self.code_of(data.bottom))
+    }
+
+    /// Whether bounds, validators or disjuncts narrow a node beyond its kinds.
+    pub(crate) fn is_constrained(&self, node: Node) -> bool {
+        let state = self.state(self.deref(node));
+        state.is_some_and(|state| !state.bounds.is_empty() || !state.validators.is_empty() || !state.disjuncts.is_empty())
+    }
+
+    /// Whether a node has a struct literal, even if it has an error.
+    pub(crate) fn is_struct(&self, node: Node) -> bool {
+        let data = self.node(self.deref(node));
+        data.kinds == Kinds::STRUCT && data.flags.contains(Flags::STRUCT)
+    }
+}

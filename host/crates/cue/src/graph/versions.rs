@@ -1,0 +1,110 @@
+//! Identity across forks.
+//!
+//! A fork is a version of the node whose disjunction it tries. All versions share one *canonical* node.
+
+use super::conjunct::Frame;
+use super::flags::Flags;
+use super::ids::{FrameId, NO_NODE};
+use super::store::Graph;
+use crate::Node;
+use crate::intern::Label;
+use crate::program::ExprId;
+
+/// The node of which this one is a version, or itself.
+pub(crate) fn canonical(graph: &Graph, node: Node) -> Node {
+    graph.state(node).and_then(|state| state.canonical).unwrap_or(node)
+}
+
+/// Whether two nodes are versions of one node.
+pub(crate) fn same_node(graph: &Graph, a: Node, b: Node) -> bool {
+    if a == b {
+        return true;
+    }
+    if a == NO_NODE || b == NO_NODE {
+        return false;
+    }
+    let (a, b) = (graph.deref(a), graph.deref(b));
+    a == b || canonical(graph, a) == canonical(graph, b)
+}
+
+/// Whether two environments are equal up to forks.
+pub(crate) fn same_frame(graph: &Graph, a: FrameId, b: FrameId) -> bool {
+    same_frame_at(graph, a, b, 0)
+}
+
+fn same_frame_at(graph: &Graph, a: FrameId, b: FrameId, depth: u32) -> bool {
+    let (mut a, mut b) = (a, b);
+    for _ in 0..10_000 {
+        if a == b {
+            return true;
+        }
+        let (x, y) = (graph.frame(a), graph.frame(b));
+        if x.label != y.label || x.node == NO_NODE || y.node == NO_NODE || !corresponds(graph, x, y, depth) {
+            return false;
+        }
+        (a, b) = (x.up, y.up);
+    }
+    false
+}
+
+/// Whether two frames belong to versions of one node, or to the same operand in such versions.
+fn corresponds(graph: &Graph, first: Frame, second: Frame, depth: u32) -> bool {
+    let (mut a, mut b) = (first.node, second.node);
+    loop {
+        if canonical(graph, a) == canonical(graph, b) {
+            return true;
+        }
+        let (x, y) = (graph.node(a), graph.node(b));
+        if x.label != y.label || x.parent == NO_NODE || y.parent == NO_NODE {
+            return false;
+        }
+        if x.label == Label::NONE {
+            return match (x.conjuncts.first(), y.conjuncts.first()) {
+                // The frames around are compared anyway.
+                (Some(p), Some(q)) if (p.env, q.env) == (first.up, second.up) => p.expr == q.expr,
+                (Some(p), Some(q)) => p.expr == q.expr && depth < 16 && same_frame_at(graph, p.env, q.env, depth + 1),
+                _ => false,
+            };
+        }
+        (a, b) = (x.parent, y.parent);
+    }
+}
+
+/// The fork of `node` that encloses `at`, while its branches are being tried; otherwise `node`.
+pub(crate) fn own_version(graph: &Graph, node: Node, at: Node) -> Node {
+    if !graph.has(at, Flags::FORKED) || graph.state(node).is_none_or(|state| state.forks.is_none()) {
+        return node;
+    }
+    let canonical = canonical(graph, node);
+    let mut at = at;
+    while at != NO_NODE {
+        if graph.state(at).is_some_and(|state| state.canonical == Some(canonical)) {
+            return at;
+        }
+        at = graph.node(at).parent;
+    }
+    node
+}
+
+/// The nearest fork at or above a node, or `NO_NODE`.
+pub(crate) fn innermost_fork(graph: &Graph, at: Node) -> Node {
+    let mut fork = at;
+    while fork != NO_NODE && graph.state(fork).is_none_or(|state| state.canonical.is_none()) {
+        fork = graph.node(fork).parent;
+    }
+    fork
+}
+
+/// The enclosing fork, if an operand from an outer frame may refer to it by name. The operand's value is then cached for that fork
+/// alone.
+pub(crate) fn fork_around(graph: &Graph, expr: ExprId, env: FrameId, at: Node) -> Node {
+    if !graph.has(at, Flags::FORKED) {
+        return NO_NODE;
+    }
+    let fork = innermost_fork(graph, at);
+    let mut inside = graph.frame(env).node;
+    while inside != NO_NODE && inside != fork {
+        inside = graph.node(inside).parent;
+    }
+    if inside == fork || !graph.code().mentions(expr, graph.node(fork).label) { NO_NODE } else { fork }
+}

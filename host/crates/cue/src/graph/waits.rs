@@ -1,0 +1,50 @@
+//! Why work stops, and what it waits for.
+
+use crate::{Node, QuestionId};
+
+/// What a parked node waits for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum Wait {
+    /// The node is settled, or has its scalar.
+    Settled(Node),
+    /// Nothing can be added to the node from outside any more.
+    Sealed(Node),
+    /// The answer to a question.
+    Answer(QuestionId),
+}
+
+/// Why evaluation was interrupted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Stop {
+    Wait(Wait),
+    Limit,
+}
+
+pub(crate) type Run<T> = Result<T, Stop>;
+
+/// Chooses which of many unfinished parts a task waits for.
+///
+/// The task reads all parts again whenever it wakes. With a part chosen by a hash, half of the missing ones have arrived by then on average,
+/// in whatever order they come: the task runs a logarithmic number of times, not once for each part. Of a few parts it is the first.
+#[derive(Default)]
+pub(crate) struct OneOfMany {
+    offered: u32,
+    best: Option<(Stop, u32)>,
+}
+
+impl OneOfMany {
+    const FEW: u32 = 8;
+
+    /// Offers the reason why a part is unfinished; `id` names the part in every run of the task.
+    pub fn offer(&mut self, stop: Stop, id: u32) {
+        self.offered += 1;
+        let rank = if self.offered <= Self::FEW { 0 } else { id.wrapping_mul(0x9E37_79B9) };
+        if self.best.is_none_or(|(_, best)| rank > best) {
+            self.best = Some((stop, rank));
+        }
+    }
+
+    pub fn chosen(self) -> Option<Stop> {
+        self.best.map(|(stop, _)| stop)
+    }
+}

@@ -1,0 +1,17 @@
+//! What a host adds to CUE: fields whose values it is asked for, and the tracing of what depends on them.
+//!
+//! A struct with `@host(kind)` is a *template*. A node that is unified with one is *hosted*, and *owns* its fields unless it is an alias of
+//! another hosted node. A field that the template declares and that is not concrete raises a question when another node reads it. The
+//! owner's own body never contains the answers.
+
+pub(crate) mod attributes;
+pub(crate) mod owners;
+mod questions;
+mod sets;
+mod tracer;
+mod traces;
+
+pub use questions::{Answer, Question};
+pub(crate) use questions::{QuestionState, Questions};
+pub(crate) use tracer::Tracer;
+pub use traces::{AskSet, Marks, NodeSet, Trace};

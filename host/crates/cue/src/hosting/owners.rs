@@ -1,0 +1,80 @@
+//! Hosted nodes, and which of them owns a field.
+
+use crate::Node;
+use crate::graph::{Flags, Graph, NO_NODE};
+use crate::intern::Label;
+
+/// Whether a node is part of the body of a hosted node. Operands, `let`s and hidden fields are not.
+pub(crate) fn is_in_body(graph: &Graph, node: Node) -> bool {
+    let mut at = node;
+    while at != NO_NODE {
+        let data = graph.node(at);
+        if data.flags.contains(Flags::HOSTED) && !data.flags.intersects(Flags::TEMPLATE | Flags::BINDING) {
+            return true;
+        }
+        if !data.label.is_regular() && !data.label.is_index() {
+            return false;
+        }
+        at = data.parent;
+    }
+    false
+}
+
+/// Whether a node is inside its owner, or inside an alias of the owner that is not part of another hosted node.
+pub(crate) fn is_own(graph: &Graph, node: Node, owner: Node) -> bool {
+    let owner = graph.deref(owner);
+    let mut at = node;
+    while at != NO_NODE {
+        let here = graph.deref(at);
+        if here == owner {
+            return true;
+        }
+        if graph.has(here, Flags::HOSTED) && graph.state(here).and_then(|state| state.owner).map(|other| graph.deref(other)) == Some(owner) {
+            return !is_in_hosted(graph, graph.node(at).parent);
+        }
+        at = graph.node(at).parent;
+    }
+    false
+}
+
+fn is_in_hosted(graph: &Graph, node: Node) -> bool {
+    let mut at = node;
+    while at != NO_NODE {
+        if graph.has(graph.deref(at), Flags::HOSTED) {
+            return true;
+        }
+        at = graph.node(at).parent;
+    }
+    false
+}
+
+pub(crate) fn path_below(graph: &Graph, owner: Node, node: Node) -> Vec<Label> {
+    let mut path = Vec::new();
+    let mut at = node;
+    let owner = graph.deref(owner);
+    while at != NO_NODE && graph.deref(at) != owner {
+        let repeats = graph.state(graph.deref(at)).and_then(|state| state.owner).map(|other| graph.deref(other)) == Some(owner);
+        if repeats {
+            break;
+        }
+        let data = graph.node(at);
+        if data.label != Label::NONE {
+            path.push(data.label);
+        }
+        at = data.parent;
+    }
+    path.reverse();
+    path
+}
+
+/// The kind of the hosted template that a node is made from.
+pub(crate) fn host_kind(graph: &Graph, node: Node) -> Option<&str> {
+    let node = graph.deref(node);
+    let kind = graph.state(node)?.host?;
+    Some(graph.scalars.texts.get(kind))
+}
+
+pub(crate) fn is_nested_owner(graph: &Graph, node: Node) -> bool {
+    let node = graph.deref(node);
+    graph.has(node, Flags::HOSTED) && graph.state(node).and_then(|state| state.owner) == Some(node)
+}

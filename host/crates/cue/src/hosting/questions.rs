@@ -1,0 +1,114 @@
+//! Questions to the host, and their answers.
+
+use pravo_diag::{Diagnostic, Span};
+
+use super::traces::Marks;
+use crate::graph::TraceId;
+use crate::intern::Label;
+use crate::{Kinds, Map, Node, QuestionId, Value};
+
+/// A question.
+#[derive(Clone, Debug)]
+pub enum Question {
+    /// The value of an attribute of a hosted node.
+    Attribute {
+        /// The hosted node.
+        owner: Node,
+        /// The attribute: field names and indices.
+        path: Vec<Label>,
+        /// The kinds that its own conjuncts allow.
+        bound: Kinds,
+        /// Where it was asked.
+        at: Option<Span>,
+    },
+    /// What a function gives.
+    Call {
+        /// The hosted node.
+        template: Node,
+        /// The arguments: all fields but the result.
+        arguments: Value,
+    },
+}
+
+/// An answer, final for the session.
+#[derive(Clone, Debug)]
+pub enum Answer {
+    /// The value.
+    Known(Value),
+    /// It is not known before the apply.
+    Unknown,
+    /// Finding it failed.
+    Failed(Box<Diagnostic>),
+}
+
+/// A question with its answer and its waiters.
+#[derive(Debug)]
+pub(crate) struct QuestionState {
+    pub owner: Node,
+    pub path: Vec<Label>,
+    pub bound: Kinds,
+    pub at: Option<Span>,
+    pub call: Option<Value>,
+    /// The dependencies of a call's arguments.
+    pub read: TraceId,
+    pub answer: Option<Answer>,
+    pub marks: Marks,
+    pub waiters: Vec<Node>,
+}
+
+/// All questions of an evaluation.
+#[derive(Default)]
+pub(crate) struct Questions {
+    all: Vec<QuestionState>,
+    by_field: Map<(Node, Vec<Label>), QuestionId>,
+    /// How many have no answer.
+    open: u32,
+}
+
+impl Questions {
+    pub fn get(&self, id: QuestionId) -> Option<&QuestionState> {
+        self.all.get(id.0 as usize)
+    }
+
+    /// The question for a field of a hosted node, if it was raised.
+    pub fn find(&self, owner: Node, path: &[Label]) -> Option<QuestionId> {
+        self.by_field.get(&(owner, path.to_vec())).copied()
+    }
+
+    pub fn count(&self) -> u32 {
+        self.all.len() as u32
+    }
+
+    pub fn is_open(&self, id: QuestionId) -> bool {
+        self.get(id).is_some_and(|question| question.answer.is_none())
+    }
+
+    pub fn any_open(&self) -> bool {
+        self.open > 0
+    }
+
+    pub fn raise(&mut self, question: QuestionState) -> QuestionId {
+        let id = QuestionId(self.count());
+        self.by_field.insert((question.owner, question.path.clone()), id);
+        self.all.push(question);
+        self.open += 1;
+        id
+    }
+
+    pub fn add_waiter(&mut self, id: QuestionId, node: Node) {
+        if let Some(question) = self.all.get_mut(id.0 as usize)
+            && !question.waiters.contains(&node)
+        {
+            question.waiters.push(node);
+        }
+    }
+
+    /// Stores the first answer to a question. Returns the nodes that waited for it.
+    pub fn answer(&mut self, id: QuestionId, answer: Answer, marks: Marks) -> Vec<Node> {
+        let Some(question) = self.all.get_mut(id.0 as usize).filter(|question| question.answer.is_none()) else { return Vec::new() };
+        question.answer = Some(answer);
+        question.marks = marks;
+        self.open -= 1;
+        std::mem::take(&mut question.waiters)
+    }
+}

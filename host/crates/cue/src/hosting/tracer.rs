@@ -1,0 +1,177 @@
+//! Records what the running task reads.
+
+use pravo_diag::Span;
+
+use super::owners;
+use super::traces::{Marks, Trace, Traces};
+use crate::Node;
+use crate::graph::{Conjunct, ConjunctInfo, Flags, Graph, InfoId, NO_NODE, Task, TraceId};
+use crate::program::{Code, ComprehensionId};
+
+/// Dependency tracking for the host.
+pub(crate) struct Tracer {
+    pub traces: Traces,
+    active: bool,
+    reads: TraceId,
+}
+
+impl Tracer {
+    pub(crate) fn new(code: &Code) -> Self {
+        let active = ["@mark(sensitive)", "@mark(ephemeral)"].iter().any(|mark| code.interner.find(mark).is_some());
+        Self { traces: Traces::default(), active, reads: TraceId::NONE }
+    }
+
+    /// Whether there is a hosted node or a marked field. Plain CUE traces nothing.
+    pub(crate) fn is_active(&self) -> bool {
+        self.active
+    }
+
+    pub(crate) fn activate(&mut self) {
+        self.active = true;
+    }
+
+    /// What the running task has read.
+    pub(crate) fn reads(&self) -> TraceId {
+        self.reads
+    }
+
+    /// Starts recording for a nested task. Returns the reads of the outer one, for [`Self::end_reads`].
+    pub(crate) fn begin_reads(&mut self) -> TraceId {
+        std::mem::take(&mut self.reads)
+    }
+
+    /// Resumes the outer task. Returns the reads of the nested one.
+    pub(crate) fn end_reads(&mut self, outer: TraceId) -> TraceId {
+        std::mem::replace(&mut self.reads, outer)
+    }
+
+    pub(crate) fn add_read(&mut self, trace: TraceId) {
+        self.reads = self.traces.union(self.reads, trace);
+    }
+
+    /// Makes the marks that were read apply to the existence of fields instead of their values.
+    pub(crate) fn marks_become_guards(&mut self) {
+        self.reads = self.traces.with_guard_marks(self.reads);
+    }
+
+    /// Adds dependencies to a node.
+    pub(crate) fn add_to(&mut self, graph: &mut Graph, node: Node, trace: TraceId) {
+        let data = graph.node_mut(node);
+        data.trace = self.traces.union(data.trace, trace);
+    }
+
+    /// Records that the running task has read a node. A reader of a hosted node's field depends on that node alone, not on its dependencies, but
+    /// inherits the questions and marks.
+    pub(crate) fn read(&mut self, graph: &Graph, node: Node) {
+        let trace = graph.node(node).trace;
+        let trace =
+            if trace != TraceId::NONE && self.is_active() && owners::is_in_body(graph, node) { self.traces.without_owners(trace) } else { trace };
+        self.add_read(trace);
+    }
+
+    /// Notes the marks of a struct or list that the running task selects from: a part of a secret is a secret.
+    pub(crate) fn read_marks_of_whole(&mut self, graph: &mut Graph, whole: Node) {
+        if !self.is_active() || graph.has(whole, Flags::HOSTED) {
+            return;
+        }
+        self.mark_attributes(graph, whole);
+        let marks = self.traces.get(graph.node(whole).trace).marks;
+        let number = self.traces.intern(Trace { marks, ..Trace::default() });
+        self.add_read(number);
+    }
+
+    /// Records the hosted nodes around a field that was read. A hidden field does not belong to them.
+    pub(crate) fn read_owner(&mut self, graph: &Graph, node: Node) {
+        if !self.is_active() {
+            return;
+        }
+        let mut at = node;
+        while at != NO_NODE {
+            let data = graph.node(at);
+            if data.flags.contains(Flags::HOSTED) && !data.flags.contains(Flags::TEMPLATE) {
+                let owner = graph.state(at).and_then(|state| state.owner).unwrap_or(at);
+                let number = self.traces.of_owner(owner);
+                self.add_read(number);
+            }
+            let data = graph.node(at);
+            if data.label.is_hidden() && !data.label.is_definition() {
+                return;
+            }
+            at = data.parent;
+        }
+    }
+
+    /// The reads of a task that count for its node. Dependencies of a conjunct copied from a hosted node stay with that node.
+    pub(crate) fn own_reads(&mut self, graph: &Graph, task: Task, read: TraceId) -> TraceId {
+        if read == TraceId::NONE || !self.is_active() {
+            return read;
+        }
+        let (Task::Conjunct(Conjunct { info, .. }) | Task::List(Conjunct { info, .. }) | Task::Comprehension { info, .. }) = task else {
+            return read;
+        };
+        let via = graph.info(info).via;
+        if via != NO_NODE && owners::is_in_body(graph, via) { self.traces.without_owners(read) } else { read }
+    }
+
+    /// Adds what the running task has read to an info, as a guard.
+    pub(crate) fn guarded(&mut self, graph: &mut Graph, info: InfoId) -> InfoId {
+        if self.reads() == TraceId::NONE {
+            return info;
+        }
+        let data = graph.info(info);
+        let guard = self.traces.as_guard(self.reads());
+        let trace = self.traces.union(data.trace, guard);
+        graph.push_info(ConjunctInfo { trace, ..data })
+    }
+
+    /// Adds the marks of attributes such as `@mark(sensitive)` to the trace of a node.
+    pub(crate) fn mark_attributes(&mut self, graph: &mut Graph, node: Node) {
+        let Some(state) = graph.state(node) else { return };
+        if state.attributes.is_empty() {
+            return;
+        }
+        let mut marks = Marks::default();
+        for text in state.attributes.iter().flat_map(|list| list.iter()) {
+            match &**graph.scalars.texts.get(*text) {
+                "@mark(sensitive)" => marks.sensitive = true,
+                "@mark(ephemeral)" => marks.ephemeral = true,
+                _ => {}
+            }
+        }
+        if marks != Marks::default() {
+            let number = self.traces.intern(Trace { marks, ..Trace::default() });
+            self.add_to(graph, node, number);
+        }
+    }
+
+    pub(crate) fn note_open(&mut self, graph: &mut Graph, node: Node, comprehension: ComprehensionId) {
+        let span = graph.code().comprehension(comprehension).map(|comprehension| comprehension.span);
+        if let Some(span) = span {
+            self.note_open_at(graph, node, span);
+        }
+    }
+
+    pub(crate) fn note_open_at(&mut self, graph: &mut Graph, node: Node, span: Span) {
+        let trace = self.reads;
+        graph.state_mut(node).open.push((span, trace));
+    }
+
+    /// Whether the running task has read a sensitive value.
+    pub(crate) fn reads_secret(&self) -> bool {
+        self.is_active() && self.is_secret_trace(self.reads)
+    }
+
+    /// Marks a field whose label was computed from a sensitive value.
+    pub(crate) fn mark_label(&mut self, graph: &mut Graph, arc: Node) {
+        if self.reads_secret() {
+            let guard_marks = Marks { sensitive: true, ephemeral: false };
+            let number = self.traces.intern(Trace { guard_marks, ..Trace::default() });
+            self.add_to(graph, arc, number);
+        }
+    }
+
+    pub(crate) fn is_secret_trace(&self, trace: TraceId) -> bool {
+        let trace = self.traces.get(trace);
+        trace.marks.with(trace.guard_marks).sensitive
+    }
+}

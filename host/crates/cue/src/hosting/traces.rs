@@ -1,0 +1,146 @@
+//! Traces: the owners, questions and marks that a value depends on, interned.
+
+use super::sets::{SetId, Sets};
+use crate::graph::{Table, TraceId};
+use crate::{Map, Node, QuestionId};
+
+/// Marks that spread with values.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub struct Marks {
+    /// Not to be shown.
+    pub sensitive: bool,
+    /// Not to be kept.
+    pub ephemeral: bool,
+}
+
+impl Marks {
+    /// The marks of both.
+    #[must_use]
+    pub fn with(self, other: Self) -> Self {
+        Self { sensitive: self.sensitive || other.sensitive, ephemeral: self.ephemeral || other.ephemeral }
+    }
+}
+
+/// A set of nodes; [`Session::nodes`](crate::session::Session::nodes) gives them.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub struct NodeSet(SetId);
+
+/// A set of questions; [`Session::questions`](crate::session::Session::questions) gives them.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub struct AskSet(SetId);
+
+/// What a value depends on.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub struct Trace {
+    /// The hosted nodes whose parts were read.
+    pub owners: NodeSet,
+    /// The questions whose answers are in it.
+    pub asks: AskSet,
+    /// The questions that decided whether it is there.
+    pub guards: AskSet,
+    /// The marks of the values that were read.
+    pub marks: Marks,
+    /// The marks of the conditions that it, or some of its fields, exist under.
+    pub guard_marks: Marks,
+}
+
+/// All traces of a session.
+#[derive(Debug)]
+pub(crate) struct Traces {
+    traces: Table<TraceId, Trace>,
+    numbers: Map<Trace, TraceId>,
+    unions: Map<(TraceId, TraceId), TraceId>,
+    sets: Sets,
+}
+
+impl Default for Traces {
+    fn default() -> Self {
+        Self { traces: Table::new(Trace::default()), numbers: Map::default(), unions: Map::default(), sets: Sets::default() }
+    }
+}
+
+impl Traces {
+    pub fn get(&self, number: TraceId) -> Trace {
+        self.traces.get(number).copied().unwrap_or_default()
+    }
+
+    pub fn intern(&mut self, trace: Trace) -> TraceId {
+        if trace == Trace::default() {
+            return TraceId::NONE;
+        }
+        *self.numbers.entry(trace).or_insert_with(|| self.traces.push(trace))
+    }
+
+    /// The trace of a read of a hosted node's field.
+    pub fn of_owner(&mut self, owner: Node) -> TraceId {
+        let owners = NodeSet(self.sets.one(owner.0));
+        self.intern(Trace { owners, ..Trace::default() })
+    }
+
+    /// The trace of an answer.
+    pub fn of_answer(&mut self, owner: Node, question: QuestionId, marks: Marks) -> TraceId {
+        let (owners, asks) = (NodeSet(self.sets.one(owner.0)), AskSet(self.sets.one(question.0)));
+        self.intern(Trace { owners, asks, marks, ..Trace::default() })
+    }
+
+    pub fn union(&mut self, a: TraceId, b: TraceId) -> TraceId {
+        if a == b || b == TraceId::NONE {
+            return a;
+        }
+        if a == TraceId::NONE {
+            return b;
+        }
+        let key = (a.min(b), a.max(b));
+        if let Some(number) = self.unions.get(&key) {
+            return *number;
+        }
+        let (x, y) = (self.get(a), self.get(b));
+        let joined = Trace {
+            owners: NodeSet(self.sets.union(x.owners.0, y.owners.0)),
+            asks: AskSet(self.sets.union(x.asks.0, y.asks.0)),
+            guards: AskSet(self.sets.union(x.guards.0, y.guards.0)),
+            marks: x.marks.with(y.marks),
+            guard_marks: x.guard_marks.with(y.guard_marks),
+        };
+        let number = self.intern(joined);
+        self.unions.insert(key, number);
+        number
+    }
+
+    pub fn nodes(&self, set: NodeSet) -> Vec<Node> {
+        self.sets.members(set.0).into_iter().map(Node).collect()
+    }
+
+    pub fn questions(&self, set: AskSet) -> Vec<QuestionId> {
+        self.sets.members(set.0).into_iter().map(QuestionId).collect()
+    }
+
+    pub fn node_union(&mut self, one: NodeSet, other: NodeSet) -> NodeSet {
+        NodeSet(self.sets.union(one.0, other.0))
+    }
+
+    /// The nodes of `one` that are not in `other`, unless there are more than `most`.
+    pub fn node_difference(&self, one: NodeSet, other: NodeSet, most: usize) -> Option<Vec<Node>> {
+        let mut found = Vec::new();
+        self.sets.difference(one.0, other.0, most, &mut found).then(|| found.into_iter().map(Node).collect())
+    }
+
+    /// A trace without its owners.
+    pub fn without_owners(&mut self, number: TraceId) -> TraceId {
+        let bare = Trace { owners: NodeSet::default(), ..self.get(number) };
+        self.intern(bare)
+    }
+
+    /// A trace with its questions counted as guards.
+    pub fn as_guard(&mut self, number: TraceId) -> TraceId {
+        let trace = self.get(number);
+        let guards = AskSet(self.sets.union(trace.asks.0, trace.guards.0));
+        self.intern(Trace { guards, asks: AskSet::default(), ..trace })
+    }
+
+    /// A trace with its marks counted as those of a guard.
+    pub fn with_guard_marks(&mut self, number: TraceId) -> TraceId {
+        let trace = self.get(number);
+        self.intern(Trace { marks: Marks::default(), guard_marks: trace.guard_marks.with(trace.marks), ..trace })
+    }
+}

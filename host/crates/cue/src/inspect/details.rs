@@ -1,0 +1,96 @@
+//! What exporters print beside a value: validators, names and comments.
+
+use std::sync::Arc;
+
+use pravo_diag::Span;
+
+use crate::graph::{Check, Flags, Graph, NO_NODE, Validator, paths, spans};
+use crate::intern::LabelKind;
+use crate::program::{Operator, Presence};
+use crate::{Kinds, Node, Value};
+
+/// The arguments of the validators of a node, in their order.
+pub(crate) fn validator_arguments(graph: &Graph, node: Node) -> Vec<Arc<[Value]>> {
+    let state = graph.state(graph.deref(node));
+    let called = |validator: &&Validator| !matches!(validator.core, Some((Check::Equal | Check::NotEqual, _)));
+    state.map_or(Vec::new(), |state| state.validators.iter().filter(called).map(|validator| Arc::clone(&validator.arguments)).collect())
+}
+
+/// The functions of the validators of a node, in their order; none for those of the language itself.
+pub(crate) fn validator_names(graph: &Graph, node: Node) -> Vec<Option<String>> {
+    let state = graph.state(graph.deref(node));
+    let called = |validator: &&Validator| !matches!(validator.core, Some((Check::Equal | Check::NotEqual, _)));
+    let name = |validator: &Validator| {
+        let (package, function) = graph.code().function(validator.function).filter(|_| validator.core.is_none())?;
+        Some(format!("{}.{}", package.rsplit('/').next().unwrap_or(package), function.name))
+    };
+    state.map_or(Vec::new(), |state| state.validators.iter().filter(called).map(name).collect())
+}
+
+/// The structs and lists that a node must be equal to, or must not.
+pub(crate) fn equalities(graph: &Graph, node: Node) -> Vec<(Operator, Node)> {
+    let validators = graph.state(node).map_or(&[][..], |state| &state.validators);
+    let equality = |validator: &Validator| match validator.core.as_ref()? {
+        (Check::Equal, nodes) => Some((Operator::Equal, *nodes.first()?)),
+        (Check::NotEqual, nodes) => Some((Operator::NotEqual, *nodes.first()?)),
+        (Check::Match(_), _) => None,
+    };
+    validators.iter().filter_map(equality).collect()
+}
+
+/// The text of the label of a field.
+pub(crate) fn label_text_of(graph: &Graph, field: Node) -> &str {
+    graph.scalars.texts.get(graph.node(field).label.text())
+}
+
+/// Whether a node is the value of an operand, or a part of it.
+pub(crate) fn is_operand(graph: &Graph, node: Node) -> bool {
+    graph.has(graph.deref(node), Flags::UNROOTED)
+}
+
+/// The label of the nearest node, from this one up, that has a conjunct with this span.
+pub(crate) fn label_under(graph: &Graph, node: Node, place: Span) -> Option<String> {
+    let mut at = graph.deref(node);
+    while at != NO_NODE {
+        if spans::of_conjuncts(graph, at).contains(&place) {
+            return Some(paths::label_name(graph, graph.node(at).label).to_string());
+        }
+        at = graph.node(at).parent;
+    }
+    None
+}
+
+/// The path to a value from `top` or from the root of its package, and which of the two it starts at. The error describes a step
+/// without a name.
+pub(crate) fn names_to(graph: &Graph, node: Node, top: Node) -> Result<(Vec<String>, Node), &'static str> {
+    let (mut names, mut at) = (Vec::new(), node);
+    while at != top && graph.node(at).parent != NO_NODE {
+        let data = graph.node(at);
+        match data.label.kind() {
+            LabelKind::Regular => names.push(paths::label_name(graph, data.label)),
+            LabelKind::Definition => names.push(paths::label_name(graph, data.label).split_off(1)),
+            LabelKind::Hidden | LabelKind::HiddenDefinition => return Err("a hidden field"),
+            LabelKind::Index => return Err("an element of a list"),
+            LabelKind::Anonymous if data.flags.contains(Flags::INLINE) => {}
+            LabelKind::Anonymous if data.presence == Presence::Optional && graph.node(data.parent).kinds == Kinds::STRUCT => names.push("_".into()),
+            LabelKind::Anonymous => return Err("a value without a name"),
+        }
+        at = data.parent;
+    }
+    names.reverse();
+    Ok((names, at))
+}
+
+/// The doc comments of the fields that declare a node.
+pub(crate) fn documentation(graph: &Graph, node: Node) -> Vec<&str> {
+    let mut out: Vec<&str> = Vec::new();
+    for conjunct in &graph.node(node).conjuncts {
+        for text in graph.code().documentation.get(&conjunct.expr).into_iter().flatten() {
+            let text = &**graph.code().interner.get(*text);
+            if !out.contains(&text) {
+                out.push(text);
+            }
+        }
+    }
+    out
+}

@@ -1,0 +1,291 @@
+//! The limits of an evaluation, and the budget that enforces them.
+//!
+//! Time is counted in steps; scanning a long string or a large value counts in proportion to its size. Memory is measured every few
+//! steps by the capacity of the tables. Exports draw on the same budget ([`Budget::hold`]), so encoders need no limits of their own.
+
+use pravo_cue_library::INTEGER_BITS;
+use pravo_diag::Span;
+
+use crate::Node;
+use crate::graph::{Conjunct, Graph, NodeData, ROOT, Run, Scalar, Stop, paths, spans};
+use crate::program::ExprId;
+
+/// How many bytes one text may take.
+const VALUE_BYTES: usize = 64 << 20;
+
+/// Scanning this many bytes costs one step.
+const BYTES_PER_STEP: usize = 64;
+
+/// How many bytes may be made without a look at the memory.
+const UNCHECKED_BYTES: usize = 1 << 16;
+
+/// How deep a value may be that is exported: fewer levels than a program may have while it is evaluated.
+const EXPORTED_LEVELS: u32 = 1_000;
+
+/// Visiting this many list entries costs one step.
+const ENTRIES_PER_STEP: usize = 16;
+
+/// How many steps there are between two looks at the memory.
+const STEPS_PER_MEASUREMENT: u64 = 256;
+
+/// Bounds on what a session may do.
+#[derive(Clone, Copy, Debug)]
+pub struct Limits {
+    /// Steps: conjuncts that are unified and expressions that are computed.
+    pub steps: u64,
+    /// Nodes.
+    pub nodes: u32,
+    /// Branches of disjunctions that are tried.
+    pub branches: u64,
+    /// Bytes of the session's tables, texts and numbers included.
+    pub bytes: usize,
+    /// Nodes inside each other.
+    pub depth: u32,
+}
+
+impl Default for Limits {
+    fn default() -> Self {
+        Self { steps: 25_000_000, nodes: 8_000_000, branches: 250_000, bytes: 1 << 30, depth: 5_000 }
+    }
+}
+
+/// What a session did, as counts.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Stats {
+    /// Nodes that were made.
+    pub nodes: u64,
+    /// Conjuncts that were unified.
+    pub conjuncts: u64,
+    /// Steps.
+    pub steps: u64,
+    /// Branches of disjunctions that were tried.
+    pub branches: u64,
+    /// Times that a node was parked.
+    pub parked: u64,
+}
+
+/// A limit was exceeded.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "evaluation needs more than the limit of {limit} {what} (at {path}; so far {} steps, {} nodes, {} branches)",
+    stats.steps, stats.nodes, stats.branches
+)]
+pub struct LimitExceeded {
+    /// The resource, such as `steps`.
+    pub what: &'static str,
+    /// How much was allowed.
+    pub limit: u64,
+    /// The path of the node.
+    pub path: String,
+    /// The span of what was evaluated.
+    pub span: Option<Span>,
+    /// What was done until then.
+    pub stats: Stats,
+}
+
+/// The limits of a session, and what was spent.
+#[derive(Default)]
+pub(crate) struct Budget {
+    limits: Limits,
+    stats: Stats,
+    /// The first limit that was exceeded.
+    exceeded: Option<LimitExceeded>,
+    /// How many expressions are being evaluated inside each other.
+    nesting: u32,
+    /// The bytes that a running export holds.
+    outside: usize,
+    /// The bytes of the evaluator's tables outside of the graph, when they were last measured.
+    tables: usize,
+    /// The step at which memory is measured next.
+    measured: u64,
+}
+
+impl Budget {
+    pub(crate) fn new(limits: Limits) -> Self {
+        Self { limits, ..Self::default() }
+    }
+
+    /// Counts a step of the work on a node.
+    pub(crate) fn count_step(&mut self, graph: &Graph, at: Node, expr: ExprId) -> Run<()> {
+        self.stats.steps += 1 + graph.take_visits(ENTRIES_PER_STEP) as u64;
+        if self.is_out_of_steps() {
+            return Err(self.exceed(graph, "steps", self.limits.steps, at, expr));
+        }
+        if graph.node_count() > self.limits.nodes as usize {
+            return Err(self.exceed(graph, "nodes", u64::from(self.limits.nodes), at, expr));
+        }
+        if self.stats.branches > self.limits.branches {
+            return Err(self.exceed(graph, "branches of disjunctions", self.limits.branches, at, expr));
+        }
+        if graph.node(at).level > self.limits.depth {
+            return Err(self.exceed(graph, "levels", u64::from(self.limits.depth), at, expr));
+        }
+        if self.stats.steps >= self.measured {
+            self.measured = self.stats.steps + STEPS_PER_MEASUREMENT;
+            if self.memory(graph) > self.limits.bytes {
+                return Err(self.exceed(graph, "bytes", self.limits.bytes as u64, at, expr));
+            }
+        }
+        Ok(())
+    }
+
+    /// Charges for copying, comparing or searching a scalar.
+    pub(crate) fn charge_scalar(&mut self, graph: &Graph, scalar: Scalar) {
+        let size = graph.scalars.size(scalar);
+        self.charge(if matches!(scalar, Scalar::Number(_)) { size } else { size / 16 });
+    }
+
+    /// Checks that a value of this size may be allocated, including a temporary copy.
+    pub(crate) fn reserve(&mut self, graph: &Graph, bytes: usize, at: Node, expr: ExprId) -> Run<()> {
+        self.check_size(graph, bytes, at, expr)?;
+        if bytes > UNCHECKED_BYTES && self.memory(graph).saturating_add(bytes.saturating_mul(2)) > self.limits.bytes {
+            return Err(self.exceed(graph, "bytes", self.limits.bytes as u64, at, expr));
+        }
+        Ok(())
+    }
+
+    /// Sets the memory that a running export holds, and checks the limits. The export passes 0 when it ends.
+    pub(crate) fn hold(&mut self, graph: &Graph, bytes: usize, at: Node) -> Result<(), LimitExceeded> {
+        self.charge(bytes.saturating_sub(self.outside));
+        self.outside = bytes;
+        self.count_step(graph, at, ExprId::NONE).map_err(|_| self.limit_error(graph))
+    }
+
+    /// Checks the memory limit now.
+    pub(crate) fn check_memory(&mut self, graph: &Graph) -> Result<(), LimitExceeded> {
+        if self.memory(graph) > self.limits.bytes {
+            self.exceed(graph, "bytes", self.limits.bytes as u64, ROOT, ExprId::NONE);
+            return Err(self.limit_error(graph));
+        }
+        Ok(())
+    }
+
+    /// Refuses texts and bytes that are too large to work with.
+    pub(crate) fn check_size(&mut self, graph: &Graph, bytes: usize, at: Node, expr: ExprId) -> Run<()> {
+        if bytes > VALUE_BYTES {
+            return Err(self.exceed(graph, "bytes of one value", VALUE_BYTES as u64, at, expr));
+        }
+        Ok(())
+    }
+
+    /// Refuses integers that are too large to work with.
+    pub(crate) fn check_bits(&mut self, graph: &Graph, bits: u64, at: Node, expr: ExprId) -> Run<()> {
+        if bits > INTEGER_BITS {
+            return Err(self.exceed(graph, "bits of an integer", INTEGER_BITS, at, expr));
+        }
+        Ok(())
+    }
+
+    /// Ends a call that met a limit.
+    pub(crate) fn exceeded_in_call(&mut self, graph: &Graph, at: Node, expr: ExprId) -> Stop {
+        if self.is_out_of_steps() {
+            return self.exceed(graph, "steps", self.limits.steps, at, expr);
+        }
+        self.exceed(graph, "bytes of one value", self.available(graph) as u64, at, expr)
+    }
+
+    /// The bytes that the values of a call may still take.
+    pub(crate) fn available(&self, graph: &Graph) -> usize {
+        let nodes = (self.limits.nodes as usize).saturating_sub(graph.node_count());
+        self.limits.bytes.saturating_sub(self.memory(graph)).min(VALUE_BYTES).min(nodes.saturating_mul(size_of::<NodeData>()))
+    }
+
+    /// Checks the nesting depth of an exported value.
+    pub(crate) fn too_deep(&mut self, graph: &Graph, node: Node, depth: usize) -> Option<LimitExceeded> {
+        let limit = self.limits.depth.min(EXPORTED_LEVELS);
+        if depth <= limit as usize {
+            return None;
+        }
+        self.exceed(graph, "levels", u64::from(limit), node, ExprId::NONE);
+        Some(self.limit_error(graph))
+    }
+
+    pub(crate) fn exceed(&mut self, graph: &Graph, what: &'static str, limit: u64, at: Node, expr: ExprId) -> Stop {
+        if self.exceeded.is_none() {
+            let path = shortened(paths::path(graph, at));
+            let is_written = expr != ExprId::NONE && expr.is_expression();
+            let span = if is_written { Some(graph.code().span(expr)) } else { spans::of_node(graph, at) };
+            self.exceeded = Some(LimitExceeded { what, limit, path, span, stats: self.stats(graph) });
+        }
+        Stop::Limit
+    }
+
+    /// The limit that was exceeded.
+    pub(crate) fn limit_error(&self, graph: &Graph) -> LimitExceeded {
+        self.exceeded.clone().unwrap_or_else(|| LimitExceeded {
+            what: "steps",
+            limit: self.limits.steps,
+            path: String::new(),
+            span: None,
+            stats: self.stats(graph),
+        })
+    }
+
+    /// An estimate of the bytes in use.
+    fn memory(&self, graph: &Graph) -> usize {
+        // A conjunct also leaves entries in the lists of its node.
+        const CONJUNCT: usize = 3 * size_of::<Conjunct>();
+        [graph.memory(), self.stats.conjuncts as usize * CONJUNCT, self.tables, self.outside].into_iter().fold(0, usize::saturating_add)
+    }
+
+    /// Charges for scanning bytes. The next step checks the limit.
+    pub(crate) fn charge(&mut self, bytes: usize) {
+        self.stats.steps = self.stats.steps.saturating_add((bytes / BYTES_PER_STEP) as u64);
+    }
+
+    /// Whether the steps are used up.
+    pub(crate) fn is_out_of_steps(&self) -> bool {
+        self.stats.steps > self.limits.steps
+    }
+
+    /// What was done so far.
+    pub(crate) fn stats(&self, graph: &Graph) -> Stats {
+        Stats { nodes: graph.node_count() as u64, ..self.stats }
+    }
+
+    pub(crate) fn count_conjunct(&mut self) {
+        self.stats.conjuncts += 1;
+    }
+
+    pub(crate) fn count_branch(&mut self) {
+        self.stats.branches += 1;
+    }
+
+    pub(crate) fn count_parking(&mut self) {
+        self.stats.parked += 1;
+    }
+
+    /// Whether the next step measures memory.
+    pub(crate) fn measures_next(&self) -> bool {
+        self.stats.steps + 1 >= self.measured
+    }
+
+    /// Sets the size of the evaluator's tables outside of the graph.
+    pub(crate) fn set_tables(&mut self, bytes: usize) {
+        self.tables = bytes;
+    }
+
+    /// Enters a nested expression, unless that is too deep.
+    pub(crate) fn enter_expression(&mut self, graph: &Graph, at: Node, expr: ExprId) -> Run<()> {
+        if self.nesting > self.limits.depth {
+            return Err(self.exceed(graph, "levels", u64::from(self.limits.depth), at, expr));
+        }
+        self.nesting += 1;
+        Ok(())
+    }
+
+    pub(crate) fn leave_expression(&mut self) {
+        self.nesting -= 1;
+    }
+}
+
+/// A path without its middle, where it is long.
+fn shortened(path: String) -> String {
+    const ENDS: usize = 60;
+    if path.len() <= 3 * ENDS {
+        return path;
+    }
+    let head: String = path.chars().take(ENDS).collect();
+    let tail: Vec<char> = path.chars().rev().take(ENDS).collect();
+    format!("{head} … {}", tail.into_iter().rev().collect::<String>())
+}

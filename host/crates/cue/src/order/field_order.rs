@@ -1,0 +1,109 @@
+//! Computes the order of a node's fields, and caches it.
+
+use std::sync::{Arc, Mutex, PoisonError};
+
+use super::precedence::{self, Precedence};
+use super::view::{self, ArcIndex, DynamicArcs, View};
+use super::{keys, sharing, sources, toposort};
+use crate::graph::{Flags, Graph, NodeData, StructInfo};
+use crate::intern::Label;
+use crate::program::{StructId, StructLiteral};
+use crate::{Kinds, Map, Node, Set};
+
+/// How many orders are kept.
+const KEPT: usize = 4_096;
+
+/// Caches the permutation of arcs by the labels, literals and references that determine it.
+#[derive(Debug, Default)]
+pub(crate) struct FieldOrder(Mutex<Permutations>);
+
+type Permutations = Map<Box<[u32]>, Arc<[u32]>>;
+
+impl FieldOrder {
+    fn get(&self, key: &[u32]) -> Option<Arc<[u32]>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).get(key).cloned()
+    }
+
+    fn keep(&self, key: Vec<u32>, order: &[usize]) {
+        let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if kept.len() >= KEPT {
+            kept.clear();
+        }
+        kept.insert(key.into(), order.iter().map(|at| *at as u32).collect());
+    }
+}
+
+impl FieldOrder {
+    /// The arcs of a node in order, whatever their class and presence.
+    pub(crate) fn arcs(&self, graph: &Graph, node: Node) -> Vec<Node> {
+        let node = graph.deref(node);
+        let data = graph.node(node);
+        if data.arcs.len() <= 1 || data.kinds == Kinds::LIST || !needs_sorting(graph, data) {
+            return data.arcs.to_vec();
+        }
+        let (original, followed, more) = sharing::follow(graph, node);
+        if original != node {
+            let fields = graph.node(original);
+            let order = self
+                .cached(graph, View { data: fields, followed: more }, &fields.arcs)
+                .into_iter()
+                .filter_map(|arc| graph.find_arc(node, graph.node(arc).label));
+            let order: Vec<Node> = order.collect();
+            if order.len() == data.arcs.len() {
+                return order;
+            }
+        }
+        // The original need not be evaluated.
+        self.cached(graph, View { data, followed: followed + more }, &data.arcs)
+    }
+
+    pub(crate) fn arcs_with(&self, graph: &Graph, node: Node, constraints: &[Node]) -> Vec<Node> {
+        let data = graph.node(node);
+        let mut arcs = data.arcs.to_vec();
+        // A field may be among the arcs already, as one that is only a constraint.
+        let known: Set<Label> = arcs.iter().map(|arc| graph.node(*arc).label).collect();
+        arcs.extend(constraints.iter().copied().filter(|node| !known.contains(&graph.node(*node).label)));
+        self.cached(graph, View { data, followed: 0 }, &arcs)
+    }
+
+    fn cached(&self, graph: &Graph, data: View<'_>, arcs: &[Node]) -> Vec<Node> {
+        let computed = view::dynamic_arcs(graph, &data);
+        if !computed.is_empty() || data.flags.contains(Flags::DATA) {
+            return compute(graph, data, arcs, computed).into_iter().filter_map(|at| arcs.get(at).copied()).collect();
+        }
+        let key = keys::exact(graph, data, arcs);
+        if let Some(order) = self.get(&key) {
+            return order.iter().filter_map(|at| arcs.get(*at as usize).copied()).collect();
+        }
+        let alike = keys::structural(graph, data, arcs);
+        if let Some(order) = alike.as_ref().and_then(|alike| self.get(alike)) {
+            return order.iter().filter_map(|at| arcs.get(*at as usize).copied()).collect();
+        }
+        let order = compute(graph, data, arcs, computed);
+        self.keep(key, &order);
+        alike.into_iter().for_each(|alike| self.keep(alike, &order));
+        order.into_iter().filter_map(|at| arcs.get(at).copied()).collect()
+    }
+}
+
+fn compute(graph: &Graph, data: View<'_>, arcs: &[Node], mut computed: DynamicArcs) -> Vec<usize> {
+    let by_label = ArcIndex::new(arcs.iter().map(|arc| graph.node(*arc).label));
+    let sources = sources::of_node(graph, data, arcs, &by_label, &computed);
+    let mut precedence = Precedence::new(arcs.len());
+    precedence::add_sources(graph, &sources, &by_label, &mut computed, &mut precedence);
+    precedence.chain_the_rest();
+    let names: Vec<&str> = arcs.iter().map(|arc| name_of(graph, graph.node(*arc).label)).collect();
+    toposort::sorted(&precedence.next, &names)
+}
+
+/// Whether the order of a node's arcs is not simply that of one literal.
+fn needs_sorting(graph: &Graph, data: &NodeData) -> bool {
+    let is_moved = |structure: &StructLiteral| structure.deferred || structure.redeclares;
+    let moved = |literal: StructId| graph.code().struct_literal(literal).is_some_and(is_moved);
+    let beside_data = data.flags.contains(Flags::DATA) && !data.structs.is_empty();
+    data.structs.len() > 1 || beside_data || data.structs.iter().any(|StructInfo { literal, .. }| moved(*literal))
+}
+
+fn name_of(graph: &Graph, label: Label) -> &str {
+    if label.is_index() { "" } else { graph.scalars.texts.get(label.text()) }
+}

@@ -1,0 +1,83 @@
+//! The order in which a `for` clause visits the fields of a struct.
+
+use super::view::{self, DynamicArcs};
+use crate::graph::{Graph, StructInfo};
+use crate::intern::Label;
+use crate::program::{ComprehensionId, Declared, Expr, ExprId, StructId, StructLiteral};
+use crate::{Map, Node};
+
+/// The rank of each label.
+#[derive(Default)]
+struct Ranks(Map<Label, usize>);
+
+impl Ranks {
+    /// Gives a label the next rank, unless it has one.
+    fn add(&mut self, label: Label) {
+        let next = self.0.len();
+        self.0.entry(label).or_insert(next);
+    }
+}
+
+/// The arcs in the order in which the literals mention them. The dynamic fields of a literal follow its named ones.
+pub(crate) fn arcs(graph: &Graph, node: Node) -> Vec<Node> {
+    let data = graph.node(node);
+    let mut arcs = data.arcs.to_vec();
+    let literals = || data.structs.iter().filter_map(|StructInfo { literal, .. }| graph.code().struct_literal(*literal));
+    if literals().any(|literal| literal.deferred || !literal.constraints.is_empty()) {
+        let mut ranks = Ranks::default();
+        let mut computed = view::dynamic_arcs(graph, data);
+        for literal in literals() {
+            rank_named(graph, literal, &mut ranks);
+            rank_dynamic(graph, literal, &arcs, &mut computed, &mut ranks);
+        }
+        arcs.sort_by_key(|arc| ranks.0.get(&graph.node(*arc).label).copied().unwrap_or(usize::MAX));
+    }
+    arcs
+}
+
+/// Ranks the fields that a literal names, including those in embedded literals and comprehensions.
+fn rank_named(graph: &Graph, literal: &StructLiteral, ranks: &mut Ranks) {
+    let code = graph.code();
+    let mut open = vec![(literal.declarations.iter(), false)];
+    while let Some((declarations, in_comprehension)) = open.last_mut() {
+        let (inner, in_comprehension) = match declarations.next() {
+            Some(Declared::Field(field)) => {
+                ranks.add(field.label);
+                continue;
+            }
+            Some(Declared::Embedding(value)) => (literals_of(graph, *value, !*in_comprehension), *in_comprehension),
+            Some(Declared::Comprehension(id)) => {
+                let value = code.comprehension(ComprehensionId(*id)).map(|comprehension| comprehension.value);
+                (value.map_or_else(Vec::new, |value| literals_of(graph, value, false)), true)
+            }
+            Some(Declared::Dynamic { .. } | Declared::Pattern { .. }) => continue,
+            None => {
+                open.pop();
+                continue;
+            }
+        };
+        open.extend(inner.into_iter().rev().map(|literal| (literal.declarations.iter(), in_comprehension)));
+    }
+}
+
+/// The literal that an embedded value is, or those that are operands of it.
+fn literals_of(graph: &Graph, value: ExprId, with_operands: bool) -> Vec<&StructLiteral> {
+    let code = graph.code();
+    let literal = |value: ExprId| match code.expr(value) {
+        Expr::Struct(literal) => code.struct_literal(StructId(literal)),
+        _ => None,
+    };
+    match code.expr(value) {
+        Expr::Unify(operands) if with_operands => code.operand_ids(operands).filter_map(|operand| literal(operand)).collect(),
+        _ => literal(value).into_iter().collect(),
+    }
+}
+
+/// Ranks the next arc of each dynamic field; a comprehension may repeat the field.
+fn rank_dynamic(graph: &Graph, literal: &StructLiteral, arcs: &[Node], computed: &mut DynamicArcs, ranks: &mut Ranks) {
+    for declared in &literal.declarations {
+        let Declared::Dynamic { slot, .. } = declared else { continue };
+        let next = computed.get_mut(&slot.value).and_then(|arcs| arcs.pop_front());
+        next.and_then(|at| arcs.get(at)).into_iter().for_each(|arc| ranks.add(graph.node(*arc).label));
+    }
+}

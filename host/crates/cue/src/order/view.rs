@@ -1,0 +1,68 @@
+//! The inputs of an ordering: a node, its arcs by label, and its dynamic fields.
+
+use std::collections::VecDeque;
+
+use crate::Map;
+use crate::graph::{Graph, NodeData, StructInfo};
+use crate::intern::Label;
+use crate::program::{Declared, ExprId};
+
+/// A node to be ordered.
+#[derive(Clone, Copy)]
+pub(super) struct View<'n> {
+    pub data: &'n NodeData,
+    /// How many of them, counted from the first.
+    pub followed: usize,
+}
+
+impl std::ops::Deref for View<'_> {
+    type Target = NodeData;
+
+    fn deref(&self) -> &NodeData {
+        self.data
+    }
+}
+
+/// The arcs of a node by their labels.
+pub(super) struct ArcIndex(Vec<(Label, usize)>);
+
+impl ArcIndex {
+    pub fn new(labels: impl Iterator<Item = Label>) -> Self {
+        let mut positions: Vec<(Label, usize)> = labels.enumerate().map(|(at, label)| (label, at)).collect();
+        positions.sort_unstable();
+        Self(positions)
+    }
+
+    pub fn get(&self, label: Label) -> Option<usize> {
+        let at = self.0.partition_point(|(other, _)| *other < label);
+        self.0.get(at).filter(|(other, _)| *other == label).map(|(_, at)| *at)
+    }
+}
+
+/// The indices of the arcs of dynamic fields, by value expression.
+pub(super) type DynamicArcs = Map<ExprId, VecDeque<usize>>;
+
+/// The arcs of dynamic fields, in order of insertion.
+pub(super) fn dynamic_arcs(graph: &Graph, data: &NodeData) -> DynamicArcs {
+    let mut values: DynamicArcs = Map::default();
+    for StructInfo { literal, .. } in &data.structs {
+        let Some(structure) = graph.code().struct_literal(*literal).filter(|structure| structure.deferred) else { continue };
+        for declared in &structure.declarations {
+            if let Declared::Dynamic { slot, .. } = declared {
+                values.entry(slot.value).or_default();
+            }
+        }
+    }
+    if values.is_empty() {
+        return values;
+    }
+    for (index, arc) in data.arcs.iter().enumerate() {
+        for conjunct in &graph.node(*arc).conjuncts {
+            if let Some(arcs) = values.get_mut(&conjunct.expr) {
+                arcs.push_back(index);
+            }
+        }
+    }
+    values.retain(|_, arcs| !arcs.is_empty());
+    values
+}

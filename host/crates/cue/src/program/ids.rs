@@ -1,0 +1,54 @@
+//! Typed indices into the tables of a program. [`super::Expr`] holds them as plain numbers; the evaluator wraps them where it reads one.
+
+use super::{Code, Declared, Element, LoweredComprehension, LoweredLet, StructLiteral};
+use crate::builtin::Function;
+
+/// An index into [`Code::structs`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(crate) struct StructId(pub u32);
+
+/// An index into [`Code::lists`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(crate) struct ListId(pub u32);
+
+/// An index into [`Code::comprehensions`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(crate) struct ComprehensionId(pub u32);
+
+/// An index into [`Code::lets`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(crate) struct LetId(pub u32);
+
+/// An index into [`Code::functions`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(crate) struct FunctionId(pub u32);
+
+impl Code {
+    pub(crate) fn struct_literal(&self, id: StructId) -> Option<&StructLiteral> {
+        self.structs.get(id.0 as usize)
+    }
+
+    pub(crate) fn list(&self, id: ListId) -> Option<&Vec<Element>> {
+        self.lists.get(id.0 as usize)
+    }
+
+    pub(crate) fn comprehension(&self, id: ComprehensionId) -> Option<&LoweredComprehension> {
+        self.comprehensions.get(id.0 as usize)
+    }
+
+    pub(crate) fn binding(&self, id: LetId) -> Option<&LoweredLet> {
+        self.lets.get(id.0 as usize)
+    }
+
+    pub(crate) fn function(&self, id: FunctionId) -> Option<&(&'static str, Function)> {
+        self.functions.get(id.0 as usize)
+    }
+
+    pub(crate) fn declarations(&self, id: StructId) -> &[Declared] {
+        self.struct_literal(id).map_or(&[], |literal| &literal.declarations)
+    }
+
+    pub(crate) fn declaration(&self, id: StructId, index: u32) -> Option<&Declared> {
+        self.declarations(id).get(index as usize)
+    }
+}

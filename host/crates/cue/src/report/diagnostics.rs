@@ -1,0 +1,146 @@
+//! Turns errors into diagnostics, with advice.
+
+use pravo_diag::Diagnostic;
+
+use super::blame;
+use super::reporter::Report;
+use crate::graph::{BottomData, BottomId, Conjunct, ErrorCode, InfoId, NO_NODE, Reason, StructInfo, paths, spans};
+use crate::intern::Label;
+use crate::program::{Declared, NOWHERE, Operator};
+use crate::rules::branches;
+use crate::suggest::nearest;
+use crate::{Kinds, Node};
+
+impl Report<'_> {
+    /// An error as a diagnostic.
+    pub(crate) fn diagnostic(&self, bottom: BottomId) -> Diagnostic {
+        let Some(data) = self.graph.bottom_data(bottom) else { return Diagnostic::error("cue.eval", "error") };
+        if let Reason::Failed(diagnostic) = &data.reason {
+            return (**diagnostic).clone();
+        }
+        let code = match data.code {
+            // Lowering has reported this already.
+            ErrorCode::Eval if matches!(data.reason, Reason::Compile) => "cue.source",
+            ErrorCode::Eval if matches!(data.reason, Reason::RequiredMissing(_)) => "cue.incomplete",
+            ErrorCode::Eval => "cue.eval",
+            ErrorCode::User => "cue.user",
+            ErrorCode::Incomplete => "cue.incomplete",
+            ErrorCode::Cycle => "cue.cycle",
+            ErrorCode::Structural => "cue.structural-cycle",
+        };
+        if let Some(hidden) = self.redacted(code, data) {
+            return hidden;
+        }
+        let path = paths::path(self.graph, blame::cycle_node(self.graph, data));
+        let closest = match &data.reason {
+            Reason::Disjunction(failed) if failed.len() > 1 => self.closest(failed, data.node),
+            _ => None,
+        };
+        let text = closest.map_or_else(|| self.bottom_text(bottom), |closest| self.failed_branches(data, closest));
+        let summary = if path.is_empty() { text } else { format!("{path}: {text}") };
+        let mut out = Diagnostic::error(code, summary).with_path(path);
+        let mut spans = closest.and_then(|closest| self.graph.bottom_data(closest)).map_or_else(Vec::new, |closest| closest.spans.clone());
+        if let (Some(_), Some(first)) = (self.enumeration(data), spans.first().copied()) {
+            // No branch is closer than another: point at the value and the disjunction only.
+            spans.retain(|span| *span != first);
+        }
+        spans.extend(data.spans.iter().copied());
+        out.detail = self.other_branches(data, closest).trim_end().to_owned();
+        let mut seen = Vec::new();
+        for span in spans {
+            if span.file != NOWHERE.file && !seen.contains(&span) {
+                seen.push(span);
+                out = out.at(span, "");
+            }
+        }
+        if seen.is_empty()
+            && let Some(span) = spans::of_node(self.graph, data.node)
+        {
+            out = out.at(span, "");
+        }
+        if let Some(help) = self.advice(data) {
+            out = out.with_help(help);
+        }
+        out
+    }
+
+    fn advice(&self, data: &BottomData) -> Option<String> {
+        match data.reason {
+            Reason::Undefined(label, node) | Reason::MayChange(label, node)
+                if !self.graph.declares_constraint(node, label) && self.is_self_reference(node, data.node) =>
+            {
+                let name = paths::label_text(self.graph, self.graph.node(data.node).label);
+                Some(format!("if another {name} further out is meant, refer to it by a `let`: let other = {name}"))
+            }
+            Reason::NotAllowed(label, by) => self.nearest_field(by, label, Label::is_regular),
+            Reason::Undefined(label, node) if node != NO_NODE && is_public(label) => self.nearest_field(node, label, is_public),
+            Reason::Disjunction(ref failed) => {
+                let Some((value, others)) = self.enumeration(data) else {
+                    return self.closest(failed, data.node).and_then(|closest| self.advice(self.graph.bottom_data(closest)?));
+                };
+                let others: Vec<String> = others.into_iter().map(|other| self.spelling(other)).collect();
+                nearest(&self.spelling(value), others.iter().map(String::as_str)).map(|near| format!("did you mean {near:?}?"))
+            }
+            Reason::WrongType { found: number, wanted: Kinds::STRING }
+            | Reason::Operands(Operator::Add, Kinds::STRING, number)
+            | Reason::Operands(Operator::Add, number, Kinds::STRING)
+                if Kinds::NUMBER.contains(number) =>
+            {
+                Some(r#"a number becomes text by interpolation: "\(x)""#.into())
+            }
+            Reason::Operands(Operator::Add, Kinds::LIST, Kinds::LIST) => Some("lists are put together by list.Concat".into()),
+            Reason::Operands(Operator::Multiply, Kinds::LIST, _) | Reason::Operands(Operator::Multiply, _, Kinds::LIST) => {
+                Some("a list is repeated by list.Repeat".into())
+            }
+            Reason::OptionalReference(label) => {
+                Some(format!("guard it with `if x.{} != _|_`, or give the field a value", paths::label_text(self.graph, label)))
+            }
+            _ => None,
+        }
+    }
+
+    /// The field of a node whose name is nearest to one that it does not have, among those that may be meant.
+    fn nearest_field(&self, node: Node, label: Label, may_be_meant: fn(Label) -> bool) -> Option<String> {
+        let mut names = self.declared_names(node, |other| other != label && may_be_meant(other));
+        let functions = self.graph.package_of(node).map_or(&[][..], |package| package.functions);
+        names.extend(functions.iter().map(|function| function.name.to_owned()));
+        nearest(self.graph.scalars.texts.get(label.text()), names.iter().map(String::as_str)).map(|near| format!("did you mean \"{near}\"?"))
+    }
+
+    /// The fields that the literals of a node declare, of those that are wanted.
+    fn declared_names(&self, node: Node, is_wanted: impl Fn(Label) -> bool) -> Vec<String> {
+        let mut out = Vec::new();
+        for StructInfo { literal, .. } in &self.graph.node(node).structs {
+            let Some(structure) = self.graph.code().struct_literal(*literal) else { continue };
+            for declared in &structure.declarations {
+                if let Declared::Field(field) = declared
+                    && is_wanted(field.label)
+                {
+                    out.push(self.graph.scalars.texts.get(field.label.text()).to_string());
+                }
+            }
+        }
+        out
+    }
+
+    /// The errors of the branches that were filtered out when only one was left.
+    pub(crate) fn filtered_branches(&self, node: Node) -> Vec<Diagnostic> {
+        let mut out = Vec::new();
+        for choice in self.graph.state(node).map_or(&[][..], |state| &state.chosen) {
+            for branch in branches::flatten(self.graph, Conjunct { expr: choice.expr, env: choice.env, info: InfoId::NONE }) {
+                if branch.expr != choice.branch {
+                    let text = format!("conflicting values {} and {}", self.expr_text(branch.expr, Kinds::TOP), self.graph.node(node).kinds);
+                    out.push(
+                        Diagnostic::error("cue.eval", text).with_path(paths::path(self.graph, node)).at(spans::of_expr(self.graph, branch.expr), ""),
+                    );
+                }
+            }
+        }
+        out
+    }
+}
+
+/// Whether a label is one that other packages see, too.
+fn is_public(label: Label) -> bool {
+    label.is_regular() || label.is_definition() && !label.is_hidden()
+}

@@ -1,0 +1,97 @@
+//! The message for an empty disjunction: why each branch fails, and which came closest.
+
+use super::reporter::Report;
+use crate::graph::{BottomData, BottomId, Culprit, Reason, paths};
+use crate::program::Expr;
+use crate::{Kinds, Node};
+
+/// How many branches a message lists.
+const SHOWN: usize = 8;
+
+impl Report<'_> {
+    /// The branch that came closest. A wrong kind or discriminator ranks lowest, then a disallowed field; a violated bound ranks highest.
+    pub(super) fn closest(&self, failed: &[BottomId], about: Node) -> Option<BottomId> {
+        let nearness = |bottom: &BottomId| {
+            let Some(data) = self.graph.bottom_data(*bottom) else { return (0, 0) };
+            let kind = match &data.reason {
+                Reason::Conflict(Culprit::Scalar(_), Culprit::Scalar(_)) => 0,
+                Reason::Conflict(..) if data.node == about => 0,
+                Reason::NotAllowed(..) => 1,
+                Reason::OutOfBound(..) => 3,
+                _ => 2,
+            };
+            (kind, self.graph.node(data.node).level)
+        };
+        // Of equally near ones the first.
+        failed.iter().rev().max_by_key(|bottom| nearness(bottom)).copied()
+    }
+
+    /// The value and the allowed ones, if every branch conflicts with it directly and has a short name.
+    pub(super) fn enumeration(&self, data: &BottomData) -> Option<(Culprit, Vec<Culprit>)> {
+        let Reason::Disjunction(failed) = &data.reason else { return None };
+        let mut value = None;
+        let mut others = Vec::new();
+        for bottom in failed {
+            let part = self.graph.bottom_data(*bottom).filter(|part| part.node == data.node)?;
+            let Reason::Conflict(own, other) = part.reason else { return None };
+            if !self.has_short_name(other) || !self.same_culprit(*value.get_or_insert(own), own) {
+                return None;
+            }
+            others.push(other);
+        }
+        value.map(|value| (value, others))
+    }
+
+    /// The message for a disjunction none of whose branches fits.
+    pub(super) fn failed_branches(&self, data: &BottomData, closest: BottomId) -> String {
+        let Reason::Disjunction(failed) = &data.reason else { return String::new() };
+        if let Some((value, others)) = self.enumeration(data) {
+            let (shown, more) = others.split_at(others.len().min(SHOWN));
+            let more = if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };
+            let shown: Vec<String> = shown.iter().map(|other| self.culprit_text(*other)).collect();
+            return format!("{} is none of {}{more}", self.culprit_text(value), shown.join(", "));
+        }
+        let why = self.with_path(closest, data.node);
+        format!("none of the {} branches fits; the closest fails with: {why}", failed.len())
+    }
+
+    /// Why the other branches do not fit.
+    pub(super) fn other_branches(&self, data: &BottomData, closest: Option<BottomId>) -> String {
+        let (Reason::Disjunction(failed), Some(closest)) = (&data.reason, closest) else { return String::new() };
+        if self.enumeration(data).is_some() {
+            return String::new();
+        }
+        let others = failed.iter().filter(|bottom| **bottom != closest).take(SHOWN);
+        others.map(|bottom| format!("another branch fails with: {}\n", self.with_path(*bottom, data.node))).collect()
+    }
+
+    fn with_path(&self, bottom: BottomId, about: Node) -> String {
+        let why = self.bottom_text(bottom);
+        let place = self.graph.bottom_data(bottom).filter(|data| data.node != about).map(|data| paths::path(self.graph, data.node));
+        place.filter(|place| !place.is_empty()).map_or_else(|| why.clone(), |place| format!("{place}: {why}"))
+    }
+
+    /// Whether a branch reads well in a list: a scalar, a type, a bound or a public name.
+    fn has_short_name(&self, branch: Culprit) -> bool {
+        let is_type = |kinds: Kinds| !kinds.is_empty() && !kinds.contains(Kinds::TOP);
+        match branch {
+            Culprit::Scalar(_) => true,
+            Culprit::Kinds(kinds) => is_type(kinds),
+            Culprit::Struct(_) | Culprit::List(_) => false,
+            Culprit::Expr(expr, kinds) => match self.graph.code().expr(expr) {
+                Expr::Struct(_) | Expr::List(_) => false,
+                Expr::Bound { .. } => true,
+                Expr::Field { label, .. } | Expr::Select { label, .. } => !label.is_hidden(),
+                Expr::Kind(kinds) => is_type(kinds),
+                _ => is_type(kinds),
+            },
+        }
+    }
+
+    fn same_culprit(&self, a: Culprit, b: Culprit) -> bool {
+        match (a, b) {
+            (Culprit::Scalar(a), Culprit::Scalar(b)) => self.graph.scalars.same(a, b),
+            _ => a == b,
+        }
+    }
+}

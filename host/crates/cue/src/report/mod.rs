@@ -1,0 +1,12 @@
+//! Errors as people read them. Nothing here changes the graph.
+
+pub(crate) mod blame;
+pub(crate) mod collect;
+mod diagnostics;
+mod disjunctions;
+mod messages;
+mod reporter;
+mod secrets;
+mod show;
+
+pub(crate) use reporter::Report;

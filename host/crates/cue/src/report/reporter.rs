@@ -1,0 +1,10 @@
+//! The read-only view from which messages are made.
+
+use crate::graph::Graph;
+use crate::hosting::Tracer;
+
+/// Read access to an evaluation, for making messages.
+pub(crate) struct Report<'s> {
+    pub graph: &'s Graph,
+    pub tracer: &'s Tracer,
+}

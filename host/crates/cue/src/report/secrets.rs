@@ -1,0 +1,52 @@
+//! Errors about sensitive values give their position and hide their reason.
+
+use pravo_diag::Diagnostic;
+
+use super::reporter::Report;
+use crate::Node;
+use crate::graph::{BottomData, Flags, NO_NODE, Reason, paths, spans};
+use crate::intern::Label;
+use crate::program::NOWHERE;
+
+/// Replaces the message.
+const HIDDEN: &str = "a (sensitive value) does not fit; the reason is hidden, for it may tell the value";
+
+impl Report<'_> {
+    /// Whether an error, or one of its parts, may reveal a sensitive value.
+    fn reveals_secret(&self, data: &BottomData) -> bool {
+        let own = data.secret || (data.node != NO_NODE && self.tracer.is_secret_trace(self.graph.node(self.graph.deref(data.node)).trace));
+        let parts = match &data.reason {
+            Reason::Disjunction(parts) => parts.as_slice(),
+            _ => &[],
+        };
+        own || parts.iter().filter_map(|part| self.graph.bottom_data(*part)).any(|part| self.reveals_secret(part))
+    }
+
+    /// The diagnostic of an error that may reveal a sensitive value.
+    pub(super) fn redacted(&self, code: &str, data: &BottomData) -> Option<Diagnostic> {
+        let names_types_only = matches!(data.reason, Reason::WrongType { .. } | Reason::Operands(..));
+        if !self.tracer.is_active() || !self.reveals_secret(data) || (names_types_only && self.above_secret_labels(data.node) == data.node) {
+            return None;
+        }
+        let path = paths::path(self.graph, self.above_secret_labels(data.node));
+        let summary = if path.is_empty() { HIDDEN.to_owned() } else { format!("{path}: {HIDDEN}") };
+        let known = data.spans.iter().copied().chain(spans::of_node(self.graph, data.node)).find(|span| span.file != NOWHERE.file);
+        let diagnostic = Diagnostic::error(code, summary).with_path(path);
+        Some(diagnostic.at_known(known))
+    }
+
+    /// The nearest node, this one or above it, whose path has no computed label that is a secret.
+    fn above_secret_labels(&self, node: Node) -> Node {
+        let mut shown = node;
+        let mut at = node;
+        while at != NO_NODE {
+            let data = self.graph.node(at);
+            let guard = self.tracer.traces.get(data.trace).guard_marks;
+            if data.label != Label::NONE && !data.flags.contains(Flags::HOSTED) && guard.sensitive {
+                shown = data.parent;
+            }
+            at = data.parent;
+        }
+        shown
+    }
+}

@@ -1,0 +1,77 @@
+//! Values and expressions as text for messages.
+
+use super::reporter::Report;
+use crate::Kinds;
+use crate::graph::{Culprit, Term, paths};
+use crate::program::{Declared, Element, Expr, ExprId, ListId, StructId};
+
+/// How many fields or elements a message lists.
+const SMALL: usize = 6;
+
+impl Report<'_> {
+    /// An expression for a message, or what kinds it has.
+    pub(crate) fn expr_text(&self, expr: ExprId, kinds: Kinds) -> String {
+        if let Some(scalar) = self.graph.scalar_of(expr) {
+            return self.graph.scalars.display(scalar);
+        }
+        if matches!(expr.term(), Term::File(_)) {
+            return "struct".into();
+        }
+        match self.graph.code().expr(expr) {
+            Expr::Kind(kinds) => kinds.to_string(),
+            Expr::Struct(literal) => self.literal_text(StructId(literal)).unwrap_or_else(|| "{...}".into()),
+            Expr::List(list) => self.elements_text(ListId(list)).unwrap_or_else(|| "[...]".into()),
+            Expr::Bound { operator, operand } => format!("{}{}", operator.text(), self.expr_text(operand, kinds)),
+            Expr::Field { label, .. } | Expr::Select { label, .. } => paths::label_text(self.graph, label),
+            _ => kinds.to_string(),
+        }
+    }
+
+    /// A field or element for a message, with nested values elided.
+    fn part_text(&self, expr: ExprId) -> String {
+        match self.graph.code().expr(expr) {
+            Expr::Struct(_) => "{...}".into(),
+            Expr::List(_) => "[...]".into(),
+            Expr::Kind(kinds) => kinds.to_string(),
+            literal if literal.is_literal() => self.expr_text(expr, Kinds::TOP),
+            _ => "_".into(),
+        }
+    }
+
+    /// A small struct literal for a message. Not where values can be marked: a field may turn out to be a secret.
+    fn literal_text(&self, literal: StructId) -> Option<String> {
+        let declarations = &self.graph.code().struct_literal(literal).filter(|_| !self.tracer.is_active())?.declarations;
+        let field = |declared: &Declared| match declared {
+            Declared::Field(field) => Some(format!("{}:{}", paths::label_text(self.graph, field.label), self.part_text(field.slot.value))),
+            _ => None,
+        };
+        let fields: Vec<String> = declarations.iter().take(SMALL + 1).map(field).collect::<Option<_>>()?;
+        (fields.len() <= SMALL).then(|| format!("{{{}}}", fields.join(",")))
+    }
+
+    /// A small list literal for a message.
+    fn elements_text(&self, list: ListId) -> Option<String> {
+        let elements = self.graph.code().list(list).filter(|elements| !self.tracer.is_active() && elements.len() <= SMALL)?;
+        let element = |element: &Element| match element {
+            Element::Value(slot) => Some(self.part_text(slot.value)),
+            _ => None,
+        };
+        Some(format!("[{}]", elements.iter().map(element).collect::<Option<Vec<_>>>()?.join(",")))
+    }
+
+    /// One side of a conflict.
+    pub(crate) fn culprit_text(&self, culprit: Culprit) -> String {
+        match culprit {
+            Culprit::Scalar(scalar) => self.graph.scalars.display(scalar),
+            Culprit::Kinds(kinds) => kinds.to_string(),
+            Culprit::Struct(literal) => self.literal_text(literal).unwrap_or_else(|| Kinds::STRUCT.to_string()),
+            Culprit::List(list) => self.elements_text(list).unwrap_or_else(|| Kinds::LIST.to_string()),
+            Culprit::Expr(expr, kinds) => self.expr_text(expr, kinds),
+        }
+    }
+
+    /// Like [`Self::culprit_text`], without the quotes of a string: for suggestions.
+    pub(super) fn spelling(&self, culprit: Culprit) -> String {
+        self.culprit_text(culprit).trim_matches('"').to_owned()
+    }
+}

@@ -1,0 +1,210 @@
+//! Closedness: which fields a node may have.
+//!
+//! Each occurrence of a definition around a struct of the node is a *requirement*. Every field needs *evidence* that the requirement accepts:
+//! a conjunct of the field, or `...`, from inside the occurrence or from a literal that embeds it, but not from a sibling operand. So `{#A, b:
+//! 1} & {#A, c: 1}` allows neither `b` nor `c`. There is no closed flag.
+
+use smallvec::SmallVec;
+
+use super::errors;
+use crate::graph::{BottomId, Closing, CycleType, ErrorCode, Flags, Graph, InfoId, NO_NODE, OccurrenceId, Phase, Reason, StructInfo, spans, state};
+use crate::hosting::Tracer;
+use crate::intern::Label;
+use crate::program::{ExprId, Presence};
+use crate::{Kinds, Node};
+
+/// Some occurrences: mostly a few.
+pub(crate) type OccurrenceList = SmallVec<[OccurrenceId; 8]>;
+
+/// Fails the arcs that a requirement does not allow.
+pub(crate) fn check(graph: &mut Graph, tracer: &Tracer, node: Node) {
+    // A scalar has no fields that could inherit requirements.
+    if !graph.node(node).kinds.intersects(Kinds::STRUCT | Kinds::LIST) {
+        return;
+    }
+    for requirement in inherited_requirements(graph, node) {
+        graph.state_mut(node).requirements.push(requirement);
+    }
+    // Where several branches are left, each has its own fields, and was asked for them.
+    let Some(state) = graph.state(node).filter(|state| !state.requirements.is_empty() && state.disjuncts.is_empty()) else { return };
+    let mut requirements = OccurrenceList::from_slice(&state.requirements);
+    let bottom = graph.node(node).bottom;
+    if bottom != BottomId::NONE && !graph.code_of(bottom).is_final() {
+        // What is not known yet may allow more fields.
+        return;
+    }
+    // `...` satisfies a requirement for every label.
+    let open = open_evidence(graph, node);
+    requirements.retain(|requirement| !open.iter().any(|evidence| graph.occurrences.accepts_evidence(*requirement, *evidence)));
+    if requirements.is_empty() {
+        return;
+    }
+    for at in 0..graph.node(node).arcs.len() {
+        let Some(arc) = graph.node(node).arcs.get(at).copied() else { break };
+        let data = graph.node(arc);
+        if data.presence == Presence::Optional || !is_restricted(data.label) {
+            continue;
+        }
+        let accepted = |requirement: &OccurrenceId| {
+            data.conjuncts.iter().any(|conjunct| graph.occurrences.accepts_evidence(*requirement, graph.info(conjunct.info).occurrence))
+        };
+        let refused = !requirements.iter().all(accepted);
+        if refused && data.conjuncts.iter().all(|conjunct| graph.info(conjunct.info).cycle == CycleType::Cyclic) {
+            let expr = data.conjuncts.first().map_or(ExprId::NONE, |conjunct| conjunct.expr);
+            errors::fail_structural(graph, tracer, arc, expr);
+            continue;
+        }
+        if refused {
+            // A required field that nothing allows can never be there.
+            let reason = if data.presence == Presence::Required { Reason::RequiredMissing(data.label) } else { Reason::NotAllowed(data.label, node) };
+            let mut spans = Vec::new();
+            for conjunct in data.conjuncts.iter().take(3) {
+                spans.push(spans::of_field(graph, arc, *conjunct));
+            }
+            let bottom = errors::create(graph, tracer, ErrorCode::Eval, arc, reason, spans);
+            graph.fail(arc, bottom);
+        }
+    }
+}
+
+/// Whether `close` has closed a node.
+pub(crate) fn is_closed_by_call(graph: &Graph, node: Node) -> bool {
+    let node = graph.deref(node);
+    let requirements = graph.state(node).map_or(&[][..], |state| &state.requirements);
+    requirements.iter().any(|requirement| matches!(graph.occurrences.get(*requirement).closing, Closing::Once(_)))
+}
+
+/// Adds the closing occurrences around a literal to the requirements of a node.
+pub(crate) fn require(graph: &mut Graph, node: Node, info: InfoId) {
+    let mut at = graph.occurrences.get(graph.info(info).occurrence).nearest;
+    let mut required = OccurrenceList::new();
+    while at != OccurrenceId::NONE {
+        let data = graph.occurrences.get(at);
+        match data.closing {
+            Closing::Recursive => required.push(at),
+            Closing::Once(only) if graph.deref(only) == graph.deref(node) => required.push(at),
+            Closing::Opened => required.clear(),
+            Closing::Once(_) | Closing::No => {}
+        }
+        at = if data.parent == OccurrenceId::NONE { OccurrenceId::NONE } else { graph.occurrences.get(data.parent).nearest };
+    }
+    if required.is_empty() {
+        return;
+    }
+    let known = graph.state(node).map_or(0, |state| state.requirements.len());
+    graph.count_visits(required.len() * (1 + known / 8));
+    let state = graph.state_mut(node);
+    for occurrence in required {
+        if !state.requirements.contains(&occurrence) {
+            state::push_lean(&mut state.requirements, occurrence);
+        }
+    }
+}
+
+/// Whether closedness applies to a label.
+pub(crate) fn is_restricted(label: Label) -> bool {
+    label.is_regular()
+}
+
+/// The requirements that a node inherits from its parent: a literal that embeds a definition is closed with it at every level. A
+/// definition that declares the field itself, or has `...`, passes none on.
+fn inherited_requirements(graph: &Graph, node: Node) -> OccurrenceList {
+    let mut inherited = OccurrenceList::new();
+    for requirement in requirements_above(graph, node) {
+        let own = graph.state(node).is_some_and(|state| state.requirements.contains(&requirement));
+        if !own && closes_below(graph, requirement, node) {
+            inherited.push(requirement);
+        }
+    }
+    inherited
+}
+
+/// The requirements of the node above, its own and those that it inherits.
+fn requirements_above(graph: &Graph, node: Node) -> OccurrenceList {
+    let mut path: SmallVec<[Node; 8]> = SmallVec::from_slice(&[node]);
+    let mut at = graph.node(node).parent;
+    let mut required = OccurrenceList::new();
+    while at != NO_NODE {
+        required.extend_from_slice(graph.state(at).map_or(&[][..], |state| &state.requirements));
+        if graph.node(at).phase == Phase::Settled {
+            break;
+        }
+        path.push(at);
+        at = graph.node(at).parent;
+    }
+    required.retain(|requirement| graph.occurrences.get(*requirement).closing == Closing::Recursive);
+    // A requirement that stops at an ancestor does not apply further down.
+    while let Some(at) = path.pop().filter(|at| *at != node) {
+        required.retain(|requirement| {
+            graph.state(at).is_some_and(|state| state.requirements.contains(requirement)) || closes_below(graph, *requirement, at)
+        });
+    }
+    required
+}
+
+/// Whether a requirement of the parent applies to the node too.
+fn closes_below(graph: &Graph, requirement: OccurrenceId, node: Node) -> bool {
+    let data = graph.node(node);
+    let inside = |evidence: OccurrenceId| graph.occurrences.is_ancestor(requirement, evidence);
+    let occurrences = || data.conjuncts.iter().map(|conjunct| (conjunct.expr, graph.info(conjunct.info).occurrence));
+    if occurrences().any(|(_, evidence)| inside(evidence)) || open_evidence(graph, data.parent).into_iter().any(inside) {
+        return false;
+    }
+    let mut accepted = occurrences().filter(|(_, evidence)| graph.occurrences.accepts_evidence(requirement, *evidence)).peekable();
+    if accepted.peek().is_none() {
+        if !is_restricted(data.label) {
+            return false;
+        }
+        // A refused field is closed; one that `...` allows is open.
+        return !open_evidence(graph, data.parent).into_iter().any(|evidence| graph.occurrences.accepts_evidence(requirement, evidence));
+    }
+    // It is the embedding literal that closes the node, so nothing in that literal is refused, not an operand beside the definition either.
+    let is_beside = |evidence: OccurrenceId| {
+        !graph.occurrences.accepts_evidence(requirement, evidence)
+            && accepted.clone().any(|(_, own)| graph.occurrences.is_ancestor(graph.occurrences.common_ancestor(requirement, own), evidence))
+    };
+    if occurrences().any(|(_, evidence)| is_beside(evidence)) {
+        return false;
+    }
+    if !data.flags.contains(Flags::TOP) {
+        return true;
+    }
+    // `_` allows everything below it; so does one that came by a reference.
+    let mut tops = occurrences().filter(|(expr, _)| graph.code().is_top(*expr)).peekable();
+    tops.peek().is_some() && accepted.all(|(expr, _)| !graph.code().is_top(expr))
+}
+
+/// The occurrences whose literals in a node have `...`, or that leave its fields to a validator.
+pub(crate) fn open_evidence(graph: &Graph, node: Node) -> OccurrenceList {
+    graph
+        .node(node)
+        .structs
+        .iter()
+        .filter(|StructInfo { literal, .. }| graph.code().struct_literal(*literal).is_some_and(|literal| literal.open))
+        .map(|StructInfo { info, .. }| graph.info(*info).occurrence)
+        .chain(graph.state(node).into_iter().flat_map(|state| &state.validators).filter_map(|validator| validator.opens))
+        .collect()
+}
+
+/// Whether some literal in a node has `...`.
+pub(crate) fn has_ellipsis(graph: &Graph, node: Node) -> bool {
+    !open_evidence(graph, graph.deref(node)).is_empty()
+}
+
+/// Whether a requirement comes from the parent.
+pub(crate) fn is_inherited(graph: &Graph, requirement: OccurrenceId, node: Node) -> bool {
+    let parent = graph.node(node).parent;
+    let above = graph.state(parent).is_some_and(|state| state.requirements.contains(&requirement));
+    parent != NO_NODE && above && closes_below(graph, requirement, node)
+}
+
+pub(crate) fn has_requirements(graph: &Graph, node: Node) -> bool {
+    graph.state(node).is_some_and(|state| !state.requirements.is_empty()) || graph.is_definition(node)
+}
+
+/// Whether a node has requirements, none of them inherited.
+pub(crate) fn closes_itself(graph: &Graph, node: Node) -> bool {
+    let Some(state) = graph.state(node).filter(|state| !state.requirements.is_empty()) else { return false };
+    let above = requirements_above(graph, node);
+    state.requirements.iter().all(|requirement| !above.contains(requirement))
+}

@@ -1,0 +1,81 @@
+//! Orders conditionals that test for each other's fields.
+
+use super::errors;
+use crate::graph::{ErrorCode, FrameId, Graph, NO_NODE, Reason, Task};
+use crate::hosting::Tracer;
+use crate::intern::Label;
+use crate::program::{ComprehensionId, Expr, ExprId, LoweredClause, Operator};
+use crate::schedule::{SEARCH_DEPTH, declarations};
+use crate::{Node, Set};
+
+/// Moves a conditional that tests for a field behind those that may add it. Conditionals that test for each other's fields are a cycle.
+pub(crate) fn order(graph: &mut Graph, tracer: &Tracer, node: Node) {
+    let asked = |task: &Task| match task {
+        Task::Comprehension { id, env, .. } => Some((*task, *id, tested_paths(graph, node, *id, *env))),
+        _ => None,
+    };
+    let tasks = graph.state(node).into_iter().flat_map(|state| &state.tasks);
+    let conditionals: Vec<_> = tasks.filter_map(asked).filter(|(.., paths)| !paths.is_empty()).collect();
+    let adds_for = |one: usize, other: usize| {
+        one != other
+            && conditionals[one].2.iter().any(|path| declarations::comprehension_names(graph.program(), conditionals[other].1, path, SEARCH_DEPTH))
+    };
+    let adders: Vec<Vec<usize>> =
+        (0..conditionals.len()).map(|one| (0..conditionals.len()).filter(|other| adds_for(one, *other)).collect()).collect();
+    let mut later = Vec::new();
+    for (index, (task, id, paths)) in conditionals.into_iter().enumerate() {
+        let earlier = reachable(&adders, index);
+        if earlier.is_empty() {
+            continue;
+        }
+        graph.state_mut(node).tasks.remove(task);
+        if earlier.contains(&index) {
+            let spans = graph.code().comprehension(id).map_or_else(Vec::new, |comprehension| vec![comprehension.span]);
+            let label = paths.first().and_then(|path| path.last()).copied().unwrap_or(Label::NONE);
+            let bottom = errors::create(graph, tracer, ErrorCode::Cycle, node, Reason::MayChange(label, NO_NODE), spans);
+            graph.fail(node, bottom);
+        } else {
+            later.push((earlier.len(), task));
+        }
+    }
+    later.sort_by_key(|(earlier, _)| *earlier);
+    later.into_iter().for_each(|(_, task)| graph.state_mut(node).tasks.push(task));
+}
+
+/// The paths below a node that a conditional compares with bottom.
+fn tested_paths(graph: &Graph, node: Node, id: ComprehensionId, env: FrameId) -> Vec<Vec<Label>> {
+    let clauses = graph.code().comprehension(id).map_or(&[][..], |comprehension| &comprehension.clauses);
+    let conditions = clauses.iter().map_while(|clause| match clause {
+        LoweredClause::If(condition) => Some(*condition),
+        _ => None,
+    });
+    let is_bottom = |operand: ExprId| matches!(graph.code().expr(operand), Expr::Bottom);
+    let operand = |condition| match graph.code().expr(condition) {
+        Expr::Binary { operator: Operator::Equal | Operator::NotEqual, left, right } if is_bottom(right) => Some(left),
+        Expr::Binary { operator: Operator::Equal | Operator::NotEqual, left, right } if is_bottom(left) => Some(right),
+        _ => None,
+    };
+    conditions.filter_map(operand).filter_map(|operand| own_path(graph, node, operand, env)).collect()
+}
+
+/// The path below a node that a reference names.
+fn own_path(graph: &Graph, node: Node, reference: ExprId, env: FrameId) -> Option<Vec<Label>> {
+    match graph.code().expr(reference) {
+        Expr::Field { up, label } => (graph.deref(graph.frame(graph.frame_up(env, up)).node) == node).then(|| vec![label]),
+        Expr::Select { base, label } => {
+            let mut path = own_path(graph, node, base, env)?;
+            path.push(label);
+            Some(path)
+        }
+        _ => None,
+    }
+}
+
+/// The vertices that one or more edges lead to from `start`.
+fn reachable(edges: &[Vec<usize>], start: usize) -> Set<usize> {
+    let (mut reached, mut open) = (Set::default(), vec![start]);
+    while let Some(at) = open.pop() {
+        open.extend(edges[at].iter().filter(|next| reached.insert(**next)));
+    }
+    reached
+}

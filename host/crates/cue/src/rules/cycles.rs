@@ -1,0 +1,302 @@
+//! Detects structural cycles.
+//!
+//! A reference is *cyclic* if it leads to an ancestor, or to a node that its conjunct has already come through. A cyclic conjunct may
+//! constrain a node but does not justify it: a node with only cyclic conjuncts is a structural cycle. So `a: b: a` is one, and `a: b?: a` is
+//! not. A conjunct in an optional position (optional field, pattern, `...T`, disjunct) may go around once more, since it may end there.
+//!
+//! Evaluation terminates because every reference is recorded in the conjuncts that come through it, and a cyclic conjunct stays cyclic.
+
+use super::{errors, references};
+use crate::Node;
+use crate::graph::{
+    BottomId, Conjunct, ConjunctInfo, CycleType, ErrorCode, Flags, Followed, Graph, InfoId, NO_NODE, Phase, Reference, ReferenceId, versions,
+};
+use crate::hosting::Tracer;
+use crate::program::{Expr, ExprId};
+use crate::schedule::Schedule;
+
+/// How often an operand may be evaluated within itself. A function that calls itself is no cycle as long as it ends.
+const RECURSION: u32 = 128;
+
+/// How many aliases of aliases are followed.
+pub(crate) const ALIASES: u32 = 16;
+
+/// The verdict on a reference.
+pub(crate) enum Detected {
+    /// It is unified, with this info.
+    Unify(ConjunctInfo),
+    /// It adds nothing.
+    Same,
+    /// It waits for something that is not cyclic.
+    Postponed,
+}
+
+/// Classifies a reference from a node to a target.
+pub(crate) fn detect(graph: &mut Graph, tracer: &Tracer, node: Node, target: Node, conjunct: Conjunct, mut info: ConjunctInfo) -> Detected {
+    if has_ancestor(graph, node, target) {
+        return cyclic_by_ancestor(graph, node, target, conjunct, info);
+    }
+    let fresh = graph.has(node, Flags::ACYCLIC_CONJUNCT);
+    if fresh && info.cycle == CycleType::Maybe {
+        return Detected::Unify(info);
+    }
+    let (mut steps, mut again) = (0, 0);
+    let mut at = info.references;
+    while let Some(reference) = graph.reference(at).copied().filter(|_| at != ReferenceId::NONE) {
+        at = reference.next;
+        let same_node = versions::same_node(graph, reference.at, node);
+        if versions::same_node(graph, reference.target, target) {
+            if same_node {
+                return Detected::Same;
+            }
+            if info.cycle == CycleType::Optional && fresh {
+                if reference.level == graph.node(node).level {
+                    return Detected::Same;
+                }
+                info.cycle = CycleType::Maybe;
+                info.references = ReferenceId::NONE;
+                return Detected::Unify(info);
+            }
+            if reference.expr != conjunct.expr && fresh && graph.has(node, Flags::ACYCLIC_VALUE) && !feeds_itself(graph, node, target) {
+                continue;
+            }
+            return cyclic_by_history(graph, node, target, conjunct, info);
+        }
+        if reference.expr == conjunct.expr && graph.has(target, Flags::UNROOTED) {
+            again += 1;
+            if again > RECURSION {
+                errors::fail_structural(graph, tracer, node, conjunct.expr);
+                return Detected::Same;
+            }
+            if same_node {
+                if call_of(graph, reference.target) != call_of(graph, target) {
+                    // The same part of different calls: one reads the result of the other.
+                    continue;
+                }
+                steps += 1;
+                if steps > RECURSION {
+                    errors::fail_structural(graph, tracer, node, conjunct.expr);
+                    return Detected::Same;
+                }
+                if steps > 1 {
+                    continue;
+                }
+                let around = graph.frame(conjunct.env).node;
+                let through = graph.node(reference.target).parent;
+                if versions::same_node(graph, around, node) || (through != NO_NODE && versions::same_node(graph, around, through)) {
+                    continue;
+                }
+                if info.cycle == CycleType::Cyclic {
+                    // A repetition adds nothing, and is an error only if the node has no other value.
+                    if !graph.has(node, Flags::ACYCLIC_VALUE) {
+                        errors::fail_structural(graph, tracer, node, conjunct.expr);
+                    }
+                    return Detected::Same;
+                }
+                return cyclic_by_history(graph, node, target, conjunct, info);
+            }
+            let within = graph.node(target).parent;
+            if graph.has(reference.target, Flags::UNROOTED)
+                && within != NO_NODE
+                && graph.has(within, Flags::INLINE)
+                && graph.has(within, Flags::CYCLIC_ANCESTOR)
+            {
+                return cyclic_by_ancestor(graph, node, target, conjunct, info);
+            }
+        }
+    }
+    let level = graph.node(node).level;
+    info.references = graph.push_reference(Reference { target, at: node, expr: conjunct.expr, level, next: info.references });
+    Detected::Unify(info)
+}
+
+/// Fails a node that has only cyclic conjuncts.
+pub(crate) fn check(graph: &mut Graph, tracer: &Tracer, node: Node) {
+    let first = graph.state_mut(node).cyclic.first().map(|conjunct| conjunct.expr);
+    graph.state_mut(node).cyclic.clear();
+    if is_only_cyclic(graph, node) {
+        errors::fail_structural(graph, tracer, node, first.unwrap_or(ExprId::NONE));
+    }
+}
+
+/// The info of an operand of the running task, which inherits the task's references.
+pub(crate) fn inherited_info(graph: &mut Graph, schedule: &Schedule) -> InfoId {
+    let running = graph.info(schedule.running());
+    if running.references == ReferenceId::NONE && running.cycle != CycleType::Cyclic {
+        return InfoId::NONE;
+    }
+    let cycle = if running.cycle == CycleType::Cyclic { CycleType::Cyclic } else { CycleType::No };
+    let info = ConjunctInfo { references: running.references, cycle, ..graph.info(InfoId::NONE) };
+    graph.push_info(info)
+}
+
+/// Whether a conjunct would return to the node that it came from, as the chosen branch does in `{y: 1 | {y: 1}, y}`.
+pub(crate) fn is_back_flow(graph: &Graph, conjunct: Conjunct, from: Node, to: Node) -> bool {
+    let info = graph.info(conjunct.info);
+    let mut at = if info.cycle == CycleType::No { ReferenceId::NONE } else { info.references };
+    while let Some(reference) = graph.reference(at).filter(|_| at != ReferenceId::NONE) {
+        if versions::same_node(graph, reference.target, from) && versions::same_node(graph, reference.at, to) {
+            return true;
+        }
+        at = reference.next;
+    }
+    false
+}
+
+/// The enclosing operand of a node, such as `f & {…}` in `(f & {…}).out`.
+fn call_of(graph: &Graph, node: Node) -> Option<ExprId> {
+    let mut at = node;
+    while at != NO_NODE {
+        let data = graph.node(at);
+        if data.flags.contains(Flags::INLINE) {
+            return data.conjuncts.first().map(|conjunct| conjunct.expr);
+        }
+        at = data.parent;
+    }
+    None
+}
+
+/// Whether an operand that is being evaluated refers to a disjunction that is not decided yet.
+fn feeds_itself(graph: &Graph, node: Node, target: Node) -> bool {
+    graph.has(node, Flags::INLINE)
+        && graph.node(target).phase != Phase::Settled
+        && graph.state(target).is_some_and(|state| !state.disjunctions.is_empty() || state.forks.is_some())
+}
+
+/// Whether a node is below another, forks counted as the node that they are versions of.
+fn has_ancestor(graph: &Graph, node: Node, ancestor: Node) -> bool {
+    let mut at = graph.node(node).parent;
+    while at != NO_NODE {
+        if versions::same_node(graph, at, ancestor) || is_alias_of(graph, at, ancestor) {
+            return true;
+        }
+        at = graph.node(at).parent;
+    }
+    false
+}
+
+/// Whether a node consists only of references to another.
+fn is_alias_of(graph: &Graph, node: Node, other: Node) -> bool {
+    let mut left = ALIASES;
+    refers_only_to(graph, node, other, &mut left)
+}
+
+fn refers_only_to(graph: &Graph, node: Node, other: Node, left: &mut u32) -> bool {
+    let data = graph.node(node);
+    let Some(state) = data.state.as_deref().filter(|state| !state.origins.is_empty() && *left > 0) else { return false };
+    *left -= 1;
+    !data.conjuncts.is_empty() && data.conjuncts.iter().all(|conjunct| leads_only_to(graph, conjunct.expr, &state.origins, other, left))
+}
+
+/// Whether an expression is a reference to `other`, or a conjunction of such references.
+fn leads_only_to(graph: &Graph, expr: ExprId, origins: &[Followed], other: Node, left: &mut u32) -> bool {
+    if let Expr::Unify(operands) = graph.code().expr(expr) {
+        return graph.code().operand_ids(operands).all(|operand| leads_only_to(graph, operand, origins, other, left));
+    }
+    graph.count_visits(origins.len());
+    let mut targets = origins.iter().filter(|Followed { expr: by, .. }| *by == expr).map(|Followed { target, .. }| *target).peekable();
+    targets.peek().is_some()
+        && targets.all(|target| {
+            !graph.has(target, Flags::UNROOTED)
+                && (versions::same_node(graph, target, other) || refers_only_to(graph, graph.deref(target), other, left))
+        })
+}
+
+fn cyclic_by_ancestor(graph: &mut Graph, node: Node, target: Node, conjunct: Conjunct, mut info: ConjunctInfo) -> Detected {
+    info.cycle = CycleType::Cyclic;
+    graph.set(node, Flags::CYCLIC | Flags::CYCLIC_ANCESTOR);
+    if graph.has(node, Flags::ACYCLIC_VALUE) {
+        return Detected::Unify(info);
+    }
+    references::note_origin(graph, node, target, conjunct);
+    postpone(graph, node, conjunct)
+}
+
+fn cyclic_by_history(graph: &mut Graph, node: Node, target: Node, conjunct: Conjunct, mut info: ConjunctInfo) -> Detected {
+    info.cycle = CycleType::Cyclic;
+    graph.set(node, Flags::CYCLIC);
+    if graph.has(node, Flags::ACYCLIC_CONJUNCT) || graph.has(node, Flags::ACYCLIC_VALUE) {
+        return Detected::Unify(info);
+    }
+    references::note_origin(graph, node, target, conjunct);
+    postpone(graph, node, conjunct)
+}
+
+fn postpone(graph: &mut Graph, node: Node, conjunct: Conjunct) -> Detected {
+    let state = graph.state_mut(node);
+    if !state.cyclic.contains(&conjunct) {
+        state.cyclic.push(conjunct);
+    }
+    Detected::Postponed
+}
+
+/// Records that a conjunct reaches a node.
+pub(crate) fn note_conjunct(graph: &mut Graph, node: Node, info: InfoId) {
+    if matches!(graph.info(info).cycle, CycleType::No | CycleType::Optional) {
+        graph.set(node, Flags::ACYCLIC_CONJUNCT);
+    }
+}
+
+/// Records that a conjunct other than a reference reaches a node.
+pub(crate) fn note_value(graph: &mut Graph, node: Node, info: InfoId) {
+    if graph.info(info).cycle != CycleType::Cyclic {
+        graph.set(node, Flags::ACYCLIC_VALUE);
+    }
+}
+
+/// Whether a node has only cyclic conjuncts.
+fn is_only_cyclic(graph: &Graph, node: Node) -> bool {
+    let flags = graph.node(node).flags;
+    (flags.contains(Flags::CYCLIC_ANCESTOR) && !flags.contains(Flags::ACYCLIC_VALUE))
+        || (flags.contains(Flags::CYCLIC) && !flags.contains(Flags::ACYCLIC_CONJUNCT))
+}
+
+/// Whether an operand is evaluated within itself too often.
+pub(crate) fn recurs(graph: &Graph, node: Node) -> bool {
+    let Some(expr) = graph.node(node).conjuncts.first().map(|conjunct| conjunct.expr) else {
+        return false;
+    };
+    let mut count = 0;
+    let mut at = graph.node(node).parent;
+    while at != NO_NODE && count <= RECURSION {
+        let data = graph.node(at);
+        if data.flags.contains(Flags::INLINE) && data.conjuncts.first().is_some_and(|conjunct| conjunct.expr == expr) {
+            count += 1;
+        }
+        at = data.parent;
+    }
+    count > RECURSION
+}
+
+/// The ancestor that an operand or `let` merely refers to. As a value that is a structural cycle, but selectors apply to the ancestor.
+pub(crate) fn aliased_ancestor(graph: &Graph, node: Node) -> Option<Node> {
+    let data = graph.node(node);
+    let cyclic = data.flags & (Flags::CYCLIC_ANCESTOR | Flags::ACYCLIC_VALUE) == Flags::CYCLIC_ANCESTOR;
+    if !cyclic
+        || data.bottom == BottomId::NONE
+        || graph.code_of(data.bottom) != ErrorCode::Structural
+        || !data.arcs.is_empty()
+        || !graph.is_unnamed(node)
+    {
+        return None;
+    }
+    let Followed { target: original, bare, .. } = graph.state(node)?.origins.first().copied()?;
+    let original = graph.deref(original);
+    (bare && graph.node(original).level < data.level).then_some(original)
+}
+
+/// The info of a conjunct in an optional position.
+pub(crate) fn optional_info(graph: &mut Graph, info: InfoId) -> InfoId {
+    info_within(graph, info, ExprId::NONE)
+}
+
+/// The info of a branch of a disjunction, which is an optional position.
+pub(crate) fn branch_info(graph: &mut Graph, disjunction: Conjunct) -> InfoId {
+    info_within(graph, disjunction.info, disjunction.expr)
+}
+
+fn info_within(graph: &mut Graph, info: InfoId, within: ExprId) -> InfoId {
+    let data = graph.info(info);
+    let cycle = if data.cycle == CycleType::No { CycleType::Optional } else { data.cycle };
+    if (data.cycle, data.within) == (cycle, within) { info } else { graph.push_info(ConjunctInfo { cycle, within, ..data }) }
+}

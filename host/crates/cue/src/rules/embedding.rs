@@ -1,0 +1,91 @@
+//! Places conjuncts in the tree of occurrences, from which closedness is computed.
+
+use super::closedness::OccurrenceList;
+use crate::graph::{Closing, Conjunct, ConjunctInfo, Graph, InfoId, Occurrence, OccurrenceId, StructInfo};
+use crate::program::{Declared, Expr, StructId, StructLiteral};
+use crate::{Map, Node};
+
+/// The info of a literal that embeds something: an occurrence of its own.
+fn embedding_literal(graph: &mut Graph, info: InfoId) -> InfoId {
+    let data = graph.info(info);
+    let occurrence = graph.occurrences.push(data.occurrence, false, Closing::No);
+    graph.push_info(ConjunctInfo { occurrence, ..data })
+}
+
+/// The occurrence of a reference to a definition: one per parent, target and level. In `#A & {a: #A}`, the inner `#A` is no evidence
+/// for the outer.
+pub(crate) fn definition_occurrence(graph: &mut Graph, parent: OccurrenceId, target: Node, node: Node) -> OccurrenceId {
+    let level = graph.node(node).level;
+    graph.occurrences.definition(parent, target, level)
+}
+
+/// The info of an embedded value. If `open`, the enclosing literal may add fields to it.
+pub(crate) fn embedded_info(graph: &mut Graph, info: InfoId, open: bool) -> InfoId {
+    let data = graph.info(info);
+    let occurrence = graph.occurrences.push(data.occurrence, open, Closing::No);
+    graph.push_info(ConjunctInfo { occurrence, ..data })
+}
+
+/// The occurrence of an embedded reference. A literal that embeds one target twice has one occurrence for it.
+pub(crate) fn of_reference(graph: &mut Graph, node: Node, target: Node, conjunct: Conjunct, occurrence: OccurrenceId) -> OccurrenceId {
+    let data = graph.occurrences.get(occurrence);
+    if !data.embedded || data.closing != Closing::No {
+        return occurrence;
+    }
+    let around = graph.node(node).structs.iter().find(|StructInfo { frame, .. }| *frame == conjunct.env);
+    let literal = around.and_then(|StructInfo { literal, .. }| graph.code().struct_literal(*literal));
+    let embeds = |declared: &Declared| matches!(declared, Declared::Embedding(value) if *value == conjunct.expr);
+    if literal.is_none_or(|literal| !literal.declarations.iter().any(embeds)) {
+        return occurrence;
+    }
+    graph.occurrences.embedding(occurrence, target)
+}
+
+/// For each conjunct of a node, a copy of its occurrence below `base`. The copies relate to each other as the originals do, so a field
+/// that only refers to the node allows and refuses the same. Empty where all conjuncts share one occurrence.
+pub(crate) fn copy_occurrences(graph: &mut Graph, node: Node, base: OccurrenceId) -> Vec<OccurrenceId> {
+    let originals: OccurrenceList = graph.node(node).conjuncts.iter().map(|conjunct| graph.info(conjunct.info).occurrence).collect();
+    let top = originals.iter().copied().reduce(|one, other| graph.occurrences.common_ancestor(one, other));
+    let Some(top) = top.filter(|top| originals.iter().any(|original| original != top)) else { return Vec::new() };
+    let mut copies = Map::from_iter([(top, base)]);
+    let copy = |mut at: OccurrenceId| {
+        let mut missing = OccurrenceList::new();
+        while !copies.contains_key(&at) {
+            missing.push(at);
+            at = graph.occurrences.get(at).parent;
+        }
+        missing.into_iter().rfold(copies[&at], |parent, original| {
+            let Occurrence { embedded, closing, .. } = graph.occurrences.get(original);
+            *copies.entry(original).or_insert(graph.occurrences.push(parent, embedded, closing))
+        })
+    };
+    originals.into_iter().map(copy).collect()
+}
+
+/// The info of a literal with embeddings: a new occurrence, unless it is only braces. The files of a package share one, since they are one
+/// struct.
+pub(crate) fn literal_info(graph: &mut Graph, node: Node, structure: &StructLiteral, info: InfoId) -> InfoId {
+    if structure.braces {
+        return info;
+    }
+    if !structure.grouped {
+        return embedding_literal(graph, info);
+    }
+    let grouped = |literal: StructId| graph.code().struct_literal(literal).is_some_and(|literal| literal.grouped);
+    let around = graph.info(info).occurrence;
+    let structs = graph.node(node).structs.iter().filter(|StructInfo { literal, .. }| grouped(*literal));
+    let other =
+        structs.map(|StructInfo { info: other, .. }| *other).find(|other| graph.occurrences.is_literal_of(graph.info(*other).occurrence, around));
+    match other {
+        Some(other) => {
+            let occurrence = graph.info(other).occurrence;
+            let data = graph.info(info);
+            graph.push_info(ConjunctInfo { occurrence, ..data })
+        }
+        None => embedding_literal(graph, info),
+    }
+}
+
+pub(crate) fn is_opened(graph: &Graph, conjunct: Conjunct) -> bool {
+    matches!(graph.code().expr(conjunct.expr), Expr::Open(_))
+}

@@ -1,0 +1,64 @@
+//! Bookkeeping for references: what a node has referred to, and how copied conjuncts are rebased.
+
+use crate::Node;
+use crate::graph::{Conjunct, Flags, Followed, Graph, Hosted, InfoId, TraceId};
+use crate::hosting::Tracer;
+use crate::program::ExprId;
+use crate::schedule::Schedule;
+
+/// Whether an expression is the only conjunct of a node.
+fn is_sole_conjunct(graph: &Graph, node: Node, expr: ExprId) -> bool {
+    matches!(graph.node(node).conjuncts.as_slice(), [only] if graph.code().is_wrapper_of(only.expr, expr))
+}
+
+/// Records the target of a reference.
+pub(crate) fn note_origin(graph: &mut Graph, node: Node, target: Node, conjunct: Conjunct) {
+    // A chain of bare references is bare.
+    let leads = |Followed { target: through, bare, .. }: &Followed| *bare && is_sole_conjunct(graph, graph.deref(*through), conjunct.expr);
+    let bare = graph.node(node).conjuncts.len() == 1
+        && (is_sole_conjunct(graph, node, conjunct.expr) || graph.state(node).is_some_and(|state| state.origins.iter().any(leads)));
+    let expr = conjunct.expr;
+    let state = graph.state_mut(node);
+    if state.origins.len() < 64 {
+        state.origins.reserve_exact(1);
+        state.origins.push(Followed { target, bare, expr });
+    }
+}
+
+/// Whether a reference to a field is all that a node will ever be, directly or through other such references.
+pub(crate) fn is_pure_alias(graph: &Graph, schedule: &Schedule, node: Node, target: Node, reference: Conjunct) -> bool {
+    let origins = graph.state(node).map_or(&[][..], |state| &state.origins);
+    let mut at = node;
+    for Followed { target: next, expr, .. } in origins {
+        if graph.has(*next, Flags::BINDING)
+            || !graph.node(at).conjuncts.iter().all(|conjunct| conjunct.expr == *expr || graph.code().is_top(conjunct.expr))
+        {
+            return false;
+        }
+        at = *next;
+    }
+    at == target && graph.code().is_reference(reference.expr) && schedule.is_sealed(graph, node)
+}
+
+/// Rebases a conjunct of a reference's target on the referrer's info, which drops the closedness of the target's ancestors. A value
+/// alias is rebound to the referring node.
+pub(crate) fn rebase(graph: &mut Graph, tracer: &mut Tracer, conjunct: Conjunct, base: InfoId, node: Node) -> Conjunct {
+    let from = graph.info(conjunct.info);
+    let mut info = graph.info(base);
+    if info.hosted == Hosted::No {
+        info.hosted = from.hosted;
+        info.owner = from.owner;
+    }
+    if from.trace != TraceId::NONE {
+        info.trace = tracer.traces.union(info.trace, from.trace);
+    }
+    let info = if info == graph.info(base) { base } else { graph.push_info(info) };
+    let env = match graph.code().carried.binary_search(&conjunct.expr) {
+        Ok(_) => {
+            let alias = graph.frame(conjunct.env);
+            graph.alias_frame(alias.up, node, alias.label)
+        }
+        Err(_) => conjunct.env,
+    };
+    Conjunct { env, info, ..conjunct }
+}

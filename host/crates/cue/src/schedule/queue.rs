@@ -1,0 +1,142 @@
+//! Wanting, queueing, parking and waking nodes.
+
+use super::state::Schedule;
+use crate::Node;
+use crate::graph::{Flags, Graph, NO_NODE, Phase, Wait};
+use crate::hosting::{Questions, Tracer, attributes};
+
+impl Schedule {
+    /// Wants a node and everything below it settled.
+    pub(crate) fn want_final(&mut self, graph: &mut Graph, tracer: &Tracer, node: Node) {
+        self.want_with(graph, tracer, node, Flags::FINAL);
+    }
+
+    /// Wants a node, with `FINAL` or `BODY` for what is below it.
+    pub(crate) fn want_with(&mut self, graph: &mut Graph, tracer: &Tracer, node: Node, flags: Flags) {
+        let node = graph.deref(node);
+        if graph.node(node).flags & flags == flags {
+            return;
+        }
+        graph.set(node, flags);
+        if graph.node(node).phase == Phase::Settled {
+            count_host_copies(graph, tracer, node);
+            self.want_below(graph, tracer, node);
+        } else {
+            self.wanted.push(node);
+        }
+    }
+
+    /// Passes the demand for a node on to its arcs.
+    pub(crate) fn want_below(&mut self, graph: &mut Graph, tracer: &Tracer, node: Node) {
+        let flags = graph.node(node).flags;
+        if !flags.intersects(Flags::FINAL | Flags::BODY) {
+            return;
+        }
+        for at in (0..graph.node(node).arcs.len()).rev() {
+            let Some(arc) = graph.node(node).arcs.get(at).copied() else { continue };
+            if flags.contains(Flags::FINAL) || !attributes::is_only_declared(graph, arc) {
+                self.want_final(graph, tracer, arc);
+            }
+        }
+    }
+
+    pub(super) fn has_ended(&self, graph: &Graph, questions: &Questions, wait: Wait) -> bool {
+        match wait {
+            Wait::Settled(node) => {
+                let node = graph.deref(node);
+                let data = graph.node(node);
+                data.phase == Phase::Settled || data.scalar.is_some() || data.flags.contains(Flags::FROZEN)
+            }
+            Wait::Sealed(node) => self.is_sealed(graph, node),
+            Wait::Answer(question) => !questions.is_open(question),
+        }
+    }
+
+    pub(crate) fn is_ready(&self, graph: &Graph, questions: &Questions, node: Node) -> bool {
+        graph.state(node).is_none_or(|state| state.waits.iter().any(|wait| self.has_ended(graph, questions, *wait)))
+    }
+
+    pub(crate) fn park(&mut self, graph: &mut Graph, questions: &mut Questions, node: Node, wait: Wait) {
+        // The callers of a node whose fields settle early must not see them yet: they are retried after it.
+        if self.unwinding {
+            self.wanted.push(node);
+        }
+        if graph.has(node, Flags::ASSUME_UNNAMED) {
+            self.unwinding = true;
+            self.urgent = true;
+        }
+        let state = graph.state_mut(node);
+        if !state.waits.contains(&wait) {
+            state.waits.push(wait);
+        }
+        let waits = state.waits.clone();
+        if !graph.has(node, Flags::PARKED) {
+            graph.set(node, Flags::PARKED);
+            self.parked.add(node);
+        }
+        for wait in waits {
+            match wait {
+                Wait::Settled(other) => add_waiter(graph, other, node),
+                Wait::Sealed(other) => {
+                    let mut at = graph.node(other).parent;
+                    while at != NO_NODE && graph.node(at).phase != Phase::Settled {
+                        add_waiter(graph, at, node);
+                        at = graph.node(at).parent;
+                    }
+                }
+                Wait::Answer(question) => questions.add_waiter(question, node),
+            }
+        }
+    }
+
+    /// Puts a node on the queue.
+    pub(crate) fn enqueue(&mut self, graph: &mut Graph, node: Node) {
+        if !graph.has(node, Flags::QUEUED) {
+            graph.set(node, Flags::QUEUED);
+            self.queue.push(node);
+        }
+    }
+
+    /// Queues the nodes that wait for this one.
+    pub(crate) fn wake(&mut self, graph: &mut Graph, node: Node) {
+        let Some(state) = graph.node_mut(node).state.as_deref_mut() else { return };
+        if state.waiters.is_empty() {
+            return;
+        }
+        for waiter in std::mem::take(&mut state.waiters) {
+            self.enqueue(graph, waiter);
+        }
+    }
+
+    /// Wants a node settled, but nothing below it.
+    pub(crate) fn want_value(&mut self, node: Node) {
+        self.wanted.push(node);
+    }
+
+    /// Ends an attempt of the main loop. The arcs of a node that did not settle are still wanted.
+    pub(crate) fn end_attempt(&mut self, graph: &mut Graph, tracer: &Tracer, node: Node) {
+        self.unwinding = false;
+        let node = graph.deref(node);
+        if graph.node(node).phase != Phase::Settled {
+            self.want_below(graph, tracer, node);
+            self.parked.add(node);
+        }
+    }
+}
+
+/// Counts the memory for the copies that a host makes of a wanted scalar.
+pub(crate) fn count_host_copies(graph: &mut Graph, tracer: &Tracer, node: Node) {
+    const COPIES: usize = 4;
+    if tracer.is_active()
+        && let Some(scalar) = graph.node(node).scalar
+    {
+        graph.count_heap(COPIES * graph.scalars.size(scalar));
+    }
+}
+
+fn add_waiter(graph: &mut Graph, node: Node, waiter: Node) {
+    let state = graph.state_mut(node);
+    if state.waiters.last() != Some(&waiter) {
+        state.waiters.push(waiter);
+    }
+}

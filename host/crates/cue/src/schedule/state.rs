@@ -1,0 +1,80 @@
+//! The data of the schedule.
+
+use super::parked::Parked;
+use crate::Node;
+use crate::graph::{BottomId, Conjunct, FrameId, InfoId};
+use crate::program::ExprId;
+
+/// How deep settling recurses before it queues.
+const DEPTH: u32 = 400;
+
+/// Which node is evaluated next, and what is checked at the end.
+#[derive(Default)]
+pub(crate) struct Schedule {
+    /// Nodes whose evaluation has begun and can go on.
+    pub(super) queue: Vec<Node>,
+    /// Nodes that the caller wants; taken when the queue is empty.
+    pub(super) wanted: Vec<Node>,
+    pub(super) parked: Parked,
+    /// How many nodes are on the call stack.
+    depth: u32,
+    /// Where the running task came from.
+    running: InfoId,
+    /// A node that lets its fields settle early has parked, and the call stack is not empty yet.
+    pub(super) unwinding: bool,
+    /// Such a node may be in a deadlock, which is broken before other nodes are begun.
+    pub(super) urgent: bool,
+    /// Fields that were taken as absent although they could still be added.
+    assumed: Vec<Assumed>,
+    /// Bounds whose operand waits for the node that they bound.
+    pub(super) postponed: Vec<(Node, Conjunct)>,
+}
+
+/// A comparison with bottom that assumed a field to be absent.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Assumed {
+    pub at: Node,
+    pub operand: ExprId,
+    pub env: FrameId,
+    pub bottom: BottomId,
+}
+
+impl Schedule {
+    /// Assumes that a field stays absent. The assumption is verified when evaluation ends.
+    pub(crate) fn assume_absent(&mut self, at: Node, operand: ExprId, env: FrameId, bottom: BottomId) {
+        self.assumed.push(Assumed { at, operand, env, bottom });
+    }
+
+    /// Counts one more node on the call stack. Returns false if the stack is full.
+    pub(crate) fn descend(&mut self) -> bool {
+        let has_room = self.depth < DEPTH;
+        self.depth += u32::from(has_room);
+        has_room
+    }
+
+    pub(crate) fn ascend(&mut self) {
+        self.depth -= 1;
+    }
+
+    pub(crate) fn running(&self) -> InfoId {
+        self.running
+    }
+
+    /// Sets the info of the running task. Returns the previous one.
+    pub(crate) fn set_running(&mut self, info: InfoId) -> InfoId {
+        std::mem::replace(&mut self.running, info)
+    }
+
+    pub(crate) fn take_assumed(&mut self) -> Vec<Assumed> {
+        std::mem::take(&mut self.assumed)
+    }
+
+    pub(crate) fn take_postponed(&mut self) -> Vec<(Node, Conjunct)> {
+        std::mem::take(&mut self.postponed)
+    }
+
+    /// An estimate of the bytes in use.
+    pub(crate) fn memory(&self) -> usize {
+        (self.queue.capacity() + self.wanted.capacity()) * 2 * size_of::<Node>()
+    }
+}

@@ -1,0 +1,118 @@
+//! Creates a session and runs it.
+
+use std::sync::Arc;
+
+use ref_cast::{RefCastCustom, ref_cast_custom};
+
+use crate::Node;
+use crate::eval::Evaluator;
+use crate::graph::{Flags, Graph, ROOT, Stop};
+use crate::limits::{LimitExceeded, Limits, Stats};
+use crate::program::Program;
+
+/// One evaluation.
+#[derive(RefCastCustom)]
+#[repr(transparent)]
+pub struct Session {
+    pub(super) eval: Evaluator,
+}
+
+/// How far a node is wanted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Want {
+    /// Its value and its fields, but nothing below.
+    Value,
+    /// Everything below it too.
+    Final,
+    /// Of a hosted node: everything below it that is part of its body. What only the template declares is evaluated when it is read.
+    Body,
+}
+
+/// How a run ended.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Turn {
+    /// There is nothing left to do.
+    Done,
+    /// Questions are open ([`Session::open_asks`]), and nothing can go on without answers.
+    Stuck,
+}
+
+impl Session {
+    /// A session over a program.
+    pub fn new(program: Arc<Program>, limits: Limits) -> Self {
+        Self { eval: Evaluator::new(program, limits) }
+    }
+
+    /// The node of the main package.
+    pub fn root(&self) -> Node {
+        ROOT
+    }
+
+    /// The node that has the standalone expressions as its fields.
+    pub fn asked(&mut self) -> Option<Node> {
+        self.eval.program.asked.map(|index| self.eval.graph.package_root(index))
+    }
+
+    /// The program.
+    pub fn program(&self) -> &Arc<Program> {
+        &self.eval.program
+    }
+
+    /// Wants a node.
+    pub fn want(&mut self, node: Node, want: Want) {
+        match want {
+            Want::Value => self.eval.schedule.want_value(self.eval.graph.deref(node)),
+            Want::Final => self.eval.schedule.want_final(&mut self.eval.graph, &self.eval.tracer, node),
+            Want::Body => self.eval.schedule.want_with(&mut self.eval.graph, &self.eval.tracer, node, Flags::BODY),
+        }
+    }
+
+    /// Wants a field of a hosted node with its answer, as others read it.
+    pub fn want_answer(&mut self, node: Node) -> Result<(), LimitExceeded> {
+        match self.eval.answered(node) {
+            Ok(Some(shadow)) => self.eval.schedule.want_final(&mut self.eval.graph, &self.eval.tracer, shadow),
+            Ok(None) => self.eval.schedule.want_final(&mut self.eval.graph, &self.eval.tracer, node),
+            Err(Stop::Wait(_)) => self.eval.schedule.enqueue(&mut self.eval.graph, node),
+            Err(Stop::Limit) => return self.eval.run(),
+        }
+        Ok(())
+    }
+
+    /// Evaluates until all wanted nodes are settled or wait for an answer.
+    pub fn run(&mut self) -> Result<Turn, LimitExceeded> {
+        self.eval.run()?;
+        Ok(if self.eval.questions.any_open() { Turn::Stuck } else { Turn::Done })
+    }
+
+    /// An evaluator as the session that wraps it.
+    #[ref_cast_custom]
+    pub(crate) fn wrapping(eval: &mut Evaluator) -> &mut Self;
+
+    pub(crate) fn graph(&self) -> &Graph {
+        &self.eval.graph
+    }
+
+    pub(crate) fn evaluator(&mut self) -> &mut Evaluator {
+        &mut self.eval
+    }
+
+    /// What was done so far.
+    pub fn stats(&self) -> Stats {
+        self.eval.budget.stats(&self.eval.graph)
+    }
+
+    /// Sets the memory that a running export holds, and checks the limits. The export passes 0 when it ends.
+    pub(crate) fn hold(&mut self, bytes: usize, at: Node) -> Result<(), LimitExceeded> {
+        self.eval.budget.hold(&self.eval.graph, bytes, at)
+    }
+
+    /// Checks the nesting depth of an exported value.
+    pub(crate) fn too_deep(&mut self, node: Node, depth: usize) -> Option<LimitExceeded> {
+        self.eval.budget.too_deep(&self.eval.graph, node, depth)
+    }
+
+    /// The bytes that the values of a call may still take.
+    pub(crate) fn available(&self) -> usize {
+        self.eval.budget.available(&self.eval.graph)
+    }
+}

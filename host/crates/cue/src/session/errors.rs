@@ -1,0 +1,71 @@
+//! Reads errors.
+
+use pravo_diag::{Diagnostic, Span};
+
+use super::control::Session;
+use crate::Node;
+use crate::graph::{BottomId, ErrorCode, NO_NODE, Reason, spans};
+use crate::report::{blame, collect};
+
+impl Session {
+    /// A node's own error.
+    pub fn error(&self, node: Node) -> Option<Diagnostic> {
+        let data = self.eval.graph.node(self.eval.graph.deref(node));
+        (data.bottom != BottomId::NONE).then(|| self.eval.report().diagnostic(data.bottom))
+    }
+
+    /// The errors behind a node's own: of the branches of an empty disjunction, and of branches that were filtered out before the last one
+    /// failed.
+    pub fn error_parts(&self, node: Node) -> Vec<(ErrorCode, Diagnostic)> {
+        let bottom = self.eval.graph.node(self.eval.graph.deref(node)).bottom;
+        let Some(data) = self.eval.graph.bottom_data(bottom).filter(|_| bottom != BottomId::NONE) else { return Vec::new() };
+        let mut out: Vec<(ErrorCode, Diagnostic)> = match &data.reason {
+            Reason::Disjunction(parts) => parts.iter().map(|part| (self.eval.graph.code_of(*part), self.eval.report().diagnostic(*part))).collect(),
+            _ => Vec::new(),
+        };
+        out.extend(
+            collect::errors_around_cycle(&self.eval.graph, data)
+                .into_iter()
+                .map(|bottom| (self.eval.graph.code_of(bottom), self.eval.report().diagnostic(bottom))),
+        );
+        let mut at = data.node;
+        while data.code.is_final() && at != NO_NODE && out.len() < 64 {
+            out.extend(self.eval.report().filtered_branches(at).into_iter().map(|diagnostic| (ErrorCode::Eval, diagnostic)));
+            at = self.eval.graph.node(at).parent;
+        }
+        out
+    }
+
+    /// The node that a node's own error is about: itself, or what it refers to.
+    pub fn error_node(&self, node: Node) -> Option<Node> {
+        let data = self.eval.graph.node(self.eval.graph.deref(node));
+        self.eval.graph.bottom_data(data.bottom).filter(|_| data.bottom != BottomId::NONE).map(|data| data.node).filter(|node| *node != NO_NODE)
+    }
+
+    /// The path of the node that a node's own error was made for.
+    pub fn error_path(&self, node: Node) -> Option<String> {
+        let data = self.eval.graph.node(self.eval.graph.deref(node));
+        self.eval
+            .graph
+            .bottom_data(data.bottom)
+            .filter(|_| data.bottom != BottomId::NONE)
+            .map(|data| self.path(blame::error_node(&self.eval.graph, data)))
+    }
+
+    /// The spans of a node's own error.
+    pub fn error_spans(&self, node: Node) -> Vec<Span> {
+        let data = self.eval.graph.node(self.eval.graph.deref(node));
+        let Some(bottom) = self.eval.graph.bottom_data(data.bottom) else { return Vec::new() };
+        if bottom.spans.is_empty() { spans::of_node(&self.eval.graph, bottom.node).into_iter().collect() } else { bottom.spans.clone() }
+    }
+
+    /// The code of a node's own error.
+    pub fn error_code(&self, node: Node) -> Option<ErrorCode> {
+        self.eval.graph.error_code(node)
+    }
+
+    /// Every error at and below a node, except in optional fields. An alias does not repeat the error of its target.
+    pub fn errors(&self, top: Node) -> Vec<(Node, ErrorCode)> {
+        collect::errors(&self.eval.graph, &self.eval.order, top)
+    }
+}

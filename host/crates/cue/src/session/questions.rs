@@ -1,0 +1,55 @@
+//! Questions to the host, and their answers.
+
+use super::control::Session;
+use crate::hosting::{Answer, Marks, Question};
+use crate::schedule::deadlocks;
+use crate::{Node, QuestionId};
+
+impl Session {
+    /// The node that others read in place of a field of a hosted node; the node itself for all others.
+    pub fn answered_node(&self, node: Node) -> Node {
+        let node = self.eval.graph.deref(node);
+        self.eval.graph.state(node).and_then(|state| state.shadow).map_or(node, |shadow| self.eval.graph.deref(shadow))
+    }
+
+    /// How many questions were raised.
+    pub fn raised(&self) -> u32 {
+        self.eval.questions.count()
+    }
+
+    /// A question.
+    pub fn question(&self, question: QuestionId) -> Option<Question> {
+        let data = self.eval.questions.get(question)?;
+        Some(match &data.call {
+            Some(arguments) => Question::Call { template: data.owner, arguments: arguments.clone() },
+            None => Question::Attribute { owner: data.owner, path: data.path.clone(), bound: data.bound, at: data.at },
+        })
+    }
+
+    /// The questions without an answer, in the order in which they were raised.
+    pub fn open_asks(&self) -> Vec<QuestionId> {
+        (0..self.eval.questions.count()).map(QuestionId).filter(|question| self.is_open(*question)).collect()
+    }
+
+    /// The nodes that wait for the answer to a question themselves.
+    pub fn waiters(&self, question: QuestionId) -> Vec<Node> {
+        self.eval.questions.get(question).map_or_else(Vec::new, |data| data.waiters.clone())
+    }
+
+    /// Answers a question, once.
+    pub fn answer(&mut self, question: QuestionId, answer: Answer, marks: Marks) {
+        for waiter in self.eval.questions.answer(question, answer, marks) {
+            self.eval.schedule.enqueue(&mut self.eval.graph, waiter);
+        }
+    }
+
+    /// Whether a question has no answer yet.
+    pub fn is_open(&self, question: QuestionId) -> bool {
+        self.eval.questions.is_open(question)
+    }
+
+    /// The open questions that a node waits for, directly or by others.
+    pub fn waits_for(&self, node: Node) -> Vec<QuestionId> {
+        deadlocks::waits_for(&self.eval.graph, &self.eval.questions, node)
+    }
+}

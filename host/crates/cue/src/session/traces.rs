@@ -1,0 +1,84 @@
+//! What values depend on.
+
+use pravo_diag::Span;
+
+use super::control::Session;
+use crate::graph::{Followed, TraceId, spans};
+use crate::hosting::{AskSet, NodeSet, Trace};
+use crate::program::Presence;
+use crate::{Node, QuestionId};
+
+/// A reference that a node's conjuncts came through.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Origin {
+    /// What it referred to.
+    pub target: Node,
+    /// Whether the reference is all that the node is.
+    pub bare: bool,
+    /// The span of the reference.
+    pub at: Span,
+}
+
+impl Session {
+    /// What the value of a node depends on, without its fields.
+    pub fn trace(&self, node: Node) -> Trace {
+        self.eval.tracer.traces.get(self.eval.graph.node(self.eval.graph.deref(node)).trace)
+    }
+
+    /// What the existence of a hosted node depends on.
+    pub fn presence_trace(&self, node: Node) -> Trace {
+        self.eval.tracer.traces.get(self.eval.graph.state(self.eval.graph.deref(node)).map_or(TraceId::NONE, |state| state.presence))
+    }
+
+    /// What a node and everything below it depend on.
+    pub fn trace_all(&mut self, node: Node) -> Trace {
+        let mut total = TraceId::NONE;
+        let mut stack = vec![node];
+        while let Some(node) = stack.pop() {
+            let node = self.eval.graph.deref(node);
+            total = self.eval.tracer.traces.union(total, self.eval.graph.node(node).trace);
+            stack.extend(self.eval.graph.node(node).arcs.iter().copied().filter(|arc| {
+                let arc = self.eval.graph.node(*arc);
+                arc.presence == Presence::Member && !arc.label.is_definition()
+            }));
+        }
+        self.eval.tracer.traces.get(total)
+    }
+
+    /// The references that a node's conjuncts came through.
+    pub fn origins(&self, node: Node) -> Vec<Origin> {
+        let node = self.eval.graph.deref(node);
+        self.eval.graph.state(node).map_or_else(Vec::new, |state| {
+            state
+                .origins
+                .iter()
+                .map(|Followed { target, bare, expr }| Origin {
+                    target: self.eval.graph.deref(*target),
+                    bare: *bare,
+                    at: spans::of_expr(&self.eval.graph, *expr),
+                })
+                .collect()
+        })
+    }
+
+    /// The nodes of a set, in the order of their numbers.
+    pub fn nodes(&self, set: NodeSet) -> Vec<Node> {
+        self.eval.tracer.traces.nodes(set)
+    }
+
+    /// The questions of a set, in the order of their numbers.
+    pub fn questions(&self, set: AskSet) -> Vec<QuestionId> {
+        self.eval.tracer.traces.questions(set)
+    }
+
+    /// All nodes of two sets.
+    pub fn union(&mut self, one: NodeSet, other: NodeSet) -> NodeSet {
+        self.eval.tracer.traces.node_union(one, other)
+    }
+
+    /// The nodes of the first set that are not in the second; `None` where they are more than `most`. The cost is theirs, not that of the
+    /// sets.
+    pub fn difference(&self, one: NodeSet, other: NodeSet, most: usize) -> Option<Vec<Node>> {
+        self.eval.tracer.traces.node_difference(one, other, most)
+    }
+}
