@@ -7,6 +7,9 @@ use crate::rules::{closedness, conditionals, cycles, structs};
 use crate::schedule::{pending, queue};
 use crate::{Kinds, Node};
 
+/// How often one attempt may start over because the node got a conjunct.
+const ROUNDS: u64 = 10_000;
+
 impl Evaluator {
     /// One attempt to settle a node.
     pub(super) fn advance(&mut self, node: Node) -> Run<()> {
@@ -26,7 +29,7 @@ impl Evaluator {
             self.settled(node);
             return Ok(());
         }
-        for _ in 0..10_000 {
+        for _ in 0..ROUNDS {
             self.expand(node)?;
             match self.run_tasks(node) {
                 Err(Stop::Wait(_)) if pending::waits_for_itself(&self.graph, node) && self.decide_one(node)? => continue,
@@ -63,7 +66,7 @@ impl Evaluator {
             self.settled(node);
             return Ok(());
         }
-        Err(self.budget.exceed(&self.graph, "rounds for one value", 10_000, node, ExprId::NONE))
+        Err(self.budget.exceed(&self.graph, "rounds for one value", ROUNDS, node, ExprId::NONE))
     }
 
     fn settled(&mut self, node: Node) {
@@ -104,6 +107,7 @@ impl Evaluator {
         }
     }
 
+    /// Runs the early tasks once, or the `late` ones: comprehensions and dynamic fields. Returns whether one finished.
     fn run_pass(&mut self, node: Node, late: bool) -> Run<bool> {
         let mut progress = false;
         let mut index = 0;

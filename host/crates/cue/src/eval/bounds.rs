@@ -13,21 +13,11 @@ use crate::{Kinds, Node};
 impl Evaluator {
     /// Adds a bound.
     fn unify_bound(&mut self, node: Node, bound: Bound) -> Run<()> {
-        let kinds = match bound.operator {
-            Operator::Match | Operator::NotMatch => Kinds::STRING | Kinds::BYTES,
-            Operator::Equal | Operator::NotEqual => Kinds::TOP,
-            _ => {
-                let kind = self.graph.scalars.kind(bound.value);
-                if kind.intersects(Kinds::NUMBER) { Kinds::NUMBER } else { kind }
-            }
-        };
-        let kinds = match (bound.operator, bound.value) {
-            (Operator::NotEqual, Scalar::Null) => Kinds(Kinds::TOP.0 & !Kinds::NULL.0),
-            (Operator::Equal | Operator::NotEqual, value) => {
-                let kind = self.graph.scalars.kind(value);
-                if kind.intersects(Kinds::NUMBER) { Kinds::NUMBER } else { kind }
-            }
-            _ => kinds,
+        let kinds = match (bound.operator, self.graph.scalars.kind(bound.value)) {
+            (Operator::Match | Operator::NotMatch, _) => Kinds::STRING | Kinds::BYTES,
+            (Operator::NotEqual, Kinds::NULL) => Kinds(Kinds::TOP.0 & !Kinds::NULL.0),
+            (_, Kinds::INT | Kinds::FLOAT) => Kinds::NUMBER,
+            (_, kind) => kind,
         };
         self.unify_kinds(node, kinds, bound.expr)?;
         let state = self.graph.state_mut(node);
@@ -103,31 +93,21 @@ impl Evaluator {
     /// Adds `==x` or `!=x` for a struct or list, as a validator.
     fn unify_equality(&mut self, node: Node, conjunct: Conjunct, operator: Operator, target: Node) -> Run<()> {
         self.unify_kinds(node, self.graph.node(target).kinds, conjunct.expr)?;
-        let check = if operator == Operator::Equal { Check::Equal } else { Check::NotEqual };
+
         let state = self.graph.state_mut(node);
         if !state.validators.iter().any(|other| (other.expr, other.env) == (conjunct.expr, conjunct.env)) {
-            let nodes: Arc<[Node]> = Arc::from([target]);
-            let core = Some((check, nodes));
-            state.validators.push(Validator {
-                opens: None,
-                expr: conjunct.expr,
-                env: conjunct.env,
-                function: FunctionId(0),
-                arguments: Arc::from(&[][..]),
-                core,
-            });
+            state.validators.push(Validator { opens: None, expr: conjunct.expr, env: conjunct.env, check: Check::Equality(operator, target) });
         }
         Ok(())
     }
 
     /// The error of `==x` or `!=x` for a value, if it fails.
-    pub(super) fn check_equality(&mut self, value: Node, target: Node, wanted: bool) -> Run<Option<(ErrorCode, String)>> {
+    pub(super) fn check_equality(&mut self, value: Node, target: Node, operator: Operator) -> Run<Option<(ErrorCode, String)>> {
         if self.tracer.is_active() && self.has_unknown_part(Operand::Node(target))? {
             return Ok(None);
         }
         Ok(match self.equal_nodes(value, target)? {
-            Ok(equal) if equal != wanted => {
-                let operator = if wanted { Operator::Equal } else { Operator::NotEqual };
+            Ok(equal) if equal != (operator == Operator::Equal) => {
                 Some((ErrorCode::Eval, format!("invalid value: out of bound {}{}", operator.text(), self.graph.node(target).kinds)))
             }
             Ok(_) | Err(_) => None,

@@ -37,14 +37,7 @@ impl Caller<'_> {
             return Err(Failure::incomplete("a constraint is not known yet"));
         }
         let waiting = eval.calls.probes.get(&constraint).into_iter().flatten().find(|(other, _)| *other == value).map(|(_, probe)| *probe);
-        let probe = waiting.unwrap_or_else(|| {
-            let probe = eval.graph.new_node(ROOT, Label::NONE, Presence::Member);
-            eval.graph.set(probe, Flags::FORCE_SEALED);
-            for expr in [eval.graph.push_datum(Datum::Node(constraint)), eval.graph.push_datum(Datum::Value(value.clone()))] {
-                eval.graph.node_mut(probe).conjuncts.push(Conjunct::bare(expr));
-            }
-            probe
-        });
+        let probe = waiting.unwrap_or_else(|| eval.graph.new_anonymous(ROOT, [Datum::Node(constraint), Datum::Value(value.clone())]));
         judge(eval, probe).unwrap_or_else(|stop| {
             eval.calls.probes.entry(constraint).or_default().push((value, probe));
             eval.calls.interrupted = Some(stop);

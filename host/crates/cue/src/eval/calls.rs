@@ -5,7 +5,7 @@ use pravo_cue_library::packages::element_kinds;
 use super::caller::Caller;
 use super::evaluator::Evaluator;
 use crate::builtin::{Failure, Function};
-use crate::graph::{BottomId, Conjunct, Datum, ErrorCode, Flags, FrameId, Graph, Operand, Reason, Run, Validator};
+use crate::graph::{BottomId, Check, Conjunct, Datum, ErrorCode, Flags, FrameId, Graph, Operand, Reason, Run, Validator};
 use crate::intern::Label;
 use crate::program::{Core, Expr, ExprId, FunctionId, Operands, Presence};
 use crate::rules::errors;
@@ -155,11 +155,8 @@ impl Evaluator {
                 if let Some(scalar) = self.graph.scalars.value_scalar(&value) {
                     return Ok(Operand::Scalar(scalar));
                 }
-                let node = self.graph.new_node(at, Label::NONE, Presence::Member);
-                self.graph.set(node, Flags::FORCE_SEALED);
+                let node = self.graph.new_anonymous(at, [Datum::Value(value)]);
                 self.graph.clear(node, Flags::TEMPLATE);
-                let datum = self.graph.push_datum(Datum::Value(value));
-                self.graph.node_mut(node).conjuncts.push(Conjunct::bare(datum));
                 self.ensure(node)?;
                 Ok(Operand::Node(node))
             }
@@ -183,12 +180,7 @@ fn function_of(graph: &Graph, node: Node) -> Option<FunctionId> {
     let state = graph.state(graph.deref(node))?;
     match (state.function, state.validators.as_slice()) {
         (Some((index, _)), _) => Some(index),
-        (None, [only]) if is_bare_function(graph, only) => Some(only.function),
+        (None, [Validator { check: Check::Call(function, _), expr, .. }]) if matches!(graph.code().expr(*expr), Expr::Function(_)) => Some(*function),
         _ => None,
     }
-}
-
-/// Whether a validator is a function that was not called yet.
-fn is_bare_function(graph: &Graph, validator: &Validator) -> bool {
-    validator.core.is_none() && matches!(graph.code().expr(validator.expr), Expr::Function(_))
 }

@@ -55,7 +55,7 @@ impl Evaluator {
         if state.disjunctions.is_empty() {
             return Ok(false);
         }
-        if self.graph.node(node).bottom != BottomId::NONE && self.graph.code_of(self.graph.node(node).bottom).is_final() {
+        if self.graph.is_final(self.graph.node(node).bottom) {
             self.graph.state_mut(node).disjunctions.clear();
             return Ok(false);
         }

@@ -80,7 +80,7 @@ impl Evaluator {
         let mut incomplete = BottomId::NONE;
         for node in [a, b] {
             let bottom = self.not_comparable(node)?;
-            if bottom != BottomId::NONE && self.graph.code_of(bottom).is_final() {
+            if self.graph.is_final(bottom) {
                 return Ok(Err(bottom));
             }
             incomplete = if incomplete == BottomId::NONE { bottom } else { incomplete };
@@ -134,7 +134,7 @@ impl Evaluator {
                     }
                 }
             };
-            if found != BottomId::NONE && self.graph.code_of(found).is_final() {
+            if self.graph.is_final(found) {
                 return Ok(found);
             }
             incomplete = if incomplete == BottomId::NONE { found } else { incomplete };

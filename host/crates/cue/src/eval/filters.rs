@@ -101,7 +101,7 @@ impl Evaluator {
             return Ok(false);
         }
         let data = self.graph.node(target);
-        if data.bottom != BottomId::NONE && self.graph.code_of(data.bottom).is_final() && data.phase == Phase::Settled {
+        if self.graph.is_final(data.bottom) && data.phase == Phase::Settled {
             return Ok(true);
         }
         if !data.kinds.intersects(self.graph.node(node).kinds) && !structs::is_struct_by_default(&self.graph, target) {

@@ -131,7 +131,7 @@ impl Evaluator {
                 Err(other) => {
                     let at = self.graph.deref(node);
                     let bottom = self.graph.node(at).bottom;
-                    if bottom == BottomId::NONE || !self.graph.code_of(bottom).is_final() {
+                    if !self.graph.is_final(bottom) {
                         if !self.graph.has(at, Flags::ON_STACK) {
                             stop.offer(other, at.0);
                         }
@@ -141,7 +141,7 @@ impl Evaluator {
             }
             let node = self.graph.deref(node);
             let data = self.graph.node(node);
-            found |= data.bottom != BottomId::NONE && self.graph.code_of(data.bottom).is_final();
+            found |= self.graph.is_final(data.bottom);
             if found && !past_errors {
                 return Ok(true);
             }

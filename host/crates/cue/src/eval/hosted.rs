@@ -29,8 +29,8 @@ impl Evaluator {
         }
         let Trace { marks, guard_marks, .. } = self.tracer.traces.get(self.graph.node(self.graph.deref(node)).trace);
         if marks.with(guard_marks) != Marks::default() {
-            let number = self.tracer.traces.intern(Trace { marks, guard_marks, ..Trace::default() });
-            self.tracer.add_read(number);
+            let trace = self.tracer.traces.intern(Trace { marks, guard_marks, ..Trace::default() });
+            self.tracer.add_read(trace);
         }
     }
 

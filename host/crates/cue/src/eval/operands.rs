@@ -223,10 +223,7 @@ impl Evaluator {
 
     /// A new list of nodes.
     fn list_of(&mut self, elements: &[Node], at: Node) -> Run<Node> {
-        let list = self.graph.new_node(at, Label::NONE, Presence::Member);
-        self.graph.set(list, Flags::FORCE_SEALED);
-        let expr = self.graph.push_datum(Datum::List(Arc::from(elements)));
-        self.graph.node_mut(list).conjuncts.push(Conjunct::bare(expr));
+        let list = self.graph.new_anonymous(at, [Datum::List(Arc::from(elements))]);
         self.ensure(list)?;
         Ok(list)
     }

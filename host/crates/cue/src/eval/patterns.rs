@@ -16,30 +16,20 @@ impl Evaluator {
     /// Unifies a pattern; one that must be computed becomes a task.
     pub(super) fn unify_pattern(&mut self, node: Node, pattern: ExprId, slot: Slot, env: FrameId, info: InfoId) -> Run<()> {
         let matcher = match self.program.code.expr(pattern) {
-            Expr::Kind(kinds) => {
-                if !kinds.intersects(Kinds::STRING) {
-                    return Ok(());
-                }
-                Matcher::All
-            }
-            Expr::Text(text) => Matcher::Text(text),
+            Expr::Kind(kinds) if !kinds.intersects(Kinds::STRING) => return Ok(()),
+            Expr::Kind(_) => Some(Matcher::All),
+            Expr::Text(text) => Some(Matcher::Text(text)),
             Expr::Bound { operator: operator @ (Operator::Match | Operator::NotMatch), operand } => match self.program.code.expr(operand) {
-                Expr::Text(text) => match bounds::regex(&mut self.graph, &mut self.budget, text) {
-                    Some(regex) => Matcher::Regex(regex, operator == Operator::Match),
-                    None => {
-                        self.graph.state_mut(node).tasks.push(Task::Pattern { pattern, slot, env, info });
-                        return Ok(());
-                    }
-                },
-                _ => {
-                    self.graph.state_mut(node).tasks.push(Task::Pattern { pattern, slot, env, info });
-                    return Ok(());
+                Expr::Text(text) => {
+                    bounds::regex(&mut self.graph, &mut self.budget, text).map(|regex| Matcher::Regex(regex, operator == Operator::Match))
                 }
+                _ => None,
             },
-            _ => {
-                self.graph.state_mut(node).tasks.push(Task::Pattern { pattern, slot, env, info });
-                return Ok(());
-            }
+            _ => None,
+        };
+        let Some(matcher) = matcher else {
+            self.graph.state_mut(node).tasks.push(Task::Pattern { pattern, slot, env, info });
+            return Ok(());
         };
         self.add_pattern(node, Pattern { matcher, slot, env, info })
     }

@@ -205,7 +205,7 @@ impl Evaluator {
         }
         if let Some(arc) = found {
             let bottom = self.graph.node(node).bottom;
-            if bottom != BottomId::NONE && self.graph.code_of(bottom).is_final() {
+            if self.graph.is_final(bottom) {
                 return Ok(Target::Bottom(bottom));
             }
             self.tracer.read_owner(&self.graph, arc);

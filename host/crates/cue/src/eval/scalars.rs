@@ -21,7 +21,7 @@ impl Evaluator {
         }
         let kind = self.graph.scalars.kind(scalar);
         self.unify_kinds(node, kind, expr)?;
-        if self.graph.node(node).bottom == BottomId::NONE || !self.graph.code_of(self.graph.node(node).bottom).is_final() {
+        if !self.graph.is_final(self.graph.node(node).bottom) {
             self.graph.node_mut(node).scalar = Some(scalar);
             bounds::check(&mut self.graph, &self.tracer, &mut self.budget, node);
             self.schedule.wake(&mut self.graph, node);

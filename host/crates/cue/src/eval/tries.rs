@@ -34,16 +34,6 @@ impl Evaluator {
 
 /// Whether a node lies in an attempt, and in no attempt inside it.
 fn missed_in(graph: &Graph, missed: Node, attempt: Node) -> bool {
-    let mut at = missed;
-    while at != NO_NODE {
-        let canonical = versions::canonical(graph, at);
-        if canonical == attempt {
-            return true;
-        }
-        if graph.has(canonical, Flags::ATTEMPT) {
-            return false;
-        }
-        at = graph.node(at).parent;
-    }
-    false
+    let mut enclosing = graph.ancestors(missed).map(|at| versions::canonical(graph, at));
+    enclosing.find(|at| *at == attempt || graph.has(*at, Flags::ATTEMPT)) == Some(attempt)
 }

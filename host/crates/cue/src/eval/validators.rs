@@ -36,9 +36,7 @@ impl Evaluator {
             opens: Some(self.graph.info(conjunct.info).occurrence),
             expr: conjunct.expr,
             env: conjunct.env,
-            function: FunctionId(0),
-            arguments: Arc::from(&[][..]),
-            core: Some((Check::Match(core), nodes.into())),
+            check: Check::Match(core, nodes.into()),
         };
         if full {
             let operand = self.program.code.operand(operands, 1);
@@ -80,9 +78,7 @@ impl Evaluator {
             opens: None,
             expr: conjunct.expr,
             env: conjunct.env,
-            function: index,
-            arguments: arguments.into(),
-            core: None,
+            check: Check::Call(index, arguments.into()),
         });
         Ok(())
     }
@@ -92,12 +88,13 @@ impl Evaluator {
         if other.expr == conjunct.expr && other.env == conjunct.env {
             return Ok(true);
         }
-        let known = self.program.code.function(other.function);
+        let Check::Call(known, known_arguments) = &other.check else { return Ok(false) };
+        let known = self.program.code.function(*known);
         let same = known.is_some_and(|(_, known)| std::ptr::fn_addr_eq(known.code, function.code));
-        if other.core.is_some() || !same || other.arguments.len() != arguments.len() {
+        if !same || known_arguments.len() != arguments.len() {
             return Ok(false);
         }
-        for (old, new) in other.arguments.iter().zip(arguments) {
+        for (old, new) in known_arguments.iter().zip(arguments) {
             let equal = match (old, new) {
                 (Value::Handle(a), Value::Handle(b)) => self.identical(*a, *b)?,
                 _ => old == new,
@@ -111,21 +108,18 @@ impl Evaluator {
 
     /// Whether a validator accepts a scalar.
     pub(super) fn validates(&mut self, validator: &Validator, scalar: Scalar, at: Node) -> bool {
-        if validator.core.is_some() {
-            let probe = self.graph.new_node(at, Label::NONE, Presence::Member);
-            self.graph.set(probe, Flags::FORCE_SEALED);
-            let expr = self.graph.push_datum(Datum::Scalar(scalar));
-            self.graph.node_mut(probe).conjuncts.push(Conjunct::bare(expr));
+        let Check::Call(function, arguments) = &validator.check else {
+            let probe = self.graph.new_anonymous(at, [Datum::Scalar(scalar)]);
             return !matches!(self.check_match_once(validator, probe), Ok(Some(_)));
-        }
+        };
         let value = self.graph.scalars.value(scalar);
-        !matches!(self.run_validator(validator, value, at), Ok(Some(Failure::Eval(_))))
+        !matches!(self.run_validator(*function, value, arguments, at), Ok(Some(Failure::Eval(_))))
     }
 
-    fn run_validator(&mut self, validator: &Validator, value: Value, at: Node) -> Run<Option<Failure>> {
-        let Some((_, function)) = self.program.code.function(validator.function).copied() else { return Ok(None) };
+    fn run_validator(&mut self, function: FunctionId, value: Value, rest: &[Value], at: Node) -> Run<Option<Failure>> {
+        let Some((_, function)) = self.program.code.function(function).copied() else { return Ok(None) };
         let mut arguments = vec![value];
-        arguments.extend(validator.arguments.iter().cloned());
+        arguments.extend_from_slice(rest);
         let result = (function.code)(&arguments, &mut Caller { eval: self, arguments: vec![Some(at)], validates: true });
         self.calls.interrupted.take().map_or(Ok(()), Err)?;
         match result {
@@ -145,7 +139,7 @@ impl Evaluator {
             return Ok(());
         }
         for validator in validators {
-            if validator.core.is_some() {
+            let Check::Call(function, arguments) = &validator.check else {
                 if self.graph.node(node).scalar.is_none() && !self.graph.is_composite(node) {
                     continue;
                 }
@@ -155,7 +149,7 @@ impl Evaluator {
                     self.fail_at(code, node, Reason::Text(text), validator.expr);
                 }
                 continue;
-            }
+            };
             let value = match self.graph.node(node).scalar {
                 Some(scalar) => self.graph.scalars.value(scalar),
                 None if self.graph.is_composite(node) => match self.loose_tree(node, ElementUse::Read)? {
@@ -165,14 +159,14 @@ impl Evaluator {
                 None => continue,
             };
             self.budget.charge(value.size());
-            if let Some(failure) = self.run_validator(&validator, value, node)? {
+            if let Some(failure) = self.run_validator(*function, value, arguments, node)? {
                 let (code, text) = match failure {
                     Failure::Eval(text) => (ErrorCode::Eval, text),
                     Failure::Incomplete(text) => (ErrorCode::Incomplete, text),
                     Failure::Limit(_) => return Err(self.budget.exceeded_in_call(&self.graph, node, validator.expr)),
                 };
-                let name = match self.program.code.function(validator.function).copied() {
-                    Some((package, function)) => format!("{package}.{}{}", function.name, self.arguments_text(&validator.arguments)),
+                let name = match self.program.code.function(*function).copied() {
+                    Some((package, function)) => format!("{package}.{}{}", function.name, self.arguments_text(arguments)),
                     None => String::new(),
                 };
                 let why = if text.is_empty() { text } else { format!(": {text}") };
@@ -199,11 +193,8 @@ impl Evaluator {
 
     /// Whether a value can be unified with a constraint without an error.
     fn unification(&mut self, constraint: Node, value: Node, data: ExprId) -> Run<Unification> {
-        let probe = self.graph.new_node(value, Label::NONE, Presence::Member);
-        self.graph.set(probe, Flags::FORCE_SEALED);
-        for expr in [self.graph.push_datum(Datum::Node(constraint)), data] {
-            self.graph.node_mut(probe).conjuncts.push(Conjunct::bare(expr));
-        }
+        let probe = self.graph.new_anonymous(value, [Datum::Node(constraint)]);
+        self.graph.node_mut(probe).conjuncts.push(Conjunct::bare(data));
         self.ensure(probe)?;
         if self.has_final_error(probe)? {
             return Ok(Unification::Invalid);
@@ -222,11 +213,13 @@ impl Evaluator {
 
     /// The error of a `matchN`, `matchIf` or equality for a value, if it fails.
     fn check_match(&mut self, validator: &Validator, value: Node) -> Run<Option<(ErrorCode, String)>> {
-        let Some((core, nodes)) = validator.core.clone() else { return Ok(None) };
-        match (core, &*nodes) {
-            (Check::Equal, [target]) => self.check_equality(value, *target, true),
-            (Check::NotEqual, [target]) => self.check_equality(value, *target, false),
-            (Check::Match(Core::MatchN), [count, list]) => {
+        let (core, nodes) = match &validator.check {
+            Check::Match(core, nodes) => (core, nodes),
+            Check::Equality(operator, target) => return self.check_equality(value, *target, *operator),
+            Check::Call(..) => return Ok(None),
+        };
+        match (core, &**nodes) {
+            (Core::MatchN, [count, list]) => {
                 let list = self.graph.deref(*list);
                 let elements: Vec<Node> = self.graph.node(list).arcs.iter().copied().filter(|arc| self.graph.node(*arc).label.is_index()).collect();
                 let total = elements.len();
@@ -246,7 +239,7 @@ impl Evaluator {
                 let code = if later { ErrorCode::Incomplete } else { ErrorCode::Eval };
                 Ok(Some((code, format!("invalid value: {matched} of {total} constraints of matchN match"))))
             }
-            (Check::Match(Core::MatchIf), [condition, then, otherwise]) => {
+            (Core::MatchIf, [condition, then, otherwise]) => {
                 let data = self.as_data(value)?;
                 let (branch, name) = match self.unification(*condition, value, data)? {
                     Unification::Valid => (*then, "then"),

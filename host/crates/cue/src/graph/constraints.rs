@@ -25,21 +25,18 @@ pub(crate) struct Validator {
     pub opens: Option<OccurrenceId>,
     pub expr: ExprId,
     pub env: FrameId,
-    pub function: FunctionId,
-    pub arguments: Arc<[Value]>,
-    /// For what the language itself checks.
-    pub core: Option<(Check, Arc<[Node]>)>,
+    pub check: Check,
 }
 
-/// A validator that is built into the language.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// What a validator checks.
+#[derive(Clone, Debug)]
 pub(crate) enum Check {
-    /// `matchN` and `matchIf`
-    Match(Core),
-    /// `==x` of a struct or list
-    Equal,
-    /// `!=x` of a struct or list
-    NotEqual,
+    /// A function of a standard package, with all arguments but the first.
+    Call(FunctionId, Arc<[Value]>),
+    /// `matchN` or `matchIf`, with its arguments.
+    Match(Core, Arc<[Node]>),
+    /// `==x` or `!=x`, for a struct or list.
+    Equality(Operator, Node),
 }
 
 /// A pattern constraint of a node.

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::conjunct::Conjunct;
+use super::conjunct::{Conjunct, Datum};
 use super::flags::Flags;
 use super::ids::{BottomId, NO_NODE};
 use super::node::{NodeData, Phase};
@@ -47,6 +47,23 @@ impl Graph {
         }
         self.nodes.push(NodeData { flags, level, presence, ..NodeData::new(parent, label) });
         Node(self.nodes.len() as u32 - 1)
+    }
+
+    /// A sealed node that unifies some data. It is not an arc of its parent.
+    pub(crate) fn new_anonymous(&mut self, parent: Node, data: impl IntoIterator<Item = Datum>) -> Node {
+        let node = self.new_node(parent, Label::NONE, Presence::Member);
+        self.set(node, Flags::FORCE_SEALED);
+        for datum in data {
+            let conjunct = Conjunct::bare(self.push_datum(datum));
+            self.node_mut(node).conjuncts.push(conjunct);
+        }
+        node
+    }
+
+    /// A node and its ancestors, innermost first.
+    pub(crate) fn ancestors(&self, node: Node) -> impl Iterator<Item = Node> {
+        let existing = |node: Node| (node != NO_NODE).then_some(node);
+        std::iter::successors(existing(node), move |node| existing(self.node(*node).parent))
     }
 
     /// The data of a node. An id of another session reads as an empty, settled node.
@@ -132,22 +149,12 @@ impl Graph {
 
     /// Whether a node is another one, or below it.
     pub(crate) fn is_at_or_below(&self, node: Node, above: Node) -> bool {
-        let mut at = node;
-        while at != NO_NODE && at != above {
-            at = self.node(at).parent;
-        }
-        at == above
+        self.ancestors(node).any(|at| at == above)
     }
 
     /// The labels that lead from a node to one below it.
     pub(crate) fn labels_below(&self, above: Node, node: Node) -> Vec<Label> {
-        let mut labels = Vec::new();
-        let mut at = node;
-        while at != above && at != NO_NODE {
-            let data = self.node(at);
-            labels.push(data.label);
-            at = data.parent;
-        }
+        let mut labels: Vec<Label> = self.ancestors(node).take_while(|at| *at != above).map(|at| self.node(at).label).collect();
         labels.reverse();
         labels
     }

@@ -27,13 +27,7 @@ pub(crate) fn label_text(graph: &Graph, label: Label) -> String {
 }
 
 pub(crate) fn path(graph: &Graph, node: Node) -> String {
-    let mut labels = Vec::new();
-    let mut at = node;
-    while at != NO_NODE && labels.len() < 10_000 {
-        let data = graph.node(at);
-        labels.push(data.label);
-        at = data.parent;
-    }
+    let labels: Vec<Label> = graph.ancestors(node).take(10_000).map(|at| graph.node(at).label).collect();
     let mut out = String::new();
     for label in labels.into_iter().rev() {
         match label.kind() {

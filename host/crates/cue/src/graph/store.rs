@@ -115,6 +115,11 @@ impl Graph {
         self.bottoms.get(bottom)
     }
 
+    /// Whether there is an error, and more information cannot resolve it.
+    pub(crate) fn is_final(&self, bottom: BottomId) -> bool {
+        bottom != BottomId::NONE && self.code_of(bottom).is_final()
+    }
+
     pub(crate) fn code_of(&self, bottom: BottomId) -> ErrorCode {
         self.bottom_data(bottom).map_or(ErrorCode::Eval, |data| data.code)
     }

@@ -78,15 +78,7 @@ impl Graph {
 
     /// Whether the node is a definition or a part of one.
     pub(crate) fn is_definition(&self, node: Node) -> bool {
-        let mut at = node;
-        while at != NO_NODE {
-            let data = self.node(at);
-            if data.label.is_definition() {
-                return true;
-            }
-            at = data.parent;
-        }
-        false
+        self.ancestors(node).any(|at| self.node(at).label.is_definition())
     }
 
     /// Whether a node is no field of the result: the value of an operand or of a `let`, or below one.

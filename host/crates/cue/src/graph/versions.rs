@@ -76,23 +76,12 @@ pub(crate) fn own_version(graph: &Graph, node: Node, at: Node) -> Node {
         return node;
     }
     let canonical = canonical(graph, node);
-    let mut at = at;
-    while at != NO_NODE {
-        if graph.state(at).is_some_and(|state| state.canonical == Some(canonical)) {
-            return at;
-        }
-        at = graph.node(at).parent;
-    }
-    node
+    graph.ancestors(at).find(|at| graph.state(*at).is_some_and(|state| state.canonical == Some(canonical))).unwrap_or(node)
 }
 
 /// The nearest fork at or above a node, or `NO_NODE`.
 pub(crate) fn innermost_fork(graph: &Graph, at: Node) -> Node {
-    let mut fork = at;
-    while fork != NO_NODE && graph.state(fork).is_none_or(|state| state.canonical.is_none()) {
-        fork = graph.node(fork).parent;
-    }
-    fork
+    graph.ancestors(at).find(|fork| graph.state(*fork).is_some_and(|state| state.canonical.is_some())).unwrap_or(NO_NODE)
 }
 
 /// The enclosing fork, if an operand from an outer frame may refer to it by name. The operand's value is then cached for that fork

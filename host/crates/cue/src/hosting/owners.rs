@@ -38,14 +38,7 @@ pub(crate) fn is_own(graph: &Graph, node: Node, owner: Node) -> bool {
 }
 
 fn is_in_hosted(graph: &Graph, node: Node) -> bool {
-    let mut at = node;
-    while at != NO_NODE {
-        if graph.has(graph.deref(at), Flags::HOSTED) {
-            return true;
-        }
-        at = graph.node(at).parent;
-    }
-    false
+    graph.ancestors(node).any(|at| graph.has(graph.deref(at), Flags::HOSTED))
 }
 
 pub(crate) fn path_below(graph: &Graph, owner: Node, node: Node) -> Vec<Label> {

@@ -76,8 +76,8 @@ impl Tracer {
         }
         self.mark_attributes(graph, whole);
         let marks = self.traces.get(graph.node(whole).trace).marks;
-        let number = self.traces.intern(Trace { marks, ..Trace::default() });
-        self.add_read(number);
+        let trace = self.traces.intern(Trace { marks, ..Trace::default() });
+        self.add_read(trace);
     }
 
     /// Records the hosted nodes around a field that was read. A hidden field does not belong to them.
@@ -90,8 +90,8 @@ impl Tracer {
             let data = graph.node(at);
             if data.flags.contains(Flags::HOSTED) && !data.flags.contains(Flags::TEMPLATE) {
                 let owner = graph.state(at).and_then(|state| state.owner).unwrap_or(at);
-                let number = self.traces.of_owner(owner);
-                self.add_read(number);
+                let trace = self.traces.of_owner(owner);
+                self.add_read(trace);
             }
             let data = graph.node(at);
             if data.label.is_hidden() && !data.label.is_definition() {
@@ -139,8 +139,8 @@ impl Tracer {
             }
         }
         if marks != Marks::default() {
-            let number = self.traces.intern(Trace { marks, ..Trace::default() });
-            self.add_to(graph, node, number);
+            let trace = self.traces.intern(Trace { marks, ..Trace::default() });
+            self.add_to(graph, node, trace);
         }
     }
 
@@ -165,8 +165,8 @@ impl Tracer {
     pub(crate) fn mark_label(&mut self, graph: &mut Graph, arc: Node) {
         if self.reads_secret() {
             let guard_marks = Marks { sensitive: true, ephemeral: false };
-            let number = self.traces.intern(Trace { guard_marks, ..Trace::default() });
-            self.add_to(graph, arc, number);
+            let trace = self.traces.intern(Trace { guard_marks, ..Trace::default() });
+            self.add_to(graph, arc, trace);
         }
     }
 

@@ -48,27 +48,27 @@ pub struct Trace {
 #[derive(Debug)]
 pub(crate) struct Traces {
     traces: Table<TraceId, Trace>,
-    numbers: Map<Trace, TraceId>,
+    ids: Map<Trace, TraceId>,
     unions: Map<(TraceId, TraceId), TraceId>,
     sets: Sets,
 }
 
 impl Default for Traces {
     fn default() -> Self {
-        Self { traces: Table::new(Trace::default()), numbers: Map::default(), unions: Map::default(), sets: Sets::default() }
+        Self { traces: Table::new(Trace::default()), ids: Map::default(), unions: Map::default(), sets: Sets::default() }
     }
 }
 
 impl Traces {
-    pub fn get(&self, number: TraceId) -> Trace {
-        self.traces.get(number).copied().unwrap_or_default()
+    pub fn get(&self, id: TraceId) -> Trace {
+        self.traces.get(id).copied().unwrap_or_default()
     }
 
     pub fn intern(&mut self, trace: Trace) -> TraceId {
         if trace == Trace::default() {
             return TraceId::NONE;
         }
-        *self.numbers.entry(trace).or_insert_with(|| self.traces.push(trace))
+        *self.ids.entry(trace).or_insert_with(|| self.traces.push(trace))
     }
 
     /// The trace of a read of a hosted node's field.
@@ -91,8 +91,8 @@ impl Traces {
             return b;
         }
         let key = (a.min(b), a.max(b));
-        if let Some(number) = self.unions.get(&key) {
-            return *number;
+        if let Some(id) = self.unions.get(&key) {
+            return *id;
         }
         let (x, y) = (self.get(a), self.get(b));
         let joined = Trace {
@@ -102,9 +102,9 @@ impl Traces {
             marks: x.marks.with(y.marks),
             guard_marks: x.guard_marks.with(y.guard_marks),
         };
-        let number = self.intern(joined);
-        self.unions.insert(key, number);
-        number
+        let id = self.intern(joined);
+        self.unions.insert(key, id);
+        id
     }
 
     pub fn nodes(&self, set: NodeSet) -> Vec<Node> {
@@ -126,21 +126,21 @@ impl Traces {
     }
 
     /// A trace without its owners.
-    pub fn without_owners(&mut self, number: TraceId) -> TraceId {
-        let bare = Trace { owners: NodeSet::default(), ..self.get(number) };
+    pub fn without_owners(&mut self, id: TraceId) -> TraceId {
+        let bare = Trace { owners: NodeSet::default(), ..self.get(id) };
         self.intern(bare)
     }
 
     /// A trace with its questions counted as guards.
-    pub fn as_guard(&mut self, number: TraceId) -> TraceId {
-        let trace = self.get(number);
+    pub fn as_guard(&mut self, id: TraceId) -> TraceId {
+        let trace = self.get(id);
         let guards = AskSet(self.sets.union(trace.asks.0, trace.guards.0));
         self.intern(Trace { guards, asks: AskSet::default(), ..trace })
     }
 
     /// A trace with its marks counted as those of a guard.
-    pub fn with_guard_marks(&mut self, number: TraceId) -> TraceId {
-        let trace = self.get(number);
+    pub fn with_guard_marks(&mut self, id: TraceId) -> TraceId {
+        let trace = self.get(id);
         self.intern(Trace { marks: Marks::default(), guard_marks: trace.guard_marks.with(trace.marks), ..trace })
     }
 }

@@ -11,31 +11,31 @@ use crate::{Kinds, Node, Value};
 
 /// The arguments of the validators of a node, in their order.
 pub(crate) fn validator_arguments(graph: &Graph, node: Node) -> Vec<Arc<[Value]>> {
-    let state = graph.state(graph.deref(node));
-    let called = |validator: &&Validator| !matches!(validator.core, Some((Check::Equal | Check::NotEqual, _)));
-    state.map_or(Vec::new(), |state| state.validators.iter().filter(called).map(|validator| Arc::clone(&validator.arguments)).collect())
+    let arguments = |check: &Check| match check {
+        Check::Call(_, arguments) => Some(Arc::clone(arguments)),
+        Check::Match(..) => Some(Arc::default()),
+        Check::Equality(..) => None,
+    };
+    checks(graph, graph.deref(node)).filter_map(arguments).collect()
 }
 
 /// The functions of the validators of a node, in their order; none for those of the language itself.
 pub(crate) fn validator_names(graph: &Graph, node: Node) -> Vec<Option<String>> {
-    let state = graph.state(graph.deref(node));
-    let called = |validator: &&Validator| !matches!(validator.core, Some((Check::Equal | Check::NotEqual, _)));
-    let name = |validator: &Validator| {
-        let (package, function) = graph.code().function(validator.function).filter(|_| validator.core.is_none())?;
+    let name = |check: &Check| {
+        let Check::Call(function, _) = check else { return None };
+        let (package, function) = graph.code().function(*function)?;
         Some(format!("{}.{}", package.rsplit('/').next().unwrap_or(package), function.name))
     };
-    state.map_or(Vec::new(), |state| state.validators.iter().filter(called).map(name).collect())
+    checks(graph, graph.deref(node)).filter(|check| !matches!(check, Check::Equality(..))).map(name).collect()
 }
 
 /// The structs and lists that a node must be equal to, or must not.
 pub(crate) fn equalities(graph: &Graph, node: Node) -> Vec<(Operator, Node)> {
-    let validators = graph.state(node).map_or(&[][..], |state| &state.validators);
-    let equality = |validator: &Validator| match validator.core.as_ref()? {
-        (Check::Equal, nodes) => Some((Operator::Equal, *nodes.first()?)),
-        (Check::NotEqual, nodes) => Some((Operator::NotEqual, *nodes.first()?)),
-        (Check::Match(_), _) => None,
-    };
-    validators.iter().filter_map(equality).collect()
+    checks(graph, node).filter_map(|check| if let Check::Equality(operator, target) = check { Some((*operator, *target)) } else { None }).collect()
+}
+
+fn checks(graph: &Graph, node: Node) -> impl Iterator<Item = &Check> {
+    graph.state(node).into_iter().flat_map(|state| &state.validators).map(|validator| &validator.check)
 }
 
 /// The text of the label of a field.

@@ -110,7 +110,7 @@ pub(crate) fn shape(graph: &Graph, node: Node) -> Shape {
             state
                 .validators
                 .iter()
-                .filter(|validator| !matches!(validator.core, Some((Check::Equal | Check::NotEqual, _))))
+                .filter(|validator| !matches!(validator.check, Check::Equality(..)))
                 .map(|validator| validator.expr)
                 .chain(state.function.map(|function| function.1))
                 .map(|expr| spans::of_expr(graph, expr))

@@ -38,14 +38,7 @@ pub(crate) fn error_node(graph: &Graph, bottom: &BottomData) -> Node {
 }
 
 fn is_within(graph: &Graph, node: Node, around: Node) -> bool {
-    let mut at = node;
-    while at != NO_NODE {
-        if versions::same_node(graph, at, around) {
-            return true;
-        }
-        at = graph.node(at).parent;
-    }
-    false
+    graph.ancestors(node).any(|at| versions::same_node(graph, at, around))
 }
 
 /// A structural cycle of a reference, at or below a node.
@@ -65,12 +58,7 @@ fn cycle_below(graph: &Graph, node: Node, span: Span) -> Option<Node> {
 
 /// The node that is reached by following aliases at every level of the path.
 fn shared_node(graph: &Graph, node: Node, span: Span) -> Node {
-    let mut path = Vec::new();
-    let mut at = node;
-    while at != NO_NODE && path.len() < 10_000 {
-        path.push(at);
-        at = graph.node(at).parent;
-    }
+    let path: Vec<Node> = graph.ancestors(node).take(10_000).collect();
     let mut place = NO_NODE;
     for step in path.into_iter().rev() {
         let moved = place != NO_NODE && place != graph.node(step).parent;

@@ -145,15 +145,8 @@ pub(crate) fn is_back_flow(graph: &Graph, conjunct: Conjunct, from: Node, to: No
 
 /// The enclosing operand of a node, such as `f & {…}` in `(f & {…}).out`.
 fn call_of(graph: &Graph, node: Node) -> Option<ExprId> {
-    let mut at = node;
-    while at != NO_NODE {
-        let data = graph.node(at);
-        if data.flags.contains(Flags::INLINE) {
-            return data.conjuncts.first().map(|conjunct| conjunct.expr);
-        }
-        at = data.parent;
-    }
-    None
+    let operand = graph.ancestors(node).find(|at| graph.has(*at, Flags::INLINE))?;
+    graph.node(operand).conjuncts.first().map(|conjunct| conjunct.expr)
 }
 
 /// Whether an operand that is being evaluated refers to a disjunction that is not decided yet.
@@ -165,14 +158,7 @@ fn feeds_itself(graph: &Graph, node: Node, target: Node) -> bool {
 
 /// Whether a node is below another, forks counted as the node that they are versions of.
 fn has_ancestor(graph: &Graph, node: Node, ancestor: Node) -> bool {
-    let mut at = graph.node(node).parent;
-    while at != NO_NODE {
-        if versions::same_node(graph, at, ancestor) || is_alias_of(graph, at, ancestor) {
-            return true;
-        }
-        at = graph.node(at).parent;
-    }
-    false
+    graph.ancestors(graph.node(node).parent).any(|at| versions::same_node(graph, at, ancestor) || is_alias_of(graph, at, ancestor))
 }
 
 /// Whether a node consists only of references to another.

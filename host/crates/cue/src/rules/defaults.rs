@@ -40,16 +40,16 @@ fn key(mark: &DefaultMark) -> DisjunctionKey {
 }
 
 /// If a disjunction marks some leaves, its unmarked leaves are not defaults.
-fn deny_unmarked(combinations: &mut [Vec<DefaultMark>], of: DisjunctionKey) {
-    let marked = combinations.iter().flatten().any(|mark| key(mark) == of && mark.mode != DefaultMode::Maybe);
-    for mark in combinations.iter_mut().flatten().filter(|mark| marked && key(mark) == of && mark.mode == DefaultMode::Maybe) {
+fn deny_unmarked(combinations: &mut [Vec<DefaultMark>], disjunction: DisjunctionKey) {
+    let marked = combinations.iter().flatten().any(|mark| key(mark) == disjunction && mark.mode != DefaultMode::Maybe);
+    for mark in combinations.iter_mut().flatten().filter(|mark| marked && key(mark) == disjunction && mark.mode == DefaultMode::Maybe) {
         mark.mode = DefaultMode::Not;
     }
 }
 
 /// Whether some leaf has a disjunction's default.
-fn has_surviving_default(combinations: &[Vec<DefaultMark>], of: DisjunctionKey) -> bool {
-    combinations.iter().flatten().any(|mark| key(mark) == of && mark.mode == DefaultMode::Is)
+fn has_surviving_default(combinations: &[Vec<DefaultMark>], disjunction: DisjunctionKey) -> bool {
+    combinations.iter().flatten().any(|mark| key(mark) == disjunction && mark.mode == DefaultMode::Is)
 }
 
 /// The distinct disjunctions whose marks satisfy a condition.
@@ -65,17 +65,17 @@ fn keys(combinations: &[Vec<DefaultMark>], wanted: impl Fn(&DefaultMark) -> bool
 
 /// Whether the marks of a nested disjunction count. They do not if it has one value left or lost its default, unless a sibling of an
 /// enclosing disjunction may have removed those values.
-fn affects_default(of: DisjunctionKey, combinations: &[Vec<DefaultMark>], leaves: &[Leaf]) -> bool {
-    let is_narrowed = leaves.iter().flat_map(|leaf| &leaf.combinations).any(|combination| is_narrowed(of, combination));
-    let has_it = |leaf: &&Leaf| leaf.combinations.iter().flatten().any(|mark| key(mark) == of);
-    is_narrowed || has_surviving_default(combinations, of) && leaves.iter().filter(has_it).nth(1).is_some()
+fn affects_default(disjunction: DisjunctionKey, combinations: &[Vec<DefaultMark>], leaves: &[Leaf]) -> bool {
+    let is_narrowed = leaves.iter().flat_map(|leaf| &leaf.combinations).any(|combination| is_narrowed(disjunction, combination));
+    let has_it = |leaf: &&Leaf| leaf.combinations.iter().flatten().any(|mark| key(mark) == disjunction);
+    is_narrowed || has_surviving_default(combinations, disjunction) && leaves.iter().filter(has_it).nth(1).is_some()
 }
 
 /// Whether a combination has a sibling of a disjunction that encloses this one.
-fn is_narrowed(of: DisjunctionKey, combination: &[DefaultMark]) -> bool {
+fn is_narrowed(disjunction: DisjunctionKey, combination: &[DefaultMark]) -> bool {
     let around = |mark: &&DefaultMark| combination.iter().find(|outer| outer.expr == mark.within);
     let beside = |outer: &DefaultMark| combination.iter().any(|mark| mark.within == outer.within && key(mark) != key(outer));
-    let mut inner = combination.iter().filter(|mark| key(mark) == of);
+    let mut inner = combination.iter().filter(|mark| key(mark) == disjunction);
     inner.any(|mark| std::iter::successors(around(&mark), around).take(combination.len()).any(beside))
 }
 
@@ -87,12 +87,12 @@ fn fold_nested(combinations: &mut [Vec<DefaultMark>], leaves: &[Leaf]) {
         if ready.is_empty() {
             return;
         }
-        for of in ready {
-            deny_unmarked(combinations, of);
-            let affects_default = affects_default(of, combinations, leaves);
+        for disjunction in ready {
+            deny_unmarked(combinations, disjunction);
+            let affects_default = affects_default(disjunction, combinations, leaves);
             for combination in combinations.iter_mut() {
                 let (inner, mut rest): (Vec<DefaultMark>, Vec<DefaultMark>) =
-                    combination.drain(..).partition(|mark| key(mark) == of && mark.is_nested());
+                    combination.drain(..).partition(|mark| key(mark) == disjunction && mark.is_nested());
                 for mark in inner.into_iter().filter(|_| affects_default) {
                     for outer in rest.iter_mut().filter(|outer| outer.expr == mark.within) {
                         outer.mode = outer.mode.and(mark.mode);
@@ -112,8 +112,8 @@ pub(crate) fn resolve(leaves: &[Leaf]) -> Vec<(Disjunct, bool)> {
     let mut combinations: Vec<Vec<DefaultMark>> = leaves.iter().flat_map(|leaf| leaf.combinations.iter().cloned()).collect();
     fold_nested(&mut combinations, leaves);
     let all = keys(&combinations, |mark| !mark.is_nested());
-    all.iter().for_each(|of| deny_unmarked(&mut combinations, *of));
-    let effective: Vec<DisjunctionKey> = all.into_iter().filter(|of| has_surviving_default(&combinations, *of)).collect();
+    all.iter().for_each(|disjunction| deny_unmarked(&mut combinations, *disjunction));
+    let effective: Vec<DisjunctionKey> = all.into_iter().filter(|disjunction| has_surviving_default(&combinations, *disjunction)).collect();
     let is_default = |combination: &Vec<DefaultMark>| {
         let mark = combination.iter().filter(|mark| !mark.is_nested() && effective.contains(&key(mark)));
         mark.fold(DefaultMode::Maybe, |mode, mark| mode.and(mark.mode)) == DefaultMode::Is
@@ -139,11 +139,15 @@ pub(crate) fn leaves_of(graph: &Graph, fork: Node) -> Vec<Leaf> {
 /// Gives one disjunction the same key in all forks of a node.
 pub(crate) fn unite_keys(graph: &Graph, leaf: &mut Leaf, known: &mut Vec<DisjunctionKey>) {
     for mark in leaf.combinations.iter_mut().flatten() {
-        let of = key(mark);
-        let united = if known.contains(&of) { Some(of) } else { known.iter().copied().find(|other| forks::same_disjunction(graph, *other, of)) };
+        let disjunction = key(mark);
+        let united = if known.contains(&disjunction) {
+            Some(disjunction)
+        } else {
+            known.iter().copied().find(|other| forks::same_disjunction(graph, *other, disjunction))
+        };
         match united {
             Some(united) => (mark.expr, mark.env) = united,
-            None => known.push(of),
+            None => known.push(disjunction),
         }
         if let Some((around, _)) = known.iter().find(|(expr, _)| forks::same_source(graph, *expr, mark.within)) {
             mark.within = *around;

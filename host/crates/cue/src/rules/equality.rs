@@ -3,7 +3,7 @@
 use std::hash::BuildHasher;
 
 use crate::Node;
-use crate::graph::{Bound, Disjunct, FrameId, Graph, NodeState, Scalar, StructInfo, Validator, versions};
+use crate::graph::{Bound, Check, Disjunct, FrameId, Graph, NodeState, Scalar, StructInfo, Validator, versions};
 use crate::intern::Label;
 use crate::program::{Declared, Expr, ExprId, Presence};
 
@@ -44,9 +44,9 @@ pub(crate) fn same_constraints(graph: &Graph, a: Node, b: Node) -> bool {
     }
     let bound = |x: &Bound| q.bounds.iter().any(|y| x.operator == y.operator && graph.scalars.same(x.value, y.value));
     let validator = |x: &Validator| {
-        q.validators.iter().any(|y| {
-            let core = x.core.is_none() && y.core.is_none() || x.expr == y.expr && versions::same_frame(graph, x.env, y.env);
-            core && x.function == y.function && x.arguments == y.arguments || x.expr == y.expr && x.env == y.env
+        q.validators.iter().any(|y| match (&x.check, &y.check) {
+            (Check::Call(f, these), Check::Call(g, those)) => (f, these) == (g, those) || (x.expr, x.env) == (y.expr, y.env),
+            _ => x.expr == y.expr && versions::same_frame(graph, x.env, y.env),
         })
     };
     p.bounds.iter().all(bound) && p.validators.iter().all(validator)

@@ -71,7 +71,7 @@ pub(crate) fn first_below(graph: &Graph, node: Node) -> BottomId {
 /// Whether a field has a final error, which takes precedence over those of validators.
 pub(crate) fn has_failed_field(graph: &Graph, node: Node) -> bool {
     let bottoms = graph.node(node).arcs.iter().map(|arc| graph.node(graph.deref(*arc)).bottom);
-    bottoms.into_iter().any(|bottom| bottom != BottomId::NONE && graph.code_of(bottom).is_final())
+    bottoms.into_iter().any(|bottom| graph.is_final(bottom))
 }
 
 /// Whether a required field, here or below, is missing.

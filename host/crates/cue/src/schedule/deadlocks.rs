@@ -15,6 +15,13 @@ use crate::hosting::Questions;
 use crate::program::{Expr, ExprId, Operator};
 use crate::{Map, Node, QuestionId, Set};
 
+/// The target of an edge in the wait-for graph.
+#[derive(Clone, Copy, PartialEq)]
+enum Awaited {
+    Node(Node),
+    Answer(QuestionId),
+}
+
 /// What a search knows of a node.
 #[derive(Clone, Copy)]
 enum Visit {
@@ -72,13 +79,13 @@ impl Deadlocks<'_> {
         while let Some((position, edges)) = path.last_mut() {
             self.graph.count_visits(1);
             let visit = match edges.next() {
-                Some(Ok(next)) if self.is_parked(next) => *visits.entry(next).or_insert_with(|| {
+                Some(Awaited::Node(next)) if self.is_parked(next) => *visits.entry(next).or_insert_with(|| {
                     path.push((open.len(), waiting_on(self.graph, next).into_iter()));
                     roots.push(open.len());
                     open.push(next);
                     Visit::Open(open.len() - 1)
                 }),
-                Some(Err(question)) if self.questions.is_open(question) => Visit::NeedsAnswer,
+                Some(Awaited::Answer(question)) if self.questions.is_open(question) => Visit::NeedsAnswer,
                 Some(_) => continue,
                 None => {
                     if let Some(root) = roots.pop_if(|root| root == position) {
@@ -174,7 +181,8 @@ impl Deadlocks<'_> {
         let mut seen = Set::default();
         let mut open = vec![node];
         while let Some(at) = open.pop() {
-            for other in waiting_on(self.graph, at).into_iter().flatten() {
+            for other in waiting_on(self.graph, at) {
+                let Awaited::Node(other) = other else { continue };
                 if self.graph.has_structure(other) || !seen.insert(other) {
                     continue;
                 }
@@ -217,8 +225,8 @@ impl Schedule {
     }
 }
 
-/// The edges of the wait-for graph from a node: to nodes (`Ok`) and to questions (`Err`).
-fn waiting_on(graph: &Graph, node: Node) -> Vec<Result<Node, QuestionId>> {
+/// The edges of the wait-for graph from a node.
+fn waiting_on(graph: &Graph, node: Node) -> Vec<Awaited> {
     let mut out = Vec::new();
     let Some(state) = graph.state(node) else { return out };
     if !graph.has(node, Flags::PARKED) {
@@ -226,17 +234,17 @@ fn waiting_on(graph: &Graph, node: Node) -> Vec<Result<Node, QuestionId>> {
     }
     for wait in &state.waits {
         match wait {
-            Wait::Settled(other) => out.push(Ok(graph.deref(*other))),
+            Wait::Settled(other) => out.push(Awaited::Node(graph.deref(*other))),
             Wait::Sealed(other) => {
                 let mut at = graph.node(*other).parent;
                 while at != NO_NODE && graph.node(at).phase != Phase::Settled {
-                    out.push(Ok(at));
+                    out.push(Awaited::Node(at));
                     at = graph.node(at).parent;
                 }
                 let sources = graph.node(*other).state.as_ref().map_or(&[][..], |state| &state.sources);
-                out.extend(sources.iter().map(|source| Ok(graph.node(*source).parent)).filter(|other| *other != Ok(NO_NODE)));
+                out.extend(sources.iter().map(|source| Awaited::Node(graph.node(*source).parent)).filter(|other| *other != Awaited::Node(NO_NODE)));
             }
-            Wait::Answer(question) => out.push(Err(*question)),
+            Wait::Answer(question) => out.push(Awaited::Answer(*question)),
         }
     }
     out
@@ -253,9 +261,9 @@ pub(crate) fn waits_for(graph: &Graph, questions: &Questions, node: Node) -> Vec
         }
         for other in waiting_on(graph, node) {
             match other {
-                Ok(other) => stack.push(other),
-                Err(question) if questions.is_open(question) => out.push(question),
-                Err(_) => {}
+                Awaited::Node(other) => stack.push(other),
+                Awaited::Answer(question) if questions.is_open(question) => out.push(question),
+                Awaited::Answer(_) => {}
             }
         }
     }

@@ -106,13 +106,7 @@ pub(crate) fn waits_for_itself(graph: &Graph, node: Node) -> bool {
 pub(crate) fn waits_below(graph: &Graph, node: Node) -> bool {
     graph.state(node).is_some_and(|state| {
         state.waits.iter().any(|wait| match wait {
-            Wait::Settled(other) | Wait::Sealed(other) => {
-                let mut at = *other;
-                while at != NO_NODE && at != node {
-                    at = graph.node(at).parent;
-                }
-                at == node
-            }
+            Wait::Settled(other) | Wait::Sealed(other) => graph.is_at_or_below(*other, node),
             Wait::Answer(_) => false,
         })
     })
