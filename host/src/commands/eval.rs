@@ -229,7 +229,8 @@ impl Printer<'_> {
             return Ok(());
         }
         let expressions = std::mem::take(&mut package.expressions);
-        for (index, mut tree) in package.found.trees()?.into_iter().enumerate() {
+        let trees = if self.form == EvalForm::Def { package.found.schemas()? } else { package.found.trees()? };
+        for (index, mut tree) in trees.into_iter().enumerate() {
             self.select(&package.found, &mut tree)?;
             let expression = expressions.get(index);
             let text = match self.form {

@@ -1,8 +1,8 @@
 //! An evaluated package: its values, and what is wrong with them.
 
 use pravo_cue::export::tree::{Code, Problem, Tree};
-use pravo_cue::export::tree_of;
 use pravo_cue::export::values::{MAXIMUM_FOUND, Unfinished, concrete_node, unfinished};
+use pravo_cue::export::{schema_of, tree_of};
 use pravo_cue::program::without_asked;
 use pravo_cue::session::{Answer, LimitExceeded, Marks, Session, Turn, Want};
 use pravo_cue::{Node, Value};
@@ -105,6 +105,14 @@ impl Evaluated {
     /// A limit.
     pub fn trees(&mut self) -> Result<Vec<Tree>, Failure> {
         self.shown_nodes().into_iter().map(|node| self.tree(node)).collect()
+    }
+
+    /// Like [`Self::trees`], with all that a definition says of further fields and elements.
+    ///
+    /// # Errors
+    /// A limit.
+    pub fn schemas(&mut self) -> Result<Vec<Tree>, Failure> {
+        self.shown_nodes().into_iter().map(|node| schema_of(&mut self.session, node, &self.sources).map_err(|limit| self.exceeded(&limit))).collect()
     }
 
     fn shown_nodes(&self) -> Vec<Node> {

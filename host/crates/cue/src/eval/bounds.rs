@@ -1,11 +1,9 @@
 //! Bounds: `>x`, `=~x`, `!=x`, also on structs and lists.
 
-use std::sync::Arc;
-
 use super::evaluator::Evaluator;
-use crate::graph::{Bound, Check, Conjunct, ErrorCode, Flags, Operand, Reason, Run, Scalar, Stop, Validator};
+use crate::graph::{Bound, Check, Conjunct, ErrorCode, Flags, Operand, Reason, Run, Stop, Validator};
 use crate::limits::LimitExceeded;
-use crate::program::{ExprId, FunctionId, Operator};
+use crate::program::{ExprId, Operator};
 use crate::rules::bounds;
 use crate::schedule::deadlocks;
 use crate::{Kinds, Node};

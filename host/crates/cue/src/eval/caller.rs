@@ -4,9 +4,8 @@ use std::sync::Arc;
 
 use super::evaluator::Evaluator;
 use crate::builtin::{Demand, Failure, Host, Openness};
-use crate::graph::{Conjunct, Datum, Flags, FrameId, Operand, ROOT, Run, Scalar};
-use crate::intern::Label;
-use crate::program::{NULL_BY_DEFAULT, Presence};
+use crate::graph::{Datum, FrameId, Operand, ROOT, Run, Scalar};
+use crate::program::NULL_BY_DEFAULT;
 use crate::rules::{errors, structs};
 use crate::session::Session;
 use crate::{Node, Value};

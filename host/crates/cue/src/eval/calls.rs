@@ -6,8 +6,7 @@ use super::caller::Caller;
 use super::evaluator::Evaluator;
 use crate::builtin::{Failure, Function};
 use crate::graph::{BottomId, Check, Conjunct, Datum, ErrorCode, Flags, FrameId, Graph, Operand, Reason, Run, Validator};
-use crate::intern::Label;
-use crate::program::{Core, Expr, ExprId, FunctionId, Operands, Presence};
+use crate::program::{Core, Expr, ExprId, FunctionId, Operands};
 use crate::rules::errors;
 use crate::{IntegerDivision, Kinds, Node, Value};
 

@@ -4,9 +4,9 @@ use std::io::Write as _;
 use std::sync::Arc;
 
 use super::evaluator::Evaluator;
-use crate::graph::{BottomId, Conjunct, Datum, Disjunct, ErrorCode, Flags, FrameId, Operand, Phase, Reason, Run, Scalar, Stop, Target};
+use crate::graph::{BottomId, Datum, Disjunct, ErrorCode, Flags, FrameId, Operand, Phase, Reason, Run, Scalar, Stop, Target};
 use crate::intern::Label;
-use crate::program::{Expr, ExprId, Operands, Presence};
+use crate::program::{Expr, ExprId, Operands};
 use crate::rules::unknowns;
 use crate::schedule::pending;
 use crate::{Kinds, Node};

@@ -1,7 +1,7 @@
 //! Unifies a node with scalars, kinds and data.
 
 use super::evaluator::Evaluator;
-use crate::graph::{BottomId, Conjunct, Culprit, Datum, ErrorCode, Flags, FrameId, Reason, Run, Scalar, TraceId, spans};
+use crate::graph::{Conjunct, Culprit, Datum, ErrorCode, Flags, FrameId, Reason, Run, Scalar, TraceId, spans};
 use crate::intern::Label;
 use crate::program::{ExprId, Presence};
 use crate::rules::{bounds, closedness, cycles, errors};

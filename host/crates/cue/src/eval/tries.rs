@@ -5,7 +5,7 @@
 
 use super::evaluator::Evaluator;
 use crate::Node;
-use crate::graph::{Flags, FrameId, Graph, NO_NODE, Reason, Run, Target, versions};
+use crate::graph::{Flags, FrameId, Graph, Reason, Run, Target, versions};
 use crate::program::ExprId;
 
 impl Evaluator {

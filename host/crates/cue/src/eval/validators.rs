@@ -1,14 +1,11 @@
 //! Validators: `strings.MinRunes(3)`, `matchN`, `== {…}`.
 
-use std::sync::Arc;
-
 use super::arguments::ElementUse;
 use super::caller::Caller;
 use super::evaluator::Evaluator;
 use crate::builtin::{Failure, Function};
 use crate::graph::{BottomId, Check, Conjunct, Datum, ErrorCode, Flags, Operand, Reason, Run, Scalar, Validator, spans};
-use crate::intern::Label;
-use crate::program::{Core, ExprId, FunctionId, Operands, Presence};
+use crate::program::{Core, ExprId, FunctionId, Operands};
 use crate::rules::{cycles, errors};
 use crate::{Node, Value};
 

@@ -8,7 +8,7 @@ use pravo_diag::Span;
 
 use super::astutil::{names, numbering, paths};
 use super::lets::Lets;
-use super::tree::{Class, Constraint, Content, Field, Problem, Tree};
+use super::tree::{Class, Constraint, Content, Field, Openness, Problem, Tree};
 use super::type_names::named;
 use crate::Kinds;
 use crate::syntax::format::{binary_text, unary_text};
@@ -26,7 +26,7 @@ pub struct Options {
 /// where something that is not evaluated refers to them.
 pub fn evaluated(tree: &Tree, options: Options, files: &[ast::File]) -> String {
     let mut out = String::new();
-    let writer = ValueWriter { options, undecided: false, lets: Lets::of(files) };
+    let writer = ValueWriter { options, is_schema: false, lets: Lets::of(files) };
     let tree = tree.decided();
     match (&tree.content, writer.visible(tree).next()) {
         (Content::Struct, _) => {
@@ -86,10 +86,10 @@ pub(crate) fn value(tree: &Tree) -> String {
     written(tree, false)
 }
 
-/// Like [`value`]. If `undecided`, disjunctions keep all branches instead of their default.
-pub(super) fn written(tree: &Tree, undecided: bool) -> String {
+/// Like [`value`]. A schema keeps all branches of disjunctions, patterns and `...`.
+pub(super) fn written(tree: &Tree, is_schema: bool) -> String {
     let mut out = String::new();
-    ValueWriter { options: Options { all: true }, undecided, lets: Lets::default() }.value(&mut out, tree);
+    ValueWriter { options: Options { all: true }, is_schema, lets: Lets::default() }.value(&mut out, tree);
     out
 }
 
@@ -109,7 +109,7 @@ fn lay_out(text: &str) -> String {
 
 struct ValueWriter {
     options: Options,
-    undecided: bool,
+    is_schema: bool,
     lets: Lets,
 }
 
@@ -129,6 +129,27 @@ impl ValueWriter {
     fn fields(&self, out: &mut String, tree: &Tree) {
         for field in self.visible(tree) {
             self.field(out, field);
+        }
+        if !self.is_schema {
+            return;
+        }
+        for pattern in &tree.patterns {
+            out.push('[');
+            self.value(out, &pattern.label);
+            out.push_str("]: ");
+            self.spelled(out, &pattern.value);
+            out.push('\n');
+        }
+        if tree.openness == Openness::Ellipsis {
+            out.push_str("...\n");
+        }
+    }
+
+    /// A value, in its source spelling if it has one.
+    fn spelled(&self, out: &mut String, tree: &Tree) {
+        match &tree.written {
+            Some(text) => out.push_str(text),
+            None => self.value(out, tree),
         }
     }
 
@@ -152,10 +173,7 @@ impl ValueWriter {
             None => {}
         }
         out.push_str(": ");
-        match &field.value.written {
-            Some(text) => out.push_str(text),
-            None => self.value(out, &field.value),
-        }
+        self.spelled(out, &field.value);
         out.push('\n');
     }
 
@@ -164,14 +182,15 @@ impl ValueWriter {
     }
 
     fn value_inside(&self, out: &mut String, tree: &Tree) {
-        let tree = if self.undecided { tree } else { tree.decided() };
+        let tree = if self.is_schema { tree } else { tree.decided() };
         let is_struct = matches!(tree.content, Content::Struct);
         let mut fields = self.visible(tree).peekable();
-        if is_struct && fields.peek().is_none() {
-            out.push_str("{}");
-        } else if is_struct {
+        if is_struct {
             let mut inner = String::new();
             self.fields(&mut inner, tree);
+            if inner.is_empty() {
+                return out.push_str("{}");
+            }
             out.push_str(&format!("{{\n{}{inner}}}", self.lets(Some(&tree.spans), &inner)));
         } else if fields.peek().is_some() && !matches!(tree.content, Content::Bottom(_)) {
             // The fields of the braces around a scalar or list.
@@ -197,15 +216,18 @@ impl ValueWriter {
             Content::Struct => out.push_str("{}"),
             Content::Scalar(value) => scalar(out, value),
             Content::Kinds(kinds) => out.push_str(&kinds_text(*kinds)),
-            Content::List { elements, .. } => {
+            Content::List { elements, rest } => {
                 out.push('[');
                 for (at, element) in elements.iter().enumerate() {
                     if at > 0 {
                         out.push_str(", ");
                     }
-                    match &element.written {
-                        Some(text) => out.push_str(text),
-                        None => self.value(out, element),
+                    self.spelled(out, element);
+                }
+                if let Some(rest) = rest.as_deref().filter(|_| self.is_schema) {
+                    out.push_str(if elements.is_empty() { "..." } else { ", ..." });
+                    if !matches!(rest.content, Content::Kinds(Kinds::TOP)) {
+                        self.spelled(out, rest);
                     }
                 }
                 out.push(']');
@@ -213,12 +235,12 @@ impl ValueWriter {
             Content::Constraints { kinds, constraints } => self.constraints(out, *kinds, constraints),
             Content::Disjunction { branches, defaults } => {
                 // With several defaults, only these are shown.
-                let shown = if *defaults > 1 && !self.undecided { branches.get(..*defaults) } else { branches.get(..) };
+                let shown = if *defaults > 1 && !self.is_schema { branches.get(..*defaults) } else { branches.get(..) };
                 for (at, branch) in shown.unwrap_or(&[]).iter().enumerate() {
                     if at > 0 {
                         out.push_str(&format!(" {} ", binary_text(ast::BinaryOperator::Disjunction)));
                     }
-                    if at < *defaults && self.undecided {
+                    if at < *defaults && self.is_schema {
                         out.push('*');
                     }
                     self.value(out, branch);

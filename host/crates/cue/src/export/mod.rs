@@ -19,4 +19,4 @@ pub use pravo_cue_library::encode::{toml, yaml};
 
 pub use definition::{definition, definition_at, definition_of};
 pub(crate) use definition::{shown, with_bottoms};
-pub use snapshot::tree as tree_of;
+pub use snapshot::{schema_of, tree as tree_of};

@@ -11,7 +11,7 @@ use std::collections::HashMap;
 use pravo_diag::{SourceMap, Span};
 
 use super::tree::{Class, Code, Constraint, Content, Field, Openness, Pattern, Problem, Tree};
-use crate::inspect::{details, shapes};
+use crate::inspect::{details, fields, shapes};
 use crate::program::{Operator, Presence};
 use crate::rules::closedness;
 use crate::session::{Choice, Code as SessionCode, FieldClass, LimitExceeded, Session, Shape};
@@ -20,11 +20,16 @@ use crate::{Kinds, Node};
 
 /// The value of a settled node with everything below it.
 pub fn tree(session: &mut Session, node: Node, sources: &SourceMap) -> Result<Tree, LimitExceeded> {
-    let mut builder = TreeBuilder { session, sources, held: 0 };
-    let tree = builder.node(node, 0)?;
-    session.hold(0, node)?;
-    Ok(tree)
+    TreeBuilder { session, sources, held: 0, is_schema: false }.build(node)
 }
+
+/// Like [`tree_of`](super::tree_of), with `...` in closed structs and the element types of open lists, for [`definition_of`](super::definition_of).
+pub fn schema_of(session: &mut Session, node: Node, sources: &SourceMap) -> Result<Tree, LimitExceeded> {
+    TreeBuilder { session, sources, held: 0, is_schema: true }.build(node)
+}
+
+/// The depth to which optional fields, patterns and element types are evaluated.
+const CONSTRAINT_DEPTH: usize = 60;
 
 /// How many times its own length a text takes while it is written: it is made, read, and laid out.
 pub(super) const WRITTEN: usize = 4;
@@ -34,6 +39,8 @@ struct TreeBuilder<'a> {
     sources: &'a SourceMap,
     /// How many bytes the tree takes so far, and the text that will be made of it.
     held: usize,
+    /// Whether `...` is recorded, with its type.
+    is_schema: bool,
 }
 
 /// The spans, arguments and function names of a value's validators.
@@ -44,6 +51,12 @@ struct Validators {
 }
 
 impl TreeBuilder<'_> {
+    fn build(mut self, node: Node) -> Result<Tree, LimitExceeded> {
+        let tree = self.node(node, 0)?;
+        self.session.hold(0, node)?;
+        Ok(tree)
+    }
+
     fn node(&mut self, node: Node, depth: usize) -> Result<Tree, LimitExceeded> {
         if let Some(exceeded) = self.session.too_deep(node, depth) {
             return Err(exceeded);
@@ -89,7 +102,8 @@ impl TreeBuilder<'_> {
         }
         self.fields(node, &mut tree, depth)?;
         if self.session.is_closed(node) {
-            tree.openness = Openness::Closed;
+            let has_ellipsis = self.is_schema && closedness::has_ellipsis(self.session.graph(), node) && self.session.allows_any(node);
+            tree.openness = if has_ellipsis { Openness::Ellipsis } else { Openness::Closed };
             tree.closes_alone = closedness::is_closed_by_call(self.session.graph(), node);
         }
         Ok(tree)
@@ -106,8 +120,23 @@ impl TreeBuilder<'_> {
         }
         elements.sort_by_key(|(index, _)| *index);
         let elements = elements.into_iter().map(|(_, element)| element).collect();
-        let rest = open.then(|| Box::new(Tree::of(Content::Kinds(Kinds::TOP))));
+        let rest = if open { Some(Box::new(self.element_type(node, depth)?)) } else { None };
         Ok(Content::List { elements, rest })
+    }
+
+    /// The constraint on further elements of an open list.
+    fn element_type(&mut self, list: Node, depth: usize) -> Result<Tree, LimitExceeded> {
+        let element = if self.is_schema && depth < CONSTRAINT_DEPTH { fields::element_type(self.session.evaluator(), list) } else { None };
+        element.map_or_else(|| Ok(Tree::of(Content::Kinds(Kinds::TOP))), |element| self.constraint_value(element, depth + 1))
+    }
+
+    /// The value of a pattern or of `...`. In a schema, one that fails, as a recursive one does, shows its source.
+    fn constraint_value(&mut self, node: Node, depth: usize) -> Result<Tree, LimitExceeded> {
+        let mut value = self.node(node, depth)?;
+        if self.is_schema && is_wrong(&value) {
+            value.written = self.source(node, &value.spans, depth).map(Into::into);
+        }
+        Ok(value)
     }
 
     /// The source spelling of a scalar, if it is a single-line literal.
@@ -136,7 +165,7 @@ impl TreeBuilder<'_> {
             _ => false,
         };
         let braces = !matches!(tree.content, Content::Bottom(_));
-        if (is_struct || braces) && depth < 60 {
+        if (is_struct || braces) && depth < CONSTRAINT_DEPTH {
             let mut constraints = self.session.constraints(node)?;
             if !is_struct {
                 constraints.retain(|arc| arc.class != FieldClass::Regular);
@@ -173,10 +202,10 @@ impl TreeBuilder<'_> {
             tree.fields.push(Field { name, class, foreign: self.is_foreign(arc.label, class), constraint, value, attributes });
         }
         let may_be_struct = matches!(&tree.content, Content::Kinds(kinds) if kinds.contains(Kinds::TOP));
-        if (is_struct || may_be_struct) && depth < 60 {
+        if (is_struct || may_be_struct) && depth < CONSTRAINT_DEPTH {
             for (label, value) in self.session.patterns(node)? {
                 let label = self.node(label, depth + 1)?;
-                let value = self.node(value, depth + 1)?;
+                let value = self.constraint_value(value, depth + 1)?;
                 tree.patterns.push(Pattern { label, value });
             }
         }

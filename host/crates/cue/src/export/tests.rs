@@ -110,6 +110,12 @@ fn a_package_is_one_file() {
 
 /// A file, and what it evaluates to.
 fn read(text: &str) -> (Vec<crate::syntax::ast::File>, Tree) {
+    let (files, mut session, sources) = evaluated(text);
+    let root = session.root();
+    (files, super::tree_of(&mut session, root, &sources).expect("within the limits"))
+}
+
+fn evaluated(text: &str) -> (Vec<crate::syntax::ast::File>, crate::session::Session, pravo_diag::SourceMap) {
     let mut sources = pravo_diag::SourceMap::new();
     let file = sources.add("x.cue", text);
     let files = vec![crate::syntax::parse_file(&sources, file, &Default::default()).file];
@@ -119,8 +125,7 @@ fn read(text: &str) -> (Vec<crate::syntax::ast::File>, Tree) {
     let root = session.root();
     session.want(root, crate::session::Want::Final);
     session.run().expect("within the limits");
-    let tree = super::tree_of(&mut session, root, &sources).expect("within the limits");
-    (files, tree)
+    (files, session, sources)
 }
 
 /// A file as `cue def` writes it.
@@ -243,6 +248,25 @@ fn clauses_and_comments_keep_their_lines() {
         super::definition(&files, &structure(Vec::new()), false),
         "a: 1\n\n// doc\nb: [\n\tfor x in c\n\tif x > a {\n\t\tx\n\t}]\n// close\nc: [for x in d if x {\n\tx\n}]\nd: [...]\n"
     );
+}
+
+#[test]
+fn a_schema_keeps_element_types_patterns_and_ellipses() {
+    for (text, expected) in [
+        ("x: [...string]", "[...string]"),
+        ("x: [...]", "[...]"),
+        ("x: [1, ...int] & [...>0]", "[1, ...int & >0]"),
+        ("x: null | [...[...bool]]", "null | [...[...bool]]"),
+        ("x: m: [string]: int", "m: [string]: int"),
+        ("x: #A, #A: {a: int, ...}", "_#def _#def: { a: int ... }"),
+        ("x: #A & {...}, #A: a: int", "_#def _#def: a: int"),
+        ("x: #A, #A: [...#A]", "[...[...#A]]"),
+    ] {
+        let (_, mut session, sources) = evaluated(text);
+        let x = session.member(session.root(), "x").expect("a field x");
+        let schema = super::definition_of(&super::schema_of(&mut session, x, &sources).expect("within the limits"));
+        assert_eq!(schema.split_whitespace().collect::<Vec<_>>().join(" "), expected, "{text}");
+    }
 }
 
 #[test]

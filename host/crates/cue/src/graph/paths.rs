@@ -2,7 +2,6 @@
 
 use std::fmt::Write as _;
 
-use super::ids::NO_NODE;
 use super::scalars;
 use super::store::Graph;
 use crate::Node;

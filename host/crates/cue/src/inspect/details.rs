@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use pravo_diag::Span;
 
-use crate::graph::{Check, Flags, Graph, NO_NODE, Validator, paths, spans};
+use crate::graph::{Check, Flags, Graph, NO_NODE, paths, spans};
 use crate::intern::LabelKind;
 use crate::program::{Operator, Presence};
 use crate::{Kinds, Node, Value};

@@ -195,15 +195,21 @@ pub(crate) fn any_field(eval: &mut Evaluator, node: Node) -> Run<Option<Node>> {
 
 /// What further elements of an open list must be.
 pub(crate) fn any_element(eval: &mut Evaluator, node: Node) -> Run<Option<Node>> {
-    let node = eval.graph.deref(node);
-    let Some(list) = eval.graph.state(node).and_then(|state| state.list.clone()).filter(|list| list.length.is_none()) else { return Ok(None) };
-    let value = placeholder(&mut eval.graph, node);
+    element_type(eval, node).map(|value| eval.ensure(value).map(|()| value)).transpose()
+}
+
+/// Like [`any_element`], as an unevaluated node.
+pub(crate) fn element_type(eval: &mut Evaluator, node: Node) -> Option<Node> {
+    let graph = &mut eval.graph;
+    let node = graph.deref(node);
+    let list = graph.state(node)?.list.clone().filter(|list| list.length.is_none())?;
+    let value = placeholder(graph, node);
     for conjunct in list.rests.into_iter().filter_map(|(_, rest)| rest) {
         let info = cycles::optional_info(&mut eval.graph, conjunct.info);
-        eval.add_conjunct(value, Conjunct { info, ..conjunct })?;
+        // A new node has no subscribers, so nothing is evaluated that could stop.
+        eval.add_conjunct(value, Conjunct { info, ..conjunct }).ok()?;
     }
-    eval.ensure(value)?;
-    Ok(Some(value))
+    Some(value)
 }
 
 /// A node that stands for any field or element of its parent.

@@ -68,7 +68,7 @@ fn literals_of(graph: &Graph, value: ExprId, with_operands: bool) -> Vec<&Struct
         _ => None,
     };
     match code.expr(value) {
-        Expr::Unify(operands) if with_operands => code.operand_ids(operands).filter_map(|operand| literal(operand)).collect(),
+        Expr::Unify(operands) if with_operands => code.operand_ids(operands).filter_map(&literal).collect(),
         _ => literal(value).into_iter().collect(),
     }
 }

@@ -1,7 +1,7 @@
 //! The message for an empty disjunction: why each branch fails, and which came closest.
 
 use super::reporter::Report;
-use crate::graph::{BottomData, BottomId, Culprit, Reason, paths};
+use crate::graph::{BottomData, BottomId, Culprit, Reason, Scalar, paths};
 use crate::program::Expr;
 use crate::{Kinds, Node};
 
@@ -12,7 +12,7 @@ impl Report<'_> {
     /// The branch that came closest. A wrong kind or discriminator ranks lowest, then a disallowed field; a violated bound ranks highest.
     pub(super) fn closest(&self, failed: &[BottomId], about: Node) -> Option<BottomId> {
         let nearness = |bottom: &BottomId| {
-            let Some(data) = self.graph.bottom_data(*bottom) else { return (0, 0) };
+            let Some(data) = self.graph.bottom_data(*bottom) else { return (0, 0, false) };
             let kind = match &data.reason {
                 Reason::Conflict(Culprit::Scalar(_), Culprit::Scalar(_)) => 0,
                 Reason::Conflict(..) if data.node == about => 0,
@@ -20,9 +20,11 @@ impl Report<'_> {
                 Reason::OutOfBound(..) => 3,
                 _ => 2,
             };
-            (kind, self.graph.node(data.node).level)
+            // The `null` of an optional value is rarely the branch that was meant.
+            let is_null = matches!(data.reason, Reason::Conflict(_, Culprit::Scalar(Scalar::Null)));
+            (kind, self.graph.node(data.node).level, !is_null)
         };
-        // Of equally near ones the first.
+        // The first wins a tie.
         failed.iter().rev().max_by_key(|bottom| nearness(bottom)).copied()
     }
 

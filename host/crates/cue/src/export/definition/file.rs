@@ -45,7 +45,7 @@ pub(super) fn text(file: &File) -> String {
 pub fn definition_of(tree: &Tree) -> String {
     let text = cue::written(tree, true);
     // Closedness can only be expressed through a definition.
-    let is_definition = matches!(tree.content, Content::Struct) && tree.openness == Openness::Closed;
+    let is_definition = matches!(tree.content, Content::Struct) && tree.openness != Openness::Open;
     let text = if is_definition { format!("_#def\n_#def: {text}\n") } else { format!("{text}\n") };
     let mut sources = pravo_diag::SourceMap::new();
     let file = sources.add("value", text.as_str());

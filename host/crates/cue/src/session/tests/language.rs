@@ -576,3 +576,13 @@ fn what_a_function_hands_on_keeps_its_order() {
     check(&format!("{source}m: [{{b}}]"), expected);
     check(&format!("import \"list\"\n{source}m: list.Concat([[{{b}}]])"), expected);
 }
+
+#[test]
+fn null_is_not_the_closest_branch() {
+    let (mut session, _) = super::start(&["x: 3 & (null | {a: int})"], Vec::new());
+    let root = session.root();
+    session.want(root, crate::session::Want::Final);
+    session.run().expect("within the limits");
+    let error = session.member(root, "x").and_then(|x| session.error(x)).expect("an error");
+    assert_eq!(error.summary, "x: none of the 2 branches fits; the closest fails with: conflicting values 3 and {a:int}");
+}
