@@ -95,7 +95,7 @@ pub struct Literal {
     pub space: Space,
     /// Its kind.
     pub kind: LiteralKind,
-    /// The text; [`super::literal`] decodes it.
+    /// The text; [`crate::literal`] decodes it.
     pub text: String,
     /// Comments.
     pub comments: Comments,
@@ -335,7 +335,7 @@ pub enum BinaryOperator {
 }
 
 /// `x + y` and others. Operators of the same precedence lean to the left: walk the left side in a loop, not by
-/// recursion, for it may be [`super::MAXIMUM_CHAIN`] deep ([`Binary::operands`] does).
+/// recursion, for it may be [`crate::MAXIMUM_CHAIN`] deep ([`Binary::operands`] does).
 #[derive(Clone, Debug, PartialEq)]
 pub struct Binary {
     /// All of it.

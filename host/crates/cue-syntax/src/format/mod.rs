@@ -3,7 +3,7 @@
 //! Kept true here: what is written can be read again and means the same; all comments are kept; formatting twice
 //! changes nothing. The layout follows the source where the source may choose (line breaks between elements and
 //! operands, blank lines) and is fixed elsewhere. Where `cue fmt` writes something sound, this writes the same bytes;
-//! see [`written`] for comments where a line cannot end.
+//! see `written` for comments where a line cannot end.
 
 mod braces;
 mod columns;

@@ -1,6 +1,6 @@
 //! Quotation marks and escapes.
 
-use super::LiteralError;
+use super::error::LiteralError;
 
 /// How a literal is quoted.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -12,6 +12,7 @@ pub(super) struct Quotes<'a> {
 }
 
 const HIGH_SURROGATES: std::ops::Range<u32> = 0xD800..0xDC00;
+
 const LOW_SURROGATES: std::ops::Range<u32> = 0xDC00..0xE000;
 
 /// What stands next in a literal.

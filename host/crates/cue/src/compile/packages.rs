@@ -222,9 +222,7 @@ impl Compiler<'_> {
         }
         Imported::Package(index)
     }
-}
 
-impl Compiler<'_> {
     /// The expressions that are asked of the main package, as a package of their own.
     pub(super) fn expressions(&mut self, main: &Main<'_>) -> u32 {
         let mut scope = PackageScope::of(&mut self.code, main.path, 0, main.data);

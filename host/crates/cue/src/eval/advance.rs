@@ -29,6 +29,7 @@ impl Evaluator {
             self.settled(node);
             return Ok(());
         }
+        // A stage that adds a conjunct starts the next round.
         for _ in 0..ROUNDS {
             self.expand(node)?;
             match self.run_tasks(node) {
@@ -48,15 +49,13 @@ impl Evaluator {
             if self.settle_disjunctions(node)? {
                 continue;
             }
+            let is_answered = self.graph.node(node).forward == NO_NODE && self.ask_if_needed(node)?;
             if self.graph.node(node).forward != NO_NODE {
+                // A fork has replaced the node, and settles in its stead.
                 self.graph.node_mut(node).phase = Phase::Settled;
                 return Ok(());
             }
-            if self.ask_if_needed(node)? {
-                if self.graph.node(node).forward != NO_NODE {
-                    self.graph.node_mut(node).phase = Phase::Settled;
-                    return Ok(());
-                }
+            if is_answered {
                 continue;
             }
             self.finish(node)?;

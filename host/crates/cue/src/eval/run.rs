@@ -18,11 +18,13 @@ impl Evaluator {
         self.attempt(node)
     }
 
+    /// Advances a node unless it is settled, running, still waiting or too deep; then wakes its waiters or parks it.
     fn attempt(&mut self, node: Node) -> Run<()> {
         let data = self.graph.node(node);
         if data.phase == Phase::Settled {
             return Ok(());
         }
+        // A scalar can be read before its node settles.
         let early = |eval: &Self| {
             if eval.graph.node(node).scalar.is_some() { Ok(()) } else { Err(Stop::Wait(Wait::Settled(node))) }
         };
@@ -48,7 +50,7 @@ impl Evaluator {
             Ok(()) => {
                 self.schedule.wake(&mut self.graph, node);
                 self.graph.trim_state(node);
-                // What it was replaced by may have to be settled yet.
+                // The fork that replaced it may not be settled yet.
                 if self.graph.node(node).forward == NO_NODE { Ok(()) } else { self.ensure(node) }
             }
             Err(Stop::Limit) => Err(Stop::Limit),

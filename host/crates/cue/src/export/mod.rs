@@ -1,13 +1,14 @@
 //! Values as text: JSON, YAML and CUE.
 //!
 //! Everything here starts from a [`tree::Tree`], so that nothing depends on how a value came to be; only
-//! [`definition`] starts from the sources.
+//! [`definition()`] starts from the sources.
 
 mod astutil;
 pub mod cue;
 mod definition;
 pub mod json;
 mod lets;
+mod problems;
 mod snapshot;
 #[cfg(test)]
 mod tests;

@@ -3,18 +3,17 @@
 //! The texts of validators and incomplete values come from the sources. A tree is charged to the session's budget together with the text that
 //! it will become, so encoders need no limits of their own.
 
-use std::borrow::Cow;
-use std::sync::Arc;
-
 use std::collections::HashMap;
+use std::sync::Arc;
 
 use pravo_diag::{SourceMap, Span};
 
+use super::problems::Problems;
 use super::tree::{Class, Code, Constraint, Content, Field, Openness, Pattern, Problem, Tree};
-use crate::inspect::{details, fields, shapes};
+use crate::inspect::{details, fields};
 use crate::program::{Operator, Presence};
 use crate::rules::closedness;
-use crate::session::{Choice, Code as SessionCode, FieldClass, LimitExceeded, Session, Shape};
+use crate::session::{Choice, FieldClass, LimitExceeded, Session, Shape};
 use crate::syntax::{ast, literal};
 use crate::{Kinds, Node};
 
@@ -57,6 +56,10 @@ impl TreeBuilder<'_> {
         Ok(tree)
     }
 
+    fn problems(&self) -> Problems<'_> {
+        Problems { session: self.session, sources: self.sources }
+    }
+
     fn node(&mut self, node: Node, depth: usize) -> Result<Tree, LimitExceeded> {
         if let Some(exceeded) = self.session.too_deep(node, depth) {
             return Err(exceeded);
@@ -74,12 +77,12 @@ impl TreeBuilder<'_> {
         }
         let spans = self.session.spans(node);
         let content = match self.session.shape(node) {
-            Shape::Bottom => Content::Bottom(Box::new(self.problem(node, &spans, depth))),
+            Shape::Bottom => Content::Bottom(Box::new(self.problems().problem(node, &spans, depth))),
             Shape::Waiting => Content::Bottom(Box::new(Problem {
                 code: Code::Incomplete,
                 message: "the value waits for something".to_owned(),
                 path: self.session.path(node),
-                source: self.source(node, &spans, depth),
+                source: self.problems().source(node, &spans, depth),
                 spans: spans.clone(),
                 causes: Vec::new(),
                 is_struct: false,
@@ -134,7 +137,7 @@ impl TreeBuilder<'_> {
     fn constraint_value(&mut self, node: Node, depth: usize) -> Result<Tree, LimitExceeded> {
         let mut value = self.node(node, depth)?;
         if self.is_schema && is_wrong(&value) {
-            value.written = self.source(node, &value.spans, depth).map(Into::into);
+            value.written = self.problems().source(node, &value.spans, depth).map(Into::into);
         }
         Ok(value)
     }
@@ -143,7 +146,7 @@ impl TreeBuilder<'_> {
     fn written(&self, node: Node, tree: &Tree) -> Option<Arc<str>> {
         let Content::Scalar(value) = &tree.content else { return None };
         let literal = |span: &Span| {
-            let text = self.text(*span).filter(|text| !text.contains('\n') && !text.starts_with(['-', '+']))?;
+            let text = self.problems().text(*span).filter(|text| !text.contains('\n') && !text.starts_with(['-', '+']))?;
             // Data has literals of its own, which may mean something else in CUE.
             let same = match value {
                 crate::Value::String(value) => literal::plain_string(text).is_some_and(|text| *text == **value),
@@ -194,7 +197,7 @@ impl TreeBuilder<'_> {
             let mut value = self.node(arc.node, depth + 1)?;
             if arc.presence == Presence::Optional && is_wrong(&value) {
                 // An optional field with an error shows its source.
-                value.written = self.source(arc.node, &value.spans, depth + 1).map(Into::into);
+                value.written = self.problems().source(arc.node, &value.spans, depth + 1).map(Into::into);
             }
             let name: Arc<str> = self.session.label_name(arc.label).into();
             let attributes: Vec<Arc<str>> = self.session.attributes(arc.node).into_iter().map(Into::into).collect();
@@ -236,7 +239,7 @@ impl TreeBuilder<'_> {
         let mut constraints: Vec<Constraint> = bounds.into_iter().filter_map(bound).chain(equalities).collect();
         let Validators { spans, arguments, names } = validators;
         for (at, span) in spans.iter().enumerate() {
-            let written = self.text(*span).unwrap_or("_");
+            let written = self.problems().text(*span).unwrap_or("_");
             // A function that is called through an alias is shown by its own name.
             let (callee, rest) = written.split_at(written.find('(').unwrap_or(written.len()));
             let own = names.get(at).and_then(Option::as_deref).filter(|_| !callee.contains('.'));
@@ -265,87 +268,6 @@ impl TreeBuilder<'_> {
         defaults.extend(others);
         Ok(Content::Disjunction { branches: defaults, defaults: count })
     }
-
-    fn problem(&self, node: Node, spans: &[Span], depth: usize) -> Problem {
-        let code = self.session.error_code(node).map_or(Code::Eval, code_of);
-        let causes = self.session.error_parts(node).into_iter().map(|(code, diagnostic)| Problem {
-            code: code_of(code),
-            spans: diagnostic.labels.iter().map(|label| label.span).collect(),
-            path: diagnostic.path,
-            message: diagnostic.summary,
-            source: None,
-            causes: Vec::new(),
-            is_struct: false,
-        });
-        let causes = causes.collect();
-        Problem {
-            code,
-            message: self.session.error(node).map_or_else(String::new, |error| match error.summary.strip_prefix(&format!("{}: ", error.path)) {
-                Some(message) => message.to_owned(),
-                None => error.summary,
-            }),
-            path: self.session.error_path(node).unwrap_or_default(),
-            spans: self.session.error_spans(node),
-            source: if code.is_incomplete() { self.source_behind(node, spans, depth) } else { None },
-            causes,
-            is_struct: code.is_incomplete() && shapes::is_struct_so_far(self.session.graph(), node),
-        }
-    }
-
-    /// Follows plain references to the incomplete node behind them, and returns it with its spans.
-    fn behind_reference(&self, node: Node, spans: &[Span]) -> (Node, Vec<Span>) {
-        let (mut node, mut spans) = (node, spans.to_vec());
-        for _ in 0..64 {
-            let [span] = spans.as_slice() else { break };
-            let origins = self.session.origins(node);
-            let Some(origin) = origins.iter().find(|origin| origin.bare && origin.at == *span && origin.target != node) else { break };
-            // The text of a `let` or operand has no meaning outside of its scope.
-            let behind = self.session.spans(origin.target);
-            if self.session.label(origin.target) == crate::Label::NONE
-                || details::is_operand(self.session.graph(), origin.target)
-                || behind.is_empty()
-            {
-                break;
-            }
-            (node, spans) = (origin.target, behind);
-        }
-        (node, spans)
-    }
-
-    fn text(&self, span: Span) -> Option<&str> {
-        let text = self.sources.get(span.file)?.text();
-        text.get(span.start as usize..span.end as usize)
-    }
-
-    fn source_behind(&self, node: Node, spans: &[Span], depth: usize) -> Option<String> {
-        let (node, spans) = self.behind_reference(node, spans);
-        self.source(node, &spans, depth)
-    }
-
-    /// The expressions that a value is made of, as one text; `depth` is how many labels lead to it.
-    fn source(&self, node: Node, spans: &[Span], depth: usize) -> Option<String> {
-        let mut spans = spans.to_vec();
-        spans.sort_by_key(|span| (span.file.0, span.start, span.end));
-        spans.dedup();
-        let parts: Vec<Cow<'_, str>> = spans.iter().filter_map(|span| self.labelled(node, *span)).collect();
-        (!parts.is_empty()).then(|| super::shown(&parts, depth))
-    }
-
-    /// The text of an expression; where it uses the name of a pattern's label, with the label.
-    fn labelled(&self, node: Node, span: Span) -> Option<Cow<'_, str>> {
-        let text = self.text(span)?;
-        let uses = &self.session.program().code.pattern_labels;
-        let from = uses.partition_point(|(at, _)| (at.file, at.start) < (span.file, span.start));
-        let mut out = Cow::Borrowed(text);
-        let uses: Vec<&(Span, Span)> = uses.iter().skip(from).take_while(|(at, _)| at.file == span.file && at.end <= span.end).collect();
-        for (at, pattern) in uses.into_iter().rev() {
-            if let Some(label) = details::label_under(self.session.graph(), node, *pattern) {
-                let range = (at.start - span.start) as usize..(at.end - span.start) as usize;
-                out.to_mut().replace_range(range, &crate::session::quote(&label));
-            }
-        }
-        Some(out)
-    }
 }
 
 /// Whether a value, or one of its fields or elements, is a final error.
@@ -371,16 +293,6 @@ fn own_size(tree: &Tree, depth: usize) -> usize {
     };
     let indent = 4 * depth;
     size_of::<Field>() + tree.spans.len() * size_of::<Span>() + WRITTEN * (text + indent)
-}
-
-fn code_of(code: SessionCode) -> Code {
-    match code {
-        SessionCode::User => Code::User,
-        SessionCode::Incomplete => Code::Incomplete,
-        SessionCode::Cycle => Code::Cycle,
-        SessionCode::Structural => Code::StructuralCycle,
-        SessionCode::Eval => Code::Eval,
-    }
 }
 
 /// The operator of a bound.

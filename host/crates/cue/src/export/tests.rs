@@ -259,8 +259,8 @@ fn a_schema_keeps_element_types_patterns_and_ellipses() {
         ("x: null | [...[...bool]]", "null | [...[...bool]]"),
         ("x: m: [string]: int", "m: [string]: int"),
         ("x: #A, #A: {a: int, ...}", "_#def _#def: { a: int ... }"),
-        ("x: #A & {...}, #A: a: int", "_#def _#def: a: int"),
-        ("x: #A, #A: [...#A]", "[...[...#A]]"),
+        ("x: #A & {...}, #A: a: int", "_#def _#def: { a: int }"),
+        ("x: #A, #A: [...#A]", "[...#A]"),
     ] {
         let (_, mut session, sources) = evaluated(text);
         let x = session.member(session.root(), "x").expect("a field x");

@@ -205,7 +205,7 @@ pub(crate) fn concrete_value(eval: &mut Evaluator, node: Node) -> Run<Result<Val
     }))
 }
 
-/// Like [`Self::is_struct`], but also true of braces that hold only undecided comprehensions.
+/// Like [`Graph::is_struct`], but also true of braces that hold only undecided comprehensions.
 pub(crate) fn is_struct_so_far(graph: &Graph, node: Node) -> bool {
     let data = graph.node(graph.deref(node));
     let plain = |literal: StructId| {

@@ -31,9 +31,7 @@ impl FieldOrder {
         }
         kept.insert(key.into(), order.iter().map(|at| *at as u32).collect());
     }
-}
 
-impl FieldOrder {
     /// The arcs of a node in order, whatever their class and presence.
     pub(crate) fn arcs(&self, graph: &Graph, node: Node) -> Vec<Node> {
         let node = graph.deref(node);

@@ -37,9 +37,7 @@ impl KeyedLiteral<'_> {
         let own = self.literal.span;
         own.file == position.file && own.start <= position.start && position.start < own.end
     }
-}
 
-impl KeyedLiteral<'_> {
     /// Appends its relative position, its path and its labels to a key.
     fn describe(&self, sources: &[KeyedLiteral<'_>], positions: &[(u32, u32)], operands: &Conjunction, key: &mut Vec<u32>) {
         let rank = |span: Span| positions.partition_point(|other| *other < position(span)) as u32;

@@ -109,7 +109,7 @@ pub struct Program {
     pub code: Code,
     /// The packages; the first is the main one.
     pub packages: Vec<LoweredPackage>,
-    /// The package that holds [`Main::expressions`], each a field, in order.
+    /// The package that holds [`Main::expressions`](super::Main::expressions), each a field, in order.
     pub asked: Option<u32>,
     /// Compile errors. The rest of the program can still be evaluated.
     pub diagnostics: Vec<Diagnostic>,

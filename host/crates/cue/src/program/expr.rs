@@ -17,7 +17,7 @@ impl ExprId {
 /// The span of something that is in no source file.
 pub(crate) const NOWHERE: Span = Span { file: pravo_diag::FileId(u32::MAX), start: 0, end: 0 };
 
-/// A range of [`Code::operands`].
+/// A range of [`Code::operands`](super::Code::operands).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Operands {
     /// The first.
@@ -123,11 +123,11 @@ pub enum Expr {
     Bool(bool),
     /// A small integer.
     Int(i64),
-    /// Any other number, in [`Code::numbers`].
+    /// Any other number, in [`Code::numbers`](super::Code::numbers).
     Number(u32),
     /// A text.
     Text(Text),
-    /// Bytes, in [`Code::bytes`].
+    /// Bytes, in [`Code::bytes`](super::Code::bytes).
     Bytes(u32),
     /// `string`, `_`, …
     Kind(Kinds),
@@ -155,7 +155,7 @@ pub enum Expr {
         /// Which.
         id: u32,
     },
-    /// The root of an imported package, in [`Code::imports`].
+    /// The root of an imported package, in [`Code::imports`](super::Code::imports).
     Import(u32),
     /// `x.label`
     Select {
@@ -210,7 +210,7 @@ pub enum Expr {
     Call(Operands),
     /// A function of the language.
     Core(Core),
-    /// A function of a standard package, in [`Code::functions`].
+    /// A function of a standard package, in [`Code::functions`](super::Code::functions).
     Function(u32),
     /// `{…}`
     Struct(u32),

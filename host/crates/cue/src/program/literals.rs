@@ -52,7 +52,7 @@ pub enum Declared {
     },
     /// A value.
     Embedding(ExprId),
-    /// A comprehension, in [`Code::comprehensions`].
+    /// A comprehension, in [`Code::comprehensions`](super::Code::comprehensions).
     Comprehension(u32),
 }
 

@@ -122,6 +122,17 @@ impl Schedule {
             self.parked.add(node);
         }
     }
+
+    /// Lets the fields of a node settle although its comprehensions, which wait for them, could add to them: first the fields that no waiting
+    /// comprehension names, and on the second call all.
+    pub(crate) fn let_fields_settle(&mut self, graph: &mut Graph, node: Node) {
+        if graph.has(node, Flags::ASSUME_UNNAMED) {
+            graph.set(node, Flags::ASSUME_SEALED);
+        }
+        graph.set(node, Flags::ASSUME_UNNAMED);
+        graph.state_mut(node).clear_waits();
+        self.wake(graph, node);
+    }
 }
 
 /// Counts the memory for the copies that a host makes of a wanted scalar.

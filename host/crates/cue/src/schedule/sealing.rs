@@ -68,15 +68,4 @@ impl Schedule {
             && state.sources.iter().all(|source| self.is_sealed(graph, *source))
             && !pending::may_affect(graph, node, &[label])
     }
-
-    /// Lets the fields of a node settle although its comprehensions, which wait for them, could add to them: first the fields that no waiting
-    /// comprehension names, and on the second call all.
-    pub(crate) fn let_fields_settle(&mut self, graph: &mut Graph, node: Node) {
-        if graph.has(node, Flags::ASSUME_UNNAMED) {
-            graph.set(node, Flags::ASSUME_SEALED);
-        }
-        graph.set(node, Flags::ASSUME_UNNAMED);
-        graph.state_mut(node).clear_waits();
-        self.wake(graph, node);
-    }
 }

@@ -1,6 +1,6 @@
 //! The evaluator on small programs.
 
-mod circles;
+mod cycles;
 mod exports;
 mod hosted;
 mod hostile;

@@ -1,6 +1,6 @@
 //! `text/template`: Go's templates over values.
 //!
-//! A template is read ([`lex`], [`parse`]) and then executed ([`execute`]); [`print`] is how values become text. Bounded:
+//! A template is read ([`lex`], [`parse`]) and then executed ([`execute`]); [`mod@print`] is how values become text. Bounded:
 //! how deep actions nest, how many steps an execution takes, how much it writes. Deliberately absent: methods and
 //! functions as values, which data does not have.
 
