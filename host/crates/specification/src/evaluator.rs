@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use pravo_cue::session::{Limits, Outcome, Question, Session, Want};
 use pravo_cue::syntax::ast::Expression;
-use pravo_cue::{Ask as QuestionId, LabelKind, Node, Set, program};
+use pravo_cue::{LabelKind, Node, QuestionId, Set, program};
 use pravo_diag::{Diagnostic, FileId, SourceMap, Span};
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Segment};

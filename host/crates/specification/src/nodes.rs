@@ -2,7 +2,7 @@
 
 use pravo_cue::program::Presence;
 use pravo_cue::session::{Choice, Origin, Outcome, Question, Session, Shape};
-use pravo_cue::{Ask as QuestionId, Label, LabelKind, Node, Set};
+use pravo_cue::{Label, LabelKind, Node, QuestionId, Set};
 use pravo_model::specification::Kind;
 
 /// The argument of the `@host` attribute, which generated packages put on structs whose unset fields pravo supplies.

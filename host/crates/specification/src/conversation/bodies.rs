@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use pravo_cue::{Ask as QuestionId, Map};
+use pravo_cue::{Map, QuestionId};
 use pravo_model::Address;
 use pravo_model::specification::{Body, Event};
 

@@ -116,7 +116,7 @@ impl Conversation {
         }
     }
 
-    fn wake(&mut self, answered: pravo_cue::Ask) {
+    fn wake(&mut self, answered: pravo_cue::QuestionId) {
         self.walk.wake(answered);
         self.bodies.wake(answered);
     }
@@ -153,7 +153,7 @@ impl Specification for Conversation {
     }
 
     fn answer(&mut self, question: QuestionId, answer: Answer) {
-        let question = pravo_cue::Ask(question.0);
+        let question = pravo_cue::QuestionId(question.0);
         self.questions.answer(&mut self.cx, question, answer);
         self.wake(question);
     }

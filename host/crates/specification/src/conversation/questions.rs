@@ -3,7 +3,7 @@
 //! A question keeps its number. Its node becomes an address, and paths and values are translated by the provider's schema.
 
 use pravo_cue::session::{Answer, AskSet, Marks, Question, Session};
-use pravo_cue::{Ask as QuestionId, Map, Node, Set, Value as CueValue};
+use pravo_cue::{Map, Node, QuestionId, Set, Value as CueValue};
 use pravo_diag::Diagnostic;
 use pravo_model::provider::ProviderBinding;
 use pravo_model::specification::{self as model, CallPlace, Event, QuestionKind};

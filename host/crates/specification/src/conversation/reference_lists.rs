@@ -1,8 +1,8 @@
 //! `$depends_on` and the triggers in `$lifecycle`. Only the targets of their elements matter: the values are never read, so an action may
 //! read the resource that triggers it.
 
-use pravo_cue::session::{FieldClass, OpenComprehension, Session, Shape, Want};
-use pravo_cue::{Ask as QuestionId, Map, Node};
+use pravo_cue::session::{FieldClass, Session, Shape, Want};
+use pravo_cue::{Map, Node, QuestionId};
 use pravo_diag::{Diagnostic, Span};
 use pravo_model::specification::{Demand, Trigger};
 use pravo_model::{Address, Dependencies};
@@ -135,8 +135,10 @@ fn elements(cx: &Context, owner: &Address, field: &str, list: Node) -> Result<Ve
         Shape::Bottom => return Err(NotReady::Invalid(cx.evaluator.errors(list))),
         _ => {}
     }
-    let is_unknown = |open: &OpenComprehension| !open.asks.iter().any(|question| session.is_open(*question));
-    if let Some(open) = session.open_comprehensions(list).into_iter().find(is_unknown).filter(|_| cx.demand != Demand::Nothing) {
+    if let Some(open) = session.open_comprehensions(list).first().filter(|_| cx.demand != Demand::Nothing) {
+        if open.asks.iter().any(|question| session.is_open(*question)) {
+            return Err(NotReady::Blocked);
+        }
         let what = format!("must be known when planning, but it needs {}", cx.evaluator.describe_unknown(&open.asks));
         return Err(NotReady::Invalid(vec![invalid_list(owner, field, open.at, &what)]));
     }

@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use pravo_cue::session::{Session, Shape, Want};
-use pravo_cue::{Ask as QuestionId, Map, Node, Set};
+use pravo_cue::{Map, Node, QuestionId, Set};
 use pravo_diag::Diagnostic;
 use pravo_model::{Address, Segment};
 
