@@ -137,7 +137,7 @@ impl Evaluator {
         Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, operand))
     }
 
-    /// The nodes of the arguments that functions may ask about.
+    /// The nodes of the arguments that need not be concrete, for the function to inspect.
     pub(super) fn argument_nodes(&mut self, function: Function, operands: Operands, env: FrameId, at: Node) -> Run<Vec<Option<Node>>> {
         let mut nodes = Vec::new();
         if !function.parameters.iter().any(|parameter| parameter.loose) {
@@ -226,7 +226,7 @@ impl Evaluator {
     }
 }
 
-/// The list that a node is, a default taken.
+/// The node, or its default, if that is a list.
 fn decided_list(graph: &Graph, node: Node) -> Option<Node> {
     let node = graph.deref(node);
     let decided = graph.default_node(node).unwrap_or(node);

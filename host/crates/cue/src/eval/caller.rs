@@ -17,14 +17,13 @@ const NESTED_CHECKS: usize = 32;
 pub(super) struct Caller<'s> {
     pub eval: &'s mut Evaluator,
 
-    /// The nodes of loose arguments.
+    /// The nodes of the arguments that need not be concrete.
     pub arguments: Vec<Option<Node>>,
     pub validates: bool,
 }
 
 impl Caller<'_> {
-    /// Unifies a constraint with a value on a node of its own, and lets `judge` read that. If it has to wait, the call is interrupted, and
-    /// goes on with the same node when it is repeated.
+    /// Unifies a constraint with a value on a separate node and passes that to `judge`. A call that has to wait reuses the node when retried.
     fn probe<T>(
         &mut self,
         constraint: Node,
@@ -64,7 +63,7 @@ impl Host for Caller<'_> {
         if let Some(list) = self.eval.graph.state(node).and_then(|state| state.list.as_ref()) {
             return Openness { open: list.length.is_none(), constraints: 0 };
         }
-        // No name that a definition could list.
+        // A label that only an open struct would allow.
         let fresh = self.eval.graph.scalars.texts.regular("\u{0}");
         let constraints = structs::missing_fields(&self.eval.graph, node);
         let has_patterns = self.eval.graph.state(node).is_some_and(|state| !state.patterns.is_empty());
@@ -79,7 +78,7 @@ impl Host for Caller<'_> {
         self.eval.identical(a, b).unwrap_or(false)
     }
 
-    // The disjunction itself would have to be the same node each time that a branch repeats the call.
+    // A cached node, so that every fork that repeats the call sees the same disjunction.
     fn null_by_default(&mut self) -> Value {
         Value::Handle(self.eval.inline_node(NULL_BY_DEFAULT, FrameId::NONE, ROOT))
     }

@@ -7,17 +7,17 @@ use super::evaluator::Evaluator;
 use crate::graph::{BottomId, Flags, Phase, Run, Scalar, Stop, Target};
 use crate::{Kinds, Node, Set};
 
-/// How many references a node follows one by one. Messages and the order of fields look at these.
+/// How many references a node follows before it takes shortcuts. Messages and field order use these.
 const FOLLOWED: usize = 8;
 
 impl Evaluator {
-    /// What a node unifies with in place of the target of a reference.
+    /// Replaces the target of a reference by the end of its chain, or by the scalar there, if the chain is long.
     pub(super) fn shortcut(&mut self, node: Node, target: Target) -> Run<Target> {
         let Target::Node(link, definition) = target else { return Ok(target) };
         if self.graph.has(node, Flags::FORKED) || self.graph.state(node).is_none_or(|state| state.origins.len() < FOLLOWED) {
             return Ok(target);
         }
-        // A host tells aliases and dependencies by the links.
+        // Tracing needs every link to find aliases and dependencies.
         let end = if !self.tracer.is_active() { self.chain_end(link)? } else { link };
         if self.graph.node(node).kinds.intersects(Kinds::SCALAR)
             && !self.graph.has_structure(node)
@@ -28,7 +28,7 @@ impl Evaluator {
         Ok(Target::Node(end, definition))
     }
 
-    /// The first node from this one on that is more than a reference. Remembered for every link on the way.
+    /// The first node of the chain that is not just a reference. Cached for every link.
     fn chain_end(&mut self, start: Node) -> Run<Node> {
         let mut links = Set::default();
         let mut end = self.graph.deref(start);
@@ -47,7 +47,7 @@ impl Evaluator {
             return Ok(Some(*end));
         }
         let [only] = *self.graph.node(link).conjuncts.as_slice() else { return Ok(None) };
-        // Operands can make new links without end; only the search for cycles stops that.
+        // Operands are not skipped: they can create links forever, which only cycle detection stops.
         if !self.program.code.is_reference(only.expr) || self.graph.has(link, Flags::UNROOTED) || !self.schedule.is_sealed(&self.graph, link) {
             return Ok(None);
         }

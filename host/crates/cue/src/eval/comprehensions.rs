@@ -14,9 +14,9 @@ use crate::{Kinds, Node};
 
 /// The result of the clauses.
 enum Yield {
-    /// The frames of each round.
+    /// The frame of each iteration.
     Frames(Vec<FrameId>),
-    /// Not known before an answer.
+    /// The result depends on an unknown.
     Unknown,
     Bottom(BottomId),
 }
@@ -173,7 +173,7 @@ impl Evaluator {
                         None => Ok(()),
                     };
                 }
-                // Each round is an embedding of its own: a definition in one does not refuse the fields of another.
+                // Each iteration is a separate embedding, so a definition in one does not disallow the fields of another.
                 let embeds = frames.len() > 1 && self.program.code.possible_kinds(comprehension.value) != Kinds::STRUCT;
                 for frame in frames {
                     let info = if embeds { embedding::embedded_info(&mut self.graph, info, true) } else { info };

@@ -97,8 +97,8 @@ impl Evaluator {
         match self.program.code.expr(conjunct.expr) {
             Expr::Struct(literal) => self.unify_struct(node, StructId(literal), conjunct),
             Expr::List(_) => {
-                // Again for another occurrence: each definition needs its own evidence for the fields of the elements. Two embeddings of one literal
-                // accept each other's.
+                // A list is unified once per occurrence, since each definition needs evidence for the fields of the elements.
+                // Occurrences that accept each other's evidence count as one.
                 let occurrence = self.graph.info(conjunct.info).occurrence;
                 let is_equivalent = |other: OccurrenceId| {
                     other == occurrence
@@ -143,7 +143,7 @@ impl Evaluator {
     /// Adds a conjunct to a node, and to the nodes that referred to it before it was sealed.
     pub(crate) fn add_conjunct(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
         let node = self.graph.deref(node);
-        // Comparing them is cheaper than following them.
+        // The scan for a duplicate is cheap, so four conjuncts count as one visit.
         self.graph.count_visits(self.graph.node(node).conjuncts.len() / 4);
         let data = self.graph.node_mut(node);
         if data.conjuncts.contains(&conjunct) {

@@ -27,7 +27,7 @@ impl Evaluator {
             && let Some(union) = self.program.code.kind_union(conjunct.expr)
         {
             self.unify_kinds(node, union, conjunct.expr)?;
-            // There is only one null.
+            // The kind `null` has one value, so it is concrete.
             return if self.graph.node(node).kinds == Kinds::NULL { self.unify_scalar(node, Scalar::Null, conjunct.expr) } else { Ok(()) };
         }
         if let Some((branch, mode)) = forks::choice(&self.graph, node, conjunct) {
@@ -36,7 +36,7 @@ impl Evaluator {
         let choice =
             self.graph.state(node).and_then(|state| state.chosen.iter().find(|choice| (choice.expr, choice.env) == (conjunct.expr, conjunct.env)));
         if let Some(ChosenBranch { branch, mode, .. }) = choice.copied() {
-            // The branch once more, but maybe by another definition.
+            // Already decided, but the branch may now arrive through another definition.
             return self.unify_branch(node, conjunct, branch, mode);
         }
         let state = self.graph.state_mut(node);
@@ -213,7 +213,7 @@ impl Evaluator {
         let state = self.graph.state_mut(node);
         if state.canonical.is_some() {
             state.leaves = leaves.into();
-            // That the fork is the default, and so all of it, tells none of its values from the others.
+            // If all disjuncts of a fork are defaults, none is preferred within it. The leaves keep their marks for the outer disjunction.
             if all.iter().all(|(_, default)| *default) {
                 all.iter_mut().for_each(|(_, default)| *default = false);
             }
@@ -271,7 +271,7 @@ impl Evaluator {
         for &index in similar.iter() {
             let Some(other) = all.get(index).map(|other| other.value) else { break };
             if self.same_value(other, leaf.value)? {
-                // What is a struct only because it embeds nothing can still become more than `{}`, and `...` allows more.
+                // Of two equal disjuncts, keep the more general: one with `...`, or one that is a struct only by default.
                 let more = |a, b| {
                     structs::is_struct_by_default(&self.graph, b) && !structs::is_struct_by_default(&self.graph, a)
                         || closedness::has_ellipsis(&self.graph, b) && !closedness::has_ellipsis(&self.graph, a)
@@ -292,7 +292,7 @@ impl Evaluator {
     }
 }
 
-/// Whether a disjunction is a host's `null | T` that no value has decided. Only an answer can: forks would evaluate all of `T` in vain.
+/// Whether a disjunction is the undecided `null | T` of a host attribute. Only an answer decides it, so forking would be wasted.
 fn is_unset_attribute(graph: &Graph, group: &Group) -> bool {
     graph.info(group.disjunction.info).hosted == Hosted::Askable
         && matches!(group.left.as_slice(), [null, _] if graph.code().possible_kinds(null.expr) == Kinds::NULL)

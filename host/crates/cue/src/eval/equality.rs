@@ -7,7 +7,7 @@ use crate::program::{ExprId, Presence};
 use crate::rules::{branches, closedness, equality};
 
 impl Evaluator {
-    /// Whether two settled nodes are the same value with the same permissions, `...` left out.
+    /// Whether two settled nodes have the same value, optional fields and pattern constraints. `...` is ignored.
     pub(crate) fn identical(&mut self, a: Node, b: Node) -> Run<bool> {
         stacker::maybe_grow(64 * 1024, 4 * 1024 * 1024, || self.identical_inside(a, b))
     }

@@ -14,7 +14,7 @@ use crate::rules::errors;
 use crate::schedule::Schedule;
 use crate::{Map, Node, Value};
 
-/// Owns the parts of an evaluation, and lends each function below it the ones that it needs.
+/// Owns the state of an evaluation. Functions of lower layers borrow only the parts that they need.
 pub(crate) struct Evaluator {
     pub program: Arc<Program>,
     pub graph: Graph,
@@ -27,7 +27,7 @@ pub(crate) struct Evaluator {
     pub(super) calls: Calls,
 }
 
-/// Results that a repeated task or a fork finds again.
+/// Cached results for retried tasks and for forks.
 #[derive(Default)]
 pub(super) struct Memo {
     pub lets: Map<(LetId, FrameId), Node>,
@@ -48,7 +48,7 @@ pub(super) struct Calls {
     pub checking: Vec<(ExprId, usize)>,
     /// Each constraint that encoded data is being checked against, with that data.
     pub accepting: Vec<(Option<ExprId>, Value)>,
-    /// The nodes that interrupted calls go on with, by constraint and value.
+    /// The nodes that interrupted calls reuse, by constraint and value.
     pub probes: Map<Node, Vec<(Value, Node)>>,
     /// Why the running function cannot go on.
     pub interrupted: Option<Stop>,

@@ -9,7 +9,7 @@ use crate::program::{ExprId, Presence};
 use crate::rules::{FEW, defaults, equality, errors, references};
 use crate::{Map, Node};
 
-/// How many levels of fields tell the branches of a large disjunction apart before they are compared.
+/// How many levels of fields are hashed to find duplicates in a large disjunction.
 const DIGEST_DEPTH: u32 = 4;
 
 impl Evaluator {
@@ -63,7 +63,7 @@ impl Evaluator {
             state.forks = None;
             return Ok(true);
         }
-        // The surviving branches have completed the node.
+        // The surviving disjuncts supersede an incomplete error of the node.
         if self.graph.error_code(node) == Some(ErrorCode::Incomplete) {
             self.graph.node_mut(node).bottom = BottomId::NONE;
         }
@@ -114,7 +114,7 @@ impl Evaluator {
         self.look_for_errors(node, false)
     }
 
-    /// Evaluates a node and everything below it, past errors; whether there are final ones.
+    /// Evaluates a node and its descendants without stopping at errors. Returns whether any error is final.
     pub(super) fn evaluate_below(&mut self, node: Node) -> Run<bool> {
         self.look_for_errors(node, true)
     }

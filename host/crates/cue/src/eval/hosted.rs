@@ -63,7 +63,7 @@ impl Evaluator {
         Ok(self.graph.state(via).and_then(|state| state.owner).unwrap_or(via))
     }
 
-    /// For a field of a hosted node that is read by others: the node with its answer.
+    /// The node that readers see in place of a hosted node's field: the field unified with the host's answer.
     pub(crate) fn answered(&mut self, node: Node) -> Run<Option<Node>> {
         let node = self.graph.deref(node);
         if !attributes::askable(&self.graph, &self.tracer, node).iter().any(|info| owners::is_own(&self.graph, node, info.owner)) {

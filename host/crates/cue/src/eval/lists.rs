@@ -1,4 +1,4 @@
-//! List literals: elements, length, and what further elements must be.
+//! List literals: elements, length and `...T`.
 
 use std::sync::Arc;
 

@@ -70,7 +70,7 @@ impl Evaluator {
         Ok(node)
     }
 
-    /// The value of a node, its default taken.
+    /// The value of a node, resolved to its default.
     pub(super) fn value_of(&mut self, node: Node) -> Run<Operand> {
         let node = self.read_answered(node)?;
         let data = self.graph.node(node);

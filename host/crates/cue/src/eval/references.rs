@@ -112,7 +112,7 @@ impl Evaluator {
                     && !self.graph.has(via, Flags::ON_STACK)
                     && self.graph.find_arc(via, self.graph.node(arc).label).is_none()
                 {
-                    // Errors and waits of the original are its own; it is asked for here by name only.
+                    // Only the original's arc is needed here, so its errors and waits are ignored.
                     let _ = self.ensure_arcs(via);
                 }
                 let via = self.graph.deref(via);

@@ -86,7 +86,7 @@ impl Evaluator {
             Operand::Bottom(bottom) => return Ok(Target::Bottom(bottom)),
             Operand::Node(node) => {
                 let kinds = self.graph.node(node).kinds;
-                // `_` is neither a string nor a number yet, and not refused as an operand of the others either.
+                // An index that is not concrete is incomplete, except that a settled `_` is a final error.
                 let open = self.graph.is_incomplete(node) && (kinds != Kinds::TOP || self.graph.node(node).phase != Phase::Settled);
                 let code = if open { ErrorCode::Incomplete } else { ErrorCode::Eval };
                 return Ok(Target::Bottom(self.bottom_at(code, at, Reason::NotConcrete(kinds), expr)));
@@ -117,7 +117,7 @@ impl Evaluator {
         }
     }
 
-    /// The node that something is selected from: hosted fields answered, defaults taken.
+    /// Resolves the operand of a selector or index. A hosted field resolves to the node with its answer.
     fn base(&mut self, expr: ExprId, env: FrameId, at: Node) -> Run<Target> {
         match self.resolve(expr, env, at)? {
             Target::Node(node, definition) => Ok(match self.answered(node)? {
@@ -128,7 +128,7 @@ impl Evaluator {
         }
     }
 
-    /// The node of an operand that is no reference: one for each expression and frame.
+    /// The inline node of an operand that is not a reference, cached by expression and frame.
     pub(crate) fn inline_node(&mut self, expr: ExprId, env: FrameId, at: Node) -> Node {
         let fork = versions::fork_around(&self.graph, expr, env, at);
         if let Some(node) = self.memo.inline.get(&(expr, env, fork)) {
@@ -266,7 +266,7 @@ impl Evaluator {
         // Hidden fields and definitions may be added to any value.
         let final_ =
             if label.is_index() { scalar || is_list && has_length } else { label.is_regular() && (is_list || self.is_closed_to(node, label)) };
-        // A branch that is not chosen yet may have it.
+        // A branch of an undecided disjunction may still declare the field.
         let choosing = self.graph.state(node).is_some_and(|state| !state.disjunctions.is_empty());
         let code = if final_ && !choosing { ErrorCode::Eval } else { ErrorCode::Incomplete };
         Ok(Target::Bottom(self.bottom_at(code, at, Reason::Undefined(label, node), expr)))

@@ -31,7 +31,7 @@ pub(crate) enum Datum {
     Value(Value),
     /// A scalar.
     Scalar(Scalar),
-    /// Everything that a node is made of.
+    /// All conjuncts of a node.
     Node(Node),
     /// A list of nodes.
     List(Arc<[Node]>),
@@ -92,22 +92,22 @@ impl ConjunctInfo {
 /// Whether a conjunct has come through the same reference twice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum CycleType {
-    /// It has not.
+    /// No reference was repeated.
     No,
-    /// It has not, and it is in an optional position.
+    /// No reference was repeated, and the conjunct is in an optional position.
     Optional,
-    /// It was in an optional position and is going around once more.
+    /// A reference was repeated in an optional position, which is allowed once.
     Maybe,
-    /// It has.
+    /// A reference was repeated.
     Cyclic,
 }
 
 /// How a hosted template declares a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Hosted {
-    /// Not at all.
+    /// No template declares it.
     No,
-    /// It is there, and asked for where it is not concrete.
+    /// The host is asked for it if it is not concrete.
     Askable,
     /// It is optional or nested; fields below it may be asked for.
     Inside,

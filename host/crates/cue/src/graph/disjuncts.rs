@@ -51,7 +51,7 @@ impl DefaultMark {
     }
 }
 
-/// The branch that was taken of a disjunction.
+/// The chosen branch of a disjunction.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ChosenBranch {
     pub expr: ExprId,
@@ -72,6 +72,6 @@ pub(crate) struct Leaf {
 pub(crate) struct Forks {
     /// The disjunction.
     pub disjunction: (ExprId, FrameId),
-    /// The node of each.
+    /// The fork of each branch.
     pub live: Vec<Node>,
 }

@@ -15,9 +15,9 @@ use crate::{Kinds, Node, Set};
 /// How far a node is evaluated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Phase {
-    /// Nothing was done.
+    /// Not evaluated yet.
     New,
-    /// All literals are in, tasks may be left.
+    /// All literals are unified; tasks may remain.
     Expanded,
     /// Its value and its set of fields are decided.
     Settled,
@@ -39,7 +39,7 @@ pub(crate) struct NodeData {
     pub trace: TraceId,
     pub forward: Node,
     pub flags: Flags,
-    /// How many nodes are above.
+    /// The number of ancestors.
     pub level: u32,
     pub kinds: Kinds,
     pub phase: Phase,

@@ -86,7 +86,7 @@ impl Occurrences {
         self.entries[id]
     }
 
-    /// Whether an occurrence is that of a literal in another.
+    /// Whether `own` is the occurrence of a struct literal directly inside `around`.
     pub(crate) fn is_literal_of(&self, own: OccurrenceId, around: OccurrenceId) -> bool {
         let data = self.get(own);
         own != OccurrenceId::NONE && data.parent == around && data.closing == Closing::No && !data.embedded

@@ -39,7 +39,7 @@ pub(crate) struct NodeState {
     pub disjuncts: ThinVec<(Disjunct, bool)>,
     /// The default marks of decided disjunctions.
     pub decided: ThinVec<DefaultMark>,
-    /// The branch of each of these.
+    /// The chosen branch of each decided disjunction.
     pub chosen: ThinVec<ChosenBranch>,
     pub requirements: ThinVec<OccurrenceId>,
     pub origins: ThinVec<Followed>,
@@ -71,7 +71,7 @@ pub(crate) struct RareState {
     /// The questions whose answers it has.
     pub asked: ThinVec<QuestionId>,
     pub shadow: Option<Node>,
-    /// Disjunctions that came once more, by other occurrences.
+    /// Disjunctions that arrived again through other occurrences.
     pub repeated_disjunctions: ThinVec<Conjunct>,
     /// In a fork with further disjunctions: the surviving values.
     pub leaves: ThinVec<Leaf>,

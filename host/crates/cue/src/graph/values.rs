@@ -81,7 +81,7 @@ impl Graph {
         self.ancestors(node).any(|at| self.node(at).label.is_definition())
     }
 
-    /// Whether a node is no field of the result: the value of an operand or of a `let`, or below one.
+    /// Whether a node is an operand or a `let`, or inside one, and so not part of the output.
     pub(crate) fn is_unnamed(&self, node: Node) -> bool {
         let data = self.node(node);
         data.flags.contains(Flags::UNROOTED) || (data.label == Label::NONE && data.parent != NO_NODE)

@@ -60,7 +60,7 @@ fn corresponds(graph: &Graph, first: Frame, second: Frame, depth: u32) -> bool {
         }
         if x.label == Label::NONE {
             return match (x.conjuncts.first(), y.conjuncts.first()) {
-                // The frames around are compared anyway.
+                // The caller compares the enclosing frames.
                 (Some(p), Some(q)) if (p.env, q.env) == (first.up, second.up) => p.expr == q.expr,
                 (Some(p), Some(q)) => p.expr == q.expr && depth < 16 && same_frame_at(graph, p.env, q.env, depth + 1),
                 _ => false,

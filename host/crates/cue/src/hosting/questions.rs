@@ -21,7 +21,7 @@ pub enum Question {
         /// Where it was asked.
         at: Option<Span>,
     },
-    /// What a function gives.
+    /// The result of a function call.
     Call {
         /// The hosted node.
         template: Node,
@@ -37,7 +37,7 @@ pub enum Answer {
     Known(Value),
     /// It is not known before the apply.
     Unknown,
-    /// Finding it failed.
+    /// The host failed to get the value.
     Failed(Box<Diagnostic>),
 }
 

@@ -5,18 +5,18 @@
 
 use crate::Map;
 
-/// The set without members.
+/// The empty set.
 const EMPTY: SetId = 0;
 
 /// The id of a set.
 pub(crate) type SetId = u32;
 
-/// A member alone, or two halves that differ in the bit below `height`.
+/// A leaf with one member, or a branch whose halves differ in bit `height - 1`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 struct Trie {
-    /// One of the members: all of them have its bits from `height` on.
+    /// The member of a leaf, or the common prefix of a branch: the bits from `height` up.
     member: u32,
-    /// 0 for a member alone.
+    /// 0 for a leaf.
     height: u32,
     halves: [SetId; 2],
 }
@@ -56,14 +56,14 @@ impl Sets {
             [half, EMPTY] | [EMPTY, half] => half,
             [left, _] => {
                 let member = self.tree(left).member;
-                // Any member would do; this one makes equal sets equal.
+                // Keep only the prefix, so that equal sets get the same id.
                 let member = member.checked_shr(height).map_or(0, |above| above << height);
                 self.number(Trie { member, height, halves })
             }
         }
     }
 
-    /// The members of a set by the bit below a height that it does not exceed.
+    /// Splits a set by bit `height - 1`. The set's own height must not exceed `height`.
     fn halves(&self, set: SetId, height: u32) -> [SetId; 2] {
         let tree = self.tree(set);
         if set == EMPTY || (tree.height == height && height > 0) {
@@ -72,7 +72,7 @@ impl Sets {
         if tree.member >> (height - 1) & 1 == 0 { [set, EMPTY] } else { [EMPTY, set] }
     }
 
-    /// The height at which the members of two different sets part.
+    /// The height of the union of two different, non-empty sets.
     fn height(&self, one: SetId, other: SetId) -> u32 {
         let (one, other) = (self.tree(one), self.tree(other));
         (u32::BITS - (one.member ^ other.member).leading_zeros()).max(one.height).max(other.height)

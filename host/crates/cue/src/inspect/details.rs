@@ -19,7 +19,7 @@ pub(crate) fn validator_arguments(graph: &Graph, node: Node) -> Vec<Arc<[Value]>
     checks(graph, graph.deref(node)).filter_map(arguments).collect()
 }
 
-/// The functions of the validators of a node, in their order; none for those of the language itself.
+/// The function name of each validator other than `==x` and `!=x`; `None` for `matchN` and `matchIf`.
 pub(crate) fn validator_names(graph: &Graph, node: Node) -> Vec<Option<String>> {
     let name = |check: &Check| {
         let Check::Call(function, _) = check else { return None };

@@ -35,7 +35,7 @@ pub struct FieldArc {
     pub label: Label,
     /// The class of the label.
     pub class: FieldClass,
-    /// Whether it is there.
+    /// Whether it is regular, required or optional.
     pub presence: Presence,
     /// Its node.
     pub node: Node,
@@ -146,7 +146,7 @@ pub(crate) fn ordered_with(eval: &mut Evaluator, node: Node, constraints: &[Node
     eval.order.arcs_with(&eval.graph, node, constraints)
 }
 
-/// The fields of a struct in order, those that are only constraints among them.
+/// The fields of a struct in order, including field constraints.
 pub(crate) fn all_fields(eval: &mut Evaluator, node: Node) -> Run<Vec<FieldArc>> {
     let optional = optional_fields(eval, node);
     let order = if optional.is_empty() { eval.order.arcs(&eval.graph, node) } else { ordered_with(eval, node, &optional) };
@@ -193,7 +193,7 @@ pub(crate) fn any_field(eval: &mut Evaluator, node: Node) -> Run<Option<Node>> {
     Ok(Some(value))
 }
 
-/// What further elements of an open list must be.
+/// The `T` of an open list's `...T`.
 pub(crate) fn any_element(eval: &mut Evaluator, node: Node) -> Run<Option<Node>> {
     element_type(eval, node).map(|value| eval.ensure(value).map(|()| value)).transpose()
 }

@@ -17,7 +17,7 @@ pub enum Shape {
     Bottom,
     /// A concrete scalar.
     Scalar(Value),
-    /// A struct; with fields that can still come by an answer if `open_ended`.
+    /// A struct. If `open_ended`, an answer may still add fields.
     Struct {
         /// Whether fields may come with an answer.
         open_ended: bool,
@@ -175,7 +175,7 @@ pub(crate) fn default_choice(graph: &Graph, node: Node) -> Option<Choice> {
     })
 }
 
-/// The kinds that a value may have, by its bounds too.
+/// The kinds that a value may have, narrowed by its bounds.
 pub(crate) fn bounded_kinds(graph: &Graph, node: Node) -> Kinds {
     let node = graph.deref(node);
     let Some(state) = graph.state(node) else { return graph.node(node).kinds };

@@ -58,7 +58,7 @@ impl FieldOrder {
     pub(crate) fn arcs_with(&self, graph: &Graph, node: Node, constraints: &[Node]) -> Vec<Node> {
         let data = graph.node(node);
         let mut arcs = data.arcs.to_vec();
-        // A field may be among the arcs already, as one that is only a constraint.
+        // Skip constraints whose label already has an arc.
         let known: Set<Label> = arcs.iter().map(|arc| graph.node(*arc).label).collect();
         arcs.extend(constraints.iter().copied().filter(|node| !known.contains(&graph.node(*node).label)));
         self.cached(graph, View { data, followed: 0 }, &arcs)

@@ -46,7 +46,7 @@ impl KeyedLiteral<'_> {
         key.extend([self.distance as u32, u32::from(explicit), self.literal.span.file.0, rank(self.literal.span)]);
         if let Some((expr, span)) = self.reference {
             key.extend([span.file.0, rank(span)]);
-            // One that a literal embeds goes with it.
+            // An embedded reference affects the position of its literal, so the key needs its id.
             if sources.iter().any(|other| !other.is_plain && other.holds(span)) {
                 key.extend([BY_ID, expr.0]);
             }

@@ -39,7 +39,7 @@ pub(crate) fn follow(graph: &Graph, node: Node) -> (Node, usize, usize) {
     (at, MAXIMUM_HOPS, 0)
 }
 
-/// The one target of a node that has only references; of a disjunction, the disjunct that the node chose too.
+/// The common target of a node that has only references. If that is a disjunction, the disjunct that the node chose.
 fn only_reference(graph: &Graph, node: Node) -> Option<Node> {
     if node == NO_NODE {
         return None;

@@ -13,14 +13,14 @@ use crate::{Map, Node};
 pub(super) struct OrderSource {
     /// `None` for data.
     pub(super) literal: Option<StructId>,
-    /// The arcs that data gave.
+    /// The arcs that come from data.
     pub(super) given: Vec<usize>,
     /// The file. Sources without a position sort last.
     pub(super) file: u32,
     position: (u32, u32),
     pub(super) explicit: bool,
     dynamic: bool,
-    /// How often a comprehension has put it there.
+    /// How often a comprehension has added it.
     times: usize,
     repeated_by: Option<Span>,
 }
@@ -44,7 +44,7 @@ pub(super) fn of_node(graph: &Graph, data: View<'_>, arcs: &[Node], by_label: &A
     let mut known: Map<StructId, usize> = Map::default();
     for one in data.structs.iter().zip(positions) {
         match known.get(&one.0.literal).and_then(|at| sources.get_mut(*at)) {
-            // Two references to the same bring it once.
+            // A repeated literal counts again only if a comprehension repeats it.
             Some(source) => source.times += usize::from(source.repeated_by.is_some()),
             None => {
                 known.insert(one.0.literal, sources.len());
@@ -73,7 +73,7 @@ fn of_data(graph: &Graph, data: View<'_>, arcs: &[Node], operands: &Conjunction)
     let mut groups: Vec<_> = by_reference.into_iter().collect();
     groups.sort_unstable();
     let source = |(reference, mut given): (Option<ExprId>, Vec<(ExprId, usize)>)| {
-        // As they were made of the data, one after the other.
+        // Datum ids ascend in the order of the data's fields.
         given.sort_unstable();
         let position = reference.map_or(NOWHERE, |expr| spans::of_expr(graph, expr));
         let explicit = reference.is_some_and(|reference| operands.has_reference(reference));

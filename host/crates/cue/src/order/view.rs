@@ -11,7 +11,7 @@ use crate::program::{Declared, ExprId};
 #[derive(Clone, Copy)]
 pub(super) struct View<'n> {
     pub data: &'n NodeData,
-    /// How many of them, counted from the first.
+    /// How many leading references of each conjunct's path were followed by structure sharing, and are skipped.
     pub followed: usize,
 }
 

@@ -22,7 +22,7 @@ pub(crate) fn errors_around_cycle(graph: &Graph, first: &BottomData) -> Vec<Bott
     out
 }
 
-/// Whether a node has its error from another below the same top, which it only refers to.
+/// Whether a node is an alias of another node below `top` that has an error of the same code.
 fn repeats_error(graph: &Graph, node: Node, top: Node) -> bool {
     let Some(original) = sharing::original(graph, node) else { return false };
     let is_there = |node: &Node| graph.node(*node).presence != Presence::Optional && graph.node(*node).label != Label::NONE;

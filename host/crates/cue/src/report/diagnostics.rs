@@ -99,7 +99,7 @@ impl Report<'_> {
         }
     }
 
-    /// The field of a node whose name is nearest to one that it does not have, among those that may be meant.
+    /// Suggests the field or function whose name is closest to a missing label. `may_be_meant` filters the fields.
     fn nearest_field(&self, node: Node, label: Label, may_be_meant: fn(Label) -> bool) -> Option<String> {
         let mut names = self.declared_names(node, |other| other != label && may_be_meant(other));
         let functions = self.graph.package_of(node).map_or(&[][..], |package| package.functions);
@@ -107,7 +107,7 @@ impl Report<'_> {
         nearest(self.graph.scalars.texts.get(label.text()), names.iter().map(String::as_str)).map(|near| format!("did you mean \"{near}\"?"))
     }
 
-    /// The fields that the literals of a node declare, of those that are wanted.
+    /// The field names that a node's literals declare, filtered by `is_wanted`.
     fn declared_names(&self, node: Node, is_wanted: impl Fn(Label) -> bool) -> Vec<String> {
         let mut out = Vec::new();
         for StructInfo { literal, .. } in &self.graph.node(node).structs {
@@ -140,7 +140,7 @@ impl Report<'_> {
     }
 }
 
-/// Whether a label is one that other packages see, too.
+/// Whether a label is visible to other packages.
 fn is_public(label: Label) -> bool {
     label.is_regular() || label.is_definition() && !label.is_hidden()
 }

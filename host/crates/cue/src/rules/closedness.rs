@@ -13,7 +13,7 @@ use crate::intern::Label;
 use crate::program::{ExprId, Presence};
 use crate::{Kinds, Node};
 
-/// Some occurrences: mostly a few.
+/// A list of occurrences, usually short.
 pub(crate) type OccurrenceList = SmallVec<[OccurrenceId; 8]>;
 
 /// Fails the arcs that a requirement does not allow.
@@ -25,12 +25,12 @@ pub(crate) fn check(graph: &mut Graph, tracer: &Tracer, node: Node) {
     for requirement in inherited_requirements(graph, node) {
         graph.state_mut(node).requirements.push(requirement);
     }
-    // Where several branches are left, each has its own fields, and was asked for them.
+    // If several disjuncts remain, each was checked on its own fork.
     let Some(state) = graph.state(node).filter(|state| !state.requirements.is_empty() && state.disjuncts.is_empty()) else { return };
     let mut requirements = OccurrenceList::from_slice(&state.requirements);
     let bottom = graph.node(node).bottom;
     if bottom != BottomId::NONE && !graph.code_of(bottom).is_final() {
-        // What is not known yet may allow more fields.
+        // An incomplete conjunct may still allow more fields.
         return;
     }
     // `...` satisfies a requirement for every label.
@@ -55,7 +55,7 @@ pub(crate) fn check(graph: &mut Graph, tracer: &Tracer, node: Node) {
             continue;
         }
         if refused {
-            // A required field that nothing allows can never be there.
+            // A required field that is not allowed can never be set.
             let reason = if data.presence == Presence::Required { Reason::RequiredMissing(data.label) } else { Reason::NotAllowed(data.label, node) };
             let mut spans = Vec::new();
             for conjunct in data.conjuncts.iter().take(3) {
@@ -155,10 +155,10 @@ fn closes_below(graph: &Graph, requirement: OccurrenceId, node: Node) -> bool {
         if !is_restricted(data.label) {
             return false;
         }
-        // A refused field is closed; one that `...` allows is open.
+        // A disallowed field inherits the requirement; one that `...` allows does not.
         return !open_evidence(graph, data.parent).into_iter().any(|evidence| graph.occurrences.accepts_evidence(requirement, evidence));
     }
-    // It is the embedding literal that closes the node, so nothing in that literal is refused, not an operand beside the definition either.
+    // The embedding literal closes the node, so all its conjuncts are allowed, even those unified with the definition by `&`.
     let is_beside = |evidence: OccurrenceId| {
         !graph.occurrences.accepts_evidence(requirement, evidence)
             && accepted.clone().any(|(_, own)| graph.occurrences.is_ancestor(graph.occurrences.common_ancestor(requirement, own), evidence))
@@ -169,7 +169,7 @@ fn closes_below(graph: &Graph, requirement: OccurrenceId, node: Node) -> bool {
     if !data.flags.contains(Flags::TOP) {
         return true;
     }
-    // `_` allows everything below it; so does one that came by a reference.
+    // `_` allows any field below it, also when it is reached through a reference.
     let mut tops = occurrences().filter(|(expr, _)| graph.code().is_top(*expr)).peekable();
     tops.peek().is_some() && accepted.all(|(expr, _)| !graph.code().is_top(expr))
 }

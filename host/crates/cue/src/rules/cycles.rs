@@ -27,7 +27,7 @@ pub(crate) enum Detected {
     Unify(ConjunctInfo),
     /// It adds nothing.
     Same,
-    /// It waits for something that is not cyclic.
+    /// It is postponed until the node has a conjunct that is not cyclic.
     Postponed,
 }
 
@@ -70,7 +70,7 @@ pub(crate) fn detect(graph: &mut Graph, tracer: &Tracer, node: Node, target: Nod
             }
             if same_node {
                 if call_of(graph, reference.target) != call_of(graph, target) {
-                    // The same part of different calls: one reads the result of the other.
+                    // The targets belong to different calls, one reading the other's result: not a cycle.
                     continue;
                 }
                 steps += 1;

@@ -7,7 +7,7 @@ use crate::graph::{Bound, Check, Disjunct, FrameId, Graph, NodeState, Scalar, St
 use crate::intern::Label;
 use crate::program::{Declared, Expr, ExprId, Presence};
 
-/// Which further fields a permission is about.
+/// The label of an optional field, or the pattern of a pattern constraint.
 #[derive(Clone, Copy, Debug)]
 enum PermissionKey {
     Optional(Label),
@@ -17,15 +17,15 @@ enum PermissionKey {
 /// The patterns and optional fields of a struct.
 #[derive(Debug, Default)]
 struct Permissions {
-    /// Each with its constraint and the frame of that.
+    /// The key, value expression and frame of each.
     fields: Vec<(PermissionKey, ExprId, FrameId)>,
 }
 
-/// A hash of the scalars in an evaluated value, down to a depth. Identical values have the same.
+/// Hashes the scalars of an evaluated value down to a depth. Identical values have equal hashes.
 pub(crate) fn digest(graph: &Graph, value: Disjunct, depth: u32) -> u64 {
     let hasher = foldhash::fast::FixedState::default();
     let data = match value {
-        // Equal ones may have different ids.
+        // Equal numbers and bytes may have different ids.
         Disjunct::Scalar(Scalar::Number(_) | Scalar::Bytes(_)) => return 0,
         Disjunct::Scalar(_) | Disjunct::Kinds(_) => return hasher.hash_one(value),
         Disjunct::Node(node) => graph.node(graph.deref(node)),

@@ -13,7 +13,7 @@ fn is_sole_conjunct(graph: &Graph, node: Node, expr: ExprId) -> bool {
 
 /// Records the target of a reference.
 pub(crate) fn note_origin(graph: &mut Graph, node: Node, target: Node, conjunct: Conjunct) {
-    // A chain of bare references is bare.
+    // A reference is bare if it is the node's only conjunct, or the only conjunct of a bare reference's target.
     let leads = |Followed { target: through, bare, .. }: &Followed| *bare && is_sole_conjunct(graph, graph.deref(*through), conjunct.expr);
     let bare = graph.node(node).conjuncts.len() == 1
         && (is_sole_conjunct(graph, node, conjunct.expr) || graph.state(node).is_some_and(|state| state.origins.iter().any(leads)));
@@ -25,7 +25,7 @@ pub(crate) fn note_origin(graph: &mut Graph, node: Node, target: Node, conjunct:
     }
 }
 
-/// Whether a reference to a field is all that a node will ever be, directly or through other such references.
+/// Whether a node is sealed and consists only of a reference to the field `target`, directly or through other aliases.
 pub(crate) fn is_pure_alias(graph: &Graph, schedule: &Schedule, node: Node, target: Node, reference: Conjunct) -> bool {
     let origins = graph.state(node).map_or(&[][..], |state| &state.origins);
     let mut at = node;

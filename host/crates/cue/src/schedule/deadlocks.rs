@@ -111,7 +111,7 @@ impl Deadlocks<'_> {
         false
     }
 
-    /// Lets one member of a deadlock go on: by the remedy that assumes least, and among equals the oldest.
+    /// Releases one member of a deadlock. Remedies that assume less are tried first, each on the oldest member first.
     fn release(&mut self, members: &[Node]) -> bool {
         let mut members = members.to_vec();
         self.schedule.parked.sort_oldest_first(&mut members);
@@ -125,7 +125,7 @@ impl Deadlocks<'_> {
                     && search.end_wait(node, |_, wait| matches!(wait, Wait::Sealed(_)))
             },
             Self::postpone_bounds,
-            // A branch that waits for its own choice is out, whatever is read first.
+            // A branch that depends on the result of its own disjunction fails in any order of evaluation.
             |search, node| search.waits_for_its_choice(node) && search.end_wait(node, |_, _| true),
             |search, node| search.end_wait(node, |_, _| true),
         ];
@@ -137,7 +137,7 @@ impl Deadlocks<'_> {
         self.graph.state(node).map_or_else(ThinVec::new, |state| state.waits.clone())
     }
 
-    /// Whether a wait of a node has ended although nothing settled. True once for each wait.
+    /// Whether a wait has ended without waking the node. True once for each wait.
     fn missed_its_wake(&mut self, node: Node) -> bool {
         self.waits(node)
             .into_iter()
@@ -214,8 +214,8 @@ impl Deadlocks<'_> {
 }
 
 impl Schedule {
-    /// The node to attempt next. Work that was begun comes before new work. So do deadlocks while a node lets its fields be read early:
-    /// only what that node needs may see them unfinished.
+    /// The next node to attempt: queued nodes, then wanted ones. While a node lets its fields be read early, deadlocks are broken before
+    /// wanted nodes start, so that only its dependencies see the unfinished fields.
     pub(crate) fn next_node(&mut self, graph: &mut Graph, questions: &Questions) -> Option<Node> {
         let is_due = self.queue.is_empty() && (self.urgent || self.wanted.is_empty());
         if is_due && !(Deadlocks { graph, schedule: self, questions }).break_one() {

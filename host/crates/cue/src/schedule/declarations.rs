@@ -7,7 +7,7 @@ use crate::program::{ComprehensionId, Declared, Expr, ExprId, Program, StructId}
 /// How deep the bodies of comprehensions are looked into.
 pub(crate) const SEARCH_DEPTH: u32 = 32;
 
-/// Whether something in a literal that has to be computed may let in a field of this label.
+/// Whether a computed declaration of a literal may allow a field of this label.
 pub(super) fn deferred_allows(program: &Program, literal: StructId, label: Label, depth_left: u32) -> bool {
     let declarations = program.code.declarations(literal);
     declarations.iter().any(|declared| match declared {

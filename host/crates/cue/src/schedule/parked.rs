@@ -8,7 +8,7 @@ use crate::{Map, Node, Set};
 pub(super) struct Parked {
     /// Nodes that were parked or woken in vain since the last search, oldest first.
     pub(super) fresh: Vec<Node>,
-    /// The same as a set. An older place among the candidates is void: a task that waits for many deadlocks comes after them all.
+    /// The fresh nodes as a set. Their older entries in `candidates` are skipped, so a node that parks again is searched later.
     is_fresh: Set<Node>,
     /// Where to search next; the last comes first.
     pub(super) candidates: Vec<Node>,

@@ -21,8 +21,8 @@ pub(crate) fn may_change(graph: &Graph, bottom: BottomId) -> bool {
     })
 }
 
-/// Whether a comparison with bottom may take a field as absent that can still be added; that is verified when evaluation ends.
-/// The node must have found the absence itself. `x == _|_` may not where a waiting conditional names `x`.
+/// Whether a comparison with bottom may assume that a field stays absent, which is verified when evaluation ends. The error must have
+/// arisen at `at`. If a waiting conditional declares the field, only `!= _|_` may assume so.
 pub(crate) fn may_assume_absent(graph: &Graph, bottom: BottomId, operator: Operator, at: Node) -> bool {
     graph.bottom_data(bottom).filter(|data| data.node == at).is_some_and(|data| match (data.code, &data.reason) {
         (ErrorCode::Incomplete, Reason::MayChange(_, within)) => graph.has_structure(*within),

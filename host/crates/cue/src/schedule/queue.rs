@@ -11,7 +11,7 @@ impl Schedule {
         self.want_with(graph, tracer, node, Flags::FINAL);
     }
 
-    /// Wants a node, with `FINAL` or `BODY` for what is below it.
+    /// Requests the evaluation of a node. `FINAL` or `BODY` selects which descendants are evaluated too.
     pub(crate) fn want_with(&mut self, graph: &mut Graph, tracer: &Tracer, node: Node, flags: Flags) {
         let node = graph.deref(node);
         if graph.node(node).flags & flags == flags {

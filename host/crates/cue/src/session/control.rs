@@ -96,7 +96,7 @@ impl Session {
         &mut self.eval
     }
 
-    /// What was done so far.
+    /// The operation counts so far.
     pub fn stats(&self) -> Stats {
         self.eval.budget.stats(&self.eval.graph)
     }

@@ -36,13 +36,13 @@ impl Session {
         out
     }
 
-    /// The node that a node's own error is about: itself, or what it refers to.
+    /// The node at which a node's error arose: itself, or one that it refers to.
     pub fn error_node(&self, node: Node) -> Option<Node> {
         let data = self.eval.graph.node(self.eval.graph.deref(node));
         self.eval.graph.bottom_data(data.bottom).filter(|_| data.bottom != BottomId::NONE).map(|data| data.node).filter(|node| *node != NO_NODE)
     }
 
-    /// The path of the node that a node's own error was made for.
+    /// The path of the node at which a node's error arose.
     pub fn error_path(&self, node: Node) -> Option<String> {
         let data = self.eval.graph.node(self.eval.graph.deref(node));
         self.eval

@@ -107,7 +107,7 @@ impl Session {
         self.eval.graph.has(self.eval.graph.deref(node), Flags::TEMPLATE)
     }
 
-    /// Whether a node is what a `let` or an operand holds, or a part of it.
+    /// Whether a node is a `let` or an operand, or inside one.
     pub fn is_binding(&self, node: Node) -> bool {
         self.eval.graph.has(self.eval.graph.deref(node), Flags::BINDING)
     }

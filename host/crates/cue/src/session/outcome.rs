@@ -71,7 +71,7 @@ impl Session {
                 errors.push(self.eval.report().diagnostic(data.bottom));
             }
             if errors::is_not_allowed(&self.eval.graph, data.bottom) {
-                // With all that is in it.
+                // Errors below a disallowed field are not reported.
                 continue;
             }
             stack.extend(
@@ -150,7 +150,7 @@ impl Session {
         })
     }
 
-    /// The owner of a hosted node: itself, or the node that it repeats.
+    /// The owner of a hosted node: itself, or the node that it is an alias of.
     pub fn owner(&self, node: Node) -> Option<Node> {
         self.eval.graph.state(self.eval.graph.deref(node)).and_then(|state| state.owner).map(|owner| self.eval.graph.deref(owner))
     }

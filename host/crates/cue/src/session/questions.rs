@@ -31,7 +31,7 @@ impl Session {
         (0..self.eval.questions.count()).map(QuestionId).filter(|question| self.is_open(*question)).collect()
     }
 
-    /// The nodes that wait for the answer to a question themselves.
+    /// The nodes that wait directly for the answer to a question.
     pub fn waiters(&self, question: QuestionId) -> Vec<Node> {
         self.eval.questions.get(question).map_or_else(Vec::new, |data| data.waiters.clone())
     }
@@ -48,7 +48,7 @@ impl Session {
         self.eval.questions.is_open(question)
     }
 
-    /// The open questions that a node waits for, directly or by others.
+    /// The open questions that a node waits for, directly or transitively.
     pub fn waits_for(&self, node: Node) -> Vec<QuestionId> {
         deadlocks::waits_for(&self.eval.graph, &self.eval.questions, node)
     }

@@ -13,7 +13,7 @@ use crate::{Node, QuestionId};
 pub struct Origin {
     /// What it referred to.
     pub target: Node,
-    /// Whether the reference is all that the node is.
+    /// Whether the node consists of this reference alone.
     pub bare: bool,
     /// The span of the reference.
     pub at: Span,
@@ -76,8 +76,7 @@ impl Session {
         self.eval.tracer.traces.node_union(one, other)
     }
 
-    /// The nodes of the first set that are not in the second; `None` where they are more than `most`. The cost is theirs, not that of the
-    /// sets.
+    /// The nodes of the first set that are not in the second, or `None` if there are more than `most`. Shared subsets are not visited.
     pub fn difference(&self, one: NodeSet, other: NodeSet, most: usize) -> Option<Vec<Node>> {
         self.eval.tracer.traces.node_difference(one, other, most)
     }

@@ -11,7 +11,7 @@ use crate::program::Presence;
 use crate::{Node, Value};
 
 impl Session {
-    /// A concrete scalar, a default taken.
+    /// The concrete scalar of a node or of its default.
     pub fn scalar(&self, node: Node) -> Option<Value> {
         let node = self.eval.graph.deref(node);
         let data = self.eval.graph.node(node);
