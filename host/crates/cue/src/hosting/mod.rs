@@ -14,4 +14,4 @@ mod traces;
 pub use questions::{Answer, Question};
 pub(crate) use questions::{QuestionState, Questions};
 pub(crate) use tracer::Tracer;
-pub use traces::{AskSet, Marks, NodeSet, Trace};
+pub use traces::{Marks, NodeSet, QuestionSet, Trace};

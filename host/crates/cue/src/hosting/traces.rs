@@ -27,7 +27,7 @@ pub struct NodeSet(SetId);
 
 /// A set of questions; [`Session::questions`](crate::session::Session::questions) gives them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub struct AskSet(SetId);
+pub struct QuestionSet(SetId);
 
 /// What a value depends on.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -35,9 +35,9 @@ pub struct Trace {
     /// The hosted nodes whose parts were read.
     pub owners: NodeSet,
     /// The questions whose answers are in it.
-    pub asks: AskSet,
+    pub asks: QuestionSet,
     /// The questions that decided whether it is there.
-    pub guards: AskSet,
+    pub guards: QuestionSet,
     /// The marks of the values that were read.
     pub marks: Marks,
     /// The marks of the conditions that it, or some of its fields, exist under.
@@ -79,7 +79,7 @@ impl Traces {
 
     /// The trace of an answer.
     pub fn of_answer(&mut self, owner: Node, question: QuestionId, marks: Marks) -> TraceId {
-        let (owners, asks) = (NodeSet(self.sets.one(owner.0)), AskSet(self.sets.one(question.0)));
+        let (owners, asks) = (NodeSet(self.sets.one(owner.0)), QuestionSet(self.sets.one(question.0)));
         self.intern(Trace { owners, asks, marks, ..Trace::default() })
     }
 
@@ -97,8 +97,8 @@ impl Traces {
         let (x, y) = (self.get(a), self.get(b));
         let joined = Trace {
             owners: NodeSet(self.sets.union(x.owners.0, y.owners.0)),
-            asks: AskSet(self.sets.union(x.asks.0, y.asks.0)),
-            guards: AskSet(self.sets.union(x.guards.0, y.guards.0)),
+            asks: QuestionSet(self.sets.union(x.asks.0, y.asks.0)),
+            guards: QuestionSet(self.sets.union(x.guards.0, y.guards.0)),
             marks: x.marks.with(y.marks),
             guard_marks: x.guard_marks.with(y.guard_marks),
         };
@@ -111,7 +111,7 @@ impl Traces {
         self.sets.members(set.0).into_iter().map(Node).collect()
     }
 
-    pub fn questions(&self, set: AskSet) -> Vec<QuestionId> {
+    pub fn questions(&self, set: QuestionSet) -> Vec<QuestionId> {
         self.sets.members(set.0).into_iter().map(QuestionId).collect()
     }
 
@@ -134,8 +134,8 @@ impl Traces {
     /// A trace with its questions counted as guards.
     pub fn as_guard(&mut self, id: TraceId) -> TraceId {
         let trace = self.get(id);
-        let guards = AskSet(self.sets.union(trace.asks.0, trace.guards.0));
-        self.intern(Trace { guards, asks: AskSet::default(), ..trace })
+        let guards = QuestionSet(self.sets.union(trace.asks.0, trace.guards.0));
+        self.intern(Trace { guards, asks: QuestionSet::default(), ..trace })
     }
 
     /// A trace with its marks counted as those of a guard.

@@ -33,7 +33,7 @@ pub enum Want {
 pub enum Turn {
     /// There is nothing left to do.
     Done,
-    /// Questions are open ([`Session::open_asks`]), and nothing can go on without answers.
+    /// Questions are open ([`Session::open_questions`]), and nothing can go on without answers.
     Stuck,
 }
 

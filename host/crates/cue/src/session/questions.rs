@@ -27,8 +27,13 @@ impl Session {
     }
 
     /// The questions without an answer, in the order in which they were raised.
-    pub fn open_asks(&self) -> Vec<QuestionId> {
+    pub fn open_questions(&self) -> Vec<QuestionId> {
         (0..self.eval.questions.count()).map(QuestionId).filter(|question| self.is_open(*question)).collect()
+    }
+
+    /// Another name for [`Self::open_questions`].
+    pub fn open_asks(&self) -> Vec<QuestionId> {
+        self.open_questions()
     }
 
     /// The nodes that wait directly for the answer to a question.

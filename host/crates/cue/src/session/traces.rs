@@ -4,7 +4,7 @@ use pravo_diag::Span;
 
 use super::control::Session;
 use crate::graph::{Followed, TraceId, spans};
-use crate::hosting::{AskSet, NodeSet, Trace};
+use crate::hosting::{NodeSet, QuestionSet, Trace};
 use crate::program::Presence;
 use crate::{Node, QuestionId};
 
@@ -67,7 +67,7 @@ impl Session {
     }
 
     /// The questions of a set, in the order of their numbers.
-    pub fn questions(&self, set: AskSet) -> Vec<QuestionId> {
+    pub fn questions(&self, set: QuestionSet) -> Vec<QuestionId> {
         self.eval.tracer.traces.questions(set)
     }
 

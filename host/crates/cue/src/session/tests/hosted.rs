@@ -1,5 +1,5 @@
 use super::*;
-use crate::Ask;
+use crate::QuestionId;
 
 const RANDOM: &str = r#"package random
 #Provider: {
@@ -51,8 +51,8 @@ fn hosted(body: &str) -> Session {
     start(&[&source], vec![("random", RANDOM)]).0
 }
 
-fn ask_text(session: &Session, ask: Ask) -> String {
-    match session.question(ask).unwrap() {
+fn question_text(session: &Session, question: QuestionId) -> String {
+    match session.question(question).unwrap() {
         Question::Attribute { owner, path, .. } => {
             let path: Vec<String> = path.iter().map(|label| session.label_name(*label)).collect();
             format!("{}:{}", session.path(owner), path.join("."))
@@ -61,20 +61,20 @@ fn ask_text(session: &Session, ask: Ask) -> String {
     }
 }
 
-fn run(session: &mut Session) -> Vec<(Ask, String)> {
+fn run(session: &mut Session) -> Vec<(QuestionId, String)> {
     match session.run().unwrap() {
         Turn::Done => Vec::new(),
-        Turn::Stuck => session.open_asks().into_iter().map(|ask| (ask, ask_text(session, ask))).collect(),
+        Turn::Stuck => session.open_questions().into_iter().map(|question| (question, question_text(session, question))).collect(),
     }
 }
 
-fn texts(asks: &[(Ask, String)]) -> Vec<&str> {
-    asks.iter().map(|(_, text)| text.as_str()).collect()
+fn texts(questions: &[(QuestionId, String)]) -> Vec<&str> {
+    questions.iter().map(|(_, text)| text.as_str()).collect()
 }
 
 fn body(session: &Session, node: Node) -> String {
     match session.configured(node) {
-        Outcome::Waiting(asks) => format!("waiting for {}", asks.len()),
+        Outcome::Waiting(questions) => format!("waiting for {}", questions.len()),
         Outcome::Value(value) => line(&value),
         Outcome::Pending(kinds) => format!("pending {kinds}"),
         Outcome::Bottom(errors) => errors.iter().map(|error| error.summary.clone()).collect::<Vec<_>>().join("; "),
@@ -93,14 +93,14 @@ fn a_reference_to_a_computed_attribute_is_asked() {
     );
     let root = session.root();
     session.want(root, Want::Final);
-    let asks = run(&mut session);
-    assert_eq!(texts(&asks), ["pet:id"]);
+    let questions = run(&mut session);
+    assert_eq!(texts(&questions), ["pet:id"]);
     let (pet, note, greeting) = (at(&mut session, "pet"), at(&mut session, "note"), at(&mut session, "greeting"));
     assert_eq!(session.host_kind(pet), Some("resource"));
     assert_eq!(session.owner(note), Some(note));
     assert_eq!(body(&session, pet), "{length: 2}");
     assert_eq!(body(&session, note), "waiting for 1");
-    session.answer(asks[0].0, Answer::Known(Value::string("cat")), Marks { sensitive: true, ephemeral: false });
+    session.answer(questions[0].0, Answer::Known(Value::string("cat")), Marks { sensitive: true, ephemeral: false });
     assert!(run(&mut session).is_empty());
     assert_eq!(body(&session, note), "{filename: \"n\", content: \"pet: cat\"}");
     let instance = at(&mut session, "$random");
@@ -116,9 +116,9 @@ fn unknown_is_pending_and_takes_no_default() {
     );
     let root = session.root();
     session.want(root, Want::Final);
-    let asks = run(&mut session);
-    assert_eq!(texts(&asks), ["pet:id"]);
-    session.answer(asks[0].0, Answer::Unknown, Marks::default());
+    let questions = run(&mut session);
+    assert_eq!(texts(&questions), ["pet:id"]);
+    session.answer(questions[0].0, Answer::Unknown, Marks::default());
     assert!(run(&mut session).is_empty());
     let shown: Vec<String> = ["a", "b", "c", "d", "e"]
         .iter()
@@ -142,9 +142,9 @@ fn a_document_of_schemas_waits_for_what_they_say() {
         let (mut session, _) = start(&[&source], vec![("random", RANDOM)]);
         let root = session.root();
         session.want(root, Want::Final);
-        let asks = run(&mut session);
-        assert_eq!(texts(&asks), ["pet:id"]);
-        session.answer(asks[0].0, answer, Marks { sensitive: true, ephemeral: false });
+        let questions = run(&mut session);
+        assert_eq!(texts(&questions), ["pet:id"]);
+        session.answer(questions[0].0, answer, Marks { sensitive: true, ephemeral: false });
         assert!(run(&mut session).is_empty());
         let document = at(&mut session, "document");
         let shown = line(&session.tree(document).unwrap());
@@ -160,11 +160,11 @@ fn an_alias_asks_the_original() {
     );
     let root = session.root();
     session.want(root, Want::Final);
-    let asks = run(&mut session);
+    let questions = run(&mut session);
     let (pet, x) = (at(&mut session, "pet"), at(&mut session, "x"));
     assert_eq!(session.owner(x), Some(pet));
     assert!(session.origins(x).iter().any(|origin| origin.target == pet && origin.bare));
-    let mut seen = texts(&asks);
+    let mut seen = texts(&questions);
     seen.sort_unstable();
     assert_eq!(seen, ["g.pet:id", "pet:id"]);
 }
@@ -176,8 +176,8 @@ fn templates_become_resources_where_they_are_used() {
     );
     let root = session.root();
     session.want(root, Want::Final);
-    let asks = run(&mut session);
-    assert_eq!(texts(&asks), ["owner._salt:hex"]);
+    let questions = run(&mut session);
+    assert_eq!(texts(&questions), ["owner._salt:hex"]);
     let files = at(&mut session, "files");
     assert_eq!(line(&session.tree(files).unwrap()), "[\"blue.html\", \"green.html\"]");
     let (page, first) = (at(&mut session, "sites.blue.page"), at(&mut session, "pages.0"));
@@ -211,13 +211,13 @@ fn functions_are_called_once_their_arguments_are_known() {
     );
     let root = session.root();
     session.want(root, Want::Final);
-    let asks = run(&mut session);
-    let mut seen = texts(&asks);
+    let questions = run(&mut session);
+    let mut seen = texts(&questions);
     seen.sort_unstable();
     assert_eq!(seen, ["d({path: \"/x\"})", "pet:id"]);
-    for (ask, text) in &asks {
+    for (question, text) in &questions {
         let answer = if text.starts_with("d(") { Answer::Known(Value::Bool(true)) } else { Answer::Unknown };
-        session.answer(*ask, answer, Marks::default());
+        session.answer(*question, answer, Marks::default());
     }
     assert!(run(&mut session).is_empty());
     let (ok, no) = (at(&mut session, "ok"), at(&mut session, "no"));
@@ -231,16 +231,16 @@ fn presence_that_hangs_on_an_unknown_is_reported() {
         hosted("other: $random.#Resource.random_pet & {length: 1}\nif other.id != \"x\" {note: $random.#Resource.local_file & {filename: \"o\"}}");
     let root = session.root();
     session.want(root, Want::Final);
-    let asks = run(&mut session);
-    assert_eq!(texts(&asks), ["other:id"]);
+    let questions = run(&mut session);
+    assert_eq!(texts(&questions), ["other:id"]);
     let other = at(&mut session, "other");
     assert_eq!(body(&session, other), "{length: 1}");
     assert_eq!(session.open_comprehensions(root).len(), 1);
-    session.answer(asks[0].0, Answer::Unknown, Marks::default());
+    session.answer(questions[0].0, Answer::Unknown, Marks::default());
     assert!(run(&mut session).is_empty());
     let open = session.open_comprehensions(root);
     assert_eq!(open.len(), 1);
-    assert_eq!(open[0].asks, [asks[0].0]);
+    assert_eq!(open[0].asks, [questions[0].0]);
 }
 
 #[test]
@@ -249,8 +249,8 @@ fn a_cycle_through_resources_is_a_circle_of_questions() {
         hosted("a: $random.#Resource.random_pet & {length: 1, keepers: k: b.id}\nb: $random.#Resource.random_pet & {length: 1, keepers: k: a.id}");
     let root = session.root();
     session.want(root, Want::Final);
-    let asks = run(&mut session);
-    let mut seen = texts(&asks);
+    let questions = run(&mut session);
+    let mut seen = texts(&questions);
     seen.sort_unstable();
     assert_eq!(seen, ["a:id", "b:id"]);
     let a = at(&mut session, "a");
@@ -263,11 +263,11 @@ fn parts_of_configured_elements_are_asked_by_index() {
         hosted("f: $random.#Resource.local_file & {filename: \"a\", rules: [{name: \"r\"}]}\nout: f.rules[0].id\nname: f.rules[0].name");
     let root = session.root();
     session.want(root, Want::Final);
-    let asks = run(&mut session);
-    assert_eq!(texts(&asks), ["f:rules.0.id"]);
+    let questions = run(&mut session);
+    assert_eq!(texts(&questions), ["f:rules.0.id"]);
     let f = at(&mut session, "f");
     assert_eq!(body(&session, f), "{filename: \"a\", rules: [{name: \"r\"}]}");
-    session.answer(asks[0].0, Answer::Known(Value::string("i")), Marks::default());
+    session.answer(questions[0].0, Answer::Known(Value::string("i")), Marks::default());
     assert!(run(&mut session).is_empty());
     let out = at(&mut session, "out");
     assert_eq!(line(&session.tree(out).unwrap()), "\"i\"");
@@ -279,10 +279,10 @@ fn results_of_functions_reach_other_hosted_nodes() {
         hosted("d: ($random.#Function.direxists & {path: \"/x\"}).result\nf: $random.#Resource.random_pet & {length: 1, keepers: k: \"\\(d)\"}");
     let root = session.root();
     session.want(root, Want::Final);
-    let asks = run(&mut session);
-    assert_eq!(asks.len(), 1, "{asks:?}");
-    for (ask, _) in &asks {
-        session.answer(*ask, Answer::Known(Value::Bool(true)), Marks::default());
+    let questions = run(&mut session);
+    assert_eq!(questions.len(), 1, "{questions:?}");
+    for (question, _) in &questions {
+        session.answer(*question, Answer::Known(Value::Bool(true)), Marks::default());
     }
     assert!(run(&mut session).is_empty());
     let f = at(&mut session, "f");
@@ -294,9 +294,9 @@ fn a_result_decides_a_disjunction_of_its_reader() {
     let mut session = hosted("d: ($random.#Function.direxists & {path: \"/x\"}).result\nx: (bool | null) & d\ny: (*\"a\" | bool | null) & d");
     let root = session.root();
     session.want(root, Want::Final);
-    let asks = run(&mut session);
-    assert_eq!(asks.len(), 1, "{asks:?}");
-    session.answer(asks[0].0, Answer::Known(Value::Bool(true)), Marks::default());
+    let questions = run(&mut session);
+    assert_eq!(questions.len(), 1, "{questions:?}");
+    session.answer(questions[0].0, Answer::Known(Value::Bool(true)), Marks::default());
     assert!(run(&mut session).is_empty());
     let (x, y) = (at(&mut session, "x"), at(&mut session, "y"));
     assert_eq!(line(&session.tree(x).unwrap()), "true");
@@ -325,10 +325,10 @@ fn an_attribute_of_both_kinds_takes_that_of_another() {
     );
     let root = session.root();
     session.want(root, Want::Final);
-    let asks = run(&mut session);
-    assert_eq!(texts(&asks), ["a:length", "c:length"]);
-    for (ask, _) in &asks {
-        session.answer(*ask, Answer::Unknown, Marks::default());
+    let questions = run(&mut session);
+    assert_eq!(texts(&questions), ["a:length", "c:length"]);
+    for (question, _) in &questions {
+        session.answer(*question, Answer::Unknown, Marks::default());
     }
     let c = at(&mut session, "c");
     run(&mut session);
@@ -345,9 +345,9 @@ fn a_value_of_two_answers_asks_for_both() {
     let root = session.root();
     session.want(root, Want::Final);
     for expected in ["a:length", "b:length"] {
-        let asks = run(&mut session);
-        assert_eq!(texts(&asks), [expected]);
-        session.answer(asks[0].0, Answer::Known(Value::integer(if expected == "a:length" { 1 } else { 2 })), Marks::default());
+        let questions = run(&mut session);
+        assert_eq!(texts(&questions), [expected]);
+        session.answer(questions[0].0, Answer::Known(Value::integer(if expected == "a:length" { 1 } else { 2 })), Marks::default());
     }
     assert!(run(&mut session).is_empty());
     let c = at(&mut session, "c");
@@ -383,8 +383,8 @@ fn a_branch_asks_for_what_it_refers_to() {
         let mut session = hosted(&format!("pet: $random.#Resource.random_pet & {{length: 2}}\n{text}"));
         let root = session.root();
         session.want(root, Want::Final);
-        for (ask, _) in run(&mut session) {
-            session.answer(ask, Answer::Known(Value::string("cat")), Marks::default());
+        for (question, _) in run(&mut session) {
+            session.answer(question, Answer::Known(Value::string("cat")), Marks::default());
         }
         assert!(run(&mut session).is_empty());
         let x = at(&mut session, "x");
@@ -404,13 +404,13 @@ fn who_reads_many_answers_reads_them_a_few_times() {
         let mut session = start(&[&source], vec![("random", RANDOM)]).0;
         let root = session.root();
         session.want(root, Want::Final);
-        let mut asks = run(&mut session);
-        assert_eq!(asks.len(), count);
+        let mut questions = run(&mut session);
+        assert_eq!(questions.len(), count);
         if reversed {
-            asks.reverse();
+            questions.reverse();
         }
-        for (ask, _) in asks {
-            session.answer(ask, Answer::Known(Value::string("cat")), Marks::default());
+        for (question, _) in questions {
+            session.answer(question, Answer::Known(Value::string("cat")), Marks::default());
             session.run().unwrap();
         }
         let ids = at(&mut session, "ids");
@@ -434,7 +434,7 @@ fn over_unknowns(expression: &str) -> String {
     let mut session = start(&[&source], vec![("random", RANDOM)]).0;
     session.want(session.root(), Want::Final);
     while session.run().unwrap() == Turn::Stuck {
-        session.open_asks().into_iter().for_each(|ask| session.answer(ask, Answer::Unknown, Marks::default()));
+        session.open_questions().into_iter().for_each(|question| session.answer(question, Answer::Unknown, Marks::default()));
     }
     let node = at(&mut session, "x");
     session.tree(node).map_or_else(|error| error.summary, |value| line(&value))
