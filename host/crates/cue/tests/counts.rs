@@ -7,13 +7,13 @@ use pravo_cue::session::Stats;
 
 /// Steps and nodes for each shape at its own size. They may fall; where they rise by a twentieth, something got more expensive.
 const RECORDED: &[(&str, u64, u64)] = &[
-    ("definitions", 13_805, 2_118),
-    ("comprehension", 41_589, 5_509),
+    ("definitions", 13_503, 2_118),
+    ("comprehension", 41_402, 5_509),
     ("chain", 16_995, 3_001),
-    ("literals", 11_845, 3_010),
-    ("discriminators", 22_146, 1_903),
-    ("layers", 25_394, 1_889),
-    ("resources", 4_665, 1_312),
+    ("literals", 11_148, 3_010),
+    ("discriminators", 19_907, 1_903),
+    ("layers", 15_907, 1_889),
+    ("resources", 3_832, 1_312),
     ("labels", 15_328, 2_407),
 ];
 

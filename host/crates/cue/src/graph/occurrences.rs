@@ -22,6 +22,8 @@ pub(crate) struct Occurrence {
     pub parent: OccurrenceId,
     /// Whether it is embedded in its parent (so that the parent may add fields to it).
     pub embedded: bool,
+    /// Whether it or one of its ancestors is embedded.
+    in_embedding: bool,
     pub closing: Closing,
     /// The nearest closing occurrence, including itself.
     pub nearest: OccurrenceId,
@@ -41,7 +43,14 @@ pub(crate) struct Occurrences {
 
 impl Occurrences {
     pub fn new() -> Self {
-        let top = Occurrence { parent: OccurrenceId::NONE, embedded: false, closing: Closing::No, nearest: OccurrenceId::NONE, depth: 0 };
+        let top = Occurrence {
+            parent: OccurrenceId::NONE,
+            embedded: false,
+            in_embedding: false,
+            closing: Closing::No,
+            nearest: OccurrenceId::NONE,
+            depth: 0,
+        };
         Self { entries: Table::new(top), definitions: Map::default(), embeddings: Map::default(), visits: Cell::default() }
     }
 
@@ -78,7 +87,8 @@ impl Occurrences {
         let above = self.entries.get(parent).copied();
         let nearest = if closing == Closing::No { above.map_or(OccurrenceId::NONE, |above| above.nearest) } else { id };
         let depth = above.map_or(0, |above| above.depth) + 1;
-        self.entries.push(Occurrence { parent, embedded, closing, nearest, depth });
+        let in_embedding = embedded || above.is_some_and(|above| above.in_embedding);
+        self.entries.push(Occurrence { parent, embedded, in_embedding, closing, nearest, depth });
         id
     }
 
@@ -125,6 +135,10 @@ impl Occurrences {
 
     /// Whether evidence from one occurrence is accepted by a requirement.
     pub(crate) fn accepts_evidence(&self, requirement: OccurrenceId, evidence: OccurrenceId) -> bool {
+        // Only an embedding admits evidence from outside, so without one the common ancestor is not needed.
+        if !self.get(requirement).in_embedding {
+            return self.is_ancestor(requirement, evidence);
+        }
         let (mut low, mut other) = (requirement, evidence);
         let mut child = None;
         let mut walked = 0;
