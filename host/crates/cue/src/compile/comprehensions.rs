@@ -3,11 +3,11 @@
 use super::lowering::Lowering;
 use super::scopes::{Binding, Scope};
 use crate::intern::Label;
-use crate::program::{Declared, Expr, ExprId, LoweredClause, LoweredComprehension};
+use crate::program::{ComprehensionId, Declared, Expr, ExprId, LoweredClause, LoweredComprehension, StructId};
 use crate::syntax::ast;
 
 impl<'c, 'a> Lowering<'c, 'a> {
-    pub(super) fn comprehension(&mut self, comprehension: &'a ast::Comprehension) -> u32 {
+    pub(super) fn comprehension(&mut self, comprehension: &'a ast::Comprehension) -> ComprehensionId {
         let mut clauses = Vec::new();
         let mut frames = 0;
         for clause in &comprehension.clauses {
@@ -62,18 +62,18 @@ impl<'c, 'a> Lowering<'c, 'a> {
         }
         let fallback = comprehension.fallback.as_ref().map(|fallback| {
             let id = self.braces(&fallback.body);
-            self.code.add(Expr::Struct(id), fallback.body.span)
+            self.code.add(Expr::Struct(id.0), fallback.body.span)
         });
         let labels = match (self.code.expr(value), fallback) {
-            (Expr::Struct(id), None) => self.static_labels(id),
+            (Expr::Struct(id), None) => self.static_labels(StructId(id)),
             _ => None,
         };
         self.code.comprehensions.push(LoweredComprehension { clauses, value, fallback, labels, span: comprehension.span });
-        self.code.comprehensions.len() as u32 - 1
+        ComprehensionId(self.code.comprehensions.len() as u32 - 1)
     }
 
-    fn static_labels(&self, id: u32) -> Option<Vec<Label>> {
-        let literal = self.code.structs.get(id as usize)?;
+    fn static_labels(&self, id: StructId) -> Option<Vec<Label>> {
+        let literal = self.code.struct_literal(id)?;
         literal
             .declarations
             .iter()

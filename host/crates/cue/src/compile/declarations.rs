@@ -3,7 +3,7 @@
 use super::lowering::Lowering;
 use super::scopes::{Binding, Scope};
 use crate::intern::is_identifier;
-use crate::program::{ExprId, LoweredLet};
+use crate::program::{ExprId, LetId, LoweredLet};
 use crate::syntax::ast;
 
 impl<'c, 'a> Lowering<'c, 'a> {
@@ -16,7 +16,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 ast::Declaration::Let(binding) => {
                     let name = self.code.interner.text(&binding.name.name);
                     self.code.lets.push(LoweredLet { value: ExprId::NONE, name });
-                    let id = self.code.lets.len() as u32 - 1;
+                    let id = LetId(self.code.lets.len() as u32 - 1);
                     if scope.names.insert(&binding.name.name, Binding::Let(id)).is_some() {
                         let text = format!("cannot have both a let and another declaration named \"{}\"", binding.name.name);
                         self.error("cue.alias", text, binding.name.span, "rename one of them");

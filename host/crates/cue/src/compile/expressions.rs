@@ -26,7 +26,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             Expression::Interpolation(interpolation) => self.interpolation(interpolation),
             Expression::Struct(structure) => {
                 let id = self.braces(structure);
-                self.code.add(Expr::Struct(id), span)
+                self.code.add(Expr::Struct(id.0), span)
             }
             Expression::List(list) => self.list(list),
             Expression::Parenthesised(inner) => self.expression(&inner.inner),
@@ -147,7 +147,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                     value.into_iter().for_each(|value| self.code.note_general(value));
                     Element::Rest(value)
                 }
-                Expression::Comprehension(comprehension) => Element::Comprehension(self.comprehension(comprehension)),
+                Expression::Comprehension(comprehension) => Element::Comprehension(self.comprehension(comprehension).0),
                 Expression::Alias(alias) => {
                     let text = "alias values not allowed in this position".into();
                     self.error("cue.alias", text, alias.name.span, "give the list an alias, or name the element by a let");

@@ -84,7 +84,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             let up = self.scopes.stack.len().saturating_sub(1) as u32;
             return self.code.add(Expr::Field { up, label }, span);
         };
-        self.code.imports.push(Imported::Package(outer.package));
+        self.code.imports.push(Imported::Package(outer.package.0));
         let base = self.code.add(Expr::Import(self.code.imports.len() as u32 - 1), span);
         self.code.add(Expr::Select { base, label }, span)
     }
@@ -92,7 +92,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
     fn meaning(&mut self, up: u32, meaning: Binding<'a>, span: Span) -> ExprId {
         let expr = match meaning {
             Binding::Field(label) => Expr::Field { up, label },
-            Binding::Let(id) => Expr::Let { up, id },
+            Binding::Let(id) => Expr::Let { up, id: id.0 },
             Binding::This => Expr::This { up },
             Binding::FrameLabel => {
                 self.code.pattern_labels.extend(self.scopes.pattern(up).map(|value| (span, value)));

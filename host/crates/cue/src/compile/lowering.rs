@@ -6,7 +6,7 @@ use super::scopes::Scopes;
 use crate::Map;
 use crate::builtin::Package as Standard;
 use crate::intern::{Label, Text};
-use crate::program::{Code, Imported};
+use crate::program::{Code, Imported, PackageId};
 use crate::syntax::ast::{self, Expression, LiteralKind};
 use crate::syntax::literal;
 
@@ -22,8 +22,7 @@ pub(super) enum ImportTarget {
 /// The package that a standalone expression is evaluated in.
 #[derive(Clone, Copy)]
 pub(super) struct OuterPackage {
-    /// Its number.
-    pub package: u32,
+    pub package: PackageId,
     /// Whether it may have fields that are not seen before it is evaluated.
     pub open: bool,
 }

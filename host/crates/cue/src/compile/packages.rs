@@ -10,7 +10,7 @@ use super::standalone::{PackageScope, embedding, fields};
 use crate::Map;
 use crate::builtin::Package as Standard;
 use crate::intern::Label;
-use crate::program::{Code, Expr, Imported, LoweredPackage, NOWHERE, Program};
+use crate::program::{Code, Expr, Imported, LoweredPackage, NOWHERE, PackageId, Program, StructId};
 use crate::syntax::{ast, literal};
 
 /// What a [`Loader`] found for an import path.
@@ -80,13 +80,12 @@ pub fn build_main(main: &Main<'_>, loader: &mut dyn Loader, sources: &mut Source
         loading: Vec::new(),
     };
     // This is `ExprId::NONE`.
-
     compiler.code.add(Expr::Bad, NOWHERE);
     compiler.code.add_null_by_default(NOWHERE);
     // An expression may ask for comments without an import.
     compiler.code.is_documented = !main.expressions.is_empty();
     compiler.main(main);
-    let asked = (!main.expressions.is_empty()).then(|| compiler.expressions(main));
+    let asked = (!main.expressions.is_empty()).then(|| compiler.expressions(main).0);
     compiler.code.pattern_labels.sort_unstable();
     compiler.code.pattern_labels.dedup();
     Program { code: compiler.code, packages: compiler.packages, asked, diagnostics: compiler.diagnostics }
@@ -116,7 +115,7 @@ impl Compiler<'_> {
             let scope = PackageScope::of(&mut self.code, main.path, package, main.files);
             let schema = embedding(main.schemas);
             let schema = self.asked(main.path, &schema, &scope);
-            self.add_file(0, schema);
+            self.add_file(PackageId::MAIN, schema);
         }
         let none = Map::default();
         for (at, file) in main.data.iter().enumerate() {
@@ -124,20 +123,20 @@ impl Compiler<'_> {
             let data = lowering.file(file, &[]);
             // Data goes first, as if the package were unified with it.
             if let Some(package) = self.packages.first_mut() {
-                package.files.insert(at, data);
+                package.files.insert(at, data.0);
             }
         }
     }
 
     /// A file of a package.
-    pub(super) fn add_file(&mut self, package: u32, file: u32) {
-        if let Some(package) = self.packages.get_mut(package as usize) {
-            package.files.push(file);
+    pub(super) fn add_file(&mut self, package: PackageId, file: StructId) {
+        if let Some(package) = self.packages.get_mut(package.0 as usize) {
+            package.files.push(file.0);
         }
     }
 
-    fn package(&mut self, path: &str, files: &[ast::File]) -> u32 {
-        let index = self.packages.len() as u32;
+    fn package(&mut self, path: &str, files: &[ast::File]) -> PackageId {
+        let index = PackageId(self.packages.len() as u32);
         self.packages.push(LoweredPackage { path: Arc::from(path), files: Vec::new(), functions: &[] });
         let names = package_names(&mut self.code, path, files);
         let mut structs = Vec::new();
@@ -154,16 +153,16 @@ impl Compiler<'_> {
             let mut lowering = Lowering::new(&mut self.code, &mut self.diagnostics, path, &names, targets, file.experiments);
             structs.push(lowering.file(file, &listed));
         }
-        let embeds = |id: &u32| self.code.structs.get(*id as usize).is_some_and(|literal| literal.embeds);
+        let embeds = |id: &StructId| self.code.struct_literal(*id).is_some_and(|literal| literal.embeds);
         if structs.iter().any(embeds) {
             for id in &structs {
-                if let Some(literal) = self.code.structs.get_mut(*id as usize) {
+                if let Some(literal) = self.code.structs.get_mut(id.0 as usize) {
                     literal.grouped = true;
                 }
             }
         }
-        if let Some(package) = self.packages.get_mut(index as usize) {
-            package.files = structs;
+        if let Some(package) = self.packages.get_mut(index.0 as usize) {
+            package.files = structs.into_iter().map(|id| id.0).collect();
         }
         index
     }
@@ -204,7 +203,7 @@ impl Compiler<'_> {
                 self.loading.push(path.to_owned());
                 let package = self.package(&canonical, &files);
                 self.loading.pop();
-                (ImportTarget::Package(Imported::Package(package)), name)
+                (ImportTarget::Package(Imported::Package(package.0)), name)
             }
             Ok(LoadedPackage::Standard(standard)) => (ImportTarget::Standard(standard, self.standard(standard)), last),
         };
@@ -217,23 +216,23 @@ impl Compiler<'_> {
         let file = self.sources.add(format!("{}.cue", standard.path), standard.source);
         let parsed = crate::syntax::parse_file(self.sources, file, &crate::syntax::Options::default());
         let index = self.package(standard.path, &[parsed.file]);
-        if let Some(package) = self.packages.get_mut(index as usize) {
+        if let Some(package) = self.packages.get_mut(index.0 as usize) {
             package.functions = standard.functions;
         }
-        Imported::Package(index)
+        Imported::Package(index.0)
     }
 
     /// The expressions that are asked of the main package, as a package of their own.
-    pub(super) fn expressions(&mut self, main: &Main<'_>) -> u32 {
-        let mut scope = PackageScope::of(&mut self.code, main.path, 0, main.data);
+    pub(super) fn expressions(&mut self, main: &Main<'_>) -> PackageId {
+        let mut scope = PackageScope::of(&mut self.code, main.path, PackageId::MAIN, main.data);
         if main.schemas.is_empty() {
-            let own = PackageScope::of(&mut self.code, main.path, 0, main.files);
+            let own = PackageScope::of(&mut self.code, main.path, PackageId::MAIN, main.files);
             scope.names.extend(own.names);
             scope.outer.open |= own.outer.open;
         } else {
             scope.outer.open = true;
         }
-        let index = self.packages.len() as u32;
+        let index = PackageId(self.packages.len() as u32);
         self.packages.push(LoweredPackage { path: Arc::from(main.path), files: Vec::new(), functions: &[] });
         let id = self.asked(main.path, &fields(main.expressions), &scope);
         self.add_file(index, id);
@@ -241,7 +240,7 @@ impl Compiler<'_> {
     }
 
     /// Lowers a struct of expressions; again, where they refer to standard packages, with these imported.
-    pub(super) fn asked(&mut self, path: &str, file: &ast::File, scope: &PackageScope) -> u32 {
+    pub(super) fn asked(&mut self, path: &str, file: &ast::File, scope: &PackageScope) -> StructId {
         let mut imports: Vec<(ImportTarget, String)> = Vec::new();
         let told = self.diagnostics.len();
         loop {

@@ -4,6 +4,7 @@ use pravo_diag::Span;
 
 use crate::Map;
 use crate::intern::Label;
+use crate::program::LetId;
 use crate::syntax::ast::{Expression, Identifier, Interpolation};
 
 /// What a name is bound to. The depth of its scope is the number of frames up.
@@ -22,7 +23,7 @@ pub(super) enum Binding<'a> {
     /// The label itself of a field whose label is an interpolation.
     InterpolatedLabel(&'a Interpolation),
     /// A `let`, by number.
-    Let(u32),
+    Let(LetId),
     /// The node of the frame.
     This,
     /// The label of the frame.

@@ -3,7 +3,7 @@
 use super::lowering::{Lowering, OuterPackage, STANDARD};
 use crate::Map;
 use crate::intern::{Label, is_identifier};
-use crate::program::{Code, NOWHERE};
+use crate::program::{Code, NOWHERE, PackageId};
 use crate::syntax::ast::{self, Declaration, Expression, SelectorName};
 use crate::syntax::literal;
 
@@ -15,7 +15,7 @@ pub(super) struct PackageScope {
 
 impl PackageScope {
     /// The fields that files declare, which are those of a package.
-    pub fn of(code: &mut Code, path: &str, package: u32, files: &[ast::File]) -> Self {
+    pub fn of(code: &mut Code, path: &str, package: PackageId, files: &[ast::File]) -> Self {
         let mut scope = Self { names: Map::default(), outer: OuterPackage { package, open: false } };
         for declaration in files.iter().flat_map(ast::File::body) {
             scope.declare(code, path, declaration);

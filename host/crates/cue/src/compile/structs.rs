@@ -7,19 +7,19 @@ use pravo_diag::Span;
 use super::lowering::{Lowering, unparenthesised};
 use super::scopes::{Binding, Scope};
 use crate::intern::{Label, Text};
-use crate::program::{Declared, Expr, FieldDeclaration, Presence, Slot, StructLiteral};
+use crate::program::{Declared, Expr, FieldDeclaration, Presence, Slot, StructId, StructLiteral};
 use crate::syntax::ast::{self, Expression};
 
 impl<'c, 'a> Lowering<'c, 'a> {
-    /// Lowers a file; the number of its struct.
-    pub fn file(&mut self, file: &'a ast::File, imports: &[(&'a str, Span, bool)]) -> u32 {
+    /// Lowers a file to a struct literal.
+    pub fn file(&mut self, file: &'a ast::File, imports: &[(&'a str, Span, bool)]) -> StructId {
         let mut scope = Scope { is_struct: true, ..Scope::default() };
         for (index, (name, ..)) in imports.iter().enumerate() {
             scope.names.insert(name, Binding::Import(index));
         }
         let declarations: Vec<&ast::Declaration> = file.body().collect();
         let id = self.structure(scope, &declarations, file.span);
-        if let Some(literal) = self.code.structs.get_mut(id as usize) {
+        if let Some(literal) = self.code.structs.get_mut(id.0 as usize) {
             literal.braces = false;
         }
         for (index, (name, span, _)) in imports.iter().enumerate() {
@@ -30,7 +30,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         id
     }
 
-    fn structure(&mut self, mut scope: Scope<'a>, declarations: &[&'a ast::Declaration], span: Span) -> u32 {
+    fn structure(&mut self, mut scope: Scope<'a>, declarations: &[&'a ast::Declaration], span: Span) -> StructId {
         self.declare(&mut scope, declarations);
         self.enter(scope);
         let mut literal = StructLiteral {
@@ -66,7 +66,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 .any(|declared| matches!(declared, Declared::Field(field) if field.presence == Presence::Member && is_constrained(field.label)));
         self.pop_scope();
         self.code.structs.push(literal);
-        self.code.structs.len() as u32 - 1
+        StructId(self.code.structs.len() as u32 - 1)
     }
 
     fn declaration(&mut self, declaration: &'a ast::Declaration, literal: &mut StructLiteral, attributes: &mut Vec<Text>) {
@@ -89,7 +89,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             ast::Declaration::Let(binding) => {
                 if let Some((0, Binding::Let(id))) = self.peek_let(&binding.name.name) {
                     let value = self.expression(&binding.value);
-                    if let Some(lowered) = self.code.lets.get_mut(id as usize) {
+                    if let Some(lowered) = self.code.lets.get_mut(id.0 as usize) {
                         lowered.value = value;
                     }
                 }
@@ -103,7 +103,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 let id = self.comprehension(comprehension);
                 literal.deferred = true;
                 literal.embeds = true;
-                literal.declarations.push(Declared::Comprehension(id));
+                literal.declarations.push(Declared::Comprehension(id.0));
             }
             ast::Declaration::Ellipsis(_) => literal.open = true,
             ast::Declaration::Attribute(attribute) => {
@@ -216,7 +216,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             scope.watched.push((&alias.name, false));
             let declarations: Vec<&ast::Declaration> = structure.declarations.iter().collect();
             let id = self.structure(scope, &declarations, structure.span);
-            let value = self.code.add(Expr::Struct(id), structure.span);
+            let value = self.code.add(Expr::Struct(id.0), structure.span);
             if names {
                 self.pop_scope();
             }
@@ -245,7 +245,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
         Slot { value, framed: true }
     }
 
-    pub(super) fn braces(&mut self, structure: &'a ast::Struct) -> u32 {
+    pub(super) fn braces(&mut self, structure: &'a ast::Struct) -> StructId {
         let declarations: Vec<&ast::Declaration> = structure.declarations.iter().collect();
         self.structure(Scope { is_struct: true, ..Scope::default() }, &declarations, structure.span)
     }

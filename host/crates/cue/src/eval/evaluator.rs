@@ -8,7 +8,7 @@ use crate::graph::{BottomId, ErrorCode, FrameId, Graph, MAP_ENTRY, Reason, Run, 
 use crate::hosting::{Questions, Tracer};
 use crate::limits::{Budget, Limits};
 use crate::order::FieldOrder;
-use crate::program::{ExprId, LetId, Program};
+use crate::program::{ExprId, LetId, PackageId, Program};
 use crate::report::Report;
 use crate::rules::errors;
 use crate::schedule::Schedule;
@@ -57,7 +57,7 @@ pub(super) struct Calls {
 impl Evaluator {
     pub(crate) fn new(program: Arc<Program>, limits: Limits) -> Self {
         let mut graph = Graph::new(Arc::clone(&program));
-        graph.package_root(0);
+        graph.package_root(PackageId::MAIN);
         Self {
             graph,
             schedule: Schedule::default(),

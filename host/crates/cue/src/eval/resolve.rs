@@ -4,7 +4,7 @@ use super::evaluator::Evaluator;
 use crate::graph::{BottomId, Conjunct, ErrorCode, Flags, FrameId, NO_NODE, Operand, Phase, Reason, Run, Scalar, Stop, Target, versions};
 use crate::hosting::attributes;
 use crate::intern::Label;
-use crate::program::{Expr, ExprId, Imported, LetId, Presence};
+use crate::program::{Expr, ExprId, Imported, LetId, PackageId, Presence};
 use crate::rules::{cycles, errors, unknowns};
 use crate::schedule::pending;
 use crate::{Kinds, Node};
@@ -42,7 +42,7 @@ impl Evaluator {
                 Ok(Target::Node(self.let_node(LetId(id), frame), false))
             }
             Expr::Import(index) => match self.program.code.imports.get(index as usize) {
-                Some(Imported::Package(package)) => Ok(Target::Node(self.graph.package_root(*package), false)),
+                Some(Imported::Package(package)) => Ok(Target::Node(self.graph.package_root(PackageId(*package)), false)),
                 _ => Ok(Target::Bottom(self.bottom_at(ErrorCode::Eval, at, Reason::Compile, expr))),
             },
             Expr::Select { base, label } => {

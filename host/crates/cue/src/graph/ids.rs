@@ -51,8 +51,8 @@ ids! {
     ReferenceId,
     /// An error.
     BottomId,
-/// A value that was made during evaluation.
-DatumId,
+    /// A value that was made during evaluation.
+    DatumId,
     /// The answers, owners and marks that a value was made from.
     TraceId,
 }

@@ -10,25 +10,26 @@ use super::state::{self, NodeState, RareState};
 use super::store::Graph;
 use crate::Node;
 use crate::intern::{Label, Text};
-use crate::program::{ExprId, LoweredPackage, Presence, StructId};
+use crate::program::{ExprId, LoweredPackage, PackageId, Presence, StructId};
 
 /// The number of arcs from which a node indexes them by label.
 const INDEXED_ARCS: usize = 13;
 
 impl Graph {
-    pub(crate) fn package_root(&mut self, index: u32) -> Node {
-        if let Some(Some(node)) = self.roots.get(index as usize) {
+    pub(crate) fn package_root(&mut self, package: PackageId) -> Node {
+        let index = package.0 as usize;
+        if let Some(Some(node)) = self.roots.get(index) {
             return *node;
         }
         let node = self.new_node(NO_NODE, Label::NONE, Presence::Member);
-        if index != 0 {
+        if package != PackageId::MAIN {
             self.node_mut(node).flags |= Flags::TEMPLATE;
         }
-        if let Some(slot) = self.roots.get_mut(index as usize) {
+        if let Some(slot) = self.roots.get_mut(index) {
             *slot = Some(node);
         }
         let program = Arc::clone(self.program());
-        let files = program.packages.get(index as usize).map_or(&[][..], |package| &package.files);
+        let files = program.packages.get(index).map_or(&[][..], |package| &package.files);
         for literal in files {
             self.node_mut(node).conjuncts.push(Conjunct::bare(ExprId::file(StructId(*literal))));
         }

@@ -11,17 +11,23 @@ use crate::program::{Code, Expr};
 use crate::syntax::literal::Form;
 use crate::{Kinds, Map, Number, Value};
 
+/// An index into `Scalars::numbers`, which starts as a copy of [`Code::numbers`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct NumberId(u32);
+
+/// An index into `Scalars::bytes`, which starts as a copy of [`Code::bytes`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct BytesId(u32);
+
 /// A scalar, small enough to copy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Scalar {
     Null,
     Bool(bool),
     Int(i64),
-    /// In `Scalars::numbers`.
-    Number(u32),
+    Number(NumberId),
     Text(Text),
-    /// In `Scalars::bytes`.
-    Bytes(u32),
+    Bytes(BytesId),
 }
 
 impl Scalar {
@@ -31,9 +37,9 @@ impl Scalar {
             Expr::Null => Self::Null,
             Expr::Bool(value) => Self::Bool(value),
             Expr::Int(value) => Self::Int(value),
-            Expr::Number(value) => Self::Number(value),
+            Expr::Number(index) => Self::Number(NumberId(index)),
             Expr::Text(value) => Self::Text(value),
-            Expr::Bytes(value) => Self::Bytes(value),
+            Expr::Bytes(index) => Self::Bytes(BytesId(index)),
             _ => return None,
         })
     }
@@ -75,7 +81,7 @@ impl Scalars {
             Scalar::Null => "null".into(),
             Scalar::Bool(value) => value.to_string(),
             Scalar::Int(value) => value.to_string(),
-            Scalar::Number(number) => self.numbers.get(number as usize).map_or_else(String::new, ToString::to_string),
+            Scalar::Number(number) => self.number(number).map_or_else(String::new, ToString::to_string),
             Scalar::Text(text) => {
                 let text = self.texts.get(text);
                 if text.chars().count() > 200 {
@@ -95,13 +101,17 @@ impl Scalars {
             Scalar::Null => Kinds::NULL,
             Scalar::Bool(_) => Kinds::BOOL,
             Scalar::Int(_) => Kinds::INT,
-            Scalar::Number(number) => match self.numbers.get(number as usize) {
+            Scalar::Number(number) => match self.number(number) {
                 Some(number) if number.is_integer() => Kinds::INT,
                 _ => Kinds::FLOAT,
             },
             Scalar::Text(_) => Kinds::STRING,
             Scalar::Bytes(_) => Kinds::BYTES,
         }
+    }
+
+    fn number(&self, id: NumberId) -> Option<&Number> {
+        self.numbers.get(id.0 as usize)
     }
 
     /// A number as a scalar.
@@ -111,14 +121,14 @@ impl Scalars {
         }
         self.pooled += number.size();
         self.numbers.push(number);
-        Scalar::Number(self.numbers.len() as u32 - 1)
+        Scalar::Number(NumberId(self.numbers.len() as u32 - 1))
     }
 
     /// The value of a numeric scalar.
     pub(crate) fn number_of(&self, scalar: Scalar) -> Option<Number> {
         match scalar {
             Scalar::Int(value) => Some(Number::Int(value)),
-            Scalar::Number(number) => self.numbers.get(number as usize).cloned(),
+            Scalar::Number(number) => self.number(number).cloned(),
             _ => None,
         }
     }
@@ -127,18 +137,18 @@ impl Scalars {
     pub(crate) fn bytes_scalar(&mut self, bytes: Arc<[u8]>) -> Scalar {
         self.pooled += bytes.len();
         self.bytes.push(bytes);
-        Scalar::Bytes(self.bytes.len() as u32 - 1)
+        Scalar::Bytes(BytesId(self.bytes.len() as u32 - 1))
     }
 
-    pub(crate) fn bytes_of(&self, bytes: u32) -> &[u8] {
-        self.bytes.get(bytes as usize).map_or(&[], |bytes| bytes)
+    pub(crate) fn bytes_of(&self, bytes: BytesId) -> &[u8] {
+        self.bytes.get(bytes.0 as usize).map_or(&[], |bytes| bytes)
     }
 
     /// The bytes that a scalar holds in the storage.
     pub(crate) fn size(&self, scalar: Scalar) -> usize {
         match scalar {
             Scalar::Null | Scalar::Bool(_) | Scalar::Int(_) => 0,
-            Scalar::Number(number) => self.numbers.get(number as usize).map_or(0, Number::size),
+            Scalar::Number(number) => self.number(number).map_or(0, Number::size),
             Scalar::Text(text) => self.texts.get(text).len(),
             Scalar::Bytes(bytes) => self.bytes_of(bytes).len(),
         }
@@ -147,9 +157,7 @@ impl Scalars {
     /// Whether two scalars are the same value of the same kind.
     pub(crate) fn same(&self, a: Scalar, b: Scalar) -> bool {
         match (a, b) {
-            (Scalar::Number(x), Scalar::Number(y)) => {
-                x == y || (self.kind(a) == self.kind(b) && self.numbers.get(x as usize) == self.numbers.get(y as usize))
-            }
+            (Scalar::Number(x), Scalar::Number(y)) => x == y || (self.kind(a) == self.kind(b) && self.number(x) == self.number(y)),
             (Scalar::Bytes(x), Scalar::Bytes(y)) => self.bytes_of(x) == self.bytes_of(y),
             _ => a == b,
         }
@@ -173,9 +181,9 @@ impl Scalars {
             Scalar::Null => Value::Null,
             Scalar::Bool(value) => Value::Bool(value),
             Scalar::Int(value) => Value::Number(Number::Int(value)),
-            Scalar::Number(number) => Value::Number(self.numbers.get(number as usize).cloned().unwrap_or(Number::NaN)),
+            Scalar::Number(number) => Value::Number(self.number(number).cloned().unwrap_or(Number::NaN)),
             Scalar::Text(text) => Value::String(Arc::clone(self.texts.get(text))),
-            Scalar::Bytes(bytes) => Value::Bytes(self.bytes.get(bytes as usize).cloned().unwrap_or_else(|| Arc::from(&[][..]))),
+            Scalar::Bytes(bytes) => Value::Bytes(self.bytes.get(bytes.0 as usize).cloned().unwrap_or_else(|| Arc::from(&[][..]))),
         }
     }
 

@@ -6,10 +6,11 @@
 use crate::Map;
 
 /// The empty set.
-const EMPTY: SetId = 0;
+const EMPTY: SetId = SetId(0);
 
-/// The id of a set.
-pub(crate) type SetId = u32;
+/// The id of a set. The default is the empty set.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(crate) struct SetId(u32);
 
 /// A leaf with one member, or a branch whose halves differ in bit `height - 1`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -36,13 +37,13 @@ impl Default for Sets {
 
 impl Sets {
     fn tree(&self, set: SetId) -> Trie {
-        self.trees.get(set as usize).copied().unwrap_or_default()
+        self.trees.get(set.0 as usize).copied().unwrap_or_default()
     }
 
     fn number(&mut self, tree: Trie) -> SetId {
         *self.numbers.entry(tree).or_insert_with(|| {
             self.trees.push(tree);
-            self.trees.len() as SetId - 1
+            SetId(self.trees.len() as u32 - 1)
         })
     }
 

@@ -23,6 +23,14 @@ pub(crate) struct LetId(pub u32);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(crate) struct FunctionId(pub u32);
 
+/// An index into [`Program::packages`](super::Program::packages).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct PackageId(pub u32);
+
+impl PackageId {
+    pub const MAIN: Self = Self(0);
+}
+
 impl Code {
     pub(crate) fn struct_literal(&self, id: StructId) -> Option<&StructLiteral> {
         self.structs.get(id.0 as usize)

@@ -1,6 +1,6 @@
 //! Whether an expression names a field.
 
-use super::{Code, DEFAULT, Declared, Element, Expr, ExprId, LoweredClause};
+use super::{Code, ComprehensionId, DEFAULT, Declared, Element, Expr, ExprId, ListId, LoweredClause, StructId};
 use crate::intern::Label;
 
 /// How many expressions are looked at before the answer is that it may be.
@@ -30,8 +30,8 @@ impl Code {
                 Expr::Not(operand) | Expr::Negate(operand) | Expr::Plus(operand) | Expr::Open(operand) | Expr::Try(operand) => stack.push(operand),
                 Expr::Binary { left, right, .. } => stack.extend([left, right]),
                 Expr::Bound { operand, .. } => stack.push(operand),
-                Expr::Struct(literal) => self.declared_parts(literal, &mut stack),
-                Expr::List(list) => self.element_parts(list, &mut stack),
+                Expr::Struct(literal) => self.declared_parts(StructId(literal), &mut stack),
+                Expr::List(list) => self.element_parts(ListId(list), &mut stack),
                 _ => {}
             }
         }
@@ -47,30 +47,30 @@ impl Code {
         }
     }
 
-    fn declared_parts(&self, literal: u32, out: &mut Vec<ExprId>) {
-        for declared in self.structs.get(literal as usize).map_or(&[][..], |literal| &literal.declarations) {
+    fn declared_parts(&self, literal: StructId, out: &mut Vec<ExprId>) {
+        for declared in self.declarations(literal) {
             match declared {
                 Declared::Field(field) => out.push(field.slot.value),
                 Declared::Dynamic { label, slot, .. } => out.extend([*label, slot.value]),
                 Declared::Pattern { pattern, slot } => out.extend([*pattern, slot.value]),
                 Declared::Embedding(value) => out.push(*value),
-                Declared::Comprehension(id) => self.comprehension_parts(*id, out),
+                Declared::Comprehension(id) => self.comprehension_parts(ComprehensionId(*id), out),
             }
         }
     }
 
-    fn element_parts(&self, list: u32, out: &mut Vec<ExprId>) {
-        for element in self.lists.get(list as usize).map_or(&[][..], |elements| elements) {
+    fn element_parts(&self, list: ListId, out: &mut Vec<ExprId>) {
+        for element in self.list(list).map_or(&[][..], |elements| elements) {
             match element {
                 Element::Value(slot) => out.push(slot.value),
                 Element::Rest(value) => out.extend(*value),
-                Element::Comprehension(id) => self.comprehension_parts(*id, out),
+                Element::Comprehension(id) => self.comprehension_parts(ComprehensionId(*id), out),
             }
         }
     }
 
-    fn comprehension_parts(&self, id: u32, out: &mut Vec<ExprId>) {
-        let Some(comprehension) = self.comprehensions.get(id as usize) else { return };
+    fn comprehension_parts(&self, id: ComprehensionId, out: &mut Vec<ExprId>) {
+        let Some(comprehension) = self.comprehension(id) else { return };
         out.push(comprehension.value);
         out.extend(comprehension.fallback);
         for clause in &comprehension.clauses {

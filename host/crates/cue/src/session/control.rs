@@ -8,7 +8,7 @@ use crate::Node;
 use crate::eval::Evaluator;
 use crate::graph::{Flags, Graph, ROOT, Stop};
 use crate::limits::{LimitExceeded, Limits, Stats};
-use crate::program::Program;
+use crate::program::{PackageId, Program};
 
 /// One evaluation.
 #[derive(RefCastCustom)]
@@ -50,7 +50,7 @@ impl Session {
 
     /// The node that has the standalone expressions as its fields.
     pub fn asked(&mut self) -> Option<Node> {
-        self.eval.program.asked.map(|index| self.eval.graph.package_root(index))
+        self.eval.program.asked.map(|index| self.eval.graph.package_root(PackageId(index)))
     }
 
     /// The program.

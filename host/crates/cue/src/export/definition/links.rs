@@ -14,37 +14,45 @@ use crate::export::astutil::unique::Suffixes;
 use crate::export::astutil::visit::{self, Visitor};
 use crate::syntax::ast::*;
 
+/// The id of a field or reference in the output, counted from 1.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct LinkId(u32);
+
+impl LinkId {
+    const NONE: Self = Self(0);
+}
+
 /// What is known of a field that has a path.
 enum Link {
     /// It was written before anything referred to it: whatever comes next finds it.
-    Written(u32),
+    Written(LinkId),
     /// References to it that were written before it.
-    Waiting(Vec<u32>),
+    Waiting(Vec<LinkId>),
     /// It was written after references to it. Later references are left as they are.
     Past,
 }
 
-/// Links references to fields in the output. Both carry numbers in their spans.
+/// Links references to fields in the output. Both carry ids in their spans.
 #[derive(Default)]
 pub(super) struct Links {
     fields: HashMap<Arc<str>, Link>,
-    meant: HashMap<u32, u32>,
+    meant: HashMap<LinkId, LinkId>,
     last: u32,
 }
 
-/// A span that encodes a number.
-fn place(number: u32) -> Span {
-    Span::new(FileId(u32::MAX - number), 0, 0)
+/// A span that encodes an id.
+fn place(id: LinkId) -> Span {
+    Span::new(FileId(u32::MAX - id.0), 0, 0)
 }
 
-fn number(span: Span) -> u32 {
-    u32::MAX - span.file.0
+fn number(span: Span) -> LinkId {
+    LinkId(u32::MAX - span.file.0)
 }
 
 impl Links {
-    fn next(&mut self) -> u32 {
+    fn next(&mut self) -> LinkId {
         self.last += 1;
-        self.last
+        LinkId(self.last)
     }
 
     /// Records a reference to a path, and returns its span.
@@ -93,13 +101,13 @@ impl Links {
 }
 
 struct Renaming<'n> {
-    meant: HashMap<u32, u32>,
+    meant: HashMap<LinkId, LinkId>,
     used: &'n mut HashSet<String>,
     suffixes: Suffixes,
-    /// The fields of the structs around by their labels; 0 for what no reference is taken to mean.
-    scopes: Vec<HashMap<String, u32>>,
+    /// The fields of the enclosing structs by label; `LinkId::NONE` for a field whose value has an alias.
+    scopes: Vec<HashMap<String, LinkId>>,
     /// The names of fields that a nearer one hides.
-    aliases: HashMap<u32, String>,
+    aliases: HashMap<LinkId, String>,
     lets: Vec<Declaration>,
 }
 
@@ -110,7 +118,7 @@ impl Visitor for Renaming<'_> {
             if let Declaration::Field(field) = declaration
                 && let Label::Identifier(name) = &field.label
             {
-                let number = if matches!(field.value, Expression::Alias(_)) { 0 } else { number(field.span) };
+                let number = if matches!(field.value, Expression::Alias(_)) { LinkId::NONE } else { number(field.span) };
                 scope.insert(name.name.clone(), number);
             }
         }
