@@ -1,87 +1,86 @@
-//! What a function of a standard package is to the evaluator.
+//! The interface between builtin functions and the evaluator.
 //!
-//! A function gets its arguments evaluated, defaults taken, and gives a value or a [`Failure`]. Arguments whose
-//! parameter allows only concrete kinds are concrete all the way down, else the evaluator has already answered
-//! "incomplete" (or, where the argument is unknown, "unknown with the kind of the result"). A function that returns
-//! bool and is a [`Function::validator`] may also be unified with a value: it then takes the value as its first
-//! argument, `"abc" & strings.MinRunes(2)`.
+//! A function receives evaluated arguments with defaults resolved, and returns a value or a [`Failure`]. Arguments are
+//! recursively concrete unless their [`Parameter`] allows otherwise. If they are not, the evaluator skips the call: the
+//! result is incomplete or, for an unknown argument, an unknown of the result kind. A [`Function::validator`] can also be
+//! unified with a value, which becomes its first argument: `"abc" & strings.MinRunes(2)`.
 
 use crate::{Kinds, Node, Value};
 
-/// Why there is no result.
+/// Why a call failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Failure {
-    /// More information could still give a result.
+    /// An incomplete error: further unification may resolve it.
     Incomplete(String),
-    /// It is an error for good.
+    /// A permanent error.
     Eval(String),
-    /// A limit of the session.
+    /// A resource limit was exceeded.
     Limit(String),
 }
 
 impl Failure {
-    /// An error for good.
+    /// A permanent error.
     pub fn eval(message: impl Into<String>) -> Self {
         Self::Eval(message.into())
     }
 
-    /// An error that more information could resolve.
+    /// An incomplete error.
     pub fn incomplete(message: impl Into<String>) -> Self {
         Self::Incomplete(message.into())
     }
 }
 
-/// What a value must be, unified with a constraint.
+/// How strictly [`Host::accepts`] checks the unification of a value and a constraint.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Demand {
-    /// Free of errors that are for good.
+    /// No permanent errors.
     Consistent,
-    /// That, and required fields are there; else more information could help.
+    /// No permanent errors; a missing required field is an incomplete error.
     Present,
-    /// That, and all of it is concrete; else it is an error for good.
+    /// No permanent errors; a missing required field or a non-concrete value is a permanent error.
     Concrete,
 }
 
-/// What more a list or struct may get.
+/// How a list or struct can still grow through unification.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Openness {
-    /// Whether elements or fields of any name may be added.
+    /// Whether it is open or has pattern constraints.
     pub open: bool,
-    /// How many optional and required fields it has that are not there.
+    /// The number of optional and required fields that have no regular field yet.
     pub constraints: usize,
 }
 
-/// What a function may ask the evaluator.
+/// The evaluator's services to builtin functions.
 pub trait Host {
-    /// Whether a value satisfies a constraint ([`Value::Handle`]): the error if it does not.
+    /// Unifies `value` with a constraint ([`Value::Handle`]) and checks the result against `demand`.
     fn accepts(&mut self, constraint: Node, value: &Value, demand: Demand) -> Result<(), Failure>;
-    /// What more an argument may get.
+    /// How the list or struct at index `argument` can still grow.
     fn openness(&mut self, argument: usize) -> Openness;
-    /// Whether the function runs as a validator, of its first argument.
+    /// Whether the function runs as a validator of its first argument, rather than as a plain call.
     fn validates(&self) -> bool;
-    /// Whether two things that are not concrete are the same.
+    /// Whether two non-concrete values are identical.
     fn alike(&mut self, a: Node, b: Node) -> bool;
     /// The value `*null | _`.
     fn null_by_default(&mut self) -> Value;
     /// Whether x comes before y by a comparator `{T: _, x: T, y: T, less: bool}`.
     fn less(&mut self, comparator: Node, x: &Value, y: &Value) -> Result<bool, Failure>;
 
-    /// The bytes that values of this call may still take.
+    /// The number of bytes that this call may still allocate.
     fn budget(&self) -> usize;
-    /// Counts work that grows faster than the arguments, as if so many bytes were gone through; fails where it is too much.
+    /// Charges superlinear work as the equivalent of scanning `bytes` bytes. Fails at the step limit.
     fn work(&mut self, bytes: usize) -> Result<(), Failure>;
 }
 
 /// One parameter of a function.
 #[derive(Clone, Copy, Debug)]
 pub struct Parameter {
-    /// The kinds that it takes.
+    /// The accepted kinds.
     pub kinds: Kinds,
     /// Whether the argument may be a constraint: it is passed as [`Value::Handle`].
     pub constraint: bool,
     /// Whether it may be left out (only at the end).
     pub optional: bool,
-    /// Whether fields or elements that are not concrete are passed, as [`Value::Handle`].
+    /// Whether non-concrete fields or elements are allowed; they are passed as [`Value::Handle`].
     pub loose: bool,
 }
 
@@ -96,18 +95,18 @@ impl Parameter {
         Self { kinds: Kinds::TOP, constraint: true, optional: false, loose: false }
     }
 
-    /// A list or struct, parts of which need not be concrete.
+    /// A list or struct whose elements or fields need not be concrete.
     pub const fn loose(kinds: Kinds) -> Self {
         Self { kinds, constraint: false, optional: false, loose: true }
     }
 
-    /// The same, but it may be left out.
+    /// Makes the parameter optional.
     pub const fn optional(self) -> Self {
         Self { optional: true, ..self }
     }
 }
 
-/// The code of a function.
+/// The implementation of a builtin function.
 pub type Code = fn(&[Value], &mut dyn Host) -> Result<Value, Failure>;
 
 /// A function of a standard package.
@@ -119,9 +118,9 @@ pub struct Function<C = Code> {
     pub parameters: &'static [Parameter],
     /// The kinds that its result may have.
     pub result: Kinds,
-    /// Whether it may be unified with a value.
+    /// Whether it can be used as a validator.
     pub validator: bool,
-    /// What it does.
+    /// The implementation.
     pub code: C,
 }
 
@@ -131,7 +130,7 @@ impl<C> std::fmt::Debug for Function<C> {
     }
 }
 
-/// A standard package: functions, and everything else as CUE text.
+/// A standard package: native functions, plus constants and definitions in CUE.
 #[derive(Clone, Copy, Debug)]
 pub struct Package<C: 'static = Code> {
     /// The import path, such as `strings` or `encoding/json`.

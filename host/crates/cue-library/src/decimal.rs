@@ -18,7 +18,7 @@ pub fn round(decimal: &BigDecimal) -> BigDecimal {
     if rounded.digits() <= PRECISION {
         return rounded;
     }
-    // Nines were rounded up to a one and a zero more.
+    // Rounding carried into a new digit (99…9 to 100…0): drop the extra zero.
     let (digits, scale) = rounded.as_bigint_and_exponent();
     BigDecimal::new(digits / 10, scale - 1)
 }
@@ -29,18 +29,18 @@ fn adjusted(decimal: &BigDecimal) -> i64 {
     i64::try_from(decimal.digits()).unwrap_or(i64::MAX).saturating_sub(1).saturating_sub(scale)
 }
 
-/// How many bits the whole part of a decimal has, about.
+/// The approximate bit length of the integer part.
 pub fn integer_bits(decimal: &BigDecimal) -> u64 {
     // A digit takes less than 3.33 bits.
     u64::try_from(adjusted(decimal)).unwrap_or(0).saturating_add(1).saturating_mul(10) / 3
 }
 
-/// How many digits the whole part of a quotient has, about; negative for small ones.
+/// The approximate base-10 exponent of `a / b`.
 pub fn quotient_digits(a: &BigDecimal, b: &BigDecimal) -> i64 {
     adjusted(a).saturating_sub(adjusted(b))
 }
 
-/// How large the whole part of a quotient is, at most ten times too much; the largest number where it does not fit.
+/// A lower bound on `|a / b|` rounded up, within a factor of 100. Saturates at `usize::MAX`.
 pub fn quotient_size(a: &BigDecimal, b: &BigDecimal) -> usize {
     if a.is_zero() || b.is_zero() {
         return 0;
@@ -49,7 +49,7 @@ pub fn quotient_size(a: &BigDecimal, b: &BigDecimal) -> usize {
     u32::try_from(digits.max(0)).ok().and_then(|digits| 10_usize.checked_pow(digits)).unwrap_or(usize::MAX)
 }
 
-/// Compares without writing out the zeros of numbers of far apart sizes.
+/// Compares signs and exponents first, to avoid rescaling numbers of very different magnitude.
 pub(super) fn compare_decimals(a: &BigDecimal, b: &BigDecimal) -> Option<Ordering> {
     let signs = |d: &BigDecimal| {
         if d.is_zero() {
@@ -71,7 +71,7 @@ pub(super) fn compare_decimals(a: &BigDecimal, b: &BigDecimal) -> Option<Orderin
     Some(a.cmp(b))
 }
 
-/// Adds without writing out the zeros between numbers of far apart sizes.
+/// Adds two decimals. A negligible operand is dropped, to avoid rescaling across a huge exponent gap.
 pub(super) fn add_decimals(a: BigDecimal, b: BigDecimal) -> BigDecimal {
     if a.is_zero() || b.is_zero() {
         let (zero, other) = if a.is_zero() { (a, b) } else { (b, a) };
@@ -104,7 +104,7 @@ pub(super) fn divide_decimals(a: &BigDecimal, b: &BigDecimal) -> Option<BigDecim
     let quotient = &scaled / &ib;
     let exact = (&quotient * &ib) == scaled;
     let scale = sa.checked_sub(sb)?.checked_add(shift)?;
-    // A digit more keeps the rounding right where the division does not come out even.
+    // Append a sticky digit to an inexact quotient so that it rounds correctly.
     let result = if exact {
         BigDecimal::new(quotient, scale)
     } else {
@@ -114,7 +114,7 @@ pub(super) fn divide_decimals(a: &BigDecimal, b: &BigDecimal) -> Option<BigDecim
     Some(reduce(&round(&result)))
 }
 
-/// Takes trailing zeros away, but leaves one where the result is a whole number and there is room for a place behind the point: `6 / 2` is
+/// Strips trailing zeros, but keeps one for an integral value if the precision leaves room for a decimal place: `6 / 2` is
 /// `3.0`, `3e8 / 8` is `3.750e+7`, `3e40 / 8` is `3.75e+39`.
 fn reduce(decimal: &BigDecimal) -> BigDecimal {
     let (mut digits, mut scale) = decimal.as_bigint_and_exponent();

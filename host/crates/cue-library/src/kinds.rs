@@ -29,11 +29,11 @@ impl Kinds {
     pub const FUNCTION: Self = Self(256);
     /// `number`
     pub const NUMBER: Self = Self(4 | 8);
-    /// Everything.
+    /// Every kind: top.
     pub const TOP: Self = Self(511);
-    /// Everything but structs and lists.
+    /// Every kind except struct, list and function.
     pub const SCALAR: Self = Self(1 | 2 | 4 | 8 | 16 | 32);
-    /// What can be ordered.
+    /// Numbers, strings, bytes and null.
     pub const ORDERED: Self = Self(4 | 8 | 16 | 32 | 1);
 
     /// Whether it is empty.
@@ -41,17 +41,17 @@ impl Kinds {
         self.0 == 0
     }
 
-    /// Whether something is in both.
+    /// Whether the two sets share a kind.
     pub const fn intersects(self, other: Self) -> bool {
         self.0 & other.0 != 0
     }
 
-    /// Whether all of `other` is in it.
+    /// Whether `other` is a subset of this set.
     pub const fn contains(self, other: Self) -> bool {
         self.0 & other.0 == other.0
     }
 
-    /// Both together.
+    /// The union of the two sets.
     pub const fn union(self, other: Self) -> Self {
         Self(self.0 | other.0)
     }

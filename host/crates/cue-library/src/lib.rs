@@ -1,4 +1,4 @@
-//! What CUE has apart from its evaluator: values, exact numbers, data formats and the standard packages.
+//! The evaluator-independent parts of CUE: values, numbers, data formats and the standard packages.
 //!
 //! Functions take and return [`Value`]s. The few that need an evaluator, such as `list.Sort`, ask a [`builtin::Host`].
 
@@ -16,6 +16,6 @@ pub use kinds::Kinds;
 pub use number::{INTEGER_BITS, IntegerDivision, Number};
 pub use value::Value;
 
-/// A node of an evaluation. Functions only hand it back to their host.
+/// The id of an evaluator node. It is opaque to builtins, which only pass it back to their host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Node(pub u32);

@@ -1,7 +1,7 @@
-//! Numbers: integers exact at any size, decimals of 34 significant digits.
+//! Numbers: arbitrary-precision integers, and decimals with 34 significant digits.
 //!
-//! Kept true here: an integer that fits is an `i64`, so that equal integers have one form; binary floating point is
-//! never used for arithmetic.
+//! Kept true here: an integer in the range of `i64` is always stored as one, so each integer has a single representation;
+//! arithmetic never uses binary floating point.
 
 use std::cmp::Ordering;
 use std::sync::Arc;
@@ -15,21 +15,21 @@ use crate::decimal::{add_decimals, compare_decimals, decimal_text, divide_decima
 /// How many bits an integer may have: some 300,000 digits.
 pub const INTEGER_BITS: u64 = 1 << 20;
 
-/// How many zeros may stand before or behind the digits of a decimal.
+/// The bound on a product's exponent; beyond it the product becomes zero or infinity.
 const MAXIMUM_SCALE: u64 = 1 << 60;
 
 /// A number.
 #[derive(Clone, Debug)]
 pub enum Number {
-    /// An integer that fits.
+    /// An integer in the range of `i64`.
     Int(i64),
-    /// An integer that does not fit.
+    /// An integer outside the range of `i64`.
     Big(Arc<BigInt>),
     /// A decimal number.
     Decimal(Arc<BigDecimal>),
-    /// Not a number; some functions give it.
+    /// Not a number, as returned by some builtins.
     NaN,
-    /// Infinity, negative if true; some functions give it.
+    /// Infinity; negative if the flag is true.
     Infinity(bool),
 }
 
@@ -52,12 +52,12 @@ impl From<BigDecimal> for Number {
 }
 
 impl Number {
-    /// Whether it is an integer by kind (`3.0` is not).
+    /// Whether its kind is `int` (that of `3.0` is not).
     pub fn is_integer(&self) -> bool {
         matches!(self, Self::Int(_) | Self::Big(_))
     }
 
-    /// As an integer, if it is one by kind.
+    /// The value of an `int`; `None` for a `float`.
     pub fn to_integer(&self) -> Option<BigInt> {
         match self {
             Self::Int(value) => Some(BigInt::from(*value)),
@@ -66,7 +66,7 @@ impl Number {
         }
     }
 
-    /// How many bits it has, if it is an integer by kind.
+    /// The bit length of an `int`'s magnitude; 0 for a `float`.
     pub fn bits(&self) -> u64 {
         match self {
             Self::Int(value) => u64::from(64 - value.unsigned_abs().leading_zeros()),
@@ -75,8 +75,8 @@ impl Number {
         }
     }
 
-    /// How many bytes it takes beside itself, or as text. The digits of a large integer are work that grows faster than their number:
-    /// they count for more.
+    /// The estimated cost in bytes, beyond the enum itself. It is quadratic in the length of a big integer, to account for
+    /// the work of converting it to text.
     pub fn size(&self) -> usize {
         match self {
             Self::Big(value) => {
@@ -88,7 +88,7 @@ impl Number {
         }
     }
 
-    /// As an `i64`, if it is an integer by kind that fits.
+    /// The value of an `int` that fits in an `i64`.
     pub fn to_i64(&self) -> Option<i64> {
         match self {
             Self::Int(value) => Some(*value),
@@ -96,7 +96,7 @@ impl Number {
         }
     }
 
-    /// As a decimal; not a number and infinity have none.
+    /// Converts to a decimal; `None` for NaN and infinity.
     pub fn to_decimal(&self) -> Option<BigDecimal> {
         match self {
             Self::Int(value) => Some(BigDecimal::from(*value)),
@@ -106,7 +106,7 @@ impl Number {
         }
     }
 
-    /// The nearest binary floating point number, for functions that are defined on these.
+    /// The nearest `f64`.
     pub fn to_f64(&self) -> f64 {
         match self {
             Self::Int(value) => *value as f64,
@@ -230,7 +230,8 @@ impl PartialEq for Number {
 }
 
 impl Number {
-    /// The text without the `.0` that only says that it is no integer by kind: `6.339e3` is `6339`, but `6339.0` stays.
+    /// Formats the number for JSON and YAML, without the `.0` that `Display` adds to mark a float: `6.339e3` is `6339`, but
+    /// `6339.0` keeps its digits.
     pub fn data_text(&self) -> String {
         let text = self.to_string();
         match self {
@@ -241,7 +242,7 @@ impl Number {
 }
 
 impl Number {
-    /// A number as it stands in a text that it is written into: nothing tells a whole float from an integer there.
+    /// Formats the number for string interpolation: no `.0` is added to mark a float, and exponents use `E`.
     pub fn in_text(&self) -> String {
         match self {
             Self::Decimal(value) if value.as_bigint_and_exponent().1 == 0 => value.as_bigint_and_exponent().0.to_string(),
@@ -277,7 +278,7 @@ pub enum IntegerDivision {
 }
 
 impl IntegerDivision {
-    /// Applies it; `None` where the divisor is zero or an operand is no integer.
+    /// Divides `a` by `b`; `None` if `b` is zero or an operand is not an `int`.
     pub fn apply(self, a: &Number, b: &Number) -> Option<Number> {
         if b.is_zero() {
             return None;

@@ -1,4 +1,4 @@
-//! Values as trees, as they come in and go out: answers, arguments and results of functions, exports.
+//! Value trees exchanged with the evaluator: external inputs, builtin arguments and results, and exports.
 //!
 //! Deliberately absent: references, constraints with an environment, anything that needs a session.
 
@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crate::{Kinds, Node, Number};
 
-/// A value. All but [`Value::Partial`] and [`Value::Handle`] is concrete.
+/// A value. Every variant except [`Value::Partial`] and [`Value::Handle`] is concrete.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Value {
     /// `null`
@@ -15,7 +15,7 @@ pub enum Value {
     Bool(bool),
     /// An integer or decimal number.
     Number(Number),
-    /// A text.
+    /// A string.
     String(Arc<str>),
     /// Bytes.
     Bytes(Arc<[u8]>),
@@ -23,19 +23,19 @@ pub enum Value {
     List(Vec<Value>),
     /// A struct: its regular fields in order.
     Struct(Vec<(Arc<str>, Value)>),
-    /// Not concrete: which kinds it may have, and whether it waits for an unknown.
+    /// A non-concrete value.
     Partial {
         /// The kinds that it may have.
         kinds: Kinds,
         /// Whether it depends on something that is not known before the apply.
         unknown: bool,
     },
-    /// A constraint that a function asks the evaluator about (see [`crate::builtin::Host`]).
+    /// A constraint or non-concrete value held by the evaluator; builtins query it through [`crate::builtin::Host`].
     Handle(Node),
 }
 
 impl Value {
-    /// A text.
+    /// A string.
     pub fn string(text: impl Into<Arc<str>>) -> Self {
         Self::String(text.into())
     }
@@ -66,7 +66,7 @@ impl Value {
         }
     }
 
-    /// How many bytes it takes, texts included.
+    /// The approximate memory use in bytes, including heap data.
     pub fn size(&self) -> usize {
         let inside = match self {
             Self::Null | Self::Bool(_) | Self::Partial { .. } | Self::Handle(_) => 0,
@@ -79,7 +79,7 @@ impl Value {
         size_of::<Self>() + inside
     }
 
-    /// Whether nothing in it is left open.
+    /// Whether the value is recursively concrete.
     pub fn is_concrete(&self) -> bool {
         match self {
             Self::Partial { .. } | Self::Handle(_) => false,
@@ -89,7 +89,7 @@ impl Value {
         }
     }
 
-    /// The text, if it is one.
+    /// The contents, if this is a string.
     pub fn as_str(&self) -> Option<&str> {
         match self {
             Self::String(text) => Some(text),

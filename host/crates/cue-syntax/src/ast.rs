@@ -1,10 +1,9 @@
 //! The syntax tree of a CUE file.
 //!
-//! Kept true here: every node has a [`Span`]; every comment of the text hangs on exactly one node; a chain of labels
-//! `a: b: 1` is a field whose value is a [`Struct`] without braces; the depth of a tree is bounded by the parser
-//! ([`super::MAXIMUM_DEPTH`] nested, [`super::MAXIMUM_CHAIN`] operators in a row), so that recursion over a tree
-//! that the parser made is bounded too. Deliberately absent: resolution of references and any value; literals are
-//! kept as they were written ([`super::literal`] decodes them).
+//! Kept true here: every node has a [`Span`]; every comment is attached to exactly one node; the shorthand `a: b: 1` is a
+//! field whose value is a [`Struct`] without braces; the parser bounds nesting ([`super::MAXIMUM_DEPTH`]) and operator
+//! chains ([`super::MAXIMUM_CHAIN`]), and so bounds recursion over a parsed tree. Deliberately absent: name resolution and
+//! values; literals keep their source text ([`super::literal`] decodes them).
 
 mod comments;
 mod expressions;
@@ -23,7 +22,7 @@ pub struct File {
     pub span: Span,
     /// Everything in it, in order: attributes, the package clause, imports, then the declarations of its struct.
     pub declarations: Vec<Declaration>,
-    /// The language features of this file that are switched on beyond the default.
+    /// The experiments enabled by the language version or by `@experiment(…)`.
     pub experiments: Experiments,
     /// Comments that belong to no declaration.
     pub comments: Comments,
@@ -49,7 +48,7 @@ impl File {
             .flatten()
     }
 
-    /// The attributes in front of the package clause, such as `@if(prod)`.
+    /// The attributes before the package clause, such as `@if(prod)`.
     pub fn leading_attributes(&self) -> impl Iterator<Item = &Attribute> {
         self.declarations.iter().map_while(|declaration| match declaration {
             Declaration::Attribute(attribute) => Some(&**attribute),
@@ -68,7 +67,7 @@ impl File {
 pub struct Package {
     /// The clause.
     pub span: Span,
-    /// The white space in front.
+    /// The leading whitespace.
     pub space: Space,
     /// The name.
     pub name: Identifier,
@@ -81,7 +80,7 @@ pub struct Package {
 pub struct Import {
     /// The declaration.
     pub span: Span,
-    /// The white space in front.
+    /// The leading whitespace.
     pub space: Space,
     /// `(`
     pub open: Option<Place>,
@@ -106,14 +105,14 @@ pub struct ImportSpec {
     pub comments: Comments,
 }
 
-/// What may stand in a struct or at the top of a file.
+/// A declaration in a struct or at the top level of a file.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Declaration {
     /// `package name`; at the top of a file only.
     Package(Box<Package>),
     /// `import …`; at the top of a file only.
     Import(Box<Import>),
-    /// `@name(…)`, about the struct or file around it.
+    /// `@name(…)`, which applies to the enclosing struct or file.
     Attribute(Box<Attribute>),
     /// `label: value`
     Field(Box<Field>),
@@ -125,7 +124,7 @@ pub enum Declaration {
     Comprehension(Box<Comprehension>),
     /// `...`
     Ellipsis(Box<Ellipsis>),
-    /// Comments that stand by themselves in a tree that was made, not parsed.
+    /// A free-standing comment group; only in generated trees.
     Comments(Box<CommentGroup>),
     /// Something that could not be parsed; there is a diagnostic for it.
     Bad(Box<Bad>),
@@ -136,7 +135,7 @@ pub enum Declaration {
 pub struct Bad {
     /// The text that was skipped.
     pub span: Span,
-    /// The white space in front.
+    /// The leading whitespace.
     pub space: Space,
     /// Comments.
     pub comments: Comments,
@@ -145,9 +144,9 @@ pub struct Bad {
 /// `@name(body)`
 #[derive(Clone, Debug, PartialEq)]
 pub struct Attribute {
-    /// All of it.
+    /// The source range.
     pub span: Span,
-    /// The white space in front.
+    /// The leading whitespace.
     pub space: Space,
     /// The text, from `@` to `)`.
     pub text: String,
@@ -161,7 +160,7 @@ impl Attribute {
         self.split().map_or("", |(name, _)| name)
     }
 
-    /// What stands between the parentheses.
+    /// The text between the parentheses.
     pub fn body(&self) -> &str {
         self.split().map_or("", |(_, body)| body)
     }
@@ -171,7 +170,7 @@ impl Attribute {
     }
 }
 
-/// Whether a field is there, or only constrained where it is there.
+/// The marker of an optional or required field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Constraint {
     /// `?`
@@ -201,7 +200,7 @@ pub struct Field {
     pub comments: Comments,
 }
 
-/// `~X` or `~(K,V)` behind a label.
+/// `~X` or `~(K,V)` after a label.
 #[derive(Clone, Debug, PartialEq)]
 pub struct PostfixAlias {
     /// From `~` on.
@@ -236,7 +235,7 @@ pub enum Label {
 }
 
 impl Label {
-    /// The label itself, where a prefix alias stands in front of it.
+    /// The label without its prefix alias, if any.
     pub fn without_alias(&self) -> &Self {
         match self {
             Self::Alias(alias) => &alias.label,
@@ -263,9 +262,9 @@ pub struct LabelAlias {
 /// `let name = value`
 #[derive(Clone, Debug, PartialEq)]
 pub struct Let {
-    /// All of it.
+    /// The source range.
     pub span: Span,
-    /// The white space in front.
+    /// The leading whitespace.
     pub space: Space,
     /// The name.
     pub name: Identifier,
@@ -280,7 +279,7 @@ pub struct Let {
 /// A value that is unified with the struct around it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Embedding {
-    /// All of it.
+    /// The source range.
     pub span: Span,
     /// The value.
     pub value: Expression,
@@ -291,13 +290,13 @@ pub struct Embedding {
 /// `for … if … let … { … } else { … }`
 #[derive(Clone, Debug, PartialEq)]
 pub struct Comprehension {
-    /// All of it.
+    /// The source range.
     pub span: Span,
     /// The clauses; at least one.
     pub clauses: Vec<Clause>,
     /// The struct that is yielded; an [`Expression::Struct`] in a tree without diagnostics.
     pub value: Expression,
-    /// What is yielded where the clauses yield nothing; with the experiment `try`.
+    /// The struct to yield if the clauses yield nothing; requires the `try` experiment.
     pub fallback: Option<Box<Fallback>>,
     /// Comments.
     pub comments: Comments,
@@ -331,9 +330,9 @@ impl Clause {
 /// `for k, v in x`
 #[derive(Clone, Debug, PartialEq)]
 pub struct For {
-    /// All of it.
+    /// The source range.
     pub span: Span,
-    /// The white space in front.
+    /// The leading whitespace.
     pub space: Space,
     /// `k`
     pub key: Option<Identifier>,
@@ -352,9 +351,9 @@ pub struct For {
 /// `if x`
 #[derive(Clone, Debug, PartialEq)]
 pub struct If {
-    /// All of it.
+    /// The source range.
     pub span: Span,
-    /// The white space in front.
+    /// The leading whitespace.
     pub space: Space,
     /// `x`
     pub condition: Expression,
@@ -365,9 +364,9 @@ pub struct If {
 /// `try` or `try x = y`
 #[derive(Clone, Debug, PartialEq)]
 pub struct Try {
-    /// All of it.
+    /// The source range.
     pub span: Span,
-    /// The white space in front.
+    /// The leading whitespace.
     pub space: Space,
     /// `x = y`
     pub binding: Option<TryBinding>,
@@ -386,12 +385,12 @@ pub struct TryBinding {
     pub value: Expression,
 }
 
-/// Which word introduced a [`Fallback`].
+/// The keyword that introduces a [`Fallback`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FallbackKeyword {
-    /// `else`, behind a single `if` or `try`.
+    /// `else`, after a single `if` or `try`.
     Else,
-    /// `otherwise`, behind everything else.
+    /// `otherwise`, after a `for` or several clauses.
     Otherwise,
     /// `fallback`, the older name of `otherwise`.
     Fallback,
@@ -400,13 +399,13 @@ pub enum FallbackKeyword {
 /// `else { … }` or `otherwise { … }`
 #[derive(Clone, Debug, PartialEq)]
 pub struct Fallback {
-    /// All of it.
+    /// The source range.
     pub span: Span,
-    /// The white space in front.
+    /// The leading whitespace.
     pub space: Space,
-    /// The word.
+    /// The keyword.
     pub keyword: FallbackKeyword,
-    /// What is yielded.
+    /// The struct to yield.
     pub body: Struct,
     /// Comments.
     pub comments: Comments,
@@ -415,9 +414,9 @@ pub struct Fallback {
 /// `...` or `...x`
 #[derive(Clone, Debug, PartialEq)]
 pub struct Ellipsis {
-    /// All of it.
+    /// The source range.
     pub span: Span,
-    /// The white space in front.
+    /// The leading whitespace.
     pub space: Space,
     /// `x`, in lists only.
     pub value: Option<Expression>,

@@ -1,28 +1,28 @@
 //! Language versions, and the features that a file switches on with `@experiment(…)`.
 //!
-//! Kept true here: what a feature means is decided per file, by its language version and its attributes alone.
+//! Kept true here: a file's experiments depend only on its language version and its own attributes.
 
 /// A version of the language, such as 0.17.1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LanguageVersion {
-    /// The first number.
+    /// The major version.
     pub major: u32,
-    /// The second number.
+    /// The minor version.
     pub minor: u32,
-    /// The third number.
+    /// The patch version.
     pub patch: u32,
 }
 
 impl LanguageVersion {
-    /// The newest version that is understood.
+    /// The newest supported version.
     pub const CURRENT: Self = Self { major: 0, minor: 17, patch: 1 };
 
-    /// A version of three numbers.
+    /// The version `major.minor.patch`.
     pub const fn new(major: u32, minor: u32, patch: u32) -> Self {
         Self { major, minor, patch }
     }
 
-    /// Reads `v0.17.1`; a suffix such as `-alpha.1` is dropped. `None` where it is no version.
+    /// Parses a version such as `v0.17.1`, ignoring a suffix such as `-alpha.1`.
     pub fn parse(text: &str) -> Option<Self> {
         let text = text.strip_prefix('v')?;
         let text = text.split(['-', '+']).next()?;
@@ -44,7 +44,7 @@ impl std::fmt::Display for LanguageVersion {
     }
 }
 
-/// Which features of the language a file has.
+/// The experiments enabled for a file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Experiments {
     /// `structcmp`: `==` on all values, structs and lists included; part of the language since 0.15.
@@ -55,7 +55,7 @@ pub struct Experiments {
     pub postfix_alias: bool,
     /// `try`: `try`, `else`, `otherwise` and `x?`.
     pub try_: bool,
-    /// `shortcircuit`: `&&` and `||` do not look at the right side where the left decides.
+    /// `shortcircuit`: `&&` and `||` skip the right operand if the left one determines the result.
     pub short_circuit: bool,
 }
 
@@ -70,20 +70,20 @@ pub enum ExperimentError {
     TooNew {
         /// The experiment.
         name: String,
-        /// Where it came.
+        /// The version that introduced it.
         needed: LanguageVersion,
-        /// What the file has.
+        /// The file's language version.
         have: LanguageVersion,
     },
 }
 
 impl Experiments {
-    /// What a version has without any attribute.
+    /// The experiments that `version` enables by default.
     pub fn of(version: LanguageVersion) -> Self {
         Self { struct_comparison: version >= LanguageVersion::new(0, 15, 0), ..Self::default() }
     }
 
-    /// Switches on what the body of an `@experiment(…)` lists.
+    /// Enables the experiments listed in the body of an `@experiment(…)` attribute.
     pub fn enable(&mut self, body: &str, version: LanguageVersion) -> Result<(), ExperimentError> {
         for name in body.split(',').map(str::trim).filter(|name| !name.is_empty()) {
             let (preview, flag): (_, Option<&mut bool>) = match name {

@@ -1,21 +1,21 @@
-//! Goes through the fields of a tree, in structs wherever they stand.
+//! A mutable visitor over the fields of a file, including nested ones.
 
 use super::ast::*;
 
-/// What a field stands in, seen from the file.
+/// A field's context: the outermost enclosing construct that is not a plain struct.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Around {
-    /// Structs only: the field is there once.
+    /// Only plain structs enclose the field.
     Structs,
     /// A list.
     List,
     /// A comprehension.
     Comprehension,
-    /// An optional or required field, a pattern or a computed label, or it is one itself.
+    /// The field or an ancestor is optional, required, a pattern constraint or a dynamic field.
     Constraint,
 }
 
-/// What is done with a field. Those in it come first.
+/// The callback of [`File::visit_fields`]. Nested fields are visited before their parent.
 pub type VisitField<'v> = &'v mut dyn FnMut(&mut Field, Around);
 
 impl File {
@@ -45,7 +45,7 @@ fn one(field: &mut Field, around: Around, visit: VisitField<'_>) {
     visit(field, around);
 }
 
-/// What is outside counts.
+/// Combines two contexts: the outer one wins unless it is [`Around::Structs`].
 fn within(around: Around, inner: Around) -> Around {
     if around == Around::Structs { inner } else { around }
 }

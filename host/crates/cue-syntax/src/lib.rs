@@ -1,4 +1,4 @@
-//! From text to tree and back: lexer, parser, literals, syntax tree, formatter.
+//! CUE syntax: lexer, parser, literals, syntax tree and formatter.
 //!
 //! Kept true here: the parser never panics, never recurses deeper than [`MAXIMUM_DEPTH`], and reports several errors
 //! of one file in one run; what it skips is a `Bad` node of the tree. Deliberately absent: names are not resolved and
@@ -22,8 +22,8 @@ pub use fields::{Around, VisitField};
 pub use format::{Format, format_expression, format_file, format_made};
 pub use parser::{Options, Parsed, ParsedExpression, parse_expression, parse_file, read_expression};
 
-/// How deep expressions and structs may be nested.
+/// The maximum nesting depth of expressions and structs.
 pub const MAXIMUM_DEPTH: usize = 500;
 
-/// How many operators, selectors, calls or labels may follow each other without nesting.
+/// The maximum length of a chain of binary operators, or of selectors, indexes and calls.
 pub const MAXIMUM_CHAIN: usize = 4_000;

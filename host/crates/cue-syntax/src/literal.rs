@@ -1,7 +1,7 @@
-//! What literals mean, and how values are written as literals.
+//! Decodes literals and quotes values.
 //!
-//! Kept true here: decoding a literal that the parser accepted does not fail; quoting a text and decoding it gives the
-//! text back. Numbers keep the digits that were written: `1.50` is 150 with two decimals.
+//! Kept true here: a literal that the parser accepted decodes, except for [`LiteralError::Fraction`]; quoting and decoding
+//! round-trip. Numbers keep their scale: `1.50` is 150 with two decimal places.
 
 mod error;
 mod quote;
@@ -34,12 +34,12 @@ pub enum Number {
     Float(BigDecimal),
 }
 
-/// The pieces of an interpolation; one more than it has expressions.
+/// The decoded text fragments of an interpolation; one more than it has expressions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Pieces {
-    /// Of `"…"`.
+    /// The fragments of a string, `"…"`.
     Strings(Vec<String>),
-    /// Of `'…'`.
+    /// The fragments of a bytes literal, `'…'`.
     Bytes(Vec<Vec<u8>>),
 }
 
@@ -53,14 +53,14 @@ pub fn string(literal: &str) -> Result<Text, LiteralError> {
     if quotes.is_bytes() { Ok(Text::Bytes(value)) } else { String::from_utf8(value).map(Text::String).map_err(|_| LiteralError::Syntax) }
 }
 
-/// The text of a string on one line in which nothing is escaped: most are so.
+/// Fast path: the contents of a single-line string without escapes.
 pub(super) fn unescaped(literal: &str) -> Option<&str> {
     let text = literal.strip_prefix('"')?.strip_suffix('"')?;
     let is_special = |byte: u8| matches!(byte, b'"' | b'\\' | b'\n' | b'\r' | 0);
     (!text.bytes().any(is_special)).then_some(text)
 }
 
-/// The value of a string literal that is no bytes literal.
+/// The value of a string literal; `None` for bytes or an invalid literal.
 pub fn plain_string(literal: &str) -> Option<String> {
     match string(literal) {
         Ok(Text::String(text)) => Some(text),
@@ -68,7 +68,7 @@ pub fn plain_string(literal: &str) -> Option<String> {
     }
 }
 
-/// The label that a literal stands for: bytes are read as text.
+/// The field name that a literal denotes. Bytes are decoded as lossy UTF-8; anything undecodable is returned unchanged.
 pub fn label(literal: &str) -> String {
     match string(literal) {
         Ok(Text::String(text)) => text,
@@ -96,7 +96,7 @@ pub fn interpolation(node: &Interpolation) -> Result<Pieces, LiteralError> {
     strings.map(Pieces::Strings).map_err(|_| LiteralError::Syntax)
 }
 
-/// The white space that the lines of a multi-line literal share; `None` for other literals.
+/// The whitespace that the lines of a multi-line literal share; `None` for other literals.
 pub(super) fn multi_line_indent(first: &str, last: &str) -> Option<String> {
     let (quotes, _) = Quotes::parse(first, last).ok()?;
     quotes.multi_line_indent().map(str::to_owned)
@@ -162,20 +162,20 @@ pub fn number(literal: &str) -> Result<Number, LiteralError> {
         Some(text) => text.replace('_', "").parse().map_err(|_| LiteralError::Exponent(literal.to_owned()))?,
         None => 0,
     };
-    // More than the largest exponent that decimals have anywhere in CUE.
+    // Beyond the exponent range of CUE decimals.
     if exponent.unsigned_abs() > 1_000_000_000 {
         return Err(LiteralError::Exponent(literal.to_owned()));
     }
     Ok(Number::Float(BigDecimal::new(coefficient, decimals as i64 - exponent)))
 }
 
-/// A few plain digits, which most numbers are.
+/// Fast path: a plain decimal integer of up to 18 digits.
 fn small(literal: &str) -> Option<u64> {
     let plain = matches!(literal.as_bytes(), [b'0'] | [b'1'..=b'9', ..]) && literal.len() < 19 && literal.bytes().all(|byte| byte.is_ascii_digit());
     if plain { literal.parse().ok() } else { None }
 }
 
-/// `4Ki` as `4` and 1024.
+/// Splits off a multiplier suffix: `4Ki` gives `4` and 1024.
 fn split_multiplier(digits: &str) -> (&str, Option<u64>) {
     let (rest, base) = match digits.strip_suffix('i') {
         Some(rest) => (rest, 1024_u64),

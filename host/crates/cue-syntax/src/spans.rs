@@ -1,11 +1,11 @@
-//! Where the nodes of the enums stand, and their comments.
+//! Span and comment accessors for the syntax tree's enums.
 
 use pravo_diag::Span;
 
 use super::ast::*;
 
 impl Expression {
-    /// The text of the expression.
+    /// The source range.
     pub fn span(&self) -> Span {
         match self {
             Self::Bottom(node) => node.span,
@@ -29,7 +29,7 @@ impl Expression {
         }
     }
 
-    /// The comments of an expression's own node.
+    /// The comments attached to this node, excluding those of its children.
     pub fn comments(&self) -> &Comments {
         match self {
             Self::Bottom(node) => &node.comments,
@@ -55,7 +55,7 @@ impl Expression {
 }
 
 impl Declaration {
-    /// The text of the declaration.
+    /// The source range.
     pub fn span(&self) -> Span {
         match self {
             Self::Package(node) => node.span,
@@ -80,7 +80,7 @@ impl Declaration {
 }
 
 impl Label {
-    /// The text of the label, a prefix alias included.
+    /// The source range, including a prefix alias.
     pub fn span(&self) -> Span {
         match self {
             Self::Identifier(node) => node.span,
@@ -94,7 +94,7 @@ impl Label {
 }
 
 impl SelectorName {
-    /// The text of the name.
+    /// The source range.
     pub fn span(&self) -> Span {
         match self {
             Self::Identifier(node) => node.span,
@@ -104,7 +104,7 @@ impl SelectorName {
 }
 
 impl Clause {
-    /// The text of the clause.
+    /// The source range.
     pub fn span(&self) -> Span {
         match self {
             Self::For(node) => node.span,

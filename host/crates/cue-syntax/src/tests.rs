@@ -183,7 +183,7 @@ fn comments_are_kept_on_their_nodes() {
     assert_eq!(docs, ["doc of a\n", "doc of b\n"]);
 }
 
-/// Pieces of which texts are put together that come close to CUE.
+/// Fragments from which the property test builds CUE-like input.
 const PIECES: &[&str] = &[
     "a",
     "b: ",

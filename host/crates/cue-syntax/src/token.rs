@@ -68,7 +68,7 @@ pub enum TokenKind {
 use TokenKind as T;
 
 impl TokenKind {
-    /// The keyword that an identifier is, if it is one.
+    /// The keyword spelled `text`, if any.
     pub fn keyword(text: &str) -> Option<Self> {
         Some(match text {
             "if" => T::If,
@@ -92,12 +92,12 @@ impl TokenKind {
         matches!(self, T::If | T::Else | T::For | T::In | T::Let | T::Try | T::Fallback | T::Otherwise | T::Func | T::True | T::False | T::Null)
     }
 
-    /// Whether its text says more than its kind.
+    /// Whether error messages show the token's text as well as its kind.
     pub fn has_text(self) -> bool {
         matches!(self, T::Identifier | T::Integer | T::Float | T::String | T::Interpolation) || self.is_keyword()
     }
 
-    /// How it is written, or what it is called in a message.
+    /// The name used in error messages.
     pub fn name(self) -> &'static str {
         match self {
             T::Illegal => "illegal character",
@@ -157,7 +157,7 @@ impl TokenKind {
         }
     }
 
-    /// The binary operator that it is, with its precedence from 1 (loosest) to 7.
+    /// The corresponding binary operator and its precedence, from 1 (lowest) to 7.
     pub fn binary(self) -> Option<(BinaryOperator, u8)> {
         Some(match self {
             T::Or => (BinaryOperator::Disjunction, 1),
@@ -180,7 +180,7 @@ impl TokenKind {
         })
     }
 
-    /// The unary operator that it is. `==` is one with struct comparison only.
+    /// The corresponding unary operator. The caller must check that `structcmp` is enabled for `==`.
     pub fn unary(self) -> Option<UnaryOperator> {
         Some(match self {
             T::Plus => UnaryOperator::Plus,
@@ -209,17 +209,16 @@ pub struct Token<'a> {
     pub start: u32,
     /// One past the last byte.
     pub end: u32,
-    /// The white space in front.
+    /// The leading whitespace.
     pub space: Space,
-    /// Whether a comma that was written stands in front.
+    /// Whether an explicit comma precedes the token.
     pub after_comma: bool,
-    /// The text; carriage returns of multi-line strings and comments are left out. `"\n"` for a comma that follows
-    /// from a line break.
+    /// The source text, with carriage returns removed from strings and comments. `"\n"` for an inserted comma.
     pub text: Cow<'a, str>,
 }
 
 impl Token<'_> {
-    /// Whether it is a comma that follows from a line break.
+    /// Whether this is an automatically inserted comma.
     pub fn is_line_break(&self) -> bool {
         self.kind == TokenKind::Comma && self.space == Space::Elided
     }

@@ -2,7 +2,6 @@
 
 use super::ast::*;
 
-/// What is done with the comments of a node.
 type Visit<'v> = &'v mut dyn FnMut(&mut Comments);
 
 impl Declaration {
@@ -147,14 +146,14 @@ impl Clause {
 impl Expression {
     /// Visits the comments of this expression and of everything in it.
     pub(super) fn visit_comments(&mut self, visit: Visit<'_>) {
-        // Chains lean to the left, so the left side is walked in a loop.
+        // Left operands can nest deeply, so iterate instead of recursing.
         let mut current = self;
         while let Some(left) = current.visit_own_comments(visit) {
             current = left;
         }
     }
 
-    /// Visits everything but the leftmost operand, which it answers.
+    /// Visits everything except the left operand, which it returns.
     fn visit_own_comments(&mut self, visit: Visit<'_>) -> Option<&mut Expression> {
         match self {
             Self::Bottom(node) => visit(&mut node.comments),

@@ -1,12 +1,12 @@
-//! Comma-separated values as RFC 4180 has them, with the strictness of Go's reader, which CUE uses: every row has as
-//! many fields as the first, empty lines are no rows, and a quotation mark stands only around a field.
+//! CSV (RFC 4180), as strict as the Go reader that CUE uses: every row has as many fields as the first, empty lines are
+//! skipped, and quotes are allowed only in quoted fields.
 //!
-//! Why not a library: those that there are accept stray quotation marks.
+//! Implemented here because the available crates accept stray quotes.
 
 use super::DecodeError;
 use crate::Value;
 
-/// The rows of a text.
+/// Decodes CSV into a list of lists of strings.
 pub(super) fn decode(text: &str) -> Result<Value, DecodeError> {
     // A carriage return at the very end is dropped like one before a line break.
     let text = text.strip_suffix('\r').unwrap_or(text).replace("\r\n", "\n");
@@ -84,7 +84,6 @@ impl<'t> CsvReader<'t> {
     }
 }
 
-/// Rows as a text.
 pub(crate) fn encode<'t>(rows: impl IntoIterator<Item = &'t [String]>) -> String {
     let mut out = String::new();
     for row in rows {
@@ -105,7 +104,7 @@ pub(crate) fn encode<'t>(rows: impl IntoIterator<Item = &'t [String]>) -> String
     out
 }
 
-/// Fields that a reader would not give back as they are; `\.` ends the data for a database.
+/// Whether a field must be quoted to round-trip. `\.` is PostgreSQL's end-of-data marker.
 fn needs_quotes(field: &str) -> bool {
     field == "\\." || field.contains(['\n', '\r', '"', ',']) || field.starts_with(char::is_whitespace)
 }

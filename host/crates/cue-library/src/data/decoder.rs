@@ -1,4 +1,4 @@
-//! What all decoders share.
+//! Types and limits shared by the decoders.
 
 use std::sync::Arc;
 
@@ -7,11 +7,11 @@ use crate::Value;
 /// How deep lists and structs may be nested in a data file.
 pub const MAXIMUM_DEPTH: usize = 500;
 
-/// Why data cannot be read, and where.
+/// A decoding error and its position.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{line}:{column}: {message}")]
 pub struct DecodeError {
-    /// What is wrong.
+    /// The error message.
     pub message: String,
     /// The line, from 1.
     pub line: usize,
@@ -24,7 +24,7 @@ impl DecodeError {
         Self { message: message.into(), line, column }
     }
 
-    /// An error at a byte of a text.
+    /// An error at byte `offset` of `text`.
     pub(crate) fn at(message: impl Into<String>, text: &str, offset: usize) -> Self {
         let before = text.get(..offset).unwrap_or(text);
         let line = before.matches('\n').count() + 1;

@@ -38,7 +38,7 @@ impl Format {
         ("yaml", Self::Yaml),
     ];
 
-    /// The format of a name such as `json`.
+    /// Looks up a format by name, such as `json`.
     pub fn named(name: &str) -> Option<Self> {
         Self::NAMES.iter().find(|(own, _)| *own == name).map(|(_, format)| *format)
     }
@@ -55,8 +55,7 @@ impl Format {
     }
 }
 
-/// Reads the values of a data file: several in formats that allow several documents, none of an empty YAML file (which
-/// CUE takes for `*null | _`), else exactly one.
+/// Decodes a data file into one value per document. An empty YAML file has none (CUE treats it as `*null | _`).
 pub fn decode(format: Format, bytes: &[u8]) -> Result<Vec<Value>, DecodeError> {
     Ok(decode_located(format, bytes)?.into_iter().map(|(value, _)| value).collect())
 }

@@ -1,7 +1,6 @@
-//! JSON, strictly as RFC 8259 has it.
+//! A strict JSON (RFC 8259) decoder.
 //!
-//! Why not the library that the rest of the project uses: it keeps one of two members with the same name, and CUE
-//! unifies them; and errors need their place.
+//! `serde_json` is not used because it drops duplicate keys, which CUE unifies. Errors carry their position.
 
 use std::sync::Arc;
 
@@ -9,7 +8,7 @@ use super::{DecodeError, MAXIMUM_DEPTH};
 use crate::{Number, Value};
 use pravo_cue_syntax::literal;
 
-/// The one value of a text.
+/// Decodes exactly one JSON value.
 pub(super) fn decode(text: &str) -> Result<Value, DecodeError> {
     let mut reader = JsonReader { text, at: 0 };
     let value = reader.value(0)?;
@@ -17,13 +16,13 @@ pub(super) fn decode(text: &str) -> Result<Value, DecodeError> {
     if reader.at < text.len() { Err(reader.error("something follows the JSON value")) } else { Ok(value) }
 }
 
-/// Whether a text is one JSON value.
+/// Checks that `text` is one JSON value.
 pub(crate) fn check(text: &str) -> Result<(), DecodeError> {
-    // A lone half of a surrogate pair is the one thing that JSON allows and that has no value.
+    // An unpaired surrogate is valid JSON, although it cannot be decoded to a string.
     decode(text).map(drop).or_else(|error| if error.message == LONE_SURROGATE { Ok(()) } else { Err(error) })
 }
 
-/// The values of a text, with blanks between them.
+/// Decodes a sequence of JSON values, optionally separated by whitespace.
 pub(super) fn stream(text: &str) -> Result<Vec<Value>, DecodeError> {
     let mut reader = JsonReader { text, at: 0 };
     let mut values = Vec::new();

@@ -12,7 +12,7 @@ pub(super) struct Locations {
 /// The position of an element or field.
 #[derive(Clone, Debug)]
 pub(super) struct EntryLocation {
-    /// The name of the field.
+    /// The range of the field's key; empty for a list element.
     pub label: Range<usize>,
     pub locations: Locations,
 }

@@ -1,11 +1,10 @@
 //! Data files: JSON, YAML, TOML, CSV, text and bytes, read into values.
 //!
-//! Kept true here: a decoder gives what CUE's own decoder of that format gives, or an error with its place; it never
-//! panics, never goes deeper than [`MAXIMUM_DEPTH`], and what it makes is linear in what it reads (aliases of YAML, the
-//! one way around that, have a limit of their own). A name that occurs twice in a struct stays there twice, for it is
-//! the evaluator that says whether the two values agree.
+//! Kept true here: a decoder returns the same value as CUE's decoder for that format, or an error with a position. It never
+//! panics or nests deeper than [`MAXIMUM_DEPTH`], and its output is linear in its input (YAML alias expansion has its own
+//! limit). Duplicate keys are preserved for the evaluator to unify.
 //!
-//! Deliberately absent: input and output, and comments, which have no place in a value.
+//! Deliberately absent: I/O, and comments, which a value cannot hold.
 
 mod csv;
 mod decoder;

@@ -1,4 +1,4 @@
-//! Scalars of YAML: what kind they are and which value they have.
+//! Resolves the tags and values of YAML scalars.
 
 use std::sync::Arc;
 
@@ -9,11 +9,10 @@ use saphyr_parser::ScalarStyle;
 use crate::{Number, Value};
 use pravo_cue_syntax::literal;
 
-/// A scalar.
 pub(super) struct Scalar {
-    /// Nothing for a number that can only be a name: a whole one that YAML takes for a float.
+    /// `None` for a YAML float with integer syntax, which is valid only as a key.
     pub(super) value: Option<Value>,
-    /// The name that it gives a field: strings their text, others as they are spelled in CUE.
+    /// The field name if used as a key: a string's contents, otherwise the CUE spelling.
     pub(super) label: Option<Arc<str>>,
     /// Whether it is the key `<<`.
     pub(super) merge: bool,
@@ -28,7 +27,7 @@ pub(super) fn read(text: &str, style: ScalarStyle, tag: Option<&str>) -> Result<
         Some(kind) => kind,
         None if style != ScalarStyle::Plain => "str",
         None if text == "<<" => "merge",
-        // Octal numbers of YAML 1.1 with digits that are not octal: a reader of numbers would take them for decimal.
+        // A malformed YAML 1.1 octal such as `089` is a string, although it would parse as a float.
         None => Some(resolve(text)).filter(|kind| *kind != "float" || !is_any_octal(text)).unwrap_or("str"),
     };
     let scalar = |value, label: &str| Scalar { value: Some(value), label: Some(label.into()), merge: false };
@@ -63,13 +62,13 @@ fn number(text: &str, kind: &str) -> Result<Scalar, String> {
     }
     let whole = kind == "float" && !spelled.contains(['.', 'e', 'E', 'i', 'I', 'n', 'N']);
     let label = if whole { format!("number & {spelled}") } else { spelled };
-    // A name cannot be an expression.
+    // A negative number is a unary expression in CUE, so it cannot be a label.
     let label = (!label.starts_with('-')).then(|| label.into());
-    // CUE makes an expression of it that it cannot read.
+    // CUE turns a float with integer syntax into `number & 1`, which it then rejects as a value.
     Ok(Scalar { value: (!whole).then_some(Value::Number(value)), label, merge: false })
 }
 
-/// What a plain scalar without a tag is.
+/// The implicit tag of a plain scalar: `null`, `bool`, `int`, `float` or `str`.
 pub(crate) fn resolve(text: &str) -> &'static str {
     match text {
         "" | "~" | "null" | "Null" | "NULL" => return "null",
@@ -88,7 +87,7 @@ pub(crate) fn resolve(text: &str) -> &'static str {
     }
 }
 
-/// Whether it is an integer of 64 bits, as Go reads one: a leading zero is octal.
+/// Whether Go would parse `plain` as a 64-bit integer; a leading zero means octal.
 fn is_integer(plain: &str) -> bool {
     let negative = plain.starts_with('-');
     let digits = plain.strip_prefix(['+', '-']).unwrap_or(plain);
@@ -107,7 +106,7 @@ fn is_integer(plain: &str) -> bool {
     u64::from_str_radix(digits, radix).is_ok_and(|value| value <= limit && !(signed && value > i64::MAX as u64))
 }
 
-/// Whether it is a float in the style of YAML 1.2 that a binary number of 64 bits can hold.
+/// Whether `plain` is a YAML 1.2 float within the range of `f64`.
 fn is_float(plain: &str) -> bool {
     let unsigned = plain.strip_prefix(['+', '-']).unwrap_or(plain);
     let (mantissa, exponent) = match unsigned.split_once(['e', 'E']) {

@@ -17,7 +17,7 @@ use crate::encode::cue::literal;
 /// # Errors
 /// If the data is not valid in this format.
 pub fn expressions(format: Format, bytes: &[u8], file: FileId) -> Result<Vec<Expression>, DecodeError> {
-    // The decoder does not see a byte order mark.
+    // The decoder's offsets exclude the byte order mark.
     let skipped = if bytes.starts_with("\u{feff}".as_bytes()) { "\u{feff}".len() } else { 0 };
     let writer = SyntaxBuilder { file, skipped, has_lines: matches!(format, Format::Yaml | Format::Binary) };
     Ok(decode_located(format, bytes)?.into_iter().map(|(value, locations)| writer.expression(value, &locations)).collect())
@@ -26,7 +26,7 @@ pub fn expressions(format: Format, bytes: &[u8], file: FileId) -> Result<Vec<Exp
 struct SyntaxBuilder {
     file: FileId,
     skipped: usize,
-    /// Whether a text with line breaks is written over several lines.
+    /// Whether values that contain newlines become multi-line literals.
     has_lines: bool,
 }
 

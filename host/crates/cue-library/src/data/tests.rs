@@ -1,4 +1,4 @@
-//! Data and what it is read as.
+//! Decoder tests.
 
 use super::{Format, decode, expressions};
 use crate::Value;
@@ -131,7 +131,7 @@ fn places_are_those_of_the_file() {
     }
 }
 
-/// The value of a field of a name.
+/// The declaration's value, if it is a field called `name`.
 fn named(declaration: Declaration, name: &str) -> Option<Expression> {
     match declaration {
         Declaration::Field(field) if matches!(&field.label, Label::Identifier(label) if label.name == name) => Some(field.value),

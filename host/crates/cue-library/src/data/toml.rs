@@ -1,7 +1,7 @@
 //! TOML.
 //!
-//! Dates and times are strings as they are written, as in CUE, which then asks that they have the form of
-//! `time.Format`: a blank for the `T`, or a lower-case one, is TOML but an error here.
+//! As in CUE, dates and times decode to their source text and must satisfy `time.Format`. A space or `t` in place of the `T`
+//! is valid TOML but an error here.
 
 use std::ops::Range;
 
@@ -14,7 +14,7 @@ use super::locations::{EntryLocation, Locations};
 use crate::time::parse::is_time;
 use crate::{Number, Value};
 
-/// The table of a text. The parser bounds how deep it is.
+/// Decodes a document. The TOML parser limits the nesting depth.
 pub(super) fn decode(text: &str) -> Result<(Value, Locations), DecodeError> {
     let table = DeTable::parse(text).map_err(|error| {
         let start = error.span().map_or(0, |span| span.start);
@@ -24,7 +24,6 @@ pub(super) fn decode(text: &str) -> Result<(Value, Locations), DecodeError> {
     Ok((TomlReader { text }.table(table.get_ref())?, locations))
 }
 
-/// Where the fields of a table stand.
 fn members(table: &DeTable<'_>) -> Vec<EntryLocation> {
     table.iter().map(|(name, value)| EntryLocation { label: name.span(), locations: locations(value) }).collect()
 }

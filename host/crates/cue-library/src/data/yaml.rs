@@ -1,7 +1,7 @@
 //! YAML.
 //!
-//! The parser is a library's; which plain scalars are numbers, what `<<` does and which names fields get is as in CUE,
-//! that is YAML 1.2 with the octal numbers of 1.1, and no other words for true and false than `true` and `false`.
+//! Builds values from the events of an external parser. Scalars, merge keys (`<<`) and field names follow CUE: YAML 1.2 plus
+//! the octal numbers of 1.1, so `yes` and `on` are strings.
 
 use std::collections::HashMap;
 use std::ops::Range;
@@ -14,15 +14,15 @@ use super::locations::{EntryLocation, Locations};
 use super::{DecodeError, MAXIMUM_DEPTH, scalar};
 use crate::Value;
 
-/// How many nodes aliases may make: a short text could otherwise stand for a tree that fills the memory.
+/// The maximum number of nodes produced by alias expansion, which can be exponential in the input.
 const MAXIMUM_ALIAS_NODES: usize = 50_000;
 
-/// How many nodes anchors may name, counted once for each anchor around them, for each is kept.
+/// The maximum number of nodes stored for anchors. Each anchor holds a copy, so nested anchors count a node repeatedly.
 const MAXIMUM_ANCHOR_NODES: usize = 2_000_000;
 
-/// The documents of a text.
+/// Decodes every document of a YAML stream.
 pub(super) fn decode(text: &str) -> Result<Vec<(Value, Locations)>, DecodeError> {
-    // Blanks behind the last line break are no line.
+    // Ignore whitespace after the last newline.
     let last = text.rsplit('\n').next().unwrap_or("");
     let blank = last.trim_matches([' ', '\t', '\r']).is_empty();
     let text = if blank { text.strip_suffix(last).unwrap_or(text) } else { text };
@@ -39,10 +39,10 @@ pub(super) fn decode(text: &str) -> Result<Vec<(Value, Locations)>, DecodeError>
     Ok(builder.documents)
 }
 
-/// Where characters are in a text: the parser counts them, places are in bytes.
+/// Converts the parser's character indexes to byte offsets.
 struct Offsets<'t> {
     text: &'t str,
-    /// The byte of every character whose number is a multiple of [`STEP`]; empty where each has one byte.
+    /// The byte offset of every [`STEP`]th character; empty for ASCII text.
     bytes: Vec<usize>,
 }
 
@@ -76,13 +76,12 @@ fn error_at(message: impl Into<String>, marker: &Marker) -> DecodeError {
     DecodeError::new(message, marker.line(), marker.col() + 1)
 }
 
-/// A node that is complete.
 #[derive(Clone)]
 struct Complete {
     value: Value,
-    /// Where it stands, counted in characters.
+    /// Source ranges, in characters.
     locations: Locations,
-    /// The name that it gives a field; `None` if it cannot be one.
+    /// The field name if used as a key; `None` if it is not a valid key.
     label: Option<Arc<str>>,
     /// Whether it is the key `<<`.
     merge: bool,
@@ -90,12 +89,12 @@ struct Complete {
     nodes: usize,
 }
 
-/// A node that is not complete.
+/// A sequence or mapping still being parsed.
 struct Collection {
     anchor: usize,
     nodes: usize,
     start: usize,
-    /// Where its elements or fields stand, in their order.
+    /// The locations of its entries, in order.
     parts: Vec<EntryLocation>,
     content: Content,
 }
@@ -115,7 +114,7 @@ struct Builder {
     documents: Vec<(Value, Locations)>,
     stack: Vec<Collection>,
     anchors: HashMap<usize, Complete>,
-    /// How many characters a text has whose last line has content, but no end.
+    /// The input's length in characters, if it lacks a final newline.
     open_end: Option<usize>,
     alias_nodes: usize,
     anchor_nodes: usize,
@@ -167,12 +166,11 @@ impl Builder {
         }
     }
 
-    /// Whether the next node is the name of a field.
     fn names_field(&self) -> bool {
         matches!(self.stack.last(), Some(Collection { content: Content::Map { key: None, .. }, .. }))
     }
 
-    /// Whether a block ends with the text, in a line that has no end: then its last line has none either.
+    /// Whether a block scalar runs to the end of an input without a final newline. Its value then has none either.
     fn ends_without_break(&self, style: ScalarStyle, span: &Span) -> bool {
         matches!(style, ScalarStyle::Literal | ScalarStyle::Folded) && self.open_end.is_some_and(|length| span.end.index() >= length)
     }
@@ -188,7 +186,7 @@ impl Builder {
         Ok(())
     }
 
-    /// Gives a node to what it is part of.
+    /// Records a finished node's anchor and adds the node to its parent, or to the documents.
     fn complete(&mut self, anchor: usize, built: Complete, at: &Marker) -> Result<(), DecodeError> {
         if anchor != 0 {
             self.anchor_nodes = self.anchor_nodes.saturating_add(built.nodes);
@@ -235,10 +233,10 @@ impl Builder {
     }
 }
 
-/// The fields of a map, and where they stand.
+/// A mapping's fields and their locations.
 type Members<'m> = (&'m mut Fields, &'m mut Vec<EntryLocation>);
 
-/// Sets a field where merging has begun: what comes later wins.
+/// Inserts or overwrites a field. After a merge key, later entries replace earlier ones.
 fn replace((fields, parts): Members<'_>, index: &mut HashMap<Arc<str>, usize>, (label, value): (Arc<str>, Value), part: EntryLocation) {
     let found = index.get(&label).copied();
     match found.and_then(|at| fields.get_mut(at).zip(parts.get_mut(at))) {
@@ -254,7 +252,7 @@ fn replace((fields, parts): Members<'_>, index: &mut HashMap<Arc<str>, usize>, (
     }
 }
 
-/// What `<<` does. Of a list of maps, earlier ones win.
+/// Applies a merge key (`<<`). In a list of mappings, earlier ones take precedence.
 fn merge((fields, parts): Members<'_>, index: &mut HashMap<Arc<str>, usize>, value: Value, locations: Locations) -> Result<(), &'static str> {
     match value {
         Value::Struct(others) => {

@@ -4,7 +4,7 @@ use pravo_cue_syntax::literal::{Form, quote_label};
 
 use crate::{Kinds, Value};
 
-/// A concrete value as CUE that can be read again, every string on one line.
+/// Formats a concrete value as a single-line CUE literal.
 pub fn literal(value: &Value) -> String {
     match value {
         Value::String(text) => Form::STRING.quote(text),
@@ -22,7 +22,7 @@ pub fn literal(value: &Value) -> String {
     }
 }
 
-/// Appends a value, with structs and long strings over several lines.
+/// Appends a value as CUE. Structs, and strings that contain newlines, span several lines.
 pub fn scalar(out: &mut String, value: &Value) {
     match value {
         Value::Null => out.push_str("null"),

@@ -1,7 +1,6 @@
 //! Values as JSON.
 //!
-//! Fields are in the value's order; strings escape what JSON demands and what is dangerous in HTML, as CUE does; bytes
-//! are base64.
+//! Fields keep their order and bytes are base64. As in CUE, strings escape U+2028 and U+2029 in addition to what JSON requires.
 
 use std::fmt::Write as _;
 
@@ -10,23 +9,23 @@ use base64::engine::general_purpose::STANDARD;
 
 use crate::{Number, Value};
 
-/// Why a value cannot be written.
+/// Why a value cannot be encoded.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NotConcrete {
-    /// Something in it is not concrete.
+    /// The value is not fully concrete.
     Open,
-    /// A value that JSON does not have.
+    /// A value that JSON cannot represent: NaN or infinity.
     NotRepresentable(String),
 }
 
-/// JSON on one line without blanks.
+/// JSON on one line without spaces.
 pub fn compact(value: &Value) -> Result<String, NotConcrete> {
     let mut out = String::new();
     write(&mut out, value, None, false)?;
     Ok(out)
 }
 
-/// JSON over several lines, each level indented by four blanks; ends in a line break.
+/// JSON over several lines, each level indented by four spaces; ends in a line break.
 pub fn pretty(value: &Value) -> Result<String, NotConcrete> {
     let mut out = String::new();
     write(&mut out, value, Some(0), false)?;
@@ -108,11 +107,11 @@ fn write_number(out: &mut String, number: &Number) -> Result<(), NotConcrete> {
     Ok(())
 }
 
-/// A string of JSON.
+/// Appends a quoted JSON string. With `html`, also escapes `<`, `>` and `&`.
 pub fn write_string(out: &mut String, text: &str, html: bool) {
     out.push('"');
     let mut rest = text;
-    // What needs no escape goes over as a whole.
+    // Copy the runs between escapes in bulk.
     while let Some(at) = rest.find(|c: char| needs_escape(c, html)) {
         let (plain, from) = rest.split_at(at);
         out.push_str(plain);

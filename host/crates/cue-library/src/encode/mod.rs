@@ -1,4 +1,4 @@
-//! Concrete values as text. [`crate::data`] goes the other way.
+//! Encoders for concrete values. The decoders are in [`crate::data`].
 
 pub mod cue;
 pub mod json;

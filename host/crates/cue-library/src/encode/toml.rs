@@ -8,28 +8,27 @@ use crate::{Number, Value};
 /// A concrete value as a TOML document.
 ///
 /// # Errors
-/// Why it has no form in TOML.
+/// If the value is not concrete or TOML cannot represent it.
 pub fn document(value: &Value) -> Result<String, String> {
     encode(value).map_err(|failure| match failure {
         Failure::Incomplete(why) | Failure::Eval(why) | Failure::Limit(why) => why,
     })
 }
 
-/// A value as TOML.
 pub(crate) fn encode(value: &Value) -> Result<String, Failure> {
     let mut out = String::new();
     write(&mut out, value, &mut Vec::new(), Nesting::Top)?;
     Ok(out)
 }
 
-/// Where a value stands.
+/// The context in which a value is written.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Nesting {
-    /// Where a table may have a header.
+    /// A table writes its own `[header]`, unless it is the root.
     Top,
-    /// Below the header of an array of tables.
+    /// An element of an array of tables, whose `[[header]]` is already written.
     Headed,
-    /// Behind an equals sign.
+    /// After `=`, or inside an inline table or array.
     Inline,
 }
 
@@ -78,7 +77,7 @@ fn write(out: &mut String, value: &Value, path: &mut Vec<Arc<str>>, place: Nesti
 }
 
 fn write_table(out: &mut String, fields: &[(Arc<str>, Value)], path: &mut Vec<Arc<str>>, place: Nesting) -> Result<(), Failure> {
-    // Null is what TOML does not have: such fields are left out.
+    // TOML has no null, so null fields are omitted.
     let mut fields: Vec<&(Arc<str>, Value)> = fields.iter().filter(|(_, value)| *value != Value::Null).collect();
     fields.sort_by(|(a, _), (b, _)| a.cmp(b));
     if place == Nesting::Inline {
@@ -127,13 +126,13 @@ fn key(name: &str) -> String {
 fn write_number(out: &mut String, number: &Number) {
     match number {
         Number::Int(value) => out.push_str(&value.to_string()),
-        // TOML's integers have 64 bits.
+        // TOML integers are 64-bit; larger ones become strings.
         Number::Big(value) => out.push_str(&format!("'{value}'")),
         Number::NaN => out.push_str("nan"),
         other => {
             let value = other.to_f64();
             out.push_str(&match value {
-                // Its floats have 64 bits, too.
+                // Decimals outside the range of `f64` become strings too.
                 value if matches!(other, Number::Decimal(_)) && (value.is_infinite() || (value == 0.0 && !other.is_zero())) => format!("'{other}'"),
                 value if value.is_infinite() => if value > 0.0 { "inf" } else { "-inf" }.to_owned(),
                 value if value.fract() == 0.0 => format!("{value:.1}"),

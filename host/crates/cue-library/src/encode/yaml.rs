@@ -1,7 +1,7 @@
 //! Values as YAML.
 //!
-//! Two blanks a level, fields in the value's order. A string stands without quotation marks where every reader of YAML
-//! 1.1 and 1.2 takes it for a string; over several lines as a literal block where that keeps every character.
+//! Indents by two spaces and keeps the field order. A string is unquoted if both YAML 1.1 and 1.2 read it as a string.
+//! Multi-line strings use a literal block if that preserves every character.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -9,7 +9,7 @@ use base64::engine::general_purpose::STANDARD;
 use super::json::NotConcrete;
 use crate::{Number, Value};
 
-/// How many bytes a name may have that stands before its colon.
+/// The maximum length of an implicit key, in bytes.
 const LONGEST_KEY: usize = 128;
 
 /// A value as YAML; ends in a line break.
@@ -30,7 +30,7 @@ fn indent(out: &mut String, depth: usize) {
     (0..depth).for_each(|_| out.push_str("  "));
 }
 
-/// The fields of a struct; the first is already indented where it follows a dash.
+/// Writes a block mapping. `first_indented` is false if the first key continues the current line, as after `- `.
 fn members(out: &mut String, fields: &[(std::sync::Arc<str>, Value)], depth: usize, first_indented: bool) -> Result<(), NotConcrete> {
     for (at, (name, value)) in fields.iter().enumerate() {
         if at > 0 || first_indented {
@@ -47,7 +47,7 @@ fn members(out: &mut String, fields: &[(std::sync::Arc<str>, Value)], depth: usi
     Ok(())
 }
 
-/// A name that does not fit before a colon.
+/// Writes an entry with an explicit key (`? key`), for long or multi-line names.
 fn long_key(out: &mut String, name: &str, value: &Value, depth: usize) -> Result<(), NotConcrete> {
     out.push_str("? ");
     string(out, name, depth);
@@ -65,7 +65,7 @@ fn long_key(out: &mut String, name: &str, value: &Value, depth: usize) -> Result
     }
 }
 
-/// What stands behind a colon.
+/// Writes the value after a key's colon.
 fn nested(out: &mut String, value: &Value, depth: usize) -> Result<(), NotConcrete> {
     match value {
         Value::Struct(fields) if !fields.is_empty() => {
@@ -115,7 +115,7 @@ fn scalar(out: &mut String, value: &Value, depth: usize) -> Result<(), NotConcre
         Value::Number(Number::Infinity(negative)) => out.push_str(if *negative { "-.inf" } else { "+.inf" }),
         Value::Number(number) => out.push_str(&number_text(number)),
         Value::String(text) => string(out, text, depth),
-        // Bytes of several lines are written like a text of several lines, although their base64 has one.
+        // Bytes that contain a newline use block style, although their base64 is a single line.
         Value::Bytes(bytes) if std::str::from_utf8(bytes).is_ok_and(|text| text.contains('\n')) => {
             out.push_str("!!binary ");
             block(out, &STANDARD.encode(bytes), depth);
@@ -128,7 +128,7 @@ fn scalar(out: &mut String, value: &Value, depth: usize) -> Result<(), NotConcre
     Ok(())
 }
 
-/// A number; one that is no integer by kind ends in a point at least.
+/// Formats a number. A float that would look like an integer gets a trailing point.
 fn number_text(number: &Number) -> String {
     let text = number.data_text();
     if text.len() < number.to_string().len() { format!("{text}.") } else { text.replace('e', "E") }
@@ -138,7 +138,7 @@ fn string(out: &mut String, text: &str, depth: usize) {
     if text.contains('\n') && fits_block(text) { block(out, text, depth) } else { line(out, text) }
 }
 
-/// A string on one line: plain, else in single quotation marks, else in double ones.
+/// Writes a single-line scalar: plain if possible, else single-quoted, else double-quoted.
 fn line(out: &mut String, text: &str) {
     if text.is_empty() || is_other(text) || !text.chars().all(is_printable) {
         double_quoted(out, text);
@@ -151,7 +151,7 @@ fn line(out: &mut String, text: &str) {
     }
 }
 
-/// Whether a literal block keeps a text as it is.
+/// Whether a literal block preserves `text` exactly.
 fn fits_block(text: &str) -> bool {
     let printable = text.chars().all(|c| matches!(c, '\n' | '\t') || is_printable(c));
     printable && !text.contains(['\u{2028}', '\u{2029}']) && !text.contains(" \n") && !text.ends_with(' ')
@@ -181,7 +181,7 @@ fn block(out: &mut String, text: &str, depth: usize) {
     }
 }
 
-/// Whether the signs in a string on one line have no meaning of their own.
+/// Whether `text` is syntactically valid as a plain (unquoted) scalar.
 fn is_plain(text: &str) -> bool {
     let Some(first) = text.chars().next() else {
         return false;
@@ -196,7 +196,7 @@ fn is_plain(text: &str) -> bool {
     !breaks && !indicator && !dash && !documents && !spaced && !marks
 }
 
-/// Whether a plain text would be read as something else than a string, by a reader of YAML 1.1 or 1.2.
+/// Whether YAML 1.1 or 1.2 might resolve the unquoted `text` to a type other than string.
 fn is_other(text: &str) -> bool {
     let words = ["y", "yes", "n", "no", "t", "f", "on", "off", "true", "false"];
     let lower = text.to_ascii_lowercase();
@@ -212,14 +212,14 @@ fn is_title(text: &str) -> bool {
     characters.next().is_some_and(|c| c.is_ascii_uppercase()) && characters.all(|c| c.is_ascii_lowercase())
 }
 
-/// The times that readers of YAML know.
+/// Whether `text` is a YAML timestamp.
 fn is_time(text: &str) -> bool {
     let layouts = ["2006-1-2T15:4:5.999999999Z07:00", "2006-1-2t15:4:5.999999999Z07:00", "2006-1-2 15:4:5.999999999", "2006-1-2"];
     let year = text.bytes().take_while(u8::is_ascii_digit).count();
     year == 4 && layouts.iter().any(|layout| crate::time::parse::is_time(layout, text))
 }
 
-/// What may be a time, or a number of base 60 or 16, for some reader: digits and signs around one that times have.
+/// Whether some parser might read `text` as a timestamp, or as a base-60 or hexadecimal number.
 fn is_like_time(text: &str) -> bool {
     let sign = |c: char| c.is_ascii_digit() || matches!(c, '-' | '+' | ':' | '.' | ' ' | '\t');
     if let Some(digits) = text.strip_prefix("0x") {

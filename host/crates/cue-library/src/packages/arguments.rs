@@ -1,4 +1,4 @@
-//! Arguments and results of functions.
+//! Helpers to declare builtins, extract their arguments and build their results.
 
 use bigdecimal::BigDecimal;
 use num_bigint::{BigInt, Sign};
@@ -7,7 +7,6 @@ use num_traits::ToPrimitive;
 use crate::builtin::{Code, Failure, Function, Host, Parameter};
 use crate::{Kinds, Number, Value};
 
-/// What a function gives.
 pub(super) type Result<T = Value> = std::result::Result<T, Failure>;
 
 pub(super) const STRING: Parameter = Parameter::new(Kinds::STRING);
@@ -23,7 +22,7 @@ pub(super) const LOOSE_STRUCT: Parameter = Parameter::loose(Kinds::STRUCT);
 pub(super) const ANY: Parameter = Parameter::new(Kinds::TOP);
 pub(super) const CONSTRAINT: Parameter = Parameter::constraint();
 
-/// A function. One that gives a bool is a validator.
+/// Declares a builtin. Every builtin that returns bool is also a validator.
 pub(super) const fn function(name: &'static str, parameters: &'static [Parameter], result: Kinds, code: Code) -> Function {
     let validator = result.0 == Kinds::BOOL.0;
     Function { name, parameters, result, validator, code }
@@ -49,7 +48,7 @@ pub(super) fn bytes(arguments: &[Value], index: usize) -> Result<&[u8]> {
     }
 }
 
-/// Bytes that are UTF-8.
+/// A string or bytes argument, which must be valid UTF-8.
 pub(super) fn utf8(arguments: &[Value], index: usize) -> Result<&str> {
     std::str::from_utf8(bytes(arguments, index)?).map_err(|_| Failure::eval("the bytes are not valid UTF-8"))
 }
@@ -65,7 +64,7 @@ pub(super) fn big(arguments: &[Value], index: usize) -> Result<BigInt> {
     number(arguments, index)?.to_integer().ok_or_else(|| wrong(index, "integer"))
 }
 
-/// An integer of 64 bits. One that needs a 64th bit for its magnitude is cut to the largest or smallest, as in CUE.
+/// An `i64` argument. As in CUE, a 64-bit magnitude saturates; anything larger is an error.
 pub(super) fn integer(arguments: &[Value], index: usize) -> Result<i64> {
     let value = big(arguments, index)?;
     match value.to_i64() {
@@ -75,13 +74,12 @@ pub(super) fn integer(arguments: &[Value], index: usize) -> Result<i64> {
     }
 }
 
-/// An integer that is not negative.
 pub(super) fn unsigned(arguments: &[Value], index: usize) -> Result<u64> {
     let message = format!("argument {} does not fit in uint64", index + 1);
     big(arguments, index)?.to_u64().ok_or_else(|| Failure::eval(message))
 }
 
-/// The largest exponent that functions compute with, as in `cue`: some of them write all digits out.
+/// The maximum exponent of a decimal argument, as in `cue`. Some builtins expand all digits.
 const MAXIMUM_EXPONENT: u64 = 100_000;
 
 pub(super) fn decimal(arguments: &[Value], index: usize) -> Result<BigDecimal> {
@@ -92,7 +90,7 @@ pub(super) fn decimal(arguments: &[Value], index: usize) -> Result<BigDecimal> {
     Ok(decimal)
 }
 
-/// A binary floating point number; a number that is too large for one is an error.
+/// An `f64` argument; overflow is an error.
 pub(super) fn float(arguments: &[Value], index: usize) -> Result<f64> {
     let number = number(arguments, index)?;
     match number.to_f64() {
@@ -120,7 +118,6 @@ pub(super) fn texts(arguments: &[Value], index: usize) -> Result<Vec<&str>> {
     elements.iter().map(|value| value.as_str().ok_or_else(wrong)).collect()
 }
 
-/// A list of numbers.
 pub(super) fn numbers(arguments: &[Value], index: usize) -> Result<Vec<&Number>> {
     let wrong = || Failure::eval(format!("argument {} is not a list of numbers", index + 1));
     let number = |value: &'_ Value| match value {
@@ -133,7 +130,7 @@ pub(super) fn numbers(arguments: &[Value], index: usize) -> Result<Vec<&Number>>
     elements.iter().map(|value| if let Value::Number(number) = value { Ok(number) } else { Err(wrong()) }).collect()
 }
 
-/// The comparator or constraint that an argument is.
+/// The node of a constraint or comparator argument.
 pub(super) fn constraint(arguments: &[Value], index: usize) -> Result<crate::Node> {
     match value(arguments, index)? {
         Value::Handle(node) => Ok(*node),
@@ -153,7 +150,7 @@ pub(super) fn boolean(value: bool) -> Result {
     Ok(Value::Bool(value))
 }
 
-/// What a validator says of a value: where it runs as one, an error that tells why.
+/// Returns `holds` as a bool, except that a failing validator returns an error with the message `why`.
 pub(super) fn judged(host: &dyn Host, holds: bool, why: impl FnOnce() -> String) -> Result {
     if holds || !host.validates() { boolean(holds) } else { Err(Failure::eval(why())) }
 }
@@ -162,7 +159,7 @@ pub(super) fn int(value: impl Into<BigInt>) -> Result {
     Ok(Value::Number(Number::from(value.into())))
 }
 
-/// How a binary floating point number is read as a decimal: its shortest digits.
+/// Converts an `f64` to the shortest decimal that round-trips.
 pub(super) fn from_float(value: f64) -> Result {
     Ok(Value::Number(if value.is_nan() {
         Number::NaN
@@ -175,11 +172,10 @@ pub(super) fn from_float(value: f64) -> Result {
     }))
 }
 
-/// A decimal, which is an integer where it has no fraction digits.
+/// Rounds a decimal result, and converts it to an `int` if it is integral.
 pub(super) fn from_decimal(value: BigDecimal) -> Result {
     let value = crate::decimal::round(&value);
-    // Digits behind the point that are all zero do not make it another number here. Larger exponents stay decimals, for
-    // their digits would not fit into memory.
+    // Values with huge exponents stay decimals: their expanded digits would take too much memory.
     Ok(Value::Number(if value.fractional_digit_count().unsigned_abs() < MAXIMUM_EXPONENT && value.is_integer() {
         Number::from(value.with_scale(0).into_bigint_and_scale().0)
     } else {
@@ -187,13 +183,12 @@ pub(super) fn from_decimal(value: BigDecimal) -> Result {
     }))
 }
 
-/// The one value of decoded data.
+/// The first decoded document, or the decoding error as a failure.
 pub(super) fn decoded(values: std::result::Result<Vec<Value>, crate::data::DecodeError>) -> Result {
     let values = values.map_err(|error| Failure::eval(error.to_string()))?;
     values.into_iter().next().ok_or_else(|| Failure::eval("there is no value"))
 }
 
-/// Why a value cannot be written.
 pub(super) fn not_json(error: crate::encode::json::NotConcrete) -> Failure {
     use crate::encode::json::NotConcrete;
     match error {
@@ -202,7 +197,7 @@ pub(super) fn not_json(error: crate::encode::json::NotConcrete) -> Failure {
     }
 }
 
-/// Whether two values are the same, numbers of their kinds too; the order of fields does not matter.
+/// Structural equality that distinguishes `1` from `1.0` and ignores field order.
 pub(super) fn same(a: &Value, b: &Value) -> bool {
     match (a, b) {
         (Value::Number(x), Value::Number(y)) => x.is_integer() == y.is_integer() && a == b,
@@ -212,7 +207,7 @@ pub(super) fn same(a: &Value, b: &Value) -> bool {
     }
 }
 
-/// Refuses integers that are too large to work with.
+/// Fails if `bits` exceeds the integer size limit.
 pub(super) fn check_bits(bits: u64) -> Result<()> {
     if bits > crate::INTEGER_BITS {
         return Err(Failure::Limit(format!("the result would be an integer of {bits} bits")));
@@ -220,7 +215,7 @@ pub(super) fn check_bits(bits: u64) -> Result<()> {
     Ok(())
 }
 
-/// Refuses to make a value that is larger than what is left.
+/// Fails if `bytes` exceeds the remaining memory budget.
 pub(super) fn check_size(host: &mut dyn crate::builtin::Host, bytes: usize) -> Result<()> {
     if bytes > host.budget() {
         return Err(Failure::Limit(format!("the result would take {bytes} bytes")));

@@ -10,7 +10,7 @@ const FUNCTIONS: &[Function] = &[function("Valid", &[BYTES, BYTES, BYTES], Kinds
     let key = <&[u8; 32]>::try_from(args::bytes(a, 0)?);
     let key = key.map_err(|_| Failure::eval("ed25519: publicKey must be 32 bytes"))?;
     let signature = Signature::from_slice(args::bytes(a, 2)?);
-    // A key or signature of the right size that means nothing verifies nothing.
+    // A malformed signature or an invalid 32-byte key gives false, not an error.
     let verified = VerifyingKey::from_bytes(key).and_then(|key| key.verify(args::bytes(a, 1).unwrap_or(&[]), &signature?));
     args::boolean(verified.is_ok())
 })];

@@ -12,7 +12,7 @@ const R: Kinds = Kinds(Kinds::BYTES.0 | Kinds::STRING.0);
 const BASE64_FUNCTIONS: &[Function] = &[
     function("Decode", &[ANY, STRING], R, |a, _| {
         check_encoding(a)?;
-        // Line breaks are not data.
+        // Line breaks are ignored, as in Go.
         let text = args::text(a, 1)?.replace(['\n', '\r'], "");
         let bytes = STANDARD.decode(text).map_err(|error| Failure::eval(format!("illegal base64 data: {error}")))?;
         Ok(Value::Bytes(bytes.into()))
@@ -34,7 +34,7 @@ const BASE64_FUNCTIONS: &[Function] = &[
 
 pub(super) static BASE64: Package = Package { path: "encoding/base64", functions: BASE64_FUNCTIONS, source: "" };
 
-/// Only the standard encoding exists; it is called null.
+/// Checks that the encoding argument is `null`, which selects standard base64. No other is supported.
 fn check_encoding(a: &[Value]) -> Result<()> {
     match args::value(a, 0)? {
         Value::Null => Ok(()),
@@ -63,7 +63,7 @@ fn decode(a: &[Value], _: &mut dyn Host) -> Result {
     Ok(Value::Bytes(digits.chunks(2).map(byte).collect::<Vec<u8>>().into()))
 }
 
-/// Offset, sixteen bytes in two groups, and their characters.
+/// Formats bytes like `hexdump -C`.
 fn dump(bytes: &[u8]) -> String {
     let mut out = String::new();
     for (row, chunk) in bytes.chunks(16).enumerate() {

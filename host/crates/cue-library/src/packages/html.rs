@@ -15,7 +15,7 @@ const FUNCTIONS: &[Function] = &[
 
 pub(super) static HTML: Package = Package { path: "html", functions: FUNCTIONS, source: "" };
 
-/// Text for HTML. Quotation marks are numbers, for these are shorter and known to every reader.
+/// Escapes HTML. Quotes become numeric references, as in Go.
 pub(super) fn escape(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {
@@ -31,7 +31,7 @@ pub(super) fn escape(text: &str) -> String {
     out
 }
 
-/// Text of HTML. A hexadecimal reference without digits is a character that does not exist.
+/// Decodes character references. The empty reference `&#x;` becomes U+FFFD.
 fn unescape(text: &str) -> String {
     let text = text.replace("&#x;", "\u{fffd}").replace("&#X;", "\u{fffd}");
     htmlize::unescape(&text).into_owned()

@@ -44,12 +44,11 @@ fn marshal(value: &Value) -> Result<String> {
     export::compact(value).map_err(args::not_json)
 }
 
-/// The value of a JSON text.
 pub(super) fn unmarshal(text: &str) -> Result {
     args::decoded(data::decode(Format::Json, text.as_bytes()))
 }
 
-/// The same text without white space, or laid out with a prefix and an indentation.
+/// Compacts JSON text, or indents it if `layout` gives a line prefix and an indent.
 fn reformat(text: &str, layout: Option<(&str, &str)>) -> Result<String> {
     data::check_json(text).map_err(invalid)?;
     let mut out = String::with_capacity(text.len());
@@ -92,7 +91,7 @@ fn reformat(text: &str, layout: Option<(&str, &str)>) -> Result<String> {
         }
     }
     if layout.is_some() {
-        // White space behind the value is kept.
+        // Whitespace after the value is kept.
         let rest = text.len() - text.trim_end_matches([' ', '\t', '\r', '\n']).len();
         out.push_str(text.get(text.len() - rest..).unwrap_or(""));
     }

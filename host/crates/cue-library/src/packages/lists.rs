@@ -1,7 +1,6 @@
 //! `list`
 //!
-//! Sorting is stable and asks the comparator about pairs only; a comparator that contradicts itself gives some order,
-//! never an endless loop.
+//! Sorting is a stable merge sort. With an inconsistent comparator it still terminates, in an unspecified order.
 
 use bigdecimal::BigDecimal;
 
@@ -13,7 +12,7 @@ use crate::{Kinds, Node, Number, Value};
 const B: Kinds = Kinds::BOOL;
 const L: Kinds = Kinds::LIST;
 const N: Kinds = Kinds::NUMBER;
-/// Anything, but only a list has something to flatten.
+/// The first parameter of `FlattenN`: declared as `_`, although the call fails for anything but a list.
 const NESTED: Parameter = Parameter::loose(Kinds::TOP);
 
 const FUNCTIONS: &[Function] = &[
@@ -78,7 +77,6 @@ fn index(a: &[Value]) -> Result<usize> {
     usize::try_from(args::integer(a, 1)?).map_err(|_| Failure::eval("negative index"))
 }
 
-/// A number; an integer where it is a whole one, whatever its digits.
 fn whole_if_integral(number: Number) -> Result {
     match number.to_decimal() {
         Some(decimal) => args::from_decimal(decimal),
@@ -124,7 +122,7 @@ fn concat(a: &[Value], host: &mut dyn Host) -> Result {
 fn flatten(a: &[Value], _: &mut dyn Host) -> Result {
     let depth = args::integer(a, 1)?;
     let mut out = Vec::new();
-    // What is still to do, the next on top.
+    // A stack of pending values and their remaining depth.
     let mut rest: Vec<(&Value, i64)> = args::list(a, 0)?.iter().rev().map(|value| (value, depth)).collect();
     while let Some((value, depth)) = rest.pop() {
         match value {
@@ -194,7 +192,7 @@ fn unique(a: &[Value], host: &mut dyn Host) -> Result {
         host.work(4 * (elements.len() - at))?;
         for (distance, other) in elements.iter().skip(at + 1).enumerate() {
             match (value, other) {
-                // The same so far; what they become may differ.
+                // Identical non-concrete elements may still become distinct.
                 (Value::Handle(value), Value::Handle(other)) if host.validates() && host.alike(*value, *other) => {
                     return Err(Failure::incomplete("two elements of the list are equal so far"));
                 }
@@ -208,7 +206,7 @@ fn unique(a: &[Value], host: &mut dyn Host) -> Result {
     boolean(true)
 }
 
-/// Which elements of a list are equal, and what they are.
+/// The error message for a duplicate in `UniqueItems`.
 fn equal_values(value: &Value, first: usize, second: usize) -> String {
     let shown = crate::encode::json::compact(value).map_or_else(|_| String::new(), |value| format!(" ({value})"));
     format!("equal value{shown} at position {first} and {second}")
@@ -244,7 +242,7 @@ fn is_sorted(a: &[Value], host: &mut dyn Host) -> Result {
     boolean(true)
 }
 
-/// A comparator that fails does not say that something is less; only a limit ends the question.
+/// Whether `x` sorts before `y`. A comparator error counts as false; only resource limits propagate.
 fn less_or_not(host: &mut dyn Host, comparator: Node, x: &Value, y: &Value) -> Result<bool> {
     match host.less(comparator, x, y) {
         Err(Failure::Limit(limit)) => Err(Failure::Limit(limit)),

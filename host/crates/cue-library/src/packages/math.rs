@@ -1,7 +1,7 @@
 //! `math`
 //!
-//! Rounding, remainders and powers with whole exponents are exact; exponentials, logarithms and roots have all digits of a decimal; the
-//! other transcendental functions are those of binary floating point, as CUE's are.
+//! As in CUE, rounding, `MultipleOf`, `Pow`, `Exp`, `Exp2`, `Log`, `Log2`, `Log10` and `Cbrt` use decimal arithmetic;
+//! `Sqrt`, `Mod`, `Remainder` and the other transcendental functions use `f64`.
 
 use bigdecimal::{BigDecimal, RoundingMode};
 use num_bigint::BigInt;
@@ -15,14 +15,14 @@ use crate::{Kinds, Number, Value};
 const N: Kinds = Kinds::NUMBER;
 const I: Kinds = Kinds::INT;
 
-/// A function of binary floating point.
+/// Declares a builtin that wraps a unary `f64` function.
 macro_rules! real {
     ($name:literal, $function:expr) => {
         function($name, &[NUMBER], N, |a, _| from_float($function(args::float(a, 0)?)))
     };
 }
 
-/// A function of two binary floating point numbers.
+/// Declares a builtin that wraps a binary `f64` function.
 macro_rules! real_pair {
     ($name:literal, $function:expr) => {
         function($name, &[NUMBER, NUMBER], N, |a, _| from_float($function(args::float(a, 0)?, args::float(a, 1)?)))
@@ -156,32 +156,31 @@ fn order(a: &[Value]) -> Result<i32> {
     Ok(args::integer(a, 0)?.clamp(-1_000_000, 1_000_000) as i32)
 }
 
-/// The whole number that a rounding gives.
 fn whole(a: &[Value], mode: RoundingMode) -> Result {
     let value = args::decimal(a, 0)?;
     args::check_bits(crate::decimal::integer_bits(&value))?;
     int(value.with_scale_round(0, mode).into_bigint_and_scale().0)
 }
 
-/// The result of a series, with all digits of a decimal even where they are zeros; a whole number is an integer.
+/// Rounds or zero-pads a result to the full decimal precision. An integral result becomes an `int`.
 fn to_all_digits(value: &BigDecimal) -> Result {
     from_decimal(crate::decimal::round(value).with_prec(crate::decimal::PRECISION))
 }
 
-/// How many digits the steps of a series keep: those of a number, and some that rounding takes.
+/// The precision of intermediate results, including guard digits.
 const WORKING_DIGITS: u64 = 60;
 
 fn cut(value: BigDecimal) -> BigDecimal {
     value.with_prec(WORKING_DIGITS)
 }
 
-/// The power of e, to the digits of a number.
+/// `e^x` at working precision.
 fn exponential(x: &BigDecimal) -> Result<BigDecimal> {
-    // Beyond is more than the largest exponent of numbers, 100000.
+    // The result's exponent would exceed the limit of ±100,000.
     if x.abs() > 230_258 {
         return Err(Failure::eval(if x.is_negative() { "underflow" } else { "overflow" }));
     }
-    // Halved so often that a short series does, and the result squared as often.
+    // Argument reduction: halve x so that the Taylor series converges quickly, then square the sum once per halving.
     let halvings = 20;
     let x = cut(x / BigDecimal::from(1_i64 << halvings));
     let mut sum = BigDecimal::from(1);
@@ -201,13 +200,13 @@ fn exponential(x: &BigDecimal) -> Result<BigDecimal> {
 
 /// The natural logarithm of a positive number.
 fn natural_logarithm(x: &BigDecimal) -> Result<BigDecimal> {
-    // Binary floating point gives a start, which holds numbers of any size without their exponent.
+    // Take the initial guess from `f64`, with the exponent split off so that it cannot overflow.
     let (digits, scale) = x.as_bigint_and_exponent();
     let exponent = i64::try_from(x.digits()).unwrap_or(i64::MAX).saturating_sub(1).saturating_sub(scale);
     let first = BigDecimal::new(digits, scale.saturating_add(exponent)).to_f64().unwrap_or(1.0);
     let start = first.ln() + exponent as f64 * std::f64::consts::LN_10;
     let mut sum = BigDecimal::from_f64(start).ok_or_else(|| Failure::eval("the result is no number"))?;
-    // Each of Halley's steps has three times the digits of the one before.
+    // Each iteration of Halley's method triples the number of correct digits.
     for _ in 0..3 {
         let power = exponential(&sum)?;
         sum = cut(&sum + cut(BigDecimal::from(2) * (x - &power) / (x + &power)));
@@ -227,7 +226,7 @@ fn logarithm(a: &[Value], base: Option<i64>) -> Result {
     let natural = natural_logarithm(&x)?;
     match base {
         None => to_all_digits(&natural),
-        // What a logarithm to base 2 comes to has no zeros at its end.
+        // Only `Log2` strips trailing zeros.
         Some(2) => from_decimal(crate::decimal::round(&cut(natural / natural_logarithm(&BigDecimal::from(2))?)).normalized()),
         Some(base) => to_all_digits(&cut(natural / natural_logarithm(&BigDecimal::from(base))?)),
     }
@@ -251,7 +250,6 @@ fn multiple_of(a: &[Value], _: &mut dyn Host) -> Result {
     boolean((x % y).is_zero())
 }
 
-/// `x` to the power of `y`.
 fn power(x: &BigDecimal, y: &BigDecimal) -> Result {
     let invalid = || Failure::eval("invalid operation");
     if x.is_zero() {
@@ -287,7 +285,7 @@ fn power(x: &BigDecimal, y: &BigDecimal) -> Result {
     from_decimal(result)
 }
 
-/// The inverse of the error function: a good start, then Newton's steps.
+/// The inverse error function: a closed-form approximation, refined by Halley's method.
 fn inverse_erf(y: f64) -> f64 {
     if !(-1.0..=1.0).contains(&y) {
         return f64::NAN;
@@ -300,7 +298,7 @@ fn inverse_erf(y: f64) -> f64 {
     let part = 2.0 / (std::f64::consts::PI * a) + logarithm / 2.0;
     let mut x = (libm::sqrt(part * part - logarithm / a) - part).max(0.0).sqrt().copysign(y);
     for _ in 0..8 {
-        // Near the ends the complement keeps its digits.
+        // Near ±1, `erfc` avoids cancellation.
         let error = if y.abs() < 0.5 { libm::erf(x) - y } else { (1.0 - y.abs()) - libm::erfc(x.abs()) };
         let error = if y.abs() < 0.5 { error } else { error * y.signum() };
         let slope = 2.0 / std::f64::consts::PI.sqrt() * libm::exp(-x * x);

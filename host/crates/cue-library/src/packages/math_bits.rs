@@ -1,4 +1,4 @@
-//! `math/bits`: integers of any size as bits, negative ones in two's complement.
+//! `math/bits`: bitwise operations on arbitrary-precision integers, in two's complement.
 
 use num_bigint::{BigInt, BigUint};
 

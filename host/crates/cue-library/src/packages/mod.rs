@@ -1,8 +1,8 @@
 //! The standard packages.
 //!
-//! Kept true here: functions are pure; what they may allocate is bounded before it is asked for; a wrong argument is
-//! an error, never a panic. Signatures are data, so that the evaluator checks kinds, concreteness and counts in one
-//! place. Deliberately absent: packages with side effects (`tool/…`), which are not part of evaluation.
+//! Kept true here: functions are pure and check the budget before large allocations; an invalid argument is an error, never
+//! a panic. Signatures are data, so the evaluator checks kinds, concreteness and arity in one place. Deliberately absent:
+//! packages with side effects (`tool/…`), which are not part of evaluation.
 
 mod arguments;
 mod crypto;
@@ -73,7 +73,7 @@ pub fn paths() -> impl Iterator<Item = &'static str> {
     PACKAGES.iter().map(|package| package.path)
 }
 
-/// The kinds that a function needs of the elements of its first argument, where that is a list of one kind.
+/// The required element kinds, for functions whose first argument is a homogeneous list.
 pub fn element_kinds(package: &str, function: &str) -> Option<Kinds> {
     match (package, function) {
         ("strings" | "path", "Join") | ("list", "SortStrings" | "IsSortedStrings") => Some(Kinds::STRING),

@@ -1,6 +1,6 @@
 //! `regexp`, in the syntax of RE2.
 //!
-//! A search takes time by the length of the text and by what of the pattern may fit at once: both are counted.
+//! A search is charged to the work budget in proportion to input length times pattern size.
 
 use std::sync::Arc;
 
@@ -41,33 +41,33 @@ fn no_match() -> Failure {
     Failure::eval("no match")
 }
 
-/// A pattern that was compiled, with what it may cost.
+/// A compiled pattern with size estimates for cost accounting.
 #[derive(Debug)]
 pub struct Pattern {
     /// The compiled expression.
     pub regex: Regex,
-    /// How many characters it stands for, repetitions written out.
+    /// The pattern's length with counted repetitions expanded.
     characters: usize,
-    /// How many ranges of characters these may be of.
+    /// The number of character class ranges, likewise expanded.
     ranges: usize,
 }
 
-/// For how many bytes it counts to compile a pattern that is too large.
+/// The maximum cost charged for compiling a pattern, in bytes of work.
 pub const WORST_COMPILATION: usize = 4 << 20;
 
 impl Pattern {
-    /// For how many bytes a search through a text counts: at worst, each byte meets every character of the pattern.
+    /// The cost of searching `length` bytes, in bytes of work. Assumes that each byte is tested against the whole pattern.
     pub fn effort(&self, length: usize) -> usize {
         length.saturating_mul(self.characters) / 4
     }
 
-    /// For how many bytes it counts to compile it.
+    /// The cost of compiling the pattern, in bytes of work.
     pub fn compilation(&self) -> usize {
         self.characters.saturating_mul(50).saturating_add(self.ranges.saturating_mul(10)).min(WORST_COMPILATION)
     }
 }
 
-/// Characters and ranges of a pattern.
+/// Counts a pattern's characters and class ranges, with counted repetitions expanded.
 fn extent(pattern: &Hir) -> (usize, usize) {
     let sum = |parts: &[Hir]| {
         parts.iter().map(extent).fold((1, 0), |sum: (usize, usize), part| (sum.0.saturating_add(part.0), sum.1.saturating_add(part.1)))
@@ -87,7 +87,7 @@ fn extent(pattern: &Hir) -> (usize, usize) {
     }
 }
 
-/// How often RE2 repeats at most, also where repetitions stand within each other.
+/// RE2's limit on a repeat count, and on the product of nested counts.
 const MAXIMUM_REPETITIONS: u32 = 1_000;
 
 fn repeats_at_most(pattern: &Hir, times: u32) -> bool {
@@ -102,14 +102,14 @@ fn repeats_at_most(pattern: &Hir, times: u32) -> bool {
     }
 }
 
-/// The pattern that is the first argument; a search through the second is counted.
+/// Compiles the first argument, and charges for that and for searching the second.
 fn searching(a: &[Value], host: &mut dyn Host) -> Result<Regex> {
     let pattern = compile(args::text(a, 0)?)?;
     host.work(pattern.compilation().saturating_add(pattern.effort(args::text(a, 1)?.len())))?;
     Ok(pattern.regex)
 }
 
-/// Compiles a pattern. Size and time are bounded; backtracking does not exist in this syntax.
+/// Compiles an RE2 pattern, with limits on its size and nesting.
 pub fn compile(pattern: &str) -> Result<Pattern> {
     let error = |error: regex::Error| {
         let text = error.to_string();
@@ -126,9 +126,9 @@ pub fn compile(pattern: &str) -> Result<Pattern> {
     Ok(Pattern { regex, characters, ranges })
 }
 
-/// A pattern on its way from RE2 to the syntax of the library: classes such as `\d`, `\w`, `\s` and `\b` are ASCII in RE2, `\Q…\E` quotes, `\z`
-/// is the end, `\141` is a character, `\C` and look-around do not exist, `[` within brackets is itself, and so is `{` where it repeats nothing.
-/// A repetition stands behind no other, as in `a*+`.
+/// Translates RE2 syntax to that of the `regex` crate. In RE2, `\d`, `\w`, `\s` and `\b` are ASCII-only, `\Q…\E` quotes,
+/// `\141` is an octal escape, and `[` inside a class and `{` outside a repetition are literals. `\C` and stacked repetitions
+/// such as `a*+` are rejected.
 struct Translation<'p> {
     pattern: &'p str,
     characters: Chars<'p>,
@@ -167,7 +167,7 @@ impl Translation<'_> {
         Failure::eval(format!("error parsing regexp {:?}: {what}", self.pattern))
     }
 
-    /// What stands behind a backslash.
+    /// Translates the escape after a backslash.
     fn escape(&mut self) -> Result<()> {
         let Some(kind) = self.characters.next() else {
             self.out.push('\\');
@@ -193,12 +193,12 @@ impl Translation<'_> {
         Ok(())
     }
 
-    /// A character within brackets.
+    /// Translates a character inside a class.
     fn member(&mut self, c: char) {
         match c {
             '[' if self.characters.peek() != Some(&':') => self.out.push_str("\\["),
             ']' => {
-                // The end of a class such as [:alpha:] within brackets.
+                // The `]` of a POSIX class such as `[:alpha:]` does not close the outer class.
                 self.in_class = self.out.ends_with(':') && self.out.rfind("[:").is_some_and(|at| at + 2 < self.out.len());
                 self.out.push(']');
             }
@@ -207,7 +207,7 @@ impl Translation<'_> {
         }
     }
 
-    /// A character outside of brackets, with what belongs to it; whether it repeats what stands in front.
+    /// Translates the token that starts with `c`, outside a class. Returns whether it is a repetition operator.
     fn part(&mut self, c: char) -> Result<bool> {
         match c {
             '(' => {
@@ -231,7 +231,7 @@ impl Translation<'_> {
         Ok(matches!(c, '*' | '+' | '?'))
     }
 
-    /// How often something is repeated, behind the brace.
+    /// Translates `{n,m}` after its opening brace. Returns false if the brace is a literal.
     fn counts(&mut self) -> Result<bool> {
         let Some(counts) = repetition(&self.characters) else {
             self.out.push_str("\\{");
@@ -254,7 +254,7 @@ fn unknown_flag(characters: &Chars<'_>) -> Option<char> {
     if is_group { flags.find(|flag| !"imsUP-".contains(*flag)) } else { None }
 }
 
-/// What stands between braces that repeat: `2`, `2,` or `2,3`.
+/// Peeks at the bounds of a counted repetition: `2`, `2,` or `2,3`.
 fn repetition(characters: &Chars<'_>) -> Option<String> {
     let counts: String = characters.clone().take_while(|c| c.is_ascii_digit() || *c == ',').collect();
     let is_closed = characters.clone().nth(counts.len()) == Some('}');
@@ -262,7 +262,7 @@ fn repetition(characters: &Chars<'_>) -> Option<String> {
     (is_closed && !least.is_empty() && !most.contains(',')).then_some(counts)
 }
 
-/// A character by its number in up to three octal digits.
+/// Translates an octal escape of up to three digits.
 fn octal(first: char, characters: &mut Chars<'_>, out: &mut String) {
     let mut number = first.to_digit(8).unwrap_or(0);
     for _ in 0..2 {
@@ -316,7 +316,7 @@ fn named(pattern: &Regex, captures: &regex::Captures<'_>) -> Value {
         let text = captures.name(name).map_or("", |group| group.as_str());
         fields.push((name.into(), Value::string(text)));
     }
-    // As the members of a map: by name.
+    // Sorted by name, as CUE does for a Go map.
     fields.sort_by(|(a, _), (b, _)| a.cmp(b));
     Value::Struct(fields)
 }

@@ -78,7 +78,7 @@ fn parse_integer(text: &str, base: i64) -> Result<BigInt> {
             let found = prefixes.into_iter().find_map(|(base, marks)| prefixed(marks).map(|rest| (base, rest, true)));
             let octal = digits.strip_prefix('0').filter(|rest| !rest.is_empty()).map(|rest| (8, rest, true));
             let (base, rest, underscore_first) = found.or(octal).unwrap_or((10, digits, false));
-            // One `_` may stand between digits, and behind the prefix.
+            // One `_` may appear between digits, and after the prefix.
             let well_placed = !rest.ends_with('_') && !rest.contains("__") && (underscore_first || !rest.starts_with('_'));
             if !well_placed {
                 return Err(invalid());
@@ -94,7 +94,7 @@ fn parse_integer(text: &str, base: i64) -> Result<BigInt> {
     Ok(if negative { -value } else { value })
 }
 
-/// The value of a digit; above base 36 capital letters are digits of their own.
+/// The value of a digit. Letters are case-sensitive above base 36.
 fn digit(byte: u8, base: u32) -> Option<u8> {
     let value = match byte {
         b'0'..=b'9' => byte - b'0',
@@ -113,7 +113,7 @@ fn fits(value: BigInt, bits: i64, needed: i64) -> Result {
     int(value)
 }
 
-/// Digits without the underscores that stand between digits; `None` if some stand elsewhere.
+/// Removes `_` digit separators; `None` if one is misplaced.
 fn without_underscores(text: &str, first_needs_digit: bool) -> Option<String> {
     let bytes = text.as_bytes();
     let is_digit = |at: Option<usize>| at.and_then(|at| bytes.get(at)).is_some_and(u8::is_ascii_hexdigit);
@@ -122,7 +122,7 @@ fn without_underscores(text: &str, first_needs_digit: bool) -> Option<String> {
     all.then(|| text.replace('_', ""))
 }
 
-/// `1.8p1`, the digits behind `0x`.
+/// Parses a hexadecimal float without its `0x` prefix, such as `1.8p1`.
 fn parse_hexadecimal(text: &str) -> Option<f64> {
     let text = without_underscores(text, false)?;
     let (mantissa, exponent) = text.split_once(['p', 'P'])?;
@@ -209,7 +209,7 @@ fn format_float(a: &[Value], host: &mut dyn Host) -> Result {
     string(float_text(value, single.then_some(value as f32), precision, form))
 }
 
-/// A finite number in one of Go's forms; `single` is the number in 32 bits, if it is one.
+/// Formats a finite number like Go's `strconv.FormatFloat`. `single` is set for a bit size of 32.
 pub(super) fn float_text(value: f64, single: Option<f32>, precision: Option<usize>, form: char) -> String {
     match form {
         'f' | 'F' => fixed(value, single, precision),
@@ -221,7 +221,7 @@ pub(super) fn float_text(value: f64, single: Option<f32>, precision: Option<usiz
     }
 }
 
-/// Sign, mantissa and exponent of a binary number: the mantissa is an integer.
+/// Splits an `f64` into sign, integer mantissa and binary exponent.
 fn parts(value: f64) -> (&'static str, u64, i32) {
     let bits = value.to_bits();
     let fraction = bits & ((1 << 52) - 1);
@@ -252,7 +252,7 @@ fn hexadecimal(value: f64, precision: Option<usize>, form: char) -> String {
     let (sign, mantissa, exponent) = parts(value);
     let mut exponent = if mantissa == 0 { 0 } else { exponent + 52 };
     let mut mantissa = mantissa;
-    // The first digit is one.
+    // Normalise subnormals so that the leading digit is 1.
     while mantissa != 0 && mantissa >> 52 == 0 {
         mantissa <<= 1;
         exponent -= 1;
@@ -313,7 +313,7 @@ fn general(value: f64, single: Option<f32>, precision: Option<usize>, form: char
     let significant: String = mantissa.chars().filter(char::is_ascii_digit).collect();
     let significant = significant.trim_end_matches('0');
     let limit = match digits {
-        // The shortest form changes at a fixed size.
+        // Without a precision, the threshold for scientific notation is fixed.
         None => 6,
         Some(digits) => digits as i32,
     };
@@ -330,7 +330,7 @@ fn character(a: &[Value]) -> Result<Option<char>> {
     Ok(u32::try_from(args::integer(a, 0)?).ok().and_then(char::from_u32))
 }
 
-/// Letters, marks, numbers, punctuation, symbols and the blank.
+/// Go's `strconv.IsPrint`: letters, marks, numbers, punctuation, symbols and the ASCII space.
 pub(super) fn is_printable(c: char) -> bool {
     use GeneralCategoryGroup as G;
     c == ' ' || matches!(c.general_category_group(), G::Letter | G::Mark | G::Number | G::Punctuation | G::Symbol)

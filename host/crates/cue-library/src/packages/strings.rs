@@ -1,6 +1,6 @@
 //! `strings`
 //!
-//! Characters are code points; white space and letter case are Unicode's.
+//! Characters are code points; whitespace and letter case are Unicode's.
 
 use super::arguments::{self as args, BYTES, INT, LIST, Result, STRING, boolean, function, int, string, strings};
 use crate::builtin::{Failure, Function, Host, Package};
@@ -11,7 +11,7 @@ const B: Kinds = Kinds::BOOL;
 const I: Kinds = Kinds::INT;
 const L: Kinds = Kinds::LIST;
 
-/// How often something may be repeated.
+/// The maximum count for `strings.Repeat` and `list.Repeat`.
 pub const MAXIMUM_REPEAT: i64 = 1_000_000;
 
 const FUNCTIONS: &[Function] = &[
@@ -69,7 +69,7 @@ fn any_of(set: &str) -> impl Fn(char) -> bool + Copy + '_ {
     move |c| set.contains(c)
 }
 
-/// A letter as the first of a word: of a letter that stands for two only one is large, and Georgian has no large first letters.
+/// Unicode title case. It differs from upper case for digraphs such as `ǅ`, and for Georgian, which is unchanged.
 fn title_case(c: char) -> char {
     match c {
         '\u{1c4}'..='\u{1c6}' => '\u{1c5}',
@@ -81,7 +81,7 @@ fn title_case(c: char) -> char {
     }
 }
 
-/// The other case of a letter where it is one letter, too.
+/// Derives the simple (one-to-one) case mapping of `c` from its full mapping, `changed`.
 fn simple_case(c: char, mut changed: impl Iterator<Item = char>) -> char {
     match (changed.next(), changed.next()) {
         (Some(other), None) => other,
@@ -114,7 +114,7 @@ fn characters(a: &[Value]) -> Result<i64> {
     Ok(args::text(a, 0)?.chars().count() as i64)
 }
 
-/// Where a slice begins and ends, checked.
+/// Checks slice bounds against `length`.
 pub(super) fn range(start: i64, end: i64, length: usize) -> Result<std::ops::Range<usize>> {
     match (usize::try_from(start), usize::try_from(end)) {
         (Ok(start), Ok(end)) if start <= end && end <= length => Ok(start..end),

@@ -26,7 +26,7 @@ fn minimum(a: &[Value], host: &mut dyn Host) -> Result {
     }
     let more = host.openness(0);
     let message = format!("len(fields) < MinFields({wanted}) ({count} < {wanted})");
-    // Fields that are allowed may still be added.
+    // The error is incomplete if unification can still add enough fields.
     let reachable = more.open || count.saturating_add(more.constraints as i64) >= wanted;
     Err(if reachable { Failure::incomplete(message) } else { Failure::eval(message) })
 }

@@ -1,4 +1,4 @@
-//! Functions of the standard packages: calls and what they give.
+//! Tests of the standard packages.
 
 use crate::builtin::{Demand, Failure, Host, Openness};
 use crate::{Node, Value, packages};

@@ -16,7 +16,7 @@ const FUNCTIONS: &[Function] = &[
     function("Parse", &[STRING], S, |a, _| string(text(parse(args::text(a, 0)?)?))),
     function("SHA1", &[STRING, BYTES], S, |a, _| named::<sha1::Sha1>(a, 5)),
     function("ToInt", &[STRING], I, |a, _| {
-        // The number that the characters are, as bytes.
+        // Reads the string's own bytes, not the parsed UUID, as a big-endian integer.
         int(BigInt::from_bytes_be(Sign::Plus, args::text(a, 0)?.as_bytes()))
     }),
     function("URN", &[STRING], S, |a, _| string(format!("urn:uuid:{}", text(parse(args::text(a, 0)?)?)))),
@@ -57,7 +57,7 @@ variants: {
 ",
 };
 
-/// Reads `xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx`, also without dashes, in braces, or behind `urn:uuid:`.
+/// Reads `xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx`, also without dashes, in braces, or after `urn:uuid:`.
 fn parse(input: &str) -> Result<[u8; 16]> {
     let invalid = || Failure::eval(format!("invalid UUID {input:?}"));
     let plain = match input.len() {
@@ -102,7 +102,7 @@ fn from_int(a: &[Value], _: &mut dyn Host) -> Result {
     string(text(out))
 }
 
-/// A name within a name space, hashed.
+/// A name-based UUID (version 3 or 5) from a namespace and a name.
 fn named<D: Digest>(a: &[Value], version: u8) -> Result {
     let space = parse(args::text(a, 0)?)?;
     let hash = D::new().chain_update(space).chain_update(args::bytes(a, 1)?).finalize();

@@ -34,12 +34,12 @@ fn documents(a: &[Value]) -> Result<Vec<Value>> {
     data::decode(Format::Yaml, args::bytes(a, 0)?).map_err(|error| Failure::eval(error.to_string()))
 }
 
-/// What an empty text means: null, or whatever it is unified with.
+/// The value of empty input: `*null | _`.
 fn nothing(host: &mut dyn Host) -> Value {
     host.null_by_default()
 }
 
-/// Whether every document fits a constraint.
+/// Checks every document against the constraint.
 fn validate(a: &[Value], host: &mut dyn Host, demand: Demand) -> Result {
     let constraint = args::constraint(a, 1)?;
     for document in documents(a)? {

@@ -1,5 +1,4 @@
-//! Points in time and the Gregorian calendar, for every year that 64 bits of seconds reach (a library of dates stops
-//! long before that).
+//! Gregorian calendar arithmetic over the full range of 64-bit Unix time, which date crates do not cover.
 
 /// A civil date and time, with its offset from UTC.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,11 +18,11 @@ pub(crate) struct DateTime {
 
 const SECONDS_OF_DAY: i64 = 86_400;
 
-/// Seconds from the beginning of Go's time, which counts in 64 bits without a sign and wraps around, to 1970.
+/// Seconds from Go's absolute epoch to the Unix epoch. Go counts from there in a wrapping `u64`.
 const BEFORE_1970: i128 = 62_135_596_800 + (730_692_556 * 146_097 + 306) * SECONDS_OF_DAY as i128;
 
 impl DateTime {
-    /// The time in UTC that is so many seconds and nanoseconds after the beginning of 1970.
+    /// Converts Unix time to a UTC date and time.
     pub(crate) fn from_unix(seconds: i64, nanoseconds: i64) -> Self {
         let seconds = seconds.wrapping_add(nanoseconds.div_euclid(1_000_000_000));
         let wrapped = (i128::from(seconds) + BEFORE_1970).rem_euclid(1 << 64) - BEFORE_1970;
@@ -42,7 +41,7 @@ impl DateTime {
         }
     }
 
-    /// Whole seconds after the beginning of 1970.
+    /// Unix time in seconds.
     pub(crate) fn unix(&self) -> i64 {
         let days = days(self.year, self.month, self.day);
         days * SECONDS_OF_DAY + self.hour * 3_600 + self.minute * 60 + self.second - self.offset
@@ -66,7 +65,7 @@ impl DateTime {
 
 /// Days from 1970-01-01 to a date.
 fn days(year: i64, month: i64, day: i64) -> i64 {
-    // Years that begin in March put the day that may be missing at their end.
+    // Start the year in March, so that the leap day comes last.
     let (year, month) = if month > 2 { (year, month - 3) } else { (year - 1, month + 9) };
     let era = year.div_euclid(400);
     let of_era = year.rem_euclid(400);
@@ -74,7 +73,7 @@ fn days(year: i64, month: i64, day: i64) -> i64 {
     era * 146_097 + of_era * 365 + of_era / 4 - of_era / 100 + of_year - 719_468
 }
 
-/// The date so many days after 1970-01-01.
+/// The year, month and day that is `days` after 1970-01-01.
 fn civil(days: i128) -> (i64, i64, i64) {
     let days = days + 719_468;
     let era = days.div_euclid(146_097) as i64;
@@ -87,7 +86,6 @@ fn civil(days: i128) -> (i64, i64, i64) {
     if month < 10 { (year, month + 3, day) } else { (year + 1, month - 9, day) }
 }
 
-/// Whether a year has a 29th of February.
 pub(crate) fn is_leap(year: i64) -> bool {
     year % 4 == 0 && (year % 100 != 0 || year % 400 == 0)
 }

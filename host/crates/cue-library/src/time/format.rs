@@ -1,9 +1,8 @@
-//! Times in a layout.
+//! Formats times with Go layouts.
 
 use super::calendar::DateTime;
 use super::layout::{self, Element, MONTHS, Offset, Pad, WEEK_DAYS, short};
 
-/// A time in a layout.
 pub(crate) fn format(stamp: &DateTime, layout: &str) -> String {
     let mut out = Vec::new();
     let mut rest = layout.as_bytes();
@@ -75,7 +74,7 @@ fn offset(out: &mut String, seconds: i64, form: Offset) {
         out.push('Z');
         return;
     }
-    // The sign is that of the minutes.
+    // The sign comes from the offset truncated to whole minutes.
     let minutes = seconds / 60;
     out.push(if minutes < 0 { '-' } else { '+' });
     let (minutes, seconds) = (minutes.abs(), if minutes < 0 { -seconds } else { seconds });

@@ -1,17 +1,14 @@
-//! Layouts: the reference time `Mon Jan 2 15:04:05 MST 2006`, in the form that a time should have.
+//! Tokenises Go time layouts, which spell the reference time `Mon Jan 2 15:04:05 MST 2006` in the desired format.
 
 /// How a number is padded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Pad {
-    /// Not at all.
     None,
-    /// With zeros.
     Zero,
-    /// With blanks.
     Blank,
 }
 
-/// The offset from UTC.
+/// The format of a UTC offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Offset {
     /// Whether UTC is `Z`.
@@ -38,7 +35,7 @@ pub(super) enum Element {
     Second(Pad),
     LongYear,
     ShortYear,
-    /// `PM`, in capitals or not.
+    /// `PM` or `pm`.
     Half {
         capitals: bool,
     },
@@ -57,7 +54,7 @@ const fn offset(zulu: bool, colon: bool, parts: u8) -> Element {
     Element::Offset(Offset { zulu, colon, parts })
 }
 
-/// Elements by their first letters; longer ones first.
+/// Elements with a fixed spelling. The first match wins, so an entry precedes any that is a prefix of it.
 const FIXED: &[(&str, Element)] = &[
     ("January", Element::LongMonth),
     ("Monday", Element::LongWeekDay),
@@ -92,11 +89,11 @@ const FIXED: &[(&str, Element)] = &[
     ("Z07", offset(true, false, 1)),
 ];
 
-/// The text before the next element, the element, and what follows; without an element, all is before it.
+/// Splits a layout into literal prefix, next element and remainder. Without an element, it is all prefix.
 pub(super) fn next(layout: &[u8]) -> (&[u8], Option<Element>, &[u8]) {
     for at in 0..layout.len() {
         let rest = layout.get(at..).unwrap_or(&[]);
-        // An underscore before a year is itself.
+        // `_2006` is a literal underscore and a year, not the padded day `_2`.
         let before_year = rest.starts_with(b"_2006");
         if let Some((element, length)) = if before_year { None } else { starting(rest) } {
             let (before, after) = (layout.get(..at).unwrap_or(&[]), rest.get(length..).unwrap_or(&[]));
@@ -117,7 +114,7 @@ fn starting(rest: &[u8]) -> Option<(Element, usize)> {
     if let Some((text, element)) = FIXED.iter().find(|(text, _)| rest.starts_with(text.as_bytes())) {
         return Some((*element, text.len()));
     }
-    // The short names are not the beginning of some other word.
+    // `Jan` and `Mon` are literal text in a longer word such as `Month`.
     let word_ends = !rest.get(3).is_some_and(u8::is_ascii_lowercase);
     match rest {
         [b'J', b'a', b'n', ..] if word_ends => Some((Element::ShortMonth, 3)),

@@ -3,10 +3,9 @@
 use super::calendar::{DateTime, days_in, is_leap};
 use super::layout::{self, Element, MONTHS, Offset, Pad, WEEK_DAYS, short};
 
-/// What is wrong with a text.
 type Parsed<T = ()> = Result<T, String>;
 
-/// What has been read so far.
+/// The fields parsed so far.
 #[derive(Default)]
 struct TimeFields {
     year: i64,
@@ -22,7 +21,7 @@ struct TimeFields {
     utc: bool,
 }
 
-/// Reads a text in a layout.
+/// Parses `text` according to a Go layout.
 pub(crate) fn parse(layout: &str, text: &str) -> Parsed<DateTime> {
     let mut parts = TimeFields::default();
     let mut reader = TimeReader { rest: text.as_bytes() };
@@ -83,7 +82,7 @@ impl TimeFields {
     }
 }
 
-/// Month and day of a day of a year.
+/// Converts a day of the year to month and day.
 fn day_of_year(year: i64, day: i64) -> Option<(i64, i64)> {
     if !(1..=365 + i64::from(is_leap(year))).contains(&day) {
         return None;
@@ -104,7 +103,6 @@ struct TimeReader<'t> {
 }
 
 impl<'t> TimeReader<'t> {
-    /// Takes so many bytes.
     fn take(&mut self, count: usize) -> Option<&'t [u8]> {
         let (taken, rest) = self.rest.split_at_checked(count)?;
         self.rest = rest;
@@ -121,7 +119,7 @@ impl<'t> TimeReader<'t> {
         }
     }
 
-    /// Skips text that must be there; a run of blanks stands for any run of blanks.
+    /// Consumes the literal `prefix`; a run of spaces matches any run of spaces.
     fn skip(mut self, mut prefix: &[u8]) -> Option<Self> {
         while let [first, tail @ ..] = prefix {
             if *first == b' ' {
@@ -190,7 +188,7 @@ impl<'t> TimeReader<'t> {
             Element::Hour12(pad) => {
                 parts.hour = self.number(pad == Pad::Zero)?;
                 if parts.hour > 12 {
-                    // Out of range in every sense.
+                    // Make `check_ranges` reject the hour.
                     parts.hour = 24;
                 }
             }
@@ -209,7 +207,7 @@ impl<'t> TimeReader<'t> {
                 if text != after_noon && text != before_noon {
                     return None;
                 }
-                // Of several, the afternoon counts.
+                // If the layout has several AM/PM markers, PM wins.
                 parts.afternoon = Some(text == after_noon || parts.afternoon == Some(true));
             }
             Element::Offset(form) => self.offset(form, parts)?,
@@ -238,7 +236,7 @@ impl<'t> TimeReader<'t> {
         matches!(self.rest.first(), Some(b'.' | b',')) && self.digit(1)
     }
 
-    /// A separator and all digits behind it.
+    /// Parses fractional seconds, including the separator, into nanoseconds.
     fn fraction(&mut self) -> Option<i64> {
         let count = self.rest.iter().skip(1).take_while(|byte| byte.is_ascii_digit()).count();
         nanoseconds(self.take(1 + count)?)
@@ -279,7 +277,7 @@ fn value(digits: &[u8]) -> i64 {
     digits.iter().fold(0, |value, digit| value * 10 + i64::from(digit - b'0'))
 }
 
-/// A separator and up to nine digits; more are cut off.
+/// Converts a separator and fraction digits to nanoseconds, truncating after nine digits.
 fn nanoseconds(text: &[u8]) -> Option<i64> {
     let (separator, digits) = text.split_first()?;
     let digits = digits.get(..digits.len().min(9))?;
@@ -289,7 +287,7 @@ fn nanoseconds(text: &[u8]) -> Option<i64> {
     Some(value(digits) * 10_i64.pow(9 - digits.len() as u32))
 }
 
-/// How long the name of a zone is.
+/// The length of the zone abbreviation at the start of `text`.
 fn zone_name(text: &[u8]) -> Option<usize> {
     if text.starts_with(b"ChST") || text.starts_with(b"MeST") {
         return Some(4);
@@ -309,7 +307,7 @@ fn zone_name(text: &[u8]) -> Option<usize> {
     }
 }
 
-/// How long an offset such as `+03` is.
+/// The length of a leading hour offset such as `+03`.
 fn signed_hours(text: &[u8]) -> Option<usize> {
     if !matches!(text.first(), Some(b'+' | b'-')) {
         return None;
@@ -319,7 +317,7 @@ fn signed_hours(text: &[u8]) -> Option<usize> {
     (hours <= 23).then_some(1 + digits.len())
 }
 
-/// Whether a text is a time in a layout.
+/// Whether `text` is a valid time in `layout`.
 pub(crate) fn is_time(layout: &str, text: &str) -> bool {
     parse(layout, text).is_ok()
 }

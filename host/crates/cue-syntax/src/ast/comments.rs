@@ -1,18 +1,18 @@
-//! Comments, and where they stand.
+//! Comments, token positions and leading whitespace.
 
 use pravo_diag::Span;
 
-/// White space in front of a token, as the formatter sees it.
+/// Whitespace before a token, as the formatter sees it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Space {
     /// Not decided: the formatter uses its default.
     #[default]
     Unset,
-    /// The token was not written, but follows from a line break (a comma).
+    /// The token is a comma that the lexer inserted at the end of a line.
     Elided,
-    /// Nothing.
+    /// No whitespace.
     None,
-    /// Blanks on the same line.
+    /// Spaces or tabs on the same line.
     Blank,
     /// A line break.
     Newline,
@@ -20,19 +20,19 @@ pub enum Space {
     Section,
 }
 
-/// Where a token stands that is no node of its own, and the white space in front of it.
+/// The offset and leading whitespace of a token that is not a node itself, such as a bracket.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Place {
     /// First byte.
     pub offset: u32,
-    /// The white space in front.
+    /// The leading whitespace.
     pub space: Space,
 }
 
 /// One comment, `//` included, without the line break.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Comment {
-    /// Where.
+    /// The source range.
     pub span: Span,
     /// The text as written.
     pub text: String,
@@ -41,13 +41,13 @@ pub struct Comment {
 /// Comments with no other token and no blank line between them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommentGroup {
-    /// Whether it stands right above its node.
+    /// Whether this is a doc comment, directly above its node.
     pub doc: bool,
-    /// Whether it ends the line of a token.
+    /// Whether this is a trailing comment, on the same line as the preceding token.
     pub line: bool,
-    /// Before which token of its node it stands: 0 is the first.
+    /// The index of the node's token or child that the group precedes; 0 is before the node.
     pub position: i8,
-    /// The white space in front.
+    /// The leading whitespace.
     pub space: Space,
     /// The comments; at least one.
     pub comments: Vec<Comment>,
@@ -83,7 +83,7 @@ pub struct Comments(Slot);
 enum Slot {
     #[default]
     Empty,
-    /// While a file is parsed: the number under which the parser keeps the comments.
+    /// The node id under which the parser collects the comments until the end of the file.
     Pending(u32),
     #[expect(clippy::box_collection, reason = "most nodes have no comments, and are smaller so")]
     Groups(Box<Vec<CommentGroup>>),
@@ -96,12 +96,12 @@ impl PartialEq for Comments {
 }
 
 impl Comments {
-    /// Comments that the parser will fill in.
+    /// A placeholder that the parser fills in at the end of the file.
     pub(crate) fn pending(number: u32) -> Self {
         Self(Slot::Pending(number))
     }
 
-    /// The number of comments that the parser has not filled in yet.
+    /// The node id, if this is still a placeholder.
     pub(crate) fn pending_number(&self) -> Option<u32> {
         match self.0 {
             Slot::Pending(number) => Some(number),
@@ -127,7 +127,7 @@ impl Comments {
         self.groups().iter().filter(|group| group.doc && group.position == 0)
     }
 
-    /// Adds a group behind those of the same position.
+    /// Adds a group after those of the same position.
     pub fn add(&mut self, group: CommentGroup) {
         let mut groups = self.take();
         insert_by_position(&mut groups, group);
@@ -139,7 +139,7 @@ impl Comments {
         self.0 = if groups.is_empty() { Slot::Empty } else { Slot::Groups(Box::new(groups)) };
     }
 
-    /// Takes all groups away.
+    /// Removes and returns all groups.
     pub fn take(&mut self) -> Vec<CommentGroup> {
         match std::mem::take(&mut self.0) {
             Slot::Groups(groups) => *groups,
@@ -148,7 +148,7 @@ impl Comments {
     }
 }
 
-/// Puts a group behind the last one whose position is not greater.
+/// Puts a group after the last one whose position is not greater.
 pub(crate) fn insert_by_position(groups: &mut Vec<CommentGroup>, group: CommentGroup) {
     let at = groups.iter().rposition(|other| other.position <= group.position).map_or(0, |i| i + 1);
     groups.insert(at, group);

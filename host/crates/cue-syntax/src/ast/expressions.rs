@@ -9,13 +9,13 @@ use super::*;
 pub enum Expression {
     /// `_|_`
     Bottom(Box<Bottom>),
-    /// A name, `_`, or a keyword that stands as an operand.
+    /// An identifier, `_`, or a keyword used as an operand.
     Identifier(Box<Identifier>),
     /// A number, string, bytes, `null`, `true` or `false`.
     Literal(Box<Literal>),
     /// `"a\(x)"`
     Interpolation(Box<Interpolation>),
-    /// `{…}`, or the value of a chain of labels.
+    /// `{…}`, or the implicit struct `b: 1` in `a: b: 1`.
     Struct(Box<Struct>),
     /// `[…]`
     List(Box<List>),
@@ -48,9 +48,9 @@ pub enum Expression {
 /// `_|_`
 #[derive(Clone, Debug, PartialEq)]
 pub struct Bottom {
-    /// All of it.
+    /// The source range.
     pub span: Span,
-    /// The white space in front.
+    /// The leading whitespace.
     pub space: Space,
     /// Comments.
     pub comments: Comments,
@@ -59,11 +59,11 @@ pub struct Bottom {
 /// A name.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Identifier {
-    /// All of it.
+    /// The source range.
     pub span: Span,
-    /// The white space in front.
+    /// The leading whitespace.
     pub space: Space,
-    /// The name with its marks: `name`, `#Name`, `_name`, `_#Name`, `_`, `__reserved`.
+    /// The name with its prefix: `name`, `#Name`, `_name`, `_#Name`, `_`, `__reserved`.
     pub name: String,
     /// Comments.
     pub comments: Comments,
@@ -89,9 +89,9 @@ pub enum LiteralKind {
 /// A literal as it was written.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Literal {
-    /// All of it.
+    /// The source range.
     pub span: Span,
-    /// The white space in front.
+    /// The leading whitespace.
     pub space: Space,
     /// Its kind.
     pub kind: LiteralKind,
@@ -104,7 +104,7 @@ pub struct Literal {
 /// `"a\(x)b"`: the pieces `"a\(` and `)b"` with the expression between them.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Interpolation {
-    /// All of it.
+    /// The source range.
     pub span: Span,
     /// The pieces of text, with quotes, `\(` and `)`; one more than there are expressions.
     pub pieces: Vec<Literal>,
@@ -114,14 +114,14 @@ pub struct Interpolation {
     pub comments: Comments,
 }
 
-/// `{…}`, or the value of a chain of labels.
+/// `{…}`, or the implicit struct `b: 1` in `a: b: 1`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Struct {
-    /// All of it.
+    /// The source range.
     pub span: Span,
-    /// `{`; absent in a chain of labels.
+    /// `{`; `None` for an implicit struct.
     pub open: Option<Place>,
-    /// What is in it.
+    /// The declarations, in source order.
     pub declarations: Vec<Declaration>,
     /// `}`
     pub close: Option<Place>,
@@ -132,13 +132,13 @@ pub struct Struct {
 /// `[…]`
 #[derive(Clone, Debug, PartialEq)]
 pub struct List {
-    /// All of it.
+    /// The source range.
     pub span: Span,
     /// `[`
     pub open: Place,
     /// The elements; an [`Expression::Ellipsis`] can only be the last.
     pub elements: Vec<Expression>,
-    /// Whether line breaks stand in place of commas between the elements.
+    /// Whether newlines rather than commas separate the elements.
     pub without_commas: bool,
     /// `]`
     pub close: Place,
@@ -149,7 +149,7 @@ pub struct List {
 /// `X=x`
 #[derive(Clone, Debug, PartialEq)]
 pub struct Alias {
-    /// All of it.
+    /// The source range.
     pub span: Span,
     /// The alias.
     pub name: Identifier,
@@ -164,7 +164,7 @@ pub struct Alias {
 /// `(x)`
 #[derive(Clone, Debug, PartialEq)]
 pub struct Parenthesised {
-    /// All of it.
+    /// The source range.
     pub span: Span,
     /// `(`
     pub open: Place,
@@ -176,7 +176,7 @@ pub struct Parenthesised {
     pub comments: Comments,
 }
 
-/// What stands behind the dot of a [`Selector`].
+/// The field name in a [`Selector`].
 #[derive(Clone, Debug, PartialEq)]
 pub enum SelectorName {
     /// `.name`
@@ -188,7 +188,7 @@ pub enum SelectorName {
 /// `x.name` or `x."name"`
 #[derive(Clone, Debug, PartialEq)]
 pub struct Selector {
-    /// All of it.
+    /// The source range.
     pub span: Span,
     /// `x`
     pub operand: Expression,
@@ -203,7 +203,7 @@ pub struct Selector {
 /// `x[y]`
 #[derive(Clone, Debug, PartialEq)]
 pub struct Index {
-    /// All of it.
+    /// The source range.
     pub span: Span,
     /// `x`
     pub operand: Expression,
@@ -220,7 +220,7 @@ pub struct Index {
 /// `x[y:z]`
 #[derive(Clone, Debug, PartialEq)]
 pub struct Slice {
-    /// All of it.
+    /// The source range.
     pub span: Span,
     /// `x`
     pub operand: Expression,
@@ -239,7 +239,7 @@ pub struct Slice {
 /// `x(y, z)`
 #[derive(Clone, Debug, PartialEq)]
 pub struct Call {
-    /// All of it.
+    /// The source range.
     pub span: Span,
     /// `x`
     pub function: Expression,
@@ -253,7 +253,7 @@ pub struct Call {
     pub comments: Comments,
 }
 
-/// Operators in front of an operand.
+/// A prefix operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum UnaryOperator {
     /// `+`
@@ -285,9 +285,9 @@ pub enum UnaryOperator {
 /// `-x`, `<x` and others.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Unary {
-    /// All of it.
+    /// The source range.
     pub span: Span,
-    /// The operator's place.
+    /// The operator's position.
     pub place: Place,
     /// The operator.
     pub operator: UnaryOperator,
@@ -297,7 +297,7 @@ pub struct Unary {
     pub comments: Comments,
 }
 
-/// Operators between two operands.
+/// An infix operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum BinaryOperator {
     /// `|`
@@ -334,15 +334,15 @@ pub enum BinaryOperator {
     Divide,
 }
 
-/// `x + y` and others. Operators of the same precedence lean to the left: walk the left side in a loop, not by
-/// recursion, for it may be [`crate::MAXIMUM_CHAIN`] deep ([`Binary::operands`] does).
+/// A binary expression such as `x + y`. Operators are left-associative, so `left` can nest [`crate::MAXIMUM_CHAIN`] deep:
+/// traverse it iteratively, as [`Binary::operands`] does.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Binary {
-    /// All of it.
+    /// The source range.
     pub span: Span,
     /// `x`
     pub left: Expression,
-    /// The operator's place.
+    /// The operator's position.
     pub place: Place,
     /// The operator.
     pub operator: BinaryOperator,
@@ -370,7 +370,7 @@ impl Binary {
     }
 }
 
-/// Operators behind an operand.
+/// A postfix operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum PostfixOperator {
     /// `...`
@@ -382,11 +382,11 @@ pub enum PostfixOperator {
 /// `x...` or `x?`
 #[derive(Clone, Debug, PartialEq)]
 pub struct Postfix {
-    /// All of it.
+    /// The source range.
     pub span: Span,
     /// `x`
     pub operand: Expression,
-    /// The operator's place.
+    /// The operator's position.
     pub place: Place,
     /// The operator.
     pub operator: PostfixOperator,

@@ -41,7 +41,7 @@ impl<'a> Formatter<'a> {
         self.operator("}");
     }
 
-    /// The white space in front of the first token of a declaration.
+    /// The whitespace before the first token of a declaration.
     pub(super) fn declaration_space(&self, declaration: &Declaration) -> Space {
         match declaration {
             Declaration::Package(node) => node.space,
@@ -84,7 +84,7 @@ impl<'a> Formatter<'a> {
                 Expression::Struct(node) => self.enter_struct(node),
                 _ => self.enter(element.comments()),
             }
-            // Comments behind the start of an element come behind its comma; those between braces stay there.
+            // Trailing comments are printed after the element's comma; comments between its braces stay there.
             let (_, inside, behind) = split_comments(element);
             self.current.comments = inside;
             let mut behind_value: &[CommentGroup] = &[];
@@ -222,7 +222,7 @@ impl<'a> Formatter<'a> {
     }
 }
 
-/// The comments of an expression: above it, between its braces, and those behind its start otherwise.
+/// Splits an expression's comments into leading ones, those inside a struct's braces, and the rest.
 fn split_comments(expression: &Expression) -> (&[CommentGroup], &[CommentGroup], &[CommentGroup]) {
     let span = expression.span();
     let groups = expression.comments().groups();

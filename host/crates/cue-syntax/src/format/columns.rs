@@ -1,8 +1,8 @@
-//! Aligns what stands in columns, over lines that follow each other.
+//! Aligns columns across consecutive lines, like Go's `text/tabwriter`.
 //!
-//! A cell ends in a tab stop; what stands behind the last tab stop of a line is in no column. A column block is a run
-//! of lines that all have a cell in that column; all its cells are as wide as the widest and a blank. Columns of empty
-//! cells take no room. Empty cells at the start of a line are indentation and stay tabs.
+//! A tab stop terminates a cell; text after a line's last tab stop is not aligned. Consecutive lines with a cell in the same
+//! column form a block, padded to its widest cell plus one space. Empty columns take no room. Empty cells at the start of a
+//! line are indentation and are written as tabs.
 
 const TAB_WIDTH: usize = 8;
 
@@ -10,7 +10,7 @@ const TAB_WIDTH: usize = 8;
 struct Cell {
     text: String,
     width: usize,
-    /// Whether a tab, and not a soft tab stop, ended it.
+    /// Whether the cell ends in an indentation tab rather than an alignment stop.
     hard: bool,
 }
 
@@ -27,7 +27,7 @@ impl Columns {
         Self { lines: vec![Vec::new()], cell: Cell::default(), out: String::new() }
     }
 
-    /// Text within a cell; line breaks in it do not end the line.
+    /// Appends to the current cell. Newlines in `text` do not end the row.
     pub(super) fn text(&mut self, text: &str) {
         self.cell.text.push_str(text);
         self.cell.width += text.chars().count();
@@ -47,27 +47,26 @@ impl Columns {
         }
     }
 
-    /// A tab of the indentation.
+    /// Ends the cell with an indentation tab.
     pub(super) fn tab(&mut self) {
         self.end_cell(true);
     }
 
-    /// A tab stop.
+    /// Ends the cell with an alignment stop.
     pub(super) fn stop(&mut self) {
         self.end_cell(false);
     }
 
-    /// A line break.
     pub(super) fn line_break(&mut self) {
         let cells = self.end_cell(false);
         self.lines.push(Vec::new());
-        // The last cell is in no column, so that a line with one cell ends all of them.
+        // A line without tab stops ends every column block.
         if cells == 1 {
             self.flush();
         }
     }
 
-    /// A line break behind which nothing is aligned with what came before.
+    /// Ends the line and every column block.
     pub(super) fn section_break(&mut self) {
         self.end_cell(false);
         self.lines.push(Vec::new());
@@ -81,7 +80,7 @@ impl Columns {
         self.lines.push(Vec::new());
     }
 
-    /// Everything, aligned.
+    /// Returns the aligned text.
     pub(super) fn finish(mut self) -> String {
         self.end_cell(false);
         self.flush();
@@ -96,7 +95,7 @@ struct ColumnWriter<'a> {
 }
 
 impl ColumnWriter<'_> {
-    /// Writes lines whose first columns are decided.
+    /// Aligns and writes lines `start..end`, given the widths of their leading columns in `self.widths`.
     fn block(&mut self, mut start: usize, end: usize) {
         let column = self.widths.len();
         let lines = self.lines;

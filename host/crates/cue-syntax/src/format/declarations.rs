@@ -5,7 +5,7 @@ use super::printer::White;
 use super::{Formatter, begins_line, declaration_comments};
 use crate::ast::*;
 
-/// How many fields a chain of single fields has; 0 where it ends in a larger struct.
+/// The number of labels in a chain of single-field structs: 3 for `a: b: c: 1`.
 fn nesting(field: &Field) -> usize {
     let mut depth = 1;
     let mut field = field;
@@ -13,7 +13,7 @@ fn nesting(field: &Field) -> usize {
         match inner.declarations.as_slice() {
             [Declaration::Field(inner)] => field = inner,
             [_] => break,
-            // The innermost adds nothing, but those around it count.
+            // A label whose struct is empty or has several declarations does not count.
             _ => return depth - 1,
         }
         depth += 1;
@@ -54,7 +54,7 @@ pub(super) fn is_top(expression: &Expression) -> bool {
     matches!(expression, Expression::Identifier(name) if name.name == "_")
 }
 
-/// Whether a declaration says no more than `...`.
+/// Whether a declaration is `...` or an equivalent such as `[string]: _`.
 fn is_ellipsis(declaration: &Declaration) -> bool {
     match declaration {
         Declaration::Ellipsis(_) => true,
@@ -109,7 +109,7 @@ impl<'a> Formatter<'a> {
         self.leave();
     }
 
-    /// `...` at the end, with the comments of what it replaces.
+    /// Prints the `...` that simplification moves to the end, with the comments of the declaration it replaces.
     fn last_ellipsis(&mut self, declaration: &'a Declaration) {
         self.enter_part();
         self.current.comments = declaration_comments(declaration);
@@ -138,7 +138,7 @@ impl<'a> Formatter<'a> {
         }
     }
 
-    /// The only field of the value, where both are written as one chain of labels.
+    /// The nested field, if `field` should be printed in the shorthand `a: b: 1`.
     fn inline_field(&self, field: &'a Field) -> Option<&'a Field> {
         if self.printer.tokens_only {
             return None;
@@ -273,7 +273,7 @@ impl<'a> Formatter<'a> {
         }
     }
 
-    /// Attributes behind a value: one part of the field, however many they are.
+    /// Prints a field's attributes. Together they occupy one comment position.
     fn attributes(&mut self, attributes: &'a [Attribute], mut space: White) {
         self.enter_part();
         for attribute in attributes {
@@ -320,7 +320,7 @@ impl<'a> Formatter<'a> {
     }
 }
 
-/// The white space in front of a clause.
+/// The whitespace before a clause.
 pub(super) fn clause_space(clause: Option<&Clause>) -> Space {
     match clause {
         Some(Clause::For(node)) => node.space,
@@ -331,7 +331,7 @@ pub(super) fn clause_space(clause: Option<&Clause>) -> Space {
     }
 }
 
-/// Whether a value usually takes several lines, so that it is in no column.
+/// Whether a value typically spans several lines, which excludes it from column alignment.
 fn needs_form_feed(value: &Expression) -> bool {
     let mut value = value;
     loop {

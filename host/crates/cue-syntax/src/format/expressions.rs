@@ -1,7 +1,7 @@
 //! Expressions and clauses.
 //!
-//! Blanks around `+ - * /` show precedence: where both kinds stand in one expression, the tighter ones lose their
-//! blanks; deeper inside, all of them do. Looser operators always have blanks.
+//! Spacing around `+ - * /` shows precedence. If an expression mixes sums and products, only the sums get spaces
+//! (`1 + 2*3`); in nested positions neither does (`x[1+2]`). Operators of lower precedence always get spaces.
 
 use super::Formatter;
 use super::declarations::clause_space;
@@ -11,7 +11,7 @@ use super::printer::White;
 use crate::ast::*;
 
 impl<'a> Formatter<'a> {
-    /// The white space in front of the first token of an expression.
+    /// The whitespace before the first token of an expression.
     pub(super) fn leading_space(&self, expression: &Expression) -> Space {
         let mut expression = expression;
         loop {
@@ -22,7 +22,7 @@ impl<'a> Formatter<'a> {
                 Expression::Interpolation(node) => return node.pieces.first().map_or(Space::Unset, |piece| piece.space),
                 Expression::Struct(node) => match (node.open, node.declarations.first()) {
                     (Some(open), _) if open.space != Space::Unset => return open.space,
-                    // Braces that were made begin where their first declaration does.
+                    // A generated brace takes the leading whitespace of the first declaration.
                     (Some(_), Some(first)) => return self.declaration_space(first),
                     (None, Some(Declaration::Field(field))) => return label_space(&field.label),
                     _ => return Space::Unset,
@@ -73,7 +73,7 @@ impl<'a> Formatter<'a> {
         self.printer.word(&name.name);
     }
 
-    /// An expression whose comments are taken care of.
+    /// Prints an expression; the caller handles the node's own comments. `outer` is the precedence of the context.
     pub(super) fn raw(&mut self, expression: &'a Expression, outer: u8, depth: usize) {
         match expression {
             Expression::Bottom(node) => {
@@ -143,14 +143,14 @@ impl<'a> Formatter<'a> {
     fn binary(&mut self, node: &'a Binary, outer: u8, depth: usize) {
         let own = precedence(node.operator);
         if own < outer {
-            // The parser keeps parentheses; only a tree that was made comes here.
+            // Only generated trees need parentheses added: the parser preserves them.
             self.operator("(");
             self.white(White::NO_OVERRIDE);
             self.binary(node, 0, depth.saturating_sub(1).max(1));
             self.operator(")");
             return;
         }
-        // The left side is walked in a loop, for it may be deep: first down to the leftmost operand, then back.
+        // Left operands can nest deeply, so iterate: descend to the leftmost one, then print on the way back up.
         let mut levels = vec![(node, OperatorMix::cutoff(node, depth), depth)];
         let mut left = &node.left;
         let mut left_depth = depth + left_step(left, own);
@@ -175,7 +175,6 @@ impl<'a> Formatter<'a> {
         }
     }
 
-    /// The operator and the right side.
     fn right_of(&mut self, node: &'a Binary, cutoff: u8, depth: usize) {
         let own = precedence(node.operator);
         let blank = if own < cutoff { White::BLANK } else { White::empty() };
@@ -241,7 +240,7 @@ impl<'a> Formatter<'a> {
         self.leave();
     }
 
-    /// Whether the name stands on a line of its own.
+    /// Prints a selector. Returns whether its name starts a new line.
     fn selector(&mut self, node: &'a Selector, depth: usize) -> bool {
         self.inner(&node.operand, HIGHEST, depth);
         self.operator(".");
@@ -318,7 +317,7 @@ impl<'a> Formatter<'a> {
     }
 }
 
-/// How much deeper the left side of an operator is: an operand, but not a chain of the same precedence.
+/// The depth increment for a left operand: 0 if it continues a chain of the same precedence, else 1.
 fn left_step(left: &Expression, own: u8) -> usize {
     match left {
         Expression::Binary(left) if precedence(left.operator) == own => 0,

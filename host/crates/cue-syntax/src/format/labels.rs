@@ -16,7 +16,6 @@ pub(super) fn label_identifier(label: &Label) -> Option<&Identifier> {
 }
 
 impl<'a> Formatter<'a> {
-    /// A postfix alias.
     pub(super) fn postfix_alias(&mut self, alias: &'a PostfixAlias) {
         self.enter_part();
         self.operator("~");
@@ -36,7 +35,7 @@ impl<'a> Formatter<'a> {
         self.white(White::NO_BLANK);
     }
 
-    /// A name in the place of a label.
+    /// Prints an identifier that declares a name: a label, alias, loop variable or import name.
     pub(super) fn label_name(&mut self, name: &'a Identifier) {
         self.enter(&name.comments);
         self.printer.space(name.space);
@@ -91,7 +90,7 @@ impl<'a> Formatter<'a> {
     }
 }
 
-/// The white space in front of a label.
+/// The whitespace before a label.
 pub(super) fn label_space(label: &Label) -> Space {
     match label {
         Label::Identifier(node) => node.space,

@@ -1,9 +1,8 @@
-//! The usual layout of CUE.
+//! The CUE formatter.
 //!
-//! Kept true here: what is written can be read again and means the same; all comments are kept; formatting twice
-//! changes nothing. The layout follows the source where the source may choose (line breaks between elements and
-//! operands, blank lines) and is fixed elsewhere. Where `cue fmt` writes something sound, this writes the same bytes;
-//! see `written` for comments where a line cannot end.
+//! Kept true here: the output parses and has the same meaning, all comments are preserved, and formatting is idempotent.
+//! Blank lines and line breaks between elements and operands follow the source; other whitespace is normalised. The output
+//! matches `cue fmt` wherever that is correct; see `verbatim` for comments that cannot be placed safely.
 
 mod braces;
 mod columns;
@@ -23,14 +22,14 @@ pub use operators::{binary_text, unary_text};
 use printer::{LastToken, Printer, White};
 use written::Verbatim;
 
-/// How a file is laid out.
+/// Formatting options.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Format {
-    /// Whether quotation marks and braces that are not needed go.
+    /// Whether to remove redundant quotes and braces, like `cue fmt -s`.
     pub simplify: bool,
 }
 
-/// Lays out a file. `text` is what the file was read from; it is empty for a tree that was made.
+/// Formats a file. `text` is its source, or empty for a generated tree.
 pub fn format_file(file: &File, text: &str, format: Format) -> String {
     let mut simplified;
     let mut file = file;
@@ -42,13 +41,12 @@ pub fn format_file(file: &File, text: &str, format: Format) -> String {
     written::lay_out(file, text, format)
 }
 
-/// Lays out a file whose tree was made. White space that parts of it have from a source counts; a comprehension that is behind something
-/// on its line stays there.
+/// Formats a generated file. Nodes copied from parsed source keep their leading whitespace, so a comprehension that started mid-line still does.
 pub fn format_made(file: &File, format: Format) -> String {
     Formatter::new("", format).finish(file).0
 }
 
-/// Lays out a single expression; no line break at the end.
+/// Formats an expression, without a trailing newline.
 pub fn format_expression(expression: &Expression, text: &str, format: Format) -> String {
     let mut formatter = Formatter::new(text, format);
     formatter.expression(expression);
@@ -56,18 +54,18 @@ pub fn format_expression(expression: &Expression, text: &str, format: Format) ->
     out.trim_end_matches('\n').to_owned()
 }
 
-/// Where a walk is: the comments of the node that are still to come, and how it is separated from others.
+/// The traversal state of one node: its unprinted comments, the current comment position and its separators.
 #[derive(Clone, Copy)]
 struct Frame<'a> {
     comments: &'a [CommentGroup],
     position: i8,
-    /// Between the parts of this node: a line break, or a blank where it is on one line.
+    /// The separator between this node's children: a newline, or a space if the node is on one line.
     separator: White,
     /// Between this node and its siblings.
     outer_separator: White,
 }
 
-/// Walks a tree in the order of what is written.
+/// Traverses a syntax tree in source order and sends its tokens to the printer.
 struct Formatter<'a> {
     text: &'a str,
     format: Format,
@@ -83,7 +81,7 @@ impl<'a> Formatter<'a> {
         Self { text, format, printer: Printer::new(), stack: Vec::new(), current, written: Verbatim::default() }
     }
 
-    /// Whether the text of a span is on one line; not so where it was not read from the text.
+    /// Whether a source range lies on one line. False for generated nodes.
     fn on_one_line(&self, start: u32, end: u32) -> bool {
         let text = self.text.get(start as usize..end as usize);
         text.is_some_and(|text| !text.is_empty() && !text.contains('\n'))
@@ -93,7 +91,7 @@ impl<'a> Formatter<'a> {
         self.printer.white(white);
     }
 
-    /// An operator; it counts as a part of the node.
+    /// Prints an operator and advances the comment position.
     fn operator(&mut self, text: &'static str) {
         self.printer.operator(text);
         self.step();
@@ -113,13 +111,13 @@ impl<'a> Formatter<'a> {
         self.current.position = self.current.position.saturating_add(1);
     }
 
-    /// Enters something that has no comments of its own.
+    /// Pushes a frame without comments.
     fn enter_part(&mut self) {
         self.stack.push(self.current);
         self.current = Frame { comments: &[], position: 0, separator: self.current.separator, outer_separator: self.current.separator };
     }
 
-    /// Enters a node, with the comments in front of it.
+    /// Pushes a node's frame and prints its leading comments.
     fn enter(&mut self, comments: &'a Comments) {
         self.enter_part();
         self.current.comments = comments.groups();
@@ -136,7 +134,7 @@ impl<'a> Formatter<'a> {
         self.visit_comments(0);
     }
 
-    /// Leaves what was entered last, with the comments that are left.
+    /// Prints the current node's remaining comments and pops its frame.
     fn leave(&mut self) {
         self.visit_comments(i8::MAX);
         if let Some(frame) = self.stack.pop() {
@@ -145,7 +143,7 @@ impl<'a> Formatter<'a> {
         self.next_part();
     }
 
-    /// Goes to the next part of a node, with the comments between.
+    /// Advances the comment position and prints the comments up to it.
     fn next_part(&mut self) {
         self.step();
         self.visit_comments(self.current.position);
@@ -171,12 +169,12 @@ impl<'a> Formatter<'a> {
         self.printer.comments(group);
     }
 
-    /// A line break that ends all columns, unless the node is on one line.
+    /// A line break that ends column alignment, or a space if the node is on one line.
     fn form_feed(&self) -> White {
         if self.current.separator == White::BLANK { White::BLANK } else { White::FORM_FEED }
     }
 
-    /// Writes a file. Also answers what there is to know of the comments inside its declarations.
+    /// Formats a file. Also returns which declarations have interior comments.
     fn finish(mut self, file: &'a File) -> (String, Verbatim) {
         self.enter(&file.comments);
         self.declarations(&file.declarations);
@@ -185,7 +183,7 @@ impl<'a> Formatter<'a> {
     }
 }
 
-/// Whether a node begins a line in the source, or is not from a source.
+/// Whether a node starts a source line. True for generated nodes.
 fn begins_line(space: Space) -> bool {
     space == Space::Unset || space >= Space::Newline
 }

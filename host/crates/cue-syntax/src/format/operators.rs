@@ -2,7 +2,7 @@
 
 use crate::ast::*;
 
-/// The precedence of operators in front of an operand.
+/// The precedence of unary operators.
 pub(super) const UNARY: u8 = 8;
 
 /// The precedence of selectors, calls and indices.
@@ -21,7 +21,7 @@ pub(super) fn precedence(operator: BinaryOperator) -> u8 {
     }
 }
 
-/// How an operator between two operands is written.
+/// The source text of a binary operator.
 pub fn binary_text(operator: BinaryOperator) -> &'static str {
     use BinaryOperator as B;
     match operator {
@@ -44,7 +44,7 @@ pub fn binary_text(operator: BinaryOperator) -> &'static str {
     }
 }
 
-/// How an operator in front of an operand is written.
+/// The source text of a unary operator.
 pub fn unary_text(operator: UnaryOperator) -> &'static str {
     use UnaryOperator as U;
     match operator {
@@ -63,7 +63,8 @@ pub fn unary_text(operator: UnaryOperator) -> &'static str {
     }
 }
 
-/// Which operators an expression has outside of parentheses, and how loose a clash of signs makes it.
+/// The arithmetic operators that an expression uses outside parentheses. `clash` is the precedence up to which spaces are
+/// needed to keep adjacent operators apart, as in `a - -b`.
 #[derive(Default)]
 pub(super) struct OperatorMix {
     sums: bool,
@@ -98,7 +99,7 @@ impl OperatorMix {
         }
     }
 
-    /// From which precedence on there are no blanks.
+    /// The lowest precedence that is printed without spaces.
     pub(super) fn cutoff(node: &Binary, depth: usize) -> u8 {
         let mut mix = OperatorMix::default();
         Self::of(node, &mut mix);

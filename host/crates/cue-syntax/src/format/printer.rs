@@ -1,48 +1,45 @@
-//! Decides the white space between tokens.
+//! Decides the whitespace between tokens.
 //!
-//! Kept true here: between two tokens, what the layout allows or demands and what stood in the source are brought
-//! together once, when the second token is written. A line break in the source is kept where the layout allows one;
-//! two or more are one blank line.
+//! Kept true here: the formatter's pending whitespace request is merged with the source's whitespace just before the next
+//! token. A source line break is preserved unless the request forbids it; consecutive blank lines collapse to one.
 
 use super::columns::Columns;
 use crate::ast::{Comment, CommentGroup, Literal, LiteralKind, Place, Space};
 use crate::literal::multi_line_indent;
 
 bitflags::bitflags! {
-    /// A set of demands on white space.
+    /// The whitespace and separators requested before the next token.
     #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
     pub(super) struct White: u32 {
-        /// A blank.
+        /// A space.
         const BLANK = 1;
         /// A tab stop.
         const STOP = 1 << 1;
-        /// No blank.
+        /// Suppresses `BLANK` and `STOP`.
         const NO_BLANK = 1 << 2;
-        /// The source has no say.
+        /// The source's whitespace is ignored, so it cannot override this request.
         const NO_OVERRIDE = 1 << 3;
-        /// A comma.
         const COMMA = 1 << 4;
-        /// A comma only in front of a line break.
+        /// Drops a requested `COMMA` unless a line break follows.
         const TRAILING_COMMA = 1 << 5;
         /// A comma only where no line break follows.
         const DECLARATION_COMMA = 1 << 6;
-        /// A line break.
         const NEWLINE = 1 << 7;
-        /// A line break that ends all columns.
+        /// A line break that ends column alignment.
         const FORM_FEED = 1 << 8;
         /// A blank line.
         const SECTION = 1 << 9;
-        /// One level deeper behind the next line break.
+        /// Opens an indentation level, which takes effect at the next line break.
         const INDENT = 1 << 10;
-        /// One level back.
+        /// Closes the innermost indentation level.
         const UNINDENT = 1 << 11;
-        /// A level that did become deeper.
+        /// Marks an open indentation level that has taken effect.
         const INDENTED = 1 << 12;
         const BREAKS = Self::NEWLINE.bits() | Self::FORM_FEED.bits() | Self::SECTION.bits();
     }
 }
 
-/// What was written last, as far as it matters.
+/// The class of the previous token, for spacing decisions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum LastToken {
     Nothing,
@@ -52,7 +49,7 @@ pub(super) enum LastToken {
     Other,
 }
 
-/// Writes tokens with the white space between them.
+/// Writes tokens with the whitespace between them.
 pub(super) struct Printer {
     columns: Columns,
     pub(super) allowed: White,
@@ -68,13 +65,13 @@ pub(super) struct Printer {
     pub(super) brace_on_line: bool,
     /// Whether a comment was written last.
     pub(super) in_comment: bool,
-    /// Within a one-line string: line breaks of the source do not count.
+    /// The nesting depth of single-line interpolations, in which source line breaks are ignored.
     pub(super) one_line: usize,
-    /// Whether only tokens are written, with a blank behind each.
+    /// Whether to skip layout and separate all tokens by single spaces, for comparing token streams.
     pub(super) tokens_only: bool,
 }
 
-/// Whether two tokens without a blank between them would be read as others.
+/// Whether two tokens would lex differently without a space between them.
 fn must_be_apart(last: LastToken, next: &str) -> bool {
     match last {
         LastToken::Integer => next == ".",
@@ -98,7 +95,7 @@ impl Printer {
     pub(super) fn new() -> Self {
         Self {
             columns: Columns::new(),
-            // White space at the start is not kept.
+            // Drop whitespace at the start of the file.
             allowed: White::NO_OVERRIDE,
             indents: Vec::new(),
             indent: 0,
@@ -120,12 +117,12 @@ impl Printer {
         self.columns.finish()
     }
 
-    /// Allows or demands white space in front of the next token.
+    /// Adds to the whitespace requested before the next token.
     pub(super) fn white(&mut self, white: White) {
         self.allowed |= white;
     }
 
-    /// What the source has in front of the next token.
+    /// Merges the next token's source whitespace with the pending request and writes the result.
     pub(super) fn space(&mut self, space: Space) {
         let space = if self.one_line > 0 && space >= Space::Newline { Space::Unset } else { space };
         if space == Space::Unset || self.allowed.intersects(White::NO_OVERRIDE) || self.tokens_only {
@@ -149,7 +146,7 @@ impl Printer {
         self.space(place.space);
     }
 
-    /// An operator or bracket.
+    /// Writes an operator or bracket.
     pub(super) fn operator(&mut self, text: &'static str) {
         if must_be_apart(self.last, text) && !self.space_before {
             self.allowed |= White::BLANK;
@@ -158,7 +155,7 @@ impl Printer {
         self.write_text(text);
     }
 
-    /// A keyword that has blanks on both sides.
+    /// Writes a keyword with a space on each side.
     pub(super) fn keyword(&mut self, text: &str) {
         if self.last != LastToken::Nothing && !self.space_before {
             self.allowed |= White::BLANK;
@@ -168,13 +165,13 @@ impl Printer {
         self.allowed = White::BLANK;
     }
 
-    /// A name, label, attribute or a word of the language.
+    /// Writes `text` unchanged, without requesting spaces around it.
     pub(super) fn word(&mut self, text: &str) {
         self.last = LastToken::Other;
         self.write_text(text);
     }
 
-    /// A literal, in its usual spelling.
+    /// Writes a literal, normalising numbers and the indentation of multi-line strings.
     pub(super) fn literal(&mut self, literal: &Literal) {
         let text = match literal.kind {
             LiteralKind::String if self.indent < 6 => indented(&literal.text, self.indent + 1),
@@ -212,7 +209,7 @@ impl Printer {
                 self.white(White::STOP);
             }
             self.space(space);
-            // The comments of a group stand on lines of their own.
+            // Each further comment of the group starts a new line.
             space = if space == Space::Unset { space } else { Space::Newline };
             self.comment(comment);
             if group.doc {
@@ -305,7 +302,7 @@ impl Printer {
         }
     }
 
-    /// The first line break within a level makes it deeper.
+    /// Applies the innermost indentation level at its first line break.
     fn deepen(&mut self, white: White) {
         if white.intersects(White::UNINDENT) {
             return;
@@ -320,7 +317,7 @@ impl Printer {
     }
 }
 
-/// A multi-line string with its lines indented by as many tabs.
+/// Re-indents a multi-line string to `tabs` tabs.
 fn indented(text: &str, tabs: usize) -> String {
     let wanted = "\t".repeat(tabs);
     match multi_line_indent(text, text) {
@@ -329,7 +326,7 @@ fn indented(text: &str, tabs: usize) -> String {
     }
 }
 
-/// A number in its usual spelling: digits on both sides of the point, a small `e`.
+/// Normalises a number literal: digits on both sides of the point, lower-case `e`.
 fn number(text: &str) -> String {
     if text.starts_with("0x") || text.starts_with("0X") {
         return text.to_owned();

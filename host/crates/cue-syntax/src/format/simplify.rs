@@ -1,17 +1,17 @@
-//! Labels without the quotation marks that they do not need.
+//! Removes redundant quotes from labels.
 //!
-//! Kept true here: a label loses its marks only where no reference in its scope has its name, for without them the
-//! reference would mean the field.
+//! Kept true here: a label is unquoted only if no reference in its scope has the same name, because the unquoted label would
+//! capture that reference.
 
 use std::collections::HashMap;
 
 use crate::ast::*;
 use crate::literal::{is_plain_label, label};
 
-/// The labels of the structs around, and whether they can lose their marks.
+/// For each enclosing struct, its labels and whether each may be unquoted.
 type Scopes = Vec<HashMap<String, bool>>;
 
-/// Takes away the quotation marks of a list of declarations and of everything in it.
+/// Unquotes labels in `declarations`, recursively.
 pub(super) fn simplify(declarations: &mut [Declaration]) {
     struct_(declarations, &mut Vec::new());
 }
@@ -40,7 +40,7 @@ fn struct_(declarations: &mut [Declaration], scopes: &mut Scopes) {
     }
 }
 
-/// The value of a string on one line without `#`.
+/// The value of a single-line, non-raw string, if it is also valid as an unquoted label.
 fn simple_string(literal: &Literal) -> Option<String> {
     let simple = literal.text.starts_with(['"', '\'']) && !literal.text.starts_with("\"\"\"") && !literal.text.starts_with("'''");
     Some(label(&literal.text)).filter(|name| simple && is_plain_label(name))
@@ -86,7 +86,7 @@ fn declaration_references(declaration: &mut Declaration, scopes: &mut Scopes) {
     }
 }
 
-/// What dynamic labels and patterns refer to.
+/// Marks the references in a dynamic label or pattern.
 fn label_references(label: &mut Label, scopes: &mut Scopes) {
     match label {
         Label::Identifier(_) | Label::Literal(_) => {}
@@ -125,7 +125,7 @@ fn comprehension(node: &mut Comprehension, scopes: &mut Scopes) {
 }
 
 fn references(expression: &mut Expression, scopes: &mut Scopes) {
-    // Chains lean to the left, so the left side is walked in a loop.
+    // Left operands can nest deeply, so iterate instead of recursing.
     let mut current = expression;
     loop {
         current = match current {

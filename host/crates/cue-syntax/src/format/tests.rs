@@ -1,4 +1,4 @@
-//! Tests of the layout.
+//! Formatter tests.
 
 use pravo_diag::SourceMap;
 
@@ -58,11 +58,11 @@ fn simplification() {
     }
 }
 
-/// A comment goes to the end of its line, where most expressions end.
+/// A comment forces a line break, which in most positions would terminate the expression.
 #[test]
 fn comments_inside_expressions() {
     for (text, expected) in [
-        // There is a place for them.
+        // These comments can be placed safely.
         ("a: [ // c\n1, // d\n2]", "a: [// c\n\t1, // d\n\t2]\n"),
         ("a: [ // c\n...int]", "a: [// c\n\t...int]\n"),
         ("a: {\nlet x = {}\n// c\n}", "a: {\n\tlet x = {}\n\t// c\n}\n"),
@@ -71,7 +71,7 @@ fn comments_inside_expressions() {
         ("a: 1 @x() @y() @z() // c", "a: 1 @x() @y() @z() // c\n"),
         ("a: [{\nb: 1\n// c\n}, {// d\n}]", "a: [{\n\tb: 1\n\t// c\n}, {// d\n}]\n"),
         ("@experiment(aliasv2)\na~(X,Y): {} @x()\n// c", "@experiment(aliasv2)\n\na~(X,Y): {} @x()\n// c\n"),
-        // There is none: the declaration stays.
+        // These cannot, so the declaration is copied verbatim.
         ("a: \"x\" |   // c\n  \"y\" | // d\n  \"z\"\nb:1", "a: \"x\" |   // c\n  \"y\" | // d\n  \"z\"\nb: 1\n"),
         ("c: {a: *1 |  // c\nint @tag(x)\nb:   2}", "c: {a: *1 |  // c\nint @tag(x)\n\tb: 2\n}\n"),
         ("a: b & { // c\n}", "a: b & { // c\n}\n"),

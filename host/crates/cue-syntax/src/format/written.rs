@@ -1,9 +1,8 @@
-//! Comments where a line cannot end.
+//! Copies declarations verbatim when their interior comments cannot be placed safely.
 //!
-//! A comment goes to the end of its line, and behind most operands the end of a line is the end of the declaration:
-//! not every comment inside a declaration has a place in the usual layout. Kept true here: where the usual layout of
-//! a declaration with such comments would lose one, mean something else, or change when it is laid out again, the
-//! declaration stays as it was written, and what is around it is laid out.
+//! A comment forces a line break, and after most operands a line break terminates the declaration. Kept true here: if
+//! formatting a declaration with interior comments would drop one, change the meaning or not be idempotent, the declaration
+//! is copied from the source and only its surroundings are formatted.
 
 use pravo_diag::{SourceMap, Span};
 
@@ -12,23 +11,23 @@ use super::{Format, Formatter, declaration_comments};
 use crate::ast::{CommentGroup, Comments, Declaration, File};
 use crate::{Options, parse_file};
 
-/// How often a layout may change until it is the usual one.
+/// The maximum number of passes to reach a fixed point.
 const ROUNDS: usize = 3;
 
-/// Start and end of a declaration in the text, up to its last comment.
+/// The byte range of a declaration, including its last comment.
 type Extent = (u32, u32);
 
-/// Which declarations have comments inside, and which stay as they were written.
+/// Tracks which declarations have interior comments and which to copy verbatim.
 #[derive(Debug, Default)]
 pub(super) struct Verbatim {
-    /// Those that stay, in the order of the text.
+    /// The declarations to copy, in source order.
     kept: Vec<Extent>,
-    /// Those with comments inside, as they are found.
+    /// The declarations found to have interior comments.
     found: Vec<Extent>,
     around: Enclosing,
 }
 
-/// The innermost declaration that is being laid out.
+/// The innermost declaration being formatted.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Enclosing {
     start: u32,
@@ -42,7 +41,7 @@ impl Verbatim {
         std::mem::replace(&mut self.around, Enclosing { start: span.start, end: span.end, ..Enclosing::default() })
     }
 
-    /// `ends_in_comment`: whether nothing of the declaration was written behind its last comment.
+    /// Ends the current declaration. `ends_in_comment` is true if the last thing printed was a comment.
     pub(super) fn leave(&mut self, around: Enclosing, ends_in_comment: bool) {
         let left = std::mem::replace(&mut self.around, around);
         self.around.last_comment = self.around.last_comment.max(left.last_comment);
@@ -58,17 +57,17 @@ impl Verbatim {
         around.last_comment = around.last_comment.max(last.span.end);
     }
 
-    /// Where a declaration ends that stays as it was written.
+    /// The end offset of the declaration at `span`, if it is to be copied verbatim.
     pub(super) fn end_of(&self, span: Span) -> Option<u32> {
         let at = self.kept.binary_search_by_key(&span.start, |(start, _)| *start).ok()?;
         self.kept.get(at).map(|(_, end)| *end)
     }
 }
 
-/// Lays out a file that was read from `text`.
+/// Formats a file parsed from `text`.
 pub(super) fn lay_out(file: &File, text: &str, format: Format) -> String {
     let (mut out, mut is_usual) = pass(file, text, format);
-    // What stays as it was written can have neighbours whose layout changes once more.
+    // The neighbours of a verbatim declaration may need further passes to stabilise.
     for _ in 0..ROUNDS {
         let Some(again) = parsed(&out).filter(|_| !is_usual) else { break };
         let next = pass(&again, &out, format);
@@ -78,7 +77,7 @@ pub(super) fn lay_out(file: &File, text: &str, format: Format) -> String {
     out
 }
 
-/// A layout, and whether it is the usual one.
+/// Returns the formatted text, and true if no verbatim fallback was needed.
 fn pass(file: &File, text: &str, format: Format) -> (String, bool) {
     let (out, Verbatim { mut found, .. }) = Formatter::new(text, format).finish(file);
     if found.is_empty() || text.is_empty() {
@@ -88,7 +87,8 @@ fn pass(file: &File, text: &str, format: Format) -> (String, bool) {
     settled(out, file, format).map_or_else(|| (around(found, file, text, format), false), |out| (out, true))
 }
 
-/// Lays out what is around the declarations at these extents that have no usual layout.
+/// Formats the file, copying the unstable declarations in `found` verbatim. Copies all of `found` if the result still does
+/// not parse to the same content.
 fn around(found: Vec<Extent>, file: &File, text: &str, format: Format) -> String {
     let part = |(start, end): &Extent| text.get(*start as usize..*end as usize).unwrap_or_default();
     let unsettled = found.iter().copied().filter(|extent| !settles(part(extent), format)).collect();
@@ -102,14 +102,14 @@ fn around(found: Vec<Extent>, file: &File, text: &str, format: Format) -> String
     if is_sound { out } else { keeping(found) }
 }
 
-/// Whether the first layout of a declaration by itself is the usual one.
+/// Whether a declaration, formatted in isolation, reaches a fixed point in one pass.
 fn settles(declaration: &str, format: Format) -> bool {
     let Some(file) = parsed(declaration) else { return false };
     let out = Formatter::new(declaration, format).finish(&file).0;
     settled(out.clone(), &file, format) == Some(out)
 }
 
-/// The layout that laying out again does not change. `None` where there is none, or it says something else than the file.
+/// Reformats `out` until it stops changing. `None` if it does not parse, does not converge, or differs from `file` in content.
 fn settled(mut out: String, file: &File, format: Format) -> Option<String> {
     for _ in 0..ROUNDS {
         let again = parsed(&out)?;
@@ -129,7 +129,7 @@ fn parsed(text: &str) -> Option<File> {
     parsed.diagnostics.is_empty().then_some(parsed.file)
 }
 
-/// What a file says, whatever its layout.
+/// A file's tokens and comments, for comparison regardless of layout.
 #[derive(PartialEq)]
 struct Content {
     tokens: String,
@@ -151,7 +151,7 @@ impl Content {
 }
 
 impl<'a> Formatter<'a> {
-    /// A declaration as it stands in the text up to `end`, with the comments above it laid out.
+    /// Formats a declaration's leading comments, then copies `start..end` from the source.
     pub(super) fn as_written(&mut self, declaration: &'a Declaration, start: u32, end: u32) {
         self.enter_part();
         let above = |group: &&CommentGroup| group.comments.first().is_some_and(|comment| comment.span.start < start);

@@ -4,12 +4,12 @@ use super::Lexer;
 use crate::token::TokenKind;
 
 impl Lexer<'_> {
-    /// An attribute whose `@` is next.
+    /// Scans an attribute, starting at its `@`.
     pub(super) fn attribute(&mut self) -> TokenKind {
         let start = self.at;
         self.at += 1;
         self.skip_identifier();
-        // Line breaks count as white space in here.
+        // Do not insert a comma at a line break after the name.
         self.insert_comma = false;
         if self.token().kind == TokenKind::LeftParenthesis {
             self.attribute_body(start);
@@ -49,7 +49,7 @@ impl Lexer<'_> {
         }
     }
 
-    /// Goes behind an interpolation that should not be there.
+    /// Skips an illegal interpolation, up to its closing parenthesis or the end of the line.
     fn skip_interpolation(&mut self) {
         let mut open = 1;
         while let Some(byte) = self.byte() {

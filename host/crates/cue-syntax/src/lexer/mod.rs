@@ -1,9 +1,8 @@
-//! From text to tokens.
+//! The lexer.
 //!
-//! Kept true here: every call makes progress or answers the end of the file; commas that follow from line breaks are
-//! tokens of their own with [`Space::Elided`]; white space in front of a token is counted from the token before it.
-//! The inside of an interpolation is tokenised by the caller, who calls [`Lexer::resume_interpolation`] when it has
-//! seen the closing parenthesis: only a parser knows which one that is.
+//! Kept true here: every call makes progress or returns end of file; automatically inserted commas are tokens with
+//! [`Space::Elided`]; leading whitespace is measured from the previous token. Only the parser knows which parenthesis closes
+//! an interpolation, so it must call [`Lexer::resume_interpolation`] there.
 
 mod attribute;
 mod number;
@@ -17,14 +16,14 @@ use super::ast::Space;
 use super::token::{Token, TokenKind};
 use strings::Quote;
 
-/// Something that is wrong with the text.
+/// A lexical error and its byte range.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LexicalError {
     /// First byte.
     pub start: u32,
     /// One past the last byte.
     pub end: u32,
-    /// What.
+    /// The error message.
     pub message: String,
 }
 
@@ -37,18 +36,18 @@ pub struct Lexer<'a> {
     insert_comma: bool,
     next_after_comma: bool,
     quotes: Vec<Quote>,
-    /// What was wrong so far; the caller may take them.
+    /// The errors so far; the caller may drain them.
     pub errors: Vec<LexicalError>,
 }
 
 const BYTE_ORDER_MARK: char = '\u{feff}';
 
-/// Whether an identifier may start with it.
+/// Whether `c` is a Unicode letter.
 pub(crate) fn is_letter(c: char) -> bool {
     c.is_ascii_alphabetic() || !c.is_ascii() && c.general_category_group() == GeneralCategoryGroup::Letter
 }
 
-/// Whether it is a digit within an identifier.
+/// Whether `c` is a Unicode decimal digit.
 pub(crate) fn is_digit(c: char) -> bool {
     c.is_ascii_digit() || !c.is_ascii() && c.general_category() == GeneralCategory::DecimalNumber
 }
@@ -134,13 +133,13 @@ impl<'a> Lexer<'a> {
         }
     }
 
-    /// A comma that follows from the line break, the comment or the end of the file at `start`.
+    /// The comma inserted before the newline, comment or end of file at `start`.
     fn elided_comma(&mut self, start: usize) -> Token<'a> {
         self.insert_comma = false;
         Token { kind: TokenKind::Comma, start: start as u32, end: start as u32, space: Space::Elided, after_comma: false, text: Cow::Borrowed("\n") }
     }
 
-    /// The next token; [`TokenKind::EndOfFile`] for ever once the text is used up.
+    /// The next token. Keeps returning [`TokenKind::EndOfFile`] at the end of the input.
     pub fn token(&mut self) -> Token<'a> {
         self.skip_white_space();
         let start = self.at;
@@ -153,7 +152,7 @@ impl<'a> Lexer<'a> {
             // The line break is counted already.
             self.at += 1;
             self.skip_white_space();
-            // A comma or colon on the next line continues this one, as in JSON.
+            // Insert no comma if the next line starts with a comma or colon, as JSON allows.
             if !matches!(self.byte(), Some(b',' | b':')) {
                 return comma;
             }
@@ -187,7 +186,7 @@ impl<'a> Lexer<'a> {
         if strip && text.contains('\r') { Cow::Owned(text.replace('\r', "")) } else { Cow::Borrowed(text) }
     }
 
-    /// Reads one token, and says whether a line break behind it is a comma.
+    /// Scans one token. Also returns whether a newline after it inserts a comma.
     fn scan(&mut self) -> (TokenKind, bool) {
         let Some(c) = self.character() else {
             return (TokenKind::EndOfFile, false);

@@ -1,4 +1,4 @@
-//! Numbers: where they end and whether they are well formed. Their values are decoded elsewhere.
+//! Scans and validates number literals. [`crate::literal`] decodes them.
 
 use super::Lexer;
 use crate::token::TokenKind;
@@ -12,7 +12,7 @@ fn digit_value(byte: Option<u8>) -> u32 {
 }
 
 impl Lexer<'_> {
-    /// Digits of a base and `_` between them; how many bytes.
+    /// Scans digits of `base` and `_` separators. Returns the number of bytes consumed.
     fn mantissa(&mut self, base: u32) -> usize {
         let start = self.at;
         let mut last = 0;
@@ -30,7 +30,7 @@ impl Lexer<'_> {
         self.at - start
     }
 
-    /// A number. With `fraction`, a leading `.` has been read.
+    /// Scans a number. `fraction` means that a leading `.` was already consumed.
     pub(super) fn number(&mut self, fraction: bool) -> TokenKind {
         if fraction {
             self.mantissa(10);

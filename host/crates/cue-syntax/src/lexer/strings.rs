@@ -1,17 +1,17 @@
-//! Strings: where they end, which escapes they have, and how multi-line strings are indented.
+//! Scans string literals and validates their escapes and indentation.
 
 use super::Lexer;
 use crate::ast::Space;
 use crate::token::{Token, TokenKind};
 
-/// How the string that is being read is quoted.
+/// The delimiter and state of the string being scanned.
 #[derive(Clone, Debug)]
 pub(super) struct Quote {
     mark: u8,
     marks: usize,
     hashes: usize,
     start: usize,
-    /// The white space that all lines of a multi-line string share so far.
+    /// The whitespace that all lines of a multi-line string share so far.
     indent: Option<String>,
 }
 
@@ -22,8 +22,7 @@ impl<'a> Lexer<'a> {
         self.at - start
     }
 
-    /// A string whose quotation mark is next; `hashes` stand in front of it. Also whether a line break behind it is a
-    /// comma.
+    /// Scans a string from its opening quote, with `hashes` `#` signs already consumed. Also returns whether a newline after it inserts a comma.
     pub(super) fn string(&mut self, hashes: usize) -> (TokenKind, bool) {
         let kind = self.string_kind(hashes);
         (kind, kind == TokenKind::String)
@@ -52,7 +51,7 @@ impl<'a> Lexer<'a> {
         }
     }
 
-    /// Goes on with the string around an interpolation whose closing parenthesis was the last token.
+    /// Resumes scanning a string after the closing parenthesis of an interpolation.
     pub fn resume_interpolation(&mut self) -> Token<'a> {
         let start = self.at.saturating_sub(1);
         let kind = match self.quotes.pop() {
@@ -139,7 +138,7 @@ impl<'a> Lexer<'a> {
         }
     }
 
-    /// Reads what follows a `\`, and says whether it is an interpolation, whose `(` is then next.
+    /// Scans the escape after a `\`. Returns true for an interpolation, leaving its `(` unconsumed.
     fn escape(&mut self, quote: &Quote) -> bool {
         let start = self.at - 1;
         if self.count(b'#', quote.hashes) < quote.hashes {

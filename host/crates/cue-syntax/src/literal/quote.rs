@@ -4,15 +4,15 @@ use unicode_properties::{GeneralCategoryGroup, UnicodeGeneralCategory};
 
 use crate::lexer::{is_digit, is_letter};
 
-/// How a text is quoted.
+/// A quoting style.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Form {
     bytes: bool,
-    /// Tabs in front of the lines of a text that has line breaks; on one line where it is `None`.
+    /// The indentation of multi-line literals, in tabs. `None` forces a single line.
     indent: Option<usize>,
 }
 
-/// Whether a character can be written as it is.
+/// Whether a character is printable; others are escaped.
 fn is_printable(c: char) -> bool {
     if c.is_ascii() {
         return !c.is_ascii_control();
@@ -27,18 +27,18 @@ impl Form {
     /// `'…'` on one line.
     pub const BYTES: Self = Self { bytes: true, indent: None };
 
-    /// Over several lines where the text has line breaks, indented with tabs.
+    /// Uses a multi-line literal, indented by `tabs`, for values that contain a newline.
     #[must_use]
     pub const fn with_indent(self, tabs: usize) -> Self {
         Self { indent: Some(tabs), ..self }
     }
 
-    /// The literal of a string.
+    /// Quotes a string.
     pub fn quote(self, text: &str) -> String {
         self.quote_bytes(text.as_bytes())
     }
 
-    /// The literal of bytes; in a string, what is no UTF-8 is replaced.
+    /// Quotes bytes. The string form replaces invalid UTF-8 with U+FFFD.
     pub fn quote_bytes(self, value: &[u8]) -> String {
         let indent = self.indent.filter(|_| value.contains(&b'\n')).map(|tabs| "\t".repeat(tabs));
         let mark = if self.bytes { '\'' } else { '"' };
@@ -61,7 +61,7 @@ impl Form {
         out
     }
 
-    /// The inside of a literal, without quotation marks; over several lines with that many tabs in front of each.
+    /// Escapes `value` without adding quotes. With `indent`, newlines are kept and following lines are indented by that many tabs.
     pub fn escaped(self, value: &[u8], indent: Option<usize>) -> String {
         let mut out = String::new();
         self.escape_into(&mut out, value, indent.map(|tabs| "\t".repeat(tabs)).as_deref(), "");
@@ -75,7 +75,7 @@ impl Form {
                 match indent {
                     Some(indent) if c == '\n' => {
                         out.push('\n');
-                        // An empty line has no white space; what is no UTF-8 starts a line as well.
+                        // Do not indent empty lines. A line that starts with invalid UTF-8 is not empty.
                         let more = characters.peek().copied().or((!chunk.invalid().is_empty()).then_some('x'));
                         if more.is_some_and(|next| next != '\n') {
                             out.push_str(indent);
@@ -130,7 +130,7 @@ impl Form {
     }
 }
 
-/// How many `#` a multi-line literal needs so that nothing in it looks like its end.
+/// The number of `#` needed so that the contents cannot terminate a multi-line literal.
 fn hashes_needed(value: &[u8], marks: &str) -> usize {
     let text = String::from_utf8_lossy(value);
     let mark = marks.chars().next().unwrap_or('"');

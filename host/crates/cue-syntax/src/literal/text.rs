@@ -1,4 +1,4 @@
-//! Quotation marks and escapes.
+//! Decodes the delimiters and escapes of string and bytes literals.
 
 use super::error::LiteralError;
 
@@ -7,7 +7,7 @@ use super::error::LiteralError;
 pub(super) struct Quotes<'a> {
     mark: u8,
     hashes: usize,
-    /// The white space in front of the closing marks of a multi-line literal.
+    /// The indentation of the closing quotes; `None` for a single-line literal.
     indent: Option<&'a str>,
 }
 
@@ -15,20 +15,20 @@ const HIGH_SURROGATES: std::ops::Range<u32> = 0xD800..0xDC00;
 
 const LOW_SURROGATES: std::ops::Range<u32> = 0xDC00..0xE000;
 
-/// What stands next in a literal.
+/// One decoded unit of a literal.
 enum Item {
-    /// A character, written out in UTF-8.
+    /// A code point, possibly a surrogate.
     Character(u32),
     /// A byte of a bytes literal.
     Byte(u8),
-    /// The closing marks.
+    /// The closing delimiter.
     Quote,
     /// `\(`
     Expression,
 }
 
 impl<'a> Quotes<'a> {
-    /// The quotes of a literal whose first and last piece these are, and where the text begins in the first.
+    /// Parses the delimiters from a literal's first and last piece. Also returns the offset of the contents in `first`.
     pub(super) fn parse(first: &'a str, last: &'a str) -> Result<(Self, usize), LiteralError> {
         let rest = first.trim_start_matches('#');
         let hashes = first.len() - rest.len();
@@ -74,7 +74,7 @@ impl<'a> Quotes<'a> {
         if self.indent.is_some() { 3 } else { 1 }
     }
 
-    /// Whether the closing marks are next.
+    /// Whether `text` starts with the closing delimiter.
     fn closes(&self, text: &str) -> bool {
         let bytes = text.as_bytes();
         let (Some(marks), Some(hashes)) = (bytes.get(..self.marks()), bytes.get(self.marks()..self.marks() + self.hashes)) else {
@@ -83,7 +83,7 @@ impl<'a> Quotes<'a> {
         marks.iter().all(|byte| *byte == self.mark) && hashes.iter().all(|byte| *byte == b'#')
     }
 
-    /// Decodes a piece that ends in the closing marks or in `\(`.
+    /// Decodes a piece that ends in the closing delimiter or in `\(`.
     pub(super) fn decode(&self, piece: &str) -> Result<Vec<u8>, LiteralError> {
         let mut out = Vec::with_capacity(piece.len());
         let mut rest = piece;
@@ -148,7 +148,7 @@ impl<'a> Quotes<'a> {
             if behind.is_empty() {
                 return Ok((Item::Quote, ""));
             }
-            // Marks within a line of a multi-line literal are text.
+            // Only a multi-line literal may contain its delimiter before the end.
             if self.indent.is_none() {
                 return Err(LiteralError::Syntax);
             }
@@ -206,7 +206,7 @@ impl<'a> Quotes<'a> {
     }
 }
 
-/// How many bytes of white space at the start of a line are not part of the text.
+/// The length of the indentation to strip from `line`.
 fn quotes_indent(quotes: &Quotes<'_>, line: &str) -> Result<usize, LiteralError> {
     match quotes.indent {
         None => Err(LiteralError::Syntax),

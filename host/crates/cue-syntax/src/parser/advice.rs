@@ -1,4 +1,4 @@
-//! What to write instead of what other languages have and CUE has not.
+//! Hints for common syntax errors, mostly syntax borrowed from other languages.
 
 use super::super::ast::Space;
 use super::super::token::TokenKind as T;
@@ -7,7 +7,7 @@ use super::Parser;
 const SPLAT: &str = "a field of all elements is collected by `[for x in xs {x.id}]`";
 
 impl Parser<'_> {
-    /// What is likely meant where a token was not expected.
+    /// A hint for the unexpected current token, if it matches a known mistake.
     pub(super) fn advice(&self) -> Option<&'static str> {
         let (before, rest) = self.text.split_at_checked(self.token.start as usize)?;
         let is_glued = before.ends_with(['"', '\'']);
@@ -53,8 +53,8 @@ impl Parser<'_> {
         }
     }
 
-    /// Looks at the end of the struct that began at `open`. At the end of the file, it reports the brace that likely lacks its partner:
-    /// the first whose struct was closed by a brace further left than the line that opened it.
+    /// Checks the end of the struct opened at `open`. At end of file, reports the brace most likely to be unclosed: the
+    /// first one whose `}` was indented less than its opening line.
     pub(super) fn check_closing_brace(&mut self, open: u32) {
         if self.at(T::EndOfFile) {
             if self.errors.is_empty() {
@@ -70,20 +70,20 @@ impl Parser<'_> {
         }
     }
 
-    /// How many blanks and tabs begin the line of an offset.
+    /// The number of leading spaces and tabs on the line that contains `offset`.
     fn indentation(&self, offset: u32) -> usize {
         let start = self.line_starts.get(self.line(offset) as usize - 1).copied().unwrap_or(0);
         self.text.get(start as usize..).unwrap_or("").bytes().take_while(|byte| matches!(byte, b' ' | b'\t')).count()
     }
 }
 
-/// Whether a text ends in the clause of a `for`.
+/// Whether `before` ends inside a `for` clause.
 fn is_in_for(before: &str) -> bool {
     let clause = before.bytes().rev().take(200).position(|byte| matches!(byte, b'[' | b'{' | b'\n'));
     clause.and_then(|length| before.get(before.len() - length..)).is_some_and(|clause| clause.trim_start().starts_with("for "))
 }
 
-/// What takes the place of a block of HCL.
+/// A hint with the equivalent of an HCL block type.
 fn hcl_block(keyword: &str) -> Option<&'static str> {
     Some(match keyword {
         "resource" => "this is HCL; here a resource is a field: `name: $provider.#Resource.type & {…}`",

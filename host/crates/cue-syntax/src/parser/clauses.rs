@@ -22,7 +22,7 @@ impl Parser<'_> {
         }
     }
 
-    /// A comprehension, or the name that its first word turns out to be.
+    /// Parses a comprehension. Returns `Err` if its first keyword turns out to be an identifier, as in `if: 1`.
     pub(super) fn comprehension_or_name(&mut self) -> Result<Comprehension, Identifier> {
         let start = self.token.start;
         let mut clauses = Vec::new();
@@ -47,7 +47,7 @@ impl Parser<'_> {
         Ok(Comprehension { span, clauses, value, fallback, comments: self.comments.reserve() })
     }
 
-    /// The keyword that starts a comprehension, or an identifier if the next token rules that out.
+    /// Consumes a clause keyword. In the first clause, returns `Err` if the next token shows that it is an identifier.
     fn clause_word(&mut self, first: bool) -> Result<(u32, Space), Identifier> {
         self.comments.open();
         let (span, space) = (self.span(self.token.start, self.token.end), self.token.space);

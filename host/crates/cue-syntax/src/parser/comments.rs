@@ -1,31 +1,31 @@
-//! Which node a comment hangs on, and in front of which of its tokens.
+//! Attaches comments to nodes during parsing.
 //!
-//! Kept true here: a comment hangs on the innermost construct that was open when its line was read, with the number
-//! of tokens and parts of it that came before; in a list of parts (declarations, elements, operands) it hangs on the
-//! part before it, so that nothing falls between. Constructs are numbered as they are closed; the tree gets the
-//! comments at the end by these numbers, for a comment may go to a node that is closed already.
+//! Kept true here: a comment attaches to the innermost open node, and its position is the number of that node's tokens and
+//! children before it. In a list (of declarations, elements or operands) it attaches to the preceding item, and a doc
+//! comment to the next. Because a finished node can still receive comments, they are collected by node id and moved into the
+//! tree at the end.
 
 use std::collections::HashMap;
 
 use super::super::ast::{CommentGroup, Comments, insert_by_position};
 
-/// An open construct.
+/// A node or list being parsed.
 #[derive(Debug, Default)]
 struct Open {
-    /// How many tokens and parts there were.
+    /// The number of tokens and children so far.
     position: i8,
     groups: Vec<CommentGroup>,
-    /// How many lists are open in a row; 0 for a node.
+    /// The number of directly nested lists that share this frame; 0 for a node.
     lists: u32,
     last_child: Option<u32>,
     last_position: i8,
 }
 
-/// The constructs that are open, from the outermost on, and the comments of those that are closed.
+/// The stack of open nodes, and the comments of finished nodes by id.
 #[derive(Debug)]
 pub(super) struct CommentState {
     stack: Vec<Open>,
-    /// A comment directly above the next token, which the next construct that opens gets.
+    /// A doc comment that will attach to the next node opened.
     lead: Option<CommentGroup>,
     closed: HashMap<u32, Vec<CommentGroup>>,
     count: u32,
@@ -37,7 +37,7 @@ impl CommentState {
         Self { stack: vec![root], lead: None, closed: HashMap::new(), count: 0 }
     }
 
-    /// Comments for a node that is not closed yet.
+    /// Allocates a node id and returns a placeholder for that node's comments.
     pub(super) fn reserve(&mut self) -> Comments {
         self.count += 1;
         Comments::pending(self.count)
@@ -51,37 +51,37 @@ impl CommentState {
         &mut self.stack[last]
     }
 
-    /// A token was read.
+    /// Advances the position by one token.
     pub(super) fn token(&mut self) {
         let top = self.top();
         top.position = top.position.saturating_add(1);
     }
 
-    /// Sets the number of tokens of the innermost construct.
+    /// Sets the position within the innermost open node.
     pub(super) fn set_position(&mut self, position: i8) {
         self.top().position = position;
     }
 
-    /// A comment that stands here.
+    /// Adds a comment group at the current position.
     pub(super) fn add(&mut self, mut group: CommentGroup) {
         let top = self.top();
         group.position = top.position;
         top.groups.push(group);
     }
 
-    /// A comment directly above the next token.
+    /// Holds a doc comment for the next node.
     pub(super) fn set_lead(&mut self, group: CommentGroup) {
         self.lead = Some(group);
     }
 
-    /// A lead comment that nobody took before the next token is a comment like others.
+    /// Adds an unclaimed doc comment at the current position.
     pub(super) fn flush_lead(&mut self) {
         if let Some(group) = self.lead.take() {
             self.add(group);
         }
     }
 
-    /// A node begins.
+    /// Starts a node.
     pub(super) fn open(&mut self) {
         let mut child = Open::default();
         let top = self.top();
@@ -110,7 +110,7 @@ impl CommentState {
         insert_by_position(self.closed.entry(node).or_default(), group);
     }
 
-    /// A node ends: its comments go to the node with these comments.
+    /// Ends a node and records its comments under the id in the placeholder `comments`.
     pub(super) fn close(&mut self, comments: &Comments) {
         if self.stack.len() < 2 {
             return;
@@ -132,14 +132,14 @@ impl CommentState {
         }
     }
 
-    /// A node ends that has no comments reserved yet.
+    /// Ends a node and returns a new placeholder for its comments.
     pub(super) fn close_new(&mut self) -> Comments {
         let comments = self.reserve();
         self.close(&comments);
         comments
     }
 
-    /// A list of parts begins.
+    /// Starts a list of sibling nodes.
     pub(super) fn open_list(&mut self) {
         let top = self.top();
         if top.lists > 0 {
@@ -149,7 +149,7 @@ impl CommentState {
         }
     }
 
-    /// A list of parts ends.
+    /// Ends a list. Remaining comments attach to its last item, or to the parent if it is empty.
     pub(super) fn close_list(&mut self) {
         let top = self.top();
         if let Some(child) = top.last_child
@@ -173,7 +173,7 @@ impl CommentState {
         }
     }
 
-    /// What is left at the end of the file, and the comments of all nodes.
+    /// Returns the unattached comments, and the attached ones by node id.
     pub(super) fn finish(mut self) -> (Vec<CommentGroup>, HashMap<u32, Vec<CommentGroup>>) {
         let mut rest = Vec::new();
         for open in self.stack.drain(..) {

@@ -4,17 +4,17 @@ use super::Parser;
 use crate::ast::*;
 use crate::token::TokenKind as T;
 
-/// What is said of `a = 1`, which is the alias of no field.
+/// The help text for `a = 1`, which parses as an alias without a field.
 const NO_FIELD: &str = "a field is written `name: value`, an alias `X=name: value`";
 
-/// What stands where a label may stand.
+/// The result of parsing at a position where a label may start.
 enum LabelOrOther {
     /// A let clause or comprehension.
     Declaration(Declaration),
     /// A label; it may turn out to be an expression that looks like one.
     Label(Label),
     Expression(Expression),
-    /// Nothing was read.
+    /// No token was consumed.
     Nothing,
 }
 
@@ -203,7 +203,7 @@ impl Parser<'_> {
         }
     }
 
-    /// A field from its colon on. In a chain of labels, attributes belong to the last.
+    /// Parses a field from its colon on. In `a: b: 1 @x()`, the attribute belongs to the innermost field.
     fn field(&mut self, label: Label, alias: Option<Box<PostfixAlias>>, constraint: Option<Constraint>) -> Field {
         let start = label.span().start;
         self.check_pattern(&label);
@@ -257,7 +257,7 @@ impl Parser<'_> {
     fn label(&mut self, right: bool) -> LabelOrOther {
         let kind = self.token.kind;
         let expression = match kind {
-            // Nearly all labels: no expression has to be made of them first.
+            // Fast path: plain labels skip expression parsing.
             T::Identifier if self.peek() == T::Colon => return LabelOrOther::Label(Label::Identifier(self.key_identifier())),
             T::String if self.peek() == T::Colon => return LabelOrOther::Label(Label::Literal(self.basic_literal(LiteralKind::String))),
             T::For | T::If | T::Try if !right => match self.comprehension_declaration() {

@@ -5,7 +5,7 @@ use crate::ast::*;
 use crate::token::TokenKind as T;
 
 impl Parser<'_> {
-    /// Ends an open construct whose node is this expression.
+    /// Ends the open node and attaches its comments to `expression`.
     pub(super) fn close_on(&mut self, expression: &Expression) {
         self.comments.close(expression.comments());
     }
@@ -15,7 +15,7 @@ impl Parser<'_> {
         Expression::Bad(Box::new(Bad { span, space, comments: self.comments.reserve() }))
     }
 
-    /// The identifier or keyword that is next.
+    /// Consumes the current identifier or keyword as an identifier.
     pub(super) fn key_identifier(&mut self) -> Identifier {
         self.comments.open();
         let (span, space) = (self.span(self.token.start, self.token.end), self.token.space);
@@ -34,7 +34,7 @@ impl Parser<'_> {
         Identifier { span, space, name: "_".to_owned(), comments: self.comments.close_new() }
     }
 
-    /// An identifier that names something new.
+    /// Parses an identifier being declared, and rejects reserved names.
     pub(super) fn declared_identifier(&mut self) -> Identifier {
         let identifier = self.identifier();
         self.check_declared(&identifier);
@@ -49,7 +49,7 @@ impl Parser<'_> {
         }
     }
 
-    /// An expression, with comments around it.
+    /// Parses an expression and attaches the surrounding comments to it.
     pub(super) fn right_side(&mut self) -> Expression {
         self.comments.open();
         let expression = self.binary(1);
@@ -65,7 +65,7 @@ impl Parser<'_> {
         expression
     }
 
-    /// Operators of at least this precedence behind a first operand.
+    /// Parses the binary operators after `left` that bind at least as tightly as `precedence`.
     pub(super) fn binary_tail(&mut self, precedence: u8, mut left: Expression) -> Expression {
         let mut length = 0;
         loop {
@@ -117,7 +117,7 @@ impl Parser<'_> {
         match self.token.kind {
             T::Identifier => {
                 let identifier = Expression::Identifier(Box::new(self.key_identifier()));
-                // `a?: x` is a field; `a?` elsewhere asks whether a is there.
+                // `a?: x` is an optional field; elsewhere `a?` is an optional reference.
                 if self.at(T::Option) && self.peek() != T::Colon {
                     return self.optional(identifier);
                 }
@@ -294,7 +294,7 @@ impl Parser<'_> {
         Expression::Postfix(Box::new(Postfix { span, operand, place, operator, comments }))
     }
 
-    /// `X=x` where the expression is a name and `=` follows.
+    /// Parses the rest of an alias `X=x` if `=` follows `expression`. `None` if `aliasv2` forbids the alias.
     pub(super) fn value_alias(&mut self, expression: Expression) -> Option<Expression> {
         if !self.at(T::Bind) {
             return Some(expression);
@@ -315,7 +315,7 @@ impl Parser<'_> {
         }
     }
 
-    /// `=x` of an alias; `None` for the place where such aliases are switched off.
+    /// Parses the `=x` of an alias. Under `aliasv2`, reports an error and returns `None`.
     pub(super) fn alias_value(&mut self) -> Option<(Place, Expression)> {
         let equals = self.place();
         let off = self.experiments.postfix_alias;

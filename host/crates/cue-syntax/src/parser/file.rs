@@ -59,7 +59,7 @@ impl Parser<'_> {
         while !self.at(T::EndOfFile) {
             declarations.extend(self.declarations());
             if !self.at(T::EndOfFile) {
-                // A closing brace too many.
+                // An unmatched closing brace.
                 self.error_expected("a declaration or the end of the file");
                 self.next();
                 if self.at(T::Comma) {
@@ -82,7 +82,7 @@ impl Parser<'_> {
         Parsed { file, diagnostics }
     }
 
-    /// An expression with nothing behind it.
+    /// Parses the entire input as one expression.
     pub(super) fn whole_expression(mut self) -> ParsedExpression {
         self.comments.open_list();
         let mut expression = self.right_side();
@@ -129,7 +129,7 @@ impl Parser<'_> {
     fn import(&mut self) -> Declaration {
         self.comments.open();
         let (start, space) = (self.token.start, self.token.space);
-        // The word `import` counts as a part of its own. No comment can follow it on its line.
+        // The `import` keyword counts as a child node for comment positions.
         self.comments.open();
         self.next();
         self.comments.close_new();

@@ -19,7 +19,7 @@ impl Parser<'_> {
         literal
     }
 
-    /// What the lexer lets pass, but no literal may be.
+    /// Reports literals that lex but do not decode.
     fn check_literal(&mut self, literal: &Literal) {
         use super::super::literal;
         let error = match literal.kind {
@@ -28,7 +28,7 @@ impl Parser<'_> {
             LiteralKind::Integer | LiteralKind::Float => literal::number(&literal.text).err(),
             _ => None,
         };
-        // A number that is out of range can still be formatted; lowering rejects it.
+        // A number such as `1.2345K` can still be formatted; lowering rejects it.
         let error = error.filter(|error| !matches!(error, literal::LiteralError::Fraction(_)));
         if let Some(error) = error {
             self.error(literal.span.start, literal.span.end, error.to_string());
@@ -80,7 +80,7 @@ impl Parser<'_> {
         interpolation
     }
 
-    /// The piece of an interpolation that is the current token.
+    /// Consumes the current token as a text fragment of an interpolation.
     fn piece(&mut self) -> Literal {
         let (span, space) = (self.span(self.token.start, self.token.end), self.token.space);
         let text = self.token.text.clone().into_owned();

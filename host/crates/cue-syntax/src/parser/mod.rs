@@ -1,8 +1,8 @@
-//! From tokens to a tree.
+//! A recursive-descent parser.
 //!
-//! Kept true here: every loop makes progress; nesting and chains are bounded; after an error the parser goes on behind
-//! the next comma, at most one error is reported for each line, and after ten it gives up. What is inside brackets is
-//! `Bad` where it could not be read, never guessed.
+//! Kept true here: every loop makes progress, and nesting and chains are bounded. After an error the parser resumes at the
+//! next comma; it suppresses further parse errors on the same line and stops after more than ten errors. Unparsable input
+//! becomes a `Bad` node.
 
 mod advice;
 mod clauses;
@@ -25,47 +25,47 @@ use crate::{MAXIMUM_CHAIN, MAXIMUM_DEPTH};
 use comments::CommentState;
 use recovery::MAXIMUM_ERRORS;
 
-/// How a text is to be read.
+/// Parser options.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Options {
     /// The language version of the module that the file is in.
     pub version: LanguageVersion,
 }
 
-/// A file's tree, and what was wrong.
+/// The result of parsing a file.
 #[derive(Clone, Debug)]
 pub struct Parsed {
-    /// The tree; whole where there are no diagnostics.
+    /// The syntax tree; may be partial if there are diagnostics.
     pub file: File,
-    /// What was wrong, in the order of the text.
+    /// The syntax errors, in source order.
     pub diagnostics: Vec<Diagnostic>,
 }
 
-/// An expression's tree, and what was wrong.
+/// The result of parsing an expression.
 #[derive(Clone, Debug)]
 pub struct ParsedExpression {
-    /// The tree; whole where there are no diagnostics.
+    /// The syntax tree; may be partial if there are diagnostics.
     pub expression: Expression,
-    /// What was wrong, in the order of the text.
+    /// The syntax errors, in source order.
     pub diagnostics: Vec<Diagnostic>,
 }
 
-/// Reads a file. An id that is not in the map is read as an empty file.
+/// Parses a file. An id that is not in `sources` is treated as an empty file.
 pub fn parse_file(sources: &SourceMap, file: FileId, options: &Options) -> Parsed {
     let text = sources.get(file).map_or("", |source| source.text());
     Parser::new(text, file, *options).file()
 }
 
-/// Reads a single expression, such as the argument of a command.
+/// Parses a single expression, such as a command-line argument.
 pub fn parse_expression(sources: &SourceMap, file: FileId, options: &Options) -> ParsedExpression {
     let text = sources.get(file).map_or("", |source| source.text());
     Parser::new(text, file, *options).whole_expression()
 }
 
-/// Reads an expression that somebody types or that is made, as a source of its own with a name.
+/// Adds `text` to `sources` under `name` and parses it as an expression.
 ///
 /// # Errors
-/// What is wrong with it.
+/// The syntax errors, if there are any.
 pub fn read_expression(sources: &mut SourceMap, name: impl Into<PathBuf>, text: &str) -> Result<Expression, Vec<Diagnostic>> {
     let file = sources.add(name, text);
     let parsed = parse_expression(sources, file, &Options::default());
@@ -80,17 +80,17 @@ struct Parser<'a> {
     experiments: Experiments,
     token: Token<'a>,
     peeked: Option<Token<'a>>,
-    /// Where the last token that was written ended.
+    /// The end offset of the last consumed token, ignoring comments and inserted commas.
     last_end: u32,
     comments: CommentState,
     errors: Vec<(u32, u32, String, String)>,
     last_error_line: Option<u32>,
     gave_up: bool,
     depth: usize,
-    /// Where the parser last went on after an error, and how often without progress.
+    /// The offset of the last error recovery, and the number of retries there without progress.
     synchronised: (u32, u32),
     line_starts: Vec<u32>,
-    /// The opening brace to blame, should one stay open.
+    /// The opening brace to report if the file ends inside a struct.
     suspect_brace: Option<u32>,
 }
 
@@ -168,7 +168,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// The kind of the token behind this one.
+    /// The kind of the token after this one.
     fn peek(&mut self) -> TokenKind {
         if self.peeked.is_none() {
             self.peeked = Some(self.lexer.token());
@@ -192,10 +192,10 @@ impl<'a> Parser<'a> {
         (CommentGroup { doc: false, line: false, position: 0, space, comments }, end_line)
     }
 
-    /// Goes to the next token that is no comment, and puts the comments between where they belong.
+    /// Advances to the next non-comment token and attaches the comments on the way.
     fn next(&mut self) {
         self.comments.flush_lead();
-        // In front of the first token there is no line.
+        // At the start of the file there is no previous token for a comment to trail.
         let is_first = self.at(TokenKind::Illegal) && self.token.end == 0;
         let previous = self.token.start;
         self.next_raw();
@@ -234,7 +234,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// Enters a construct that may be nested; `false` where it is nested too deep, and the parser has given up.
+    /// Enters a nesting level. Past the limit, reports an error, aborts parsing and returns false.
     fn enter(&mut self) -> bool {
         self.depth += 1;
         if self.depth <= MAXIMUM_DEPTH {
@@ -252,7 +252,7 @@ impl<'a> Parser<'a> {
         self.depth = self.depth.saturating_sub(1);
     }
 
-    /// Counts a link of a chain such as `a.b.c`; `false` where it is too long, and the parser has given up.
+    /// Counts one link of a chain such as `a.b.c`. Past the limit, reports an error, aborts parsing and returns false.
     fn link(&mut self, length: &mut usize) -> bool {
         *length += 1;
         if *length <= MAXIMUM_CHAIN {
@@ -266,7 +266,7 @@ impl<'a> Parser<'a> {
         false
     }
 
-    /// Goes on behind a token of a kind; where there is none, reports it and skips what is there.
+    /// Consumes the current token, and reports an error unless it is of `kind`.
     fn expect(&mut self, kind: TokenKind) -> Option<Place> {
         let place = self.place();
         let found = self.at(kind);
@@ -300,7 +300,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// Whether a comma is here, or should be; `false` where one of `follow` is.
+    /// Returns false at a token in `follow`. Otherwise returns true, and reports an error if the comma is missing.
     fn at_comma(&mut self, context: &str, follow: &[TokenKind]) -> bool {
         if self.at(TokenKind::Comma) {
             return true;
@@ -319,7 +319,7 @@ impl<'a> Parser<'a> {
         true
     }
 
-    /// Goes on behind a comma. Where it was missing, what may begin something else is not lost.
+    /// Consumes the comma, or the stray token in its place unless that probably starts the next item.
     fn skip_comma(&mut self) {
         use TokenKind as T;
         if !matches!(self.token.kind, T::Identifier | T::String | T::Integer | T::Float | T::LeftBrace) {

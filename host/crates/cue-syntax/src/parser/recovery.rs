@@ -5,7 +5,7 @@ use pravo_diag::Diagnostic;
 use super::Parser;
 use crate::token::{Token, TokenKind};
 
-/// Errors after which the parser gives up.
+/// The parser stops once it has more errors than this.
 pub(super) const MAXIMUM_ERRORS: usize = 10;
 
 impl<'a> Parser<'a> {
@@ -82,7 +82,7 @@ impl<'a> Parser<'a> {
     }
 }
 
-/// The start of a text that may be long.
+/// Truncates `text` to 40 characters for a message.
 fn shorten(text: &str) -> String {
     match text.char_indices().nth(40) {
         Some((end, _)) => format!("{}…", text.get(..end).unwrap_or("")),

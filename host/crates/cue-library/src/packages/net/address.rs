@@ -1,4 +1,4 @@
-//! Addresses and blocks of addresses.
+//! IP addresses and CIDR blocks.
 
 use std::cmp::Ordering;
 use std::fmt;
@@ -10,7 +10,7 @@ use super::super::arguments::Result;
 use crate::Value;
 use crate::builtin::Failure;
 
-/// An address; one of IPv6 may have a zone.
+/// An IP address, with an optional IPv6 zone.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Address {
     ip: IpAddr,
@@ -31,7 +31,7 @@ impl fmt::Display for Address {
 }
 
 impl Address {
-    /// The address that a value is: text, or a list of 4 or 16 bytes.
+    /// Converts from the textual form, or from a list of 4 or 16 bytes.
     pub(super) fn of(value: &Value) -> Result<Self> {
         match value {
             Value::String(text) => Self::parse(text),
@@ -90,12 +90,12 @@ impl Address {
         self.ip.is_ipv4()
     }
 
-    /// Short addresses first, then by value, then by zone.
+    /// Orders IPv4 before IPv6, then by value, then by zone.
     pub(super) fn order(&self, other: &Self) -> Ordering {
         self.is_v4().cmp(&other.is_v4()).reverse().then_with(|| self.ip.cmp(&other.ip)).then_with(|| self.zone.cmp(&other.zone))
     }
 
-    /// The address so much further.
+    /// Adds `offset` to the address; fails if the result is out of range.
     pub(super) fn add(&self, offset: &BigInt) -> Result<Self> {
         let size = self.bytes().len();
         let (sign, sum) = (BigInt::from_bytes_be(Sign::Plus, &self.bytes()) + offset).to_bytes_be();
@@ -108,12 +108,11 @@ impl Address {
         Some(bytes).filter(|bytes| bytes.len() == size).and_then(|bytes| Self::from_bytes(&bytes)).ok_or_else(out_of_range)
     }
 
-    /// The address that one of IPv4 within IPv6 means.
+    /// Converts an IPv4-mapped IPv6 address to IPv4.
     fn canonical(&self) -> IpAddr {
         self.ip.to_canonical()
     }
 
-    /// The first two bytes of an address of IPv6.
     fn start(ip: Ipv6Addr) -> u16 {
         ip.segments()[0]
     }
@@ -155,7 +154,7 @@ impl Address {
     }
 }
 
-/// A block of addresses, `10.0.0.0/8`.
+/// A CIDR block such as `10.0.0.0/8`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Block {
     pub(super) address: Address,
@@ -169,7 +168,7 @@ impl fmt::Display for Block {
 }
 
 impl Block {
-    /// The block that a value is.
+    /// Parses a string or bytes value.
     pub(super) fn of(value: &Value) -> Result<Self> {
         match value {
             Value::String(text) => Self::parse(text),
@@ -193,7 +192,7 @@ impl Block {
         Self { address, bits: self.bits }
     }
 
-    /// How many bits are not fixed.
+    /// The number of bits after the prefix.
     pub(super) fn host_bits(&self) -> usize {
         (self.address.bytes().len() * 8).saturating_sub(usize::from(self.bits))
     }

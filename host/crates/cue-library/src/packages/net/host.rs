@@ -1,11 +1,11 @@
-//! Names of hosts, and hosts with ports.
+//! Host names and `host:port` pairs.
 
 use super::super::arguments::{self as args, Result, string};
 use super::address::Address;
 use crate::Value;
 use crate::builtin::{Failure, Host};
 
-/// `host:port`, an address of IPv6 in brackets.
+/// Joins to `host:port`, or `[host]:port` for IPv6.
 pub(super) fn join(a: &[Value], _: &mut dyn Host) -> Result {
     let host = match args::value(a, 0)? {
         list @ Value::List(_) => Address::of(list)?.to_string(),
@@ -53,7 +53,7 @@ pub(super) fn split(text: &str) -> Result<(&str, &str)> {
     Ok((host, port))
 }
 
-/// Whether a text is the full name of a domain: letters, digits and dashes, of lengths that the DNS allows.
+/// Whether `text` is a valid FQDN: ASCII letters, digits and hyphens, within the DNS length limits.
 pub(super) fn is_domain(text: &str) -> bool {
     use idna::uts46::{AsciiDenyList, DnsLength, Hyphens, Uts46};
     let text = text.strip_suffix('.').unwrap_or(text);

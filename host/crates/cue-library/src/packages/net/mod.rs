@@ -76,7 +76,6 @@ const FUNCTIONS: &[Function] = &[
 
 pub(super) static NET: Package = Package { path: "net", functions: FUNCTIONS, source: "IPv4len: 4\nIPv6len: 16\n" };
 
-/// Text for the query of a URL.
 pub(super) fn escape_query(text: &str) -> String {
     url::escape(text, url::UrlComponent::Query)
 }
@@ -89,7 +88,7 @@ fn list(bytes: &[u8]) -> Result {
     Ok(Value::List(bytes.iter().map(|byte| Value::integer(i64::from(*byte))).collect()))
 }
 
-/// Mask, length, first address and, of IPv4, last address.
+/// `ParseCIDR`: the mask, prefix length, network address and, for IPv4, broadcast address.
 fn parse_block(a: &[Value], _: &mut dyn Host) -> Result {
     let block = Block::parse(args::text(a, 0)?)?;
     let mut fields = vec![

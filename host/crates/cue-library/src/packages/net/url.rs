@@ -1,22 +1,22 @@
-//! URLs: whether they are well-formed, and escapes within them.
+//! URL validation and percent-encoding, following Go's `net/url`.
 //!
-//! Why not a library: those that there are follow the rules of browsers, which repair and refuse other things.
+//! Implemented here because the available crates follow the WHATWG rules, which accept a different set of URLs.
 
 use super::super::arguments::Result;
 use super::address::Address;
 use crate::builtin::Failure;
 
-/// A part of a URL, by what must be escaped in it.
+/// Selects the escaping rules.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum UrlComponent {
-    /// An element of the path, and everything else that only needs its escapes to be well-formed.
+    /// A path segment; also used to validate the escapes in fragments and user info.
     Path,
     Query,
     Host,
     Zone,
 }
 
-/// Whether a byte may stand in a part as it is.
+/// Whether `byte` may appear unescaped in the component.
 fn is_plain(byte: u8, part: UrlComponent) -> bool {
     let unreserved = byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'.' | b'~');
     unreserved
@@ -27,7 +27,7 @@ fn is_plain(byte: u8, part: UrlComponent) -> bool {
         }
 }
 
-/// Text for a part of a URL.
+/// Percent-encodes a URL component.
 pub(super) fn escape(text: &str, part: UrlComponent) -> String {
     let mut out = String::with_capacity(text.len());
     for byte in text.bytes() {
@@ -44,7 +44,7 @@ fn digit(byte: Option<&u8>) -> Option<u8> {
     char::from(*byte?).to_digit(16).map(|digit| digit as u8)
 }
 
-/// The text of a part of a URL.
+/// Percent-decodes a URL component.
 pub(super) fn unescape(text: &str, part: UrlComponent) -> Result<String> {
     let bytes = text.as_bytes();
     let mut out = Vec::with_capacity(bytes.len());
@@ -76,7 +76,7 @@ pub(super) fn unescape(text: &str, part: UrlComponent) -> Result<String> {
     Ok(String::from_utf8_lossy(&out).into_owned())
 }
 
-/// Whether a well-formed URL is absolute, that is, has a scheme.
+/// Validates a URL and returns whether it is absolute (has a scheme).
 pub(super) fn check(text: &str) -> Result<bool> {
     let (url, fragment) = text.split_once('#').unwrap_or((text, ""));
     if url.bytes().any(|byte| byte < b' ' || byte == 0x7f) {
@@ -92,7 +92,7 @@ fn check_parts(url: &str) -> Result<bool> {
     let absolute = !scheme.is_empty();
     let rest = rest.split_once('?').map_or(rest, |(rest, _)| rest);
     if !rest.starts_with('/') {
-        // What follows a scheme without a slash may be anything.
+        // An opaque URL such as `mailto:x` is not checked further.
         if absolute {
             return Ok(true);
         }

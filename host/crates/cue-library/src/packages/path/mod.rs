@@ -1,6 +1,6 @@
-//! `path`: names of files of every system, as text only.
+//! `path`: lexical operations on file paths.
 //!
-//! Most functions take the system as their last argument; without it they are for Unix, and `VolumeName` is for Windows.
+//! Most functions take an optional operating system as their last argument. The default is Unix, or Windows for `VolumeName`.
 
 mod pattern;
 mod system;
@@ -13,7 +13,7 @@ use system::{Paths, System};
 const S: Kinds = Kinds::STRING;
 const B: Kinds = Kinds::BOOL;
 const L: Kinds = Kinds::LIST;
-/// The system, which may be left out.
+/// The optional operating system argument.
 const SYSTEM: Parameter = Parameter::new(Kinds::STRING).optional();
 
 const FUNCTIONS: &[Function] = &[

@@ -1,10 +1,10 @@
-//! Patterns of file names: `*`, `?`, `[a-z]` and, but on Windows, `\` before a character without meaning.
+//! Glob patterns: `*`, `?`, `[a-z]` and, except on Windows, `\` escapes.
 
 use super::super::arguments::Result;
 use super::system::{Paths, System};
 use crate::builtin::Failure;
 
-/// A part of a pattern that one character matches.
+/// A pattern element that matches one character.
 enum Step {
     Any,
     Class {
@@ -12,7 +12,7 @@ enum Step {
         ranges: Vec<(char, char)>,
     },
     Literal(char),
-    /// The rest of the pattern, which is malformed. That matters only where matching comes so far.
+    /// The malformed rest of a pattern. It is an error only if matching reaches its chunk.
     Malformed,
 }
 
@@ -21,7 +21,7 @@ pub(super) fn matches(pattern: &str, name: &str, paths: Paths) -> Result<bool> {
     let pieces = parse(pattern, paths)?;
     let name: Vec<char> = name.chars().collect();
     let separator = paths.separator();
-    // Which positions of the name can be reached: time and memory are bounded by the product of the lengths.
+    // Track the reachable positions instead of backtracking, so matching is O(pattern × name).
     let mut reached = vec![false; name.len() + 1];
     if let Some(start) = reached.first_mut() {
         *start = true;
@@ -68,7 +68,7 @@ fn accepts(step: &Step, c: char, separator: char) -> bool {
     }
 }
 
-/// Pieces of a pattern, each behind a star or not.
+/// Splits a pattern into chunks at each `*`. The flag is true if a star precedes the chunk.
 fn parse(pattern: &str, paths: Paths) -> Result<Vec<(bool, Vec<Step>)>> {
     let mut pieces = vec![(false, Vec::new())];
     let mut characters = pattern.chars().peekable();
@@ -111,7 +111,7 @@ fn class(characters: &mut Chars<'_>, escapes: bool) -> Option<Step> {
     Some(Step::Class { negated, ranges })
 }
 
-/// A character of a class; the class goes on behind it.
+/// Parses one character of a class; `None` if it is invalid or the pattern ends after it.
 fn member(characters: &mut Chars<'_>, escapes: bool) -> Option<char> {
     let c = match characters.next()? {
         '-' | ']' => return None,

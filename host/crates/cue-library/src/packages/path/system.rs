@@ -1,11 +1,11 @@
-//! How each system writes paths.
+//! Path syntax per operating system.
 //!
-//! Everything that has a meaning (separators, drive letters, dots) is ASCII, so that cutting at it keeps UTF-8.
+//! Separators, drive letters and dots are ASCII, so slicing at them always hits a UTF-8 boundary.
 
 use super::super::arguments::Result;
 use crate::builtin::Failure;
 
-/// A kind of system.
+/// An operating system family.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum System {
     Unix,
@@ -33,7 +33,7 @@ const LIKE_UNIX: &[&str] = &[
     "zos",
 ];
 
-/// Names that are devices in every folder of Windows.
+/// Reserved device names on Windows.
 const DEVICES: &[&str] = &[
     "CON", "PRN", "AUX", "NUL", "COM1", "COM2", "COM3", "COM4", "COM5", "COM6", "COM7", "COM8", "COM9", "LPT1", "LPT2", "LPT3", "LPT4", "LPT5",
     "LPT6", "LPT7", "LPT8", "LPT9",
@@ -50,7 +50,7 @@ impl System {
     }
 }
 
-/// The paths of a system.
+/// Path operations for one operating system.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Paths(pub(super) System);
 
@@ -67,7 +67,7 @@ impl Paths {
         c == '/' || c == '\\' && self.windows()
     }
 
-    /// How long the name of the volume is that a path begins with: `C:` or `\\host\share`.
+    /// The length of the leading volume name: `C:` or `\\host\share`.
     fn volume_length(self, path: &str) -> usize {
         if !self.windows() {
             return 0;
@@ -121,7 +121,7 @@ impl Paths {
         }
     }
 
-    /// The shortest path that means the same.
+    /// The shortest lexically equivalent path.
     pub(super) fn clean(self, path: &str) -> String {
         let (volume, rest) = self.cut_volume(path);
         if rest.is_empty() {
@@ -145,7 +145,7 @@ impl Paths {
         self.from_slash(if rooted || !parts.is_empty() { clean } else { format!("{volume}.") }.as_str())
     }
 
-    /// The last separator's end, but not within the volume.
+    /// The length up to and including the last separator, and at least that of the volume name.
     fn directory_length(self, path: &str) -> usize {
         let (volume, rest) = self.cut_volume(path);
         volume.len() + rest.rfind(|c| self.separates(c)).map_or(0, |at| at + 1)
@@ -188,7 +188,7 @@ impl Paths {
             System::Unix => path.split(':').map(str::to_owned).collect(),
             System::Plan9 => path.split('\0').map(str::to_owned).collect(),
             System::Windows => {
-                // Between quotation marks a semicolon separates nothing.
+                // A quoted semicolon is not a separator.
                 let mut quoted = false;
                 let separates = |c: char| {
                     quoted ^= c == '"';
@@ -212,7 +212,7 @@ impl Paths {
             return self.clean(&parts.join(&separator));
         }
         if head.len() == 2 && head.ends_with(':') {
-            // A drive without a root: what follows stays relative to the folder that is open there.
+            // A bare drive such as `C:` gets no separator: the path stays relative to that drive's current directory.
             let next = tail.iter().position(|part| !part.is_empty()).unwrap_or(tail.len());
             return self.clean(&format!("{head}{}", tail.get(next..).unwrap_or(&[]).join(&separator)));
         }
@@ -222,7 +222,7 @@ impl Paths {
         if !share(&joined) || share(&head) {
             return joined;
         }
-        // Joining never makes a share of what is none.
+        // The result must not be a UNC path unless the first element is one.
         let tail = self.clean(&tail.join(&separator));
         if head.ends_with('\\') { format!("{head}{tail}") } else { format!("{head}\\{tail}") }
     }
@@ -241,7 +241,7 @@ impl Paths {
         a.chars().flat_map(char::to_lowercase).eq(b.chars().flat_map(char::to_lowercase))
     }
 
-    /// The way from one path to another.
+    /// The path of `to` relative to `from`.
     pub(super) fn relative(self, from: &str, to: &str) -> Result<String> {
         let impossible = || Failure::eval(format!("Rel: can't make {to} relative to {from}"));
         let (base, target) = (self.clean(from), self.clean(to));

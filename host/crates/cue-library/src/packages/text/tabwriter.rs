@@ -1,7 +1,7 @@
 //! `text/tabwriter`: columns of text.
 //!
-//! A tab ends a cell; a column reaches over neighbouring lines that have a cell there, and is as wide as the widest of
-//! them and one blank. What follows the last tab of a line is in no column.
+//! A tab terminates a cell. Consecutive lines with a cell at the same index form a column, padded to its widest cell plus
+//! one space. Text after a line's last tab is not aligned.
 
 use super::super::arguments::{self as args, ANY, Result, function, string};
 use crate::builtin::{Failure, Function, Host, Package};
@@ -37,7 +37,7 @@ fn align(section: &str, out: &mut String, host: &mut dyn Host) -> Result<()> {
     if let Some(last) = lines.last_mut()
         && last.last().is_some_and(|cell| cell.is_empty())
     {
-        // Nothing follows the last tab of the text.
+        // Drop the empty cell at the end of the section.
         last.pop();
     }
     let widths = widths(&lines);
@@ -57,14 +57,14 @@ fn align(section: &str, out: &mut String, host: &mut dyn Host) -> Result<()> {
     Ok(())
 }
 
-/// How wide each cell of each line is that is in a column.
+/// The padded width of every tab-terminated cell, by line.
 fn widths(lines: &[Vec<&str>]) -> Vec<Vec<usize>> {
     let mut widths: Vec<Vec<usize>> = vec![Vec::new(); lines.len()];
     let columns = lines.iter().map(Vec::len).max().unwrap_or(0);
     for column in 0..columns {
         let mut at = 0;
         while at < lines.len() {
-            // Lines that have a cell here, and one behind it.
+            // The run of lines with a tab-terminated cell in this column.
             let block: Vec<usize> = lines
                 .iter()
                 .skip(at)

@@ -1,4 +1,4 @@
-//! Durations: nanoseconds, and texts such as `1h15m30.918s`.
+//! Converts between nanoseconds and duration strings such as `1h15m30.918s`.
 
 use super::super::arguments::Result;
 use crate::builtin::Failure;
@@ -14,10 +14,10 @@ const UNITS: &[(&str, u64)] = &[
     ("h", 3_600_000_000_000),
 ];
 
-/// The largest magnitude, that of the smallest duration.
+/// The magnitude of `i64::MIN`.
 const LIMIT: u64 = 1 << 63;
 
-/// The nanoseconds of a text.
+/// Parses a duration into nanoseconds.
 pub(super) fn parse(text: &str) -> Result<i64> {
     let invalid = || Failure::eval(format!("time: invalid duration {text:?}"));
     let negative = text.starts_with('-');
@@ -57,7 +57,7 @@ fn digits(text: &str) -> (&str, &str) {
     text.split_at(text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len()))
 }
 
-/// A fraction of a unit, cut to nanoseconds. Binary floating point, as in Go: the last nanosecond depends on it.
+/// Converts fraction digits of `unit` to whole nanoseconds. Uses `f64` to match Go's rounding.
 fn part_of(fraction: &str, unit: u64) -> u64 {
     let (mut value, mut scale) = (0_u64, 1.0_f64);
     for byte in fraction.bytes() {
@@ -71,7 +71,6 @@ fn part_of(fraction: &str, unit: u64) -> u64 {
     (value as f64 * (unit as f64 / scale)) as u64
 }
 
-/// The text of a duration.
 pub(super) fn format(nanoseconds: i64) -> String {
     let magnitude = nanoseconds.unsigned_abs();
     let sign = if nanoseconds < 0 { "-" } else { "" };
@@ -92,7 +91,7 @@ pub(super) fn format(nanoseconds: i64) -> String {
     }
 }
 
-/// An integer with the point so many digits from the right, without zeros at the end.
+/// Formats `value / 10^digits` without trailing zeros.
 fn decimal(value: u64, digits: usize) -> String {
     let all = format!("{value:0width$}", width = digits + 1);
     let (whole, fraction) = all.split_at(all.len() - digits);

@@ -1,8 +1,8 @@
 //! `time`
 //!
-//! Times are strings in the form of RFC 3339, layouts are Go's: the reference time `Mon Jan 2 15:04:05 MST 2006`, written
-//! in the wanted form. There is no clock and no table of time zones: names of zones other than UTC say nothing about the
-//! offset, as in CUE on a machine that runs in UTC.
+//! Times are RFC 3339 strings. Layouts are Go's: the reference time `Mon Jan 2 15:04:05 MST 2006` in the desired format.
+//! There is no clock or time zone database: zone abbreviations other than UTC do not affect the offset, as in CUE on a
+//! machine set to UTC.
 
 mod duration;
 
@@ -43,7 +43,7 @@ const FUNCTIONS: &[Function] = &[
     function("ToUnix", &[STRING], I, |a, _| int(rfc3339(a)?.unix())),
     function("ToUnixNano", &[STRING], I, |a, _| {
         let stamp = rfc3339(a)?;
-        // 64 bits, which end in the year 2262; behind them is what CUE gives, too.
+        // Wraps around on `i64` overflow (in the year 2262), as in CUE.
         int(stamp.unix().wrapping_mul(1_000_000_000).wrapping_add(stamp.nanosecond))
     }),
     function("Unix", &[INT, INT], S, |a, _| string(format::format(&DateTime::from_unix(args::integer(a, 0)?, args::integer(a, 1)?), RFC3339_NANO))),

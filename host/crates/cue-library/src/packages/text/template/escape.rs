@@ -2,12 +2,12 @@
 
 use crate::packages::html;
 
-/// Text for HTML; a zero, which HTML cannot have, is replaced.
+/// Escapes HTML and replaces NUL with U+FFFD.
 pub(super) fn escape_html(text: &str) -> String {
     html::escape(text).replace('\0', "\u{fffd}")
 }
 
-/// Text for a string of JavaScript, which may stand in HTML.
+/// Escapes text for a JavaScript string that may be embedded in HTML.
 pub(super) fn escape_js(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {

@@ -15,7 +15,7 @@ const MAXIMUM_STEPS: usize = 2_000_000;
 /// How deep templates may call each other.
 const MAXIMUM_DEPTH: usize = 1_000;
 
-/// Why a list of nodes ended before its end.
+/// The control flow after executing a node.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Flow {
     Next,
@@ -48,7 +48,7 @@ impl<'d> State<'d> {
             return Err(error(format!("exceeded maximum template depth ({MAXIMUM_DEPTH})")));
         }
         self.depth += 1;
-        // Variables of the caller are not seen.
+        // The caller's variables are out of scope.
         let outer = std::mem::replace(&mut self.variables, vec![("", dot.clone())]);
         stacker::maybe_grow(128 * 1024, 4 * 1024 * 1024, || self.nodes(nodes, &dot))?;
         self.variables = outer;
@@ -151,7 +151,7 @@ impl<'d> State<'d> {
         Ok(flow)
     }
 
-    /// Gives a variable of a range its value for one round.
+    /// Sets an existing variable. Unless `assigns` is set, only variables from index `from` on are considered.
     fn bind(&mut self, name: &'d str, value: MaybeValue<'d>, assigns: bool, from: usize) -> Result<()> {
         let declared = self.variables.iter_mut().skip(if assigns { 0 } else { from }).rev().find(|(own, _)| *own == name);
         let slot = declared.ok_or_else(|| error(format!("undefined variable: ${name}")))?;
@@ -163,7 +163,7 @@ impl<'d> State<'d> {
         let mut value: Option<MaybeValue<'d>> = None;
         for command in &pipeline.commands {
             let result = self.command(command, dot, value.take())?;
-            // Null at the end of a command is nothing.
+            // A null result counts as no value.
             value = Some(result.filter(|value| **value != Value::Null));
         }
         let value = value.flatten();
@@ -245,11 +245,11 @@ impl<'d> State<'d> {
     }
 }
 
-/// The field at the end of a chain of names.
+/// Evaluates a field chain such as `.a.b`.
 pub(super) fn fields<'d>(value: MaybeValue<'d>, names: &[String]) -> Result<MaybeValue<'d>> {
     let mut value = value;
     for name in names {
-        // What nothing has is nothing.
+        // A field of a missing value is missing too.
         let Some(receiver) = value else {
             return Ok(None);
         };
@@ -268,7 +268,7 @@ pub(super) fn fields<'d>(value: MaybeValue<'d>, names: &[String]) -> Result<Mayb
 
 type Element<'d> = (Option<Value>, MaybeValue<'d>);
 
-/// What a range goes over: elements with their indexes, fields by name, numbers below a number.
+/// The items of a `range`: list elements or bytes with their indexes, fields sorted by name, or `0..n` for an integer.
 pub(super) fn elements(value: MaybeValue<'_>, pairs: bool) -> Result<Box<dyn Iterator<Item = Element<'_>> + '_>> {
     let index = |at: usize| Some(Value::integer(at as i64));
     Ok(match value {

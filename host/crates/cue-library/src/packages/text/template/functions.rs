@@ -10,7 +10,7 @@ use crate::packages::arguments::Result;
 use crate::packages::net::escape_query;
 use crate::{Number, Value};
 
-/// What a command gives; nothing where a field does not exist.
+/// The result of a command; `None` is Go's `<no value>`, as for a missing field.
 pub(super) type MaybeValue<'d> = Option<Cow<'d, Value>>;
 
 pub(super) fn error(message: impl std::fmt::Display) -> Failure {

@@ -1,9 +1,8 @@
-//! From text to tokens.
+//! The template lexer.
 
 use super::super::super::arguments::Result;
 use crate::builtin::Failure;
 
-/// A token.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Token<'t> {
     /// Text outside of actions.
@@ -12,7 +11,7 @@ pub(super) enum Token<'t> {
     Open,
     /// `}}`
     Close,
-    /// White space within an action.
+    /// Whitespace within an action.
     Space,
     Assign,
     Declare,
@@ -20,11 +19,11 @@ pub(super) enum Token<'t> {
     Comma,
     LeftParen,
     RightParen,
-    /// A name without a sign before it.
+    /// A keyword or function name.
     Word(&'t str),
     /// `.`
     Dot,
-    /// The name behind a dot.
+    /// The name after a dot.
     Field(&'t str),
     /// `$` and a name, which may be empty.
     Variable(&'t str),
@@ -38,7 +37,6 @@ pub(super) enum Token<'t> {
 
 const SPACE: [char; 4] = [' ', '\t', '\r', '\n'];
 
-/// The tokens of a template.
 pub(super) fn lex(text: &str) -> Result<Vec<Token<'_>>> {
     let mut tokens = Vec::new();
     let mut rest = text;
@@ -50,7 +48,7 @@ pub(super) fn lex(text: &str) -> Result<Vec<Token<'_>>> {
             tokens.push(Token::Text(before));
         }
         let inside = trim.unwrap_or(after);
-        // A comment may follow the trim marker and its blank.
+        // A comment may follow the trim marker and its space.
         let comment = trim.and_then(|inside| inside.get(1..)).unwrap_or(inside).strip_prefix("/*");
         rest = match comment {
             Some(comment) => skip_comment(comment)?,
@@ -63,7 +61,7 @@ pub(super) fn lex(text: &str) -> Result<Vec<Token<'_>>> {
     Ok(tokens)
 }
 
-/// What follows the end of an action, if it is here.
+/// If `rest` starts with `}}` or ` -}}`, returns the text after it, trimmed in the latter case.
 fn after_close(rest: &str) -> Option<&str> {
     if let Some(trimmed) = rest.strip_prefix(SPACE).and_then(|rest| rest.strip_prefix("-}}")) {
         return Some(trimmed.trim_start_matches(SPACE));
@@ -80,7 +78,7 @@ fn is_name(c: char) -> bool {
     c == '_' || c.is_alphanumeric()
 }
 
-/// The tokens of an action; gives what follows it.
+/// Lexes one action and returns the remaining input.
 fn action<'t>(mut rest: &'t str, tokens: &mut Vec<Token<'t>>) -> Result<&'t str> {
     let mut depth = 0_usize;
     tokens.push(Token::Open);
@@ -109,7 +107,7 @@ fn action<'t>(mut rest: &'t str, tokens: &mut Vec<Token<'t>>) -> Result<&'t str>
     }
 }
 
-/// The token at the beginning, and how long it is.
+/// The first token of `rest` and its length.
 fn token(first: char, rest: &str) -> Result<(Token<'_>, usize)> {
     let name = |from: usize| {
         let tail = rest.get(from..).unwrap_or("");
@@ -117,7 +115,7 @@ fn token(first: char, rest: &str) -> Result<(Token<'_>, usize)> {
     };
     Ok(match first {
         c if SPACE.contains(&c) => {
-            // The blank of a closing trim marker belongs to that.
+            // Leave the last space for the trim marker ` -}}`.
             let run = rest.len() - rest.trim_start_matches(SPACE).len();
             let marked = rest.get(run..).is_some_and(|after| after.starts_with("-}}"));
             (Token::Space, if marked { (run - 1).max(1) } else { run })
@@ -153,7 +151,7 @@ fn token(first: char, rest: &str) -> Result<(Token<'_>, usize)> {
     })
 }
 
-/// Whether something may follow a name here.
+/// Checks that a valid terminator follows the name in the first `length` bytes.
 fn terminated(rest: &str, length: usize) -> Result<()> {
     let after = rest.get(length..).unwrap_or("");
     match after.chars().next() {
@@ -177,7 +175,7 @@ fn quoted(rest: &str, mark: char, escapes: bool) -> Result<&str> {
     Err(Failure::eval("template: unterminated quoted string"))
 }
 
-/// A number; the parser looks whether it is one.
+/// Scans a number loosely; the parser validates it.
 fn number(rest: &str) -> Result<&str> {
     let bytes = rest.as_bytes();
     let mut at = usize::from(matches!(bytes.first(), Some(b'+' | b'-')));

@@ -12,7 +12,7 @@ pub(super) fn error(message: impl std::fmt::Display) -> Failure {
     Failure::eval(format!("template: {message}"))
 }
 
-/// A number as Go spells it.
+/// Parses a Go number literal.
 pub(super) fn number(text: &str) -> Result<Number> {
     let invalid = || error(format!("bad number syntax: {text:?}"));
     let negative = text.starts_with('-');
@@ -45,7 +45,7 @@ pub(super) fn character(text: &str) -> Result<Value> {
     }
 }
 
-/// The text of a string as Go spells it.
+/// Decodes a quoted or raw Go string literal.
 pub(super) fn unquote(text: &str) -> Result<String> {
     if let Some(raw) = text.strip_prefix('`').and_then(|text| text.strip_suffix('`')) {
         return Ok(raw.replace('\r', ""));

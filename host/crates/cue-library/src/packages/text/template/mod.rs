@@ -1,8 +1,7 @@
 //! `text/template`: Go's templates over values.
 //!
-//! A template is read ([`lex`], [`parse`]) and then executed ([`execute`]); [`mod@print`] is how values become text. Bounded:
-//! how deep actions nest, how many steps an execution takes, how much it writes. Deliberately absent: methods and
-//! functions as values, which data does not have.
+//! A template is parsed ([`lex`], [`parse`]) and then executed ([`execute`]); [`mod@print`] formats values. Nesting depth,
+//! execution steps and output size are limited. Deliberately absent: methods and function values, which CUE data lacks.
 
 mod escape;
 mod execute;

@@ -1,4 +1,4 @@
-//! From tokens to templates.
+//! The template parser.
 
 use super::lex::{Token, lex};
 use super::literals::{character, error, number, unquote};
@@ -23,7 +23,7 @@ enum End {
     ElseWith,
 }
 
-/// Reads a template and all that it defines.
+/// Parses the main template and the named templates that it defines.
 pub(super) fn parse(text: &str) -> Result<Templates> {
     let mut parser = Parser { tokens: lex(text)?, at: 0, depth: 0, ranges: 0, variables: vec![String::new()], templates: Templates::new() };
     let (nodes, end) = parser.nodes(true)?;
@@ -69,7 +69,7 @@ impl<'t> Parser<'t> {
         if self.take(&Token::Close) { Ok(()) } else { Err(error(format!("unexpected text in {what}"))) }
     }
 
-    /// Nodes up to an end that is not theirs.
+    /// Parses nodes up to the enclosing `{{end}}` or `{{else}}`, or to the end of the input if `top` is set.
     fn nodes(&mut self, top: bool) -> Result<(Vec<Node>, End)> {
         self.depth += 1;
         if self.depth > MAXIMUM_DEPTH {
@@ -146,7 +146,7 @@ impl<'t> Parser<'t> {
                 (nodes, End::Reached) => nodes,
                 _ => return Err(error("expected end")),
             },
-            // The chain has one end for all.
+            // An `else if` or `else with` chain shares one `{{end}}`.
             End::ElseIf if word == "if" => vec![self.chained("if")?],
             End::ElseWith if word == "with" => vec![self.chained("with")?],
             End::Reached => Vec::new(),

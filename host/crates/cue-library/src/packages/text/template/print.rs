@@ -1,4 +1,4 @@
-//! How values become text: Go's `fmt`, as far as data reaches.
+//! The subset of Go's `fmt` that applies to CUE data.
 
 use num_bigint::{BigInt, Sign};
 
@@ -12,7 +12,7 @@ pub(super) fn value(out: &mut String, value: &Value) {
     show(out, value, &Verb { letter: 'v', ..Verb::default() });
 }
 
-/// Values as `print` shows them: a blank between two that are no strings.
+/// Go's `fmt.Sprint`: adds a space between two operands if neither is a string.
 pub(super) fn joined(values: &[&Value]) -> String {
     let mut out = String::new();
     let mut text_before = true;
@@ -27,7 +27,7 @@ pub(super) fn joined(values: &[&Value]) -> String {
     out
 }
 
-/// Values with blanks between them, and a line break.
+/// Go's `fmt.Sprintln`: separates operands by spaces and appends a newline.
 pub(super) fn line(values: &[&Value]) -> String {
     let mut out = String::new();
     for (at, each) in values.iter().enumerate() {
@@ -51,23 +51,23 @@ struct Verb {
     zero: bool,
     width: Option<usize>,
     precision: Option<usize>,
-    /// Whether the value is a number of the template itself, which has another type than one of the data.
+    /// Whether the operand is a template literal. Integer literals have the Go type `int`; integers from data have `int64`.
     literal: bool,
 }
 
-/// A format, and where it is.
+/// The state of a `printf` call.
 struct Format<'f> {
     rest: std::iter::Peekable<std::str::Chars<'f>>,
     values: &'f [&'f Value],
     literals: &'f [bool],
     next: usize,
-    /// Whether some verb said which value it wants.
+    /// Whether any verb used an explicit argument index.
     reordered: bool,
     /// The largest width or precision.
     budget: usize,
 }
 
-/// Values in a format such as `%-5s|%03d`.
+/// Go's `fmt.Sprintf`.
 pub(super) fn formatted(format: &str, values: &[&Value], literals: &[bool], budget: usize) -> Result<String> {
     let mut out = String::new();
     let mut format = Format { rest: format.chars().peekable(), values, literals, next: 0, reordered: false, budget };
@@ -118,7 +118,7 @@ impl Format<'_> {
             return Ok(());
         };
         verb.letter = letter;
-        // With this verb it asks for the names of fields, which maps show anyway.
+        // In `%+v`, the plus requests field names, which maps always show, and not a sign.
         verb.plus &= letter != 'v';
         if letter == '%' {
             out.push('%');
@@ -136,7 +136,7 @@ impl Format<'_> {
         Ok(())
     }
 
-    /// `[n]`: which value is next. Says whether it exists.
+    /// Parses an optional argument index `[n]`. Returns false if it is invalid.
     fn index(&mut self) -> bool {
         if self.rest.next_if_eq(&'[').is_none() {
             return true;
@@ -269,7 +269,7 @@ fn show_map(out: &mut String, fields: &[(std::sync::Arc<str>, Value)], verb: &Ve
     out.push(if syntax { '}' } else { ']' });
 }
 
-/// Text, filled to the width.
+/// Writes `text` padded to the verb's width.
 fn pad(out: &mut String, text: &str, verb: &Verb) {
     let missing = verb.width.unwrap_or(0).saturating_sub(text.chars().count());
     let fill = std::iter::repeat_n(if verb.zero { '0' } else { ' ' }, missing);
@@ -282,7 +282,7 @@ fn pad(out: &mut String, text: &str, verb: &Verb) {
     }
 }
 
-/// A number, filled to the width; zeros stand behind the sign.
+/// Writes a number padded to the verb's width; zero padding goes after the sign.
 fn pad_number(out: &mut String, sign: &str, digits: &str, verb: &Verb) {
     let missing = verb.width.unwrap_or(0).saturating_sub(sign.chars().count() + digits.chars().count());
     if verb.zero && verb.precision.is_none_or(|_| !matches!(verb.letter, 'd' | 'b' | 'o' | 'O' | 'x' | 'X')) {

@@ -7,7 +7,6 @@ use crate::Value;
 /// Templates by name; the main one is called "".
 pub(super) type Templates = HashMap<String, Vec<Node>>;
 
-/// A part of a template.
 #[derive(Clone, Debug)]
 pub(super) enum Node {
     Text(String),
@@ -25,12 +24,11 @@ pub(super) enum Node {
 pub(super) struct Pipeline {
     /// The variables that get the result.
     pub(super) variables: Vec<String>,
-    /// Whether these exist already.
+    /// Whether they are assigned (`=`) rather than declared (`:=`).
     pub(super) assigns: bool,
     pub(super) commands: Vec<Vec<Operand>>,
 }
 
-/// A part of a command.
 #[derive(Clone, Debug)]
 pub(super) enum Operand {
     Dot,
