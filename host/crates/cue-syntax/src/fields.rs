@@ -28,7 +28,7 @@ impl File {
 fn declarations(all: &mut [Declaration], around: Around, visit: VisitField<'_>) {
     for declaration in all {
         match declaration {
-            Declaration::Field(field) => one(field, around, visit),
+            Declaration::Field(field) => visit_field(field, around, visit),
             Declaration::Let(binding) => expression(&mut binding.value, around, visit),
             Declaration::Embedding(embedding) => expression(&mut embedding.value, around, visit),
             Declaration::Comprehension(node) => comprehension(node, around, visit),
@@ -37,7 +37,7 @@ fn declarations(all: &mut [Declaration], around: Around, visit: VisitField<'_>) 
     }
 }
 
-fn one(field: &mut Field, around: Around, visit: VisitField<'_>) {
+fn visit_field(field: &mut Field, around: Around, visit: VisitField<'_>) {
     let label = field.label.without_alias();
     let is_plain = field.constraint.is_none() && matches!(label, Label::Identifier(_) | Label::Literal(_));
     let around = within(around, if is_plain { Around::Structs } else { Around::Constraint });
@@ -59,10 +59,10 @@ fn comprehension(node: &mut Comprehension, around: Around, visit: VisitField<'_>
 }
 
 fn expression(node: &mut Expression, around: Around, visit: VisitField<'_>) {
-    stacker::maybe_grow(64 * 1024, 1024 * 1024, || parts(node, around, visit));
+    stacker::maybe_grow(64 * 1024, 1024 * 1024, || children(node, around, visit));
 }
 
-fn parts(node: &mut Expression, around: Around, visit: VisitField<'_>) {
+fn children(node: &mut Expression, around: Around, visit: VisitField<'_>) {
     match node {
         Expression::Struct(node) => declarations(&mut node.declarations, around, visit),
         Expression::List(node) => node.elements.iter_mut().for_each(|element| expression(element, within(around, Around::List), visit)),

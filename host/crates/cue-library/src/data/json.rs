@@ -12,7 +12,7 @@ use pravo_cue_syntax::literal;
 pub(super) fn decode(text: &str) -> Result<Value, DecodeError> {
     let mut reader = JsonReader { text, at: 0 };
     let value = reader.value(0)?;
-    reader.blanks();
+    reader.skip_whitespace();
     if reader.at < text.len() { Err(reader.error("something follows the JSON value")) } else { Ok(value) }
 }
 
@@ -27,7 +27,7 @@ pub(super) fn stream(text: &str) -> Result<Vec<Value>, DecodeError> {
     let mut reader = JsonReader { text, at: 0 };
     let mut values = Vec::new();
     loop {
-        reader.blanks();
+        reader.skip_whitespace();
         if reader.at >= text.len() {
             return Ok(values);
         }
@@ -55,7 +55,7 @@ impl<'t> JsonReader<'t> {
         self.text.as_bytes().get(self.at).copied()
     }
 
-    fn blanks(&mut self) {
+    fn skip_whitespace(&mut self) {
         while matches!(self.peek(), Some(b' ' | b'\t' | b'\n' | b'\r')) {
             self.at += 1;
         }
@@ -69,7 +69,7 @@ impl<'t> JsonReader<'t> {
     }
 
     fn value(&mut self, depth: usize) -> Result<Value, DecodeError> {
-        self.blanks();
+        self.skip_whitespace();
         match self.peek() {
             None => Err(self.error("the JSON text ends where a value should be")),
             Some(b'{' | b'[') if depth >= MAXIMUM_DEPTH => {
@@ -94,22 +94,22 @@ impl<'t> JsonReader<'t> {
     fn object(&mut self, depth: usize) -> Result<Value, DecodeError> {
         self.at += 1;
         let mut fields = Vec::new();
-        self.blanks();
+        self.skip_whitespace();
         if self.take(b'}') {
             return Ok(Value::Struct(fields));
         }
         loop {
-            self.blanks();
+            self.skip_whitespace();
             if self.peek() != Some(b'"') {
                 return Err(self.error("the name of a member should be here, in quotation marks"));
             }
             let name: Arc<str> = self.string()?.into();
-            self.blanks();
+            self.skip_whitespace();
             if !self.take(b':') {
                 return Err(self.error("a colon should be here"));
             }
             fields.push((name, self.value(depth + 1)?));
-            self.blanks();
+            self.skip_whitespace();
             if self.take(b'}') {
                 return Ok(Value::Struct(fields));
             }
@@ -122,13 +122,13 @@ impl<'t> JsonReader<'t> {
     fn array(&mut self, depth: usize) -> Result<Value, DecodeError> {
         self.at += 1;
         let mut elements = Vec::new();
-        self.blanks();
+        self.skip_whitespace();
         if self.take(b']') {
             return Ok(Value::List(elements));
         }
         loop {
             elements.push(self.value(depth + 1)?);
-            self.blanks();
+            self.skip_whitespace();
             if self.take(b']') {
                 return Ok(Value::List(elements));
             }

@@ -20,18 +20,18 @@ pub(super) fn decode(text: &str) -> Result<(Value, Locations), DecodeError> {
         let start = error.span().map_or(0, |span| span.start);
         DecodeError::at(error.message().trim_end(), text, start)
     })?;
-    let locations = Locations { at: table.span(), parts: members(table.get_ref()) };
+    let locations = Locations { at: table.span(), parts: entry_locations(table.get_ref()) };
     Ok((TomlReader { text }.table(table.get_ref())?, locations))
 }
 
-fn members(table: &DeTable<'_>) -> Vec<EntryLocation> {
+fn entry_locations(table: &DeTable<'_>) -> Vec<EntryLocation> {
     table.iter().map(|(name, value)| EntryLocation { label: name.span(), locations: locations(value) }).collect()
 }
 
 fn locations(value: &Spanned<DeValue<'_>>) -> Locations {
     let parts = match value.get_ref() {
         DeValue::Array(elements) => elements.iter().map(|element| EntryLocation { label: 0..0, locations: locations(element) }).collect(),
-        DeValue::Table(table) => members(table),
+        DeValue::Table(table) => entry_locations(table),
         _ => Vec::new(),
     };
     Locations { at: value.span(), parts }

@@ -34,7 +34,7 @@ pub(super) fn decode(text: &str) -> Result<Vec<(Value, Locations)>, DecodeError>
     }
     let characters = Offsets::of(text);
     for (_, locations) in &mut builder.documents {
-        characters.place(locations);
+        characters.convert_to_bytes(locations);
     }
     Ok(builder.documents)
 }
@@ -63,11 +63,11 @@ impl<'t> Offsets<'t> {
         rest.char_indices().nth(character % STEP).map_or(self.text.len(), |(at, _)| start + at)
     }
 
-    fn place(&self, locations: &mut Locations) {
+    fn convert_to_bytes(&self, locations: &mut Locations) {
         locations.at = self.byte(locations.at.start)..self.byte(locations.at.end);
         for part in &mut locations.parts {
             part.label = self.byte(part.label.start)..self.byte(part.label.end);
-            self.place(&mut part.locations);
+            self.convert_to_bytes(&mut part.locations);
         }
     }
 }
@@ -77,7 +77,7 @@ fn error_at(message: impl Into<String>, marker: &Marker) -> DecodeError {
 }
 
 #[derive(Clone)]
-struct Complete {
+struct ParsedNode {
     value: Value,
     /// Source ranges, in characters.
     locations: Locations,
@@ -113,7 +113,7 @@ enum Key {
 struct Builder {
     documents: Vec<(Value, Locations)>,
     stack: Vec<Collection>,
-    anchors: HashMap<usize, Complete>,
+    anchors: HashMap<usize, ParsedNode>,
     /// The input's length in characters, if it lacks a final newline.
     open_end: Option<usize>,
     alias_nodes: usize,
@@ -135,7 +135,7 @@ impl Builder {
                     Content::Map { fields, .. } => Value::Struct(fields),
                 };
                 let locations = Locations { at: frame.start..span.end.index(), parts: frame.parts };
-                self.complete(frame.anchor, Complete { value, locations, label: None, merge: false, nodes: frame.nodes + 1 }, &at)
+                self.complete(frame.anchor, ParsedNode { value, locations, label: None, merge: false, nodes: frame.nodes + 1 }, &at)
             }
             Event::Scalar(text, style, anchor, tag) => {
                 let tag = tag.map(|tag| format!("{}{}", tag.handle, tag.suffix));
@@ -143,11 +143,11 @@ impl Builder {
                 let value = match scalar.value {
                     Some(Value::String(text)) if self.ends_without_break(style, &span) => Value::string(text.strip_suffix('\n').unwrap_or(&text)),
                     Some(value) => value,
-                    None if self.names_field() => Value::Null,
+                    None if self.expects_key() => Value::Null,
                     None => return Err(error_at(format!("{text} is a float for YAML, but an integer for CUE"), &at)),
                 };
                 let locations = Locations { at: at.index()..span.end.index(), parts: Vec::new() };
-                let built = Complete { value, locations, label: scalar.label, merge: scalar.merge, nodes: 1 };
+                let built = ParsedNode { value, locations, label: scalar.label, merge: scalar.merge, nodes: 1 };
                 self.complete(anchor, built, &at)
             }
             Event::Alias(anchor) => {
@@ -166,7 +166,7 @@ impl Builder {
         }
     }
 
-    fn names_field(&self) -> bool {
+    fn expects_key(&self) -> bool {
         matches!(self.stack.last(), Some(Collection { content: Content::Map { key: None, .. }, .. }))
     }
 
@@ -176,7 +176,7 @@ impl Builder {
     }
 
     fn open(&mut self, anchor: usize, content: Content, at: &Marker) -> Result<(), DecodeError> {
-        if self.names_field() {
+        if self.expects_key() {
             return Err(error_at("a list or map cannot be the name of a field", at));
         }
         if self.stack.len() >= MAXIMUM_DEPTH {
@@ -187,7 +187,7 @@ impl Builder {
     }
 
     /// Records a finished node's anchor and adds the node to its parent, or to the documents.
-    fn complete(&mut self, anchor: usize, built: Complete, at: &Marker) -> Result<(), DecodeError> {
+    fn complete(&mut self, anchor: usize, built: ParsedNode, at: &Marker) -> Result<(), DecodeError> {
         if anchor != 0 {
             self.anchor_nodes = self.anchor_nodes.saturating_add(built.nodes);
             if self.anchor_nodes > MAXIMUM_ANCHOR_NODES {

@@ -27,7 +27,7 @@ enum Nesting {
     /// A table writes its own `[header]`, unless it is the root.
     Top,
     /// An element of an array of tables, whose `[[header]]` is already written.
-    Headed,
+    ArrayElement,
     /// After `=`, or inside an inline table or array.
     Inline,
 }
@@ -57,7 +57,7 @@ fn write(out: &mut String, value: &Value, path: &mut Vec<Arc<str>>, place: Nesti
                     out.push('\n');
                 }
                 out.push_str(&format!("[[{}]]\n", header(path)));
-                write(out, element, path, Nesting::Headed)?;
+                write(out, element, path, Nesting::ArrayElement)?;
             }
         }
         Value::List(elements) => {

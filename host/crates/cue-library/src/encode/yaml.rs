@@ -140,7 +140,7 @@ fn string(out: &mut String, text: &str, depth: usize) {
 
 /// Writes a single-line scalar: plain if possible, else single-quoted, else double-quoted.
 fn line(out: &mut String, text: &str) {
-    if text.is_empty() || is_other(text) || !text.chars().all(is_printable) {
+    if text.is_empty() || resolves_to_non_string(text) || !text.chars().all(is_printable) {
         double_quoted(out, text);
     } else if is_plain(text) {
         out.push_str(text);
@@ -197,7 +197,7 @@ fn is_plain(text: &str) -> bool {
 }
 
 /// Whether YAML 1.1 or 1.2 might resolve the unquoted `text` to a type other than string.
-fn is_other(text: &str) -> bool {
+fn resolves_to_non_string(text: &str) -> bool {
     let words = ["y", "yes", "n", "no", "t", "f", "on", "off", "true", "false"];
     let lower = text.to_ascii_lowercase();
     let cased = lower == text || text.chars().all(|c| !c.is_ascii_lowercase()) || is_title(text);

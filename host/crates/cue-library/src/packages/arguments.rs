@@ -28,7 +28,7 @@ pub(super) const fn function(name: &'static str, parameters: &'static [Parameter
     Function { name, parameters, result, validator, code }
 }
 
-fn wrong(index: usize, wanted: &str) -> Failure {
+fn wrong_kind(index: usize, wanted: &str) -> Failure {
     Failure::eval(format!("argument {} is not a {wanted}", index + 1))
 }
 
@@ -37,14 +37,14 @@ pub(super) fn value(arguments: &[Value], index: usize) -> Result<&Value> {
 }
 
 pub(super) fn text(arguments: &[Value], index: usize) -> Result<&str> {
-    value(arguments, index)?.as_str().ok_or_else(|| wrong(index, "string"))
+    value(arguments, index)?.as_str().ok_or_else(|| wrong_kind(index, "string"))
 }
 
 pub(super) fn bytes(arguments: &[Value], index: usize) -> Result<&[u8]> {
     match value(arguments, index)? {
         Value::Bytes(bytes) => Ok(bytes),
         Value::String(text) => Ok(text.as_bytes()),
-        _ => Err(wrong(index, "string or bytes")),
+        _ => Err(wrong_kind(index, "string or bytes")),
     }
 }
 
@@ -56,12 +56,12 @@ pub(super) fn utf8(arguments: &[Value], index: usize) -> Result<&str> {
 pub(super) fn number(arguments: &[Value], index: usize) -> Result<&Number> {
     match value(arguments, index)? {
         Value::Number(number) => Ok(number),
-        _ => Err(wrong(index, "number")),
+        _ => Err(wrong_kind(index, "number")),
     }
 }
 
 pub(super) fn big(arguments: &[Value], index: usize) -> Result<BigInt> {
-    number(arguments, index)?.to_integer().ok_or_else(|| wrong(index, "integer"))
+    number(arguments, index)?.to_integer().ok_or_else(|| wrong_kind(index, "integer"))
 }
 
 /// An `i64` argument. As in CUE, a 64-bit magnitude saturates; anything larger is an error.
@@ -83,7 +83,7 @@ pub(super) fn unsigned(arguments: &[Value], index: usize) -> Result<u64> {
 const MAXIMUM_EXPONENT: u64 = 100_000;
 
 pub(super) fn decimal(arguments: &[Value], index: usize) -> Result<BigDecimal> {
-    let decimal = number(arguments, index)?.to_decimal().ok_or_else(|| wrong(index, "finite number"))?;
+    let decimal = number(arguments, index)?.to_decimal().ok_or_else(|| wrong_kind(index, "finite number"))?;
     if decimal.fractional_digit_count().unsigned_abs() > MAXIMUM_EXPONENT {
         return Err(Failure::eval(format!("the exponent of argument {} is out of range", index + 1)));
     }
@@ -102,7 +102,7 @@ pub(super) fn float(arguments: &[Value], index: usize) -> Result<f64> {
 pub(super) fn list(arguments: &[Value], index: usize) -> Result<&[Value]> {
     match value(arguments, index)? {
         Value::List(elements) => Ok(elements),
-        _ => Err(wrong(index, "list")),
+        _ => Err(wrong_kind(index, "list")),
     }
 }
 
@@ -134,7 +134,7 @@ pub(super) fn numbers(arguments: &[Value], index: usize) -> Result<Vec<&Number>>
 pub(super) fn constraint(arguments: &[Value], index: usize) -> Result<crate::Node> {
     match value(arguments, index)? {
         Value::Handle(node) => Ok(*node),
-        _ => Err(wrong(index, "constraint")),
+        _ => Err(wrong_kind(index, "constraint")),
     }
 }
 
@@ -151,7 +151,7 @@ pub(super) fn boolean(value: bool) -> Result {
 }
 
 /// Returns `holds` as a bool, except that a failing validator returns an error with the message `why`.
-pub(super) fn judged(host: &dyn Host, holds: bool, why: impl FnOnce() -> String) -> Result {
+pub(super) fn validator_result(host: &dyn Host, holds: bool, why: impl FnOnce() -> String) -> Result {
     if holds || !host.validates() { boolean(holds) } else { Err(Failure::eval(why())) }
 }
 
@@ -189,7 +189,7 @@ pub(super) fn decoded(values: std::result::Result<Vec<Value>, crate::data::Decod
     values.into_iter().next().ok_or_else(|| Failure::eval("there is no value"))
 }
 
-pub(super) fn not_json(error: crate::encode::json::NotConcrete) -> Failure {
+pub(super) fn encoding_failure(error: crate::encode::json::NotConcrete) -> Failure {
     use crate::encode::json::NotConcrete;
     match error {
         NotConcrete::Open => Failure::incomplete("a part of the value is not concrete"),

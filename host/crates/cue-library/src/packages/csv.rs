@@ -16,7 +16,7 @@ pub(super) static CSV: Package = Package { path: "encoding/csv", functions: FUNC
 fn encode(a: &[Value], _: &mut dyn Host) -> Result {
     let field = |value: &'_ Value| match value {
         Value::String(text) => Ok(text.to_string()),
-        other => json::compact(other).map_err(args::not_json),
+        other => json::compact(other).map_err(args::encoding_failure),
     };
     let row = |value: &'_ Value| match value {
         Value::List(fields) => fields.iter().map(field).collect::<Result<Vec<String>>>(),

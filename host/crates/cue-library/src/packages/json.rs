@@ -41,7 +41,7 @@ fn invalid(error: DecodeError) -> Failure {
 }
 
 fn marshal(value: &Value) -> Result<String> {
-    export::compact(value).map_err(args::not_json)
+    export::compact(value).map_err(args::encoding_failure)
 }
 
 pub(super) fn unmarshal(text: &str) -> Result {

@@ -33,7 +33,7 @@ const FUNCTIONS: &[Function] = &[
     function("Max", &[LISTS], N, |a, _| extreme(a, std::cmp::Ordering::Greater)),
     function("MaxItems", &[ELEMENTS, INT], B, |a, host| {
         let (count, wanted) = (args::list(a, 0)?.len() as i64, args::integer(a, 1)?);
-        args::judged(host, count <= wanted, || format!("len(list) > MaxItems({wanted}) ({count} > {wanted})"))
+        args::validator_result(host, count <= wanted, || format!("len(list) > MaxItems({wanted}) ({count} > {wanted})"))
     }),
     function("Min", &[LISTS], N, |a, _| extreme(a, std::cmp::Ordering::Less)),
     function("MinItems", &[ELEMENTS, INT], B, |a, host| {
@@ -77,7 +77,7 @@ fn index(a: &[Value]) -> Result<usize> {
     usize::try_from(args::integer(a, 1)?).map_err(|_| Failure::eval("negative index"))
 }
 
-fn whole_if_integral(number: Number) -> Result {
+fn int_if_integral(number: Number) -> Result {
     match number.to_decimal() {
         Some(decimal) => args::from_decimal(decimal),
         None => Ok(Value::Number(number)),
@@ -85,14 +85,14 @@ fn whole_if_integral(number: Number) -> Result {
 }
 
 fn fold(a: &[Value], start: Number, step: fn(&Number, &Number) -> Number) -> Result {
-    whole_if_integral(args::numbers(a, 0)?.into_iter().fold(start, |sum, number| step(&sum, number)))
+    int_if_integral(args::numbers(a, 0)?.into_iter().fold(start, |sum, number| step(&sum, number)))
 }
 
 fn extreme(a: &[Value], wanted: std::cmp::Ordering) -> Result {
     let numbers = args::numbers(a, 0)?;
     let better = |best: &'_ Number, other: &'_ Number| other.compare(best) == Some(wanted);
     let best = numbers.into_iter().reduce(|best, other| if better(best, other) { other } else { best });
-    whole_if_integral(best.cloned().ok_or_else(|| Failure::eval("empty list"))?)
+    int_if_integral(best.cloned().ok_or_else(|| Failure::eval("empty list"))?)
 }
 
 fn average(a: &[Value], _: &mut dyn Host) -> Result {
@@ -197,7 +197,7 @@ fn unique(a: &[Value], host: &mut dyn Host) -> Result {
                     return Err(Failure::incomplete("two elements of the list are equal so far"));
                 }
                 _ if args::same(value, other) => {
-                    return args::judged(host, false, || equal_values(value, at, at + distance + 1));
+                    return args::validator_result(host, false, || duplicate_message(value, at, at + distance + 1));
                 }
                 _ => {}
             }
@@ -207,7 +207,7 @@ fn unique(a: &[Value], host: &mut dyn Host) -> Result {
 }
 
 /// The error message for a duplicate in `UniqueItems`.
-fn equal_values(value: &Value, first: usize, second: usize) -> String {
+fn duplicate_message(value: &Value, first: usize, second: usize) -> String {
     let shown = crate::encode::json::compact(value).map_or_else(|_| String::new(), |value| format!(" ({value})"));
     format!("equal value{shown} at position {first} and {second}")
 }
@@ -234,7 +234,7 @@ fn is_sorted(a: &[Value], host: &mut dyn Host) -> Result {
     let comparator = args::constraint(a, 1)?;
     for pair in args::list(a, 0)?.windows(2) {
         if let [first, second] = pair
-            && less_or_not(host, comparator, second, first)?
+            && less_or_false(host, comparator, second, first)?
         {
             return boolean(false);
         }
@@ -243,7 +243,7 @@ fn is_sorted(a: &[Value], host: &mut dyn Host) -> Result {
 }
 
 /// Whether `x` sorts before `y`. A comparator error counts as false; only resource limits propagate.
-fn less_or_not(host: &mut dyn Host, comparator: Node, x: &Value, y: &Value) -> Result<bool> {
+fn less_or_false(host: &mut dyn Host, comparator: Node, x: &Value, y: &Value) -> Result<bool> {
     match host.less(comparator, x, y) {
         Err(Failure::Limit(limit)) => Err(Failure::Limit(limit)),
         other => Ok(other.unwrap_or(false)),

@@ -42,7 +42,7 @@ const FUNCTIONS: &[Function] = &[
     real_pair!("Atan2", libm::atan2),
     real!("Atanh", libm::atanh),
     function("Cbrt", &[NUMBER], N, |a, _| cube_root(&args::decimal(a, 0)?)),
-    function("Ceil", &[NUMBER], I, |a, _| whole(a, RoundingMode::Ceiling)),
+    function("Ceil", &[NUMBER], I, |a, _| round_to_integer(a, RoundingMode::Ceiling)),
     function("Copysign", &[NUMBER, NUMBER], N, |a, _| {
         let (x, y) = (args::decimal(a, 0)?, args::decimal(a, 1)?);
         from_decimal(if x.is_negative() == y.is_negative() { x } else { -x })
@@ -60,7 +60,7 @@ const FUNCTIONS: &[Function] = &[
     function("Exp", &[NUMBER], N, |a, _| from_decimal(exponential(&args::decimal(a, 0)?)?)),
     function("Exp2", &[NUMBER], N, |a, _| power(&BigDecimal::from(2), &args::decimal(a, 0)?)),
     real!("Expm1", libm::expm1),
-    function("Floor", &[NUMBER], I, |a, _| whole(a, RoundingMode::Floor)),
+    function("Floor", &[NUMBER], I, |a, _| round_to_integer(a, RoundingMode::Floor)),
     real!("Gamma", libm::tgamma),
     real_pair!("Hypot", libm::hypot),
     function("Ilogb", &[NUMBER], I, |a, _| {
@@ -100,8 +100,8 @@ const FUNCTIONS: &[Function] = &[
         from_decimal(BigDecimal::new(BigInt::from(1), -i64::from(exponent)))
     }),
     real_pair!("Remainder", libm::remainder),
-    function("Round", &[NUMBER], I, |a, _| whole(a, RoundingMode::HalfUp)),
-    function("RoundToEven", &[NUMBER], I, |a, _| whole(a, RoundingMode::HalfEven)),
+    function("Round", &[NUMBER], I, |a, _| round_to_integer(a, RoundingMode::HalfUp)),
+    function("RoundToEven", &[NUMBER], I, |a, _| round_to_integer(a, RoundingMode::HalfEven)),
     function("Signbit", &[NUMBER], Kinds::BOOL, |a, _| {
         boolean(match args::number(a, 0)? {
             Number::Infinity(negative) => *negative,
@@ -114,7 +114,7 @@ const FUNCTIONS: &[Function] = &[
     real!("Sqrt", libm::sqrt),
     real!("Tan", libm::tan),
     real!("Tanh", libm::tanh),
-    function("Trunc", &[NUMBER], I, |a, _| whole(a, RoundingMode::Down)),
+    function("Trunc", &[NUMBER], I, |a, _| round_to_integer(a, RoundingMode::Down)),
     real!("Y0", |x: f64| if x < 0.0 { f64::NAN } else { libm::y0(x) }),
     real!("Y1", |x: f64| if x < 0.0 { f64::NAN } else { libm::y1(x) }),
     function("Yn", &[INT, NUMBER], N, |a, _| {
@@ -156,21 +156,21 @@ fn order(a: &[Value]) -> Result<i32> {
     Ok(args::integer(a, 0)?.clamp(-1_000_000, 1_000_000) as i32)
 }
 
-fn whole(a: &[Value], mode: RoundingMode) -> Result {
+fn round_to_integer(a: &[Value], mode: RoundingMode) -> Result {
     let value = args::decimal(a, 0)?;
     args::check_bits(crate::decimal::integer_bits(&value))?;
     int(value.with_scale_round(0, mode).into_bigint_and_scale().0)
 }
 
 /// Rounds or zero-pads a result to the full decimal precision. An integral result becomes an `int`.
-fn to_all_digits(value: &BigDecimal) -> Result {
+fn to_full_precision(value: &BigDecimal) -> Result {
     from_decimal(crate::decimal::round(value).with_prec(crate::decimal::PRECISION))
 }
 
 /// The precision of intermediate results, including guard digits.
 const WORKING_DIGITS: u64 = 60;
 
-fn cut(value: BigDecimal) -> BigDecimal {
+fn to_working_precision(value: BigDecimal) -> BigDecimal {
     value.with_prec(WORKING_DIGITS)
 }
 
@@ -182,18 +182,18 @@ fn exponential(x: &BigDecimal) -> Result<BigDecimal> {
     }
     // Argument reduction: halve x so that the Taylor series converges quickly, then square the sum once per halving.
     let halvings = 20;
-    let x = cut(x / BigDecimal::from(1_i64 << halvings));
+    let x = to_working_precision(x / BigDecimal::from(1_i64 << halvings));
     let mut sum = BigDecimal::from(1);
     let mut term = BigDecimal::from(1);
     for step in 1..60 {
-        term = cut(term * &x / BigDecimal::from(step));
+        term = to_working_precision(term * &x / BigDecimal::from(step));
         if term.is_zero() {
             break;
         }
-        sum = cut(sum + &term);
+        sum = to_working_precision(sum + &term);
     }
     for _ in 0..halvings {
-        sum = cut(sum.square());
+        sum = to_working_precision(sum.square());
     }
     Ok(sum)
 }
@@ -209,7 +209,7 @@ fn natural_logarithm(x: &BigDecimal) -> Result<BigDecimal> {
     // Each iteration of Halley's method triples the number of correct digits.
     for _ in 0..3 {
         let power = exponential(&sum)?;
-        sum = cut(&sum + cut(BigDecimal::from(2) * (x - &power) / (x + &power)));
+        sum = to_working_precision(&sum + to_working_precision(BigDecimal::from(2) * (x - &power) / (x + &power)));
     }
     Ok(sum)
 }
@@ -225,10 +225,10 @@ fn logarithm(a: &[Value], base: Option<i64>) -> Result {
     }
     let natural = natural_logarithm(&x)?;
     match base {
-        None => to_all_digits(&natural),
+        None => to_full_precision(&natural),
         // Only `Log2` strips trailing zeros.
-        Some(2) => from_decimal(crate::decimal::round(&cut(natural / natural_logarithm(&BigDecimal::from(2))?)).normalized()),
-        Some(base) => to_all_digits(&cut(natural / natural_logarithm(&BigDecimal::from(base))?)),
+        Some(2) => from_decimal(crate::decimal::round(&to_working_precision(natural / natural_logarithm(&BigDecimal::from(2))?)).normalized()),
+        Some(base) => to_full_precision(&to_working_precision(natural / natural_logarithm(&BigDecimal::from(base))?)),
     }
 }
 
@@ -236,8 +236,8 @@ fn cube_root(x: &BigDecimal) -> Result {
     if x.is_zero() {
         return int(0);
     }
-    let root = exponential(&cut(natural_logarithm(&x.abs())? / BigDecimal::from(3)))?;
-    to_all_digits(&if x.is_negative() { -root } else { root })
+    let root = exponential(&to_working_precision(natural_logarithm(&x.abs())? / BigDecimal::from(3)))?;
+    to_full_precision(&if x.is_negative() { -root } else { root })
 }
 
 fn multiple_of(a: &[Value], _: &mut dyn Host) -> Result {
@@ -264,7 +264,7 @@ fn power(x: &BigDecimal, y: &BigDecimal) -> Result {
         if x.is_negative() {
             return if y.is_integer() { from_float(x.to_f64().unwrap_or(f64::NAN).powf(y.to_f64().unwrap_or(f64::NAN))) } else { Err(invalid()) };
         }
-        return to_all_digits(&exponential(&cut(y * natural_logarithm(x)?))?);
+        return to_full_precision(&exponential(&to_working_precision(y * natural_logarithm(x)?))?);
     };
     let mut result = BigDecimal::from(1);
     let mut base = x.clone();
@@ -280,7 +280,7 @@ fn power(x: &BigDecimal, y: &BigDecimal) -> Result {
     }
     if exponent < 0 {
         let quotient = Number::Int(1).divide(&Number::from(result)).and_then(|quotient| quotient.to_decimal());
-        return to_all_digits(&quotient.ok_or_else(invalid)?);
+        return to_full_precision(&quotient.ok_or_else(invalid)?);
     }
     from_decimal(result)
 }

@@ -16,11 +16,11 @@ const L: Kinds = Kinds::LIST;
 
 const FUNCTIONS: &[Function] = &[
     function("Find", &[STRING, STRING], S, |a, host| {
-        let found = searching(a, host)?;
+        let found = compile_and_charge(a, host)?;
         string(found.find(args::text(a, 1)?).ok_or_else(no_match)?.as_str())
     }),
     function("FindAll", &[STRING, STRING, INT], L, |a, host| {
-        let pattern = searching(a, host)?;
+        let pattern = compile_and_charge(a, host)?;
         let found: Vec<&str> = pattern.find_iter(args::text(a, 1)?).take(limit(a)?).map(|found| found.as_str()).collect();
         if found.is_empty() { Err(no_match()) } else { strings(found) }
     }),
@@ -28,7 +28,7 @@ const FUNCTIONS: &[Function] = &[
     function("FindAllSubmatch", &[STRING, STRING, INT], L, |a, host| all(a, host, groups)),
     function("FindNamedSubmatch", &[STRING, STRING], Kinds::STRUCT, |a, host| first(a, host, named)),
     function("FindSubmatch", &[STRING, STRING], L, |a, host| first(a, host, groups)),
-    function("Match", &[STRING, STRING], Kinds::BOOL, |a, host| boolean(searching(a, host)?.is_match(args::text(a, 1)?))),
+    function("Match", &[STRING, STRING], Kinds::BOOL, |a, host| boolean(compile_and_charge(a, host)?.is_match(args::text(a, 1)?))),
     function("QuoteMeta", &[STRING], S, |a, _| string(quote(args::text(a, 0)?))),
     function("ReplaceAll", &[STRING, STRING, STRING], S, |a, host| replace(a, host, true)),
     function("ReplaceAllLiteral", &[STRING, STRING, STRING], S, |a, host| replace(a, host, false)),
@@ -68,19 +68,19 @@ impl Pattern {
 }
 
 /// Counts a pattern's characters and class ranges, with counted repetitions expanded.
-fn extent(pattern: &Hir) -> (usize, usize) {
+fn expanded_size(pattern: &Hir) -> (usize, usize) {
     let sum = |parts: &[Hir]| {
-        parts.iter().map(extent).fold((1, 0), |sum: (usize, usize), part| (sum.0.saturating_add(part.0), sum.1.saturating_add(part.1)))
+        parts.iter().map(expanded_size).fold((1, 0), |sum: (usize, usize), part| (sum.0.saturating_add(part.0), sum.1.saturating_add(part.1)))
     };
     match pattern.kind() {
         HirKind::Empty | HirKind::Look(_) => (1, 0),
         HirKind::Literal(text) => (text.0.len(), 0),
         HirKind::Class(Class::Unicode(class)) => (1, class.ranges().len()),
         HirKind::Class(Class::Bytes(class)) => (1, class.ranges().len()),
-        HirKind::Capture(capture) => extent(&capture.sub),
+        HirKind::Capture(capture) => expanded_size(&capture.sub),
         HirKind::Concat(parts) | HirKind::Alternation(parts) => sum(parts),
         HirKind::Repetition(repetition) => {
-            let (characters, ranges) = extent(&repetition.sub);
+            let (characters, ranges) = expanded_size(&repetition.sub);
             let times = repetition.max.unwrap_or(repetition.min).max(1) as usize;
             (characters.saturating_mul(times), ranges.saturating_mul(times))
         }
@@ -103,7 +103,7 @@ fn repeats_at_most(pattern: &Hir, times: u32) -> bool {
 }
 
 /// Compiles the first argument, and charges for that and for searching the second.
-fn searching(a: &[Value], host: &mut dyn Host) -> Result<Regex> {
+fn compile_and_charge(a: &[Value], host: &mut dyn Host) -> Result<Regex> {
     let pattern = compile(args::text(a, 0)?)?;
     host.work(pattern.compilation().saturating_add(pattern.effort(args::text(a, 1)?.len())))?;
     Ok(pattern.regex)
@@ -122,14 +122,14 @@ pub fn compile(pattern: &str) -> Result<Pattern> {
     if !repeats_at_most(&parsed, MAXIMUM_REPETITIONS) {
         return Err(Failure::eval(format!("error parsing regexp {pattern:?}: more than {MAXIMUM_REPETITIONS} repetitions within each other")));
     }
-    let (characters, ranges) = extent(&parsed);
+    let (characters, ranges) = expanded_size(&parsed);
     Ok(Pattern { regex, characters, ranges })
 }
 
 /// Translates RE2 syntax to that of the `regex` crate. In RE2, `\d`, `\w`, `\s` and `\b` are ASCII-only, `\Q…\E` quotes,
 /// `\141` is an octal escape, and `[` inside a class and `{` outside a repetition are literals. `\C` and stacked repetitions
 /// such as `a*+` are rejected.
-struct Translation<'p> {
+struct Translator<'p> {
     pattern: &'p str,
     characters: Chars<'p>,
     in_class: bool,
@@ -140,29 +140,29 @@ type Chars<'p> = std::iter::Peekable<std::str::Chars<'p>>;
 
 fn translate(pattern: &str) -> Result<String> {
     let out = String::with_capacity(pattern.len() + 8);
-    let mut translation = Translation { pattern, characters: pattern.chars().peekable(), in_class: false, out };
+    let mut translator = Translator { pattern, characters: pattern.chars().peekable(), in_class: false, out };
     let mut was_repeated = false;
-    while let Some(c) = translation.characters.next() {
+    while let Some(c) = translator.characters.next() {
         let is_repeated = match c {
-            '\\' => translation.escape().map(|()| false)?,
-            _ if translation.in_class => {
-                translation.member(c);
+            '\\' => translator.escape().map(|()| false)?,
+            _ if translator.in_class => {
+                translator.class_member(c);
                 false
             }
-            _ => translation.part(c)?,
+            _ => translator.token(c)?,
         };
         if is_repeated && was_repeated {
-            return Err(translation.error("a repetition cannot be repeated, but in parentheses"));
+            return Err(translator.error("a repetition cannot be repeated, but in parentheses"));
         }
         if is_repeated {
-            translation.out.extend(translation.characters.next_if_eq(&'?'));
+            translator.out.extend(translator.characters.next_if_eq(&'?'));
         }
         was_repeated = is_repeated;
     }
-    Ok(translation.out)
+    Ok(translator.out)
 }
 
-impl Translation<'_> {
+impl Translator<'_> {
     fn error(&self, what: &str) -> Failure {
         Failure::eval(format!("error parsing regexp {:?}: {what}", self.pattern))
     }
@@ -194,7 +194,7 @@ impl Translation<'_> {
     }
 
     /// Translates a character inside a class.
-    fn member(&mut self, c: char) {
+    fn class_member(&mut self, c: char) {
         match c {
             '[' if self.characters.peek() != Some(&':') => self.out.push_str("\\["),
             ']' => {
@@ -208,7 +208,7 @@ impl Translation<'_> {
     }
 
     /// Translates the token that starts with `c`, outside a class. Returns whether it is a repetition operator.
-    fn part(&mut self, c: char) -> Result<bool> {
+    fn token(&mut self, c: char) -> Result<bool> {
         match c {
             '(' => {
                 if let Some(flag) = unknown_flag(&self.characters) {
@@ -225,14 +225,14 @@ impl Translation<'_> {
                     self.out.push_str("\\]");
                 }
             }
-            '{' => return self.counts(),
+            '{' => return self.counted_repetition(),
             _ => self.out.push(c),
         }
         Ok(matches!(c, '*' | '+' | '?'))
     }
 
     /// Translates `{n,m}` after its opening brace. Returns false if the brace is a literal.
-    fn counts(&mut self) -> Result<bool> {
+    fn counted_repetition(&mut self) -> Result<bool> {
         let Some(counts) = repetition(&self.characters) else {
             self.out.push_str("\\{");
             return Ok(false);
@@ -324,13 +324,13 @@ fn named(pattern: &Regex, captures: &regex::Captures<'_>) -> Value {
 type Convert = fn(&Regex, &regex::Captures<'_>) -> Value;
 
 fn first(a: &[Value], host: &mut dyn Host, convert: Convert) -> Result {
-    let pattern = searching(a, host)?;
+    let pattern = compile_and_charge(a, host)?;
     let captures = pattern.captures(args::text(a, 1)?).ok_or_else(no_match)?;
     Ok(convert(&pattern, &captures))
 }
 
 fn all(a: &[Value], host: &mut dyn Host, convert: Convert) -> Result {
-    let pattern = searching(a, host)?;
+    let pattern = compile_and_charge(a, host)?;
     let found = pattern.captures_iter(args::text(a, 1)?).take(limit(a)?);
     let found: Vec<Value> = found.map(|captures| convert(&pattern, &captures)).collect();
     if found.is_empty() { Err(no_match()) } else { Ok(Value::List(found)) }
@@ -348,7 +348,7 @@ fn quote(text: &str) -> String {
 }
 
 fn replace(a: &[Value], host: &mut dyn Host, expand: bool) -> Result {
-    let pattern = searching(a, host)?;
+    let pattern = compile_and_charge(a, host)?;
     let (text, by) = (args::text(a, 1)?, args::text(a, 2)?);
     args::check_size(host, text.len().saturating_add((text.len() + 1).saturating_mul(by.len())))?;
     if expand { string(pattern.replace_all(text, by).into_owned()) } else { string(pattern.replace_all(text, regex::NoExpand(by)).into_owned()) }

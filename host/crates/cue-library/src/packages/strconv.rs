@@ -222,7 +222,7 @@ pub(super) fn float_text(value: f64, single: Option<f32>, precision: Option<usiz
 }
 
 /// Splits an `f64` into sign, integer mantissa and binary exponent.
-fn parts(value: f64) -> (&'static str, u64, i32) {
+fn decompose(value: f64) -> (&'static str, u64, i32) {
     let bits = value.to_bits();
     let fraction = bits & ((1 << 52) - 1);
     let exponent = (bits >> 52 & 0x7ff) as i32;
@@ -234,7 +234,7 @@ fn parts(value: f64) -> (&'static str, u64, i32) {
 fn binary(value: f64, single: Option<f32>) -> String {
     match single {
         None => {
-            let (sign, mantissa, exponent) = parts(value);
+            let (sign, mantissa, exponent) = decompose(value);
             format!("{sign}{mantissa}p{exponent:+}")
         }
         Some(single) => {
@@ -249,7 +249,7 @@ fn binary(value: f64, single: Option<f32>) -> String {
 
 /// `0x1.8p+01`
 fn hexadecimal(value: f64, precision: Option<usize>, form: char) -> String {
-    let (sign, mantissa, exponent) = parts(value);
+    let (sign, mantissa, exponent) = decompose(value);
     let mut exponent = if mantissa == 0 { 0 } else { exponent + 52 };
     let mut mantissa = mantissa;
     // Normalise subnormals so that the leading digit is 1.

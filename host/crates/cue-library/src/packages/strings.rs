@@ -45,9 +45,9 @@ const FUNCTIONS: &[Function] = &[
     function("SplitAfter", &[STRING, STRING], L, |a, _| strings(split(args::text(a, 0)?, args::text(a, 1)?, -1, true))),
     function("SplitAfterN", &[STRING, STRING, INT], L, |a, _| strings(split(args::text(a, 0)?, args::text(a, 1)?, args::integer(a, 2)?, true))),
     function("SplitN", &[STRING, STRING, INT], L, |a, _| strings(split(args::text(a, 0)?, args::text(a, 1)?, args::integer(a, 2)?, false))),
-    function("ToCamel", &[STRING], S, |a, _| string(words(args::text(a, 0)?, |c| simple_case(c, c.to_lowercase())))),
+    function("ToCamel", &[STRING], S, |a, _| string(map_word_initials(args::text(a, 0)?, |c| simple_case(c, c.to_lowercase())))),
     function("ToLower", &[STRING], S, |a, _| string(args::text(a, 0)?.chars().map(|c| simple_case(c, c.to_lowercase())).collect::<String>())),
-    function("ToTitle", &[STRING], S, |a, _| string(words(args::text(a, 0)?, title_case))),
+    function("ToTitle", &[STRING], S, |a, _| string(map_word_initials(args::text(a, 0)?, title_case))),
     function("ToUpper", &[STRING], S, |a, _| string(args::text(a, 0)?.chars().map(|c| simple_case(c, c.to_uppercase())).collect::<String>())),
     function("Trim", &[STRING, STRING], S, |a, _| string(args::text(a, 0)?.trim_matches(any_of(args::text(a, 1)?)))),
     function("TrimLeft", &[STRING, STRING], S, |a, _| string(args::text(a, 0)?.trim_start_matches(any_of(args::text(a, 1)?)))),
@@ -96,7 +96,7 @@ fn simple_case(c: char, mut changed: impl Iterator<Item = char>) -> char {
 }
 
 /// Changes the first character of each word.
-fn words(text: &str, change: impl Fn(char) -> char) -> String {
+fn map_word_initials(text: &str, change: impl Fn(char) -> char) -> String {
     let mut previous = ' ';
     let next = |c: char| {
         let starts = previous.is_whitespace();

@@ -33,5 +33,5 @@ fn minimum(a: &[Value], host: &mut dyn Host) -> Result {
 
 fn maximum(a: &[Value], host: &mut dyn Host) -> Result {
     let (count, wanted) = (count(a)?, args::integer(a, 1)?);
-    args::judged(host, count <= wanted, || format!("len(fields) > MaxFields({wanted}) ({count} > {wanted})"))
+    args::validator_result(host, count <= wanted, || format!("len(fields) > MaxFields({wanted}) ({count} > {wanted})"))
 }

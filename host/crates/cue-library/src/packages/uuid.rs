@@ -12,9 +12,9 @@ const I: Kinds = Kinds::INT;
 
 const FUNCTIONS: &[Function] = &[
     function("FromInt", &[INT], S, from_int),
-    function("MD5", &[STRING, BYTES], S, |a, _| named::<md5::Md5>(a, 3)),
+    function("MD5", &[STRING, BYTES], S, |a, _| name_based::<md5::Md5>(a, 3)),
     function("Parse", &[STRING], S, |a, _| string(text(parse(args::text(a, 0)?)?))),
-    function("SHA1", &[STRING, BYTES], S, |a, _| named::<sha1::Sha1>(a, 5)),
+    function("SHA1", &[STRING, BYTES], S, |a, _| name_based::<sha1::Sha1>(a, 5)),
     function("ToInt", &[STRING], I, |a, _| {
         // Reads the string's own bytes, not the parsed UUID, as a big-endian integer.
         int(BigInt::from_bytes_be(Sign::Plus, args::text(a, 0)?.as_bytes()))
@@ -103,7 +103,7 @@ fn from_int(a: &[Value], _: &mut dyn Host) -> Result {
 }
 
 /// A name-based UUID (version 3 or 5) from a namespace and a name.
-fn named<D: Digest>(a: &[Value], version: u8) -> Result {
+fn name_based<D: Digest>(a: &[Value], version: u8) -> Result {
     let space = parse(args::text(a, 0)?)?;
     let hash = D::new().chain_update(space).chain_update(args::bytes(a, 1)?).finalize();
     let mut out = [0; 16];

@@ -10,19 +10,19 @@ const S: Kinds = Kinds::STRING;
 const B: Kinds = Kinds::BOOL;
 
 const FUNCTIONS: &[Function] = &[
-    function("Marshal", &[ANY], S, |a, _| string(yaml::document(args::value(a, 0)?).map_err(args::not_json)?)),
+    function("Marshal", &[ANY], S, |a, _| string(yaml::document(args::value(a, 0)?).map_err(args::encoding_failure)?)),
     function("MarshalStream", &[LIST], S, |a, _| {
-        let documents = args::list(a, 0)?.iter().map(|value| yaml::document(value).map_err(args::not_json));
+        let documents = args::list(a, 0)?.iter().map(|value| yaml::document(value).map_err(args::encoding_failure));
         string(documents.collect::<Result<Vec<String>>>()?.join("---\n"))
     }),
     function("Unmarshal", &[BYTES], Kinds::TOP, |a, host| match documents(a)?.as_slice() {
         [only] => Ok(only.clone()),
-        [] => Ok(nothing(host)),
+        [] => Ok(empty_document(host)),
         _ => Err(Failure::eval("expected a single YAML document")),
     }),
     function("UnmarshalStream", &[BYTES], Kinds::LIST, |a, host| {
         let documents = documents(a)?;
-        Ok(Value::List(if documents.is_empty() { vec![nothing(host)] } else { documents }))
+        Ok(Value::List(if documents.is_empty() { vec![empty_document(host)] } else { documents }))
     }),
     function("Validate", &[BYTES, CONSTRAINT], B, |a, host| validate(a, host, Demand::Concrete)),
     function("ValidatePartial", &[BYTES, CONSTRAINT], B, |a, host| validate(a, host, Demand::Consistent)),
@@ -35,7 +35,7 @@ fn documents(a: &[Value]) -> Result<Vec<Value>> {
 }
 
 /// The value of empty input: `*null | _`.
-fn nothing(host: &mut dyn Host) -> Value {
+fn empty_document(host: &mut dyn Host) -> Value {
     host.null_by_default()
 }
 

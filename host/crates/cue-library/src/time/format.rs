@@ -33,7 +33,7 @@ fn write(out: &mut String, stamp: &DateTime, element: Element) {
         Element::Hour12(pad) => padded(out, if stamp.hour % 12 == 0 { 12 } else { stamp.hour % 12 }, pad, 2),
         Element::Minute(pad) => padded(out, stamp.minute, pad, 2),
         Element::Second(pad) => padded(out, stamp.second, pad, 2),
-        Element::Half { capitals } => out.push_str(match (stamp.hour >= 12, capitals) {
+        Element::Meridiem { capitals } => out.push_str(match (stamp.hour >= 12, capitals) {
             (true, true) => "PM",
             (true, false) => "pm",
             (false, true) => "AM",

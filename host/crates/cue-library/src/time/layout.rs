@@ -36,7 +36,7 @@ pub(super) enum Element {
     LongYear,
     ShortYear,
     /// `PM` or `pm`.
-    Half {
+    Meridiem {
         capitals: bool,
     },
     /// `MST`
@@ -75,8 +75,8 @@ const FIXED: &[(&str, Element)] = &[
     ("3", Element::Hour12(Pad::None)),
     ("4", Element::Minute(Pad::None)),
     ("5", Element::Second(Pad::None)),
-    ("PM", Element::Half { capitals: true }),
-    ("pm", Element::Half { capitals: false }),
+    ("PM", Element::Meridiem { capitals: true }),
+    ("pm", Element::Meridiem { capitals: false }),
     ("-070000", offset(false, false, 3)),
     ("-07:00:00", offset(false, true, 3)),
     ("-0700", offset(false, false, 2)),
@@ -95,7 +95,7 @@ pub(super) fn next(layout: &[u8]) -> (&[u8], Option<Element>, &[u8]) {
         let rest = layout.get(at..).unwrap_or(&[]);
         // `_2006` is a literal underscore and a year, not the padded day `_2`.
         let before_year = rest.starts_with(b"_2006");
-        if let Some((element, length)) = if before_year { None } else { starting(rest) } {
+        if let Some((element, length)) = if before_year { None } else { leading_element(rest) } {
             let (before, after) = (layout.get(..at).unwrap_or(&[]), rest.get(length..).unwrap_or(&[]));
             return (before, Some(element), after);
         }
@@ -104,7 +104,7 @@ pub(super) fn next(layout: &[u8]) -> (&[u8], Option<Element>, &[u8]) {
 }
 
 /// The element that a layout begins with.
-fn starting(rest: &[u8]) -> Option<(Element, usize)> {
+fn leading_element(rest: &[u8]) -> Option<(Element, usize)> {
     if let [separator @ (b'.' | b','), digit @ (b'0' | b'9'), ..] = rest {
         let digits = rest.iter().skip(1).take_while(|byte| *byte == digit).count();
         let ends = !rest.get(1 + digits).is_some_and(u8::is_ascii_digit);

@@ -31,7 +31,7 @@ pub(crate) fn parse(layout: &str, text: &str) -> Parsed<DateTime> {
         let wrong = || format!("parsing time {text:?} as {layout:?}: cannot parse {:?}", String::from_utf8_lossy(reader.rest));
         reader = reader.skip(before).ok_or_else(wrong)?;
         let Some(element) = element else {
-            return if reader.rest.is_empty() { parts.stamp() } else { Err(format!("parsing time {text:?}: extra text")) };
+            return if reader.rest.is_empty() { parts.into_date_time() } else { Err(format!("parsing time {text:?}: extra text")) };
         };
         layout_rest = after;
         let before = reader;
@@ -52,7 +52,7 @@ impl TimeFields {
         }
     }
 
-    fn stamp(mut self) -> Parsed<DateTime> {
+    fn into_date_time(mut self) -> Parsed<DateTime> {
         match self.afternoon {
             Some(true) if self.hour < 12 => self.hour += 12,
             Some(false) if self.hour == 12 => self.hour = 0,
@@ -201,7 +201,7 @@ impl<'t> TimeReader<'t> {
                     parts.nanosecond = self.fraction()?;
                 }
             }
-            Element::Half { capitals } => {
+            Element::Meridiem { capitals } => {
                 let (after_noon, before_noon): (&[u8], &[u8]) = if capitals { (b"PM", b"AM") } else { (b"pm", b"am") };
                 let text = self.take(2)?;
                 if text != after_noon && text != before_noon {

@@ -3,40 +3,40 @@
 use super::declarations::clause_space;
 use super::expressions::is_top;
 use super::labels::label_space;
-use super::printer::White;
+use super::printer::Whitespace;
 use super::{Formatter, LastToken};
 use crate::ast::*;
 
 impl<'a> Formatter<'a> {
     pub(super) fn struct_(&mut self, node: &'a Struct) {
-        let mut white = White::NO_BLANK;
+        let mut white = Whitespace::NO_BLANK;
         let mut form_feed = self.form_feed();
         let commented = node.comments.groups().iter().any(|group| group.position == 1);
         match node.declarations.first() {
-            None if !commented => form_feed = White::BLANK | White::NO_OVERRIDE,
+            None if !commented => form_feed = Whitespace::BLANK | Whitespace::NO_OVERRIDE,
             None => {}
             Some(first) => {
                 let made = node.close.is_none_or(|close| close.space == Space::Unset);
                 if made || self.declaration_space(first) == Space::Unset {
-                    white |= White::NEWLINE | White::NO_OVERRIDE;
+                    white |= Whitespace::NEWLINE | Whitespace::NO_OVERRIDE;
                 }
             }
         }
         node.open.into_iter().for_each(|place| self.printer.place(place));
         self.operator("{");
         let line = self.printer.line;
-        self.white(white | form_feed | White::INDENT);
+        self.request(white | form_feed | Whitespace::INDENT);
         self.printer.brace_on_line = true;
         self.declarations(&node.declarations);
-        self.white(White::UNINDENT);
-        let mut white = White::NO_BLANK;
+        self.request(Whitespace::UNINDENT);
+        let mut white = Whitespace::NO_BLANK;
         if self.printer.line != line {
-            white |= White::NEWLINE;
+            white |= Whitespace::NEWLINE;
             if !matches!(self.printer.last, LastToken::Operator("}" | "]")) {
-                white |= White::NO_OVERRIDE;
+                white |= Whitespace::NO_OVERRIDE;
             }
         }
-        self.white(white);
+        self.request(white);
         node.close.into_iter().for_each(|place| self.printer.place(place));
         self.operator("}");
     }
@@ -58,27 +58,27 @@ impl<'a> Formatter<'a> {
     }
 
     pub(super) fn list(&mut self, node: &'a List) {
-        let mut white = White::NO_BLANK | White::INDENT;
+        let mut white = Whitespace::NO_BLANK | Whitespace::INDENT;
         let commented = node.comments.groups().iter().any(|group| group.position == 1);
         if node.elements.is_empty() && !commented {
-            white |= White::BLANK | White::NO_OVERRIDE;
+            white |= Whitespace::BLANK | Whitespace::NO_OVERRIDE;
         }
         self.printer.place(node.open);
         self.operator("[");
-        self.white(white);
+        self.request(white);
         self.elements(node);
-        self.white(White::TRAILING_COMMA | White::NO_BLANK);
+        self.request(Whitespace::TRAILING_COMMA | Whitespace::NO_BLANK);
         self.visit_comments(self.current.position);
-        self.white(White::UNINDENT | White::NO_BLANK);
+        self.request(Whitespace::UNINDENT | Whitespace::NO_BLANK);
         self.printer.place(node.close);
         self.operator("]");
     }
 
     pub(super) fn elements(&mut self, node: &'a List) {
-        self.enter_part();
+        self.push_frame();
         for (at, element) in node.elements.iter().enumerate() {
             if at > 0 && node.without_commas {
-                self.white(White::DECLARATION_COMMA);
+                self.request(Whitespace::DECLARATION_COMMA);
             }
             match element {
                 Expression::Struct(node) => self.enter_struct(node),
@@ -98,11 +98,11 @@ impl<'a> Formatter<'a> {
             }
             self.element(element);
             if !node.without_commas {
-                self.white(White::COMMA | White::BLANK);
+                self.request(Whitespace::COMMA | Whitespace::BLANK);
             }
             for (at, group) in behind.iter().chain(behind_value).enumerate() {
                 if at > 0 {
-                    self.white(White::SECTION);
+                    self.request(Whitespace::SECTION);
                 }
                 self.comments(group);
             }
@@ -117,7 +117,7 @@ impl<'a> Formatter<'a> {
                 self.printer.space(node.space);
                 self.operator("...");
                 if let Some(value) = node.value.as_ref().filter(|value| !is_top(value)) {
-                    self.raw(value, 0, 1);
+                    self.bare_expression(value, 0, 1);
                 }
             }
             Expression::Alias(node) => {
@@ -126,7 +126,7 @@ impl<'a> Formatter<'a> {
                 self.operator("=");
                 self.expression(&node.value);
             }
-            other => self.raw(other, 0, 1),
+            other => self.bare_expression(other, 0, 1),
         }
     }
 
@@ -139,7 +139,7 @@ impl<'a> Formatter<'a> {
     }
 
     pub(super) fn comprehension(&mut self, node: &'a Comprehension) {
-        self.enter_part();
+        self.push_frame();
         for (at, clause) in node.clauses.iter().enumerate() {
             self.enter(match clause {
                 Clause::For(node) => &node.comments,
@@ -148,20 +148,20 @@ impl<'a> Formatter<'a> {
                 Clause::Try(node) => &node.comments,
             });
             if at > 0 {
-                self.white(White::BLANK);
+                self.request(Whitespace::BLANK);
             }
             self.clause(clause);
             self.leave();
         }
         self.leave();
-        self.white(White::BLANK | White::NO_OVERRIDE);
+        self.request(Whitespace::BLANK | Whitespace::NO_OVERRIDE);
         self.expression(&node.value);
         if let Some(fallback) = &node.fallback {
             let single = matches!(node.clauses.as_slice(), [Clause::If(_) | Clause::Try(_)]);
-            self.white(White::BLANK);
+            self.request(Whitespace::BLANK);
             self.printer.space(fallback.space);
             self.keyword(if single { "else" } else { "otherwise" });
-            self.white(White::BLANK);
+            self.request(Whitespace::BLANK);
             self.enter(&fallback.comments);
             self.enter_struct(&fallback.body);
             self.struct_(&fallback.body);
@@ -175,35 +175,35 @@ impl<'a> Formatter<'a> {
             Clause::For(node) => {
                 self.printer.space(node.space);
                 self.word("for");
-                self.white(White::BLANK | White::INDENT);
+                self.request(Whitespace::BLANK | Whitespace::INDENT);
                 match &node.key {
                     Some(key) => {
                         self.label_name(key);
                         node.comma.into_iter().for_each(|place| self.printer.place(place));
                         self.operator(",");
-                        self.white(White::BLANK);
+                        self.request(Whitespace::BLANK);
                     }
-                    None => self.next_part(),
+                    None => self.next_position(),
                 }
                 self.label_name(&node.value);
-                self.white(White::BLANK);
+                self.request(Whitespace::BLANK);
                 self.printer.place(node.in_);
                 self.word("in");
-                self.white(White::BLANK);
+                self.request(Whitespace::BLANK);
                 self.expression(&node.source);
                 self.printer.unindent();
             }
             Clause::If(node) => {
                 self.printer.space(node.space);
                 self.word("if");
-                self.white(White::BLANK | White::INDENT);
+                self.request(Whitespace::BLANK | Whitespace::INDENT);
                 self.expression(&node.condition);
                 self.printer.unindent();
             }
             Clause::Let(node) => {
                 self.printer.space(node.space);
                 self.keyword("let");
-                self.white(White::BLANK | White::NO_OVERRIDE | White::INDENT);
+                self.request(Whitespace::BLANK | Whitespace::NO_OVERRIDE | Whitespace::INDENT);
                 self.identifier(&node.name);
                 self.binding(node.equals, &node.value);
                 self.printer.unindent();
@@ -212,7 +212,7 @@ impl<'a> Formatter<'a> {
                 self.printer.space(node.space);
                 self.keyword("try");
                 if let Some(binding) = &node.binding {
-                    self.white(White::BLANK | White::NO_OVERRIDE | White::INDENT);
+                    self.request(Whitespace::BLANK | Whitespace::NO_OVERRIDE | Whitespace::INDENT);
                     self.identifier(&binding.name);
                     self.binding(binding.equals, &binding.value);
                     self.printer.unindent();

@@ -1,12 +1,12 @@
 //! Declarations.
 
 use super::labels::{label_identifier, label_space};
-use super::printer::White;
+use super::printer::Whitespace;
 use super::{Formatter, begins_line, declaration_comments};
 use crate::ast::*;
 
 /// The number of labels in a chain of single-field structs: 3 for `a: b: c: 1`.
-fn nesting(field: &Field) -> usize {
+fn label_chain_length(field: &Field) -> usize {
     let mut depth = 1;
     let mut field = field;
     while let Expression::Struct(inner) = &field.value {
@@ -68,16 +68,16 @@ fn is_ellipsis(declaration: &Declaration) -> bool {
 
 impl<'a> Formatter<'a> {
     pub(super) fn declarations(&mut self, list: &'a [Declaration]) {
-        self.enter_part();
+        self.push_frame();
         let mut previous_nesting = 0;
         let mut ellipsis = None;
         let mut is_first = true;
         for (at, declaration) in list.iter().enumerate() {
             if let Some(previous) = at.checked_sub(1).and_then(|at| list.get(at)) {
                 if !is_first {
-                    self.white(White::DECLARATION_COMMA);
+                    self.request(Whitespace::DECLARATION_COMMA);
                 }
-                self.between(previous, declaration, previous_nesting);
+                self.separate_declarations(previous, declaration, previous_nesting);
             }
             if self.format.simplify && is_ellipsis(declaration) {
                 ellipsis = Some(declaration);
@@ -86,7 +86,7 @@ impl<'a> Formatter<'a> {
             is_first = false;
             self.declaration(declaration);
             previous_nesting = match declaration {
-                Declaration::Field(field) => nesting(field),
+                Declaration::Field(field) => label_chain_length(field),
                 _ => 0,
             };
             let next_is_long = match list.get(at + 1) {
@@ -98,11 +98,11 @@ impl<'a> Formatter<'a> {
                 _ => false,
             };
             let white = if next_is_long { self.form_feed() } else { self.current.outer_separator };
-            self.white(white);
+            self.request(white);
         }
         if let Some(declaration) = ellipsis {
             if !is_first {
-                self.white(White::DECLARATION_COMMA);
+                self.request(Whitespace::DECLARATION_COMMA);
             }
             self.last_ellipsis(declaration);
         }
@@ -111,29 +111,29 @@ impl<'a> Formatter<'a> {
 
     /// Prints the `...` that simplification moves to the end, with the comments of the declaration it replaces.
     fn last_ellipsis(&mut self, declaration: &'a Declaration) {
-        self.enter_part();
+        self.push_frame();
         self.current.comments = declaration_comments(declaration);
         self.visit_comments(0);
         self.operator("...");
         self.leave();
         let white = self.current.outer_separator;
-        self.white(white);
+        self.request(white);
     }
 
-    fn between(&mut self, previous: &Declaration, next: &Declaration, previous_nesting: usize) {
+    fn separate_declarations(&mut self, previous: &Declaration, next: &Declaration, previous_nesting: usize) {
         let next_nesting = match next {
-            Declaration::Field(field) => nesting(field),
+            Declaration::Field(field) => label_chain_length(field),
             _ => 0,
         };
         let differs = previous_nesting == 0 || next_nesting != previous_nesting;
-        if self.current.outer_separator == White::NEWLINE && differs {
+        if self.current.outer_separator == Whitespace::NEWLINE && differs {
             let white = self.form_feed();
-            self.white(white);
+            self.request(white);
         }
         if has_comments(next) {
             match previous {
                 Declaration::Field(field) if !is_definition(field) => {}
-                _ => self.white(White::SECTION),
+                _ => self.request(Whitespace::SECTION),
             }
         }
     }
@@ -160,15 +160,15 @@ impl<'a> Formatter<'a> {
 
     pub(super) fn declaration(&mut self, declaration: &'a Declaration) {
         let span = declaration.span();
-        if let Some(end) = self.written.end_of(span) {
-            return self.as_written(declaration, span.start, end);
+        if let Some(end) = self.verbatim.end_of(span) {
+            return self.copy_verbatim(declaration, span.start, end);
         }
-        let around = self.written.enter(span);
-        self.laid_out(declaration);
-        self.written.leave(around, self.printer.in_comment);
+        let around = self.verbatim.enter(span);
+        self.format_declaration(declaration);
+        self.verbatim.leave(around, self.printer.in_comment);
     }
 
-    fn laid_out(&mut self, declaration: &'a Declaration) {
+    fn format_declaration(&mut self, declaration: &'a Declaration) {
         match declaration {
             Declaration::Field(node) => {
                 self.enter(&node.comments);
@@ -178,9 +178,9 @@ impl<'a> Formatter<'a> {
                 self.enter(&node.comments);
                 self.printer.space(node.space);
                 self.word("package");
-                self.white(White::BLANK);
+                self.request(Whitespace::BLANK);
                 self.identifier_text(&node.name);
-                self.white(White::SECTION | White::NO_OVERRIDE);
+                self.request(Whitespace::SECTION | Whitespace::NO_OVERRIDE);
             }
             Declaration::Import(node) => {
                 self.enter(&node.comments);
@@ -189,23 +189,23 @@ impl<'a> Formatter<'a> {
             Declaration::Let(node) => {
                 self.enter(&node.comments);
                 if begins_line(node.space) {
-                    self.white(White::FORM_FEED);
+                    self.request(Whitespace::FORM_FEED);
                 }
                 self.let_(node);
-                self.white(White::DECLARATION_COMMA);
+                self.request(Whitespace::DECLARATION_COMMA);
             }
             Declaration::Embedding(node) => {
                 self.enter(&node.comments);
                 if begins_line(self.leading_space(&node.value)) {
-                    self.white(White::FORM_FEED);
+                    self.request(Whitespace::FORM_FEED);
                 }
                 self.expression(&node.value);
-                self.white(White::NEWLINE);
+                self.request(Whitespace::NEWLINE);
             }
             Declaration::Comprehension(node) => {
                 self.enter(&node.comments);
                 if begins_line(clause_space(node.clauses.first())) {
-                    self.white(White::FORM_FEED);
+                    self.request(Whitespace::FORM_FEED);
                 }
                 self.comprehension(node);
             }
@@ -218,16 +218,16 @@ impl<'a> Formatter<'a> {
                 self.attribute(node);
             }
             Declaration::Comments(group) => {
-                self.enter_part();
+                self.push_frame();
                 self.comments(group);
-                self.white(White::SECTION);
+                self.request(Whitespace::SECTION);
             }
             Declaration::Bad(node) => {
                 self.enter(&node.comments);
                 self.printer.space(node.space);
                 let text = self.text.get(node.span.start as usize..node.span.end as usize).unwrap_or("_|_");
                 self.word(text);
-                self.white(White::DECLARATION_COMMA);
+                self.request(Whitespace::DECLARATION_COMMA);
             }
         }
         self.leave();
@@ -248,7 +248,7 @@ impl<'a> Formatter<'a> {
             Some(Constraint::Required) => self.operator("!"),
             None => {}
         }
-        self.white(White::NO_BLANK | White::NO_OVERRIDE);
+        self.request(Whitespace::NO_BLANK | Whitespace::NO_OVERRIDE);
         self.printer.place(node.colon);
         self.operator(":");
         self.visit_comments(self.current.position);
@@ -257,31 +257,31 @@ impl<'a> Formatter<'a> {
             return;
         }
         let long = needs_form_feed(&node.value);
-        let tab = if long || self.printer.brace_on_line { White::BLANK } else { White::STOP };
-        self.white(tab);
+        let tab = if long || self.printer.brace_on_line { Whitespace::BLANK } else { Whitespace::STOP };
+        self.request(tab);
         match &node.value {
             Expression::List(_) | Expression::Struct(_) => self.expression(&node.value),
             value => {
-                self.white(White::INDENT);
+                self.request(Whitespace::INDENT);
                 self.expression(value);
                 self.printer.unindent();
             }
         }
         self.attributes(&node.attributes, tab);
         if long {
-            self.white(White::FORM_FEED);
+            self.request(Whitespace::FORM_FEED);
         }
     }
 
     /// Prints a field's attributes. Together they occupy one comment position.
-    fn attributes(&mut self, attributes: &'a [Attribute], mut space: White) {
-        self.enter_part();
+    fn attributes(&mut self, attributes: &'a [Attribute], mut space: Whitespace) {
+        self.push_frame();
         for attribute in attributes {
             self.enter(&attribute.comments);
-            self.white(space);
+            self.request(space);
             self.attribute(attribute);
             self.leave();
-            space = White::BLANK;
+            space = Whitespace::BLANK;
         }
         self.leave();
     }
@@ -289,9 +289,9 @@ impl<'a> Formatter<'a> {
     fn chained(&mut self, inner: &'a Field) {
         let on_next_line = !self.format.simplify && label_space(&inner.label) >= Space::Newline;
         if on_next_line {
-            self.white(White::INDENT | White::FORM_FEED);
+            self.request(Whitespace::INDENT | Whitespace::FORM_FEED);
         } else {
-            self.white(White::BLANK | White::NO_OVERRIDE);
+            self.request(Whitespace::BLANK | Whitespace::NO_OVERRIDE);
         }
         self.enter(&inner.comments);
         self.field(inner);
@@ -305,17 +305,17 @@ impl<'a> Formatter<'a> {
     pub(super) fn let_(&mut self, node: &'a Let) {
         self.printer.space(node.space);
         self.keyword("let");
-        self.white(White::BLANK | White::NO_OVERRIDE);
+        self.request(Whitespace::BLANK | Whitespace::NO_OVERRIDE);
         self.identifier(&node.name);
         self.binding(node.equals, &node.value);
     }
 
     /// ` = value`
     pub(super) fn binding(&mut self, equals: Place, value: &'a Expression) {
-        self.white(White::BLANK | White::NO_OVERRIDE);
+        self.request(Whitespace::BLANK | Whitespace::NO_OVERRIDE);
         self.printer.place(equals);
         self.operator("=");
-        self.white(White::BLANK);
+        self.request(Whitespace::BLANK);
         self.expression(value);
     }
 }

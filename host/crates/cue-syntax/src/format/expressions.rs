@@ -7,7 +7,7 @@ use super::Formatter;
 use super::declarations::clause_space;
 use super::labels::label_space;
 use super::operators::{HIGHEST, OperatorMix, UNARY, binary_text, precedence, unary_text};
-use super::printer::White;
+use super::printer::Whitespace;
 use crate::ast::*;
 
 impl<'a> Formatter<'a> {
@@ -50,15 +50,15 @@ impl<'a> Formatter<'a> {
     }
 
     pub(super) fn expression(&mut self, expression: &'a Expression) {
-        self.inner(expression, 0, 1);
+        self.subexpression(expression, 0, 1);
     }
 
-    fn inner(&mut self, expression: &'a Expression, outer: u8, depth: usize) {
+    fn subexpression(&mut self, expression: &'a Expression, outer: u8, depth: usize) {
         match expression {
             Expression::Struct(node) => self.enter_struct(node),
             _ => self.enter(expression.comments()),
         }
-        self.raw(expression, outer, depth);
+        self.bare_expression(expression, outer, depth);
         self.leave();
     }
 
@@ -74,7 +74,7 @@ impl<'a> Formatter<'a> {
     }
 
     /// Prints an expression; the caller handles the node's own comments. `outer` is the precedence of the context.
-    pub(super) fn raw(&mut self, expression: &'a Expression, outer: u8, depth: usize) {
+    pub(super) fn bare_expression(&mut self, expression: &'a Expression, outer: u8, depth: usize) {
         match expression {
             Expression::Bottom(node) => {
                 self.printer.space(node.space);
@@ -101,10 +101,10 @@ impl<'a> Formatter<'a> {
                 self.selector(node, depth);
             }
             Expression::Index(node) => {
-                self.inner(&node.operand, HIGHEST, 1);
+                self.subexpression(&node.operand, HIGHEST, 1);
                 self.printer.place(node.open);
                 self.operator("[");
-                self.inner(&node.index, 0, depth + 1);
+                self.subexpression(&node.index, 0, depth + 1);
                 self.printer.place(node.close);
                 self.operator("]");
             }
@@ -113,7 +113,7 @@ impl<'a> Formatter<'a> {
             Expression::Unary(node) => self.unary(node, expression, outer, depth),
             Expression::Binary(node) => self.binary(node, outer, depth),
             Expression::Postfix(node) => {
-                self.inner(&node.operand, HIGHEST, depth);
+                self.subexpression(&node.operand, HIGHEST, depth);
                 self.operator(if node.operator == PostfixOperator::Open { "..." } else { "?" });
             }
         }
@@ -129,15 +129,15 @@ impl<'a> Formatter<'a> {
     fn unary(&mut self, node: &'a Unary, expression: &'a Expression, outer: u8, depth: usize) {
         if UNARY < outer {
             self.operator("(");
-            self.white(White::NO_OVERRIDE);
-            self.raw(expression, 0, depth);
+            self.request(Whitespace::NO_OVERRIDE);
+            self.bare_expression(expression, 0, depth);
             self.operator(")");
             return;
         }
         self.printer.place(node.place);
         self.operator(unary_text(node.operator));
-        self.white(White::NO_OVERRIDE);
-        self.inner(&node.operand, UNARY, depth);
+        self.request(Whitespace::NO_OVERRIDE);
+        self.subexpression(&node.operand, UNARY, depth);
     }
 
     fn binary(&mut self, node: &'a Binary, outer: u8, depth: usize) {
@@ -145,7 +145,7 @@ impl<'a> Formatter<'a> {
         if own < outer {
             // Only generated trees need parentheses added: the parser preserves them.
             self.operator("(");
-            self.white(White::NO_OVERRIDE);
+            self.request(Whitespace::NO_OVERRIDE);
             self.binary(node, 0, depth.saturating_sub(1).max(1));
             self.operator(")");
             return;
@@ -153,7 +153,7 @@ impl<'a> Formatter<'a> {
         // Left operands can nest deeply, so iterate: descend to the leftmost one, then print on the way back up.
         let mut levels = vec![(node, OperatorMix::cutoff(node, depth), depth)];
         let mut left = &node.left;
-        let mut left_depth = depth + left_step(left, own);
+        let mut left_depth = depth + left_depth_increment(left, own);
         let mut left_outer = own;
         while let Expression::Binary(inner) = left {
             let inner_own = precedence(inner.operator);
@@ -163,40 +163,40 @@ impl<'a> Formatter<'a> {
             self.enter(&inner.comments);
             levels.push((inner, OperatorMix::cutoff(inner, left_depth), left_depth));
             left = &inner.left;
-            left_depth += left_step(left, inner_own);
+            left_depth += left_depth_increment(left, inner_own);
             left_outer = inner_own;
         }
-        self.inner(left, left_outer, left_depth);
+        self.subexpression(left, left_outer, left_depth);
         while let Some((level, cutoff, level_depth)) = levels.pop() {
-            self.right_of(level, cutoff, level_depth);
+            self.operator_and_right_operand(level, cutoff, level_depth);
             if !levels.is_empty() {
                 self.leave();
             }
         }
     }
 
-    fn right_of(&mut self, node: &'a Binary, cutoff: u8, depth: usize) {
+    fn operator_and_right_operand(&mut self, node: &'a Binary, cutoff: u8, depth: usize) {
         let own = precedence(node.operator);
-        let blank = if own < cutoff { White::BLANK } else { White::empty() };
-        self.white(White::NO_OVERRIDE | blank);
+        let blank = if own < cutoff { Whitespace::BLANK } else { Whitespace::empty() };
+        self.request(Whitespace::NO_OVERRIDE | blank);
         self.printer.place(node.place);
         self.operator(binary_text(node.operator));
         if self.begins_line(&node.right) {
-            self.white(White::FORM_FEED);
+            self.request(Whitespace::FORM_FEED);
         } else {
-            self.white(White::NO_OVERRIDE | blank);
+            self.request(Whitespace::NO_OVERRIDE | blank);
         }
-        self.inner(&node.right, own + 1, depth + 1);
+        self.subexpression(&node.right, own + 1, depth + 1);
     }
 
     pub(super) fn parenthesised(&mut self, node: &'a Parenthesised, depth: usize) {
         if matches!(node.inner, Expression::Parenthesised(_)) {
-            self.inner(&node.inner, 0, depth);
+            self.subexpression(&node.inner, 0, depth);
             return;
         }
         self.printer.place(node.open);
         self.operator("(");
-        self.inner(&node.inner, 0, depth.saturating_sub(1).max(1));
+        self.subexpression(&node.inner, 0, depth.saturating_sub(1).max(1));
         self.printer.place(node.close);
         self.operator(")");
     }
@@ -205,7 +205,7 @@ impl<'a> Formatter<'a> {
         let Some((first, rest)) = node.pieces.split_first() else {
             return;
         };
-        self.enter_part();
+        self.push_frame();
         let last = rest.last().unwrap_or(first);
         let multi_line = crate::literal::multi_line_indent(&first.text, &last.text).is_some();
         self.piece(first);
@@ -218,11 +218,11 @@ impl<'a> Formatter<'a> {
             let leading = !self.on_one_line(previous.span.end.saturating_sub(1), span.start + 1);
             let trailing = !self.on_one_line(span.end.saturating_sub(1), piece.span.start + 1);
             if multi_line && trailing && !leading {
-                self.white(White::NEWLINE | White::NO_OVERRIDE);
+                self.request(Whitespace::NEWLINE | Whitespace::NO_OVERRIDE);
             }
-            self.inner(expression, 0, depth + 1);
+            self.subexpression(expression, 0, depth + 1);
             if multi_line && leading && !trailing {
-                self.white(White::NEWLINE | White::NO_OVERRIDE);
+                self.request(Whitespace::NEWLINE | Whitespace::NO_OVERRIDE);
             }
             self.piece(piece);
             previous = piece;
@@ -242,14 +242,14 @@ impl<'a> Formatter<'a> {
 
     /// Prints a selector. Returns whether its name starts a new line.
     fn selector(&mut self, node: &'a Selector, depth: usize) -> bool {
-        self.inner(&node.operand, HIGHEST, depth);
+        self.subexpression(&node.operand, HIGHEST, depth);
         self.operator(".");
         let (comments, space) = match &node.name {
             SelectorName::Identifier(name) => (&name.comments, name.space),
             SelectorName::String(name) => (&name.comments, name.space),
         };
         let on_next_line = self.printer.one_line == 0 && space >= Space::Newline;
-        self.white(if on_next_line { White::INDENT | White::FORM_FEED } else { White::NO_BLANK });
+        self.request(if on_next_line { Whitespace::INDENT | Whitespace::FORM_FEED } else { Whitespace::NO_BLANK });
         self.enter(comments);
         self.printer.space(space);
         match &node.name {
@@ -258,29 +258,29 @@ impl<'a> Formatter<'a> {
         }
         self.leave();
         if on_next_line {
-            self.white(White::UNINDENT);
+            self.request(Whitespace::UNINDENT);
         }
         on_next_line
     }
 
     fn slice(&mut self, node: &'a Slice, depth: usize) {
-        self.inner(&node.operand, HIGHEST, 1);
+        self.subexpression(&node.operand, HIGHEST, 1);
         self.printer.place(node.open);
         self.operator("[");
         if let Some(low) = &node.low {
-            self.inner(low, 0, depth + 1);
+            self.subexpression(low, 0, depth + 1);
         }
         let binary = |side: &Option<Expression>| matches!(side, Some(Expression::Binary(_)));
         let both = node.low.is_some() && node.high.is_some();
         if depth <= 1 && both && (binary(&node.low) || binary(&node.high)) {
-            self.white(White::BLANK);
+            self.request(Whitespace::BLANK);
             self.operator(":");
-            self.white(White::BLANK);
+            self.request(Whitespace::BLANK);
         } else {
             self.operator(":");
         }
         if let Some(high) = &node.high {
-            self.inner(high, 0, depth + 1);
+            self.subexpression(high, 0, depth + 1);
         }
         self.printer.place(node.close);
         self.operator("]");
@@ -291,34 +291,34 @@ impl<'a> Formatter<'a> {
         let indented = match &node.function {
             Expression::Selector(selector) => self.selector(selector, depth),
             function => {
-                self.inner(function, HIGHEST, depth);
+                self.subexpression(function, HIGHEST, depth);
                 false
             }
         };
         self.printer.place(node.open);
         self.operator("(");
-        self.enter_part();
+        self.push_frame();
         for argument in &node.arguments {
             match argument {
                 Expression::Struct(node) => self.enter_struct(node),
                 _ => self.enter(argument.comments()),
             }
-            self.raw(argument, 0, depth);
-            self.white(White::COMMA | White::BLANK);
+            self.bare_expression(argument, 0, depth);
+            self.request(Whitespace::COMMA | Whitespace::BLANK);
             self.leave();
         }
         self.leave();
-        self.white(White::TRAILING_COMMA | White::NO_BLANK);
+        self.request(Whitespace::TRAILING_COMMA | Whitespace::NO_BLANK);
         self.printer.place(node.close);
         self.operator(")");
         if indented {
-            self.white(White::UNINDENT);
+            self.request(Whitespace::UNINDENT);
         }
     }
 }
 
 /// The depth increment for a left operand: 0 if it continues a chain of the same precedence, else 1.
-fn left_step(left: &Expression, own: u8) -> usize {
+fn left_depth_increment(left: &Expression, own: u8) -> usize {
     match left {
         Expression::Binary(left) if precedence(left.operator) == own => 0,
         _ => 1,

@@ -1,7 +1,7 @@
 //! Labels and their aliases.
 
 use super::Formatter;
-use super::printer::White;
+use super::printer::Whitespace;
 use crate::ast::*;
 
 pub(super) fn label_identifier(label: &Label) -> Option<&Identifier> {
@@ -17,22 +17,22 @@ pub(super) fn label_identifier(label: &Label) -> Option<&Identifier> {
 
 impl<'a> Formatter<'a> {
     pub(super) fn postfix_alias(&mut self, alias: &'a PostfixAlias) {
-        self.enter_part();
+        self.push_frame();
         self.operator("~");
-        self.white(White::NO_BLANK);
+        self.request(Whitespace::NO_BLANK);
         alias.open.into_iter().for_each(|place| self.printer.place(place));
         self.operator("(");
-        self.white(White::NO_BLANK);
+        self.request(Whitespace::NO_BLANK);
         if let Some(label) = &alias.label {
             self.identifier(label);
             self.operator(",");
-            self.white(White::NO_BLANK);
+            self.request(Whitespace::NO_BLANK);
         }
         self.identifier(&alias.field);
         alias.close.into_iter().for_each(|place| self.printer.place(place));
         self.operator(")");
         self.leave();
-        self.white(White::NO_BLANK);
+        self.request(Whitespace::NO_BLANK);
     }
 
     /// Prints an identifier that declares a name: a label, alias, loop variable or import name.
@@ -58,21 +58,21 @@ impl<'a> Formatter<'a> {
                 self.leave();
             }
             Label::Interpolation(node) => {
-                self.enter_part();
+                self.push_frame();
                 self.enter(&node.comments);
                 self.interpolation(node, 1);
                 self.leave();
                 self.leave();
             }
             Label::Parenthesised(node) => {
-                self.enter_part();
+                self.push_frame();
                 self.enter(&node.comments);
                 self.parenthesised(node, 1);
                 self.leave();
                 self.leave();
             }
             Label::Pattern(node) => {
-                self.enter_part();
+                self.push_frame();
                 self.enter(&node.comments);
                 self.list(node);
                 self.leave();

@@ -15,12 +15,12 @@ mod printer;
 mod simplify;
 #[cfg(test)]
 mod tests;
-mod written;
+mod verbatim;
 
 use crate::ast::{CommentGroup, Comments, Declaration, Expression, File, Space, Struct};
 pub use operators::{binary_text, unary_text};
-use printer::{LastToken, Printer, White};
-use written::Verbatim;
+use printer::{LastToken, Printer, Whitespace};
+use verbatim::Verbatim;
 
 /// Formatting options.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -38,7 +38,7 @@ pub fn format_file(file: &File, text: &str, format: Format) -> String {
         simplify::simplify(&mut simplified.declarations);
         file = &simplified;
     }
-    written::lay_out(file, text, format)
+    verbatim::format_source(file, text, format)
 }
 
 /// Formats a generated file. Nodes copied from parsed source keep their leading whitespace, so a comprehension that started mid-line still does.
@@ -60,9 +60,9 @@ struct Frame<'a> {
     comments: &'a [CommentGroup],
     position: i8,
     /// The separator between this node's children: a newline, or a space if the node is on one line.
-    separator: White,
+    separator: Whitespace,
     /// Between this node and its siblings.
-    outer_separator: White,
+    outer_separator: Whitespace,
 }
 
 /// Traverses a syntax tree in source order and sends its tokens to the printer.
@@ -72,13 +72,13 @@ struct Formatter<'a> {
     printer: Printer,
     stack: Vec<Frame<'a>>,
     current: Frame<'a>,
-    written: Verbatim,
+    verbatim: Verbatim,
 }
 
 impl<'a> Formatter<'a> {
     fn new(text: &'a str, format: Format) -> Self {
-        let current = Frame { comments: &[], position: 0, separator: White::NEWLINE, outer_separator: White::NEWLINE };
-        Self { text, format, printer: Printer::new(), stack: Vec::new(), current, written: Verbatim::default() }
+        let current = Frame { comments: &[], position: 0, separator: Whitespace::NEWLINE, outer_separator: Whitespace::NEWLINE };
+        Self { text, format, printer: Printer::new(), stack: Vec::new(), current, verbatim: Verbatim::default() }
     }
 
     /// Whether a source range lies on one line. False for generated nodes.
@@ -87,8 +87,8 @@ impl<'a> Formatter<'a> {
         text.is_some_and(|text| !text.is_empty() && !text.contains('\n'))
     }
 
-    fn white(&mut self, white: White) {
-        self.printer.white(white);
+    fn request(&mut self, white: Whitespace) {
+        self.printer.request(white);
     }
 
     /// Prints an operator and advances the comment position.
@@ -112,23 +112,23 @@ impl<'a> Formatter<'a> {
     }
 
     /// Pushes a frame without comments.
-    fn enter_part(&mut self) {
+    fn push_frame(&mut self) {
         self.stack.push(self.current);
         self.current = Frame { comments: &[], position: 0, separator: self.current.separator, outer_separator: self.current.separator };
     }
 
     /// Pushes a node's frame and prints its leading comments.
     fn enter(&mut self, comments: &'a Comments) {
-        self.enter_part();
+        self.push_frame();
         self.current.comments = comments.groups();
         self.visit_comments(0);
     }
 
     fn enter_struct(&mut self, node: &'a Struct) {
-        self.enter_part();
-        let short = node.declarations.len() <= 1 && self.current.separator != White::BLANK;
+        self.push_frame();
+        let short = node.declarations.len() <= 1 && self.current.separator != Whitespace::BLANK;
         if short && self.on_one_line(node.span.start, node.span.end) {
-            self.current.separator = White::BLANK;
+            self.current.separator = Whitespace::BLANK;
         }
         self.current.comments = node.comments.groups();
         self.visit_comments(0);
@@ -140,11 +140,11 @@ impl<'a> Formatter<'a> {
         if let Some(frame) = self.stack.pop() {
             self.current = frame;
         }
-        self.next_part();
+        self.next_position();
     }
 
     /// Advances the comment position and prints the comments up to it.
-    fn next_part(&mut self) {
+    fn next_position(&mut self) {
         self.step();
         self.visit_comments(self.current.position);
     }
@@ -157,7 +157,7 @@ impl<'a> Formatter<'a> {
             }
             self.current.comments = rest;
             if !first {
-                self.white(White::SECTION);
+                self.request(Whitespace::SECTION);
             }
             first = false;
             self.comments(group);
@@ -165,13 +165,13 @@ impl<'a> Formatter<'a> {
     }
 
     fn comments(&mut self, group: &CommentGroup) {
-        self.written.note(group);
+        self.verbatim.note(group);
         self.printer.comments(group);
     }
 
     /// A line break that ends column alignment, or a space if the node is on one line.
-    fn form_feed(&self) -> White {
-        if self.current.separator == White::BLANK { White::BLANK } else { White::FORM_FEED }
+    fn form_feed(&self) -> Whitespace {
+        if self.current.separator == Whitespace::BLANK { Whitespace::BLANK } else { Whitespace::FORM_FEED }
     }
 
     /// Formats a file. Also returns which declarations have interior comments.
@@ -179,7 +179,7 @@ impl<'a> Formatter<'a> {
         self.enter(&file.comments);
         self.declarations(&file.declarations);
         self.leave();
-        (self.printer.finish(), self.written)
+        (self.printer.finish(), self.verbatim)
     }
 }
 

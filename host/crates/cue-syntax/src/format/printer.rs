@@ -10,7 +10,7 @@ use crate::literal::multi_line_indent;
 bitflags::bitflags! {
     /// The whitespace and separators requested before the next token.
     #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-    pub(super) struct White: u32 {
+    pub(super) struct Whitespace: u32 {
         /// A space.
         const BLANK = 1;
         /// A tab stop.
@@ -52,8 +52,8 @@ pub(super) enum LastToken {
 /// Writes tokens with the whitespace between them.
 pub(super) struct Printer {
     columns: Columns,
-    pub(super) allowed: White,
-    indents: Vec<White>,
+    pub(super) allowed: Whitespace,
+    indents: Vec<Whitespace>,
     pub(super) indent: usize,
     column: usize,
     /// How many line breaks were written.
@@ -72,7 +72,7 @@ pub(super) struct Printer {
 }
 
 /// Whether two tokens would lex differently without a space between them.
-fn must_be_apart(last: LastToken, next: &str) -> bool {
+fn needs_space_between(last: LastToken, next: &str) -> bool {
     match last {
         LastToken::Integer => next == ".",
         LastToken::Operator(last) => matches!(
@@ -96,7 +96,7 @@ impl Printer {
         Self {
             columns: Columns::new(),
             // Drop whitespace at the start of the file.
-            allowed: White::NO_OVERRIDE,
+            allowed: Whitespace::NO_OVERRIDE,
             indents: Vec::new(),
             indent: 0,
             column: 1,
@@ -112,34 +112,34 @@ impl Printer {
     }
 
     pub(super) fn finish(mut self) -> String {
-        self.allowed = White::NEWLINE;
+        self.allowed = Whitespace::NEWLINE;
         self.write_text("");
         self.columns.finish()
     }
 
     /// Adds to the whitespace requested before the next token.
-    pub(super) fn white(&mut self, white: White) {
+    pub(super) fn request(&mut self, white: Whitespace) {
         self.allowed |= white;
     }
 
     /// Merges the next token's source whitespace with the pending request and writes the result.
     pub(super) fn space(&mut self, space: Space) {
         let space = if self.one_line > 0 && space >= Space::Newline { Space::Unset } else { space };
-        if space == Space::Unset || self.allowed.intersects(White::NO_OVERRIDE) || self.tokens_only {
+        if space == Space::Unset || self.allowed.intersects(Whitespace::NO_OVERRIDE) || self.tokens_only {
             return;
         }
         let mut requested = match space {
-            Space::None => self.allowed.difference(White::BREAKS),
-            Space::Blank => self.allowed.difference(White::BREAKS) | White::BLANK,
-            Space::Newline => self.allowed | White::NEWLINE,
-            Space::Section => self.allowed | White::SECTION,
+            Space::None => self.allowed.difference(Whitespace::BREAKS),
+            Space::Blank => self.allowed.difference(Whitespace::BREAKS) | Whitespace::BLANK,
+            Space::Newline => self.allowed | Whitespace::NEWLINE,
+            Space::Section => self.allowed | Whitespace::SECTION,
             Space::Unset | Space::Elided => self.allowed,
         };
         if self.in_comment {
-            requested |= White::NEWLINE;
+            requested |= Whitespace::NEWLINE;
         }
-        self.write_white(requested);
-        self.allowed = White::empty();
+        self.write_whitespace(requested);
+        self.allowed = Whitespace::empty();
     }
 
     pub(super) fn place(&mut self, place: Place) {
@@ -148,8 +148,8 @@ impl Printer {
 
     /// Writes an operator or bracket.
     pub(super) fn operator(&mut self, text: &'static str) {
-        if must_be_apart(self.last, text) && !self.space_before {
-            self.allowed |= White::BLANK;
+        if needs_space_between(self.last, text) && !self.space_before {
+            self.allowed |= Whitespace::BLANK;
         }
         self.last = LastToken::Operator(text);
         self.write_text(text);
@@ -158,11 +158,11 @@ impl Printer {
     /// Writes a keyword with a space on each side.
     pub(super) fn keyword(&mut self, text: &str) {
         if self.last != LastToken::Nothing && !self.space_before {
-            self.allowed |= White::BLANK;
+            self.allowed |= Whitespace::BLANK;
         }
         self.last = LastToken::Other;
         self.write_text(text);
-        self.allowed = White::BLANK;
+        self.allowed = Whitespace::BLANK;
     }
 
     /// Writes `text` unchanged, without requesting spaces around it.
@@ -183,8 +183,8 @@ impl Printer {
     }
 
     fn write_text(&mut self, text: &str) {
-        self.write_white(self.allowed);
-        self.allowed = White::empty();
+        self.write_whitespace(self.allowed);
+        self.allowed = Whitespace::empty();
         self.in_comment = false;
         if text.is_empty() {
             return;
@@ -201,19 +201,19 @@ impl Printer {
     pub(super) fn comments(&mut self, group: &CommentGroup) {
         self.comment_space(group);
         if group.doc && self.written {
-            self.white(White::NEWLINE);
+            self.request(Whitespace::NEWLINE);
         }
         let mut space = group.space;
         for comment in &group.comments {
             if self.column > 1 {
-                self.white(White::STOP);
+                self.request(Whitespace::STOP);
             }
             self.space(space);
             // Each further comment of the group starts a new line.
             space = if space == Space::Unset { space } else { Space::Newline };
             self.comment(comment);
             if group.doc {
-                self.white(White::NO_OVERRIDE);
+                self.request(Whitespace::NO_OVERRIDE);
             }
         }
     }
@@ -222,49 +222,49 @@ impl Printer {
         let space = if group.line { Space::Blank } else { group.space };
         match space {
             Space::Unset | Space::Newline | Space::Section => return,
-            Space::Blank | Space::Elided => self.allowed |= White::BLANK,
+            Space::Blank | Space::Elided => self.allowed |= Whitespace::BLANK,
             Space::None => {}
         }
-        self.allowed = self.allowed.difference(White::BREAKS).difference(White::DECLARATION_COMMA);
+        self.allowed = self.allowed.difference(Whitespace::BREAKS).difference(Whitespace::DECLARATION_COMMA);
     }
 
     fn comment(&mut self, comment: &Comment) {
         self.last = LastToken::Other;
         self.write_text(&comment.text);
         self.in_comment = true;
-        self.white(White::NEWLINE);
+        self.request(Whitespace::NEWLINE);
     }
 
-    fn write_white(&mut self, white: White) {
+    fn write_whitespace(&mut self, white: Whitespace) {
         if self.tokens_only {
-            if white.intersects(White::COMMA | White::DECLARATION_COMMA) && !white.intersects(White::TRAILING_COMMA) {
+            if white.intersects(Whitespace::COMMA | Whitespace::DECLARATION_COMMA) && !white.intersects(Whitespace::TRAILING_COMMA) {
                 self.write_byte(',');
             }
             return self.write_byte(' ');
         }
-        if white.intersects(White::COMMA) && (white.intersects(White::BREAKS) || !white.intersects(White::TRAILING_COMMA)) {
+        if white.intersects(Whitespace::COMMA) && (white.intersects(Whitespace::BREAKS) || !white.intersects(Whitespace::TRAILING_COMMA)) {
             self.write_byte(',');
         }
-        if white.intersects(White::INDENT) {
+        if white.intersects(Whitespace::INDENT) {
             self.indents.push(white);
         }
-        if white.intersects(White::UNINDENT) {
+        if white.intersects(Whitespace::UNINDENT) {
             self.unindent();
         }
-        if white.intersects(White::BREAKS) {
-            let sections = white.intersects(White::SECTION);
-            self.deepen(white);
-            let form_feed = sections || white.intersects(White::FORM_FEED);
+        if white.intersects(Whitespace::BREAKS) {
+            let sections = white.intersects(Whitespace::SECTION);
+            self.apply_indent(white);
+            let form_feed = sections || white.intersects(Whitespace::FORM_FEED);
             self.break_line(form_feed, if sections { 2 } else { 1 });
-        } else if white.intersects(White::DECLARATION_COMMA) {
+        } else if white.intersects(Whitespace::DECLARATION_COMMA) {
             self.write_byte(',');
             self.write_byte(' ');
-        } else if white.intersects(White::NO_BLANK) {
+        } else if white.intersects(Whitespace::NO_BLANK) {
             return;
-        } else if white.intersects(White::STOP) {
+        } else if white.intersects(Whitespace::STOP) {
             self.columns.stop();
             self.column += 1;
-        } else if white.intersects(White::BLANK) {
+        } else if white.intersects(Whitespace::BLANK) {
             self.write_byte(' ');
         } else {
             return;
@@ -297,21 +297,21 @@ impl Printer {
 
     /// Ends a level of indentation.
     pub(super) fn unindent(&mut self) {
-        if self.indents.pop().is_some_and(|white| white.intersects(White::INDENTED)) {
+        if self.indents.pop().is_some_and(|white| white.intersects(Whitespace::INDENTED)) {
             self.indent = self.indent.saturating_sub(1);
         }
     }
 
     /// Applies the innermost indentation level at its first line break.
-    fn deepen(&mut self, white: White) {
-        if white.intersects(White::UNINDENT) {
+    fn apply_indent(&mut self, white: Whitespace) {
+        if white.intersects(Whitespace::UNINDENT) {
             return;
         }
         if let Some(last) = self.indents.last_mut()
-            && !last.intersects(White::INDENTED)
-            && last.intersects(White::INDENT)
+            && !last.intersects(Whitespace::INDENTED)
+            && last.intersects(Whitespace::INDENT)
         {
-            *last |= White::INDENTED;
+            *last |= Whitespace::INDENTED;
             self.indent += 1;
         }
     }

@@ -20,7 +20,7 @@ fn struct_(declarations: &mut [Declaration], scopes: &mut Scopes) {
     let mut scope = HashMap::new();
     for declaration in &*declarations {
         if let Declaration::Field(field) = declaration {
-            mark_label(&field.label, &mut scope);
+            declare_label(&field.label, &mut scope);
         }
     }
     scopes.push(scope);
@@ -32,7 +32,7 @@ fn struct_(declarations: &mut [Declaration], scopes: &mut Scopes) {
         if let Declaration::Field(field) = declaration
             && let Label::Literal(literal) = &field.label
             && literal.kind == LiteralKind::String
-            && let Some(name) = simple_string(literal).filter(|name| scope.get(name) == Some(&true))
+            && let Some(name) = unquoted_name(literal).filter(|name| scope.get(name) == Some(&true))
         {
             let (span, comments) = (literal.span, literal.comments.clone());
             field.label = Label::Identifier(Identifier { span, space: Space::Unset, name, comments });
@@ -41,26 +41,26 @@ fn struct_(declarations: &mut [Declaration], scopes: &mut Scopes) {
 }
 
 /// The value of a single-line, non-raw string, if it is also valid as an unquoted label.
-fn simple_string(literal: &Literal) -> Option<String> {
+fn unquoted_name(literal: &Literal) -> Option<String> {
     let simple = literal.text.starts_with(['"', '\'']) && !literal.text.starts_with("\"\"\"") && !literal.text.starts_with("'''");
     Some(label(&literal.text)).filter(|name| simple && is_plain_label(name))
 }
 
-fn mark_label(label: &Label, scope: &mut HashMap<String, bool>) {
+fn declare_label(label: &Label, scope: &mut HashMap<String, bool>) {
     match label {
         Label::Identifier(name) => {
             scope.insert(name.name.clone(), true);
         }
-        Label::Literal(literal) => scope.extend(simple_string(literal).map(|name| (name, true))),
+        Label::Literal(literal) => scope.extend(unquoted_name(literal).map(|name| (name, true))),
         Label::Alias(alias) => {
             scope.insert(alias.name.name.clone(), true);
-            mark_label(&alias.label, scope);
+            declare_label(&alias.label, scope);
         }
         Label::Parenthesised(_) | Label::Interpolation(_) | Label::Pattern(_) => {}
     }
 }
 
-fn mark(name: &Identifier, scopes: &mut Scopes) {
+fn mark_referenced(name: &Identifier, scopes: &mut Scopes) {
     for scope in scopes.iter_mut().rev() {
         if let Some(free) = scope.get_mut(&name.name) {
             *free = false;
@@ -76,7 +76,7 @@ fn declaration_references(declaration: &mut Declaration, scopes: &mut Scopes) {
             references(&mut field.value, scopes);
         }
         Declaration::Let(node) => {
-            mark(&node.name, scopes);
+            mark_referenced(&node.name, scopes);
             references(&mut node.value, scopes);
         }
         Declaration::Embedding(node) => references(&mut node.value, scopes),
@@ -101,18 +101,18 @@ fn comprehension(node: &mut Comprehension, scopes: &mut Scopes) {
     for clause in &mut node.clauses {
         match clause {
             Clause::For(node) => {
-                node.key.iter().for_each(|key| mark(key, scopes));
-                mark(&node.value, scopes);
+                node.key.iter().for_each(|key| mark_referenced(key, scopes));
+                mark_referenced(&node.value, scopes);
                 references(&mut node.source, scopes);
             }
             Clause::If(node) => references(&mut node.condition, scopes),
             Clause::Let(node) => {
-                mark(&node.name, scopes);
+                mark_referenced(&node.name, scopes);
                 references(&mut node.value, scopes);
             }
             Clause::Try(node) => {
                 if let Some(binding) = &mut node.binding {
-                    mark(&binding.name, scopes);
+                    mark_referenced(&binding.name, scopes);
                     references(&mut binding.value, scopes);
                 }
             }
@@ -130,7 +130,7 @@ fn references(expression: &mut Expression, scopes: &mut Scopes) {
     loop {
         current = match current {
             Expression::Struct(node) => return struct_(&mut node.declarations, scopes),
-            Expression::Identifier(name) => return mark(name, scopes),
+            Expression::Identifier(name) => return mark_referenced(name, scopes),
             Expression::Interpolation(node) => {
                 return node.expressions.iter_mut().for_each(|value| references(value, scopes));
             }
@@ -138,7 +138,7 @@ fn references(expression: &mut Expression, scopes: &mut Scopes) {
             Expression::Ellipsis(node) => return node.value.iter_mut().for_each(|value| references(value, scopes)),
             Expression::Comprehension(node) => return comprehension(node, scopes),
             Expression::Alias(node) => {
-                mark(&node.name, scopes);
+                mark_referenced(&node.name, scopes);
                 &mut node.value
             }
             Expression::Parenthesised(node) => &mut node.inner,

@@ -48,7 +48,7 @@ impl Parser<'_> {
     }
 
     /// Consumes a clause keyword. In the first clause, returns `Err` if the next token shows that it is an identifier.
-    fn clause_word(&mut self, first: bool) -> Result<(u32, Space), Identifier> {
+    fn clause_keyword(&mut self, first: bool) -> Result<(u32, Space), Identifier> {
         self.comments.open();
         let (span, space) = (self.span(self.token.start, self.token.end), self.token.space);
         let name = self.token.text.clone().into_owned();
@@ -69,7 +69,7 @@ impl Parser<'_> {
     }
 
     fn for_clause(&mut self, first: bool) -> Result<Clause, Identifier> {
-        let (start, space) = self.clause_word(first)?;
+        let (start, space) = self.clause_keyword(first)?;
         let mut value = self.declared_identifier();
         let (mut key, mut comma) = (None, None);
         if self.at(T::Comma) {
@@ -80,15 +80,15 @@ impl Parser<'_> {
         self.comments.set_position(4);
         let in_ = self.place();
         self.expect(T::In);
-        let source = self.right_side();
+        let source = self.expression();
         let span = self.span_from(start);
         let comments = self.comments.close_new();
         Ok(Clause::For(Box::new(For { span, space, key, comma, value, in_, source, comments })))
     }
 
     fn if_clause(&mut self, first: bool) -> Result<Clause, Identifier> {
-        let (start, space) = self.clause_word(first)?;
-        let condition = self.right_side();
+        let (start, space) = self.clause_keyword(first)?;
+        let condition = self.expression();
         let span = self.span_from(start);
         Ok(Clause::If(Box::new(If { span, space, condition, comments: self.comments.close_new() })))
     }
@@ -104,7 +104,7 @@ impl Parser<'_> {
     }
 
     fn try_clause(&mut self, first: bool) -> Result<Clause, Identifier> {
-        let (start, space) = self.clause_word(first)?;
+        let (start, space) = self.clause_keyword(first)?;
         if !self.experiments.try_ {
             let help = "write @experiment(try) at the head of the file";
             self.error_with_help(start, start + 3, "'try' needs an experiment", help);

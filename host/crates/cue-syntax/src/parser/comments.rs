@@ -11,7 +11,7 @@ use super::super::ast::{CommentGroup, Comments, insert_by_position};
 
 /// A node or list being parsed.
 #[derive(Debug, Default)]
-struct Open {
+struct Frame {
     /// The number of tokens and children so far.
     position: i8,
     groups: Vec<CommentGroup>,
@@ -24,7 +24,7 @@ struct Open {
 /// The stack of open nodes, and the comments of finished nodes by id.
 #[derive(Debug)]
 pub(super) struct CommentState {
-    stack: Vec<Open>,
+    stack: Vec<Frame>,
     /// A doc comment that will attach to the next node opened.
     lead: Option<CommentGroup>,
     closed: HashMap<u32, Vec<CommentGroup>>,
@@ -33,7 +33,7 @@ pub(super) struct CommentState {
 
 impl CommentState {
     pub(super) fn new() -> Self {
-        let root = Open { position: -1, ..Open::default() };
+        let root = Frame { position: -1, ..Frame::default() };
         Self { stack: vec![root], lead: None, closed: HashMap::new(), count: 0 }
     }
 
@@ -43,9 +43,9 @@ impl CommentState {
         Comments::pending(self.count)
     }
 
-    fn top(&mut self) -> &mut Open {
+    fn top(&mut self) -> &mut Frame {
         if self.stack.is_empty() {
-            self.stack.push(Open::default());
+            self.stack.push(Frame::default());
         }
         let last = self.stack.len() - 1;
         &mut self.stack[last]
@@ -83,13 +83,13 @@ impl CommentState {
 
     /// Starts a node.
     pub(super) fn open(&mut self) {
-        let mut child = Open::default();
+        let mut child = Frame::default();
         let top = self.top();
         if top.lists > 0 && !top.groups.is_empty() {
             let groups = std::mem::take(&mut top.groups);
             let (last, position) = (top.last_child, top.last_position);
             match last {
-                Some(last) => self.attach_behind(last, position, groups),
+                Some(last) => self.attach_trailing(last, position, groups),
                 None => child.groups.extend(groups.into_iter().map(|group| CommentGroup { position: 0, ..group })),
             }
         }
@@ -99,7 +99,7 @@ impl CommentState {
         self.stack.push(child);
     }
 
-    fn attach_behind(&mut self, child: u32, position: i8, groups: Vec<CommentGroup>) {
+    fn attach_trailing(&mut self, child: u32, position: i8, groups: Vec<CommentGroup>) {
         let existing = self.closed.remove(&child).unwrap_or_default();
         let (before, behind): (Vec<_>, Vec<_>) = groups.into_iter().partition(|group| group.position == 0);
         let behind = behind.into_iter().map(|group| CommentGroup { position, ..group });
@@ -145,7 +145,7 @@ impl CommentState {
         if top.lists > 0 {
             top.lists += 1;
         } else {
-            self.stack.push(Open { lists: 1, ..Open::default() });
+            self.stack.push(Frame { lists: 1, ..Frame::default() });
         }
     }
 

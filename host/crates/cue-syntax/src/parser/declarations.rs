@@ -5,7 +5,7 @@ use crate::ast::*;
 use crate::token::TokenKind as T;
 
 /// The help text for `a = 1`, which parses as an alias without a field.
-const NO_FIELD: &str = "a field is written `name: value`, an alias `X=name: value`";
+const ASSIGNMENT_HELP: &str = "a field is written `name: value`, an alias `X=name: value`";
 
 /// The result of parsing at a position where a label may start.
 enum LabelOrOther {
@@ -143,7 +143,7 @@ impl Parser<'_> {
                 return embedding;
             }
             LabelOrOther::Nothing => {
-                let value = self.right_side();
+                let value = self.expression();
                 let embedding = self.embedding(value);
                 self.declaration_comma();
                 return embedding;
@@ -180,7 +180,7 @@ impl Parser<'_> {
 
     /// Reports `name = value`, which was read as an alias without a field.
     fn refuse_assignment(&mut self, equals: Place) {
-        self.error_with_help(equals.offset, equals.offset + 1, "expected ':' behind a label, found '='", NO_FIELD);
+        self.error_with_help(equals.offset, equals.offset + 1, "expected ':' behind a label, found '='", ASSIGNMENT_HELP);
     }
 
     fn constraint(&mut self) -> Option<Constraint> {
@@ -233,7 +233,7 @@ impl Parser<'_> {
                 expression_of(label)
             }
             LabelOrOther::Expression(value) => value,
-            LabelOrOther::Declaration(_) | LabelOrOther::Nothing => self.right_side(),
+            LabelOrOther::Declaration(_) | LabelOrOther::Nothing => self.expression(),
         };
         let mut attributes = Vec::new();
         self.comments.open_list();
@@ -268,8 +268,8 @@ impl Parser<'_> {
                 Ok(declaration) => return LabelOrOther::Declaration(declaration),
                 Err(name) => Expression::Identifier(Box::new(name)),
             },
-            T::Identifier | T::String | T::Interpolation | T::LeftParenthesis | T::LeftBracket => self.right_side(),
-            _ if kind.is_keyword() => self.right_side(),
+            T::Identifier | T::String | T::Interpolation | T::LeftParenthesis | T::LeftBracket => self.expression(),
+            _ if kind.is_keyword() => self.expression(),
             _ => return LabelOrOther::Nothing,
         };
         match label_of(expression) {
@@ -345,6 +345,6 @@ impl Parser<'_> {
         let name = self.declared_identifier();
         let equals = self.place();
         self.expect(T::Bind);
-        (name, equals, self.right_side())
+        (name, equals, self.expression())
     }
 }

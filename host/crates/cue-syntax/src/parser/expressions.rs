@@ -50,7 +50,7 @@ impl Parser<'_> {
     }
 
     /// Parses an expression and attaches the surrounding comments to it.
-    pub(super) fn right_side(&mut self) -> Expression {
+    pub(super) fn expression(&mut self) -> Expression {
         self.comments.open();
         let expression = self.binary(1);
         self.close_on(&expression);
@@ -72,7 +72,7 @@ impl Parser<'_> {
             let Some((operator, found)) = self.token.kind.binary().filter(|(_, found)| *found >= precedence) else {
                 return left;
             };
-            if !self.link(&mut length) {
+            if !self.extend_chain(&mut length) {
                 return left;
             }
             self.comments.open();
@@ -157,7 +157,7 @@ impl Parser<'_> {
         let open = self.place();
         self.next();
         self.comments.open_list();
-        let inner = self.right_side();
+        let inner = self.expression();
         self.comments.close_list();
         let close = self.place();
         self.expect(T::RightParenthesis);
@@ -183,7 +183,7 @@ impl Parser<'_> {
         loop {
             let next = self.token.kind;
             let goes_on = matches!(next, T::Period | T::LeftBracket | T::LeftParenthesis | T::Ellipsis);
-            if !goes_on || !self.link(&mut length) {
+            if !goes_on || !self.extend_chain(&mut length) {
                 return operand;
             }
             operand = match next {
@@ -233,13 +233,13 @@ impl Parser<'_> {
         self.comments.set_position(1);
         let open = self.place();
         self.next();
-        let low = (!self.at(T::Colon)).then(|| self.right_side());
+        let low = (!self.at(T::Colon)).then(|| self.expression());
         let slice = self.at(T::Colon);
         let mut high = None;
         if slice {
             self.next();
             if !matches!(self.token.kind, T::Colon | T::RightBracket | T::EndOfFile) {
-                high = Some(self.right_side());
+                high = Some(self.expression());
             }
         } else if self.at(T::Comma) {
             self.next();
@@ -266,7 +266,7 @@ impl Parser<'_> {
         self.next();
         let mut arguments = Vec::new();
         while !matches!(self.token.kind, T::RightParenthesis | T::EndOfFile) {
-            arguments.push(self.right_side());
+            arguments.push(self.expression());
             if !self.at_comma("the arguments of a call", &[T::RightParenthesis]) {
                 break;
             }
@@ -325,7 +325,7 @@ impl Parser<'_> {
             self.error_with_help(start, end, "'X=' aliases are not allowed with @experiment(aliasv2)", help);
         }
         self.next();
-        let value = self.right_side();
+        let value = self.expression();
         (!off).then_some((equals, value))
     }
 }

@@ -20,7 +20,7 @@ fn is_definition(name: &str) -> bool {
     name.starts_with('#') || name.starts_with("_#")
 }
 
-fn fill(declarations: &mut [Declaration], mut comments: HashMap<u32, Vec<CommentGroup>>) {
+fn attach_comments(declarations: &mut [Declaration], mut comments: HashMap<u32, Vec<CommentGroup>>) {
     if comments.is_empty() {
         return;
     }
@@ -76,7 +76,7 @@ impl Parser<'_> {
         let diagnostics = self.diagnostics();
         let span = self.span(0, self.text.len() as u32);
         let (rest, comments) = std::mem::replace(&mut self.comments, super::CommentState::new()).finish();
-        fill(&mut declarations, comments);
+        attach_comments(&mut declarations, comments);
         let mut file = File { span, declarations, experiments: self.experiments, comments: Comments::default() };
         file.comments.set(rest);
         Parsed { file, diagnostics }
@@ -85,7 +85,7 @@ impl Parser<'_> {
     /// Parses the entire input as one expression.
     pub(super) fn whole_expression(mut self) -> ParsedExpression {
         self.comments.open_list();
-        let mut expression = self.right_side();
+        let mut expression = self.expression();
         if self.at(T::Comma) {
             self.next();
         }

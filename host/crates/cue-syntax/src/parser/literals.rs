@@ -50,7 +50,7 @@ impl Parser<'_> {
             self.comments.token();
             self.comments.close(&piece.comments);
             pieces.push(piece);
-            expressions.push(self.right_side());
+            expressions.push(self.expression());
             self.comments.open();
             if self.token.is_line_break() {
                 self.next();
@@ -124,7 +124,7 @@ impl Parser<'_> {
     fn list_ellipsis(&mut self) -> Expression {
         let (start, space) = (self.token.start, self.token.space);
         self.next();
-        let value = (!matches!(self.token.kind, T::Comma | T::RightBracket)).then(|| self.right_side());
+        let value = (!matches!(self.token.kind, T::Comma | T::RightBracket)).then(|| self.expression());
         let span = self.span_from(start);
         Expression::Ellipsis(Box::new(Ellipsis { span, space, value, comments: self.comments.reserve() }))
     }

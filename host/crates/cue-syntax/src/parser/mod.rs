@@ -253,7 +253,7 @@ impl<'a> Parser<'a> {
     }
 
     /// Counts one link of a chain such as `a.b.c`. Past the limit, reports an error, aborts parsing and returns false.
-    fn link(&mut self, length: &mut usize) -> bool {
+    fn extend_chain(&mut self, length: &mut usize) -> bool {
         *length += 1;
         if *length <= MAXIMUM_CHAIN {
             return true;

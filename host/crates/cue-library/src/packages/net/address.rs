@@ -113,7 +113,7 @@ impl Address {
         self.ip.to_canonical()
     }
 
-    fn start(ip: Ipv6Addr) -> u16 {
+    fn first_segment(ip: Ipv6Addr) -> u16 {
         ip.segments()[0]
     }
 
@@ -130,20 +130,20 @@ impl Address {
     }
 
     pub(super) fn is_interface_local_multicast(&self) -> bool {
-        matches!(self.canonical(), IpAddr::V6(ip) if Self::start(ip) & 0xff0f == 0xff01)
+        matches!(self.canonical(), IpAddr::V6(ip) if Self::first_segment(ip) & 0xff0f == 0xff01)
     }
 
     pub(super) fn is_link_local_multicast(&self) -> bool {
         match self.canonical() {
             IpAddr::V4(ip) => matches!(ip.octets(), [224, 0, 0, _]),
-            IpAddr::V6(ip) => Self::start(ip) & 0xff0f == 0xff02,
+            IpAddr::V6(ip) => Self::first_segment(ip) & 0xff0f == 0xff02,
         }
     }
 
     pub(super) fn is_link_local_unicast(&self) -> bool {
         match self.canonical() {
             IpAddr::V4(ip) => ip.is_link_local(),
-            IpAddr::V6(ip) => Self::start(ip) & 0xffc0 == 0xfe80,
+            IpAddr::V6(ip) => Self::first_segment(ip) & 0xffc0 == 0xfe80,
         }
     }
 
@@ -156,18 +156,18 @@ impl Address {
 
 /// A CIDR block such as `10.0.0.0/8`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Block {
+pub(super) struct Cidr {
     pub(super) address: Address,
     pub(super) bits: u8,
 }
 
-impl fmt::Display for Block {
+impl fmt::Display for Cidr {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}/{}", self.address, self.bits)
     }
 }
 
-impl Block {
+impl Cidr {
     /// Parses a string or bytes value.
     pub(super) fn of(value: &Value) -> Result<Self> {
         match value {

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use super::arguments::{self as args, ANY, INT, Result, STRING, boolean, function, int, string, strings};
 use crate::builtin::{Failure, Function, Host, Package};
 use crate::{Kinds, Value};
-use address::{Address, Block};
+use address::{Address, Cidr};
 
 const S: Kinds = Kinds::STRING;
 const B: Kinds = Kinds::BOOL;
@@ -18,12 +18,12 @@ const L: Kinds = Kinds::LIST;
 
 const FUNCTIONS: &[Function] = &[
     function("AbsURL", &[STRING], B, |a, _| if url::check(args::text(a, 0)?)? { boolean(true) } else { Err(Failure::eval("URL is not absolute")) }),
-    function("AddIP", &[ANY, INT], S, |a, _| match Block::of(args::value(a, 0)?) {
+    function("AddIP", &[ANY, INT], S, |a, _| match Cidr::of(args::value(a, 0)?) {
         Ok(block) => string(block.with(block.address.add(&args::big(a, 1)?)?).to_string()),
         Err(_) => string(address(a, 0)?.add(&args::big(a, 1)?)?.to_string()),
     }),
     function("AddIPCIDR", &[ANY, INT], S, |a, _| {
-        let block = Block::of(args::value(a, 0)?)?;
+        let block = Cidr::of(args::value(a, 0)?)?;
         let offset = args::big(a, 1)? << block.host_bits();
         string(block.with(block.address.add(&offset)?).to_string())
     }),
@@ -37,13 +37,13 @@ const FUNCTIONS: &[Function] = &[
     function("FQDN", &[STRING], B, |a, _| boolean(host::is_domain(args::text(a, 0)?))),
     function("GlobalUnicastIP", &[ANY], B, |a, _| boolean(address(a, 0)?.is_global_unicast())),
     function("IP", &[ANY], B, |a, _| address(a, 0).and_then(|_| boolean(true))),
-    function("IPCIDR", &[ANY], B, |a, _| Block::of(args::value(a, 0)?).and_then(|_| boolean(true))),
+    function("IPCIDR", &[ANY], B, |a, _| Cidr::of(args::value(a, 0)?).and_then(|_| boolean(true))),
     function("IPString", &[ANY], S, |a, _| string(address(a, 0)?.to_string())),
     function("IPv4", &[ANY], B, |a, _| boolean(address(a, 0)?.is_v4())),
     function("IPv6", &[ANY], B, |a, _| boolean(!address(a, 0)?.is_v4())),
     function("InCIDR", &[ANY, ANY], B, |a, _| {
         let address = address(a, 0)?;
-        boolean(Block::of(args::value(a, 1)?)?.contains(&address))
+        boolean(Cidr::of(args::value(a, 1)?)?.contains(&address))
     }),
     function("InterfaceLocalMulticastIP", &[ANY], B, |a, _| boolean(address(a, 0)?.is_interface_local_multicast())),
     function("JoinHostPort", &[ANY, ANY], S, host::join),
@@ -51,7 +51,7 @@ const FUNCTIONS: &[Function] = &[
     function("LinkLocalUnicastIP", &[ANY], B, |a, _| boolean(address(a, 0)?.is_link_local_unicast())),
     function("LoopbackIP", &[ANY], B, |a, _| boolean(address(a, 0)?.is_loopback())),
     function("MulticastIP", &[ANY], B, |a, _| boolean(address(a, 0)?.is_multicast())),
-    function("ParseCIDR", &[STRING], Kinds::STRUCT, parse_block),
+    function("ParseCIDR", &[STRING], Kinds::STRUCT, parse_cidr),
     function("ParseIP", &[STRING], L, |a, _| {
         let text = args::text(a, 0)?;
         let parsed = Address::parse(text).map_err(|_| Failure::eval(format!("invalid IP address {text:?}")))?;
@@ -89,8 +89,8 @@ fn list(bytes: &[u8]) -> Result {
 }
 
 /// `ParseCIDR`: the mask, prefix length, network address and, for IPv4, broadcast address.
-fn parse_block(a: &[Value], _: &mut dyn Host) -> Result {
-    let block = Block::parse(args::text(a, 0)?)?;
+fn parse_cidr(a: &[Value], _: &mut dyn Host) -> Result {
+    let block = Cidr::parse(args::text(a, 0)?)?;
     let mut fields = vec![
         (Arc::from("prefix_mask"), Value::string(block.mask().to_string())),
         (Arc::from("prefix_len"), Value::integer(i64::from(block.bits))),

@@ -5,7 +5,7 @@ use super::system::{Paths, System};
 use crate::builtin::Failure;
 
 /// A pattern element that matches one character.
-enum Step {
+enum CharMatcher {
     Any,
     Class {
         negated: bool,
@@ -30,7 +30,7 @@ pub(super) fn matches(pattern: &str, name: &str, paths: Paths) -> Result<bool> {
         if !reached.contains(&true) {
             return Ok(false);
         }
-        if steps.iter().any(|step| matches!(step, Step::Malformed)) {
+        if steps.iter().any(|step| matches!(step, CharMatcher::Malformed)) {
             return Err(Failure::eval("syntax error in pattern"));
         }
         if *star {
@@ -59,17 +59,17 @@ pub(super) fn matches(pattern: &str, name: &str, paths: Paths) -> Result<bool> {
     Ok(reached.last() == Some(&true))
 }
 
-fn accepts(step: &Step, c: char, separator: char) -> bool {
+fn accepts(step: &CharMatcher, c: char, separator: char) -> bool {
     match step {
-        Step::Any => c != separator,
-        Step::Literal(own) => *own == c,
-        Step::Malformed => false,
-        Step::Class { negated, ranges } => ranges.iter().any(|(low, high)| (*low..=*high).contains(&c)) != *negated,
+        CharMatcher::Any => c != separator,
+        CharMatcher::Literal(own) => *own == c,
+        CharMatcher::Malformed => false,
+        CharMatcher::Class { negated, ranges } => ranges.iter().any(|(low, high)| (*low..=*high).contains(&c)) != *negated,
     }
 }
 
 /// Splits a pattern into chunks at each `*`. The flag is true if a star precedes the chunk.
-fn parse(pattern: &str, paths: Paths) -> Result<Vec<(bool, Vec<Step>)>> {
+fn parse(pattern: &str, paths: Paths) -> Result<Vec<(bool, Vec<CharMatcher>)>> {
     let mut pieces = vec![(false, Vec::new())];
     let mut characters = pattern.chars().peekable();
     let escapes = paths.0 != System::Windows;
@@ -82,12 +82,12 @@ fn parse(pattern: &str, paths: Paths) -> Result<Vec<(bool, Vec<Step>)>> {
                 pieces.push((true, Vec::new()));
                 continue;
             }
-            '?' => Step::Any,
-            '[' => class(&mut characters, escapes).unwrap_or(Step::Malformed),
-            '\\' if escapes => characters.next().map_or(Step::Malformed, Step::Literal),
-            c => Step::Literal(c),
+            '?' => CharMatcher::Any,
+            '[' => class(&mut characters, escapes).unwrap_or(CharMatcher::Malformed),
+            '\\' if escapes => characters.next().map_or(CharMatcher::Malformed, CharMatcher::Literal),
+            c => CharMatcher::Literal(c),
         };
-        let malformed = matches!(step, Step::Malformed);
+        let malformed = matches!(step, CharMatcher::Malformed);
         if let Some((_, steps)) = pieces.last_mut() {
             steps.push(step);
         }
@@ -100,7 +100,7 @@ fn parse(pattern: &str, paths: Paths) -> Result<Vec<(bool, Vec<Step>)>> {
 
 type Chars<'t> = std::iter::Peekable<std::str::Chars<'t>>;
 
-fn class(characters: &mut Chars<'_>, escapes: bool) -> Option<Step> {
+fn class(characters: &mut Chars<'_>, escapes: bool) -> Option<CharMatcher> {
     let negated = characters.next_if_eq(&'^').is_some();
     let mut ranges = Vec::new();
     while ranges.is_empty() || characters.next_if_eq(&']').is_none() {
@@ -108,7 +108,7 @@ fn class(characters: &mut Chars<'_>, escapes: bool) -> Option<Step> {
         let high = if characters.next_if_eq(&'-').is_some() { member(characters, escapes)? } else { low };
         ranges.push((low, high));
     }
-    Some(Step::Class { negated, ranges })
+    Some(CharMatcher::Class { negated, ranges })
 }
 
 /// Parses one character of a class; `None` if it is invalid or the pattern ends after it.

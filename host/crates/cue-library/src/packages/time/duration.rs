@@ -45,7 +45,7 @@ pub(super) fn parse(text: &str) -> Result<i64> {
         if whole > LIMIT / size {
             return Err(invalid());
         }
-        let part = (whole * size).saturating_add(part_of(fraction, size));
+        let part = (whole * size).saturating_add(fraction_nanoseconds(fraction, size));
         total = total.checked_add(part).filter(|total| part <= LIMIT && *total <= LIMIT).ok_or_else(invalid)?;
         rest = after.get(unit.len()..).unwrap_or("");
     }
@@ -58,7 +58,7 @@ fn digits(text: &str) -> (&str, &str) {
 }
 
 /// Converts fraction digits of `unit` to whole nanoseconds. Uses `f64` to match Go's rounding.
-fn part_of(fraction: &str, unit: u64) -> u64 {
+fn fraction_nanoseconds(fraction: &str, unit: u64) -> u64 {
     let (mut value, mut scale) = (0_u64, 1.0_f64);
     for byte in fraction.bytes() {
         let next = value.checked_mul(10).and_then(|value| value.checked_add(u64::from(byte - b'0')));

@@ -34,12 +34,12 @@ pub(super) fn builtin(name: &str, arguments: &[&Value], literals: &[bool], budge
     let text = |text: String| Ok(Value::string(text));
     let boolean = |value: bool| Ok(Value::Bool(value));
     match (name, arguments) {
-        ("print", values) => text(print::joined(values)),
-        ("println", values) => text(print::line(values)),
-        ("printf", [Value::String(format), values @ ..]) => text(print::formatted(format, values, literals, budget)?),
-        ("html", values) => text(escape_html(&print::joined(values))),
-        ("js", values) => text(escape_js(&print::joined(values))),
-        ("urlquery", values) => text(escape_query(&print::joined(values))),
+        ("print", values) => text(print::sprint(values)),
+        ("println", values) => text(print::sprintln(values)),
+        ("printf", [Value::String(format), values @ ..]) => text(print::sprintf(format, values, literals, budget)?),
+        ("html", values) => text(escape_html(&print::sprint(values))),
+        ("js", values) => text(escape_js(&print::sprint(values))),
+        ("urlquery", values) => text(escape_query(&print::sprint(values))),
         ("len", [value]) => length(value),
         ("not", [value]) => boolean(!is_true(&Some(Cow::Borrowed(*value)))),
         ("index", [value, indexes @ ..]) => indexes.iter().try_fold((*value).clone(), |value, index| item(&value, index)),
@@ -135,14 +135,14 @@ fn incompatible(a: &Value, b: &Value) -> Failure {
     error(format!("incompatible types for comparison: {} and {}", a.kinds(), b.kinds()))
 }
 
-fn both_of_a_kind(a: &Number, b: &Number) -> bool {
+fn same_kind(a: &Number, b: &Number) -> bool {
     a.is_integer() == b.is_integer()
 }
 
 fn equal(a: &Value, b: &Value) -> Result<bool> {
     match (a, b) {
         (Value::Null, other) | (other, Value::Null) => Ok(*other == Value::Null),
-        (Value::Number(x), Value::Number(y)) if both_of_a_kind(x, y) => Ok(x.compare(y) == Some(Ordering::Equal)),
+        (Value::Number(x), Value::Number(y)) if same_kind(x, y) => Ok(x.compare(y) == Some(Ordering::Equal)),
         (Value::Bool(_), Value::Bool(_)) | (Value::String(_), Value::String(_)) => Ok(a == b),
         (Value::List(_) | Value::Struct(_) | Value::Bytes(_), Value::List(_) | Value::Struct(_) | Value::Bytes(_)) => {
             Err(error("lists and maps cannot be compared"))
@@ -153,7 +153,7 @@ fn equal(a: &Value, b: &Value) -> Result<bool> {
 
 fn order(a: &Value, b: &Value) -> Result<Ordering> {
     match (a, b) {
-        (Value::Number(x), Value::Number(y)) if both_of_a_kind(x, y) => x.compare(y).ok_or_else(|| incompatible(a, b)),
+        (Value::Number(x), Value::Number(y)) if same_kind(x, y) => x.compare(y).ok_or_else(|| incompatible(a, b)),
         (Value::String(x), Value::String(y)) => Ok(x.cmp(y)),
         (Value::Number(_) | Value::String(_), Value::Number(_) | Value::String(_)) => Err(incompatible(a, b)),
         _ => Err(error("invalid type for comparison")),

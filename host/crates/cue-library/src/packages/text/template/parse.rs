@@ -16,8 +16,8 @@ pub(super) const FUNCTIONS: &[&str] = &[
 /// How a list of nodes ended.
 #[derive(PartialEq, Eq)]
 enum End {
-    Text,
-    Reached,
+    Input,
+    Keyword,
     Else,
     ElseIf,
     ElseWith,
@@ -27,7 +27,7 @@ enum End {
 pub(super) fn parse(text: &str) -> Result<Templates> {
     let mut parser = Parser { tokens: lex(text)?, at: 0, depth: 0, ranges: 0, variables: vec![String::new()], templates: Templates::new() };
     let (nodes, end) = parser.nodes(true)?;
-    if end != End::Text {
+    if end != End::Input {
         return Err(error("unexpected {{end}} or {{else}}"));
     }
     parser.templates.insert(String::new(), nodes);
@@ -78,7 +78,7 @@ impl<'t> Parser<'t> {
         let mut nodes = Vec::new();
         let end = loop {
             match self.next() {
-                None if top => break End::Text,
+                None if top => break End::Input,
                 None => {
                     return Err(error("unexpected end of the template: an {{end}} is missing"));
                 }
@@ -101,7 +101,7 @@ impl<'t> Parser<'t> {
         };
         self.at += 1;
         match word {
-            "end" => return self.close("end").map(|()| Some(End::Reached)),
+            "end" => return self.close("end").map(|()| Some(End::Keyword)),
             "else" => return self.else_action().map(Some),
             "if" => nodes.push(self.control("if")?),
             "with" => nodes.push(self.control("with")?),
@@ -143,13 +143,13 @@ impl<'t> Parser<'t> {
         self.ranges -= usize::from(word == "range");
         let otherwise = match end {
             End::Else => match self.nodes(false)? {
-                (nodes, End::Reached) => nodes,
+                (nodes, End::Keyword) => nodes,
                 _ => return Err(error("expected end")),
             },
             // An `else if` or `else with` chain shares one `{{end}}`.
             End::ElseIf if word == "if" => vec![self.chained("if")?],
             End::ElseWith if word == "with" => vec![self.chained("with")?],
-            End::Reached => Vec::new(),
+            End::Keyword => Vec::new(),
             _ => return Err(error(format!("unexpected else in {word}"))),
         };
         self.variables.truncate(outer);
@@ -183,7 +183,7 @@ impl<'t> Parser<'t> {
         let variables = std::mem::replace(&mut self.variables, vec![String::new()]);
         let ranges = std::mem::take(&mut self.ranges);
         let (nodes, end) = self.nodes(false)?;
-        if end != End::Reached {
+        if end != End::Keyword {
             return Err(error("unexpected else in a definition"));
         }
         (self.variables, self.ranges) = (variables, ranges);

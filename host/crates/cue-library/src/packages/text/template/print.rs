@@ -13,7 +13,7 @@ pub(super) fn value(out: &mut String, value: &Value) {
 }
 
 /// Go's `fmt.Sprint`: adds a space between two operands if neither is a string.
-pub(super) fn joined(values: &[&Value]) -> String {
+pub(super) fn sprint(values: &[&Value]) -> String {
     let mut out = String::new();
     let mut text_before = true;
     for (at, each) in values.iter().enumerate() {
@@ -28,7 +28,7 @@ pub(super) fn joined(values: &[&Value]) -> String {
 }
 
 /// Go's `fmt.Sprintln`: separates operands by spaces and appends a newline.
-pub(super) fn line(values: &[&Value]) -> String {
+pub(super) fn sprintln(values: &[&Value]) -> String {
     let mut out = String::new();
     for (at, each) in values.iter().enumerate() {
         if at > 0 {
@@ -56,7 +56,7 @@ struct Verb {
 }
 
 /// The state of a `printf` call.
-struct Format<'f> {
+struct Printf<'f> {
     rest: std::iter::Peekable<std::str::Chars<'f>>,
     values: &'f [&'f Value],
     literals: &'f [bool],
@@ -68,9 +68,9 @@ struct Format<'f> {
 }
 
 /// Go's `fmt.Sprintf`.
-pub(super) fn formatted(format: &str, values: &[&Value], literals: &[bool], budget: usize) -> Result<String> {
+pub(super) fn sprintf(format: &str, values: &[&Value], literals: &[bool], budget: usize) -> Result<String> {
     let mut out = String::new();
-    let mut format = Format { rest: format.chars().peekable(), values, literals, next: 0, reordered: false, budget };
+    let mut format = Printf { rest: format.chars().peekable(), values, literals, next: 0, reordered: false, budget };
     while let Some(c) = format.rest.next() {
         if c == '%' {
             format.verb(&mut out)?
@@ -93,7 +93,7 @@ pub(super) fn formatted(format: &str, values: &[&Value], literals: &[bool], budg
     Ok(out)
 }
 
-impl Format<'_> {
+impl Printf<'_> {
     fn verb(&mut self, out: &mut String) -> Result<()> {
         let mut verb = Verb::default();
         while let Some(flag) = self.rest.next_if(|c| "+-# 0".contains(*c)) {
@@ -218,11 +218,11 @@ fn show(out: &mut String, value: &Value, verb: &Verb) {
         }
         (Value::List(elements), _) => show_list(out, elements, verb, "[]interface {}"),
         (Value::Struct(fields), _) => show_map(out, fields, verb),
-        _ => bad(out, value, verb),
+        _ => bad_verb(out, value, verb),
     }
 }
 
-fn bad(out: &mut String, value: &Value, verb: &Verb) {
+fn bad_verb(out: &mut String, value: &Value, verb: &Verb) {
     if *value == Value::Null {
         out.push_str(&format!("%!{}(<nil>)", verb.letter));
         return;
@@ -311,7 +311,7 @@ fn show_integer(out: &mut String, integer: &BigInt, verb: &Verb, value: &Value) 
         'x' => (16, if verb.sharp { "0x" } else { "" }),
         'X' => (16, if verb.sharp { "0X" } else { "" }),
         'c' | 'q' | 'U' => return show_character(out, integer, verb),
-        _ => return bad(out, value, verb),
+        _ => return bad_verb(out, value, verb),
     };
     let mut digits = integer.magnitude().to_str_radix(radix);
     if verb.letter == 'X' {
@@ -344,7 +344,7 @@ fn show_float(out: &mut String, number: &Number, verb: &Verb, value: &Value) {
         'v' => ('g', verb.precision),
         'g' | 'G' => (verb.letter, verb.precision),
         'e' | 'E' | 'f' | 'F' => (verb.letter, Some(verb.precision.unwrap_or(6))),
-        _ => return bad(out, value, verb),
+        _ => return bad_verb(out, value, verb),
     };
     let text = match float {
         float if float.is_nan() => "NaN".to_owned(),
@@ -376,7 +376,7 @@ fn show_text(out: &mut String, text: &str, verb: &Verb, value: &Value) {
             };
             bytes.map(byte).collect::<Vec<String>>().join(if verb.space { " " } else { "" })
         }
-        _ => return bad(out, value, verb),
+        _ => return bad_verb(out, value, verb),
     };
     pad(out, &shown, verb);
 }

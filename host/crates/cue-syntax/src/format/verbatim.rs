@@ -6,7 +6,7 @@
 
 use pravo_diag::{SourceMap, Span};
 
-use super::printer::White;
+use super::printer::Whitespace;
 use super::{Format, Formatter, declaration_comments};
 use crate::ast::{CommentGroup, Comments, Declaration, File};
 use crate::{Options, parse_file};
@@ -65,13 +65,13 @@ impl Verbatim {
 }
 
 /// Formats a file parsed from `text`.
-pub(super) fn lay_out(file: &File, text: &str, format: Format) -> String {
-    let (mut out, mut is_usual) = pass(file, text, format);
+pub(super) fn format_source(file: &File, text: &str, format: Format) -> String {
+    let (mut out, mut is_final) = pass(file, text, format);
     // The neighbours of a verbatim declaration may need further passes to stabilise.
     for _ in 0..ROUNDS {
-        let Some(again) = parsed(&out).filter(|_| !is_usual) else { break };
+        let Some(again) = parsed(&out).filter(|_| !is_final) else { break };
         let next = pass(&again, &out, format);
-        is_usual = next.1 || next.0 == out;
+        is_final = next.1 || next.0 == out;
         out = next.0;
     }
     out
@@ -84,17 +84,17 @@ fn pass(file: &File, text: &str, format: Format) -> (String, bool) {
         return (out, true);
     }
     found.sort_unstable();
-    settled(out, file, format).map_or_else(|| (around(found, file, text, format), false), |out| (out, true))
+    fixed_point(out, file, format).map_or_else(|| (format_with_verbatim(found, file, text, format), false), |out| (out, true))
 }
 
 /// Formats the file, copying the unstable declarations in `found` verbatim. Copies all of `found` if the result still does
 /// not parse to the same content.
-fn around(found: Vec<Extent>, file: &File, text: &str, format: Format) -> String {
+fn format_with_verbatim(found: Vec<Extent>, file: &File, text: &str, format: Format) -> String {
     let part = |(start, end): &Extent| text.get(*start as usize..*end as usize).unwrap_or_default();
-    let unsettled = found.iter().copied().filter(|extent| !settles(part(extent), format)).collect();
+    let unsettled = found.iter().copied().filter(|extent| !is_stable(part(extent), format)).collect();
     let keeping = |kept: Vec<Extent>| {
         let mut formatter = Formatter::new(text, format);
-        formatter.written.kept = kept;
+        formatter.verbatim.kept = kept;
         formatter.finish(file).0
     };
     let out = keeping(unsettled);
@@ -103,14 +103,14 @@ fn around(found: Vec<Extent>, file: &File, text: &str, format: Format) -> String
 }
 
 /// Whether a declaration, formatted in isolation, reaches a fixed point in one pass.
-fn settles(declaration: &str, format: Format) -> bool {
+fn is_stable(declaration: &str, format: Format) -> bool {
     let Some(file) = parsed(declaration) else { return false };
     let out = Formatter::new(declaration, format).finish(&file).0;
-    settled(out.clone(), &file, format) == Some(out)
+    fixed_point(out.clone(), &file, format) == Some(out)
 }
 
 /// Reformats `out` until it stops changing. `None` if it does not parse, does not converge, or differs from `file` in content.
-fn settled(mut out: String, file: &File, format: Format) -> Option<String> {
+fn fixed_point(mut out: String, file: &File, format: Format) -> Option<String> {
     for _ in 0..ROUNDS {
         let again = parsed(&out)?;
         let next = Formatter::new(&out, format).finish(&again).0;
@@ -152,8 +152,8 @@ impl Content {
 
 impl<'a> Formatter<'a> {
     /// Formats a declaration's leading comments, then copies `start..end` from the source.
-    pub(super) fn as_written(&mut self, declaration: &'a Declaration, start: u32, end: u32) {
-        self.enter_part();
+    pub(super) fn copy_verbatim(&mut self, declaration: &'a Declaration, start: u32, end: u32) {
+        self.push_frame();
         let above = |group: &&CommentGroup| group.comments.first().is_some_and(|comment| comment.span.start < start);
         let comments = declaration_comments(declaration);
         let count = comments.iter().take_while(above).count();
@@ -162,7 +162,7 @@ impl<'a> Formatter<'a> {
         self.printer.space(self.declaration_space(declaration));
         let text = self.text.get(start as usize..end as usize).unwrap_or_default();
         self.printer.word(text);
-        self.white(White::FORM_FEED);
+        self.request(Whitespace::FORM_FEED);
         self.leave();
     }
 }
