@@ -116,6 +116,8 @@ pub struct HostProviders {
     /// By name, or why one cannot be had that only the state may need.
     packages: BTreeMap<String, Result<Package, String>>,
     binaries: Binaries,
+    /// The approvals of the target branch, in a pull request.
+    trusted: Vec<Grants>,
 }
 
 /// One provider package.
@@ -146,6 +148,7 @@ impl HostProviders {
             cache: Cache::new(root),
             packages: imported.chain(left).collect(),
             binaries,
+            trusted: trusted::approvals()?,
         })
     }
 
@@ -163,9 +166,14 @@ impl HostProviders {
         packages.map(|package| package.pinned.component()).try_for_each(|component| component.map(drop).map_err(registry_failure))
     }
 
+    /// What the lock file approves for each component.
+    fn approvals(&self) -> impl Iterator<Item = &Grants> {
+        self.packages.values().flatten().map(|package| &package.pinned.locked.approved).chain(&self.trusted)
+    }
+
     /// The files that the commands for any provider's credentials name. They run outside the sandbox.
     fn credential_scripts(&self) -> impl Iterator<Item = pravo_wasm::Protected> {
-        let scripts = self.packages.values().flatten().flat_map(|package| CredentialFiles::of(&package.pinned.locked.approved, &self.root).scripts);
+        let scripts = self.approvals().flat_map(|approved| CredentialFiles::of(approved, &self.root).scripts);
         scripts.map(pravo_wasm::Protected::Path)
     }
 
@@ -267,6 +275,8 @@ impl Providers for HostProviders {
         }
         // Loading may compile: the scheduler's threads go on with something else.
         let loaded = tokio::task::block_in_place(|| loaded(&self.host, package))?;
-        Ok(loaded.provider(&name, &trusted::restrict(grants)))
+        // A reviewed specification may have the bundled `local`, which opens only what it is told to, make a kubeconfig.
+        let may_manage_credentials = locked.source == pravo_registry::Source::Bundled && trusted::is_reviewed();
+        Ok(loaded.provider_beside(&name, &trusted::restrict(grants), self.approvals().filter(|_| !may_manage_credentials)))
     }
 }

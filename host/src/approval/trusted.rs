@@ -18,11 +18,16 @@ use crate::evaluation::{Evaluation, options};
 use crate::exit::{Failure, registry_failure};
 
 const VARIABLE: &str = "PRAVO_APPROVALS";
-const MAX_LOCK: u64 = 4 << 20;
+const MAX_FILE: u64 = 4 << 20;
 
 /// An empty value counts as a path, so that a mistake in a pipeline does not turn the check off.
 fn path() -> Option<PathBuf> {
     std::env::var_os(VARIABLE).map(PathBuf::from)
+}
+
+/// Whether the operator vouches for the code of this run.
+pub(crate) fn is_reviewed() -> bool {
+    path().is_none()
 }
 
 /// Refuses something that unread code must not do.
@@ -33,7 +38,7 @@ pub fn forbid(what: &str) -> Result<(), Failure> {
 
 /// Checks the lock file of a root against the trusted one.
 pub fn check_root(root: &Path) -> Result<(), Failure> {
-    if path().is_none() {
+    if is_reviewed() {
         return Ok(());
     }
     check(&Lock::read(root).map_err(|error| registry_failure(&error))?.unwrap_or_default(), root)
@@ -41,7 +46,7 @@ pub fn check_root(root: &Path) -> Result<(), Failure> {
 
 /// Checks that no link lets a path leave the checkout.
 pub(crate) fn check_links(root: &Path) -> Result<(), Failure> {
-    if path().is_none() {
+    if is_reviewed() {
         return Ok(());
     }
     let link = Checkout::around(root).stray_link().map_err(|error| Failure::file("search the checkout of", root, &error))?;
@@ -53,25 +58,50 @@ pub(crate) fn forbid_binary(package: &str) -> Result<(), Failure> {
     forbid(&format!("run the binary provider {}, whose requests it cannot check", package.trim_start_matches("pravo.dev/providers/")))
 }
 
+fn trusted_lock() -> Result<Option<(PathBuf, Lock)>, Failure> {
+    let Some(path) = path().map(|path| if path.is_dir() { path.join(pravo_registry::lock::FILE) } else { path }) else { return Ok(None) };
+    let text = pravo_files::read_text(&path, MAX_FILE).map_err(|error| Failure::file("read the approvals", &path, &error))?;
+    let lock = Lock::parse(&text, &path).map_err(|error| registry_failure(&error))?;
+    Ok(Some((path, lock)))
+}
+
+/// What the target branch approves for each component, also for those that the change has dropped.
+pub(crate) fn approvals() -> Result<Vec<Grants>, Failure> {
+    Ok(trusted_lock()?.iter().flat_map(|(_, lock)| lock.providers()).map(|entry| entry.approved.clone()).collect())
+}
+
 /// Checks that a lock approves nothing beyond the trusted one.
 pub fn check(lock: &Lock, root: &Path) -> Result<(), Failure> {
-    let Some(path) = path().map(|path| if path.is_dir() { path.join(pravo_registry::lock::FILE) } else { path }) else { return Ok(()) };
-    let text = pravo_files::read_text(&path, MAX_LOCK).map_err(|error| Failure::file("read the approvals", &path, &error))?;
-    let trusted = Lock::parse(&text, &path).map_err(|error| registry_failure(&error))?;
-    lock.binaries().try_for_each(|binary| forbid_binary(&binary.package.short()))?;
+    let Some((path, trusted)) = trusted_lock()? else { return Ok(()) };
     let checkout = Checkout::around(root);
+    lock.binaries().try_for_each(|binary| forbid_binary(&binary.package.short()))?;
     for entry in lock.providers() {
         let beyond = entry.approved.beyond(&approved_for(entry, &trusted));
         if !beyond.is_empty() {
             let summary = format!("provider {} needs what {} does not approve: {beyond}", entry.package.short(), path.display());
             return Err(Failure::of(Diagnostic::error("approvals.beyond", summary).with_help("review and merge the change of pravo.lock first")));
         }
-        if let Some(script) = CredentialFiles::of(&entry.approved, root).scripts.iter().find(|file| file.starts_with(root) || checkout.contains(file))
-        {
+        let files = CredentialFiles::of(&entry.approved, root);
+        if let Some(directory) = files.directories.iter().find(|directory| checkout.contains(directory)) {
+            forbid(&format!("run a command with {directory:?} in its arguments or in PATH: the change may have put code there"))?;
+        }
+        if let Some(script) = files.scripts.iter().find(|file| file.starts_with(root) || checkout.contains(file)) {
             forbid(&format!("run a command that names {:?}, which the change may have edited", script.strip_prefix(root).unwrap_or(script)))?;
         }
     }
-    Ok(())
+    trusted.providers().iter().try_for_each(|entry| check_credential_files(&entry.approved, &checkout, root, &path.with_file_name(".")))
+}
+
+/// A change can edit and embed any file of its checkout. So a kubeconfig, token or authority there must be the target branch's,
+/// which its author knows anyway.
+fn check_credential_files(grants: &Grants, checkout: &Checkout, root: &Path, target: &Path) -> Result<(), Failure> {
+    let files = CredentialFiles::of(grants, root);
+    let read = |directory: &Path, file: &Path| pravo_files::read_bytes(&directory.join(file), MAX_FILE).ok();
+    let mut inside = files.secrets.iter().chain(&files.authorities).filter_map(|file| checkout.relative_to_root(file));
+    let Some(file) = inside.find(|file| read(root, file).is_none_or(|bytes| Some(bytes) != read(target, file))) else { return Ok(()) };
+    let summary = format!("{file:?} gives a credential or an authority, and the target branch does not have it with this content");
+    let help = "keep it outside the checkout, where the change can neither read nor edit it; or review and merge it first";
+    Err(Failure::of(Diagnostic::error("approvals.credential_file", summary).with_help(help)))
 }
 
 /// A component sees the variables that it is granted, so those stay with the code that was reviewed.

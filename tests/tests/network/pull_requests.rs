@@ -136,8 +136,29 @@ fn commands_for_credentials_run_outside_the_checkout_or_not_at_all() {
     for words in [r#"["./login"]"#, r#"["sh", "login"]"#, r#"["sh", "-c", "true;./login|cat"]"#] {
         with_command(words).refuses("plan", "does not run a command that names \"login\"");
     }
+    for (words, variable, refusal) in [
+        (r#"["sh", "-c", "${WORKSPACE}/login"]"#, "WORKSPACE", "names \"login\""),
+        (r#"["sh", "-c", "make -C $WORKSPACE"]"#, "WORKSPACE", "may have put code there"),
+        (r#"["login"]"#, "PATH", "may have put code there"),
+    ] {
+        let PullRequest { change, target } = with_command(words);
+        let [checkout, approvals] = [&change, &target].map(|root| root.path().to_str().unwrap());
+        run(&change, "plan", &[("PRAVO_APPROVALS", approvals), (variable, checkout)]).exits(1).says(&[refusal]);
+    }
     with_command(r#"["pwd"]"#).run("plan").exits(0);
     assert_eq!(server.take(), ["GET / HTTP/2.0 Bearer /"]);
+}
+
+#[test]
+fn credentials_and_authorities_in_the_checkout_are_those_of_the_target_branch() {
+    for name in ["ca.pem", "token"] {
+        let request = PullRequest::on(project(&grant("a.invalid", r#"credential: bearer: file: "token""#)));
+        request.run("plan").exits(0);
+        request.change.write(name, "new");
+        request.refuses("plan", &format!("{name:?} gives a credential or an authority"));
+        request.target.write(name, "new");
+        request.run("plan").exits(0);
+    }
 }
 
 #[test]

@@ -140,11 +140,21 @@ impl LoadedComponent {
 
     /// A new, unconfigured provider with what it may do. `name` stands in messages. Nothing runs until it is called.
     pub fn provider(&self, name: &str, grants: &Grants) -> Arc<dyn Provider> {
+        self.provider_beside(name, grants, [])
+    }
+
+    /// As [`Self::provider`]. Its file grants reach neither its own credentials nor those among the grants of `others`.
+    pub fn provider_beside<'a>(&self, name: &str, grants: &'a Grants, others: impl IntoIterator<Item = &'a Grants>) -> Arc<dyn Provider> {
         let mut protected = self.protected.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let root = &self.options.root_directory;
-        let own = if grants.fs.is_empty() { CredentialFiles::default() } else { CredentialFiles::of(grants, root) };
-        protected.extend(own.all().cloned().map(Protected::Path));
-        let files = Files::new(root, grants).protecting(protected).concealing([own.secrets, own.scripts].concat());
+        let mut concealed = Vec::new();
+        if !grants.fs.is_empty() {
+            for files in others.into_iter().chain([grants]).map(|grants| CredentialFiles::of(grants, root)) {
+                protected.extend(files.all().cloned().map(Protected::Path));
+                concealed.extend(files.secrets.into_iter().chain(files.scripts));
+            }
+        }
+        let files = Files::new(root, grants).protecting(protected).concealing(concealed);
         let shared = Shared::new(name, grants.clone(), self.options.limits.clone(), files, self.network.clone());
         Arc::new(WasmProvider::new(Pool::new(self.inner.clone(), Arc::new(shared))))
     }

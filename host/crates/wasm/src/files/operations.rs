@@ -27,7 +27,7 @@ impl Files {
             let file = directory.open_with(relative, &options(OpenOptions::new().read(true))).during("open")?;
             check_regular("read", &file, path)?;
             if self.concealed.iter().any(|concealed| is_same_file(&file, concealed)) {
-                return Err(Step::host("open", ErrorCode::Denied, "permission denied: it gives this provider's credential, which only pravo reads"));
+                return Err(Step::host("open", ErrorCode::Denied, "permission denied: it gives a provider's credential, which only pravo reads"));
             }
             Ok(file.into_std())
         })

@@ -17,6 +17,8 @@ pub struct CredentialFiles {
     pub authorities: Vec<PathBuf>,
     /// What commands name. Whoever can write one may run code outside the sandbox.
     pub scripts: Vec<PathBuf>,
+    /// Where commands may find further code: the directories that they name by absolute paths, and those of `PATH`.
+    pub directories: Vec<PathBuf>,
 }
 
 impl CredentialFiles {
@@ -29,15 +31,38 @@ impl CredentialFiles {
             files.authorities.extend(terms.authority.iter().filter_map(file));
             for source in terms.sources() {
                 if let SecretSource::Command(words) = source {
-                    files.scripts.extend(named_by(words, root, root));
+                    files.add_command(words, root, root);
                 }
             }
         }
         for context in grants.clusters.iter().filter_map(|cluster| KubeContext::load(&cluster.selector, root).ok()) {
             files.secrets.extend(context.secret_files());
-            files.scripts.extend(context.plugin().into_iter().flat_map(|(words, directory)| named_by(&words, directory, root)));
+            if let Some((words, directory)) = context.plugin() {
+                files.add_command(&words, directory, root);
+            }
         }
         files
+    }
+
+    /// Adds the program, whose path starts at `directory`, and what the other words name, also within a line for a shell.
+    fn add_command(&mut self, command: &[String], directory: &Path, root: &Path) {
+        let Some((program, arguments)) = command.split_first() else { return };
+        let search_path: Vec<_> = std::env::split_paths(&std::env::var_os("PATH").unwrap_or_default()).filter(|path| path.is_absolute()).collect();
+        if program.contains('/') {
+            self.scripts.push(locate(program, directory));
+        } else {
+            self.scripts.extend(search_path.iter().map(|directory| directory.join(program)));
+        }
+        self.directories.extend(search_path);
+        for argument in arguments.iter().flat_map(|argument| [argument.clone(), expand_variables(argument)]) {
+            for word in argument.split(|c: char| c.is_whitespace() || "=:;&|<>()'\"`".contains(c)).chain([argument.as_str()]) {
+                match locate(word, root) {
+                    path if path.is_file() => self.scripts.push(path),
+                    path if path.is_dir() && word.starts_with(['/', '~']) => self.directories.push(path),
+                    _ => {}
+                }
+            }
+        }
     }
 
     pub(crate) fn all(&self) -> impl Iterator<Item = &PathBuf> {
@@ -45,9 +70,14 @@ impl CredentialFiles {
     }
 }
 
-/// A program that is given by its path from `directory`, and the existing files that the other words name, also within a line for a shell.
-fn named_by(command: &[String], directory: &Path, root: &Path) -> Vec<PathBuf> {
-    let Some((program, arguments)) = command.split_first() else { return Vec::new() };
-    let words = arguments.iter().flat_map(|word| word.split(|c: char| c.is_whitespace() || "=;&|<>()'\"`".contains(c)).chain([word.as_str()]));
-    words.map(|word| locate(word, root)).filter(|path| path.is_file()).chain(program.contains('/').then(|| locate(program, directory))).collect()
+/// A text with the values of `$NAME` and `${NAME}`.
+fn expand_variables(text: &str) -> String {
+    let mut pieces = text.split('$');
+    let first = pieces.next().unwrap_or_default().to_owned();
+    pieces.fold(first, |expanded, piece| {
+        let braced = piece.strip_prefix('{').and_then(|inner| inner.split_once('}'));
+        let (name, rest) =
+            braced.unwrap_or_else(|| piece.split_at(piece.find(|c: char| !c.is_ascii_alphanumeric() && c != '_').unwrap_or(piece.len())));
+        expanded + &std::env::var(name).unwrap_or_default() + rest
+    })
 }

@@ -89,6 +89,11 @@ impl KubeContext {
             return Err(format!("the user of the context {name:?} has an auth-provider, which is deprecated and not supported; use an exec plugin"));
         }
         let (server, host) = server_url(set(&located.entry.server).unwrap_or_default())?;
+        if server.scheme() == "http" && set(&user.entry.as_user).is_some() {
+            return Err(format!(
+                "the user of the context {name:?} impersonates another, which needs an https server; give --as to kubectl proxy instead"
+            ));
+        }
         let proxy = set(&located.entry.proxy_url).map(Proxy::parse).transpose().map_err(|reason| format!("proxy-url: {reason}"))?;
         let exec_config =
             located.entry.exec_config().filter(|_| user.entry.exec.as_ref().is_some_and(|exec| exec.provide_cluster_info == Some(true)));

@@ -112,6 +112,7 @@ fn a_broken_kubeconfig_is_explained_and_not_quoted() {
         (text.replace("user: u", "user: v"), r#"there is no user "v""#),
         (text.replace("{token: hunter2}", "hunter2"), "line 10"),
         (text.replace("https", "ftp"), "server is not"),
+        (text.replace("https", "http").replace("token", "as"), "impersonates"),
         (text.replace(": ca", ": config"), "not a certificate"),
         (text.replace("token", "auth-provider"), "exec plugin"),
         (format!("{text}{text}"), "line 11, column 1: this key is there twice"),
