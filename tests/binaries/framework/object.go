@@ -7,6 +7,7 @@ import (
 	"os"
 	"strconv"
 
+	"github.com/hashicorp/terraform-plugin-framework/path"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/planmodifier"
@@ -38,10 +39,14 @@ func (object) Schema(_ context.Context, _ resource.SchemaRequest, resp *resource
 	}
 }
 
-// ModifyPlan defers an object with the behavior "defer" until another one exists.
+// ModifyPlan defers an object with the behavior "defer" until another one exists. One with the behavior "expire" is due once there is a file out/expired.
 func (object) ModifyPlan(_ context.Context, req resource.ModifyPlanRequest, resp *resource.ModifyPlanResponse) {
 	if get(req.Config, "behavior").ValueString() == "defer" && len(log.Existing()) == 0 {
 		resp.Deferred = &resource.Deferred{Reason: resource.DeferredReasonAbsentPrereq}
+	}
+	if _, err := os.Stat("out/expired"); err == nil && get(req.Config, "behavior").ValueString() == "expire" {
+		set(&resp.Plan, "id", types.StringUnknown())
+		resp.RequiresReplace.Append(path.Root("id"))
 	}
 }
 

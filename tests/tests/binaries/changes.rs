@@ -64,3 +64,21 @@ fn an_ignored_part_of_a_block_is_planned_once_it_is_no_longer_ignored() {
     rewrite(&sandbox, &shapes("b", false, ""));
     prints(sandbox.pravo(APPLY), "1 added, 0 changed, 1 destroyed");
 }
+
+#[test]
+fn a_provider_may_find_an_object_due_though_the_read_shows_no_difference() {
+    let Some(sandbox) = fixture("framework", LOGGING, r#"a: $p.#Resource.trace_object & {name: "a", behavior: "expire"}"#) else { return };
+    sandbox.pravo(APPLY).exits(0);
+    prints(sandbox.pravo(SETTLED), "planned 0 of 1");
+    sandbox.write("out/expired", "");
+    prints(sandbox.pravo("apply --auto-approve -refresh=all"), "1 added, 0 changed, 1 destroyed");
+}
+
+#[test]
+fn a_deprecation_is_one_warning() {
+    for name in ["sdk", "framework"] {
+        let Some(sandbox) = fixture(name, LOGGING, r#"a: $p.#Resource.trace_shapes & {old: "a"}"#) else { return };
+        let said = sandbox.pravo("plan").exits(0).says(&["Use text."]).stderr;
+        assert_eq!(said.matches("Warning:").count(), 1, "{said}");
+    }
+}

@@ -161,9 +161,9 @@ impl Subject {
         &self.body_type.value
     }
 
-    /// Whether the type, or something in it, is deprecated.
+    /// Whether the type, or something in it, is deprecated, and the warning is left to pravo. Terraform's providers give their own.
     pub(crate) fn deprecates(&self) -> bool {
-        self.body_type.deprecates
+        self.body_type.deprecates && !self.is_terraform()
     }
 
     /// Whether an object differs from its record in a way that is worth reporting.
@@ -180,6 +180,10 @@ impl Subject {
     /// How many reads and plans of this type may be under way: those of a bulk type share their calls.
     pub(crate) fn concurrency(&self, parallelism: usize) -> usize {
         if self.schema().bulk { parallelism.saturating_mul(crate::bulk::PER_CALL) } else { parallelism }
+    }
+
+    pub(crate) fn is_terraform(&self) -> bool {
+        self.schema.is_terraform()
     }
 
     /// Whether a read makes a plan necessary. Only the provider knows whether null against empty matters to it.

@@ -29,7 +29,7 @@ pub(crate) fn decode(encoded: Option<&DynamicValue>, kind: &Type, sent: &[&Value
     let limits = Limits { bytes: MAX_MESSAGE, ..Limits::default() };
     let invalid = |problem: String| Error::invalid(format!("answered with a value that cannot be decoded: {problem}"));
     let decoded = match encoded.unwrap_or(&DynamicValue::default()) {
-        DynamicValue { msgpack, .. } if !msgpack.is_empty() => msgpack::decode(msgpack, kind, limits),
+        DynamicValue { msgpack, .. } if !msgpack.is_empty() => msgpack::decode_lossy(msgpack, kind, limits),
         // JSON has no bound on the number of values but its length.
         DynamicValue { json, .. } if json.len() > Limits::default().bytes => {
             return Err(invalid(format!("{} bytes of JSON are too many", json.len())));
@@ -110,6 +110,12 @@ mod tests {
         let mut value = parse(r#"{"set":[{},{"list":[]}]}"#);
         fill_blocks(&mut value, &block);
         assert_eq!(value, parse(r#"{"group":{"list":[]},"map":{},"set":[{"list":[]}]}"#));
+    }
+
+    #[test]
+    fn bytes_that_are_not_utf8_are_replaced_one_by_one() {
+        let encoded = DynamicValue { msgpack: b"\xa4a\xe2\x82b".to_vec(), json: Vec::new() };
+        assert_eq!(decode(Some(&encoded), &Type::String, &[]).ok(), Some("a\u{fffd}\u{fffd}b".into()));
     }
 
     #[test]

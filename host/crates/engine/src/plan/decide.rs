@@ -45,7 +45,7 @@ pub(super) enum Decision {
 #[derive(Debug, Default, PartialEq)]
 pub(super) struct Visit {
     pub(super) record: Option<Record>,
-    /// Why it is planned. Without a reason it is planned only if the read differs from the record.
+    /// Why it is planned. Without a reason it is only read, unless that shows one.
     pub(super) reason: Option<Reason>,
     pub(super) read: bool,
     /// Whether `--replace` names it.

@@ -80,7 +80,7 @@ impl ResourceJob {
         // A record may say already that its object has expired, so that a read finds no difference.
         let needs_plan = || self.subject.schema().expires || self.subject.needs_plan(&recorded.value, &prior.value);
         let reason = self.visit.reason.or_else(|| needs_plan().then_some(Reason::Drift));
-        if reason.is_none() {
+        if reason.is_none() && !self.subject.is_terraform() {
             return Ok(Examined { recorded: recorded.value, current, ..Examined::default() });
         }
 
@@ -94,6 +94,10 @@ impl ResourceJob {
             tainted: reason == Some(Reason::Tainted) && !prior.value.is_null(),
         };
         let plan = calls.plan(&input).await?;
+        // Terraform plans after every read, so its providers may find out only here that an object is due.
+        if reason.is_none() && plan.verdict == Verdict::NoOp {
+            return Ok(Examined { recorded: recorded.value, current, ..Examined::default() });
+        }
         if plan.verdict == Verdict::Replace && !prior.value.is_null() && self.subject.plans_destroy_in_replacement() {
             calls.plan_destroy(&prior.value, &prior.private).await?;
         }
@@ -103,7 +107,7 @@ impl ResourceJob {
             ignored: input.ignores_something(shape),
             recorded: recorded.value,
             current,
-            reason,
+            reason: reason.or(Some(Reason::Drift)),
             plan: Some(plan),
         })
     }

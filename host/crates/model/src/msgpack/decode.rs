@@ -13,7 +13,7 @@ use crate::{Name, Number, PathStep, Type, Value};
 /// # Errors
 /// Where the bytes are no value of the type, or exceed a limit.
 pub fn decode(bytes: &[u8], kind: &Type, limits: Limits) -> Result<Value, CodecError> {
-    read(bytes, kind, limits, false)
+    Reader::new(bytes, limits)?.whole(kind)
 }
 
 /// As [`decode`], but objects have no entries for attributes that are null, so that a wide object of which little is set is small.
@@ -22,19 +22,19 @@ pub fn decode(bytes: &[u8], kind: &Type, limits: Limits) -> Result<Value, CodecE
 /// # Errors
 /// As [`decode`].
 pub fn decode_sparse(bytes: &[u8], kind: &Type, limits: Limits) -> Result<Value, CodecError> {
-    read(bytes, kind, limits, true)
+    Reader { is_sparse: true, ..Reader::new(bytes, limits)? }.whole(kind)
 }
 
-fn read(bytes: &[u8], kind: &Type, limits: Limits, is_sparse: bool) -> Result<Value, CodecError> {
-    if bytes.len() > limits.bytes {
-        return Err(CodecError::new(format!("{} bytes, more than the limit of {}", bytes.len(), limits.bytes)));
-    }
-    let mut reader = Reader { rest: bytes, count: limits.count, depth: limits.depth, is_sparse };
-    let value = reader.value(kind, 0)?;
-    if !reader.rest.is_empty() {
-        return Err(CodecError::new(format!("{} bytes too many after the value", reader.rest.len())));
-    }
-    Ok(value)
+/// As [`decode`], but in a string each byte that is not UTF-8 becomes U+FFFD. A string of Go may hold any bytes, and Terraform stores it so.
+///
+/// # Errors
+/// As [`decode`].
+pub fn decode_lossy(bytes: &[u8], kind: &Type, limits: Limits) -> Result<Value, CodecError> {
+    Reader { is_lossy: true, ..Reader::new(bytes, limits)? }.whole(kind)
+}
+
+fn lossy(bytes: &[u8]) -> String {
+    bytes.utf8_chunks().flat_map(|chunk| std::iter::once(chunk.valid()).chain(chunk.invalid().iter().map(|_| "\u{fffd}"))).collect()
 }
 
 struct Reader<'a> {
@@ -44,9 +44,25 @@ struct Reader<'a> {
     depth: usize,
     /// Whether null attributes are left out. Not within dynamic values: what they have is their type.
     is_sparse: bool,
+    is_lossy: bool,
 }
 
 impl<'a> Reader<'a> {
+    fn new(bytes: &'a [u8], limits: Limits) -> Result<Self, CodecError> {
+        if bytes.len() > limits.bytes {
+            return Err(CodecError::new(format!("{} bytes, more than the limit of {}", bytes.len(), limits.bytes)));
+        }
+        Ok(Self { rest: bytes, count: limits.count, depth: limits.depth, is_sparse: false, is_lossy: false })
+    }
+
+    fn whole(mut self, kind: &Type) -> Result<Value, CodecError> {
+        let value = self.value(kind, 0)?;
+        if !self.rest.is_empty() {
+            return Err(CodecError::new(format!("{} bytes too many after the value", self.rest.len())));
+        }
+        Ok(value)
+    }
+
     fn value(&mut self, kind: &Type, depth: usize) -> Result<Value, CodecError> {
         if depth > self.depth {
             return Err(CodecError::new(format!("nested more than {} deep", self.depth)));
@@ -66,6 +82,7 @@ impl<'a> Reader<'a> {
                 _ => Err(unexpected(marker, kind)),
             },
             Type::Number => self.number(marker),
+            Type::String if self.is_lossy => Ok(Value::String(lossy(self.bytes(marker, kind)?))),
             Type::String => Ok(Value::String(self.text(marker, kind)?.to_owned())),
             Type::List(element) => Ok(Value::List(self.elements(marker, kind, element, depth)?)),
             Type::Set(element) => Ok(Value::set(self.elements(marker, kind, element, depth)?)),
@@ -103,6 +120,10 @@ impl<'a> Reader<'a> {
 
     /// A text, or bytes that are one.
     fn text(&mut self, marker: Marker, kind: &Type) -> Result<&'a str, CodecError> {
+        std::str::from_utf8(self.bytes(marker, kind)?).map_err(|_| CodecError::new("a text that is not UTF-8"))
+    }
+
+    fn bytes(&mut self, marker: Marker, kind: &Type) -> Result<&'a [u8], CodecError> {
         let length = match marker {
             Marker::FixStr(length) => usize::from(length),
             Marker::Str8 | Marker::Bin8 => self.length(1)?,
@@ -110,7 +131,7 @@ impl<'a> Reader<'a> {
             Marker::Str32 | Marker::Bin32 => self.length(4)?,
             _ => return Err(unexpected(marker, kind)),
         };
-        std::str::from_utf8(self.take(length)?).map_err(|_| CodecError::new("a text that is not UTF-8"))
+        self.take(length)
     }
 
     fn elements(&mut self, marker: Marker, kind: &Type, element: &Type, depth: usize) -> Result<Vec<Value>, CodecError> {
