@@ -2,7 +2,8 @@
 //!
 //! The old address must no longer have a struct, so there are neither chains nor swaps.
 
-use std::collections::HashMap;
+use std::cell::OnceCell;
+use std::collections::{BTreeSet, HashMap};
 
 use pravo_diag::{Diagnostic, Span};
 use pravo_model::Address;
@@ -63,9 +64,9 @@ impl Moves {
     /// Once every struct is known: refuses groups whose old address is still in use, and warns of moves that find no record
     /// although one of the same type left the specification.
     pub(super) fn check(&mut self, draft: &mut Draft<'_>) {
-        let groups: Vec<Group> = std::mem::take(&mut self.groups);
-        for group in groups {
-            check_group_name(draft, &group);
+        let orphans = Orphans::default();
+        for group in std::mem::take(&mut self.groups) {
+            check_group_name(draft, &group, &orphans);
             let has_record = |address: &Address| group.from.from.contains(address);
             let records = draft.prior.unclaimed.keys().chain(self.records.keys()).any(has_record);
             let walked =
@@ -78,7 +79,7 @@ impl Moves {
             }
         }
         for (id, from, span) in std::mem::take(&mut self.without_record) {
-            if let Some(candidate) = orphan_of_same_type(draft, id) {
+            if let Some(candidate) = orphans.of_same_type(draft, id) {
                 let text = format!("{}: $from names {from}, which has no record", draft.graph.node(id).address);
                 let help = format!("{candidate} left the specification and has the same type: is it the one that moves?");
                 draft.report.warnings.push(Diagnostic::warning("move.absent", text).at(span, "").with_help(help));
@@ -100,27 +101,33 @@ pub(super) fn move_with_instance(node: &mut Node, key: &[u8; 32], body: &Body, p
 }
 
 /// Warns of a group whose `$from` names nothing that has records, where there is one that it could mean.
-fn check_group_name(draft: &mut Draft<'_>, group: &Group) {
+fn check_group_name(draft: &mut Draft<'_>, group: &Group, orphans: &Orphans) {
     let (address, from) = (&group.address, &group.from.from);
     if draft.prior.unclaimed.is_empty() || draft.graph.iter().any(|(_, node)| address.contains(&node.address) && node.head.is_some()) {
         return;
     }
     let new: Vec<NodeId> = draft.graph.iter().filter(|(_, node)| address.contains(&node.address)).map(|(id, _)| id).collect();
-    if let Some((id, candidate)) = new.into_iter().find_map(|id| Some((id, orphan_of_same_type(draft, id)?))) {
+    if let Some((id, candidate)) = new.into_iter().find_map(|id| Some((id, orphans.of_same_type(draft, id)?))) {
         let text = format!("{address}: $from names {from}, which has no records below it");
         let help = format!("{candidate} left the specification and has the type of {}: does its group move?", draft.graph.node(id).address);
         draft.report.warnings.push(Diagnostic::warning("move.absent", text).at(group.from.span, "").with_help(help));
     }
 }
 
-/// The first record of a node's type that left the specification.
-fn orphan_of_same_type(draft: &Draft<'_>, id: NodeId) -> Option<Address> {
-    let type_name = draft.graph.node(id).visited()?.subject.type_name.clone();
-    let is_of_type = |address: &&Address| {
-        let record = draft.prior.view.record(address).ok().flatten();
-        record.is_some_and(|record| *record.type_name == *type_name)
-    };
-    draft.prior.unclaimed.keys().filter(is_of_type).min().cloned()
+/// The first record of each type that left the specification. Records are decoded once, and only if a move is suspect.
+#[derive(Default)]
+struct Orphans(OnceCell<HashMap<String, Address>>);
+
+impl Orphans {
+    fn of_same_type(&self, draft: &Draft<'_>, id: NodeId) -> Option<&Address> {
+        let type_name = &draft.graph.node(id).visited()?.subject.type_name;
+        let first_by_type = self.0.get_or_init(|| {
+            let addresses: BTreeSet<_> = draft.prior.unclaimed.keys().collect();
+            let records = addresses.into_iter().rev().filter_map(|address| draft.prior.view.record(address).ok().flatten());
+            records.map(|record| (record.type_name, record.address)).collect()
+        });
+        first_by_type.get(&**type_name)
+    }
 }
 
 const ADVICE: &str = "remove the struct at the old address, or remove $from to make a second object";
