@@ -10,6 +10,7 @@ mod meter;
 mod resources;
 pub(crate) mod sandbox;
 mod script;
+mod watchdog;
 
 pub use crate::files::native::{with_directory, with_root};
 pub use crate::http::native::{with_cluster, with_server};

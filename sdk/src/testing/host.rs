@@ -35,6 +35,7 @@ impl Host {
     }
 
     fn run<T>(&self, call: Call, operation: impl FnOnce() -> Reply<T>) -> Result<T> {
+        let _watchdog = super::watchdog::Watchdog::for_call(&call.limits);
         let ((reply, usage), mut call) = scoped(&CALL, Some(call), || (measure(operation), CALL.take().unwrap_or_default()));
         self.progress.borrow_mut().append(&mut call.progress);
         self.warnings.borrow_mut().extend(reply.diagnostics.iter().filter(|diagnostic| !diagnostic.error).cloned());
