@@ -59,7 +59,9 @@ pub(super) async fn run(context: &Context, arguments: &Plan) -> Outcome {
         let mut plan = planned.plan.without_secrets(workspace.providers.clone(), &*workspace.view()?).map_err(Failure::of)?;
         if workspace.store.keys().is_empty() {
             for tag in plan.withhold_tags() {
-                context.terminal.note(&format!("\nNote: the value of the tag {tag} is in a secret and is not saved; give it to the apply again."));
+                context
+                    .terminal
+                    .note(&format!("\nNote: the value of the tag {tag} may be in a secret and is not saved; give it to the apply again."));
             }
         }
         save(&plan, workspace.store.keys(), file)?;

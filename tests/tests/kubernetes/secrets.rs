@@ -55,12 +55,21 @@ pub fn from_a_tag(cluster: &Cluster) {
     let secret = object("Secret", r"\(_name)", r#"manifest: stringData: url: "db://app:\(_password)@db""#);
     let project = cluster.project(&format!("_name: string @tag(name)\n_password: string @tag(password)\na: {secret}"));
     for summary in ["1 added", "0 added"] {
-        run(&project, "plan --out saved -t name=tagged -t password=hunter-tag", 0, &["the tag password is in a secret"]);
+        run(&project, "plan --out saved -t name=tagged -t password=hunter-tag", 0, &["the tag password may be in a secret"]);
         assert_hidden(&saved(&project));
         run(&project, "apply saved", 1, &["leaves out the tag password"]);
         run(&project, "apply saved -t password=other", 1, &["the tag password has another value"]);
         run(&project, "apply saved -t password=hunter-tag", 0, &[summary]);
     }
+    let unknown = object("Secret", "tagged", r#"manifest: stringData: url: "db://app:\(_password)@\(b.object.metadata.uid)""#);
+    declare(&project, &format!("_password: string @tag(password)\na: {unknown}, b: {}", object("ConfigMap", "tagged", "")));
+    run(&project, "plan --out saved -t password=hunter-tag", 0, &["the tag password"]);
+    assert_hidden(&saved(&project));
+
+    project.write("login.cue", "package demo\nimport \"strings\"\n_login: string @tag(login)\n_password: strings.Split(_login, \":\")[1]\n");
+    declare(&project, &format!("a: {}", object("Secret", "tagged", "manifest: stringData: password: _password")));
+    run(&project, "plan --out saved -t login=app:hunter", 0, &["the tag login"]);
+    assert_hidden(&saved(&project));
 }
 
 pub fn moved_in_a_list(cluster: &Cluster) {

@@ -92,6 +92,7 @@ impl Source {
 pub struct SourceMap {
     sources: Vec<Arc<Source>>,
     secrets: Vec<Arc<str>>,
+    has_unknown_secret: bool,
 }
 
 impl SourceMap {
@@ -120,6 +121,16 @@ impl SourceMap {
     /// Keeps a text out of the lines that diagnostics quote.
     pub fn conceal(&mut self, secret: &str) {
         self.secrets.push(secret.into());
+    }
+
+    /// Notes a secret whose text is not known yet, so that any input may turn out to be a part of it.
+    pub fn note_unknown_secret(&mut self) {
+        self.has_unknown_secret = true;
+    }
+
+    /// Whether [`SourceMap::secrets`] lacks one.
+    pub fn has_unknown_secret(&self) -> bool {
+        self.has_unknown_secret
     }
 
     /// The texts given to [`SourceMap::conceal`].

@@ -14,7 +14,7 @@ pub(crate) const REDACTED: &str = "(sensitive value)";
 pub(crate) const MIN_LENGTH: usize = 4;
 
 /// So many bytes in common with a secret are taken for a quotation, not for chance.
-const FRAGMENT: usize = 8;
+pub(crate) const FRAGMENT: usize = 8;
 
 /// The texts of sensitive values.
 #[derive(Clone, Default)]
@@ -43,7 +43,7 @@ impl Secrets {
             return message.to_owned();
         }
         let mut message = Message::new(message);
-        for secret in &self.0 {
+        for secret in self.0.iter().map(|secret| without_armor(secret)) {
             message.hide(secret);
             message.hide(&secret.escape_debug().to_string());
             message.hide(&percent_encoded(secret));
@@ -59,6 +59,13 @@ impl Secrets {
 /// Whether a text is a secret, or contains it by more than chance.
 pub(crate) fn quotes(text: &str, secret: &str) -> bool {
     text == secret || secret.len() >= FRAGMENT && text.contains(secret)
+}
+
+/// What stands between the first and the last line of PEM. Those only name the kind of key, as messages do too.
+fn without_armor(secret: &str) -> &str {
+    let inner =
+        secret.trim().strip_prefix("-----BEGIN ").and_then(|rest| rest.strip_suffix("-----")?.split_once("-----")?.1.rsplit_once("-----END "));
+    inner.map_or(secret, |(inner, _)| inner.trim())
 }
 
 fn percent_encoded(text: &str) -> String {
@@ -130,6 +137,10 @@ mod tests {
     #[test]
     fn ordinary_words_stay() {
         assert_eq!(redacted("a", "a path"), "a path");
+        assert_eq!(
+            redacted("-----BEGIN PRIVATE KEY-----\nMC4CAQAw\n-----END PRIVATE KEY-----\n", "MC4CAQAw is no EC PRIVATE KEY"),
+            "* is no EC PRIVATE KEY"
+        );
         assert_eq!(redacted("this file is private", "no such file"), "no such file");
     }
 }

@@ -24,7 +24,7 @@ pub(super) fn check(content: &Content, state: &dyn StateView, lock: &str, inputs
     let mut tags = content.inputs.iter().filter_map(|planned| Some((planned, planned.name.strip_prefix("tag:")?)));
     let is_saved = |tag: &str| content.tags.iter().any(|saved| saved.split('=').next() == Some(tag));
     if let Some((_, tag)) = tags.find(|(planned, tag)| !is_saved(tag) && inputs.iter().all(|now| now.name != planned.name)) {
-        let missing = Diagnostic::error("plan.tag", format!("the saved plan leaves out the tag {tag}, whose value is in a secret"));
+        let missing = Diagnostic::error("plan.tag", format!("the saved plan leaves out the tag {tag}, whose value may be in a secret"));
         return Ok(Some(missing.with_help(format!("give it again, as for the plan: with -t, --tag-file or PRAVO_TAG_{tag}"))));
     }
     if content.inputs.len() != inputs.len() || !content.inputs.iter().zip(inputs).all(|(planned, now)| is_same_input(planned, now)) {

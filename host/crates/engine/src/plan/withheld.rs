@@ -17,14 +17,18 @@ use pravo_model::{Path, PathStep, Value};
 
 use super::data::{Content, Plan, Sealed, Step, StepTarget, Task, Work};
 use crate::pool::Pool;
-use crate::secrets::{MIN_LENGTH, quotes};
+use crate::secrets::{FRAGMENT, MIN_LENGTH, quotes};
 use crate::subject::Subject;
 use crate::{marks, record};
 
 impl Plan {
-    /// Removes the tags whose values are in such secrets, and returns their names. The apply has to be given them again.
+    /// Removes the tags whose values may be in such secrets or contain one, and returns their names. The apply has to be given them again.
     pub fn withhold_tags(&mut self) -> Vec<String> {
-        let is_secret = |value: &str| value.len() >= MIN_LENGTH && self.sources.secrets().any(|secret| quotes(secret, value));
+        let overlaps = |value: &str, secret: &str| quotes(secret, value) || secret.len() >= MIN_LENGTH && value.contains(secret);
+        let is_secret = |value: &str| {
+            value.len() >= FRAGMENT && self.sources.has_unknown_secret()
+                || value.len() >= MIN_LENGTH && self.sources.secrets().any(|secret| overlaps(value, secret))
+        };
         let withheld = self.content.tags.extract_if(.., |tag| tag.split_once('=').is_some_and(|(_, value)| is_secret(value)));
         withheld.filter_map(|tag| Some(tag.split_once('=')?.0.to_owned())).collect()
     }

@@ -40,29 +40,37 @@ pub fn pattern_steps(pattern: &str) -> Option<Vec<&str>> {
     }
 }
 
-/// The parts that a pattern selects below a part. `*` of a scalar is the scalar, so that a secret of the wrong shape stays hidden.
-/// An index selects every element, since a service may insert elements or reorder them.
+/// The parts that a pattern selects below a part. In doubt it selects more:
+///
+/// - `*` of a scalar is the scalar, so that a secret of the wrong shape stays hidden;
+/// - an index or a selector (`[name="a"]`) is every element, since a service may reorder them, and it may be left out;
+/// - a key with dots needs no quotes.
 fn select<'v>(path: &Path, value: &'v Value, pattern: &str) -> Vec<(Path, &'v Value)> {
-    let mut found = vec![(path.clone(), value)];
-    for step in pattern_steps(pattern).unwrap_or_default() {
-        for (path, value) in std::mem::take(&mut found) {
-            match value {
-                Value::Map(entries) => {
-                    let field = if path.steps().is_empty() { PathStep::Attribute } else { PathStep::Key };
-                    let entries = entries.iter().filter(|(name, _)| step == "*" || name.as_str() == step);
-                    found.extend(entries.map(|(name, value)| (path.then(field(name.clone())), value)));
+    let mut found = Vec::new();
+    descend(path.clone(), value, &pattern_steps(pattern).unwrap_or_default(), &mut found);
+    found
+}
+
+fn descend<'v>(path: Path, value: &'v Value, steps: &[&str], found: &mut Vec<(Path, &'v Value)>) {
+    match (value, steps) {
+        (Value::Null, _) => {}
+        (Value::Map(entries), [step, rest @ ..]) => {
+            let field = if path.steps().is_empty() { PathStep::Attribute } else { PathStep::Key };
+            for (name, value) in entries.iter() {
+                let after_dots =
+                    || name.split('.').try_fold(steps, |steps, part| steps.get(1..).filter(|_| steps.first().is_some_and(|step| *step == part)));
+                if let Some(rest) = (*step == "*" || *step == name.as_str()).then_some(rest).or_else(after_dots) {
+                    descend(path.then(field(name.clone())), value, rest, found);
                 }
-                Value::List(elements) => {
-                    let elements = (0..).zip(elements).filter(|_| step == "*" || step.parse::<u64>().is_ok());
-                    found.extend(elements.map(|(index, value)| (path.then(PathStep::Index(index)), value)));
-                }
-                _ if step == "*" => found.push((path, value)),
-                _ => {}
             }
         }
+        (Value::List(elements), [step, rest @ ..]) => {
+            let rest = if *step == "*" || step.contains('=') || step.parse::<i64>().is_ok() { rest } else { steps };
+            (0..).zip(elements).for_each(|(index, value)| descend(path.then(PathStep::Index(index)), value, rest, found));
+        }
+        _ if steps.iter().all(|step| *step == "*") => found.push((path, value)),
+        _ => {}
     }
-    found.retain(|(_, value)| !value.is_null());
-    found
 }
 
 impl SensitiveRule {
@@ -101,6 +109,15 @@ mod tests {
         assert_eq!(pattern_steps(r#"a."b.c"[0][*].d["e.f"]"#).unwrap(), ["a", "b.c", "0", "*", "d", "e.f"]);
         for pattern in ["", "a.", ".a", "a..b", "a[", "\"a", "\"a\"b"] {
             assert_eq!(pattern_steps(pattern), None, "{pattern}");
+        }
+    }
+
+    #[test]
+    fn loose_spellings_select_the_secret() {
+        let object = Value::object([("env", Value::List(vec![Value::object([("tls.key", Value::string("1")), ("tls", Value::string("2"))])]))]);
+        for pattern in [r#"env[*]."tls.key""#, "env[7].tls.key", "env.tls.key", r#"env[name="a"].tls.key"#] {
+            let found: Vec<_> = select(&Path::root(), &object, pattern).into_iter().map(|(_, value)| value.as_str()).collect();
+            assert_eq!(found, [Some("1")], "{pattern}");
         }
     }
 

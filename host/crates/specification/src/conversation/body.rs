@@ -44,11 +44,11 @@ pub(super) fn read(cx: &mut Context, questions: &Questions, id: ResourceId) -> R
         Ok(config) => body.config = config,
         Err(mismatches) => errors.extend(mismatches.iter().map(|mismatch| mismatch.diagnostic(evaluator, address))),
     }
+    conceal_secrets(&mut cx.sources, schema, &body.config);
     if !errors.is_empty() {
         return Err(errors);
     }
 
-    conceal_secrets(&mut cx.sources, schema, &body.config);
     let group_move = || cx.groups.move_of(resource.group?, address, &cx.registry.instance(resource.instance).address);
     body.meta.from = body.meta.from.or_else(group_move).filter(|_| resource.kind != Kind::Ephemeral);
     body.sensitive = sorted(schema_paths(&schema.block, &scan.sensitive));

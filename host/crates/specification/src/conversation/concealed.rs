@@ -9,6 +9,7 @@ use pravo_model::schema::ResourceSchema;
 pub(super) fn conceal_secrets(sources: &mut SourceMap, schema: &ResourceSchema, config: &Value) {
     let paths = schema.sensitive_by_rule(config).into_iter();
     let mut open: Vec<&Value> = paths.filter_map(|path| config.get(&path)).collect();
+    open.extend(schema.sensitive_rules.iter().map(|rule| config.attribute(&rule.within)).filter(|part| part.is_unknown()));
     while let Some(value) = open.pop() {
         match value {
             Value::Map(entries) => open.extend(entries.values()),
@@ -21,7 +22,8 @@ pub(super) fn conceal_secrets(sources: &mut SourceMap, schema: &ResourceSchema, 
                     sources.conceal(&decoded);
                 }
             }
-            Value::Null | Value::Unknown | Value::Bool(_) => {}
+            Value::Unknown => sources.note_unknown_secret(),
+            Value::Null | Value::Bool(_) => {}
         }
     }
 }
