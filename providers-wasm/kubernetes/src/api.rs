@@ -9,6 +9,8 @@ use crate::id::{Id, group_of};
 use crate::kind::{Discovered, Kind};
 use crate::refusal::Status;
 
+const NO_ROUTE: &str = "404 page not found";
+
 /// A configured provider.
 pub struct Api {
     pub server: String,
@@ -51,7 +53,18 @@ impl Api {
     }
 
     pub fn get(&self, target: &Target) -> Result<Option<Json>> {
-        found(object(Request::get(self.url(target)).send()))
+        self.unless_gone(target, object(Request::get(self.url(target)).send()))
+    }
+
+    /// `None` for an object that is not there. The server has no route only for a kind whose definition is gone; a router in front of it says the same of everything.
+    pub fn unless_gone(&self, target: &Target, outcome: Result<Json>) -> Result<Option<Json>> {
+        let is_reachable = || answer::<Json>(Request::get(format!("{}/apis", self.server)).send()).is_ok();
+        match outcome {
+            Err(Error::Status(status)) if status.message == NO_ROUTE && (target.kind.definition().is_none() || !is_reachable()) => {
+                Err(unexpected("a 404"))
+            }
+            outcome => found(outcome),
+        }
     }
 
     /// A server-side apply.
@@ -98,7 +111,7 @@ pub fn answer<T: DeserializeOwned>(outcome: http::Result<Response>) -> Result<T>
 /// The API server's own refusal. The 404 of a gateway in front of it does not mean that an object is gone.
 fn status(response: &Response) -> Option<Status> {
     match (response.status, response.text().trim()) {
-        (code @ 404, message @ "404 page not found") | (code @ 429, message @ "Too many requests, please try again later.") => {
+        (code @ 404, message @ NO_ROUTE) | (code @ 429, message @ "Too many requests, please try again later.") => {
             Some(Status { code, message: message.to_owned(), ..Status::default() })
         }
         (_, text) => {

@@ -7,7 +7,7 @@ use serde::Deserialize;
 use serde_json::Value as Json;
 use serde_json::value::RawValue;
 
-use crate::api::{self, Api, Target, answer, found};
+use crate::api::{self, Api, Target, answer};
 use crate::error::{Error, Result};
 use crate::kind::Kind;
 
@@ -116,7 +116,8 @@ impl Api {
         }
         let left = targets.iter().enumerate().filter(|(at, _)| !results.contains_key(at));
         let (places, requests): (Vec<usize>, _) = left.map(|(at, target)| (at, Request::get(self.url(target)))).unzip();
-        results.extend(places.into_iter().zip(api::send_all(requests).map(api::object).map(found)));
+        results
+            .extend(places.into_iter().zip(api::send_all(requests)).map(|(at, outcome)| (at, self.unless_gone(targets[at], api::object(outcome)))));
         results.into_values().collect()
     }
 }

@@ -111,10 +111,14 @@ impl Status {
         matches!(self.code, 429 | 500..) && !self.is_misshapen()
     }
 
-    /// Whether the copy of an object was refused only for its name, or for what the original still holds.
+    /// Whether the copy of an object was refused only for its name.
     pub fn is_about_being_a_copy(&self) -> bool {
-        self.code == 409
-            || self.code == 403 && self.message.contains("exceeded quota")
+        self.code == 409 || self.has_only(|cause| cause.field == "metadata.name")
+    }
+
+    /// Whether the copy of an object lacks quota, an address or a port, which the original may be holding.
+    pub fn is_about_allocation(&self) -> bool {
+        self.code == 403 && self.message.contains("exceeded quota")
             || self.has_only(|cause| cause.field == "metadata.name" || cause.message.ends_with("already allocated"))
     }
 

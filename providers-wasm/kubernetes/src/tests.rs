@@ -71,7 +71,14 @@ fn who_may_not_list_reads_one_by_one() {
 #[test]
 fn only_the_api_server_can_say_that_an_object_is_gone() {
     let html = |code| Response::new(code).with_body("<html>Sign in</html>");
-    for response in [html(404), html(200), ok(&json!([])), Response::new(404).with_json(&json!({"code": 404, "message": "no route"})), status(500)] {
+    for response in [
+        html(404),
+        Response::new(404).with_body("404 page not found"),
+        html(200),
+        ok(&json!([])),
+        Response::new(404).with_json(&json!({"code": 404, "message": "no route"})),
+        status(500),
+    ] {
         assert!(read(1, &Script::new().answer(&format!("GET {MAPS}/0"), response))[0].is_err());
     }
 }

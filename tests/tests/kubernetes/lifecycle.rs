@@ -73,3 +73,40 @@ pub fn interruptions(cluster: &Cluster) {
         run(&project, APPLY, 1, &[plan, "Timed out", "ConfigMap/default/slow on https://", "no condition Ready", "2 failed"]);
     }
 }
+
+pub fn imports(cluster: &Cluster) {
+    let map = |address: &str, data: &str| {
+        format!("{address}: {}", object("ConfigMap", "shared", &format!(r#"$import: "ConfigMap/shared", manifest: data: {{{data}}}"#)))
+    };
+    cluster.kubectl("create configmap shared --from-literal=a=1 --from-literal=b=2");
+    let project = cluster.project(&map("old", r#"a: "1", b: "2", c: "3""#));
+    run(&project, APPLY, 0, &["1 imported"]);
+    declare(&project, &map("new", ""));
+    run(&project, "plan", 1, &["new imports the object that old would delete", r#"$from: "old""#]);
+
+    declare(&project, &map("old", r#"a: "1""#));
+    run(&project, "plan --out saved", 0, &[r#""kubectl-create" has set them too: .data.b. If"#]);
+    cluster.kubectl("delete configmap shared");
+    cluster.kubectl("create configmap shared");
+    run(&project, "apply saved", 1, &["this project did not make it"]);
+    assert_eq!(cluster.kubectl("get configmap shared -o jsonpath={.data}{.metadata.annotations}"), "");
+    cluster.kubectl("delete configmap shared");
+    run(&project, "apply --auto-approve --refresh=false", 0, &[]);
+    assert_eq!(cluster.kubectl("get configmap shared -o jsonpath={.data}"), r#"{"a":"1"}"#);
+}
+
+pub fn interrupted_before_its_kind_was_known(cluster: &Cluster) {
+    let definition = r#"kind: $k8s.#Resource.kubernetes_object & {manifest: {
+        apiVersion: "apiextensions.k8s.io/v1", kind: "CustomResourceDefinition", metadata: name: "gizmos.example.net"
+        spec: {group: "example.net", scope: "Namespaced", names: {kind: "Gizmo", plural: "gizmos"}}
+        spec: versions: [{name: "v1", served: true, storage: true, schema: openAPIV3Schema: type: "object"}]
+    }}"#;
+    let gizmo = object("Gizmo", "a", r#"wait: condition: "Ready""#).replace("v1", "example.net/v1");
+    let project = cluster.project(&format!("{definition}, a: {gizmo}"));
+    let mut killed = run_until(&project, "apply --auto-approve --json", "no condition Ready");
+    killed.kill().and_then(|()| killed.wait()).expect("it ends");
+    run(&project, "plan", 0, &["0 to add"]);
+    declare(&project, definition);
+    run(&project, APPLY, 0, &["1 destroyed"]);
+    assert_eq!(cluster.kubectl("get gizmos.example.net -o name"), "");
+}

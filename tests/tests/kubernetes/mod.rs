@@ -30,6 +30,8 @@ const CASES: &[fn(&Cluster)] = &[
     faults::failed_reads,
     faults::failed_writes,
     faults::lost_answers,
+    lifecycle::imports,
+    lifecycle::interrupted_before_its_kind_was_known,
     lifecycle::interruptions,
     lifecycle::ownership,
     lifecycle::twelve_kinds,

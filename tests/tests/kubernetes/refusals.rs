@@ -15,12 +15,16 @@ pub fn data_is_not_replaced(cluster: &Cluster) {
         let spec = format!(r#"manifest: spec: {{accessModes: ["ReadWriteOnce"], resources: requests: storage: "{size}"}}"#);
         format!("a: {}, {more}", object("PersistentVolumeClaim", "data", &spec))
     };
-    let project = cluster.project(&claim("1Gi", ""));
+    let beside = format!("d: {}", object("ConfigMap", "beside", ""));
+    let project = cluster.project(&claim("1Gi", &beside));
     run(&project, APPLY, 0, &[]);
     let late = r#"$k8s.#Data.kubernetes_object & {api_version: "v1", kind: "Namespace", name: "default", $depends_on: [b]}"#;
-    let unknown = format!("b: {}, c: {late}, a: manifest: metadata: namespace: c.object.metadata.name", object("ConfigMap", "data", ""));
+    let unknown = format!(
+        "b: {}, c: {late}, {beside}, [\"a\" | \"d\"]: manifest: metadata: namespace: c.object.metadata.name",
+        object("ConfigMap", "data", "")
+    );
     declare(&project, &claim("1Gi", &unknown));
-    run(&project, APPLY, 0, &["a part of it is not known yet", "1 changed, 0 destroyed"]);
+    run(&project, APPLY, 0, &["a part of it is not known yet", "2 changed, 0 destroyed"]);
     declare(&project, &claim("2Gi", &unknown));
     run(&project, APPLY, 1, &["would delete what the object holds", "--replace"]);
     run(&project, "apply --auto-approve --replace a", 0, &["1 added, 0 changed, 1 destroyed"]);

@@ -127,6 +127,9 @@ pub struct ResourceSchema {
     /// Whether an object changes by the clock alone, so that every plan reads it.
     #[serde(default)]
     pub expires: bool,
+    /// Whether a read finds the object of an interrupted create by its configured attributes, while its identity is still null.
+    #[serde(default)]
+    pub findable: bool,
     /// Whether it is an error if two resources of one provider instance have the same identity.
     #[serde(default)]
     pub exclusive: bool,

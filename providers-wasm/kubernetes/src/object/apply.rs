@@ -21,9 +21,9 @@ const PREREQUISITES: Duration = Duration::from_mins(1);
 const SCHEMA_ATTEMPTS: usize = 8;
 
 #[derive(Clone, Copy)]
-pub enum Mode {
+pub enum Mode<'a> {
     Create,
-    Update,
+    Update { uid: Option<&'a str> },
 }
 
 /// An apply that only creates. The server ignores the resource version of a new object, and no existing one has the first, so it answers 409.
@@ -34,11 +34,16 @@ pub fn creation(object: &Object, target: &Target, api: &Api) -> Result<Request> 
     Ok(api.patch(target, &body, &api.manager, false))
 }
 
-pub fn update(object: &Object, target: &Target, mark: &str, api: &Api) -> Result<Request> {
-    Ok(api.patch(target, &body(&object.manifest, mark)?, manager_of(mark), object.is_forced()))
+/// With a `uid`, the server refuses to touch another object of that name.
+pub fn update(object: &Object, target: &Target, mark: &str, uid: Option<&str>, api: &Api) -> Result<Request> {
+    let mut body = body(&object.manifest, mark)?;
+    if let Some(uid) = uid {
+        body["metadata"]["uid"] = uid.into();
+    }
+    Ok(api.patch(target, &body, manager_of(mark), object.is_forced()))
 }
 
-pub fn run(mut object: Object, mode: Mode, context: &Context) -> pravo_sdk::Result<Object> {
+pub fn run(mut object: Object, mode: Mode<'_>, context: &Context) -> pravo_sdk::Result<Object> {
     let api = context.configuration;
     let prerequisites = Wait::new(format!("what {} needs on {}", object.title(), api.server), object.patience().min(PREREQUISITES));
     let mut attempts = 0;
@@ -69,22 +74,41 @@ fn obstacle(object: &Object, error: &Error, attempts: usize) -> Option<String> {
     }
 }
 
-fn send(object: &mut Object, mode: Mode, context: &Context) -> Result<(Target, Json)> {
+fn send(object: &mut Object, mode: Mode<'_>, context: &Context) -> Result<(Target, Json)> {
     let api = context.configuration;
     let target = object.destination(api, object.parsed_id())?;
     object.id = target.id.to_string().into();
-    let mark = match mode {
-        Mode::Update => Claim::load(context).mark,
-        Mode::Create => match write(object, creation(object, &target, api)?, context) {
-            Err(error) if error.code() == Some(409) => {
-                let live = Some(api.get(&target)?.ok_or(error)?).filter(|live| is_made_by(live, &api.manager));
-                adoption_mark(&live.ok_or_else(|| Error::Foreign(target.id.clone()))?, &api.manager)
-            }
-            created => return Ok((target, created?)),
-        },
+    let live = match mode {
+        Mode::Create => create_or_adopt(object, &target, context),
+        Mode::Update { uid } => update_own(object, &target, uid, context),
     };
-    let live = write(object, update(object, &target, &mark, api)?, context)?;
-    Ok((target, live))
+    Ok((target, live?))
+}
+
+fn create_or_adopt(object: &Object, target: &Target, context: &Context) -> Result<Json> {
+    let api = context.configuration;
+    let live = match write(object, creation(object, target, api)?, context) {
+        Err(error) if error.code() == Some(409) => api.get(target)?.ok_or(error)?,
+        created => return created,
+    };
+    if !is_made_by(&live, &api.manager) {
+        return Err(Error::Foreign(target.id.clone()));
+    }
+    write(object, update(object, target, &adoption_mark(&live, &api.manager), live["metadata"]["uid"].as_str(), api)?, context)
+}
+
+/// Updates the recorded object. If that is gone, its name must be free or belong to a restored copy.
+fn update_own(object: &Object, target: &Target, uid: Option<&str>, context: &Context) -> Result<Json> {
+    let (api, mark) = (context.configuration, Claim::load(context).mark);
+    let attempt = |uid: Option<&str>| write(object, update(object, target, &mark, uid, api)?, context);
+    match attempt(uid) {
+        Err(error) if matches!(error.code(), Some(409 | 422)) => match api.get(target)? {
+            Some(live) if live["metadata"]["uid"].as_str() == uid => Err(error),
+            Some(live) if !is_made_by(&live, manager_of(&mark)) => Err(Error::Foreign(target.id.clone())),
+            _ => attempt(None),
+        },
+        outcome => outcome,
+    }
 }
 
 /// Passes the server's warnings on, unless a dry run has shown them.

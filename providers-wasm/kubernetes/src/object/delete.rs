@@ -38,7 +38,7 @@ fn begin(object: &Object, context: &Context) -> Result<Option<(Target, Json)>> {
     if !is_terminating(&live) {
         let policy = object.deletion.known().map_or("Background", String::as_str);
         let options = json!({"apiVersion": "v1", "kind": "DeleteOptions", "propagationPolicy": policy, "preconditions": {"uid": uid}});
-        found(answer::<Json>(Request::delete(api.url(&target)).json(&options).send()))?;
+        api.unless_gone(&target, answer(Request::delete(api.url(&target)).json(&options).send()))?;
     }
     Ok(Some((target, uid)))
 }

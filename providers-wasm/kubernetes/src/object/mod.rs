@@ -3,6 +3,7 @@
 mod apply;
 mod claim;
 mod delete;
+mod leftovers;
 mod plan;
 mod read;
 mod replace;
@@ -95,9 +96,12 @@ impl Object {
         Ok(api.target(api.kind_to_apply(self.field(&["apiVersion"]), self.field(&["kind"]))?, namespace, self.field(&["metadata", "name"])))
     }
 
-    /// Where the recorded object is.
+    /// Where the recorded object is. An interrupted create has no id if it was planned before its kind existed.
     fn location(&self, api: &Api) -> error::Result<Target> {
-        let id = self.parsed_id().ok_or_else(|| Error::Other("Its record has no id.".to_owned()))?;
+        let Some(id) = self.parsed_id() else {
+            let kind = api.kind_in_any_version(self.field(&["apiVersion"]), self.field(&["kind"]))?;
+            return Ok(api.target(kind, text(&self.manifest, &["metadata", "namespace"]), self.field(&["metadata", "name"])));
+        };
         Ok(api.target(api.kind_in_any_version(self.field(&["apiVersion"]), &id.kind)?, id.namespace.as_deref(), &id.name))
     }
 
@@ -130,6 +134,7 @@ impl Resource for Object {
         schema.volatile = vec!["object".into(), "unchecked".into(), "prerequisite".into()];
         schema.prerequisite = Some("prerequisite".into());
         schema.exclusive = true;
+        schema.findable = true;
         schema.sensitive_rules = secrets::rules(&["manifest", "object"]);
     }
 
@@ -157,8 +162,8 @@ impl Resource for Object {
         apply::run(planned, apply::Mode::Create, context)
     }
 
-    fn update(_: Self, planned: Self, context: &Context) -> Result<Self> {
-        apply::run(planned, apply::Mode::Update, context)
+    fn update(prior: Self, planned: Self, context: &Context) -> Result<Self> {
+        apply::run(planned, apply::Mode::Update { uid: prior.uid() }, context)
     }
 
     fn delete(recorded: Self, context: &Context) -> Result<()> {

@@ -5,8 +5,8 @@ use pravo_sdk::schema::pattern_steps;
 use pravo_sdk::{Attr, Diagnostic, DiagnosticExt, Plan, Value};
 
 use super::apply::{creation, update};
-use super::claim::{Claim, is_made_by};
-use super::{Context, Object, replace};
+use super::claim::{Claim, is_made_by, manager_of};
+use super::{Context, Object, leftovers, replace};
 use crate::api::{self, Target};
 use crate::error::{Error, Result};
 use crate::forecast::{forecast, forget};
@@ -58,7 +58,8 @@ fn prepare(plan: &mut Plan<Object>, context: &Context) -> Result<Option<(Target,
         let target = plan.planned.destination(api, Id::parse(&claim.id))?;
         plan.planned.id = target.id.to_string().into();
         if plan.planned.manifest.is_wholly_known() && !plan.planned.force.is_unknown() {
-            let request = if plan.prior.is_some() { update(&plan.planned, &target, &claim.mark, api) } else { creation(&plan.planned, &target, api) };
+            let request =
+                if plan.prior.is_some() { update(&plan.planned, &target, &claim.mark, None, api) } else { creation(&plan.planned, &target, api) };
             return Ok(Some((target, request?)));
         }
     }
@@ -71,13 +72,17 @@ fn conclude(plan: &mut Plan<Object>, context: &Context, target: &Target, outcome
     let answer = match (api::object(outcome), &plan.prior) {
         (Err(error), None) if error.code() == Some(409) => return occupied(plan, context, target, error),
         (Err(Error::Status(refusal)), Some(prior)) => {
-            plan.replace = replace::for_refusal(prior, &plan.planned, &refusal, context.configuration)?;
+            plan.replace = replace::for_refusal(prior, &plan.planned, &refusal, context.configuration, &mut plan.diagnostics)?;
             return Ok(());
         }
-        (answer, _) => stored(answer?)?,
+        (answer, _) => answer?,
     };
+    if let Some(prior) = &plan.prior {
+        let warnings = leftovers::warnings(&prior.manifest, &plan.planned.manifest, &answer, manager_of(&Claim::load(context).mark));
+        plan.diagnostics.0.extend(warnings.into_iter().map(|warning| Diagnostic { detail: prior.redact(&warning.detail), ..warning }));
+    }
     let planned = &mut plan.planned;
-    planned.object = forecast(answer, &planned.manifest, plan.prior.as_ref().map_or(&Value::Null, |prior| &prior.object));
+    planned.object = forecast(stored(answer)?, &planned.manifest, plan.prior.as_ref().map_or(&Value::Null, |prior| &prior.object));
     for (path, _) in planned.wait.known().and_then(|wait| wait.fields.known()).into_iter().flatten() {
         forget(&mut planned.object, &pattern_steps(path).unwrap_or_default());
     }

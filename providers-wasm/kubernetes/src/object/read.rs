@@ -66,6 +66,7 @@ fn recover(object: &mut Object, target: &Target, live: Json, context: &Context) 
         return Ok(false);
     }
     Claim::store(context, &target.id, &live);
+    object.id = target.id.to_string().into();
     (object.wait, object.unchecked, object.prerequisite) = Default::default();
     // There is no answer to measure drift from. If others have written to the object since, the next plan applies the manifest again.
     let mut managers = live["metadata"]["managedFields"].as_array().into_iter().flatten();

@@ -1,7 +1,7 @@
 //! When a change needs a new object.
 
 use pravo_sdk::schema::pattern_steps;
-use pravo_sdk::{Path, Value};
+use pravo_sdk::{Diagnostic, DiagnosticExt, Diagnostics, Path, Value};
 
 use super::Object;
 use super::apply::creation;
@@ -22,13 +22,14 @@ fn holds_data(object: &Object) -> bool {
 
 /// The fields by which a manifest names another object, or may.
 ///
-/// A manifest that is unknown as a whole is taken to name the same, and so is an unknown name of an object with data. If it does not, the apply stops.
+/// A manifest that is unknown as a whole is taken to name the same, and so are an unknown namespace and any unknown name of an object with data.
+/// If it does not, the apply stops.
 pub fn for_name(prior: &Object, before: &Id, manifest: &Value) -> Vec<Path> {
     let old = [Some(&before.group), Some(&before.kind), Some(&before.name), before.namespace.as_ref()];
     let differs = |fields: &[&str], old: &str| match fields.iter().fold(manifest, |value, field| value.attribute(field)) {
         Value::String(new) if fields == ["apiVersion"] => group_of(new) != old,
         Value::String(new) => !new.is_empty() && new != old,
-        other => other.is_unknown() && !holds_data(prior),
+        other => other.is_unknown() && fields != ["metadata", "namespace"] && !holds_data(prior),
     };
     let changed = NAMING.into_iter().zip(old).filter(|(fields, old)| old.is_some_and(|old| differs(fields, old)));
     changed.map(|(fields, _)| manifest::path(fields)).collect()
@@ -38,7 +39,7 @@ pub fn for_name(prior: &Object, before: &Id, manifest: &Value) -> Vec<Path> {
 ///
 /// # Errors
 /// If the refusal has another cause, the object holds data, or the server would refuse the new object too.
-pub fn for_refusal(prior: &Object, planned: &Object, refusal: &Status, api: &Api) -> Result<Vec<Path>> {
+pub fn for_refusal(prior: &Object, planned: &Object, refusal: &Status, api: &Api, diagnostics: &mut Diagnostics) -> Result<Vec<Path>> {
     let fields = refusal.immutable_fields().filter(|_| prior.manifest != planned.manifest).ok_or_else(|| Error::Status(refusal.clone()))?;
     let declined =
         |reason: &str| Error::Other(format!("{refusal}\n{reason}\nTo delete it and create it again nevertheless, name it with --replace."));
@@ -47,6 +48,10 @@ pub fn for_refusal(prior: &Object, planned: &Object, refusal: &Status, api: &Api
     }
     match try_copy(planned, api) {
         Err(Error::Status(status)) if status.is_about_being_a_copy() || status.missing().is_some() => {}
+        Err(Error::Status(status)) if status.is_about_allocation() => {
+            let detail = planned.redact(&format!("{status}\nUnless deleting the old object frees that, the apply ends without either."));
+            diagnostics.push(Diagnostic::warning("The server refuses the new object beside the old one", detail));
+        }
         Err(Error::Status(status)) => return Err(declined(&format!("The server refuses a new object too: {status}"))),
         outcome => outcome?,
     }

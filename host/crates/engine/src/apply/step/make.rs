@@ -51,9 +51,11 @@ impl RunningStep<'_> {
         job.body.as_ref().map(|body| marks::of_object(body, object, &marks::union([&retained, &job.target.sensitive]))).unwrap_or_default()
     }
 
-    /// The identity of an object that is about to be created, where the plan knows it.
+    /// What is known of an object that is about to be created, if a read can find it by that.
     fn identity(&self, planned: &Value) -> Option<Object> {
-        self.job.subject.identity(planned)?;
+        if !self.job.subject.schema().findable {
+            self.job.subject.identity(planned)?;
+        }
         let object = CurrentObject { value: known_part(planned), private: Vec::new() };
         record::store(&self.job.subject, &object, &self.marks(planned)).ok()
     }

@@ -16,13 +16,18 @@ use crate::record;
 /// A real object: provider instance, type and identity.
 type Key<'g> = (Address, &'g str, Vec<Value>);
 
+fn key<'g>(visited: &'g Visited, object: &Value) -> Option<Key<'g>> {
+    Some((visited.instance_address.clone(), &visited.subject.type_name, visited.subject.identity(object)?))
+}
+
 fn planned_key(visited: &Visited) -> Option<Key<'_>> {
-    Some((visited.instance_address.clone(), &visited.subject.type_name, visited.subject.identity(&visited.after)?))
+    key(visited, &visited.after)
 }
 
 /// Applies `exclusive` and `prerequisite` of the schemas, once all nodes are decided.
 pub(super) fn check(graph: &mut Graph, state: &dyn StateView, report: &mut Report) -> Result<(), Failure> {
     report.errors.extend(duplicates(graph, state)?);
+    report.errors.extend(deleted_imports(graph));
     order_prerequisites(graph, report);
     report.check()
 }
@@ -47,6 +52,20 @@ fn duplicates(graph: &Graph, state: &dyn StateView) -> Result<Vec<Diagnostic>, F
         }
     }
     Ok(arriving.into_iter().filter_map(|(key, visited)| Some(duplicate(owners.insert(key, visited.subject.address())?, visited))).collect())
+}
+
+/// Objects that one resource imports while another deletes them.
+fn deleted_imports(graph: &Graph) -> Vec<Diagnostic> {
+    let exclusive = || graph.iter().filter_map(|(_, node)| node.visited()).filter(|visited| visited.subject.schema().exclusive);
+    let imports = exclusive().filter(|visited| visited.import.is_some());
+    let imported: HashMap<_, _> = imports.filter_map(|visited| Some((key(visited, &visited.before)?, visited.subject.address()))).collect();
+    let deletions = exclusive().filter(|visited| visited.import.is_none() && (visited.action == Action::Delete || visited.action.is_replace()));
+    let refusal = |visited: &Visited| {
+        let (old, new) = (visited.subject.address(), imported.get(&key(visited, &visited.before)?)?);
+        let error = Diagnostic::error("plan.duplicate", format!("{new} imports the object that {old} would delete")).with_path(new.to_string());
+        Some(error.with_help(format!("to keep it under the new address, write $from: {:?} in place of $import", old.to_string())))
+    };
+    deletions.filter_map(refusal).collect()
 }
 
 fn has_forecast(visited: &Visited) -> bool {
