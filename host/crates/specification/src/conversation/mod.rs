@@ -109,6 +109,7 @@ impl Conversation {
             progressed |= self.bodies.emit(cx, &self.walk, &self.questions);
             for answered in self.questions.emit(cx, &self.walk) {
                 self.wake(answered);
+                progressed = true;
             }
             if self.cx.is_batch_full() || !progressed {
                 return Ok(self.cx.is_batch_full());
