@@ -10,21 +10,18 @@ use pravo_cue_syntax::literal;
 
 /// Decodes exactly one JSON value.
 pub(super) fn decode(text: &str) -> Result<Value, DecodeError> {
-    let mut reader = JsonReader { text, at: 0 };
-    let value = reader.value(0)?;
-    reader.skip_whitespace();
-    if reader.at < text.len() { Err(reader.error("something follows the JSON value")) } else { Ok(value) }
+    JsonReader::new(text).document()
 }
 
 /// Checks that `text` is one JSON value.
 pub(crate) fn check(text: &str) -> Result<(), DecodeError> {
     // An unpaired surrogate is valid JSON, although it cannot be decoded to a string.
-    decode(text).map(drop).or_else(|error| if error.message == LONE_SURROGATE { Ok(()) } else { Err(error) })
+    JsonReader { allows_lone_surrogates: true, ..JsonReader::new(text) }.document().map(drop)
 }
 
 /// Decodes a sequence of JSON values, optionally separated by whitespace.
 pub(super) fn stream(text: &str) -> Result<Vec<Value>, DecodeError> {
-    let mut reader = JsonReader { text, at: 0 };
+    let mut reader = JsonReader::new(text);
     let mut values = Vec::new();
     loop {
         reader.skip_whitespace();
@@ -40,9 +37,20 @@ const LONE_SURROGATE: &str = "the string has half of a surrogate pair, which is 
 struct JsonReader<'t> {
     text: &'t str,
     at: usize,
+    allows_lone_surrogates: bool,
 }
 
 impl<'t> JsonReader<'t> {
+    fn new(text: &'t str) -> Self {
+        Self { text, at: 0, allows_lone_surrogates: false }
+    }
+
+    fn document(mut self) -> Result<Value, DecodeError> {
+        let value = self.value(0)?;
+        self.skip_whitespace();
+        if self.at < self.text.len() { Err(self.error("something follows the JSON value")) } else { Ok(value) }
+    }
+
     fn error(&self, message: impl Into<String>) -> DecodeError {
         DecodeError::at(message, self.text, self.at)
     }
@@ -185,6 +193,7 @@ impl<'t> JsonReader<'t> {
                 }
                 Some(b'\\') => match self.escape()? {
                     Some(c) => out.push(c),
+                    None if self.allows_lone_surrogates => {}
                     None => lone = lone.or_else(|| Some(self.error(LONE_SURROGATE))),
                 },
                 _ => {
@@ -231,5 +240,13 @@ impl<'t> JsonReader<'t> {
         let unit = unit.ok_or_else(|| self.error("\\u needs four hexadecimal digits"))?;
         self.at += 6;
         Ok(unit)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_check_goes_on_after_a_lone_surrogate() {
+        assert_eq!([r#"["\ud800"]"#, r#"["\ud800"}"#].map(|text| super::check(text).is_ok()), [true, false]);
     }
 }
