@@ -8,7 +8,7 @@ use pravo_diag::{Diagnostic, SourceMap};
 use pravo_engine::{Conversations, Interrupt};
 use pravo_model::provider::Providers;
 use pravo_model::settings::{KeySource, RootSettings, StateSettings};
-use pravo_model::specification::{Demand, Settings, Specification, VersionWish};
+use pravo_model::specification::{Demand, Settings, Specification, VersionConstraint};
 use pravo_model::state::{StateStore, StateView};
 use pravo_specification::{Rejected, Root};
 use pravo_state::State;
@@ -141,7 +141,7 @@ impl Context {
 
 /// Whether the specification wants this pravo.
 fn check_version(settings: &Settings, sources: &SourceMap) -> Result<(), Failure> {
-    let Some(VersionWish { constraint: text, span }) = &settings.pravo else { return Ok(()) };
+    let Some(VersionConstraint { constraint: text, span }) = &settings.pravo else { return Ok(()) };
     let running = env!("CARGO_PKG_VERSION");
     let wrong = |what: String| {
         let diagnostic = Diagnostic::error("settings.pravo", what).with_path("$settings.pravo");

@@ -74,7 +74,7 @@ impl Evaluated {
             match self.session.run() {
                 Ok(Turn::Done) => return Ok(()),
                 Ok(Turn::Stuck) => {
-                    for ask in self.session.open_asks() {
+                    for ask in self.session.open_questions() {
                         self.session.answer(ask, Answer::Unknown, Marks::default());
                     }
                 }

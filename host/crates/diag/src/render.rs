@@ -101,7 +101,7 @@ pub fn render_all(diagnostics: &[Diagnostic], sources: &SourceMap, style: Style)
 }
 
 #[derive(serde::Serialize)]
-struct JsonPlace<'a> {
+struct JsonLocation<'a> {
     file: String,
     line: u32,
     column: u32,
@@ -117,7 +117,7 @@ struct JsonDiagnostic<'a> {
     detail: &'a str,
     #[serde(skip_serializing_if = "str::is_empty")]
     path: &'a str,
-    places: Vec<JsonPlace<'a>>,
+    places: Vec<JsonLocation<'a>>,
     #[serde(skip_serializing_if = "str::is_empty")]
     help: &'a str,
 }
@@ -127,7 +127,7 @@ pub fn to_json<'a>(diagnostic: &'a Diagnostic, sources: &SourceMap) -> impl serd
     let places = diagnostic.labels.iter().filter_map(|label| {
         let (source, position) = sources.locate(label.span)?;
         let file = source.path().display().to_string();
-        Some(JsonPlace { file, line: position.line, column: position.column, message: &label.message })
+        Some(JsonLocation { file, line: position.line, column: position.column, message: &label.message })
     });
     JsonDiagnostic {
         severity: diagnostic.severity,

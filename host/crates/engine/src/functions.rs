@@ -6,7 +6,7 @@ use std::hash::{Hash, Hasher};
 use pravo_diag::Diagnostic;
 use pravo_model::provider::ProviderBinding;
 use pravo_model::schema::Parameter;
-use pravo_model::specification::{Answer, CallPlace, QuestionId};
+use pravo_model::specification::{Answer, CallSite, QuestionId};
 use pravo_model::{Path, PathStep, Value};
 
 use crate::fingerprint::digest;
@@ -20,7 +20,7 @@ pub(crate) struct Call {
     pub(crate) function: String,
     pub(crate) arguments: Vec<Value>,
     /// Where it was asked for first.
-    pub(crate) at: CallPlace,
+    pub(crate) at: CallSite,
 }
 
 impl PartialEq for Call {

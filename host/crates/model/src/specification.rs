@@ -25,12 +25,15 @@ pub struct Settings {
     /// Path of the state file, as written.
     pub state: String,
     /// Which pravo the specification asks for.
-    pub pravo: Option<VersionWish>,
+    pub pravo: Option<VersionConstraint>,
 }
+
+// The names of version 0.1.0.
+pub use self::{CallSite as CallPlace, VersionConstraint as VersionWish};
 
 /// `$settings.pravo`: a version constraint on pravo itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct VersionWish {
+pub struct VersionConstraint {
     /// The constraint, as written.
     pub constraint: String,
     /// Where it stands.
@@ -213,13 +216,13 @@ pub enum QuestionKind {
         /// In the order of the parameters.
         arguments: Vec<Value>,
         /// Where the call stands.
-        at: CallPlace,
+        at: CallSite,
     },
 }
 
 /// Where a function is called, for what is to be said about it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct CallPlace {
+pub struct CallSite {
     /// The CUE path of the call.
     pub path: String,
     /// The place of the call.

@@ -21,7 +21,7 @@ const GENERATED: &str = "pravo.dev/";
 /// The position of something that is in no file.
 pub(crate) const NO_SPAN: Span = Span { file: FileId(u32::MAX), start: 0, end: 0 };
 
-pub(crate) struct Evaluator {
+pub(crate) struct RootEvaluator {
     pub(crate) session: Session,
     /// The import path of the root package.
     root_path: String,
@@ -43,7 +43,7 @@ impl program::Loader for Packages {
     }
 }
 
-impl Evaluator {
+impl RootEvaluator {
     /// Compiles a root, and optionally an expression in its scope. Nothing is evaluated yet.
     pub(crate) fn new(
         root: &Package,
@@ -70,7 +70,7 @@ impl Evaluator {
         self.run()
     }
 
-    /// [`Evaluator::evaluate`] without further nodes.
+    /// [`RootEvaluator::evaluate`] without further nodes.
     pub(crate) fn run(&mut self) -> Result<(), Vec<Diagnostic>> {
         self.session.run().map(drop).map_err(|limit| {
             let help = "raise it with --eval-steps or --eval-memory, or make the specification smaller";

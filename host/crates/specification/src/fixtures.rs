@@ -9,18 +9,18 @@ use pravo_model::Type;
 use pravo_model::provider::{FailureKind, ProviderFailure};
 use pravo_model::schema::{Attribute, AttributeKind, Block, FunctionSchema, NestedBlock, Nesting, Parameter, ProviderSchema, ResourceSchema};
 
-use crate::evaluator::Evaluator;
+use crate::evaluator::RootEvaluator;
 use crate::imports::parse_generated;
 use crate::tree::Tree;
 
 /// Evaluates a CUE value, in which `pet.id` is unknown.
-pub(crate) fn tree(value: &str) -> (Evaluator, Tree) {
+pub(crate) fn tree(value: &str) -> (RootEvaluator, Tree) {
     let mut sources = SourceMap::new();
     let package = parse_generated(&mut sources, "test", format!("#Pet: {{\n@host(resource)\nid: string}}\npet: #Pet\nx: {value}")).unwrap();
-    let mut evaluator = Evaluator::new(&package, None, Vec::new(), &mut sources, &Limits::default()).unwrap();
+    let mut evaluator = RootEvaluator::new(&package, None, Vec::new(), &mut sources, &Limits::default()).unwrap();
     let root = evaluator.session.root();
     evaluator.evaluate([root], Want::Final).unwrap();
-    for question in evaluator.session.open_asks() {
+    for question in evaluator.session.open_questions() {
         evaluator.session.answer(question, Answer::Unknown, Marks::default());
     }
     evaluator.run().unwrap();

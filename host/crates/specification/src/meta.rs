@@ -6,14 +6,14 @@ use pravo_model::schema::{Block, ResourceSchema};
 use pravo_model::specification::{IgnoreChanges, Meta, Move};
 use pravo_model::{Address, Path, PathStep, RefreshAge, Segment, Type, Value};
 
-use crate::evaluator::{Evaluator, NO_SPAN};
+use crate::evaluator::{NO_SPAN, RootEvaluator};
 use crate::names::{qualified, suggestion};
 use crate::schema::typing;
 use crate::tree::{Data, Field, Tree};
 
 /// Reads the meta fields of the struct at `address`. An invalid field adds to `errors` and counts as unset.
 pub(crate) struct MetaReader<'a> {
-    pub(crate) evaluator: &'a Evaluator,
+    pub(crate) evaluator: &'a RootEvaluator,
     pub(crate) address: &'a Address,
     pub(crate) errors: &'a mut Vec<Diagnostic>,
 }

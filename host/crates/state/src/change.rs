@@ -8,7 +8,7 @@ use pravo_model::state::{Change, Head, InstanceRecord, Intent, Record, Transacti
 use pravo_model::{Address, Dependencies, JunctionId};
 use redb::ReadableTable;
 
-use crate::encode::{self, Known};
+use crate::encode::{self, DecodeContext};
 use crate::error::Failure;
 use crate::tables::{Tables, dependents};
 
@@ -45,7 +45,7 @@ impl Tables<'_> {
 
     fn stored_head(&self, address: &Address) -> Result<Option<Head>, Failure> {
         let Some(bytes) = self.heads.get(address.as_str())? else { return Ok(None) };
-        encode::head(address.as_str(), bytes.value(), &Known::new(&|id| self.behind(id)))
+        encode::head(address.as_str(), bytes.value(), &DecodeContext::new(&|id| self.behind(id)))
             .map(Some)
             .map_err(Failure::broken("the head", address.as_str()))
     }
@@ -158,7 +158,7 @@ impl Tables<'_> {
         for entry in self.history.range((address.as_str(), 0)..=(address.as_str(), u64::MAX))? {
             let (key, bytes) = entry?;
             let body = || Some(self.records.get(address.as_str()).ok()??.value().to_vec());
-            let entry = encode::entry(address.clone(), bytes.value(), &Known::new(&|id| self.behind(id)));
+            let entry = encode::entry(address.clone(), bytes.value(), &DecodeContext::new(&|id| self.behind(id)));
             let record = entry.and_then(|entry| entry.record(address.clone(), body));
             entries.push((key.value().1, record.map_err(Failure::broken("the history", address.as_str()))?));
         }
@@ -197,7 +197,7 @@ impl Tables<'_> {
             let (key, bytes) = entry?;
             let (address, deposed) = key.value();
             let address = encode::address(address).map_err(Failure::broken("an intent", address))?;
-            let intent = encode::intent(address.clone(), bytes.value(), &Known::new(&|id| self.behind(id)))
+            let intent = encode::intent(address.clone(), bytes.value(), &DecodeContext::new(&|id| self.behind(id)))
                 .map_err(Failure::broken("the intent", address.as_str()))?;
             intents.push((deposed.to_owned(), intent));
         }
@@ -240,7 +240,7 @@ impl Tables<'_> {
         let mut changed: Vec<(String, InstanceRecord)> = Vec::new();
         for entry in self.instances.iter()? {
             let (key, bytes) = entry?;
-            let instance = encode::instance(bytes.value(), &Known::new(&|id| self.behind(id)));
+            let instance = encode::instance(bytes.value(), &DecodeContext::new(&|id| self.behind(id)));
             let instance = instance.map_err(Failure::broken("the provider instance", key.value()))?;
             let dependencies = renamed.all(&instance.dependencies);
             if dependencies != instance.dependencies {

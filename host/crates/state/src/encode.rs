@@ -22,15 +22,15 @@ use crate::pack::{packed, unpacked};
 pub(crate) use commit::{origin, origin_bytes, read_commit, write_commit};
 pub(crate) use entry::{entry, entry_bytes, moved_entry_bytes, whole_entry};
 
-/// What is known while bytes are read.
-pub(crate) struct Known<'a> {
+/// Resolves the references within encoded bytes.
+pub(crate) struct DecodeContext<'a> {
     /// Texts that stand for addresses already made, so that 100,000 heads share what they name.
     pub(crate) addresses: HashMap<&'a str, Address>,
     /// Finds what stands behind a junction.
     behind: &'a dyn Fn(JunctionId) -> Option<Dependencies>,
 }
 
-impl<'a> Known<'a> {
+impl<'a> DecodeContext<'a> {
     pub(crate) fn new(behind: &'a dyn Fn(JunctionId) -> Option<Dependencies>) -> Self {
         Self { addresses: HashMap::new(), behind }
     }
@@ -55,9 +55,9 @@ fn write_junction(encoder: &mut Encoder, dependencies: &Dependencies) {
     }
 }
 
-fn read_junction(decoder: &mut Decoder<'_>, known: &Known<'_>) -> Result<Dependencies, Broken> {
+fn read_junction(decoder: &mut Decoder<'_>, context: &DecodeContext<'_>) -> Result<Dependencies, Broken> {
     let id = decoder.raw(16)?.try_into().map_err(|_| Broken("a junction is cut off"))?;
-    (known.behind)(JunctionId(id)).ok_or(Broken("a junction that it leads to cannot be read"))
+    (context.behind)(JunctionId(id)).ok_or(Broken("a junction that it leads to cannot be read"))
 }
 
 /// The addresses that stand on their own; none behind a junction.
@@ -86,14 +86,14 @@ fn write_addresses(encoder: &mut Encoder, owner: &str, addresses: &[Address]) {
     });
 }
 
-fn read_addresses(decoder: &mut Decoder<'_>, owner: &str, known: &Known<'_>) -> Result<Dependencies, Broken> {
+fn read_addresses(decoder: &mut Decoder<'_>, owner: &str, context: &DecodeContext<'_>) -> Result<Dependencies, Broken> {
     let mut text = String::new();
     let addresses = decoder.list(|decoder| {
         let shared = usize::try_from(decoder.number()?).unwrap_or(usize::MAX);
         text.clear();
         text.push_str(owner.get(..shared).ok_or(Broken("a dependency cannot be read"))?);
         text.push_str(decoder.text()?);
-        match known.addresses.get(text.as_str()) {
+        match context.addresses.get(text.as_str()) {
             Some(dependency) => Ok(dependency.clone()),
             None => address(&text),
         }
@@ -120,14 +120,14 @@ pub(crate) fn halves_bytes(halves: &[Dependencies; 2]) -> Vec<u8> {
 }
 
 /// The halves of a junction as they were written.
-pub(crate) fn halves(bytes: &[u8], known: &Known<'_>) -> Result<[Dependencies; 2], Broken> {
+pub(crate) fn halves(bytes: &[u8], context: &DecodeContext<'_>) -> Result<[Dependencies; 2], Broken> {
     let mut decoder = Decoder::new(bytes);
     let mut half = || {
         if decoder.flag()? {
-            return read_junction(&mut decoder, known);
+            return read_junction(&mut decoder, context);
         }
         let first = decoder.text()?;
-        read_addresses(&mut decoder, first, known)
+        read_addresses(&mut decoder, first, context)
     };
     let halves = [half()?, half()?];
     decoder.finish().map(|()| halves)
@@ -157,7 +157,7 @@ fn write_head(encoder: &mut Encoder, owner: &str, head: &Head) {
     }
 }
 
-fn read_head(decoder: &mut Decoder<'_>, owner: &str, known: &Known<'_>) -> Result<Head, Broken> {
+fn read_head(decoder: &mut Decoder<'_>, owner: &str, context: &DecodeContext<'_>) -> Result<Head, Broken> {
     let flags = decoder.byte()?;
     let status = match flags >> 2 & 3 {
         0 => Status::Ready,
@@ -177,8 +177,8 @@ fn read_head(decoder: &mut Decoder<'_>, owner: &str, known: &Known<'_>) -> Resul
     };
     let read_at = Timestamp(decoder.number()?);
     let dependencies = match flags & HAS_JUNCTION {
-        0 => read_addresses(decoder, owner, known)?,
-        _ => read_junction(decoder, known)?,
+        0 => read_addresses(decoder, owner, context)?,
+        _ => read_junction(decoder, context)?,
     };
     Ok(Head { fingerprint, read_at, status, kind, has_deposed: flags & HAS_DEPOSED != 0, dependencies })
 }
@@ -189,9 +189,9 @@ pub(crate) fn head_bytes(owner: &Address, head: &Head) -> Vec<u8> {
     encoder.finish()
 }
 
-pub(crate) fn head(owner: &str, bytes: &[u8], known: &Known<'_>) -> Result<Head, Broken> {
+pub(crate) fn head(owner: &str, bytes: &[u8], context: &DecodeContext<'_>) -> Result<Head, Broken> {
     let mut decoder = Decoder::new(bytes);
-    let head = read_head(&mut decoder, owner, known)?;
+    let head = read_head(&mut decoder, owner, context)?;
     decoder.finish().map(|()| head)
 }
 
@@ -300,8 +300,8 @@ fn write_record(encoder: &mut Encoder, record: &Record) {
     write_body(encoder, record);
 }
 
-fn read_record(decoder: &mut Decoder<'_>, address: Address, known: &Known<'_>) -> Result<Record, Broken> {
-    let head = read_head(decoder, address.as_str(), known)?;
+fn read_record(decoder: &mut Decoder<'_>, address: Address, context: &DecodeContext<'_>) -> Result<Record, Broken> {
+    let head = read_head(decoder, address.as_str(), context)?;
     read_body(decoder, address, head)
 }
 
@@ -322,7 +322,7 @@ pub(crate) fn intent_bytes(intent: &Intent) -> Vec<u8> {
     encoder.finish()
 }
 
-pub(crate) fn intent(address: Address, bytes: &[u8], known: &Known<'_>) -> Result<Intent, Broken> {
+pub(crate) fn intent(address: Address, bytes: &[u8], context: &DecodeContext<'_>) -> Result<Intent, Broken> {
     let mut decoder = Decoder::new(bytes);
     let action = match decoder.byte()? {
         0 => IntentAction::Create,
@@ -334,7 +334,7 @@ pub(crate) fn intent(address: Address, bytes: &[u8], known: &Known<'_>) -> Resul
     let deposed = decoder.option(|decoder| decoder.text().map(str::to_owned))?;
     let record = decoder.option(|decoder| {
         let address = read_address(decoder)?;
-        read_record(decoder, address, known).map(Box::new)
+        read_record(decoder, address, context).map(Box::new)
     })?;
     let intent = Intent { address, action, deposed, record, transaction: TransactionId(decoder.number()?) };
     decoder.finish().map(|()| intent)
@@ -350,7 +350,7 @@ pub(crate) fn instance_bytes(instance: &InstanceRecord) -> Vec<u8> {
     encoder.finish()
 }
 
-pub(crate) fn instance(bytes: &[u8], known: &Known<'_>) -> Result<InstanceRecord, Broken> {
+pub(crate) fn instance(bytes: &[u8], context: &DecodeContext<'_>) -> Result<InstanceRecord, Broken> {
     let mut decoder = Decoder::new(bytes);
     let mut instance = InstanceRecord {
         binding: read_binding(&mut decoder)?,
@@ -359,7 +359,7 @@ pub(crate) fn instance(bytes: &[u8], known: &Known<'_>) -> Result<InstanceRecord
         dependencies: decoder.list(read_address)?.into_iter().collect(),
     };
     if !decoder.is_at_end() {
-        instance.dependencies = read_junction(&mut decoder, known)?;
+        instance.dependencies = read_junction(&mut decoder, context)?;
     }
     decoder.finish().map(|()| instance)
 }
@@ -410,7 +410,7 @@ mod tests {
         };
         let bytes = head_bytes(&owner, &head);
         assert!(bytes.len() <= 28, "{} bytes", bytes.len());
-        assert_eq!(super::head(owner.as_str(), &bytes, &Known::new(&|_| None)), Ok(head));
+        assert_eq!(super::head(owner.as_str(), &bytes, &DecodeContext::new(&|_| None)), Ok(head));
     }
 
     #[test]
@@ -424,12 +424,12 @@ mod tests {
         #[test]
         fn foreign_bytes_never_panic(bytes in prop::collection::vec(any::<u8>(), 0..300)) {
             let at: Address = "a".parse().unwrap();
-            let known = Known::new(&|_| Some(Dependencies::default()));
-            let _ = head("a.é", &bytes, &known);
-            let _ = halves(&bytes, &known);
-            let _ = entry(at.clone(), &bytes, &known);
-            let _ = intent(at, &bytes, &known);
-            let _ = instance(&bytes, &known);
+            let context = DecodeContext::new(&|_| Some(Dependencies::default()));
+            let _ = head("a.é", &bytes, &context);
+            let _ = halves(&bytes, &context);
+            let _ = entry(at.clone(), &bytes, &context);
+            let _ = intent(at, &bytes, &context);
+            let _ = instance(&bytes, &context);
             let _ = transaction(1, &bytes);
         }
     }

@@ -10,7 +10,7 @@ use pravo_model::dependencies::Parts;
 use pravo_model::{Address, Dependencies, JunctionId};
 use redb::ReadableTable;
 
-use crate::encode::{self, Known};
+use crate::encode::{self, DecodeContext};
 use crate::error::Failure;
 use crate::tables::{Tables, is_first};
 
@@ -43,7 +43,7 @@ impl Junctions {
             return None;
         }
         let bytes = table.get(id.0).ok()??;
-        let found = Dependencies::joined(encode::halves(bytes.value(), &Known::new(&|id| self.find_at(table, id, depth + 1))).ok()?);
+        let found = Dependencies::joined(encode::halves(bytes.value(), &DecodeContext::new(&|id| self.find_at(table, id, depth + 1))).ok()?);
         if !matches!(found.parts(), Parts::Junction(junction) if junction.id() == id) {
             return None;
         }

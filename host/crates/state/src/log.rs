@@ -65,11 +65,11 @@ pub(crate) struct Log {
     accepts_plain: bool,
     /// The fingerprint key that the state gets if this process makes it.
     new_key: [u8; 32],
-    known: Mutex<Known>,
+    known: Mutex<Cached>,
 }
 
 #[derive(Default)]
-struct Known {
+struct Cached {
     /// The log as far as it was read or written.
     replica: Option<Replica>,
     /// The run of this process that has claimed the log. While there is one, the replica is up to date.
@@ -103,7 +103,7 @@ impl Log {
         self.load(None, Extent::WithHistory, number)?.view(self, Source::Whole)
     }
 
-    fn current<'k>(&self, known: &'k mut Known) -> Result<&'k mut Replica, StateError> {
+    fn current<'k>(&self, known: &'k mut Cached) -> Result<&'k mut Replica, StateError> {
         let replica = match known.replica.take() {
             Some(replica) if known.claimed_by.is_some() => replica,
             earlier => self.load(earlier, Extent::Current, u64::MAX)?,

@@ -9,7 +9,7 @@ use pravo_model::{Address, Dependencies, JunctionId};
 use redb::{ReadOnlyTable, ReadTransaction, ReadableTable as _, ReadableTableMetadata as _};
 
 use crate::calls::Noted;
-use crate::encode::{self, Known};
+use crate::encode::{self, DecodeContext};
 use crate::error::Failure;
 use crate::guard::guarded;
 use crate::image::{Extent, Image};
@@ -106,7 +106,7 @@ impl View {
             addresses.push(address("the head", entry?.0.value())?);
         }
         let behind = |id| self.behind(id);
-        let mut known = Known::new(&behind);
+        let mut known = DecodeContext::new(&behind);
         known.addresses = addresses.iter().map(|address| (address.as_str(), address.clone())).collect();
         let mut heads = Vec::with_capacity(addresses.len());
         // The pages are in memory by now: a second walk is cheaper than copies.
@@ -119,7 +119,7 @@ impl View {
 
     fn read_head(&self, address: &Address) -> Result<Option<Head>, Failure> {
         let Some(bytes) = self.heads.get(address.as_str())? else { return Ok(None) };
-        let head = encode::head(address.as_str(), bytes.value(), &Known::new(&|id| self.behind(id)));
+        let head = encode::head(address.as_str(), bytes.value(), &DecodeContext::new(&|id| self.behind(id)));
         head.map(Some).map_err(Failure::broken("the head", address.as_str()))
     }
 
@@ -136,7 +136,7 @@ impl View {
 
     fn read_entry(&self, address: &Address, bytes: &[u8]) -> Result<Option<Record>, Failure> {
         let body = || Some(self.records.get(address.as_str()).ok()??.value().to_vec());
-        let entry = encode::entry(address.clone(), bytes, &Known::new(&|id| self.behind(id)));
+        let entry = encode::entry(address.clone(), bytes, &DecodeContext::new(&|id| self.behind(id)));
         entry.and_then(|entry| entry.record(address.clone(), body)).map_err(Failure::broken("the history", address.as_str()))
     }
 
@@ -246,7 +246,7 @@ impl StateView for View {
                 let (key, bytes) = entry?;
                 let (text, _) = key.value();
                 intents.push(
-                    encode::intent(address("the intent", text)?, bytes.value(), &Known::new(&|id| self.behind(id)))
+                    encode::intent(address("the intent", text)?, bytes.value(), &DecodeContext::new(&|id| self.behind(id)))
                         .map_err(Failure::broken("the intent", text))?,
                 );
             }
@@ -281,7 +281,7 @@ impl StateView for View {
             let mut instances = Vec::new();
             for entry in self.transaction.open_table(INSTANCES)?.iter()? {
                 let (key, bytes) = entry?;
-                let instance = encode::instance(bytes.value(), &Known::new(&|id| self.behind(id)))
+                let instance = encode::instance(bytes.value(), &DecodeContext::new(&|id| self.behind(id)))
                     .map_err(Failure::broken("the provider instance", key.value()))?;
                 instances.push((address("the provider instance", key.value())?, instance));
             }

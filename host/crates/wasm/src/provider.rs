@@ -22,7 +22,7 @@ use crate::bindings::types;
 use crate::convert::{decode, diagnostics, encode, outcome, path};
 use crate::failure;
 use crate::pool::{Applying, Pool, Run};
-use crate::schema::Known;
+use crate::schema::TypedSchema;
 
 /// A component with grants and, once it is configured, a configuration.
 pub(crate) struct WasmProvider {
@@ -34,13 +34,13 @@ impl WasmProvider {
         Self { pool }
     }
 
-    async fn known(&self) -> Result<Arc<Known>, ProviderFailure> {
+    async fn typed(&self) -> Result<Arc<TypedSchema>, ProviderFailure> {
         let operation = "tell its schema";
         let ask = async {
             let run: Run<Vec<u8>> =
                 Box::new(|ready| Box::pin(async move { ready.world.pravo_provider0_1_0_provider().call_schema(ready.store).await }));
             let bytes = self.pool.call(operation, run).await?;
-            Known::decode(&bytes).map(Arc::new).map_err(|what| self.invalid(operation, &what))
+            TypedSchema::decode(&bytes).map(Arc::new).map_err(|what| self.invalid(operation, &what))
         };
         self.pool.loaded.schema.get(ask).await
     }
@@ -54,8 +54,8 @@ impl WasmProvider {
         failure::plain(&self.pool.shared, operation, FailureKind::Invalid, what)
     }
 
-    fn object<'a>(&self, operation: &str, known: &'a Known, kind: Kind, type_name: &str) -> Result<&'a Type, ProviderFailure> {
-        known.object(kind, type_name).ok_or_else(|| self.unfit(operation, &format!("it has no {} {type_name}", kind_word(kind))))
+    fn object<'a>(&self, operation: &str, typed: &'a TypedSchema, kind: Kind, type_name: &str) -> Result<&'a Type, ProviderFailure> {
+        typed.object(kind, type_name).ok_or_else(|| self.unfit(operation, &format!("it has no {} {type_name}", kind_word(kind))))
     }
 
     fn encode(&self, operation: &str, value: &Value, kind: &Type) -> Result<Vec<u8>, ProviderFailure> {
@@ -135,20 +135,20 @@ macro_rules! call_configured {
 #[async_trait]
 impl Provider for WasmProvider {
     async fn schema(&self) -> Result<Arc<ProviderSchema>, ProviderFailure> {
-        Ok(self.known().await?.schema.clone())
+        Ok(self.typed().await?.schema.clone())
     }
 
     async fn validate(&self, subject: Subject<'_>, config: &Value) -> Called<()> {
-        let known = self.known().await?;
+        let typed = self.typed().await?;
         let (operation, run): (_, Run<Vec<types::Diagnostic>>) = match subject {
             Subject::Provider => {
                 let operation = "check its configuration".to_owned();
-                let config = self.encode(&operation, config, &known.provider)?;
+                let config = self.encode(&operation, config, &typed.provider)?;
                 (operation, call!(call_validate_provider, &config))
             }
             Subject::Body(kind, type_name) => {
                 let operation = format!("check {type_name}");
-                let config = self.encode(&operation, config, self.object(&operation, &known, kind, type_name)?)?;
+                let config = self.encode(&operation, config, self.object(&operation, &typed, kind, type_name)?)?;
                 let type_name = type_name.to_owned();
                 (operation, call!(call_validate, wire_kind(kind), &type_name, &config))
             }
@@ -159,13 +159,13 @@ impl Provider for WasmProvider {
     }
 
     async fn configure(&self, config: &Value) -> Called<()> {
-        let known = self.known().await?;
+        let typed = self.typed().await?;
         let shared = &self.pool.shared;
         if shared.grants.kubeconfig {
             let selected = shared.egress.select_cluster(ClusterSelector::of(config), &shared.grants);
             selected.map_err(|error| failure::plain(shared, "configure itself", FailureKind::Denied, &error.to_string()))?;
         }
-        let config = self.encode("configure itself", config, &known.provider)?;
+        let config = self.encode("configure itself", config, &typed.provider)?;
         let answer = self.pool.configure(config).await?;
         let found = diagnostics(answer.diagnostics);
         let value = (!found.iter().any(|diagnostic| diagnostic.error)).then_some(());
@@ -174,8 +174,8 @@ impl Provider for WasmProvider {
 
     async fn upgrade(&self, stored: &StoredObject) -> Called<Value> {
         let operation = format!("upgrade {}", stored.type_name);
-        let known = self.known().await?;
-        let kind = self.object(&operation, &known, Kind::Resource, &stored.type_name)?;
+        let typed = self.typed().await?;
+        let kind = self.object(&operation, &typed, Kind::Resource, &stored.type_name)?;
         let may_be_respelled = self.pool.loaded.is_first_world() && !stored.json.is_ascii();
         let sent = may_be_respelled.then(|| json::decode_bytes(stored.json.as_ref(), kind).ok()).flatten().unwrap_or_default();
         let stored = types::StoredObject { type_name: stored.type_name.clone(), schema_version: stored.version, json: stored.json.clone() };
@@ -186,8 +186,8 @@ impl Provider for WasmProvider {
 
     async fn read(&self, type_name: &str, objects: &[CurrentObject]) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure> {
         let operation = format!("read {type_name}");
-        let known = self.known().await?;
-        let kind = self.object(&operation, &known, Kind::Resource, type_name)?;
+        let typed = self.typed().await?;
+        let kind = self.object(&operation, &typed, Kind::Resource, type_name)?;
         let encoded =
             |object: &CurrentObject| Ok(types::Object { value: self.encode(&operation, &object.value, kind)?, private: object.private.clone() });
         let requests: Vec<_> = objects.iter().map(encoded).collect::<Result<_, ProviderFailure>>()?;
@@ -199,8 +199,8 @@ impl Provider for WasmProvider {
 
     async fn plan(&self, type_name: &str, requests: &[PlanRequest]) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
         let operation = format!("plan {type_name}");
-        let known = self.known().await?;
-        let kind = self.object(&operation, &known, Kind::Resource, type_name)?;
+        let typed = self.typed().await?;
+        let kind = self.object(&operation, &typed, Kind::Resource, type_name)?;
         let encoded = |request: &PlanRequest| {
             Ok(types::PlanRequest {
                 prior: self.encode(&operation, &request.prior, kind)?,
@@ -218,8 +218,8 @@ impl Provider for WasmProvider {
 
     async fn apply(&self, type_name: &str, request: &ApplyRequest, progress: Progress) -> Called<CurrentObject> {
         let operation = format!("apply {type_name}");
-        let known = self.known().await?;
-        let kind = self.object(&operation, &known, Kind::Resource, type_name)?;
+        let typed = self.typed().await?;
+        let kind = self.object(&operation, &typed, Kind::Resource, type_name)?;
         let encoded = types::ApplyRequest {
             prior: self.encode(&operation, &request.prior, kind)?,
             planned: self.encode(&operation, &request.planned, kind)?,
@@ -227,7 +227,7 @@ impl Provider for WasmProvider {
             private: request.private.clone(),
         };
         let name = type_name.to_owned();
-        let applying = Applying { progress, seconds: known.schema.get(Kind::Resource, type_name).and_then(|schema| schema.apply_seconds) };
+        let applying = Applying { progress, seconds: typed.schema.get(Kind::Resource, type_name).and_then(|schema| schema.apply_seconds) };
         let run: Run<_> = Box::new(move |ready| {
             Box::pin(async move {
                 let configured = ready.configured()?;
@@ -248,8 +248,8 @@ impl Provider for WasmProvider {
 
     async fn import(&self, type_name: &str, id: &str) -> Called<CurrentObject> {
         let operation = format!("import {type_name}");
-        let known = self.known().await?;
-        let kind = self.object(&operation, &known, Kind::Resource, type_name)?;
+        let typed = self.typed().await?;
+        let kind = self.object(&operation, &typed, Kind::Resource, type_name)?;
         let (name, id) = (type_name.to_owned(), id.to_owned());
         let answer = self.pool.call_configured(&operation, None, call_configured!(call_import, &name, &id)).await?;
         self.current(&operation, kind, &[], answer)
@@ -257,8 +257,8 @@ impl Provider for WasmProvider {
 
     async fn read_data(&self, type_name: &str, config: &Value) -> Called<Value> {
         let operation = format!("read data {type_name}");
-        let known = self.known().await?;
-        let kind = self.object(&operation, &known, Kind::Data, type_name)?;
+        let typed = self.typed().await?;
+        let kind = self.object(&operation, &typed, Kind::Data, type_name)?;
         let config = self.encode(&operation, config, kind)?;
         let name = type_name.to_owned();
         let read: Run<_> = call_configured!(call_read_data, &name, &config);
@@ -273,8 +273,8 @@ impl Provider for WasmProvider {
 
     async fn open(&self, type_name: &str, config: &Value) -> Called<OpenedEphemeral> {
         let operation = format!("open {type_name}");
-        let known = self.known().await?;
-        let kind = self.object(&operation, &known, Kind::Ephemeral, type_name)?;
+        let typed = self.typed().await?;
+        let kind = self.object(&operation, &typed, Kind::Ephemeral, type_name)?;
         let config = self.encode(&operation, config, kind)?;
         let name = type_name.to_owned();
         let answer = self.pool.call_configured(&operation, None, call_configured!(call_open, &name, &config)).await?;
@@ -283,8 +283,8 @@ impl Provider for WasmProvider {
 
     async fn renew(&self, type_name: &str, private: &[u8]) -> Called<OpenedEphemeral> {
         let operation = format!("renew {type_name}");
-        let known = self.known().await?;
-        let kind = self.object(&operation, &known, Kind::Ephemeral, type_name)?;
+        let typed = self.typed().await?;
+        let kind = self.object(&operation, &typed, Kind::Ephemeral, type_name)?;
         let (name, private) = (type_name.to_owned(), private.to_vec());
         let answer = self.pool.call_configured(&operation, None, call_configured!(call_renew, &name, &private)).await?;
         self.opened(&operation, kind, answer)
@@ -292,8 +292,8 @@ impl Provider for WasmProvider {
 
     async fn close(&self, type_name: &str, private: &[u8]) -> Called<()> {
         let operation = format!("close {type_name}");
-        let known = self.known().await?;
-        self.object(&operation, &known, Kind::Ephemeral, type_name)?;
+        let typed = self.typed().await?;
+        self.object(&operation, &typed, Kind::Ephemeral, type_name)?;
         let (name, private) = (type_name.to_owned(), private.to_vec());
         let found = diagnostics(self.pool.call_configured(&operation, None, call_configured!(call_close, &name, &private)).await?);
         let value = (!found.iter().any(|diagnostic| diagnostic.error)).then_some(());
@@ -302,8 +302,8 @@ impl Provider for WasmProvider {
 
     async fn call_function(&self, name: &str, arguments: &[Value]) -> Called<Value> {
         let operation = format!("call {name}");
-        let known = self.known().await?;
-        let Some(function) = known.schema.functions.get(name) else {
+        let typed = self.typed().await?;
+        let Some(function) = typed.schema.functions.get(name) else {
             return Err(self.unfit(&operation, "it has no such function"));
         };
         if arguments.len() != function.parameters.len() {

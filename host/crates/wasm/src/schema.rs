@@ -21,7 +21,7 @@ const MAX_NAME: usize = 256;
 
 /// A schema with the types of its blocks.
 #[derive(Debug)]
-pub(crate) struct Known {
+pub(crate) struct TypedSchema {
     pub(crate) schema: Arc<ProviderSchema>,
     pub(crate) provider: Type,
     types: BTreeMap<(Kind, String), Type>,
@@ -29,16 +29,19 @@ pub(crate) struct Known {
 
 /// The schema of a component: asked once.
 #[derive(Debug, Default)]
-pub(crate) struct SchemaCell(OnceCell<Arc<Known>>);
+pub(crate) struct SchemaCell(OnceCell<Arc<TypedSchema>>);
 
 impl SchemaCell {
     /// The schema; asked with `ask` if it is not known yet. A failure is not remembered.
-    pub(crate) async fn get(&self, ask: impl Future<Output = Result<Arc<Known>, ProviderFailure>>) -> Result<Arc<Known>, ProviderFailure> {
+    pub(crate) async fn get(
+        &self,
+        ask: impl Future<Output = Result<Arc<TypedSchema>, ProviderFailure>>,
+    ) -> Result<Arc<TypedSchema>, ProviderFailure> {
         self.0.get_or_try_init(|| ask).await.cloned()
     }
 }
 
-impl Known {
+impl TypedSchema {
     /// The type of the objects of a type name.
     pub(crate) fn object(&self, kind: Kind, type_name: &str) -> Option<&Type> {
         // A borrowed pair cannot be looked up in a map of owned ones.
@@ -172,10 +175,10 @@ mod tests {
             ..Block::default()
         };
         let schema = with_block(block);
-        let known = Known::decode(&encoded(&schema)).unwrap();
-        assert_eq!(*known.schema, schema);
-        assert_eq!(known.object(Kind::Resource, "x_y").unwrap().to_string(), "object(a: list(string))");
-        assert!(known.object(Kind::Data, "x_y").is_none());
+        let typed = TypedSchema::decode(&encoded(&schema)).unwrap();
+        assert_eq!(*typed.schema, schema);
+        assert_eq!(typed.object(Kind::Resource, "x_y").unwrap().to_string(), "object(a: list(string))");
+        assert!(typed.object(Kind::Data, "x_y").is_none());
     }
 
     #[test]
@@ -183,13 +186,13 @@ mod tests {
         let schema = with_block(Block::default());
         let good = encoded(&schema);
         for end in 0..good.len() {
-            assert!(Known::decode(&good[..end]).is_err(), "cut at {end}");
+            assert!(TypedSchema::decode(&good[..end]).is_err(), "cut at {end}");
         }
-        let newer = Known::decode(&encoded(&ProviderSchema { format: 2, ..schema })).unwrap_err();
+        let newer = TypedSchema::decode(&encoded(&ProviderSchema { format: 2, ..schema })).unwrap_err();
         assert!(newer.contains("format 2"), "{newer}");
         // A list of a list of a list …, and lengths that are not there.
-        assert!(Known::decode(&[0x91; 100_000]).is_err());
-        assert!(Known::decode(&[0xdf, 0xff, 0xff, 0xff, 0xff]).is_err());
+        assert!(TypedSchema::decode(&[0x91; 100_000]).is_err());
+        assert!(TypedSchema::decode(&[0xdf, 0xff, 0xff, 0xff, 0xff]).is_err());
     }
 
     #[test]
@@ -201,17 +204,17 @@ mod tests {
                 ..Block::default()
             };
         }
-        assert!(Known::decode(&encoded(&with_block(block.clone()))).is_ok());
+        assert!(TypedSchema::decode(&encoded(&with_block(block.clone()))).is_ok());
         for _ in 0..60 {
             block = Block {
                 blocks: BTreeMap::from([("b".into(), NestedBlock { nesting: Nesting::List, block, min_items: 0, max_items: 0 })]),
                 ..Block::default()
             };
         }
-        assert!(Known::decode(&encoded(&with_block(block))).is_err());
+        assert!(TypedSchema::decode(&encoded(&with_block(block))).is_err());
         for name in ["", "a\nb", &"x".repeat(300)] {
             let block = Block { attributes: BTreeMap::from([(name.into(), attribute(AttributeKind::Type(Type::Bool)))]), ..Block::default() };
-            assert!(Known::decode(&encoded(&with_block(block))).is_err(), "{name:?}");
+            assert!(TypedSchema::decode(&encoded(&with_block(block))).is_err(), "{name:?}");
         }
     }
 }

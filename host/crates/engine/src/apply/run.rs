@@ -31,7 +31,7 @@ use crate::instances::{self, Instances, unavailable};
 use crate::proposed::placeholder;
 
 /// What a job brings back.
-enum Finished {
+enum FinishedStep {
     Step(Box<StepResult>),
     Call(Call, Option<Value>, Vec<Diagnostic>),
     Open(Address, Option<Produced>, Vec<Diagnostic>),
@@ -51,7 +51,7 @@ pub(super) struct Applier<'a> {
     opening: Vec<(Box<Body>, Vec<StepId>)>,
     results: Results,
     pending_fingerprints: PendingFingerprints,
-    jobs: JoinSet<Finished>,
+    jobs: JoinSet<FinishedStep>,
     /// Addresses with a running step: those of one address never overlap.
     busy: HashSet<Address>,
     /// Replacements whose new object exists: when they began, and its id.

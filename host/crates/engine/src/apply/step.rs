@@ -52,7 +52,7 @@ pub(super) struct StepContext {
 }
 
 /// A step that is ready.
-pub(super) struct Job {
+pub(super) struct StepJob {
     pub(super) step: StepId,
     pub(super) work: Work,
     pub(super) target: Arc<StepTarget>,
@@ -98,7 +98,7 @@ pub(super) struct StepResult {
 /// A step in progress.
 struct RunningStep<'a> {
     context: &'a StepContext,
-    job: &'a Job,
+    job: &'a StepJob,
     /// For preparing; given back while it waits for its turn.
     permit: Option<OwnedSemaphorePermit>,
     turn: Option<Turn>,
@@ -106,7 +106,7 @@ struct RunningStep<'a> {
 }
 
 /// Takes a step.
-pub(super) async fn run(context: Arc<StepContext>, job: Job) -> StepResult {
+pub(super) async fn run(context: Arc<StepContext>, job: StepJob) -> StepResult {
     // The semaphores are never closed.
     let permit = Arc::clone(&context.preparing).acquire_owned().await.ok();
     let done = StepResult {

@@ -113,7 +113,7 @@ pub(crate) struct Content {
     pub(crate) puts: Vec<Record>,
     /// In a plan file, the objects of those that hold secrets.
     #[serde(default)]
-    pub(crate) sealed: Vec<Sealed>,
+    pub(crate) sealed: Vec<EncryptedObjects>,
     /// Records whose objects are gone, and data sources that left the specification.
     pub(crate) removes: Vec<Address>,
     /// Heads that differ: fingerprints, edges, read times.
@@ -144,7 +144,7 @@ impl Content {
 
 /// The encrypted objects of one of a plan's records.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Sealed {
+pub(crate) struct EncryptedObjects {
     pub(super) put: usize,
     pub(super) nonce: [u8; 24],
     pub(super) objects: Vec<u8>,

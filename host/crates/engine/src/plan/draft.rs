@@ -5,7 +5,7 @@ use pravo_model::state::{IntentAction, Record, StateError, StateView};
 
 use super::data::Content;
 use super::graph::Graph;
-use super::node::{NodeId, Outcome};
+use super::node::{NodeId, NodeOutcome};
 use super::prior::Prior;
 use super::recovery::uncertain;
 use super::report::Report;
@@ -29,18 +29,18 @@ impl<'a> Draft<'a> {
     }
 
     /// A record that nothing reached; only its edges may have changed.
-    pub(super) fn unchanged(&mut self, id: NodeId) -> Outcome {
+    pub(super) fn unchanged(&mut self, id: NodeId) -> NodeOutcome {
         let node = self.graph.node_mut(id);
         node.head_changed |= node.head.as_ref().is_some_and(|head| head.dependencies != node.edges);
-        Outcome::Recorded
+        NodeOutcome::Recorded
     }
 
-    pub(super) fn block_uncertain(&mut self, id: NodeId, record: Record) -> Outcome {
+    pub(super) fn block_uncertain(&mut self, id: NodeId, record: Record) -> NodeOutcome {
         self.report.blocked.push(uncertain(&record.address));
         if !self.prior.intents_of(self.graph.node(id)).is_empty() {
             self.content.puts.push(record);
         }
-        Outcome::Blocked
+        NodeOutcome::Blocked
     }
 
     /// Lets the apply close the intents that a killed run left for a node.

@@ -9,7 +9,7 @@ use pravo_model::plan::Action;
 use pravo_model::specification::{Body, InstanceId};
 
 use super::graph::Graph;
-use super::node::Outcome;
+use super::node::NodeOutcome;
 use super::report::Report;
 use crate::calls::ImportKey;
 use crate::instances::Instances;
@@ -64,7 +64,7 @@ pub(super) fn warn_of_duplicates(mut imports: Vec<Import>, instances: &Instances
 pub(super) fn only_adopt(graph: &mut Graph) {
     for id in graph.ids() {
         let node = graph.node_mut(id);
-        let Some(Outcome::Visited(visited)) = &mut node.outcome else { continue };
+        let Some(NodeOutcome::Visited(visited)) = &mut node.outcome else { continue };
         if visited.action == Action::NoOp {
             continue;
         }

@@ -9,7 +9,7 @@ use pravo_model::{Path, Value};
 
 use super::examine::{Examined, ExaminedDeletion, ResourceJob, Source};
 use super::jobs::JobResult;
-use super::node::{Node, Outcome, RecordWrite, Visited};
+use super::node::{Node, NodeOutcome, RecordWrite, Visited};
 use super::report::Report;
 use crate::calls::{ResourcePlan, Verdict};
 use crate::instances::Instances;
@@ -31,18 +31,18 @@ pub(super) struct Integrator<'a> {
 }
 
 impl Integrator<'_> {
-    pub(super) fn integrate(&mut self, result: JobResult) -> Result<Outcome, Diagnostic> {
+    pub(super) fn integrate(&mut self, result: JobResult) -> Result<NodeOutcome, Diagnostic> {
         match result {
             JobResult::Resource(job, examined) => self.integrate_resource(*job, examined),
             JobResult::Data(job, value) => self.integrate_data(*job, value),
-            JobResult::Open(subject, value) => Ok(Outcome::Ephemeral(Box::new((value, subject)))),
+            JobResult::Open(subject, value) => Ok(NodeOutcome::Ephemeral(Box::new((value, subject)))),
             JobResult::Destroy(subject, record, found) => self.integrate_destroy(subject, &record, found),
             // These belong to no node.
-            JobResult::Action | JobResult::Call(..) => Ok(Outcome::Failed),
+            JobResult::Action | JobResult::Call(..) => Ok(NodeOutcome::Failed),
         }
     }
 
-    fn integrate_resource(&mut self, job: ResourceJob, examined: Examined) -> Result<Outcome, Diagnostic> {
+    fn integrate_resource(&mut self, job: ResourceJob, examined: Examined) -> Result<NodeOutcome, Diagnostic> {
         let ResourceJob { subject, body, visit, source, .. } = job;
         let Examined { recorded, current, reason, plan, planned_from, ignored } = examined;
         let record = visit.record.as_ref();
@@ -114,7 +114,7 @@ impl Integrator<'_> {
         Ok(())
     }
 
-    fn integrate_data(&mut self, job: ResourceJob, value: Value) -> Result<Outcome, Diagnostic> {
+    fn integrate_data(&mut self, job: ResourceJob, value: Value) -> Result<NodeOutcome, Diagnostic> {
         let ResourceJob { subject, body, visit, .. } = job;
         let record = visit.record.as_ref();
         let mut visited = Visited {
@@ -140,7 +140,7 @@ impl Integrator<'_> {
         Ok(self.outcome(visited))
     }
 
-    fn integrate_destroy(&mut self, subject: Subject, record: &Record, found: ExaminedDeletion) -> Result<Outcome, Diagnostic> {
+    fn integrate_destroy(&mut self, subject: Subject, record: &Record, found: ExaminedDeletion) -> Result<NodeOutcome, Diagnostic> {
         let ExaminedDeletion { recorded, current, private } = found;
         let reason = if self.options.destroy { Reason::Destroy } else { Reason::LeftSpecification };
         let before = current.as_ref().map_or(&recorded, |current| &current.value).clone();
@@ -166,9 +166,9 @@ impl Integrator<'_> {
     }
 
     /// A visit that found all as recorded is not kept in memory.
-    fn outcome(&mut self, visited: Visited) -> Outcome {
+    fn outcome(&mut self, visited: Visited) -> NodeOutcome {
         self.node.head_changed |= visited.action == Action::NoOp;
-        if visited.reason.is_none() && visited.write == RecordWrite::Keep { Outcome::Recorded } else { visited.into() }
+        if visited.reason.is_none() && visited.write == RecordWrite::Keep { NodeOutcome::Recorded } else { visited.into() }
     }
 
     /// Sets the time of the last read.

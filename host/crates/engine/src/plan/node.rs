@@ -44,11 +44,11 @@ pub(crate) struct Node {
     pub(crate) questions: Vec<(QuestionId, Path)>,
     /// Kept only until its dependencies are decided.
     pub(crate) body: Option<Box<Body>>,
-    pub(crate) outcome: Option<Outcome>,
+    pub(crate) outcome: Option<NodeOutcome>,
 }
 
 /// What became of a node.
-pub(crate) enum Outcome {
+pub(crate) enum NodeOutcome {
     /// It is as it is recorded.
     Recorded,
     /// It has no object, and gets none in this plan.
@@ -126,7 +126,7 @@ impl Visited {
     }
 }
 
-impl From<Visited> for Outcome {
+impl From<Visited> for NodeOutcome {
     fn from(visited: Visited) -> Self {
         Self::Visited(Box::new(visited))
     }
@@ -164,7 +164,7 @@ impl Node {
     /// What was visited.
     pub(crate) fn visited(&self) -> Option<&Visited> {
         match &self.outcome {
-            Some(Outcome::Visited(visited)) => Some(visited),
+            Some(NodeOutcome::Visited(visited)) => Some(visited),
             _ => None,
         }
     }
@@ -177,9 +177,9 @@ impl Node {
     /// What this node contributes to the [`Upstream`] of its dependents.
     pub(super) fn as_upstream(&self) -> Upstream {
         match &self.outcome {
-            Some(Outcome::Failed) => Upstream { failed: true, ..Upstream::default() },
-            Some(Outcome::Blocked) => Upstream { blocked: true, ..Upstream::default() },
-            Some(Outcome::Ephemeral(..) | Outcome::Action(_)) => {
+            Some(NodeOutcome::Failed) => Upstream { failed: true, ..Upstream::default() },
+            Some(NodeOutcome::Blocked) => Upstream { blocked: true, ..Upstream::default() },
+            Some(NodeOutcome::Ephemeral(..) | NodeOutcome::Action(_)) => {
                 Upstream { ephemeral: true, changes: self.waits.upstream.changes, ..Upstream::default() }
             }
             _ => Upstream { changes: self.has_action(), ..Upstream::default() },

@@ -17,7 +17,7 @@ use super::integrate::Integrator;
 use super::jobs::{Finished, Job, JobResult, Jobs};
 use super::moves::{Moves, move_with_instance};
 use super::needed::NeededEphemerals;
-use super::node::{NodeId, Outcome};
+use super::node::{NodeId, NodeOutcome};
 use super::scope::Scope;
 use crate::answers::{self, Answers, UNKNOWN};
 use crate::conversation::{Batch, Ending, Participant, converse};
@@ -250,12 +250,12 @@ impl<'a> Planner<'a> {
         let was_interrupted = !prior.intents_of(node).is_empty();
         let outcome = match (result, diagnostics.iter_mut().find(|diagnostic| diagnostic.code == DEFERRED)) {
             (Ok(result), _) => Integrator { node, was_interrupted, report, options, instances, key: &self.key }.integrate(result),
-            (Err(Failed), None) => Ok(Outcome::Failed),
+            (Err(Failed), None) => Ok(NodeOutcome::Failed),
             (Err(Failed), Some(deferral)) => {
                 deferral.severity = Severity::Warning;
                 // The intents of a killed run stay open until the object can be read.
                 content.closes.retain(|(address, _)| address != node.stored_address());
-                Ok(Outcome::Blocked)
+                Ok(NodeOutcome::Blocked)
             }
         };
         report.add(diagnostics);
@@ -266,7 +266,7 @@ impl<'a> Planner<'a> {
     fn conclude(&mut self, id: NodeId, dispatched: Dispatched) {
         let outcome = dispatched.unwrap_or_else(|error| {
             self.draft.report.errors.push(error);
-            Some(Outcome::Failed)
+            Some(NodeOutcome::Failed)
         });
         let node = self.draft.graph.node_mut(id);
         if outcome.is_none() || node.outcome.is_some() {
@@ -282,9 +282,9 @@ impl<'a> Planner<'a> {
     fn answer(&mut self, id: NodeId, question: QuestionId, path: &Path) {
         let node = self.draft.graph.node(id);
         let answer = match &node.outcome {
-            Some(Outcome::Visited(visited)) => answers::from_object(&visited.subject, &visited.after, &visited.sensitive_after, path),
-            Some(Outcome::Ephemeral(opened)) => answers::from_object(&opened.1, &opened.0, &[], path),
-            Some(Outcome::Recorded) => {
+            Some(NodeOutcome::Visited(visited)) => answers::from_object(&visited.subject, &visited.after, &visited.sensitive_after, path),
+            Some(NodeOutcome::Ephemeral(opened)) => answers::from_object(&opened.1, &opened.0, &[], path),
+            Some(NodeOutcome::Recorded) => {
                 let record = self.draft.prior.load(node);
                 let answer =
                     record.and_then(|record| record.map_or(Ok(UNKNOWN), |record| answers::from_record(&self.dispatcher.pool, &record, path)));
@@ -293,8 +293,8 @@ impl<'a> Planner<'a> {
                     Answer::Failed
                 })
             }
-            Some(Outcome::Absent | Outcome::Forgotten | Outcome::Blocked | Outcome::Action(_)) => UNKNOWN,
-            Some(Outcome::Failed) | None => Answer::Failed,
+            Some(NodeOutcome::Absent | NodeOutcome::Forgotten | NodeOutcome::Blocked | NodeOutcome::Action(_)) => UNKNOWN,
+            Some(NodeOutcome::Failed) | None => Answer::Failed,
         };
         self.answers.push(question, answer);
     }
@@ -302,7 +302,7 @@ impl<'a> Planner<'a> {
     /// Settles the nodes that are waited for but were never walked; whether there were any.
     fn release_dangling(&mut self) -> bool {
         let dangling: Vec<NodeId> = self.draft.graph.ids().filter(|id| self.draft.graph.node(*id).is_dangling()).collect();
-        dangling.iter().for_each(|id| self.conclude(*id, Ok(Some(Outcome::Absent))));
+        dangling.iter().for_each(|id| self.conclude(*id, Ok(Some(NodeOutcome::Absent))));
         !dangling.is_empty()
     }
 }

@@ -15,7 +15,7 @@ use pravo_model::specification::Kind;
 use pravo_model::state::{Record, StateView};
 use pravo_model::{Path, PathStep, Value};
 
-use super::data::{Content, Plan, Sealed, Step, StepTarget, Task, Work};
+use super::data::{Content, EncryptedObjects, Plan, Step, StepTarget, Task, Work};
 use crate::pool::Pool;
 use crate::secrets::{FRAGMENT, MIN_LENGTH, quotes};
 use crate::subject::Subject;
@@ -99,7 +99,7 @@ impl Content {
                 let mut nonce = [0; 24];
                 blake3::Hasher::new_derive_key("pravo plan nonce").update(key).update(&plain).finalize_xof().fill(&mut nonce);
                 let objects = cipher(key).encrypt(&nonce.into(), plain.as_slice()).map_err(|_| unusable())?;
-                self.sealed.push(Sealed { put: self.puts.len(), nonce, objects });
+                self.sealed.push(EncryptedObjects { put: self.puts.len(), nonce, objects });
             }
         }
         self.puts.push(record);
@@ -115,7 +115,7 @@ impl Content {
     /// The records to write, with their objects.
     pub(crate) fn unsealed_puts(&self, key: &[u8; 32]) -> Result<Vec<Record>, Diagnostic> {
         let mut puts = self.puts.clone();
-        for Sealed { put, nonce, objects } in &self.sealed {
+        for EncryptedObjects { put, nonce, objects } in &self.sealed {
             let plain = cipher(key).decrypt(&(*nonce).into(), objects.as_slice()).map_err(|_| unusable())?;
             let record = puts.get_mut(*put).ok_or_else(unusable)?;
             (record.object, record.deposed) = serde_json::from_slice(&plain).map_err(|_| unusable())?;

@@ -234,7 +234,7 @@ impl Conversation {
                 }
                 let binding = ProviderBinding { package: PACKAGE.to_owned(), allow: String::new() };
                 let key = format!("{function}{values:?}");
-                self.ask(key, QuestionKind::Call { binding, function: function.clone(), arguments: values, at: CallPlace::default() }, events)
+                self.ask(key, QuestionKind::Call { binding, function: function.clone(), arguments: values, at: CallSite::default() }, events)
                     .map(evaluated)
             }
         }

@@ -11,7 +11,7 @@ use super::context::Context;
 use super::questions::Questions;
 use super::registry::{Resource, ResourceId};
 use super::scan::{Scan, schema_paths};
-use crate::evaluator::Evaluator;
+use crate::evaluator::RootEvaluator;
 use crate::meta::MetaReader;
 use crate::names::qualified;
 use crate::nodes::{self, Relation};
@@ -107,7 +107,7 @@ fn references(cx: &mut Context, id: ResourceId, mut owners: Vec<NodeSet>) -> Dep
 }
 
 /// Addresses are public, so neither they nor their presence may depend on a secret.
-fn check_address_marks(evaluator: &Evaluator, resource: &Resource) -> Result<(), Vec<Diagnostic>> {
+fn check_address_marks(evaluator: &RootEvaluator, resource: &Resource) -> Result<(), Vec<Diagnostic>> {
     let presence = evaluator.session.presence_trace(resource.node);
     let what = match evaluator.session.trace(resource.node).marks.with(presence.marks).with(presence.guard_marks) {
         marks if marks.sensitive => "a sensitive value",
@@ -121,7 +121,7 @@ fn check_address_marks(evaluator: &Evaluator, resource: &Resource) -> Result<(),
 }
 
 /// Errors for sensitive values that would be shown, and ephemeral ones that would be stored.
-fn misplaced_marks(evaluator: &Evaluator, resource: &Resource, block: &Block, scan: &Scan) -> Vec<Diagnostic> {
+fn misplaced_marks(evaluator: &RootEvaluator, resource: &Resource, block: &Block, scan: &Scan) -> Vec<Diagnostic> {
     let is_meta = |path: &Path| matches!(path.steps().first(), Some(PathStep::Attribute(name)) if name.starts_with('$'));
     let is_stored = |path: &Path| is_meta(path) || resource.kind != Kind::Ephemeral && !SchemaPath::resolve(block, path).write_only;
     let error = |code: &str, (path, node): &(Path, _), what: &str| {
@@ -139,7 +139,7 @@ fn misplaced_marks(evaluator: &Evaluator, resource: &Resource, block: &Block, sc
     shown.into_iter().chain(stored).collect()
 }
 
-fn unknown_attributes(evaluator: &Evaluator, resource: &Resource) -> Diagnostic {
+fn unknown_attributes(evaluator: &RootEvaluator, resource: &Resource) -> Diagnostic {
     let open = evaluator.session.open_comprehensions(resource.node);
     let at = open.first().map_or(resource.span, |first| first.at);
     let cause = evaluator.describe_unknown(&Vec::from_iter(open.into_iter().flat_map(|comprehension| comprehension.asks)));

@@ -5,7 +5,7 @@ use pravo_cue::{Node, Set};
 use pravo_diag::Diagnostic;
 
 use super::registry::{Registry, ResourceId};
-use crate::evaluator::Evaluator;
+use crate::evaluator::RootEvaluator;
 use crate::nodes::{self, HostKind, Readiness};
 
 /// A struct that unifies a walked one with something else: `prod: web & {…}`.
@@ -42,7 +42,7 @@ impl Checks {
     }
 
     /// A copied resource would silently make a second object. Resources that a copy adds are fine.
-    pub(super) fn copied_resources(&mut self, evaluator: &Evaluator, registry: &Registry) -> Vec<Diagnostic> {
+    pub(super) fn copied_resources(&mut self, evaluator: &RootEvaluator, registry: &Registry) -> Vec<Diagnostic> {
         let session = &evaluator.session;
         let (mut refused, mut reported, mut errors) = (Set::default(), Set::default(), Vec::new());
         for (id, copy) in std::mem::take(&mut self.copies) {
@@ -61,7 +61,7 @@ impl Checks {
     }
 
     /// A resource's meta field would have no effect on a group.
-    pub(super) fn misplaced_meta_fields(&mut self, evaluator: &Evaluator, registry: &Registry) -> Vec<Diagnostic> {
+    pub(super) fn misplaced_meta_fields(&mut self, evaluator: &RootEvaluator, registry: &Registry) -> Vec<Diagnostic> {
         let session = &evaluator.session;
         let (mut reported, mut errors) = (Set::default(), Vec::new());
         for (group, field) in std::mem::take(&mut self.meta_fields) {
@@ -78,7 +78,7 @@ impl Checks {
     }
 
     /// Plain values may be incomplete, but must not be errors.
-    pub(super) fn failed_leaves(&mut self, evaluator: &Evaluator) -> Vec<Diagnostic> {
+    pub(super) fn failed_leaves(&mut self, evaluator: &RootEvaluator) -> Vec<Diagnostic> {
         let session = &evaluator.session;
         let has_failed = |node: &Node| match HostKind::of(session, *node) {
             Some(_) => matches!(Readiness::of(session, *node), Readiness::Failed { is_final: true }),

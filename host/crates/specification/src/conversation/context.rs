@@ -10,13 +10,13 @@ use pravo_model::specification::{Demand, Event};
 use super::edges::EdgeCache;
 use super::groups::Groups;
 use super::registry::Registry;
-use crate::evaluator::Evaluator;
+use crate::evaluator::RootEvaluator;
 
 /// Batches are small, since the engine works on one while the next is evaluated.
 const BATCH: usize = 100;
 
 pub(super) struct Context {
-    pub(super) evaluator: Evaluator,
+    pub(super) evaluator: RootEvaluator,
     pub(super) sources: SourceMap,
     /// By provider package.
     pub(super) schemas: HashMap<String, Arc<ProviderSchema>>,
@@ -29,7 +29,7 @@ pub(super) struct Context {
 }
 
 impl Context {
-    pub(super) fn new(evaluator: Evaluator, sources: SourceMap, schemas: HashMap<String, Arc<ProviderSchema>>) -> Self {
+    pub(super) fn new(evaluator: RootEvaluator, sources: SourceMap, schemas: HashMap<String, Arc<ProviderSchema>>) -> Self {
         let (demand, registry, groups, edges, events, errors) = Default::default();
         Self { evaluator, sources, schemas, demand, registry, groups, edges, events, errors }
     }

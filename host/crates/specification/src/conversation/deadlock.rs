@@ -9,12 +9,12 @@ use pravo_model::Address;
 use super::registry::{BodyState, Registry, Resource};
 use super::walk::Walk;
 use crate::cycle;
-use crate::evaluator::Evaluator;
+use crate::evaluator::RootEvaluator;
 use crate::nodes::{self, Readiness};
 
 const MAXIMUM_LINES: usize = 20;
 
-pub(super) fn explain(evaluator: &Evaluator, registry: &Registry, walk: &Walk) -> Diagnostic {
+pub(super) fn explain(evaluator: &RootEvaluator, registry: &Registry, walk: &Walk) -> Diagnostic {
     let graph = wait_graph(&evaluator.session, registry);
     if let Some(found) = cycle::find(&graph) {
         let spans: BTreeMap<_, _> = registry.resources().iter().map(|resource| (&resource.address, resource.span)).collect();

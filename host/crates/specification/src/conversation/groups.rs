@@ -6,7 +6,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::specification::{Demand, Event, Group, Move};
 
-use crate::evaluator::Evaluator;
+use crate::evaluator::RootEvaluator;
 use crate::meta::MetaReader;
 use crate::tree::Tree;
 
@@ -35,7 +35,7 @@ impl Groups {
     }
 
     /// Reads the fields up to the first that waits for an answer.
-    pub(super) fn resolve(&mut self, evaluator: &Evaluator, demand: &Demand, errors: &mut Vec<Diagnostic>) -> Vec<Event> {
+    pub(super) fn resolve(&mut self, evaluator: &RootEvaluator, demand: &Demand, errors: &mut Vec<Diagnostic>) -> Vec<Event> {
         let mut events = Vec::new();
         for field in self.fields.iter().skip(self.moves.len()) {
             let moved = match evaluator.session.shape(field.node) {

@@ -10,9 +10,9 @@ use pravo_model::schema::{AttributeKind, ProviderSchema};
 use pravo_model::specification::{Event, Instance, InstanceId};
 
 use super::context::Context;
-use super::registry::{ProviderInstance, Registry};
+use super::registry::{RegisteredInstance, Registry};
 use super::scan::{Scan, schema_paths};
-use crate::evaluator::{Evaluator, NO_SPAN};
+use crate::evaluator::{NO_SPAN, RootEvaluator};
 use crate::nodes::Readiness;
 use crate::requirements::{PROVIDERS, ProviderRequirement};
 use crate::schema::typing;
@@ -20,13 +20,13 @@ use crate::tree::{Data, Field, Tree, configured_fields};
 
 /// The instances that are not emitted yet.
 #[derive(Default)]
-pub(super) struct Instances {
+pub(super) struct InstanceQueue {
     /// How many of the registered ones have been queued.
     seen: u32,
     waiting: Vec<InstanceId>,
 }
 
-impl Instances {
+impl InstanceQueue {
     /// Emits those whose configuration is evaluated; returns whether there was one.
     pub(super) fn emit(&mut self, cx: &mut Context, requirements: &[ProviderRequirement]) -> bool {
         let new = std::mem::replace(&mut self.seen, cx.registry.instance_count())..self.seen;
@@ -62,7 +62,7 @@ pub(super) fn register(cx: &mut Context, node: Node) -> Option<InstanceId> {
     })
 }
 
-fn describe(cx: &Context, node: Node) -> Result<ProviderInstance, Diagnostic> {
+fn describe(cx: &Context, node: Node) -> Result<RegisteredInstance, Diagnostic> {
     let (session, span) = (&cx.evaluator.session, cx.evaluator.span(node));
     let error = |summary: String, help| Diagnostic::error("specification.instance", summary).at_known(span).with_help(help);
     let Some(package) = package(session, node) else {
@@ -72,7 +72,7 @@ fn describe(cx: &Context, node: Node) -> Result<ProviderInstance, Diagnostic> {
     let (Some(schema), Some(address)) = (cx.schemas.get(&package).cloned(), cx.evaluator.address(node)) else {
         return Err(error(format!("there is no schema for {package}"), "run pravo init"));
     };
-    Ok(ProviderInstance { node, address, package, schema, span: span.unwrap_or(NO_SPAN), dependencies: None })
+    Ok(RegisteredInstance { node, address, package, schema, span: span.unwrap_or(NO_SPAN), dependencies: None })
 }
 
 /// The import path of an instance's package, from the `@provider` attribute of the generated definition.
@@ -108,7 +108,7 @@ fn read(cx: &mut Context, id: InstanceId, requirements: &[ProviderRequirement]) 
 }
 
 /// While a guard in the instance is unknown, it may yet set any attribute that is not set.
-fn fields(session: &Session, instance: &ProviderInstance) -> Vec<Field> {
+fn fields(session: &Session, instance: &RegisteredInstance) -> Vec<Field> {
     let tree = Tree::configured(session, instance.node);
     if !tree.is_unknown() {
         return tree.into_fields();
@@ -134,7 +134,12 @@ fn stringify_switches(schema: &ProviderSchema, fields: &mut [Field]) {
 }
 
 /// Refuses a `$version` or `$source` that is not in the syntax, since the package was chosen without it.
-fn check_literal(evaluator: &Evaluator, instance: &ProviderInstance, requirement: &ProviderRequirement, (name, field): &Field) -> Option<Diagnostic> {
+fn check_literal(
+    evaluator: &RootEvaluator,
+    instance: &RegisteredInstance,
+    requirement: &ProviderRequirement,
+    (name, field): &Field,
+) -> Option<Diagnostic> {
     let (literals, text) = match (name.as_str(), &field.data) {
         ("$version", Data::String(text)) => (&requirement.versions, text),
         ("$source", Data::String(text)) => (&requirement.sources, text),
@@ -148,7 +153,7 @@ fn check_literal(evaluator: &Evaluator, instance: &ProviderInstance, requirement
 }
 
 /// An instance's `$allow` in canonical form; empty if it has none.
-pub(super) fn allow(session: &Session, instance: &ProviderInstance) -> Result<String, Diagnostic> {
+pub(super) fn allow(session: &Session, instance: &RegisteredInstance) -> Result<String, Diagnostic> {
     let Some(node) = session.member(instance.node, "$allow").filter(|node| !session.is_only_declared(*node)) else { return Ok(String::new()) };
     match Allow::parse(&json(&Tree::configured(session, node)).to_string()) {
         Ok(allow) => Ok(allow.canonical()),

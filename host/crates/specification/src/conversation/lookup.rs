@@ -6,11 +6,11 @@ use pravo_diag::Span;
 use pravo_model::{Address, Segment};
 
 use super::registry::Registry;
-use crate::evaluator::Evaluator;
+use crate::evaluator::RootEvaluator;
 use crate::nodes::{self, HostKind};
 
 /// Follows a path as far as it has nodes; returns the last of them and the rest of the path.
-pub(super) fn find<'p>(evaluator: &Evaluator, mut path: &'p [Segment]) -> (Node, &'p [Segment]) {
+pub(super) fn find<'p>(evaluator: &RootEvaluator, mut path: &'p [Segment]) -> (Node, &'p [Segment]) {
     let mut node = evaluator.session.root();
     while let [segment, rest @ ..] = path
         && let Some(child) = evaluator.child(node, segment)
@@ -21,7 +21,7 @@ pub(super) fn find<'p>(evaluator: &Evaluator, mut path: &'p [Segment]) -> (Node,
 }
 
 /// The position of a path into a hosted struct, or of its longest prefix that exists.
-pub(super) fn span(evaluator: &Evaluator, path: &Address) -> Option<Span> {
+pub(super) fn span(evaluator: &RootEvaluator, path: &Address) -> Option<Span> {
     let is_hosted = |node| HostKind::of(&evaluator.session, node).is_some();
     let mut segments = path.segments().into_iter();
     let nodes = std::iter::successors(Some(evaluator.session.root()), |node| evaluator.child(*node, &segments.next()?));
@@ -30,7 +30,7 @@ pub(super) fn span(evaluator: &Evaluator, path: &Address) -> Option<Span> {
 }
 
 /// A provider's path without the index of each block that is written as a struct.
-pub(super) fn written_path(evaluator: &Evaluator, path: &Address) -> Option<Address> {
+pub(super) fn written_path(evaluator: &RootEvaluator, path: &Address) -> Option<Address> {
     let session = &evaluator.session;
     let (mut node, mut written) = (Some(session.root()), Vec::new());
     for segment in path.segments() {
@@ -44,7 +44,7 @@ pub(super) fn written_path(evaluator: &Evaluator, path: &Address) -> Option<Addr
 }
 
 /// The targets of an alias, or of a struct or list of nothing but aliases.
-pub(super) fn originals(evaluator: &Evaluator, registry: &Registry, alias: &Address) -> Vec<Address> {
+pub(super) fn originals(evaluator: &RootEvaluator, registry: &Registry, alias: &Address) -> Vec<Address> {
     let (node, []) = find(evaluator, &alias.segments()) else { return Vec::new() };
     if let Some(original) = registry.follow_aliases(&evaluator.session, node).filter(|original| *original != node) {
         return evaluator.address(original).into_iter().collect();

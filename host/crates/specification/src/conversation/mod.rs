@@ -3,7 +3,7 @@
 //! Each turn runs these parts in order. Each owns its queues; they share only the [`Context`].
 //!
 //! 1. [`Walk`] finds resources, provider instances, aliases and groups, and registers them.
-//! 2. [`Instances`] emits the provider instances whose configuration is evaluated.
+//! 2. [`InstanceQueue`] emits the provider instances whose configuration is evaluated.
 //! 3. [`Bodies`] emits the resources whose configuration is evaluated, each after its instance.
 //! 4. [`Questions`] emits what the evaluator needs from the engine. An answer wakes what waited for it.
 //!
@@ -40,11 +40,11 @@ use pravo_model::{Address, Dependencies};
 
 use self::bodies::Bodies;
 use self::context::Context;
-use self::instances::Instances;
+use self::instances::InstanceQueue;
 use self::output::Outputs;
 use self::questions::Questions;
 use self::walk::Walk;
-use crate::evaluator::Evaluator;
+use crate::evaluator::RootEvaluator;
 use crate::load::Package;
 use crate::requirements::ProviderRequirement;
 
@@ -61,7 +61,7 @@ pub(crate) struct Conversation {
     root: RootInfo,
     cx: Context,
     walk: Walk,
-    instances: Instances,
+    instances: InstanceQueue,
     bodies: Bodies,
     questions: Questions,
     outputs: Outputs,
@@ -70,12 +70,12 @@ pub(crate) struct Conversation {
 }
 
 impl Conversation {
-    pub(crate) fn new(evaluator: Evaluator, sources: SourceMap, schemas: HashMap<String, Arc<ProviderSchema>>, root: RootInfo) -> Self {
+    pub(crate) fn new(evaluator: RootEvaluator, sources: SourceMap, schemas: HashMap<String, Arc<ProviderSchema>>, root: RootInfo) -> Self {
         Self {
             walk: Walk::new(evaluator.session.root(), Arc::clone(&root.packages)),
             cx: Context::new(evaluator, sources, schemas),
             root,
-            instances: Instances::default(),
+            instances: InstanceQueue::default(),
             bodies: Bodies::default(),
             questions: Questions::default(),
             outputs: Outputs::default(),

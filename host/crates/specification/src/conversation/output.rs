@@ -8,7 +8,7 @@ use pravo_model::{Address, Path, PathStep, Segment, Value};
 
 use super::lookup;
 use super::scan::Scan;
-use crate::evaluator::Evaluator;
+use crate::evaluator::RootEvaluator;
 use crate::names::{qualified, suggestion};
 use crate::nodes::{self, HostKind};
 use crate::tree::{Data, Defect, Tree};
@@ -28,7 +28,7 @@ impl Outputs {
     }
 
     /// Raises the questions that the outputs need. Called in every turn, since an answer may add fields.
-    pub(super) fn request(&mut self, evaluator: &mut Evaluator) {
+    pub(super) fn request(&mut self, evaluator: &mut RootEvaluator) {
         let start = |path: &Vec<Segment>| expression(&mut evaluator.session, path).or_else(|| Some(find(evaluator, path).ok()?.0));
         let mut stack: Vec<Node> = self.paths.iter().rev().filter_map(start).collect();
         while let Some(node) = stack.pop() {
@@ -51,7 +51,7 @@ impl Outputs {
     }
 }
 
-pub(super) fn read(evaluator: &mut Evaluator, path: Option<&str>) -> Result<Output, Vec<Diagnostic>> {
+pub(super) fn read(evaluator: &mut RootEvaluator, path: Option<&str>) -> Result<Output, Vec<Diagnostic>> {
     let (segments, path) = (segments(path)?, path.unwrap_or_default());
     if let Some(node) = expression(&mut evaluator.session, &segments) {
         return read_node(evaluator, node, "expression");
@@ -65,7 +65,7 @@ pub(super) fn read(evaluator: &mut Evaluator, path: Option<&str>) -> Result<Outp
 }
 
 /// The node that a path is read from, and the rest of the path: the parts of a computed attribute exist only in its answer.
-fn find<'p>(evaluator: &Evaluator, path: &'p [Segment]) -> Result<(Node, &'p [Segment]), (Node, &'p Segment)> {
+fn find<'p>(evaluator: &RootEvaluator, path: &'p [Segment]) -> Result<(Node, &'p [Segment]), (Node, &'p Segment)> {
     let (session, (node, rest)) = (&evaluator.session, lookup::find(evaluator, path));
     let is_attribute = nodes::ancestors(session, node).skip(1).any(|ancestor| HostKind::of(session, ancestor).is_some());
     match rest {
@@ -96,7 +96,7 @@ fn select(Output { value, sensitive }: Output, segment: &Segment) -> Result<Outp
     Ok(Output { value: member.clone(), sensitive: marks.collect() })
 }
 
-fn read_node(evaluator: &Evaluator, node: Node, name: &str) -> Result<Output, Vec<Diagnostic>> {
+fn read_node(evaluator: &RootEvaluator, node: Node, name: &str) -> Result<Output, Vec<Diagnostic>> {
     let is_incomplete = |field: &Tree| matches!(field.data, Data::Invalid(Defect::Incomplete(_) | Defect::Missing));
     let tree = export(evaluator, node, is_incomplete);
     let mut scan = Scan::of(&evaluator.session, &tree);
@@ -113,7 +113,7 @@ fn read_node(evaluator: &Evaluator, node: Node, name: &str) -> Result<Output, Ve
 }
 
 /// The errors for all outputs that are neither concrete nor unknown.
-pub(super) fn not_concrete(evaluator: &Evaluator) -> Vec<Diagnostic> {
+pub(super) fn not_concrete(evaluator: &RootEvaluator) -> Vec<Diagnostic> {
     Scan::of(&evaluator.session, &export(evaluator, evaluator.session.root(), |_| false)).errors(evaluator, "")
 }
 
@@ -135,7 +135,7 @@ fn expression(session: &mut Session, path: &[Segment]) -> Option<Node> {
 }
 
 /// The output at a node, without the fields that `omit` selects.
-fn export(evaluator: &Evaluator, node: Node, omit: fn(&Tree) -> bool) -> Tree {
+fn export(evaluator: &RootEvaluator, node: Node, omit: fn(&Tree) -> bool) -> Tree {
     let session = &evaluator.session;
     let mut tree = Tree::answered(session, node);
     // The root shows the fields that it has, even if an apply may add more.

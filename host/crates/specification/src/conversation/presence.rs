@@ -12,7 +12,7 @@ use pravo_model::{Address, Segment};
 
 use self::syntax::Search;
 use super::registry::Registry;
-use crate::evaluator::Evaluator;
+use crate::evaluator::RootEvaluator;
 use crate::load::Package;
 use crate::nodes::HostKind;
 
@@ -35,7 +35,7 @@ impl PresenceCheck {
     }
 
     /// The error for a comprehension or a label in `node` that depends on an unknown, if it may yield resources.
-    pub(super) fn check_unknown(&mut self, evaluator: &Evaluator, demand: &Demand, node: Node, open: &OpenComprehension) -> Option<Diagnostic> {
+    pub(super) fn check_unknown(&mut self, evaluator: &RootEvaluator, demand: &Demand, node: Node, open: &OpenComprehension) -> Option<Diagnostic> {
         if !needs_presence(demand) {
             return None;
         }
@@ -59,18 +59,18 @@ impl PresenceCheck {
     }
 
     /// Refuses an incomplete value that may hide resources.
-    pub(super) fn check_incomplete(&mut self, evaluator: &Evaluator, demand: &Demand, node: Node) -> Result<(), Vec<Diagnostic>> {
+    pub(super) fn check_incomplete(&mut self, evaluator: &RootEvaluator, demand: &Demand, node: Node) -> Result<(), Vec<Diagnostic>> {
         self.incomplete.push(node);
         if needs_presence(demand) { self.hides_no_resources(evaluator, node) } else { Ok(()) }
     }
 
     /// What [`PresenceCheck::check_incomplete`] would have refused in a plan.
-    pub(super) fn incomplete_resources(&self, evaluator: &Evaluator) -> Vec<Diagnostic> {
+    pub(super) fn incomplete_resources(&self, evaluator: &RootEvaluator) -> Vec<Diagnostic> {
         self.incomplete.iter().filter_map(|node| self.hides_no_resources(evaluator, *node).err()).flatten().collect()
     }
 
     /// An unresolved reference may be one to a resource. It is allowed in hidden fields, which often serve as templates.
-    fn hides_no_resources(&self, evaluator: &Evaluator, node: Node) -> Result<(), Vec<Diagnostic>> {
+    fn hides_no_resources(&self, evaluator: &RootEvaluator, node: Node) -> Result<(), Vec<Diagnostic>> {
         let (mut search, errors) = (Search::new(&self.packages), evaluator.errors(node));
         let is_hidden = evaluator.address(node).iter().flat_map(Address::segments).any(|segment| matches!(segment, Segment::Hidden(..)));
         let mut may_hide = |at: Span| search.resources_at(at).is_some() || !is_hidden && search.is_reference(at);

@@ -2,11 +2,11 @@
 //!
 //! A question keeps its number. Its node becomes an address, and paths and values are translated by the provider's schema.
 
-use pravo_cue::session::{Answer, AskSet, Marks, Question, Session};
+use pravo_cue::session::{Answer, Marks, Question, QuestionSet, Session};
 use pravo_cue::{Map, Node, QuestionId, Set, Value as CueValue};
 use pravo_diag::Diagnostic;
 use pravo_model::provider::ProviderBinding;
-use pravo_model::specification::{self as model, CallPlace, Event, QuestionKind};
+use pravo_model::specification::{self as model, CallSite, Event, QuestionKind};
 use pravo_model::{Path, Value};
 
 use super::context::Context;
@@ -15,7 +15,7 @@ use super::registry::{BodyState, Registry, ResourceId};
 use super::template::templates;
 use super::walk::Walk;
 use crate::convert::{path_from_cue, to_cue};
-use crate::evaluator::Evaluator;
+use crate::evaluator::RootEvaluator;
 use crate::names::qualified;
 use crate::nodes::{self, HostKind};
 use crate::package::argument_field;
@@ -97,7 +97,7 @@ impl Questions {
     }
 
     /// Whether the engine failed to answer a question in these sets.
-    pub(super) fn any_failed(&self, session: &Session, sets: &[AskSet]) -> bool {
+    pub(super) fn any_failed(&self, session: &Session, sets: &[QuestionSet]) -> bool {
         !self.failed.is_empty() && sets.iter().flat_map(|set| session.questions(*set)).any(|id| self.failed.contains(&id))
     }
 }
@@ -118,7 +118,7 @@ fn route_attribute(cx: &Context, walk: &Walk, id: QuestionId, owner: Node, path:
 }
 
 /// The error for reading a computed attribute of a template or of an operand.
-fn has_no_object(evaluator: &Evaluator, id: QuestionId, owner: Node, path: &Path) -> Diagnostic {
+fn has_no_object(evaluator: &RootEvaluator, id: QuestionId, owner: Node, path: &Path) -> Diagnostic {
     let session = &evaluator.session;
     let (template, reader) = (session.path(owner), session.waiters(id).first().copied());
     let mut references = reader.into_iter().flat_map(|reader| nodes::origins(session, reader));
@@ -161,7 +161,7 @@ fn call(cx: &Context, node: Node, arguments: CueValue) -> Result<QuestionKind, D
     let arguments = arguments.collect::<Result<_, _>>()?;
     let allow = cx.registry.instance_at(template.instance).map(|id| instances::allow(session, cx.registry.instance(id)));
     let binding = ProviderBinding { package, allow: allow.transpose()?.unwrap_or_default() };
-    Ok(QuestionKind::Call { binding, function: template.name.to_string(), arguments, at: CallPlace { path, span } })
+    Ok(QuestionKind::Call { binding, function: template.name.to_string(), arguments, at: CallSite { path, span } })
 }
 
 /// A provider's value in the form that CUE reads. For a path into a set the engine gives the whole set, and the element is selected here.

@@ -12,7 +12,7 @@ use pravo_model::specification::{InstanceId, Kind};
 use pravo_model::{Address, Dependencies};
 
 use super::groups::GroupId;
-use crate::evaluator::Evaluator;
+use crate::evaluator::RootEvaluator;
 use crate::nodes::{self, HostKind};
 
 /// The longest chain of aliases that is followed.
@@ -46,7 +46,7 @@ pub(super) enum BodyState {
     Invalid,
 }
 
-pub(super) struct ProviderInstance {
+pub(super) struct RegisteredInstance {
     pub(super) node: Node,
     pub(super) address: Address,
     pub(super) package: String,
@@ -61,7 +61,7 @@ pub(super) struct Registry {
     resources: Vec<Resource>,
     resource_ids: Map<Node, ResourceId>,
     nested: Map<ResourceId, Vec<ResourceId>>,
-    instances: Vec<ProviderInstance>,
+    instances: Vec<RegisteredInstance>,
     instance_ids: Map<Node, InstanceId>,
     aliases: Map<Node, Node>,
 }
@@ -78,7 +78,7 @@ impl Registry {
         id
     }
 
-    pub(super) fn add_instance(&mut self, instance: ProviderInstance) -> InstanceId {
+    pub(super) fn add_instance(&mut self, instance: RegisteredInstance) -> InstanceId {
         let id = InstanceId(self.instances.len() as u32);
         self.instance_ids.insert(instance.node, id);
         self.instances.push(instance);
@@ -110,11 +110,11 @@ impl Registry {
         &mut self.resources[id.0 as usize]
     }
 
-    pub(super) fn instance(&self, id: InstanceId) -> &ProviderInstance {
+    pub(super) fn instance(&self, id: InstanceId) -> &RegisteredInstance {
         &self.instances[id.0 as usize]
     }
 
-    pub(super) fn instance_mut(&mut self, id: InstanceId) -> &mut ProviderInstance {
+    pub(super) fn instance_mut(&mut self, id: InstanceId) -> &mut RegisteredInstance {
         &mut self.instances[id.0 as usize]
     }
 
@@ -158,7 +158,7 @@ impl Registry {
     }
 
     /// Every resource at or below a node, following aliases.
-    pub(super) fn resources_below(&self, evaluator: &Evaluator, node: Node) -> Dependencies {
+    pub(super) fn resources_below(&self, evaluator: &RootEvaluator, node: Node) -> Dependencies {
         let (mut found, mut seen, mut stack) = (Vec::new(), Set::default(), vec![node]);
         while let Some(node) = stack.pop() {
             if !seen.insert(node) {

@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 
-use pravo_cue::session::{AskSet, NodeSet, Session};
+use pravo_cue::session::{NodeSet, QuestionSet, Session};
 use pravo_cue::{Node, Set};
 use pravo_diag::Diagnostic;
 use pravo_model::Path;
 use pravo_model::schema::Block;
 
 use crate::cycle;
-use crate::evaluator::Evaluator;
+use crate::evaluator::RootEvaluator;
 use crate::names::qualified;
 use crate::nodes::{self, HostKind};
 use crate::schema::path::SchemaPath;
@@ -21,7 +21,7 @@ pub(super) struct Scan {
     /// The hosted structs that were read.
     pub(super) owners: Vec<NodeSet>,
     /// The questions whose answers were read.
-    pub(super) questions: Vec<AskSet>,
+    pub(super) questions: Vec<QuestionSet>,
     /// The outermost sensitive values.
     pub(super) sensitive: Vec<(Path, Node)>,
     /// The outermost ephemeral values.
@@ -61,7 +61,7 @@ impl Scan {
     }
 
     /// The errors for the defects. `owner` names the scanned value.
-    pub(super) fn errors(&self, evaluator: &Evaluator, owner: impl Display) -> Vec<Diagnostic> {
+    pub(super) fn errors(&self, evaluator: &RootEvaluator, owner: impl Display) -> Vec<Diagnostic> {
         self.defects.iter().flat_map(|(path, node, defect)| explain(evaluator, &qualified(&owner, path), *node, *defect)).collect()
     }
 }
@@ -78,7 +78,7 @@ fn push_new<T: PartialEq + Default>(sets: &mut Vec<T>, set: T) {
     }
 }
 
-fn explain(evaluator: &Evaluator, path: &str, node: Node, defect: Defect) -> Vec<Diagnostic> {
+fn explain(evaluator: &RootEvaluator, path: &str, node: Node, defect: Defect) -> Vec<Diagnostic> {
     let (what, help) = match defect {
         Defect::Error => return evaluator.errors(node),
         Defect::Missing => ("it is required, and not set".to_owned(), "give it a value"),
@@ -94,7 +94,7 @@ fn explain(evaluator: &Evaluator, path: &str, node: Node, defect: Defect) -> Vec
 }
 
 /// The error for resources whose attributes only refer to each other: `a: x: b.x` and `b: x: a.x`.
-fn reference_cycle(evaluator: &Evaluator, node: Node) -> Option<Diagnostic> {
+fn reference_cycle(evaluator: &RootEvaluator, node: Node) -> Option<Diagnostic> {
     let session = &evaluator.session;
     let resource_of = |node| nodes::ancestors(session, node).find(|node| matches!(HostKind::of(session, *node), Some(HostKind::Body(_))));
     let mut edges: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();

@@ -7,7 +7,7 @@ use pravo_cue::{LabelKind, Map, Node, Set};
 use pravo_diag::{Diagnostic, Span};
 use pravo_model::specification::Kind;
 
-use crate::evaluator::Evaluator;
+use crate::evaluator::RootEvaluator;
 use crate::nodes::{self, HostKind};
 
 /// How many references are followed from a struct to its type.
@@ -32,7 +32,7 @@ pub(super) struct Templates {
 
 impl Templates {
     /// The template of a resource, which must have exactly one.
-    pub(super) fn of(&mut self, evaluator: &Evaluator, node: Node) -> Result<Template, Diagnostic> {
+    pub(super) fn of(&mut self, evaluator: &RootEvaluator, node: Node) -> Result<Template, Diagnostic> {
         let origin = if let [only] = nodes::origins(&evaluator.session, node)[..] { Some(only.target) } else { None };
         if let Some(cached) = origin.and_then(|origin| self.by_origin.get(&origin)) {
             return Ok(cached.clone());
@@ -84,7 +84,7 @@ fn as_template(session: &Session, node: Node) -> Option<Template> {
     (HostKind::of(session, instance) == Some(HostKind::Provider)).then_some(Template { instance, kind, is_action, name })
 }
 
-fn only_template(evaluator: &Evaluator, node: Node) -> Result<Template, Diagnostic> {
+fn only_template(evaluator: &RootEvaluator, node: Node) -> Result<Template, Diagnostic> {
     let session = &evaluator.session;
     let error = |what: &str| Diagnostic::error("specification.type", format!("{} {what}", session.path(node))).with_path(session.path(node));
     match templates(session, node).as_slice() {

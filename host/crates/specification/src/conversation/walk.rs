@@ -16,7 +16,7 @@ use super::instances;
 use super::presence::PresenceCheck;
 use super::registry::{BodyState, Resource, ResourceId};
 use super::template::Templates;
-use crate::evaluator::{Evaluator, NO_SPAN};
+use crate::evaluator::{NO_SPAN, RootEvaluator};
 use crate::load::Package;
 use crate::nodes::{self, HostKind, Relation};
 
@@ -36,7 +36,7 @@ struct Enclosing {
 }
 
 impl Enclosing {
-    fn address_of(&self, evaluator: &Evaluator, node: Node) -> Option<Address> {
+    fn address_of(&self, evaluator: &RootEvaluator, node: Node) -> Option<Address> {
         let segment = evaluator.segment(node)?;
         match &self.address {
             Some(parent) => Some(parent.below(&segment)),

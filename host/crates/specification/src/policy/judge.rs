@@ -5,11 +5,11 @@ use std::collections::HashSet;
 use pravo_cue::session::{Answer, Marks, Shape, Want};
 use pravo_diag::Diagnostic;
 
-use crate::evaluator::Evaluator;
+use crate::evaluator::RootEvaluator;
 use crate::nodes;
 
 /// Every violation: conflicts, `error(…)`, and what cannot be decided before the apply.
-pub(super) fn violations(evaluator: &mut Evaluator) -> Vec<Diagnostic> {
+pub(super) fn violations(evaluator: &mut RootEvaluator) -> Vec<Diagnostic> {
     if let Err(errors) = evaluate_all(evaluator) {
         return errors;
     }
@@ -41,11 +41,11 @@ fn name(path: String) -> String {
 }
 
 /// Evaluates all regular and hidden fields, and answers every question with "unknown".
-fn evaluate_all(evaluator: &mut Evaluator) -> Result<(), Vec<Diagnostic>> {
+fn evaluate_all(evaluator: &mut RootEvaluator) -> Result<(), Vec<Diagnostic>> {
     let (mut wanted, mut new) = (HashSet::new(), vec![evaluator.session.root()]);
     while !new.is_empty() {
         evaluator.evaluate(new.into_iter().rev().filter(|node| wanted.insert(*node)), Want::Final)?;
-        for question in evaluator.session.open_asks() {
+        for question in evaluator.session.open_questions() {
             evaluator.session.answer(question, Answer::Unknown, Marks::default());
         }
         evaluator.run()?;
@@ -54,7 +54,7 @@ fn evaluate_all(evaluator: &mut Evaluator) -> Result<(), Vec<Diagnostic>> {
     Ok(())
 }
 
-fn failures(evaluator: &Evaluator, node: pravo_cue::Node) -> Vec<Diagnostic> {
+fn failures(evaluator: &RootEvaluator, node: pravo_cue::Node) -> Vec<Diagnostic> {
     let trace = evaluator.session.trace(node);
     let hidden = trace.marks.with(trace.guard_marks).sensitive;
     let violation = |failure: Diagnostic| {

@@ -16,7 +16,7 @@ use pravo_model::plan::PlanDocument;
 use pravo_model::policy::Policy;
 
 use crate::Rejected;
-use crate::evaluator::Evaluator;
+use crate::evaluator::RootEvaluator;
 use crate::imports::policy_imports;
 use crate::load::{Package, Reader, Tags};
 
@@ -56,7 +56,7 @@ impl Policy for Loaded {
         }
         let mut package = self.package.clone();
         Arc::make_mut(&mut package.files).push(parsed.file);
-        match Evaluator::new(&package, None, self.imported.clone(), &mut sources, &pravo_cue::session::Limits::default()) {
+        match RootEvaluator::new(&package, None, self.imported.clone(), &mut sources, &pravo_cue::session::Limits::default()) {
             Ok(mut evaluator) => {
                 judge::violations(&mut evaluator).into_iter().map(|violation| without_plan_labels(violation, &self.sources)).collect()
             }

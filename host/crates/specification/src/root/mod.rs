@@ -18,7 +18,7 @@ use pravo_model::specification::{Output, Settings, Specification};
 use self::published::Published;
 use crate::Rejected;
 use crate::conversation::{Conversation, RootInfo};
-use crate::evaluator::Evaluator;
+use crate::evaluator::RootEvaluator;
 use crate::imports::{Imports, parse_generated, without_qualifier};
 use crate::literals;
 use crate::load::{Package, Reader, Tags};
@@ -54,7 +54,7 @@ pub struct Root {
 
 /// An evaluation that has got as far as the settings.
 struct Started {
-    evaluator: Evaluator,
+    evaluator: RootEvaluator,
     sources: SourceMap,
     settings: (Settings, RootSettings),
 }
@@ -247,7 +247,7 @@ impl Root {
         let mut sources = self.reader.sources().clone();
         let result = self.packages(&mut sources, schemas).and_then(|packages| {
             let expression = expression.map(|text| read_expression(&mut sources, "expression", text)).transpose()?;
-            let mut evaluator = Evaluator::new(&self.root, expression, packages, &mut sources, &self.limits)?;
+            let mut evaluator = RootEvaluator::new(&self.root, expression, packages, &mut sources, &self.limits)?;
             let settings = settings(&mut evaluator)?;
             self.published.check(&mut evaluator).map(|()| (settings, evaluator))
         });

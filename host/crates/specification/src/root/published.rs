@@ -8,7 +8,7 @@ use pravo_diag::{Diagnostic, FileId, SourceMap};
 use pravo_model::specification::{Input, Output};
 use pravo_model::{Path, PathStep, Value};
 
-use crate::evaluator::Evaluator;
+use crate::evaluator::RootEvaluator;
 use crate::imports::parse_generated;
 use crate::load::Package;
 use crate::names::suggestion;
@@ -56,7 +56,7 @@ impl Published {
     }
 
     /// Refuses values that conflict with `$roots`, and fields of it that get neither a value nor a default.
-    pub(super) fn check(&self, evaluator: &mut Evaluator) -> Result<(), Vec<Diagnostic>> {
+    pub(super) fn check(&self, evaluator: &mut RootEvaluator) -> Result<(), Vec<Diagnostic>> {
         let Some(roots) = nodes::field(&evaluator.session, evaluator.session.root(), ROOTS).filter(|_| !self.names.is_empty()) else { return Ok(()) };
         evaluator.evaluate([roots], Want::Final)?;
         let mut errors = Vec::new();

@@ -8,7 +8,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::schema::{Attribute, AttributeKind, Block, NestedBlock, Nesting};
 use pravo_model::{Address, Entries, Name, Path, PathStep, Type, Value};
 
-use crate::evaluator::Evaluator;
+use crate::evaluator::RootEvaluator;
 use crate::names::qualified;
 use crate::tree::{Data, Field, Tree};
 
@@ -33,7 +33,7 @@ impl Mismatch {
         self
     }
 
-    pub(crate) fn diagnostic(&self, evaluator: &Evaluator, owner: &Address) -> Diagnostic {
+    pub(crate) fn diagnostic(&self, evaluator: &RootEvaluator, owner: &Address) -> Diagnostic {
         let path = qualified(owner, &self.path);
         let summary = format!("{path}: the provider takes {}, this is {}", self.expected, self.found);
         Diagnostic::error("specification.value", summary).with_path(path).at_known(evaluator.value_span(self.node))

@@ -6,10 +6,10 @@ mod state;
 use pravo_cue::session::Want;
 use pravo_diag::Diagnostic;
 use pravo_model::settings::{Location, RootSettings};
-use pravo_model::specification::{Settings, VersionWish};
+use pravo_model::specification::{Settings, VersionConstraint};
 
 use self::reader::{SettingsReader, below};
-use crate::evaluator::Evaluator;
+use crate::evaluator::RootEvaluator;
 use crate::nodes;
 use crate::tree::{Data, Tree};
 
@@ -21,7 +21,7 @@ const FORGET: &str = "$forget";
 ///
 /// # Errors
 /// Where a setting is unknown, not concrete, or of the wrong type.
-pub(crate) fn settings(evaluator: &mut Evaluator) -> Result<(Settings, RootSettings), Vec<Diagnostic>> {
+pub(crate) fn settings(evaluator: &mut RootEvaluator) -> Result<(Settings, RootSettings), Vec<Diagnostic>> {
     let root = evaluator.session.root();
     evaluator.evaluate([root], Want::Value)?;
     let (written, forget) = (root_field(evaluator, SETTINGS)?, root_field(evaluator, FORGET)?);
@@ -42,7 +42,7 @@ pub(crate) fn settings(evaluator: &mut Evaluator) -> Result<(Settings, RootSetti
     if reader.errors.is_empty() { Ok((settings, of_root)) } else { Err(reader.errors) }
 }
 
-fn root_field(evaluator: &mut Evaluator, name: &str) -> Result<Option<Tree>, Vec<Diagnostic>> {
+fn root_field(evaluator: &mut RootEvaluator, name: &str) -> Result<Option<Tree>, Vec<Diagnostic>> {
     let Some(node) = nodes::field(&evaluator.session, evaluator.session.root(), name) else { return Ok(None) };
     evaluator.evaluate([node], Want::Final)?;
     let errors = evaluator.errors(node);
@@ -66,7 +66,7 @@ impl SettingsReader<'_> {
                     _ => self.error(path, format!("$settings.parallelism is a number from 1 to 1000, not {number}"), String::new()),
                 },
                 ("pravo", Data::String(text)) => {
-                    settings.pravo = Some(VersionWish { constraint: text.clone(), span: self.evaluator.value_span(tree.node) })
+                    settings.pravo = Some(VersionConstraint { constraint: text.clone(), span: self.evaluator.value_span(tree.node) })
                 }
                 ("refresh_all", Data::Bool(all)) => root.refresh_all = *all,
                 ("policies", _) => root.policies = self.texts(path, tree),

@@ -3,13 +3,13 @@
 use pravo_cue::Node;
 use pravo_diag::{Diagnostic, Span};
 
-use crate::evaluator::Evaluator;
+use crate::evaluator::RootEvaluator;
 use crate::names::suggestion;
 use crate::nodes;
 use crate::tree::{Data, Field, Tree};
 
 pub(super) struct SettingsReader<'a> {
-    pub(super) evaluator: &'a Evaluator,
+    pub(super) evaluator: &'a RootEvaluator,
     pub(super) errors: Vec<Diagnostic>,
 }
 

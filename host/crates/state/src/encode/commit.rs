@@ -6,7 +6,7 @@ use pravo_model::dependencies::Parts;
 use pravo_model::state::{Change, Origin};
 use pravo_model::{Address, Dependencies, JunctionId};
 
-use super::{Known, read_address, read_head, read_record, write_head, write_record};
+use super::{DecodeContext, read_address, read_head, read_record, write_head, write_record};
 use crate::codec::{Broken, Decoder, Encoder};
 use crate::commit::Commit;
 use crate::image::Image;
@@ -40,18 +40,18 @@ pub(crate) fn write_commit(encoder: &mut Encoder, commit: &Commit) {
 pub(crate) fn read_commit(decoder: &mut Decoder<'_>) -> Result<Commit, Broken> {
     let mut junctions: HashMap<JunctionId, Dependencies> = HashMap::new();
     for bytes in decoder.list(Decoder::bytes)? {
-        let joined = Dependencies::joined(super::halves(bytes, &Known::new(&|id| junctions.get(&id).cloned()))?);
+        let joined = Dependencies::joined(super::halves(bytes, &DecodeContext::new(&|id| junctions.get(&id).cloned()))?);
         if let Parts::Junction(junction) = joined.parts() {
             junctions.insert(junction.id(), joined.clone());
         }
     }
     let behind = |id| junctions.get(&id).cloned();
-    let known = Known::new(&behind);
+    let context = DecodeContext::new(&behind);
     let transaction = decoder.number()?;
     Ok(Commit {
         transaction,
         image: decoder.option(Decoder::bytes)?.map(|bytes| Image(bytes.to_vec())),
-        changes: decoder.list(|decoder| read_change(decoder, &known))?,
+        changes: decoder.list(|decoder| read_change(decoder, &context))?,
         annotations: decoder.list(|decoder| Ok((decoder.text()?.to_owned(), decoder.option(Decoder::bytes)?.map(<[u8]>::to_vec))))?,
         record: decoder.option(|decoder| Ok((super::transaction(transaction, decoder.bytes()?)?, origin(decoder.bytes()?)?)))?,
     })
@@ -96,16 +96,16 @@ fn write_change(encoder: &mut Encoder, change: &Change) {
     }
 }
 
-fn read_change(decoder: &mut Decoder<'_>, known: &Known<'_>) -> Result<Change, Broken> {
+fn read_change(decoder: &mut Decoder<'_>, context: &DecodeContext<'_>) -> Result<Change, Broken> {
     let (tag, address) = (decoder.byte()?, read_address(decoder)?);
     Ok(match tag {
-        PUT => Change::Put(Box::new(read_record(decoder, address, known)?)),
+        PUT => Change::Put(Box::new(read_record(decoder, address, context)?)),
         REMOVE => Change::Remove(address),
         MOVE => Change::Move { from: address, to: read_address(decoder)? },
-        HEAD => Change::Head(address.clone(), Box::new(read_head(decoder, address.as_str(), known)?)),
-        OPEN => Change::Open(Box::new(super::intent(address, decoder.bytes()?, known)?)),
+        HEAD => Change::Head(address.clone(), Box::new(read_head(decoder, address.as_str(), context)?)),
+        OPEN => Change::Open(Box::new(super::intent(address, decoder.bytes()?, context)?)),
         CLOSE => Change::Close(address, decoder.option(Decoder::text)?.map(str::to_owned)),
-        PUT_INSTANCE => Change::PutInstance(address, Box::new(super::instance(decoder.bytes()?, known)?)),
+        PUT_INSTANCE => Change::PutInstance(address, Box::new(super::instance(decoder.bytes()?, context)?)),
         REMOVE_INSTANCE => Change::RemoveInstance(address),
         _ => return Err(Broken("a change is unknown")),
     })

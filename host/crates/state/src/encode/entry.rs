@@ -5,7 +5,7 @@
 use pravo_model::Address;
 use pravo_model::state::{Head, Record};
 
-use super::{Known, body, body_bytes, read_head, read_record, write_head};
+use super::{DecodeContext, body, body_bytes, read_head, read_record, write_head};
 use crate::codec::{Broken, Decoder, Encoder};
 
 /// An entry of the history: what an address became.
@@ -47,15 +47,15 @@ pub(crate) fn moved_entry_bytes(record: Option<&Record>) -> Vec<u8> {
     record.and_then(|record| whole_entry(&entry, &body_bytes(record))).unwrap_or(entry)
 }
 
-pub(crate) fn entry(address: Address, bytes: &[u8], known: &Known<'_>) -> Result<Entry, Broken> {
+pub(crate) fn entry(address: Address, bytes: &[u8], context: &DecodeContext<'_>) -> Result<Entry, Broken> {
     let mut decoder = Decoder::new(bytes);
     let kind = decoder.byte()?;
     let entry = match kind {
         REMOVED => Entry::Removed,
-        PLAIN => Entry::Record(Box::new(read_record(&mut decoder, address, known)?)),
-        STANDING => Entry::Standing(read_head(&mut decoder, address.as_str(), known)?),
+        PLAIN => Entry::Record(Box::new(read_record(&mut decoder, address, context)?)),
+        STANDING => Entry::Standing(read_head(&mut decoder, address.as_str(), context)?),
         WHOLE => {
-            let head = read_head(&mut decoder, address.as_str(), known)?;
+            let head = read_head(&mut decoder, address.as_str(), context)?;
             return body(address, head, decoder.rest()).map(|record| Entry::Record(Box::new(record)));
         }
         _ => return Err(Broken("an entry is unknown")),

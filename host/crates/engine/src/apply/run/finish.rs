@@ -6,7 +6,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use tokio::task::JoinError;
 
-use super::{Applier, Finished};
+use super::{Applier, FinishedStep};
 use crate::apply::schedule::{StepId, StepState};
 use crate::apply::step::{StepOutcome, StepResult};
 use crate::diagnose::Failed;
@@ -56,14 +56,14 @@ impl Applier<'_> {
         }
     }
 
-    fn take(&mut self, finished: Result<Finished, JoinError>) {
+    fn take(&mut self, finished: Result<FinishedStep, JoinError>) {
         match finished {
-            Ok(Finished::Step(result)) => self.finish_step(*result),
-            Ok(Finished::Call(call, result, mut diagnostics)) => {
+            Ok(FinishedStep::Step(result)) => self.finish_step(*result),
+            Ok(FinishedStep::Call(call, result, mut diagnostics)) => {
                 self.results.answers.finish_call(&call, result, &mut diagnostics);
                 self.diagnostics(diagnostics);
             }
-            Ok(Finished::Open(address, opened, diagnostics)) => {
+            Ok(FinishedStep::Open(address, opened, diagnostics)) => {
                 self.diagnostics(diagnostics);
                 self.results.resolve(&address, opened);
             }

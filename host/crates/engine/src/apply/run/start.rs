@@ -6,10 +6,10 @@ use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::specification::Body;
 
-use super::{Applier, Finished};
+use super::{Applier, FinishedStep};
 use crate::apply::results::Produced;
 use crate::apply::schedule::{StepId, StepState};
-use crate::apply::step::{self, Job};
+use crate::apply::step::{self, StepJob};
 use crate::plan::{StepTarget, Work};
 use crate::subject::Subject;
 use crate::{functions, instances};
@@ -28,7 +28,7 @@ impl Applier<'_> {
             self.jobs.spawn(async move {
                 let mut diagnostics = Vec::new();
                 let result = functions::call(&context.pool, &call, &mut diagnostics).await;
-                Finished::Call(call, result, diagnostics)
+                FinishedStep::Call(call, result, diagnostics)
             });
         }
         self.start_steps();
@@ -54,10 +54,10 @@ impl Applier<'_> {
             let (pool, mut diagnostics) = (&context.pool, Vec::new());
             let subject = match provider.subject(pool, &body) {
                 Ok(subject) => subject,
-                Err(error) => return Finished::Open(body.address, None, vec![error]),
+                Err(error) => return FinishedStep::Open(body.address, None, vec![error]),
             };
             let value = context.ephemerals.open(pool, &instances::slot(pool, &provider), &subject, &body.config, &mut diagnostics).await;
-            Finished::Open(body.address, value.ok().map(|value| Produced { subject, value, sensitive: Vec::new() }), diagnostics)
+            FinishedStep::Open(body.address, value.ok().map(|value| Produced { subject, value, sensitive: Vec::new() }), diagnostics)
         });
     }
 
@@ -95,7 +95,7 @@ impl Applier<'_> {
                     self.busy.insert(target.address.clone());
                     self.schedule.set(step, StepState::Running);
                     let context = Arc::clone(&self.context);
-                    self.jobs.spawn(async move { Finished::Step(Box::new(step::run(context, job).await)) });
+                    self.jobs.spawn(async move { FinishedStep::Step(Box::new(step::run(context, job).await)) });
                 }
                 Ok(None) => later.push(step),
                 Err(error) => {
@@ -108,7 +108,7 @@ impl Applier<'_> {
     }
 
     /// `None` while the body is not known.
-    fn job_with_body(&mut self, step: StepId, work: &Work, target: &Arc<StepTarget>) -> Result<Option<Job>, Diagnostic> {
+    fn job_with_body(&mut self, step: StepId, work: &Work, target: &Arc<StepTarget>) -> Result<Option<StepJob>, Diagnostic> {
         // An action may run more than once.
         let body = if *work == Work::Invoke { self.bodies.get(&target.address).cloned() } else { self.bodies.remove(&target.address) };
         let Some((provider, body)) = body.and_then(|body| Some((self.instances.get(body.instance)?, body))) else { return Ok(None) };
@@ -123,11 +123,21 @@ impl Applier<'_> {
             _ => provider.subject(pool, &body)?.hiding_record(record.as_ref()),
         };
         let (slot, fingerprints) = (instances::slot(pool, provider), provider.fingerprints(&self.key, subject.shape(), &body));
-        Ok(Some(Job { step, work: work.clone(), target: Arc::clone(target), subject, slot, body: Some(body), fingerprints, record, replacing: None }))
+        Ok(Some(StepJob {
+            step,
+            work: work.clone(),
+            target: Arc::clone(target),
+            subject,
+            slot,
+            body: Some(body),
+            fingerprints,
+            record,
+            replacing: None,
+        }))
     }
 
     /// `None` while the provider waits for an ephemeral. The record names type and instance: those of a new object may be others.
-    fn deletion(&mut self, step: StepId, work: &Work, target: &Arc<StepTarget>) -> Result<Option<Job>, Diagnostic> {
+    fn deletion(&mut self, step: StepId, work: &Work, target: &Arc<StepTarget>) -> Result<Option<StepJob>, Diagnostic> {
         let record = self.overlay.get(&target.address)?;
         let (instance, binding, type_name) = match &record {
             Some(record) => (&record.instance, &record.binding, &record.type_name),
@@ -142,7 +152,7 @@ impl Applier<'_> {
             return Err(Diagnostic::error("provider.instance", text));
         };
         let (subject, replacing) = (subject.hiding_record(record.as_ref()), self.replacing.get(&target.address).cloned());
-        Ok(Some(Job { step, work: work.clone(), target: Arc::clone(target), subject, slot, body: None, fingerprints: None, record, replacing }))
+        Ok(Some(StepJob { step, work: work.clone(), target: Arc::clone(target), subject, slot, body: None, fingerprints: None, record, replacing }))
     }
 
     /// Whether the provider instance of an object that goes has its configuration, or can do with the recorded one: where it is configured

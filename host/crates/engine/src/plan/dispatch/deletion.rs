@@ -9,7 +9,7 @@ use super::{Dispatched, Dispatcher};
 use crate::plan::draft::Draft;
 use crate::plan::graph::Graph;
 use crate::plan::jobs::Job;
-use crate::plan::node::{NodeId, Outcome};
+use crate::plan::node::{NodeId, NodeOutcome};
 use crate::plan::recovery::{Recovery, recover};
 use crate::subject::Subject;
 
@@ -19,11 +19,11 @@ impl Dispatcher<'_> {
         let departures = &self.rules.options.departures;
         if !self.in_scope(address) || departures.keep.contains(address) {
             draft.report.counts.not_read += 1;
-            return Ok(Some(Outcome::Recorded));
+            return Ok(Some(NodeOutcome::Recorded));
         }
         if draft.graph.node(id).kind == Kind::Data {
             draft.content.removes.push(address.clone());
-            return Ok(Some(Outcome::Forgotten));
+            return Ok(Some(NodeOutcome::Forgotten));
         }
         draft.close_intents(id);
         if departures.forgets(address) {
@@ -31,7 +31,7 @@ impl Dispatcher<'_> {
         }
         let node = draft.graph.node(id);
         let (record, read) = match recover(address, draft.prior.load(node)?, draft.prior.intents_of(node)) {
-            Recovery::Intact(None) => return Ok(Some(Outcome::Absent)),
+            Recovery::Intact(None) => return Ok(Some(NodeOutcome::Absent)),
             Recovery::Intact(Some(record)) => (record, due),
             Recovery::Unverified(record) => (record, true),
             Recovery::Uncertain(record) => return Ok(Some(self.give_up_create(draft, id, record))),
@@ -51,7 +51,7 @@ impl Dispatcher<'_> {
     }
 
     /// Forgets an interrupted create if it can have left nothing behind, or the operator says so. Deposed objects are still deleted.
-    fn give_up_create(&mut self, draft: &mut Draft<'_>, id: NodeId, mut record: Record) -> Outcome {
+    fn give_up_create(&mut self, draft: &mut Draft<'_>, id: NodeId, mut record: Record) -> NodeOutcome {
         let repeatable = Subject::of_record(&self.pool, &record).is_ok_and(|subject| subject.schema().repeatable);
         if !repeatable && !self.rules.options.retry.contains(&record.address) {
             return draft.block_uncertain(id, record);
@@ -62,7 +62,7 @@ impl Dispatcher<'_> {
             record.head.status = Status::Ready;
             draft.content.puts.push(record);
         }
-        Outcome::Forgotten
+        NodeOutcome::Forgotten
     }
 
     /// A deletion needs the ephemerals that its provider instance is configured with.
@@ -79,5 +79,5 @@ fn forget(draft: &mut Draft<'_>, id: NodeId, address: &Address) -> Dispatched {
         return Err(error.with_help(format!("apply with the resource in place first, or forget both with pravo state rm '{address}'")));
     }
     draft.content.removes.push(address.clone());
-    Ok(Some(Outcome::Forgotten))
+    Ok(Some(NodeOutcome::Forgotten))
 }

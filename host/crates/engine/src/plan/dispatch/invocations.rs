@@ -12,7 +12,7 @@ use crate::marks;
 use crate::plan::data::StepTarget;
 use crate::plan::draft::Draft;
 use crate::plan::jobs::Job;
-use crate::plan::node::Outcome;
+use crate::plan::node::NodeOutcome;
 use crate::shape::{clear, without_write_only};
 use crate::subject::Subject;
 
@@ -59,7 +59,7 @@ impl Dispatcher<'_> {
         let no_action = || error("is no action of the specification", "an action is a field such as restart: $provider.#Action.TYPE & {…}");
         let not_ready = || error("reads something that is not applied yet", "apply what it depends on first");
         let id = draft.graph.find(address).filter(|id| draft.graph.node(*id).is_action).ok_or_else(no_action)?;
-        let Some(Outcome::Action(body)) = &draft.graph.node(id).outcome else { return Err(not_ready()) };
+        let Some(NodeOutcome::Action(body)) = &draft.graph.node(id).outcome else { return Err(not_ready()) };
         let (body, mut dependencies) = (body.clone(), draft.graph.node(id).edges.clone());
         let provider = self.instances.get(body.instance).cloned().ok_or_else(no_action)?;
         let subject = Subject::of_action(&self.pool, &provider.binding, &body)?;

@@ -17,7 +17,7 @@ use super::examine::{ResourceJob, Source};
 use super::graph::Graph;
 use super::jobs::{Job, Jobs};
 use super::needed::NeededEphemerals;
-use super::node::{Node, NodeId, Outcome, Visited};
+use super::node::{Node, NodeId, NodeOutcome, Visited};
 use super::scope::Scope;
 use crate::calls::ImportKey;
 use crate::instances::{self, Instances, ProviderInstance};
@@ -28,7 +28,7 @@ use crate::subject::Subject;
 use crate::{marks, record};
 
 /// What became of a node; `None` while a job works on it.
-pub(super) type Dispatched = Result<Option<Outcome>, Diagnostic>;
+pub(super) type Dispatched = Result<Option<NodeOutcome>, Diagnostic>;
 
 /// Decides which nodes need their provider, and owns the calls that follow.
 pub(super) struct Dispatcher<'a> {
@@ -51,16 +51,16 @@ impl Dispatcher<'_> {
         draft.graph.settle_edges(id);
         let node = draft.graph.node(id);
         let Some(provider) = self.instances.get(body.instance).filter(|_| !node.waits.upstream.failed).cloned() else {
-            return Ok(Some(Outcome::Failed));
+            return Ok(Some(NodeOutcome::Failed));
         };
         match body.kind {
-            _ if node.waits.upstream.blocked => Ok(Some(Outcome::Blocked)),
-            Kind::Ephemeral if node.is_action => Ok(Some(Outcome::Action(body))),
+            _ if node.waits.upstream.blocked => Ok(Some(NodeOutcome::Blocked)),
+            Kind::Ephemeral if node.is_action => Ok(Some(NodeOutcome::Action(body))),
             Kind::Ephemeral => self.dispatch_ephemeral(draft, id, body, &provider),
-            _ if !self.in_scope(&body.address) && node.head.is_none() => Ok(Some(Outcome::Absent)),
+            _ if !self.in_scope(&body.address) && node.head.is_none() => Ok(Some(NodeOutcome::Absent)),
             _ if !self.in_scope(&body.address) => {
                 draft.report.counts.not_read += 1;
-                Ok(Some(Outcome::Recorded))
+                Ok(Some(NodeOutcome::Recorded))
             }
             kind if node.head.as_ref().is_some_and(|head| head.kind != kind) => Err(other_kind(&body)),
             Kind::Resource => self.dispatch_resource(draft, id, body, &provider),
@@ -182,7 +182,7 @@ impl Dispatcher<'_> {
             return Ok(None);
         }
         let value = placeholder(subject.shape(), &subject.shape().complete(&body.config));
-        Ok(Some(Outcome::Ephemeral(Box::new((value, subject)))))
+        Ok(Some(NodeOutcome::Ephemeral(Box::new((value, subject)))))
     }
 }
 

@@ -8,7 +8,7 @@ use crate::failure::Failure;
 use crate::plan::data::StepTarget;
 use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
-use crate::plan::node::{NodeId, Outcome};
+use crate::plan::node::{NodeId, NodeOutcome};
 
 /// The action of a node, or the deletion of one of its deposed objects.
 pub(super) struct PlannedAction {
@@ -34,7 +34,7 @@ pub(super) fn planned_actions(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>
             actions.push(PlannedAction { node: id, target, deposed: None });
         }
         let in_scope = dispatcher.in_scope(&node.address);
-        let is_blocked = matches!(node.outcome, Some(Outcome::Blocked));
+        let is_blocked = matches!(node.outcome, Some(NodeOutcome::Blocked));
         if node.head.as_ref().is_some_and(|head| head.has_deposed) && in_scope && !is_blocked {
             let record = draft.load(id).map_err(Failure::of)?;
             actions.extend(record.iter().flat_map(|record| record.deposed.iter().map(move |deposed| deposed_deletion(id, record, deposed))));

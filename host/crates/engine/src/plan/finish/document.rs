@@ -11,7 +11,7 @@ use super::actions::PlannedAction;
 use crate::failure::Failure;
 use crate::options::{PlanOptions, Refresh};
 use crate::plan::draft::Draft;
-use crate::plan::node::{Node, NodeId, Outcome};
+use crate::plan::node::{Node, NodeId, NodeOutcome};
 use crate::pool::Pool;
 use crate::subject::Subject;
 use crate::{marks, record};
@@ -26,7 +26,7 @@ pub(super) fn document(draft: &mut Draft<'_>, pool: &Pool, options: &PlanOptions
         let node = draft.graph.node(id);
         let is_import = node.visited().is_some_and(|visited| visited.import.is_some());
         let is_forgotten =
-            matches!(node.outcome, Some(Outcome::Forgotten)) && node.kind == Kind::Resource && options.departures.forgets(&node.address);
+            matches!(node.outcome, Some(NodeOutcome::Forgotten)) && node.kind == Kind::Resource && options.departures.forgets(&node.address);
         if node.previous.is_none() && !is_import && !is_forgotten {
             continue;
         }
@@ -45,7 +45,7 @@ pub(super) fn document(draft: &mut Draft<'_>, pool: &Pool, options: &PlanOptions
     let changes: Vec<ResourceChange> = changes.into_values().collect();
     let mut drift = std::mem::take(&mut draft.report.drift);
     drift.sort_by_cached_key(|drift| drift.address.segments());
-    let blocked = draft.graph.iter().filter(|(_, node)| matches!(node.outcome, Some(Outcome::Blocked)));
+    let blocked = draft.graph.iter().filter(|(_, node)| matches!(node.outcome, Some(NodeOutcome::Blocked)));
     let mut held_back: Vec<_> = blocked.map(|(_, node)| node.address.clone()).collect();
     held_back.sort();
     let warnings = std::mem::take(&mut draft.report.warnings);
@@ -65,8 +65,8 @@ fn count(draft: &mut Draft<'_>, options: &PlanOptions) {
         }
         total += 1;
         let reached = match &node.outcome {
-            Some(Outcome::Visited(visited)) => visited.reason.is_some(),
-            Some(Outcome::Blocked | Outcome::Forgotten) => true,
+            Some(NodeOutcome::Visited(visited)) => visited.reason.is_some(),
+            Some(NodeOutcome::Blocked | NodeOutcome::Forgotten) => true,
             _ => false,
         };
         planned += u64::from(reached);
@@ -149,7 +149,7 @@ fn change_without_action(draft: &mut Draft<'_>, pool: &Pool, id: NodeId) -> Resu
 
 /// The change of a visited node, whose values are moved into it.
 fn change_of(node: &mut Node) -> Option<ResourceChange> {
-    let Some(Outcome::Visited(visited)) = &mut node.outcome else { return None };
+    let Some(NodeOutcome::Visited(visited)) = &mut node.outcome else { return None };
     // A path is hidden while either side is sensitive.
     let [before, after] = [&visited.before, &visited.after].map(|value| visited.subject.sensitive(value));
     let sensitive = marks::union([&before, &after, &visited.sensitive_before, &visited.sensitive_after]);

@@ -9,7 +9,7 @@ use pravo_model::{Address, Value};
 
 use crate::failure::Failure;
 use crate::plan::graph::Graph;
-use crate::plan::node::{Outcome, Visited};
+use crate::plan::node::{NodeOutcome, Visited};
 use crate::plan::report::Report;
 use crate::record;
 
@@ -42,7 +42,7 @@ fn duplicates(graph: &Graph, state: &dyn StateView) -> Result<Vec<Diagnostic>, F
     // Unchanged records are only decoded if an arriving object may exist: a forecast shows that the provider could create it.
     let may_exist = arriving.iter().filter(|(_, visited)| visited.import.is_some() || !has_forecast(visited));
     let types: HashMap<_, _> = may_exist.map(|((instance, name, _), visited)| ((instance.clone(), name.to_string()), &visited.subject)).collect();
-    for (_, node) in graph.iter().filter(|(_, node)| !types.is_empty() && matches!(node.outcome, Some(Outcome::Recorded))) {
+    for (_, node) in graph.iter().filter(|(_, node)| !types.is_empty() && matches!(node.outcome, Some(NodeOutcome::Recorded))) {
         let Some(record) = state.record(node.stored_address())? else { continue };
         let instance = node.moved_instance.as_ref().unwrap_or(&record.instance);
         if let Some(subject) = types.get(&(instance.clone(), record.type_name.clone())).filter(|subject| subject.kind == node.kind)

@@ -15,7 +15,7 @@ use pravo_model::state::{Head, Intent, Record};
 use pravo_model::{Address, Dependencies};
 
 use self::actions::{PlannedAction, planned_actions};
-use self::order::{Constraints, Ordered};
+use self::order::{Constraints, OrderInput};
 use self::stored_edges::StoredEdges;
 use super::data::{Basis, Content, Plan};
 use super::dispatch::invocations::PlannedInvocation;
@@ -149,7 +149,7 @@ pub(crate) fn abandoned<'i>(intents: impl Iterator<Item = &'i Intent>) -> Vec<(A
     abandoned
 }
 
-fn ordered(actions: &[PlannedAction], stored: &HashMap<NodeId, Dependencies>, destroyed_first: &HashSet<Address>) -> Vec<Ordered> {
+fn ordered(actions: &[PlannedAction], stored: &HashMap<NodeId, Dependencies>, destroyed_first: &HashSet<Address>) -> Vec<OrderInput> {
     let ordered = |PlannedAction { node, target, deposed }: &PlannedAction| {
         let (dependencies, mut stored) = match deposed {
             None => (target.dependencies.clone(), stored.get(node).cloned().unwrap_or_default()),
@@ -159,7 +159,7 @@ fn ordered(actions: &[PlannedAction], stored: &HashMap<NodeId, Dependencies>, de
         if target.action == Action::CreateThenDelete && !destroyed_first.is_empty() {
             stored = stored.iter().filter(|address| !destroyed_first.contains(*address)).cloned().collect();
         }
-        Ordered { address: target.address.clone(), action: target.action, deposed: deposed.clone(), dependencies, stored }
+        OrderInput { address: target.address.clone(), action: target.action, deposed: deposed.clone(), dependencies, stored }
     };
     actions.iter().map(ordered).collect()
 }

@@ -20,8 +20,8 @@ use self::sort::{explain, sorted};
 use crate::plan::data::{Step, Task, Work};
 use crate::plan::dispatch::invocations::PlannedInvocation;
 
-/// What the order is made from.
-pub(crate) struct Ordered {
+/// A target with its edges.
+pub(crate) struct OrderInput {
     pub(crate) address: Address,
     pub(crate) action: Action,
     /// Key of the deposed object, where the target is one.
@@ -32,7 +32,7 @@ pub(crate) struct Ordered {
     pub(crate) stored: Dependencies,
 }
 
-/// What orders steps beside the edges of the targets.
+/// Ordering constraints other than the targets' edges.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Constraints<'a> {
     /// Their targets are numbered after the others.
@@ -86,7 +86,7 @@ impl<'t> Steps<'t> {
     }
 
     /// The steps of one target.
-    fn begin(&mut self, index: usize, target: &'t Ordered) {
+    fn begin(&mut self, index: usize, target: &'t OrderInput) {
         let task = |work| Some(Task { target: index, work });
         let mut deletion = None;
         match (target.action, &target.deposed) {
@@ -113,7 +113,7 @@ impl<'t> Steps<'t> {
         }
     }
 
-    fn make(&mut self, target: &'t Ordered, task: Option<Task>, after: Option<usize>) -> usize {
+    fn make(&mut self, target: &'t OrderInput, task: Option<Task>, after: Option<usize>) -> usize {
         let step = self.add(task, after);
         self.main.insert(&target.address, step);
         step
@@ -192,7 +192,7 @@ impl<'t> Steps<'t> {
 }
 
 /// The steps, in an order in which they can be taken one by one.
-pub(super) fn steps(targets: &[Ordered], constraints: Constraints<'_>) -> Result<Vec<Step>, Diagnostic> {
+pub(super) fn steps(targets: &[OrderInput], constraints: Constraints<'_>) -> Result<Vec<Step>, Diagnostic> {
     let mut steps = Steps::default();
     for (index, target) in targets.iter().enumerate() {
         steps.begin(index, target);
@@ -228,12 +228,12 @@ fn invoke_in_order(first_target: usize, invocations: &[PlannedInvocation], steps
     }
 }
 
-fn own(targets: &[Ordered]) -> impl Iterator<Item = &Ordered> {
+fn own(targets: &[OrderInput]) -> impl Iterator<Item = &OrderInput> {
     targets.iter().filter(|target| target.deposed.is_none())
 }
 
-/// What is made waits for what it depends on.
-fn make_in_order(targets: &[Ordered], steps: &mut Steps<'_>) {
+/// Orders creates and updates after their dependencies.
+fn make_in_order(targets: &[OrderInput], steps: &mut Steps<'_>) {
     for target in own(targets) {
         if let Some(main) = steps.main.get(&target.address).copied() {
             steps.all_made(&target.dependencies).into_iter().for_each(|made| steps.need(main, made));
@@ -241,8 +241,8 @@ fn make_in_order(targets: &[Ordered], steps: &mut Steps<'_>) {
     }
 }
 
-/// What is deleted waits for what is stored to depend on it.
-fn delete_in_order(targets: &[Ordered], steps: &mut Steps<'_>) {
+/// Orders deletions after their recorded dependents.
+fn delete_in_order(targets: &[OrderInput], steps: &mut Steps<'_>) {
     // An object that is destroyed first cannot wait for an update that needs its replacement.
     let dependents = steps.dependents();
     let recreate = steps.deletions.values().flatten().filter_map(|deletion| deletion.recreate).collect();

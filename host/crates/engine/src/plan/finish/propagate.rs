@@ -7,14 +7,14 @@ use pravo_model::state::Status;
 use pravo_model::{Address, Dependencies, Value};
 
 use crate::plan::graph::Graph;
-use crate::plan::node::{Node, NodeId, Outcome, Visited};
+use crate::plan::node::{Node, NodeId, NodeOutcome, Visited};
 
-/// Lets every replacement create first that such a replacement depends on. Returns those that cannot.
+/// Propagates `create_before_destroy` to replaced dependencies. Returns those that must destroy first.
 pub(super) fn spread_create_before_destroy(graph: &mut Graph) -> HashSet<Address> {
     let creates_first = |node: &Node| node.visited().is_some_and(|visited| visited.action == Action::CreateThenDelete);
     let mut destroyed_first = HashSet::new();
     for id in upstream(graph, creates_first, |node| Some(&node.edges)) {
-        if let Some(Outcome::Visited(visited)) = &mut graph.node_mut(id).outcome
+        if let Some(NodeOutcome::Visited(visited)) = &mut graph.node_mut(id).outcome
             && visited.action == Action::DeleteThenCreate
         {
             if visited.destroys_first {
@@ -31,12 +31,12 @@ pub(super) fn spread_create_before_destroy(graph: &mut Graph) -> HashSet<Address
 pub(super) fn hold_back_deletions(graph: &mut Graph) -> HashSet<Address> {
     let mut held = HashSet::new();
     let has_object = |node: &Node| node.head.as_ref().is_some_and(|head| head.status != Status::Uncertain);
-    let is_held = |node: &Node| matches!(node.outcome, Some(Outcome::Blocked)) && has_object(node);
+    let is_held = |node: &Node| matches!(node.outcome, Some(NodeOutcome::Blocked)) && has_object(node);
     for id in upstream(graph, is_held, |node| node.head.as_ref().map(|head| &head.dependencies)) {
         let node = graph.node_mut(id);
         if node.visited().is_some_and(|visited| visited.action == Action::Delete) {
             held.insert(node.address.clone());
-            node.outcome = Some(Outcome::Blocked);
+            node.outcome = Some(NodeOutcome::Blocked);
         }
     }
     held
@@ -54,10 +54,10 @@ pub(super) fn successors(graph: &Graph) -> Vec<(Address, Address)> {
     pairs.filter(|(old, new)| old != new).map(|(old, new)| (old.clone(), new.clone())).collect()
 }
 
-/// Lets the replacements destroy first whose old objects have successors.
+/// Switches a replacement to destroy first if another resource creates its old object again.
 pub(super) fn make_way(graph: &mut Graph, successors: &[(Address, Address)]) {
     for (old, _) in successors {
-        if let Some(Outcome::Visited(visited)) = graph.find(old).and_then(|id| graph.node_mut(id).outcome.as_mut())
+        if let Some(NodeOutcome::Visited(visited)) = graph.find(old).and_then(|id| graph.node_mut(id).outcome.as_mut())
             && visited.action.is_replace()
         {
             (visited.action, visited.destroys_first) = (Action::DeleteThenCreate, true);

@@ -7,10 +7,10 @@ use super::*;
 /// Targets as `name action deps / stored dependents`; expected as `step: needs` by readable names.
 fn check(targets: &[(&str, Action, &[usize], &[usize])], expected: &[&str]) {
     let names = |of: &dyn Fn(usize) -> bool| (0..targets.len()).filter(|index| of(*index)).map(|index| targets[index].0.parse().unwrap()).collect();
-    let ordered: Vec<Ordered> = targets
+    let ordered: Vec<OrderInput> = targets
         .iter()
         .enumerate()
-        .map(|(index, (name, action, dependencies, _))| Ordered {
+        .map(|(index, (name, action, dependencies, _))| OrderInput {
             address: name.parse().unwrap(),
             action: *action,
             deposed: (*action == Action::DeleteDeposed).then(|| "0".to_owned()),
@@ -75,7 +75,7 @@ fn an_update_that_needs_the_replacement_is_not_waited_for() {
 
 #[test]
 fn cycles_are_named() {
-    let ordered = |name: &str, dependency: &str| Ordered {
+    let ordered = |name: &str, dependency: &str| OrderInput {
         address: name.parse().unwrap(),
         action: Action::Create,
         deposed: None,
@@ -91,7 +91,7 @@ fn address(index: usize) -> Address {
 }
 
 /// The steps with an edge for every pair that the rules name.
-fn pairwise(targets: &[Ordered]) -> Steps<'_> {
+fn pairwise(targets: &[OrderInput]) -> Steps<'_> {
     let mut steps = Steps::default();
     targets.iter().enumerate().for_each(|(index, target)| steps.begin(index, target));
     for target in own(targets) {
@@ -159,11 +159,11 @@ proptest! {
             let is_new = matches!(action, Action::Create | Action::Read);
             let dependencies = if action == Action::Delete { Dependencies::default() } else { set(now) };
             let stored = if is_new { Dependencies::default() } else { set(before) };
-            targets.push(Ordered { address: address(index), action, deposed: None, dependencies, stored });
+            targets.push(OrderInput { address: address(index), action, deposed: None, dependencies, stored });
             if has_deposed {
                 let deposed = Some("k".to_owned());
                 let none = Dependencies::default;
-                targets.push(Ordered { address: address(index), action: Action::DeleteDeposed, deposed, dependencies: none(), stored: none() });
+                targets.push(OrderInput { address: address(index), action: Action::DeleteDeposed, deposed, dependencies: none(), stored: none() });
             }
         }
         match (steps(&targets, Constraints::default()), sorted( &pairwise(&targets))) {
