@@ -11,6 +11,8 @@ import tempfile
 import time
 from pathlib import Path
 
+from delay import relay
+
 SPECIFICATION = """package bench
 
 import (
@@ -79,14 +81,19 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("pravo", type=os.path.abspath)
     parser.add_argument("--objects", type=int, default=500)
+    parser.add_argument("--round-trip", type=float, metavar="MS", help="put this much network between the tools and the server")
     arguments = parser.parse_args()
     script = Path(__file__).resolve().parent.parent / "cluster.sh"
     with tempfile.TemporaryDirectory() as directory:
         os.chdir(directory)
         os.environ.update(KUBECONFIG=f"{directory}/kubeconfig", KUBECACHEDIR=f"{directory}/cache")
-        with subprocess.Popen([script, directory, *free_ports(3)], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as cluster:
+        ports = free_ports(3)
+        with subprocess.Popen([script, directory, *ports], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as cluster:
             if not cluster.stdout.readline():
                 raise SystemExit("the API server did not start")
+            if arguments.round_trip:
+                kubeconfig, delayed = Path("kubeconfig"), relay(ports[-1], arguments.round_trip / 1000)
+                kubeconfig.write_text(kubeconfig.read_text().replace(f":{ports[-1]}", f":{delayed}"))
             measure(arguments.pravo, arguments.objects)
 
 
