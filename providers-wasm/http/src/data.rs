@@ -99,6 +99,11 @@ impl Http {
 impl DataSource for Http {
     type Configuration = ();
 
+    fn schema(schema: &mut pravo_sdk::schema::ResourceSchema) {
+        // A new `Date` is no drift.
+        schema.volatile = vec!["response_headers".into()];
+    }
+
     fn validate(config: &Self, diagnostics: &mut Diagnostics) {
         let (certificate, key) = (("client_cert_pem", &config.client_cert_pem), ("client_key_pem", &config.client_key_pem));
         requires(certificate, key, diagnostics);

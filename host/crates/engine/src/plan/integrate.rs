@@ -130,6 +130,8 @@ impl Integrator<'_> {
         visited.sensitive_after = marks::of_object(&body, &value, &marks::retained(&visited.sensitive_before, &visited.before, &value));
         if visit.reason.is_none() {
             visited.reason = Some(Reason::Drift);
+        }
+        if visit.reason.is_none() && visited.subject.has_drifted(&visited.before, &value) {
             let marks = marks::union([&visited.sensitive_before, &visited.sensitive_after]);
             self.report.drift.push(visited.subject.drift(visited.before.clone(), value.clone(), &marks));
         }
