@@ -42,6 +42,11 @@ async fn extended(context: &Context, evaluation: &Evaluation, lock: &Lock) -> Re
     for entry in &mut entries {
         let contexts = selected(context, entry, &instances)?;
         lines.extend(extend(&mut entry.approved, &contexts).into_iter().map(|line| format!("{} {line}", entry.package.short())));
+        for unused in entry.approved.clusters.iter().filter(|cluster| contexts.iter().all(|selected| selected.cluster() != *cluster)) {
+            context
+                .terminal
+                .note(&format!("Note: pravo.lock also approves the {unused}, which this run does not use; delete its entry to withdraw that."));
+        }
     }
     Ok((Lock::new(entries).with_binaries(lock.binaries().cloned()), lines))
 }

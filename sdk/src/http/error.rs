@@ -69,6 +69,7 @@ impl From<Error> for Diagnostics {
     fn from(error: Error) -> Self {
         let summary = match error.code {
             ErrorCode::Denied => "The request is not allowed",
+            ErrorCode::Status if error.status() >= Some(500) => "The server failed",
             ErrorCode::Status => "The server refused the request",
             ErrorCode::Decode => "The server's answer cannot be read",
             _ => "The request failed",

@@ -131,8 +131,18 @@ fn value(kind: &Type, planned: &Value, actual: &Value, path: &Path, problems: &m
                 value(&kind, planned, actual, path, problems);
             }
         }
+        // Its parts may be sensitive by rules that are not known here, so only the place is named.
+        (Type::Dynamic, Value::Map(_), Value::Map(_)) => {
+            problems.push(Problem::new(&first_difference(planned, actual, path), "it differs from the plan"))
+        }
         _ => problems.push(Problem::new(path, presence(planned, actual))),
     }
+}
+
+fn first_difference(planned: &Value, actual: &Value, path: &Path) -> Path {
+    let (Value::Map(left), Value::Map(right)) = (planned, actual) else { return path.clone() };
+    let key = left.keys().chain(right.keys()).find(|key| left.get(*key) != right.get(*key));
+    key.map_or_else(|| path.clone(), |key| first_difference(planned.attribute(key), actual.attribute(key), &path.then(PathStep::Key(key.clone()))))
 }
 
 /// Every planned element must fit an actual one and the other way round; unknown elements may become equal to others.

@@ -61,7 +61,10 @@ impl From<reqwest::Error> for Error {
         if let Some(tls) = causes(&error).find_map(|cause| cause.downcast_ref::<rustls::Error>()).filter(is_handshake) {
             return ErrorCode::Tls.because(explain_tls(tls));
         }
-        let reason = |root: &(dyn StdError + 'static)| root.downcast_ref::<io::Error>().map_or_else(|| root.to_string(), pravo_diag::reason);
+        let reason = |root: &(dyn StdError + 'static)| match root.downcast_ref::<io::Error>() {
+            Some(error) if error.kind() == io::ErrorKind::UnexpectedEof => "the server closed the connection".to_owned(),
+            other => other.map_or_else(|| root.to_string(), pravo_diag::reason),
+        };
         let reason = causes(&error).last().map(reason).unwrap_or_default();
         if error.is_connect() {
             ErrorCode::Connect.because(format!("cannot connect: {reason}"))

@@ -72,7 +72,17 @@ impl<'a> RunningStep<'a> {
             return Err(self.turned_into_replacement(&paths));
         }
         let problems = assert_resource_compatible(subject.schema(), &self.job.target.after, &plan.planned);
-        if problems.is_empty() { Ok((plan, config)) } else { Err(self.bug("the provider planned something else than what was shown", &problems)) }
+        let is_as_configured =
+            |problem: &Problem| config.get(&problem.path).is_some_and(|set| !set.is_null() && plan.planned.get(&problem.path) == Some(set));
+        if problems.is_empty() {
+            Ok((plan, config))
+        } else if problems.iter().all(is_as_configured) {
+            let error = subject.reporter.bug(subject.package(), "its configuration is not the one that was shown", &problems);
+            self.done.diagnostics.push(error.with_help("a value that it reads came out differently from its forecast; plan and apply again"));
+            Err(Failed)
+        } else {
+            Err(self.bug("the provider planned something else than what was shown", &problems))
+        }
     }
 
     fn turned_into_replacement(&mut self, paths: &[Problem]) -> Failed {

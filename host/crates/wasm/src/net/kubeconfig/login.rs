@@ -110,7 +110,8 @@ impl KubeContext {
         }
         command.args(exec.args.iter().flatten()).envs(exec.env.iter().flatten().map(|variable| (&variable.name, &variable.value)));
         let printed = secret::output(command.env("KUBERNETES_EXEC_INFO", info.to_string()), limits).await;
-        let printed = printed.map_err(|reason| set(&exec.install_hint).into_iter().fold(reason, |reason, hint| format!("{reason}; {hint}")))?;
+        let printed = printed
+            .map_err(|reason| set(&exec.install_hint).into_iter().fold(reason, |reason, hint| format!("{reason}; if it is not installed: {hint}")))?;
         let secrets = serde_json::from_str(&printed).ok().map(|ExecCredential { status }| status).filter(|secrets| !secrets.is_empty());
         secrets.ok_or_else(|| "it printed no ExecCredential with a token or a client certificate".to_owned())
     }
