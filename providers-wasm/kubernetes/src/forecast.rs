@@ -5,7 +5,7 @@ use pravo_sdk::Value;
 use crate::manifest::{is_core, part, text};
 
 /// What the server allocates for a Service. A dry run gives placeholders.
-const ALLOCATED: [&str; 4] = ["clusterIP", "clusterIPs", "nodePort", "healthCheckNodePort"];
+pub const ALLOCATED: [&str; 4] = ["clusterIP", "clusterIPs", "nodePort", "healthCheckNodePort"];
 
 /// The answer of a dry run with unknowns for what only the apply decides. `prior` is null for a new object.
 pub fn forecast(mut object: Value, manifest: &Value, prior: &Value) -> Value {

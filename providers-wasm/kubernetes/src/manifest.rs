@@ -4,6 +4,7 @@ use pravo_sdk::{Json as _, Path, PathStep, Value};
 use serde_json::Value as Json;
 
 use crate::error::Result;
+use crate::id::group_of;
 
 /// The annotation that says which project made an object. `managedFields` cannot: a manager without fields has no entry.
 pub const OWNER: &str = "pravo.dev/owner";
@@ -35,6 +36,21 @@ pub fn path(fields: &[&str]) -> Path {
 
 pub fn is_core(manifest: &Value, kind: &str) -> bool {
     text(manifest, &["apiVersion"]) == Some("v1") && text(manifest, &["kind"]) == Some(kind)
+}
+
+/// The pattern for the ids of what is in a namespace, or of a definition's kind.
+pub fn contents(object: &Value) -> Option<String> {
+    match (group_of(text(object, &["apiVersion"])?), text(object, &["kind"])?) {
+        ("", "Namespace") => Some(format!("*/{}/*", text(object, &["metadata", "name"])?)),
+        ("apiextensions.k8s.io", "CustomResourceDefinition") => {
+            Some(all_of_kind(text(object, &["spec", "names", "kind"])?, text(object, &["spec", "group"])?))
+        }
+        _ => None,
+    }
+}
+
+pub fn all_of_kind(kind: &str, group: &str) -> String {
+    format!("{kind}.{group}/*")
 }
 
 pub fn mark(live: &Json) -> Option<&str> {

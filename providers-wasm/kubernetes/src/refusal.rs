@@ -118,8 +118,7 @@ impl Status {
 
     /// Whether the copy of an object lacks quota, an address or a port, which the original may be holding.
     pub fn is_about_allocation(&self) -> bool {
-        self.code == 403 && self.message.contains("exceeded quota")
-            || self.has_only(|cause| cause.field == "metadata.name" || cause.message.ends_with("already allocated"))
+        self.code == 403 && self.message.contains("exceeded quota") || self.has_only(|cause| cause.message.ends_with("already allocated"))
     }
 
     pub fn advice(&self) -> &'static str {
@@ -130,6 +129,7 @@ impl Status {
                 "Take these fields over with force: true, or leave them to that manager by removing them from the manifest."
             }
             429 => "The server stayed busy; try again later, or with a lower PRAVO_LIMIT_REQUEST_RATE.",
+            _ if self.is_webhook_down() => "If this change repairs the webhook, apply that part first with --target.",
             _ if self.is_misshapen() => "The manifest does not fit its kind; kubectl explain lists the fields and their types.",
             _ => "",
         }

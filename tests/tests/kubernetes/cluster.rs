@@ -80,6 +80,23 @@ pub fn object(kind: &str, name: &str, fields: &str) -> String {
     format!(r#"$k8s.#Resource.kubernetes_object & {{manifest: {{apiVersion: "v1", kind: "{kind}", metadata: name: "{name}"}}, {fields}}}"#)
 }
 
+/// A resource that defines a kind in `example.net`.
+pub fn definition(kind: &str) -> String {
+    let plural = format!("{}s", kind.to_lowercase());
+    format!(
+        r#"$k8s.#Resource.kubernetes_object & {{manifest: {{
+            apiVersion: "apiextensions.k8s.io/v1", kind: "CustomResourceDefinition", metadata: name: "{plural}.example.net"
+            spec: {{group: "example.net", scope: "Namespaced", names: {{kind: "{kind}", plural: "{plural}"}}}}
+            spec: versions: [{{name: "v1", served: true, storage: true, schema: openAPIV3Schema: type: "object"}}]
+        }}}}"#
+    )
+}
+
+/// A resource of such a kind.
+pub fn custom(kind: &str, fields: &str) -> String {
+    object(kind, "a", fields).replacen("v1", "example.net/v1", 1)
+}
+
 fn await_line(child: &mut Child, words: &str) {
     let mut lines = BufReader::new(child.stdout.as_mut().expect("it is piped")).lines().map_while(Result::ok);
     assert!(lines.any(|line| line.contains(words)), "it ended without {words:?}");

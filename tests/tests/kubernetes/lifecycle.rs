@@ -1,6 +1,6 @@
 //! Objects from their creation to their deletion.
 
-use super::cluster::{APPLY, CHECK, Cluster, DESTROY, declare, finish, object, run, run_until};
+use super::cluster::{APPLY, CHECK, Cluster, DESTROY, custom, declare, definition, finish, object, run, run_until};
 
 pub fn twelve_kinds(cluster: &Cluster) {
     let project = cluster.project("$settings: parallelism: 2");
@@ -96,12 +96,8 @@ pub fn imports(cluster: &Cluster) {
 }
 
 pub fn interrupted_before_its_kind_was_known(cluster: &Cluster) {
-    let definition = r#"kind: $k8s.#Resource.kubernetes_object & {manifest: {
-        apiVersion: "apiextensions.k8s.io/v1", kind: "CustomResourceDefinition", metadata: name: "gizmos.example.net"
-        spec: {group: "example.net", scope: "Namespaced", names: {kind: "Gizmo", plural: "gizmos"}}
-        spec: versions: [{name: "v1", served: true, storage: true, schema: openAPIV3Schema: type: "object"}]
-    }}"#;
-    let gizmo = object("Gizmo", "a", r#"wait: condition: "Ready""#).replace("v1", "example.net/v1");
+    let definition = &format!("kind: {}", definition("Gizmo"));
+    let gizmo = custom("Gizmo", r#"wait: condition: "Ready""#);
     let project = cluster.project(&format!("{definition}, a: {gizmo}"));
     let mut killed = run_until(&project, "apply --auto-approve --json", "no condition Ready");
     killed.kill().and_then(|()| killed.wait()).expect("it ends");
@@ -109,4 +105,16 @@ pub fn interrupted_before_its_kind_was_known(cluster: &Cluster) {
     declare(&project, definition);
     run(&project, APPLY, 0, &["1 destroyed"]);
     assert_eq!(cluster.kubectl("get gizmos.example.net -o name"), "");
+}
+
+pub fn forecast_that_turns_out_wrong(cluster: &Cluster) {
+    let source = |value: &str| format!("a: {}", object("ConfigMap", "source", &format!("manifest: data: own: {value:?}")));
+    let project = cluster.project(&source("1"));
+    run(&project, APPLY, 0, &[]);
+    declare(&project, &format!("{}, b: {}", source("2"), object("ConfigMap", "reader", "manifest: data: a.object.data")));
+    run(&project, "plan --out saved", 0, &[]);
+    cluster.kubectl(r#"patch configmap source -p {"data":{"late":"1"}}"#);
+    let printed = run(&project, "apply saved", 1, &["manifest.data.late: it differs from the plan", "plan and apply again"]);
+    assert!(!printed.contains("bug"), "{printed}");
+    run(&project, APPLY, 0, &["1 added"]);
 }

@@ -3,6 +3,7 @@
 mod bad_input;
 mod cluster;
 mod controllers;
+mod deletions;
 mod faults;
 mod lifecycle;
 mod lists;
@@ -27,9 +28,12 @@ const CASES: &[fn(&Cluster)] = &[
     controllers::foreground_deletion,
     controllers::namespace_deletion,
     controllers::rollout_and_orphans,
+    deletions::contents,
+    deletions::renames,
     faults::failed_reads,
     faults::failed_writes,
     faults::lost_answers,
+    lifecycle::forecast_that_turns_out_wrong,
     lifecycle::imports,
     lifecycle::interrupted_before_its_kind_was_known,
     lifecycle::interruptions,

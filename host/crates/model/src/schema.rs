@@ -137,6 +137,10 @@ pub struct ResourceSchema {
     /// If the plan changes that object, the warnings at this attribute are dropped; otherwise they are errors.
     #[serde(default)]
     pub prerequisite: Option<Name>,
+    /// A computed attribute with a pattern for the identities of the objects of this type that the service deletes along with this one.
+    /// The pattern is their first segments, separated by `/`; `*` is any segment. It also names this object as a `prerequisite`.
+    #[serde(default)]
+    pub contains: Option<Name>,
     /// The attributes of the identity that are file paths, so that `./a` and `a` name one object. See [`Self::is_path`].
     #[serde(default)]
     pub paths: Option<Vec<String>>,

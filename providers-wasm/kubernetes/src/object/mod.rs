@@ -17,7 +17,7 @@ use pravo_sdk::{Attr, Diagnostic, DiagnosticExt, Diagnostics, Plan, Problem, Res
 use crate::api::{self, Api, Target};
 use crate::error::{self, Error};
 use crate::id::Id;
-use crate::manifest::text;
+use crate::manifest::{contents, text};
 use crate::ready::{Awaited, ROLLED_OUT};
 use crate::secrets::{self, check_sensitive};
 use crate::validate::validate;
@@ -61,6 +61,9 @@ pub struct Object {
     /// In a plan, the id of the namespace or the definition that has to be applied first.
     #[pravo(computed)]
     prerequisite: Attr<String>,
+    /// For a namespace or a definition, the ids of the objects that its deletion deletes.
+    #[pravo(computed)]
+    contains: Attr<String>,
 }
 
 fn timeout(text: &str) -> std::result::Result<Duration, Problem> {
@@ -105,6 +108,11 @@ impl Object {
         Ok(api.target(api.kind_in_any_version(self.field(&["apiVersion"]), &id.kind)?, id.namespace.as_deref(), &id.name))
     }
 
+    /// Derives `contains` from the object or, in a plan, from the manifest.
+    fn note_contents(&mut self) {
+        self.contains = contents(&self.object).or_else(|| contents(&self.manifest)).map_or(Attr::Null, Attr::from);
+    }
+
     fn title(&self) -> String {
         let parts = [&["kind"][..], &["metadata", "namespace"], &["metadata", "name"]].map(|fields| text(&self.manifest, fields));
         self.id.known().cloned().unwrap_or_else(|| parts.into_iter().flatten().collect::<Vec<_>>().join("/"))
@@ -131,7 +139,8 @@ impl Resource for Object {
     fn schema(schema: &mut ResourceSchema) {
         schema.identity = vec!["id".to_owned()];
         schema.repeatable = true;
-        schema.volatile = vec!["object".into(), "unchecked".into(), "prerequisite".into()];
+        schema.volatile = vec!["object".into(), "unchecked".into(), "prerequisite".into(), "contains".into()];
+        schema.contains = Some("contains".into());
         schema.prerequisite = Some("prerequisite".into());
         schema.exclusive = true;
         schema.findable = true;

@@ -10,8 +10,8 @@ use super::{Context, Object, leftovers, replace};
 use crate::api::{self, Target};
 use crate::error::{Error, Result};
 use crate::forecast::{forecast, forget};
-use crate::id::Id;
-use crate::manifest::{NAMING, part, stored};
+use crate::id::{Id, group_of};
+use crate::manifest::{NAMING, all_of_kind, part, stored};
 use crate::refusal::Status;
 
 pub fn all(mut plans: Vec<(&mut Plan<Object>, &Context)>) {
@@ -22,6 +22,7 @@ pub fn all(mut plans: Vec<(&mut Plan<Object>, &Context)>) {
     let (mut asked, mut requests) = (Vec::new(), Vec::new());
     for (plan, context) in plans {
         (plan.planned.unchecked, plan.planned.prerequisite) = (Attr::Null, Attr::Null);
+        plan.planned.note_contents();
         match prepare(plan, context) {
             Ok(Some((target, request))) => {
                 requests.push(request.query("dryRun", "All"));
@@ -71,6 +72,7 @@ fn conclude(plan: &mut Plan<Object>, context: &Context, target: &Target, outcome
     plan.diagnostics.0.extend(plan.planned.warnings(&outcome));
     let answer = match (api::object(outcome), &plan.prior) {
         (Err(error), None) if error.code() == Some(409) => return occupied(plan, context, target, error),
+        (Err(error), None) => return Err(replace::behind_allocation(error, &plan.planned, target, context.configuration)),
         (Err(Error::Status(refusal)), Some(prior)) => {
             plan.replace = replace::for_refusal(prior, &plan.planned, &refusal, context.configuration, &mut plan.diagnostics)?;
             return Ok(());
@@ -100,9 +102,22 @@ fn occupied(plan: &mut Plan<Object>, context: &Context, target: &Target, conflic
 }
 
 fn refused(plan: &mut Plan<Object>, context: &Context, target: Option<&Target>, error: &Error) {
+    let is_replacement = plan.prior.is_none() && !Claim::load(context).id.is_empty();
+    if let Some(status) = error.status().filter(|status| is_replacement && status.is_about_allocation()) {
+        plan.diagnostics.push(replace::allocation_warning(&plan.planned, status));
+        return unchecked(plan, "the object that it replaces is still there");
+    }
     if let Some(missing) = error.missing() {
         if let Some(namespace) = error.status().and_then(Status::missing_namespace) {
             plan.planned.prerequisite = format!("Namespace/{namespace}").into();
+        } else if is_replacement && matches!(error, Error::NoKind(_)) {
+            plan.planned.prerequisite = all_of_kind(plan.planned.field(&["kind"]), group_of(plan.planned.field(&["apiVersion"]))).into();
+        }
+        // A misspelling must not cost the old object. The host drops this warning if the plan creates the prerequisite.
+        if is_replacement && plan.planned.prerequisite.known().is_some() {
+            let detail =
+                format!("The new object needs {missing}, which does not exist and is not in this plan. Check the spelling, or apply that first.");
+            plan.diagnostics.push(Diagnostic::warning(format!("Cannot replace {}", Claim::load(context).id), detail).at_attribute("prerequisite"));
         }
         return unchecked(plan, &format!("{missing} does not exist yet"));
     }

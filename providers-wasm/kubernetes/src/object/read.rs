@@ -23,7 +23,10 @@ pub fn all(recorded: Vec<(Object, &Context)>) -> Vec<pravo_sdk::Result<Option<Ob
         answers.next().transpose()?.flatten().map_or(Ok(false), |live| refresh(object, &target, live, context))
     };
     let read = |((mut object, context), target)| match exists(&mut object, context, target) {
-        Ok(true) => Ok(Some(object)),
+        Ok(true) => {
+            object.note_contents();
+            Ok(Some(object))
+        }
         Ok(false) => {
             // The claim ends with the object.
             context.set_private([]);

@@ -5,8 +5,9 @@ use pravo_sdk::{Diagnostic, DiagnosticExt, Diagnostics, Path, Value};
 
 use super::Object;
 use super::apply::creation;
-use crate::api::{self, Api};
+use crate::api::{self, Api, Target};
 use crate::error::{Error, Result};
+use crate::forecast::ALLOCATED;
 use crate::id::{Id, group_of};
 use crate::manifest::{self, NAMING, part, text};
 use crate::refusal::Status;
@@ -48,14 +49,16 @@ pub fn for_refusal(prior: &Object, planned: &Object, refusal: &Status, api: &Api
     }
     match try_copy(planned, api) {
         Err(Error::Status(status)) if status.is_about_being_a_copy() || status.missing().is_some() => {}
-        Err(Error::Status(status)) if status.is_about_allocation() => {
-            let detail = planned.redact(&format!("{status}\nUnless deleting the old object frees that, the apply ends without either."));
-            diagnostics.push(Diagnostic::warning("The server refuses the new object beside the old one", detail));
-        }
+        Err(Error::Status(status)) if status.is_about_allocation() => diagnostics.push(allocation_warning(planned, &status)),
         Err(Error::Status(status)) => return Err(declined(&format!("The server refuses a new object too: {status}"))),
         outcome => outcome?,
     }
     Ok(fields.iter().map(|field| changed_path(field, &prior.manifest, &planned.manifest)).collect())
+}
+
+pub fn allocation_warning(planned: &Object, refusal: &Status) -> Diagnostic {
+    let detail = planned.redact(&format!("{refusal}\nUnless deleting the old object frees that, the apply ends without either."));
+    Diagnostic::warning("The server refuses the new object beside the old one", detail)
 }
 
 /// A dry run of the new object. Its own name is still taken, so it gets another that is valid wherever that is.
@@ -63,7 +66,31 @@ fn try_copy(planned: &Object, api: &Api) -> Result<()> {
     let mut target = planned.destination(api, planned.parsed_id())?;
     let stem: String = target.id.name.chars().take(40).collect();
     target.id.name = format!("{}-dry-run", stem.trim_end_matches('.'));
-    api::object(creation(planned, &target, api)?.query("dryRun", "All").send()).map(drop)
+    dry_run(planned, &target, api).map_err(|error| behind_allocation(error, planned, &target, api))
+}
+
+fn dry_run(planned: &Object, target: &Target, api: &Api) -> Result<()> {
+    api::object(creation(planned, target, api)?.query("dryRun", "All").send()).map(drop)
+}
+
+/// The server allocates a Service's ports and addresses before it validates it. This gives the error that a refused allocation hides, if there is one.
+pub fn behind_allocation(error: Error, planned: &Object, target: &Target, api: &Api) -> Error {
+    if !error.status().is_some_and(Status::is_about_allocation) || !manifest::is_core(&planned.manifest, "Service") {
+        return error;
+    }
+    let unallocated = Object { manifest: without_allocated(&planned.manifest), ..planned.clone() };
+    dry_run(&unallocated, target, api).err().filter(|hidden| hidden.code() != Some(409)).unwrap_or(error)
+}
+
+fn without_allocated(value: &Value) -> Value {
+    match value {
+        Value::Map(entries) => {
+            let kept = entries.iter().filter(|(name, _)| !ALLOCATED.contains(&name.as_str()));
+            Value::Map(kept.map(|(name, value)| (name.clone(), without_allocated(value))).collect())
+        }
+        Value::List(elements) => Value::List(elements.iter().map(without_allocated).collect()),
+        other => other.clone(),
+    }
 }
 
 /// The deepest place on the way to a field at which two manifests differ. The server may name one that neither spells out.

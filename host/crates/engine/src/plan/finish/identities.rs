@@ -81,12 +81,21 @@ fn duplicate(owner: &Address, second: &Visited) -> Diagnostic {
         .with_help("each would undo the other's changes: merge them into one resource, or give one object another name")
 }
 
+/// Others name an object by its identity, or by the pattern of its contents.
+fn prerequisite_keys(visited: &Visited) -> impl Iterator<Item = Key<'_>> {
+    let pattern = visited.subject.schema().contains.as_ref().and_then(|name| visited.after.attribute(name).as_str());
+    planned_key(visited)
+        .into_iter()
+        .chain(pattern.map(|pattern| (visited.instance_address.clone(), &*visited.subject.type_name, vec![pattern.into()])))
+}
+
 fn order_prerequisites(graph: &mut Graph, report: &mut Report) {
     let concerned = || {
         let visited = graph.iter().filter_map(|(id, node)| Some((id, node.visited()?))).filter(|(_, visited)| visited.action != Action::NoOp);
         visited.filter_map(|(id, visited)| Some((id, visited, visited.subject.schema().prerequisite.as_ref()?)))
     };
-    let changing: HashMap<_, _> = concerned().filter_map(|(_, visited, _)| Some((planned_key(visited)?, visited.subject.address()))).collect();
+    let changing: HashMap<_, _> =
+        concerned().flat_map(|(_, visited, _)| prerequisite_keys(visited).map(|key| (key, visited.subject.address()))).collect();
     // By the path of the attribute: the node, and its prerequisite if the plan changes that.
     let mut waiting = HashMap::new();
     for (id, visited, attribute) in concerned() {

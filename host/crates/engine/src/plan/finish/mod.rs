@@ -1,6 +1,7 @@
 //! From decided nodes to a plan: what is done, what is recorded, what it rests on.
 
 mod actions;
+mod containers;
 mod document;
 mod identities;
 mod order;
@@ -38,6 +39,7 @@ pub(super) fn finish(planner: Planner<'_>, invocations: Vec<PlannedInvocation>) 
     // One node's action may change those of others.
     let held_back = propagate::hold_back_deletions(&mut draft.graph);
     draft.content.closes.retain(|(address, _)| !held_back.contains(address));
+    containers::check(&mut draft.graph, draft.prior.view, &mut draft.report)?;
     let successors = propagate::successors(&draft.graph);
     propagate::make_way(&mut draft.graph, &successors);
     let mut destroyed_first = propagate::spread_create_before_destroy(&mut draft.graph);

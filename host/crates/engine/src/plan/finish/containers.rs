@@ -1,0 +1,115 @@
+//! Objects whose deletion takes others with it, such as a namespace. A plan must show all that it deletes.
+
+use std::collections::HashMap;
+
+use pravo_diag::Diagnostic;
+use pravo_model::plan::Action;
+use pravo_model::state::StateView;
+use pravo_model::{Address, Value};
+
+use crate::failure::Failure;
+use crate::plan::graph::Graph;
+use crate::plan::node::{Node, NodeOutcome, Visited};
+use crate::plan::report::Report;
+use crate::record;
+use crate::subject::Subject;
+
+const MOST_NAMED: usize = 5;
+
+/// A provider instance and a type.
+type Family = (Address, String);
+
+/// A container that the plan deletes.
+struct Container<'g> {
+    subject: &'g Subject,
+    pattern: &'g str,
+    /// The resource that creates it again.
+    successor: Option<&'g Address>,
+    /// The resources whose objects would be deleted with it, unplanned.
+    lost: Vec<&'g Address>,
+}
+
+/// Refuses to delete a container whose contents are to stay, and orders new contents after its successor.
+pub(super) fn check(graph: &mut Graph, state: &dyn StateView, report: &mut Report) -> Result<(), Failure> {
+    let mut deleted = deleted_containers(graph);
+    if deleted.is_empty() {
+        return Ok(());
+    }
+    let mut edges = Vec::new();
+    for (id, node) in graph.iter() {
+        let Some((family, identity)) = identity_after(node, state, &deleted)? else { continue };
+        for container in deleted.get_mut(&family).into_iter().flatten().filter(|container| matches(container.pattern, &identity)) {
+            match container.successor.filter(|_| node.visited().is_some_and(creates)) {
+                Some(successor) => edges.push((id, successor.clone())),
+                None => container.lost.push(&node.address),
+            }
+        }
+    }
+    let mut refused: Vec<_> = deleted.into_values().flatten().filter(|container| !container.lost.is_empty()).collect();
+    refused.sort_by_key(|container| container.subject.address());
+    report.errors.extend(refused.iter().map(refusal));
+    for (id, successor) in edges {
+        let node = graph.node_mut(id);
+        node.edges = node.edges.union(&[successor].into_iter().collect());
+    }
+    report.check()
+}
+
+fn creates(visited: &Visited) -> bool {
+    visited.action == Action::Create || visited.action.is_replace()
+}
+
+fn family(visited: &Visited) -> Family {
+    (visited.instance_address.clone(), visited.subject.type_name.to_string())
+}
+
+fn pattern<'v>(visited: &Visited, object: &'v Value) -> Option<&'v str> {
+    object.attribute(visited.subject.schema().contains.as_ref()?).as_str()
+}
+
+fn matches(pattern: &str, identity: &str) -> bool {
+    let mut segments = identity.split('/');
+    pattern.split('/').all(|wanted| segments.next().is_some_and(|segment| wanted == "*" || wanted == segment))
+}
+
+fn deleted_containers(graph: &Graph) -> HashMap<Family, Vec<Container<'_>>> {
+    let visited = || graph.iter().filter_map(|(_, node)| node.visited());
+    let created = visited().filter(|new| creates(new));
+    let created: HashMap<_, _> = created.filter_map(|new| Some(((pattern(new, &new.after)?, family(new)), new.subject.address()))).collect();
+    let mut deleted = HashMap::<_, Vec<_>>::new();
+    for old in visited().filter(|old| old.action == Action::Delete || old.action.is_replace()) {
+        if let Some(pattern) = pattern(old, &old.before) {
+            let successor = created.get(&(pattern, family(old))).copied();
+            deleted.entry(family(old)).or_default().push(Container { subject: &old.subject, pattern, successor, lost: Vec::new() });
+        }
+    }
+    deleted
+}
+
+/// The object that a node is to have after the apply.
+fn identity_after(node: &Node, state: &dyn StateView, deleted: &HashMap<Family, Vec<Container<'_>>>) -> Result<Option<(Family, String)>, Failure> {
+    let text = |subject: &Subject, object: &Value| Some(subject.identity(object)?.first()?.as_str()?.to_owned());
+    Ok(match &node.outcome {
+        Some(NodeOutcome::Visited(visited)) => text(&visited.subject, &visited.after).map(|identity| (family(visited), identity)),
+        Some(NodeOutcome::Recorded | NodeOutcome::Blocked) => state.record(node.stored_address())?.and_then(|record| {
+            let family = (node.moved_instance.as_ref().unwrap_or(&record.instance).clone(), record.type_name.clone());
+            let subject = Some(deleted.get(&family)?.first()?.subject).filter(|subject| subject.kind == node.kind)?;
+            Some((family, text(subject, &record::current(subject, Some(&record)))?))
+        }),
+        _ => None,
+    })
+}
+
+fn refusal(Container { subject, successor, lost, .. }: &Container<'_>) -> Diagnostic {
+    let address = subject.address();
+    let named: Vec<_> = lost.iter().take(MOST_NAMED).map(|lost| lost.as_str()).collect();
+    let more = if lost.len() > MOST_NAMED { format!(" and {} more", lost.len() - MOST_NAMED) } else { String::new() };
+    let help = match successor {
+        Some(new) if *new != address => format!("{new} is the same object: keep it with $from: {:?}", address.as_str()),
+        Some(_) => "name them with --replace too, or destroy them first".to_owned(),
+        None => format!("remove or replace them too, or leave {address} in place with $forget"),
+    };
+    Diagnostic::error("plan.contained", format!("deleting {address} would also delete {}{more}", named.join(", ")))
+        .with_path(address.to_string())
+        .with_help(help)
+}
