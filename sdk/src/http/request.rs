@@ -130,7 +130,7 @@ impl Request {
         Self { timeout: Some(timeout), ..self }
     }
 
-    /// With `false`, the request is sent once at most.
+    /// With `false`, the request is repeated only after a 401, if the host has renewed its credential.
     pub fn retry(self, retry: bool) -> Self {
         Self { retry, ..self }
     }

@@ -123,7 +123,7 @@ impl<'a> Sender<'a> {
     /// Waits for the next attempt; false if there is none.
     async fn await_retry(&self, request: &Checked, proof: &Proof, outcome: &Result<Response, Error>, retries: &mut Retries) -> Result<bool, Error> {
         if outcome.as_ref().is_ok_and(|response| response.status == 401) {
-            return Ok(retries.next(Some(Duration::ZERO)).is_some() && *self.proof(request, Some(proof)).await? != *proof && request.retry);
+            return Ok(retries.next(Some(Duration::ZERO)).is_some() && *self.proof(request, Some(proof)).await? != *proof);
         }
         let asked = outcome.as_ref().ok().and_then(retry::asked_wait);
         if let Some(asked) = asked.filter(|asked| *asked <= retry::PATIENCE) {
