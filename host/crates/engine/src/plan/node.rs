@@ -103,7 +103,33 @@ pub(crate) struct Visited {
     pub(crate) triggers: Vec<(Trigger, Address)>,
 }
 
+/// A real object: provider instance, type and identity.
+pub(crate) type ObjectKey<'g> = (Address, &'g str, Vec<Value>);
+
 impl Visited {
+    /// Whether it gets a new object, also by a replacement.
+    pub(crate) fn creates(&self) -> bool {
+        self.action == Action::Create || self.action.is_replace()
+    }
+
+    /// Whether it loses its object, also by a replacement.
+    pub(crate) fn deletes(&self) -> bool {
+        self.action == Action::Delete || self.action.is_replace()
+    }
+
+    pub(crate) fn prior_key(&self) -> Option<ObjectKey<'_>> {
+        Some(self.key(self.subject.identity(&self.before)?))
+    }
+
+    pub(crate) fn planned_key(&self) -> Option<ObjectKey<'_>> {
+        Some(self.key(self.subject.identity(&self.after)?))
+    }
+
+    /// The object of the same provider instance and type that has this identity.
+    pub(crate) fn key(&self, identity: Vec<Value>) -> ObjectKey<'_> {
+        (self.instance_address.clone(), &self.subject.type_name, identity)
+    }
+
     /// A visit that found nothing to do.
     pub(crate) fn new(subject: Subject, instance_address: Address) -> Self {
         Self {

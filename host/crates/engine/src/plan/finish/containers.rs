@@ -3,7 +3,6 @@
 use std::collections::HashMap;
 
 use pravo_diag::Diagnostic;
-use pravo_model::plan::Action;
 use pravo_model::state::StateView;
 use pravo_model::{Address, Value};
 
@@ -39,7 +38,7 @@ pub(super) fn check(graph: &mut Graph, state: &dyn StateView, report: &mut Repor
     for (id, node) in graph.iter() {
         let Some((family, identity)) = identity_after(node, state, &deleted)? else { continue };
         for container in deleted.get_mut(&family).into_iter().flatten().filter(|container| matches(container.pattern, &identity)) {
-            match container.successor.filter(|_| node.visited().is_some_and(creates)) {
+            match container.successor.filter(|_| node.visited().is_some_and(Visited::creates)) {
                 Some(successor) => edges.push((id, successor.clone())),
                 None => container.lost.push(&node.address),
             }
@@ -55,15 +54,12 @@ pub(super) fn check(graph: &mut Graph, state: &dyn StateView, report: &mut Repor
     report.check()
 }
 
-fn creates(visited: &Visited) -> bool {
-    visited.action == Action::Create || visited.action.is_replace()
-}
-
 fn family(visited: &Visited) -> Family {
     (visited.instance_address.clone(), visited.subject.type_name.to_string())
 }
 
-fn pattern<'v>(visited: &Visited, object: &'v Value) -> Option<&'v str> {
+/// The pattern of an object's contents, if it is a container.
+pub(super) fn pattern<'v>(visited: &Visited, object: &'v Value) -> Option<&'v str> {
     object.attribute(visited.subject.schema().contains.as_ref()?).as_str()
 }
 
@@ -74,10 +70,10 @@ fn matches(pattern: &str, identity: &str) -> bool {
 
 fn deleted_containers(graph: &Graph) -> HashMap<Family, Vec<Container<'_>>> {
     let visited = || graph.iter().filter_map(|(_, node)| node.visited());
-    let created = visited().filter(|new| creates(new));
+    let created = visited().filter(|new| new.creates());
     let created: HashMap<_, _> = created.filter_map(|new| Some(((pattern(new, &new.after)?, family(new)), new.subject.address()))).collect();
     let mut deleted = HashMap::<_, Vec<_>>::new();
-    for old in visited().filter(|old| old.action == Action::Delete || old.action.is_replace()) {
+    for old in visited().filter(|old| old.deletes()) {
         if let Some(pattern) = pattern(old, &old.before) {
             let successor = created.get(&(pattern, family(old))).copied();
             deleted.entry(family(old)).or_default().push(Container { subject: &old.subject, pattern, successor, lost: Vec::new() });

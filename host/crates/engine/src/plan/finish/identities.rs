@@ -9,20 +9,9 @@ use pravo_model::{Address, Value};
 
 use crate::failure::Failure;
 use crate::plan::graph::Graph;
-use crate::plan::node::{NodeOutcome, Visited};
+use crate::plan::node::{NodeOutcome, ObjectKey, Visited};
 use crate::plan::report::Report;
 use crate::record;
-
-/// A real object: provider instance, type and identity.
-type Key<'g> = (Address, &'g str, Vec<Value>);
-
-fn key<'g>(visited: &'g Visited, object: &Value) -> Option<Key<'g>> {
-    Some((visited.instance_address.clone(), &visited.subject.type_name, visited.subject.identity(object)?))
-}
-
-fn planned_key(visited: &Visited) -> Option<Key<'_>> {
-    key(visited, &visited.after)
-}
 
 /// Applies `exclusive` and `prerequisite` of the schemas, once all nodes are decided.
 pub(super) fn check(graph: &mut Graph, state: &dyn StateView, report: &mut Report) -> Result<(), Failure> {
@@ -36,8 +25,8 @@ fn duplicates(graph: &Graph, state: &dyn StateView) -> Result<Vec<Diagnostic>, F
     let exclusive = graph.iter().filter_map(|(_, node)| node.visited()).filter(|visited| visited.subject.schema().exclusive);
     let (arriving, staying): (Vec<_>, Vec<_>) =
         exclusive.partition(|visited| visited.import.is_some() || !visited.subject.is_same_object(&visited.before, &visited.after));
-    let arriving: Vec<_> = arriving.into_iter().filter_map(|visited| Some((planned_key(visited)?, visited))).collect();
-    let mut owners: HashMap<_, _> = staying.into_iter().filter_map(|visited| Some((planned_key(visited)?, visited.subject.address()))).collect();
+    let arriving: Vec<_> = arriving.into_iter().filter_map(|visited| Some((visited.planned_key()?, visited))).collect();
+    let mut owners: HashMap<_, _> = staying.into_iter().filter_map(|visited| Some((visited.planned_key()?, visited.subject.address()))).collect();
 
     // Unchanged records are only decoded if an arriving object may exist: a forecast shows that the provider could create it.
     let may_exist = arriving.iter().filter(|(_, visited)| visited.import.is_some() || !has_forecast(visited));
@@ -58,10 +47,10 @@ fn duplicates(graph: &Graph, state: &dyn StateView) -> Result<Vec<Diagnostic>, F
 fn deleted_imports(graph: &Graph) -> Vec<Diagnostic> {
     let exclusive = || graph.iter().filter_map(|(_, node)| node.visited()).filter(|visited| visited.subject.schema().exclusive);
     let imports = exclusive().filter(|visited| visited.import.is_some());
-    let imported: HashMap<_, _> = imports.filter_map(|visited| Some((key(visited, &visited.before)?, visited.subject.address()))).collect();
-    let deletions = exclusive().filter(|visited| visited.import.is_none() && (visited.action == Action::Delete || visited.action.is_replace()));
+    let imported: HashMap<_, _> = imports.filter_map(|visited| Some((visited.prior_key()?, visited.subject.address()))).collect();
+    let deletions = exclusive().filter(|visited| visited.import.is_none() && visited.deletes());
     let refusal = |visited: &Visited| {
-        let (old, new) = (visited.subject.address(), imported.get(&key(visited, &visited.before)?)?);
+        let (old, new) = (visited.subject.address(), imported.get(&visited.prior_key()?)?);
         let error = Diagnostic::error("plan.duplicate", format!("{new} imports the object that {old} would delete")).with_path(new.to_string());
         Some(error.with_help(format!("to keep it under the new address, write $from: {:?} in place of $import", old.to_string())))
     };
@@ -82,11 +71,9 @@ fn duplicate(owner: &Address, second: &Visited) -> Diagnostic {
 }
 
 /// Others name an object by its identity, or by the pattern of its contents.
-fn prerequisite_keys(visited: &Visited) -> impl Iterator<Item = Key<'_>> {
-    let pattern = visited.subject.schema().contains.as_ref().and_then(|name| visited.after.attribute(name).as_str());
-    planned_key(visited)
-        .into_iter()
-        .chain(pattern.map(|pattern| (visited.instance_address.clone(), &*visited.subject.type_name, vec![pattern.into()])))
+fn prerequisite_keys(visited: &Visited) -> impl Iterator<Item = ObjectKey<'_>> {
+    let pattern = super::containers::pattern(visited, &visited.after);
+    visited.planned_key().into_iter().chain(pattern.map(|pattern| visited.key(vec![pattern.into()])))
 }
 
 fn order_prerequisites(graph: &mut Graph, report: &mut Report) {
@@ -100,7 +87,7 @@ fn order_prerequisites(graph: &mut Graph, report: &mut Report) {
     let mut waiting = HashMap::new();
     for (id, visited, attribute) in concerned() {
         if let identity @ Value::String(_) = visited.after.attribute(attribute) {
-            let first = changing.get(&(visited.instance_address.clone(), &visited.subject.type_name, vec![identity.clone()]));
+            let first = changing.get(&visited.key(vec![identity.clone()]));
             waiting.insert(format!("{}.{attribute}", visited.subject.address()), (id, first.copied().cloned()));
         }
     }

@@ -4,10 +4,10 @@ use std::collections::{HashMap, HashSet};
 
 use pravo_model::plan::Action;
 use pravo_model::state::Status;
-use pravo_model::{Address, Dependencies, Value};
+use pravo_model::{Address, Dependencies};
 
 use crate::plan::graph::Graph;
-use crate::plan::node::{Node, NodeId, NodeOutcome, Visited};
+use crate::plan::node::{Node, NodeId, NodeOutcome};
 
 /// Propagates `create_before_destroy` to replaced dependencies. Returns those that must destroy first.
 pub(super) fn spread_create_before_destroy(graph: &mut Graph) -> HashSet<Address> {
@@ -44,13 +44,9 @@ pub(super) fn hold_back_deletions(graph: &mut Graph) -> HashSet<Address> {
 
 /// Pairs of addresses of which the first deletes the real object that the second creates, as after a rename without `$from`.
 pub(super) fn successors(graph: &Graph) -> Vec<(Address, Address)> {
-    fn key<'v>(visited: &'v Visited, object: &'v Value) -> Option<(&'v Address, &'v str, Vec<Value>)> {
-        Some((&visited.instance_address, &visited.subject.type_name, visited.subject.identity(object)?))
-    }
-    let with =
-        |action| graph.iter().filter_map(|(_, node)| node.visited()).filter(move |visited| visited.action == action || visited.action.is_replace());
-    let deleted: HashMap<_, _> = with(Action::Delete).filter_map(|old| Some((key(old, &old.before)?, old.subject.address()))).collect();
-    let pairs = with(Action::Create).filter_map(|new| Some((*deleted.get(&key(new, &new.after)?)?, new.subject.address())));
+    let visited = || graph.iter().filter_map(|(_, node)| node.visited());
+    let deleted: HashMap<_, _> = visited().filter(|old| old.deletes()).filter_map(|old| Some((old.prior_key()?, old.subject.address()))).collect();
+    let pairs = visited().filter(|new| new.creates()).filter_map(|new| Some((*deleted.get(&new.planned_key()?)?, new.subject.address())));
     pairs.filter(|(old, new)| old != new).map(|(old, new)| (old.clone(), new.clone())).collect()
 }
 
