@@ -270,13 +270,14 @@ impl Providers for HostProviders {
         let locked = &package.pinned.locked;
         let name = locked.package.short();
         let grants = grants(&name, &parse_allow(&name, &binding.allow)?, &locked.needs, &locked.approved)?;
-        if !grants.fs.is_empty() {
+        // A reviewed specification may have the bundled `local`, which opens only what it is told to, make a kubeconfig.
+        let may_manage_credentials = locked.source == pravo_registry::Source::Bundled && trusted::is_reviewed();
+        // For all other providers, `provider_beside` protects the scripts with the rest.
+        if may_manage_credentials && !grants.fs.is_empty() {
             self.protect(self.credential_scripts());
         }
         // Loading may compile: the scheduler's threads go on with something else.
         let loaded = tokio::task::block_in_place(|| loaded(&self.host, package))?;
-        // A reviewed specification may have the bundled `local`, which opens only what it is told to, make a kubeconfig.
-        let may_manage_credentials = locked.source == pravo_registry::Source::Bundled && trusted::is_reviewed();
         Ok(loaded.provider_beside(&name, &trusted::restrict(grants), self.approvals().filter(|_| !may_manage_credentials)))
     }
 }
