@@ -4,6 +4,8 @@
 //! are kept byte for byte, sets in canonical order. Unknown has no JSON form: it is an error.
 //! The types of the protocol have a JSON form of their own, [`encode_type`].
 
+mod types;
+
 use std::collections::BTreeMap;
 
 use serde_json::value::RawValue;
@@ -11,6 +13,8 @@ use serde_json::{Map, Value as Json};
 
 use crate::codec::{CodecError, MAX_DEPTH, excerpt};
 use crate::{Name, Number, PathStep, Type, Value};
+pub(crate) use types::Spelled;
+pub use types::{decode_type, decode_type_bytes, encode_type};
 
 /// A value as JSON text. Attributes that are null are left out: wide objects of which little is set are small.
 ///
@@ -54,7 +58,7 @@ fn parse_at(text: &str, depth: usize) -> serde_json::Result<Json> {
         return Err(serde::de::Error::custom("nested too deep"));
     }
     // Every marker starts with `$s`, and either character may be escaped.
-    let may_hold_marker = ["\"$s", "\"$\\", "\"\\u0024"].iter().any(|start| text.contains(start));
+    let may_hold_marker = (text.contains('$') || text.contains('\\')) && ["\"$s", "\"$\\", "\"\\u0024"].iter().any(|start| text.contains(start));
     match text.trim_start().chars().next().filter(|_| may_hold_marker) {
         Some('{') => {
             let entries: BTreeMap<String, &RawValue> = serde_json::from_str(text)?;
@@ -75,7 +79,7 @@ fn put(out: &mut Vec<u8>, value: &Value, kind: &Type, depth: usize) -> Result<()
             out.extend(b"{\"value\":");
             put(out, value, &implied, depth + 1)?;
             out.extend(b",\"type\":");
-            put_json(out, &encode_type(&implied))?;
+            put_json(out, &Spelled(&implied))?;
             out.push(b'}');
         }
         (Value::Bool(truth), Type::Bool) => out.extend(if *truth { &b"true"[..] } else { b"false" }),
@@ -219,68 +223,6 @@ fn check_depth(depth: usize) -> Result<(), CodecError> {
     Ok(())
 }
 
-/// A type in the protocol's JSON form: `"string"`, `["list","string"]`, `["object",{"a":"number"}]`, `["tuple",[…]]`.
-pub fn encode_type(kind: &Type) -> Json {
-    let pair = |name: &str, inner: Json| Json::Array(vec![Json::String(name.to_owned()), inner]);
-    match kind {
-        Type::Bool => Json::String("bool".to_owned()),
-        Type::Number => Json::String("number".to_owned()),
-        Type::String => Json::String("string".to_owned()),
-        Type::Dynamic => Json::String("dynamic".to_owned()),
-        Type::List(element) => pair("list", encode_type(element)),
-        Type::Set(element) => pair("set", encode_type(element)),
-        Type::Map(element) => pair("map", encode_type(element)),
-        Type::Tuple(elements) => pair("tuple", Json::Array(elements.iter().map(encode_type).collect())),
-        Type::Object(attributes) => {
-            pair("object", Json::Object(attributes.iter().map(|(name, kind)| (name.as_str().to_owned(), encode_type(kind))).collect()))
-        }
-    }
-}
-
-/// A type from the protocol's JSON form. Optional attributes of objects are taken as attributes.
-///
-/// # Errors
-/// Where the JSON is no type.
-pub fn decode_type(json: &Json) -> Result<Type, CodecError> {
-    decode_type_at(json, 0)
-}
-
-/// As [`decode_type`], from text.
-///
-/// # Errors
-/// As [`decode_type`], and where the text is no JSON.
-pub fn decode_type_bytes(text: &[u8]) -> Result<Type, CodecError> {
-    let json = parse(text).map_err(|error| CodecError::new(format!("a type that is not JSON: {error}")))?;
-    decode_type(&json)
-}
-
-fn decode_type_at(json: &Json, depth: usize) -> Result<Type, CodecError> {
-    check_depth(depth)?;
-    let wrong = || CodecError::new(format!("{} is no type", excerpt(&json.to_string())));
-    let inner = |json| decode_type_at(json, depth + 1);
-    match json {
-        Json::String(name) => match name.as_str() {
-            "bool" => Ok(Type::Bool),
-            "number" => Ok(Type::Number),
-            "string" => Ok(Type::String),
-            "dynamic" => Ok(Type::Dynamic),
-            _ => Err(wrong()),
-        },
-        Json::Array(parts) => match parts.as_slice() {
-            [Json::String(name), element] if name == "list" => Ok(Type::List(Box::new(inner(element)?))),
-            [Json::String(name), element] if name == "set" => Ok(Type::Set(Box::new(inner(element)?))),
-            [Json::String(name), element] if name == "map" => Ok(Type::Map(Box::new(inner(element)?))),
-            [Json::String(name), Json::Array(elements)] if name == "tuple" => Ok(Type::Tuple(elements.iter().map(inner).collect::<Result<_, _>>()?)),
-            [Json::String(name), Json::Object(attributes)] | [Json::String(name), Json::Object(attributes), Json::Array(_)] if name == "object" => {
-                let attributes = attributes.iter().map(|(name, kind)| Ok((name.into(), inner(kind)?)));
-                Ok(Type::Object(attributes.collect::<Result<_, _>>()?))
-            }
-            _ => Err(wrong()),
-        },
-        _ => Err(wrong()),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -344,6 +286,19 @@ mod tests {
         for text in ["\"text\"", "[\"list\"]", "[\"tuple\",{}]", "1", "[\"capsule\",\"x\"]"] {
             assert!(decode_type_bytes(text.as_bytes()).is_err(), "{text}");
         }
+    }
+
+    #[test]
+    fn types_are_refused_alike_from_text_and_from_a_tree() {
+        let lists = |depth| format!(r#"{}"bool"{}"#, r#"["list","#.repeat(depth), "]".repeat(depth));
+        assert!(decode_type_bytes(lists(MAX_DEPTH).as_bytes()).is_ok());
+        for text in
+            ["[]", r#"["object"]"#, r#"["object",1]"#, r#"["object",{},1]"#, r#"["object",{},[],[]]"#, r#"["set","bool",[]]"#, &lists(MAX_DEPTH + 1)]
+        {
+            assert!(decode_type_bytes(text.as_bytes()).unwrap_err().problem.contains("is no type"), "{text}");
+            assert!(decode_type(&parse(text.as_bytes()).unwrap()).is_err(), "{text}");
+        }
+        assert!(decode_type_bytes(lists(100_000).as_bytes()).is_err() && decode_type_bytes(br#""bool" 1"#).is_err());
     }
 
     #[test]

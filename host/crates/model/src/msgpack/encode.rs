@@ -27,8 +27,8 @@ fn put(out: &mut Vec<u8>, value: &Value, kind: &Type, depth: usize) -> Result<()
         (value, Type::Dynamic) => {
             let implied = Type::implied(value);
             array_header(out, 2)?;
-            let text = crate::json::encode_type(&implied).to_string();
-            write::write_bin(out, text.as_bytes()).map_err(broken)?;
+            let text = serde_json::to_vec(&crate::json::Spelled(&implied)).map_err(broken)?;
+            write::write_bin(out, &text).map_err(broken)?;
             put(out, value, &implied, depth + 1)?;
         }
         (Value::Bool(truth), Type::Bool) => out.push(if *truth { 0xc3 } else { 0xc2 }),
