@@ -20,7 +20,7 @@ import (
 	k8s "pravo.dev/providers/pravo/kubernetes"
 )
 
-$k8s: k8s.#Provider & {namespace: "pravo"}
+$k8s: k8s.#Provider & {namespace: "%s"}
 maps: {for i in list.Range(0, %d, 1) {
 	"m\\(i)": $k8s.#Resource.kubernetes_object & {manifest: {apiVersion: "v1", kind: "ConfigMap", metadata: name: "m\\(i)", data: value: "%s"}}
 }}
@@ -38,33 +38,45 @@ def timed(command, rounds=1):
     return statistics.median(times)
 
 
-def write(count, value):
-    Path("main.cue").write_text(SPECIFICATION % (count, value))
+def write(count, namespace, value):
+    Path("main.cue").write_text(SPECIFICATION % (namespace, count, value))
     items = [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": f"m{i}"}, "data": {"value": value}} for i in range(count)]
     Path("objects.yaml").write_text("".join(f"---\n{json.dumps(item)}\n" for item in items))
 
 
-def row(name, ours, theirs):
-    print(f"| {name} | {ours:.3f} s | {theirs:.3f} s | {theirs / ours:.1f} |", flush=True)
+def one_round(pravo, count, number):
+    """The times of pravo and kubectl by task, in a new directory and new namespaces."""
+    os.chdir(tempfile.mkdtemp(dir=Path(os.environ["KUBECONFIG"]).parent))
+    ours, plain, lenient = namespaces = [f"{name}-{number}" for name in ("pravo", "plain", "lenient")]
+    for namespace in namespaces:
+        timed(["kubectl", "create", "namespace", namespace])
 
+    def kubectl(verb, namespace, *options):
+        return timed(["kubectl", verb, "--server-side", "-n", namespace, "-f", "objects.yaml", *options])
 
-def measure(pravo, count):
-    options = ["--server-side", "-n", "kubectl", "-f", "objects.yaml"]
-    # With validation, some versions of kubectl spend 70 ms of their own on each document. The server validates either way.
-    apply = ["kubectl", "apply", "--validate=false", *options]
-    write(count, "")
-    for command in (["kubectl", "create", "namespace", "pravo"], ["kubectl", "create", "namespace", "kubectl"], [pravo, "init", "--approve"]):
-        timed(command)
-    print(f"| {count} objects | pravo | kubectl | times faster |\n|---|---|---|---|")
-    for value in ("new", "changed"):
-        write(count, value)
-        row(f"apply, all {value}", timed([pravo, "apply", "--auto-approve"]), timed(apply))
-    write(count, "planned")
+    def applies(argument):
+        return timed([pravo, "apply", argument]), kubectl("apply", plain), kubectl("apply", lenient, "--validate=false")
+
+    write(count, ours, "new")
+    timed([pravo, "init", "--approve"])
+    times = {"apply, all new": applies("--auto-approve")}
+    write(count, ours, "changed")
+    times["apply, all changed"] = applies("--auto-approve")
+    write(count, ours, "planned")
     timed([pravo, "plan", "--out", "saved"])
-    row("apply of a saved plan, all changed", timed([pravo, "apply", "saved"]), timed(apply))
-    diff = timed(["kubectl", "diff", *options], 3)
-    row("plan without changes", timed([pravo, "plan", "--detailed-exitcode"], 5), diff)
-    row("plan --refresh=all", timed([pravo, "plan", "--detailed-exitcode", "--refresh=all"], 5), diff)
+    times["apply of a saved plan, all changed"] = applies("saved")
+    diff = kubectl("diff", plain)
+    times["plan without changes"] = timed([pravo, "plan", "--detailed-exitcode"], 5), diff
+    times["plan --refresh=all"] = timed([pravo, "plan", "--detailed-exitcode", "--refresh=all"], 5), diff
+    return times
+
+
+def measure(pravo, count, rounds):
+    results = [one_round(pravo, count, number) for number in range(rounds)]
+    print(f"| {count} objects | pravo | kubectl | times faster | kubectl --validate=false | times faster |\n|---|---|---|---|---|---|")
+    for task in results[0]:
+        ours, *theirs = map(statistics.median, zip(*(times[task] for times in results)))
+        print(f"| {task} | {ours:.3f} s |", *(f"{seconds:.3f} s | {seconds / ours:.1f} |" for seconds in theirs))
     log = subprocess.run([pravo, "plan", "--refresh=all", "--log", "http"], check=True, capture_output=True, text=True).stderr
     print(f"\nplan --refresh=all sends {log.count(' GET ')} requests")
 
@@ -81,6 +93,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("pravo", type=os.path.abspath)
     parser.add_argument("--objects", type=int, default=500)
+    parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--round-trip", type=float, metavar="MS", help="put this much network between the tools and the server")
     arguments = parser.parse_args()
     script = Path(__file__).resolve().parent.parent / "cluster.sh"
@@ -94,7 +107,7 @@ def main():
             if arguments.round_trip:
                 kubeconfig, delayed = Path("kubeconfig"), relay(ports[-1], arguments.round_trip / 1000)
                 kubeconfig.write_text(kubeconfig.read_text().replace(f":{ports[-1]}", f":{delayed}"))
-            measure(arguments.pravo, arguments.objects)
+            measure(arguments.pravo, arguments.objects, arguments.rounds)
 
 
 if __name__ == "__main__":
