@@ -105,7 +105,7 @@ pub fn answer<T: DeserializeOwned>(outcome: http::Result<Response>) -> Result<T>
     }
     let response = response.error_for_status()?;
     // The body is not quoted: it may be half a Secret.
-    serde_json::from_slice(&response.body).map_err(|_| unexpected(response.header("content-type").unwrap_or("a body")))
+    response.json().map_err(|_| unexpected(response.header("content-type").unwrap_or("a body")))
 }
 
 /// The API server's own refusal. The 404 of a gateway in front of it does not mean that an object is gone.
