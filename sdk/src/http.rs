@@ -61,6 +61,14 @@ pub fn peer_certificates(url: &str, verify: bool) -> Result<Vec<Vec<u8>>> {
     backend::peer_certificates(url, verify)
 }
 
+/// As [`peer_certificates`], through a proxy: an `http`, `https` or `socks5` URL, which may have a user name and a password.
+///
+/// # Errors
+/// As [`peer_certificates`], and if the operator has not approved the proxy.
+pub fn peer_certificates_via(proxy: &str, url: &str, verify: bool) -> Result<Vec<Vec<u8>>> {
+    backend::peer_certificates_via(proxy, url, verify)
+}
+
 /// For a provider that needs `kubeconfig`: the cluster that its attributes `kubeconfig` and `context` select, once they are known.
 pub fn current_cluster() -> Option<Cluster> {
     backend::current_cluster()

@@ -28,7 +28,7 @@ pub fn fetch(request: &Request, url: &Url, retry: &Retry) -> Result<Response> {
 
 fn follow(mut request: Request, mut url: Url) -> http::Result<Response> {
     for _ in 0..MAX_REDIRECTS {
-        let response = addressed(request.clone(), &url).send()?;
+        let response = send(addressed(request.clone(), &url))?;
         let Some(location) = response.header("location").filter(|location| matches!(response.status, 301..=303 | 307 | 308) && !location.is_empty())
         else {
             return if is_failure(response.status) { response.error_for_status() } else { Ok(response) };
@@ -48,6 +48,12 @@ fn follow(mut request: Request, mut url: Url) -> http::Result<Response> {
         url = next;
     }
     Err(Error::new(ErrorCode::Other, format!("{url}: stopped after {MAX_REDIRECTS} redirects")))
+}
+
+/// Go's client asks for gzip, and decodes it, only where the caller has asked for neither an encoding nor a range.
+fn send(request: Request) -> http::Result<Response> {
+    let negotiates = request.headers.iter().any(|(name, value)| matches!(name.as_str(), "accept-encoding" | "range") && !value.is_empty());
+    if negotiates { request.send_encoded() } else { request.send() }
 }
 
 fn addressed(mut request: Request, url: &Url) -> Request {

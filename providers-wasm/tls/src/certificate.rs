@@ -67,9 +67,10 @@ fn fetch(url: &str, verify: bool, settings: &Settings) -> Result<Vec<Vec<u8>>> {
     if !is_https && host.rsplit_once(':').is_none_or(|(_, port)| port.parse::<u16>().is_err()) {
         return Err(Diagnostic::error("URL malformed", format!("Port missing from URL: write tls://{host}:443.")).at_attribute("url").into());
     }
-    if is_https && settings.names_a_proxy() {
-        let detail = "Remove proxy.url from the provider's configuration, set HTTPS_PROXY, and approve it with `pravo init`.";
-        return Err(Diagnostic::error("A provider cannot choose its proxy", detail).into());
-    }
-    Ok(http::peer_certificates(&format!("https://{host}"), verify).map_err(failure("Failed to identify fetch peer certificates"))?)
+    let url = format!("https://{host}");
+    let chain = match settings.proxy_url().map_err(failure("Unable to parse proxy URL"))?.filter(|_| is_https) {
+        Some(proxy) => http::peer_certificates_via(&proxy, &url, verify),
+        None => http::peer_certificates(&url, verify),
+    };
+    Ok(chain.map_err(failure("Failed to identify fetch peer certificates"))?)
 }

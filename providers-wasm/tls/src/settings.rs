@@ -1,21 +1,23 @@
 //! The provider's configuration.
 
+use pravo_sdk::http::escape;
 use pravo_sdk::validators::{each, length};
 use pravo_sdk::{Attr, Configuration, Nested, Problem};
 
-use crate::validate;
+use crate::encoding::{Fallible, text};
+use crate::{uri, validate};
 
 /// The provider's configuration.
 #[derive(Configuration)]
 pub struct Settings {
-    /// Only `from_env` works: in the sandbox the operator chooses the proxy, with `HTTPS_PROXY`.
+    /// The proxy through which `tls_certificate` reads an `https` URL.
     #[pravo(block, validate = length(..=1), validate = each::<Vec<_>, Proxy>(Proxy::check))]
     proxy: Attr<Vec<Proxy>>,
 }
 
 #[derive(Nested)]
 struct Proxy {
-    /// The URL of a proxy.
+    /// The URL of a proxy that is granted with `$allow: proxies`.
     #[pravo(optional, validate = validate::url(&["http", "https", "socks5"]))]
     url: Attr<String>,
     /// The user name at the proxy.
@@ -42,7 +44,13 @@ impl Proxy {
 }
 
 impl Settings {
-    pub(crate) fn names_a_proxy(&self) -> bool {
-        self.proxy.known().into_iter().flatten().any(|proxy| !proxy.url.is_null())
+    /// The URL of the configured proxy, with its user name and password.
+    pub(crate) fn proxy_url(&self) -> Fallible<Option<String>> {
+        let Some(Proxy { url: Attr::Known(url), username, password, .. }) = self.proxy.known().and_then(|proxies| proxies.first()) else {
+            return Ok(None);
+        };
+        let Some(user) = username.known() else { return Ok(Some(url.clone())) };
+        let url = uri::parse(url)?;
+        Ok(Some(format!("{}://{}:{}@{}", url.scheme().unwrap_or_default(), escape(user), escape(text(password)), uri::host(&url))))
     }
 }

@@ -68,12 +68,19 @@ fn check(call: &Call, request: &Request, host: &Host) -> std::result::Result<(),
     if call.is_planning { request.check_read(&call.permissions.grants) } else { Ok(()) }
 }
 
+/// The answers of a test's server are never decoded.
+pub(crate) use send as send_encoded;
+
 pub(crate) fn send_all(requests: Vec<Request>) -> Vec<Result<Response>> {
     requests.into_iter().map(send).collect()
 }
 
 pub(crate) fn peer_certificates(url: &str, _verify: bool) -> Result<Vec<Vec<u8>>> {
     Err(Error::new(ErrorCode::Tls, format!("{url}: the server of a native test has no certificates")))
+}
+
+pub(crate) fn peer_certificates_via(_proxy: &str, url: &str, verify: bool) -> Result<Vec<Vec<u8>>> {
+    peer_certificates(url, verify)
 }
 
 pub(crate) fn current_cluster() -> Option<Cluster> {

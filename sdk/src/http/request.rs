@@ -163,6 +163,16 @@ impl Request {
         backend::send(self).map(|response| response.to(label))
     }
 
+    /// Sends it with its own `Accept-Encoding`, and leaves the response's body encoded. That of a host with a credential is
+    /// still decoded, so go by the response's `Content-Encoding`.
+    ///
+    /// # Errors
+    /// As [`Request::send`].
+    pub fn send_encoded(self) -> Result<Response> {
+        let label = self.checked_label()?;
+        backend::send_encoded(self).map(|response| response.to(label))
+    }
+
     /// Method and URL for messages, without password and query, which may hold secrets.
     pub(crate) fn checked_label(&self) -> Result<String> {
         let (scheme, authority, rest) = self.split_url();

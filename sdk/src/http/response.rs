@@ -16,7 +16,7 @@ pub struct Response {
     pub status: u16,
     /// The headers; names are in lower case and may repeat.
     pub headers: Vec<(String, String)>,
-    /// The body, decompressed; empty if it went into a file.
+    /// The body; empty if it went into a file.
     pub body: Vec<u8>,
     /// The request's method and address, for messages.
     request: String,

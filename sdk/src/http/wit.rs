@@ -2,6 +2,7 @@
 
 use super::{Cluster, Error, ErrorCode, Identity, Request, Response, Result, Tls};
 use crate::world::added::pravo::provider0_2_0::http as host;
+use crate::world::added::pravo::provider0_2_1::transport;
 
 fn failure(error: host::Error) -> Error {
     let code = match error.code {
@@ -45,12 +46,20 @@ pub fn send(request: Request) -> Result<Response> {
     lift(host::send(&lower(request)))
 }
 
+pub fn send_encoded(request: Request) -> Result<Response> {
+    lift(transport::send_encoded(&lower(request)))
+}
+
 pub fn send_all(requests: Vec<Request>) -> Vec<Result<Response>> {
     host::send_all(&requests.into_iter().map(lower).collect::<Vec<_>>()).into_iter().map(lift).collect()
 }
 
 pub fn peer_certificates(url: &str, verify: bool) -> Result<Vec<Vec<u8>>> {
     host::peer_certificates(url, verify).map_err(failure)
+}
+
+pub fn peer_certificates_via(proxy: &str, url: &str, verify: bool) -> Result<Vec<Vec<u8>>> {
+    transport::peer_certificates_via(proxy, url, verify).map_err(failure)
 }
 
 pub fn current_cluster() -> Option<Cluster> {

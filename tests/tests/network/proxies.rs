@@ -69,3 +69,22 @@ web: $k8s.#Resource.kubernetes_object & {manifest: {apiVersion: "v1", kind: "Con
     run(&project, "plan", &files).exits(1).says(&["server changed since it was approved"]);
     assert!(proxy.take().is_empty());
 }
+
+#[test]
+fn tls_reads_certificates_through_its_configured_proxy() {
+    let server = Server::service("https");
+    for scheme in ["http", "https", "socks5"] {
+        let (project, proxy) = (project(""), Server::proxy(scheme, server.port));
+        let plan = |proxies: &[&str]| {
+            let settings = format!(r#"proxy: [{{url: "{}", username: "me", password: "open@sesame/%41"}}]"#, proxy.url);
+            declare(&project, "tls", &format!("{settings}, $allow: {{{}, proxies: {proxies:?}}}", grant(BEHIND_PROXY, "")));
+            run(&project, "init --approve", &[]).exits(0);
+            run(&project, "plan --log trace", &[])
+        };
+        specify(&project, &format!(r#"chain: $tls.#Data.tls_certificate & {{url: "https://{BEHIND_PROXY}"}}"#));
+        plan(&[]).exits(1).says(&[&format!("the proxy {} is not approved", proxy.host)]);
+        let ran = plan(&[&proxy.host]).exits(0);
+        assert!(!(ran.stdout + &ran.stderr).contains("sesame"));
+        assert_eq!(proxy.take(), ["me:open@sesame/%41 api.invalid:443"]);
+    }
+}

@@ -1,11 +1,11 @@
-//! The generated bindings of the world `pravo:provider@0.2.0`.
+//! The generated bindings of the world `pravo:provider@0.2.1`.
 //!
-//! It includes world 0.1 and only adds imports, so the same bindings, and the same enforcement beneath them, serve both.
+//! It includes the earlier worlds and only adds imports, so the same bindings, and the same enforcement beneath them, serve all.
 #![allow(missing_docs, clippy::all, clippy::pedantic)]
 
 wasmtime::component::bindgen!({
-    path: "../../../wit/provider/v0_2",
-    world: "pravo:provider/provider-world@0.2.0",
+    path: "../../../wit/provider/v0_2_1",
+    world: "pravo:provider/provider-world@0.2.1",
     imports: {
         "pravo:provider/host": trappable,
         "pravo:provider/files.root": trappable,
@@ -17,3 +17,4 @@ wasmtime::component::bindgen!({
 pub(crate) use exports::pravo::provider0_1_0::provider;
 pub(crate) use pravo::provider0_1_0::{files, host, types};
 pub(crate) use pravo::provider0_2_0::{http, project, wait};
+pub(crate) use pravo::provider0_2_1::transport;

@@ -87,7 +87,7 @@ pub enum LoadError {
     },
     /// It imports what no provider may import.
     #[error(
-        "the component imports {0}, which pravo does not offer: a provider may import the interfaces pravo:provider/{{types,host,files}}@0.1, in world 0.2 also pravo:provider/{{http,project,wait}}@0.2, and what a language's standard library brings (wasi: cli, io, clocks, random, filesystem and sockets, version 0.2)"
+        "the component imports {0}, which pravo does not offer: a provider may import the interfaces pravo:provider/{{types,host,files}}@0.1, in world 0.2 also pravo:provider/{{http,project,transport,wait}}@0.2, and what a language's standard library brings (wasi: cli, io, clocks, random, filesystem and sockets, version 0.2)"
     )]
     Import(String),
     /// Its manifest does not say what its imports say.
@@ -225,7 +225,7 @@ fn check_import(import: &str, manifest: &Manifest) -> Result<(), LoadError> {
             }
             Ok(())
         }
-        ("pravo:provider", "http" | "project" | "wait")
+        ("pravo:provider", "http" | "project" | "transport" | "wait")
             if manifest.world == WORLD && (version.major, version.minor) == (0, 2) && version.pre.is_empty() =>
         {
             Ok(())

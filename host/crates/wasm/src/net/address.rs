@@ -2,8 +2,8 @@
 
 use std::net::SocketAddr;
 
+use hyper_util::client::legacy::connect::dns::Name;
 use pravo_model::capability::Host;
-use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use url::Url;
 
 use super::error::{Error, ErrorCode};
@@ -13,32 +13,16 @@ pub(super) fn host_of(url: &Url) -> Option<Host> {
     format!("{}:{}", url.host_str()?.trim_end_matches('.'), url.port_or_known_default()?).parse().ok().filter(|host: &Host| !host.is_wildcard())
 }
 
-/// Resolves one host, whatever name the client asks for, and leaves out the addresses that the grant does not reach.
-#[derive(Clone)]
-pub(super) struct Resolver {
-    pub(super) host: Host,
-    pub(super) private: bool,
+/// The addresses of a host that its grant reaches. `name` is the host's as the URL spells it: a final dot turns search domains off.
+pub(super) async fn resolve(name: Name, host: Host, private: bool) -> Result<std::vec::IntoIter<SocketAddr>, Error> {
+    let found = tokio::net::lookup_host((name.as_str(), 0)).await.map_err(Error::connecting)?;
+    permitted(found.collect(), &host, private).map(Vec::into_iter)
 }
 
-impl Resolver {
-    fn filter(&self, mut found: Vec<SocketAddr>) -> Result<Vec<SocketAddr>, Error> {
-        let mut refusal = ErrorCode::Connect.because("the name has no address");
-        found.retain(|address| self.host.check_address(address.ip(), self.private).map_err(|denial| refusal = denial.into()).is_ok());
-        if found.is_empty() { Err(refusal) } else { Ok(found) }
-    }
-}
-
-impl Resolve for Resolver {
-    fn resolve(&self, name: Name) -> Resolving {
-        let resolver = self.clone();
-        Box::pin(async move {
-            let own = resolver.host.name().trim_matches(['[', ']']);
-            // A final dot keeps the system from trying its search domains.
-            let name = if name.as_str().trim_end_matches('.') == own { name.as_str() } else { own };
-            let found = tokio::net::lookup_host((name, 0)).await?.collect();
-            Ok(Box::new(resolver.filter(found)?.into_iter()) as Addrs)
-        })
-    }
+fn permitted(mut found: Vec<SocketAddr>, host: &Host, private: bool) -> Result<Vec<SocketAddr>, Error> {
+    let mut refusal = ErrorCode::Connect.because("the name has no address");
+    found.retain(|address| host.check_address(address.ip(), private).map_err(|denial| refusal = denial.into()).is_ok());
+    if found.is_empty() { Err(refusal) } else { Ok(found) }
 }
 
 #[cfg(test)]
@@ -47,7 +31,7 @@ mod tests {
 
     fn reached(addresses: &str, private: bool) -> Vec<String> {
         let found = addresses.split(' ').map(|address| SocketAddr::new(address.parse().unwrap(), 0)).collect();
-        let kept = Resolver { host: "a.example".parse().unwrap(), private }.filter(found);
+        let kept = permitted(found, &"a.example".parse().unwrap(), private);
         kept.unwrap_or_default().iter().map(|address| address.ip().to_string()).collect()
     }
 

@@ -7,9 +7,11 @@ use aws_sigv4::http_request::{
     PayloadChecksumKind, PercentEncodingMode, SignableBody, SignableRequest, SigningSettings, UriPathNormalizationMode, sign,
 };
 use aws_sigv4::sign::v4::SigningParams;
-use http::{HeaderName, HeaderValue};
+use http::Method;
+use http::{HeaderMap, HeaderName, HeaderValue};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
+use url::Url;
 
 use super::error::{Error, ErrorCode};
 
@@ -57,11 +59,18 @@ impl Signer {
     }
 
     /// Adds the signature. `digest` is the SHA-256 of the body, hexadecimal.
-    pub(super) fn sign(&self, request: &mut reqwest::Request, digest: String, time: SystemTime) -> Result<(), Box<dyn std::error::Error>> {
+    pub(super) fn sign(
+        &self,
+        method: &Method,
+        url: &mut Url,
+        headers: &mut HeaderMap,
+        digest: String,
+        time: SystemTime,
+    ) -> Result<(), Box<dyn std::error::Error>> {
         let mut settings = SigningSettings::default();
         if self.service.starts_with("s3") {
-            let path = utf8_percent_encode(request.url().path(), S3_PATH).to_string();
-            request.url_mut().set_path(&path);
+            let path = utf8_percent_encode(url.path(), S3_PATH).to_string();
+            url.set_path(&path);
             settings.percent_encoding_mode = PercentEncodingMode::Single;
             settings.uri_path_normalization_mode = UriPathNormalizationMode::Disabled;
             settings.payload_checksum_kind = PayloadChecksumKind::XAmzSha256;
@@ -69,13 +78,13 @@ impl Signer {
         let identity = self.credentials.clone().into();
         let parameters =
             SigningParams::builder().identity(&identity).region(&self.region).name(&self.service).time(time).settings(settings).build()?;
-        let headers = request.headers().iter().filter_map(|(name, value)| Some((name.as_str(), str::from_utf8(value.as_bytes()).ok()?)));
-        let signable = SignableRequest::new(request.method().as_str(), request.url().as_str(), headers, SignableBody::Precomputed(digest))?;
+        let texts = headers.iter().filter_map(|(name, value)| Some((name.as_str(), str::from_utf8(value.as_bytes()).ok()?)));
+        let signable = SignableRequest::new(method.as_str(), url.as_str(), texts, SignableBody::Precomputed(digest))?;
         let (instructions, _) = sign(signable, &parameters.into())?.into_parts();
         for (name, value) in instructions.headers() {
             let mut value = HeaderValue::try_from(value)?;
             value.set_sensitive(true);
-            request.headers_mut().insert(HeaderName::try_from(name)?, value);
+            headers.insert(HeaderName::try_from(name)?, value);
         }
         Ok(())
     }
@@ -90,9 +99,17 @@ mod tests {
     fn the_published_example_is_signed_alike() {
         let keys = r#"{"AccessKeyId":"AKIDEXAMPLE","SecretAccessKey":"wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY"}"#;
         let signer = Signer::new("us-east-1", "service", Keys::from_json(keys).unwrap());
-        let mut request = reqwest::Request::new(http::Method::GET, "https://example.amazonaws.com/".parse().unwrap());
-        signer.sign(&mut request, crate::tests::hash(b""), chrono::DateTime::parse_from_rfc3339("2015-08-30T12:36:00Z").unwrap().into()).unwrap();
-        let signature = request.headers()["authorization"].to_str().unwrap();
+        let (mut url, mut headers) = ("https://example.amazonaws.com/".parse().unwrap(), HeaderMap::new());
+        signer
+            .sign(
+                &Method::GET,
+                &mut url,
+                &mut headers,
+                crate::tests::hash(b""),
+                chrono::DateTime::parse_from_rfc3339("2015-08-30T12:36:00Z").unwrap().into(),
+            )
+            .unwrap();
+        let signature = headers["authorization"].to_str().unwrap();
         assert!(signature.ends_with("Signature=5fa00fa31553b73ebf1942676e86291e8372ff2a2260956d9b8aae1d763fbf31"), "{signature}");
     }
 }

@@ -3,15 +3,19 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use pravo_model::capability::Host;
-use reqwest::{Client, Request};
-use rustls::pki_types::ServerName;
+use http::header::PROXY_AUTHORIZATION;
+use http::{Request, Response, Uri};
+use hyper::body::Incoming;
+use hyper_util::client::legacy;
+use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
+use tower::util::BoxCloneSyncService;
 
-use super::address::Resolver;
-use super::error::Error;
+use super::dial::{Connector, Dialer};
+use super::error::{Error, is_unprocessed};
 use super::lock;
 use super::proxy::Proxy;
-use super::tls::{Probe, Settings};
+use super::request::Body;
+use super::stream::Connection;
 
 /// Bounds of the headers of a request or a response.
 pub(super) const MAX_HEADERS: usize = 256;
@@ -24,78 +28,59 @@ const MAX_IDLE: usize = 16;
 /// An HTTP/2 connection that is silent this long gets a ping: if it is dead, all requests to its host hang with it.
 const PING_AFTER: Duration = Duration::from_secs(30);
 
-const CONNECT_TIME: Duration = Duration::from_secs(10);
+/// How often a request is sent again at once where the server says that it did not process it.
+const MAX_RESENDS: usize = 2;
 
-/// The terms of a connection.
-#[derive(Clone, PartialEq, Eq)]
-pub(super) struct Connector {
-    pub(super) host: Host,
-    pub(super) private: bool,
-    pub(super) proxy: Option<Proxy>,
-    pub(super) tls: Settings,
+pub(super) struct Client {
+    dialer: Arc<Dialer>,
+    pool: legacy::Client<BoxCloneSyncService<Uri, TokioIo<Connection>, Error>, Body>,
 }
 
-impl Connector {
-    /// The name that the handshake announces in place of the URL's. The client takes it from the URL, so it cannot differ from what a proxy is asked for.
-    fn announced_name(&self) -> Option<&str> {
-        match &self.tls.server_name {
-            Some(ServerName::DnsName(name)) if self.proxy.is_none() && name.as_ref() != self.host.name() => Some(name.as_ref()),
-            _ => None,
-        }
-    }
-
-    /// Puts the announced name into the URL. The resolver and the header `Host` keep the request on its way to the server.
-    pub(super) fn announce(&self, request: &mut Request) {
-        if let Some(name) = self.announced_name()
-            && let Ok(server) = request.url().authority().parse()
-            && request.url_mut().set_host(Some(name)).is_ok()
-        {
-            request.headers_mut().insert(http::header::HOST, server);
-        }
-    }
-
-    /// An error of the client, with the proxy named where it may be the cause.
-    pub(super) fn explain(&self, error: reqwest::Error) -> Error {
-        let proxy = self.proxy.as_ref().filter(|_| error.is_connect());
-        proxy.into_iter().fold(error.into(), |error, proxy| error.about(&format!("through the proxy {}", proxy.host)))
-    }
-
-    pub(super) fn client(&self, probe: Option<Arc<Probe>>) -> Result<Client, Error> {
-        let resolver = match &self.proxy {
-            Some(proxy) => Resolver { host: proxy.host.clone(), private: true },
-            None => Resolver { host: self.host.clone(), private: self.private },
-        };
-        let mut tls = self.tls.config(probe)?;
-        // HTTP/2 takes the server from the URL alone.
-        tls.alpn_protocols = self.announced_name().is_none().then(|| b"h2".to_vec()).into_iter().chain([b"http/1.1".to_vec()]).collect();
-        let mut builder = Client::builder()
-            .tls_backend_preconfigured(tls)
-            .dns_resolver(resolver)
-            .redirect(reqwest::redirect::Policy::none())
-            .no_proxy()
-            .user_agent(concat!("pravo/", env!("CARGO_PKG_VERSION")))
-            .connect_timeout(CONNECT_TIME)
+impl Client {
+    fn new(connector: Connector) -> Result<Self, Error> {
+        let dialer = Arc::new(Dialer::new(connector, None)?);
+        let shared = dialer.clone();
+        let dial = tower::service_fn(move |target| {
+            let dialer = shared.clone();
+            async move { dialer.dial(target).await.map(TokioIo::new) }
+        });
+        let pool = legacy::Client::builder(TokioExecutor::new())
+            .timer(TokioTimer::new())
+            .pool_timer(TokioTimer::new())
             .pool_max_idle_per_host(MAX_IDLE)
             .http2_keep_alive_interval(PING_AFTER)
             .http1_max_headers(MAX_HEADERS)
-            .http2_max_header_list_size(MAX_HEADER_BYTES);
-        if let Some(proxy) = &self.proxy {
-            builder = builder.proxy(proxy.for_client()?);
+            .http2_max_header_list_size(MAX_HEADER_BYTES)
+            .build(BoxCloneSyncService::new(dial));
+        Ok(Self { dialer, pool })
+    }
+
+    /// Sends the request that `make` gives, and waits for the head of the response.
+    pub(super) async fn send<F: Future<Output = Result<Request<Body>, Error>>>(&self, make: impl Fn() -> F) -> Result<Response<Incoming>, Error> {
+        let mut resends = 0;
+        loop {
+            let mut request = make().await?;
+            if let Some(login) = self.dialer.forwarder(request.uri()).and_then(Proxy::authorization) {
+                request.headers_mut().insert(PROXY_AUTHORIZATION, login);
+            }
+            match self.pool.request(request).await {
+                Err(error) if resends < MAX_RESENDS && is_unprocessed(&error) => resends += 1,
+                outcome => return outcome.map_err(Error::sending),
+            }
         }
-        Ok(builder.build()?)
     }
 }
 
 /// The clients that were used last, the latest at the end.
 #[derive(Default)]
-pub(super) struct Clients(pub(super) Mutex<Vec<(Connector, Client)>>);
+pub(super) struct Clients(pub(super) Mutex<Vec<(Connector, Arc<Client>)>>);
 
 impl Clients {
-    pub(super) fn get(&self, connector: &Connector) -> Result<Client, Error> {
+    pub(super) fn get(&self, connector: &Connector) -> Result<Arc<Client>, Error> {
         let mut clients = lock(&self.0);
         let client = match clients.iter().rposition(|(known, _)| known == connector) {
             Some(at) => clients.remove(at).1,
-            None => connector.client(None)?,
+            None => Arc::new(Client::new(connector.clone())?),
         };
         if clients.len() == MAX_CLIENTS {
             clients.remove(0);

@@ -3,6 +3,7 @@
 use std::error::Error as StdError;
 use std::io;
 
+use hyper_util::client::legacy;
 use pravo_model::capability::Denial;
 use rustls::CertificateError;
 use rustls::pki_types::ServerName;
@@ -21,6 +22,29 @@ impl Error {
     /// The same error with the request named in front.
     pub(super) fn about(self, request: &str) -> Self {
         self.code.because(one_line(&format!("{request}: {}", self.message), 4_000))
+    }
+
+    /// A failure before there was a connection.
+    pub(super) fn connecting(error: impl StdError + 'static) -> Self {
+        match (cause::<Self>(&error), cause(&error)) {
+            (Some(own), _) => own.clone(),
+            (_, Some(tls)) => ErrorCode::Tls.because(explain_tls(tls)),
+            _ => ErrorCode::Connect.because(format!("cannot connect: {}", root_cause(&error))),
+        }
+    }
+
+    /// A failure before the head of a response.
+    pub(super) fn sending(error: legacy::Error) -> Self {
+        // In TLS 1.3 a server refuses a client's certificate after the client has connected. Other late errors may follow a request.
+        if error.is_connect() || is_unprocessed(&error) || matches!(cause(&error), Some(rustls::Error::AlertReceived(_))) {
+            return Self::connecting(error);
+        }
+        ErrorCode::Lost.because(format!("the connection ended without a usable response: {}", root_cause(&error)))
+    }
+
+    /// A failure in the body of a response.
+    pub(super) fn receiving(error: io::Error) -> Self {
+        ErrorCode::Incomplete.because(format!("the response is cut off or damaged: {}", root_cause(&error)))
     }
 }
 
@@ -50,32 +74,25 @@ fn causes<'e>(error: &'e (dyn StdError + 'static)) -> impl Iterator<Item = &'e (
     })
 }
 
-impl From<reqwest::Error> for Error {
-    fn from(error: reqwest::Error) -> Self {
-        let error = error.without_url();
-        if let Some(own) = causes(&error).find_map(|cause| cause.downcast_ref::<Error>()) {
-            return own.clone();
-        }
-        // In TLS 1.3 a server refuses a client's certificate after the client has connected. Other late errors may follow a request.
-        let is_handshake = |tls: &&rustls::Error| error.is_connect() || matches!(tls, rustls::Error::AlertReceived(_));
-        if let Some(tls) = causes(&error).find_map(|cause| cause.downcast_ref::<rustls::Error>()).filter(is_handshake) {
-            return ErrorCode::Tls.because(explain_tls(tls));
-        }
-        let reason = |root: &(dyn StdError + 'static)| match root.downcast_ref::<io::Error>() {
-            Some(error) if error.kind() == io::ErrorKind::UnexpectedEof => "the server closed the connection".to_owned(),
-            other => other.map_or_else(|| root.to_string(), pravo_diag::reason),
-        };
-        let reason = causes(&error).last().map(reason).unwrap_or_default();
-        if error.is_connect() {
-            ErrorCode::Connect.because(format!("cannot connect: {reason}"))
-        } else if error.is_body() || error.is_decode() {
-            ErrorCode::Incomplete.because(format!("the response is cut off or damaged: {reason}"))
-        } else if error.is_builder() {
-            ErrorCode::Invalid.because(reason)
-        } else {
-            ErrorCode::Lost.because(format!("the connection ended without a usable response: {reason}"))
-        }
+fn cause<'e, E: StdError + 'static>(error: &'e (dyn StdError + 'static)) -> Option<&'e E> {
+    causes(error).find_map(|cause| cause.downcast_ref())
+}
+
+fn root_cause(error: &(dyn StdError + 'static)) -> String {
+    let root = causes(error).last().unwrap_or(error);
+    match root.downcast_ref::<io::Error>() {
+        Some(error) if error.kind() == io::ErrorKind::UnexpectedEof => "the server closed the connection".to_owned(),
+        other => other.map_or_else(|| root.to_string(), pravo_diag::reason),
     }
+}
+
+/// Whether an HTTP/2 server guarantees that it has not acted on a request (RFC 9113, section 8.7).
+pub(super) fn is_unprocessed(error: &(dyn StdError + 'static)) -> bool {
+    cause::<h2::Error>(error).filter(|error| error.is_remote()).is_some_and(|error| match error.reason() {
+        Some(h2::Reason::NO_ERROR) => error.is_go_away(),
+        Some(h2::Reason::REFUSED_STREAM) => error.is_reset(),
+        _ => false,
+    })
 }
 
 fn explain_tls(error: &rustls::Error) -> String {

@@ -7,7 +7,7 @@ use futures::{FutureExt, StreamExt};
 use super::send::Sender;
 use super::{Cassette, lock};
 use crate::bindings::http::{self, Cluster, Error, Request, Response};
-use crate::bindings::{project, wait};
+use crate::bindings::{project, transport, wait};
 use crate::guest::Guest;
 use crate::limits::Limit;
 
@@ -31,7 +31,7 @@ impl http::Host for Guest {
 
     async fn peer_certificates(&mut self, url: String, verify: bool) -> Outcome<Vec<Vec<u8>>> {
         let sender = Sender::new(&self.shared, &self.call);
-        let outcome = sender.peer_certificates(url, verify).boxed().await;
+        let outcome = sender.peer_certificates(url, verify, None).boxed().await;
         sender.account(&mut self.call);
         Ok(outcome)
     }
@@ -40,6 +40,22 @@ impl http::Host for Guest {
         let route = lock(&self.shared.egress.cluster);
         let context = route.as_ref().and_then(|route| route.cluster.as_ref());
         Ok(context.map(|context| Cluster { server: context.cluster().server.clone(), namespace: context.namespace.clone() }))
+    }
+}
+
+impl transport::Host for Guest {
+    async fn send_encoded(&mut self, request: Request) -> Outcome<Response> {
+        let sender = Sender::new(&self.shared, &self.call);
+        let outcome = sender.send_encoded(request).boxed().await;
+        sender.account(&mut self.call);
+        Ok(outcome)
+    }
+
+    async fn peer_certificates_via(&mut self, proxy: String, url: String, verify: bool) -> Outcome<Vec<Vec<u8>>> {
+        let sender = Sender::new(&self.shared, &self.call);
+        let outcome = sender.peer_certificates(url, verify, Some(&proxy)).boxed().await;
+        sender.account(&mut self.call);
+        Ok(outcome)
     }
 }
 

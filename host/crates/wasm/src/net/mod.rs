@@ -1,7 +1,7 @@
 //! HTTP for guests: the one door to the network.
 //!
 //! A request passes [`policy`] (grants, read-only plans) before anything is looked up, then [`send`] (throttle, credential,
-//! retries), a [`client`] whose resolver checks each [`address`], and [`response`] (bounds, hidden credentials). Only a
+//! retries), a [`client`] that [`dial`]s only a checked [`address`], and [`response`] (bounds, hidden credentials). Only a
 //! [`policy::Checked`] request can be sent.
 
 mod address;
@@ -10,17 +10,20 @@ mod cassette;
 mod client;
 mod credential;
 mod credential_files;
+mod dial;
 mod error;
 mod import;
 mod kubeconfig;
 mod policy;
 mod proof;
 mod proxy;
+mod request;
 mod response;
 mod retry;
 mod route;
 mod secret;
 mod send;
+mod stream;
 #[cfg(test)]
 pub(crate) mod tests;
 mod throttle;
@@ -35,9 +38,16 @@ use pravo_model::capability::{ClusterSelector, Denial, Grants, Host};
 
 pub use cassette::Cassette;
 pub use credential_files::CredentialFiles;
+use error::{Error, ErrorCode};
 pub use kubeconfig::{KubeContext, KubeconfigError};
 pub use proxy::Proxies;
 use route::Route;
+
+/// The default `User-Agent`.
+const PRODUCT: http::HeaderValue = http::HeaderValue::from_static(concat!("pravo/", env!("CARGO_PKG_VERSION")));
+
+/// How many bytes of a body are read at once.
+const CHUNK: usize = 64 << 10;
 
 /// What all providers of a host share, so that connections, tokens and limits per host outlive a provider.
 pub(crate) struct Network {
@@ -115,4 +125,8 @@ impl Egress {
 /// What these locks guard is replaced whole: a panic leaves nothing half done.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+async fn blocking<T: Send + 'static, E: Into<Error>>(run: impl FnOnce() -> Result<T, E> + Send + 'static) -> Result<T, Error> {
+    tokio::task::spawn_blocking(|| run().map_err(Into::into)).await.map_err(|error| ErrorCode::Other.because(error.to_string()))?
 }

@@ -10,8 +10,10 @@ use pravo_model::capability::{Host, HttpRequest, masked_query};
 use url::Url;
 
 use super::address::host_of;
-use super::client::{Connector, MAX_HEADER_BYTES, MAX_HEADERS};
+use super::client::{MAX_HEADER_BYTES, MAX_HEADERS};
+use super::dial::Connector;
 use super::error::{Error, ErrorCode};
+use super::proxy::Proxy;
 use super::route::Route;
 use super::tls::{Identity, Settings, Trust};
 use crate::bindings::http::{Body, Headers, Request, TlsOptions};
@@ -42,6 +44,13 @@ impl Payload {
     }
 }
 
+/// What a component asks for through the interface `transport`.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Transport<'a> {
+    pub(super) proxy: Option<&'a str>,
+    pub(super) keeps_encoding: bool,
+}
+
 /// A request that passed all rules.
 pub(super) struct Checked {
     pub(super) route: Arc<Route>,
@@ -56,6 +65,10 @@ pub(super) struct Checked {
     pub(super) retry: bool,
     pub(super) save_to: Option<String>,
     pub(super) tls: Option<TlsOptions>,
+    /// The component's own proxy.
+    proxy: Option<Proxy>,
+    /// Whether the host negotiates the response's encoding, and undoes it.
+    pub(super) decodes: bool,
 }
 
 impl Checked {
@@ -63,13 +76,15 @@ impl Checked {
     pub(super) async fn connector(&self, provider: &Shared, identity: Option<Identity>) -> Result<Connector, Error> {
         let (network, cluster) = (&provider.egress.network, self.route.cluster.as_ref());
         // A kubeconfig's proxy was approved with its cluster.
-        let proxy = match cluster.and_then(|cluster| cluster.proxy.clone()) {
+        let proxy = match cluster.and_then(|cluster| cluster.proxy.clone()).or_else(|| self.proxy.clone()) {
             Some(own) => Some(own),
             None => network.proxies.approved(self.url.scheme(), &self.host, &provider.grants)?,
         };
         let trust = self.route.trust(&network.sources, &provider.limits).await?;
+        let proxy = proxy.map(|proxy| (proxy, trust.clone().with_system()));
         let mut tls = Settings {
-            proxy: proxy.as_ref().and_then(|proxy| proxy.tls_name(&self.host)).map(|name| (name, trust.clone().with_system())),
+            // HTTP/2 takes the host from the URL alone.
+            offers_http2: self.headers.get(header::HOST).is_none_or(|host| host == self.url.authority()),
             server_name: cluster.and_then(|cluster| cluster.server_name.clone()),
             trust,
             identity,
@@ -86,12 +101,15 @@ fn denied<T>(reason: impl Into<String>) -> Result<T, Error> {
     Err(ErrorCode::Denied.because(reason))
 }
 
-pub(super) fn check(provider: &Shared, phase: Phase, request: Request) -> Result<Checked, Error> {
+pub(super) fn check(provider: &Shared, phase: Phase, request: Request, transport: Transport<'_>) -> Result<Checked, Error> {
     let method = method(&request.method)?;
     let (url, host) = target(&request.url)?;
     let route = provider.egress.route(&host, &provider.grants)?;
     let Some(path) = route.relative_path(&url) else { return denied("the path is outside the approved URL of the cluster") };
-    let headers = headers(&request.headers)?;
+    let proxy = transport.proxy.map(|text| Proxy::chosen(text, &provider.grants)).transpose()?;
+    // A credential could not be masked in an encoded body.
+    let decodes = !transport.keeps_encoding || route.authenticator.is_some();
+    let headers = headers(&request.headers, decodes)?;
     let tls = request.tls.filter(|tls| tls.insecure || tls.roots.is_some() || tls.identity.is_some());
     check_binding(provider, &route, &url, &headers, tls.is_some())?;
     let payload = Payload::from(request.body);
@@ -103,7 +121,7 @@ pub(super) fn check(provider: &Shared, phase: Phase, request: Request) -> Result
         verdict => verdict.is_ok(),
     };
     let timeout = request.timeout_ms.map(Duration::from_millis);
-    Ok(Checked { route, host, method, url, headers, payload, is_read, timeout, retry: request.retry, save_to: request.save_to, tls })
+    Ok(Checked { route, host, method, url, headers, payload, is_read, timeout, retry: request.retry, save_to: request.save_to, tls, proxy, decodes })
 }
 
 fn method(text: &str) -> Result<Method, Error> {
@@ -127,7 +145,7 @@ fn target(text: &str) -> Result<(Url, Host), Error> {
     Ok((url, host))
 }
 
-fn headers(written: &Headers) -> Result<HeaderMap, Error> {
+fn headers(written: &Headers, decodes: bool) -> Result<HeaderMap, Error> {
     check_size(written)?;
     let mut headers = HeaderMap::new();
     for (name, value) in written {
@@ -135,14 +153,17 @@ fn headers(written: &Headers) -> Result<HeaderMap, Error> {
             return Err(ErrorCode::Invalid.because(format!("the header {:?} has a malformed name or value", one_line(name, 80))));
         };
         // The client sets these: it frames the body, and must be able to decode the response.
-        if ![header::CONTENT_LENGTH, header::CONNECTION, header::ACCEPT_ENCODING].contains(&name)
-            || (name == header::ACCEPT_ENCODING && value == IDENTITY)
-        {
+        let is_clients = match name {
+            header::CONTENT_LENGTH | header::CONNECTION => true,
+            header::ACCEPT_ENCODING => decodes && value != IDENTITY,
+            _ => false,
+        };
+        if !is_clients {
             headers.append(name, value);
         }
     }
     // A part of a compressed body cannot be decoded.
-    if headers.contains_key(header::RANGE) {
+    if decodes && headers.contains_key(header::RANGE) {
         headers.insert(header::ACCEPT_ENCODING, HeaderValue::from_static(IDENTITY));
     }
     Ok(headers)

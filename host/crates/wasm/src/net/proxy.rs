@@ -2,12 +2,14 @@
 
 use std::fmt;
 
+use http::{HeaderValue, Uri};
 use hyper_util::client::proxy::matcher::Matcher;
+use percent_encoding::percent_decode_str;
 use pravo_model::capability::{Grants, Host};
-use rustls::pki_types::ServerName;
 use url::Url;
 
 use super::error::{Error, ErrorCode};
+use super::proof::basic;
 
 const SOCKS_PORT: u16 = 1080;
 
@@ -15,6 +17,8 @@ const SOCKS_PORT: u16 = 1080;
 pub(super) struct Proxy {
     /// With its user and password.
     pub(super) url: Url,
+    /// Where to connect.
+    pub(super) uri: Uri,
     pub(super) host: Host,
 }
 
@@ -27,7 +31,8 @@ impl Proxy {
         let (name, port) = (url.host_str().unwrap_or_default().trim_end_matches('.'), url.port_or_known_default().unwrap_or(SOCKS_PORT));
         let host = format!("{name}:{port}").parse().ok().filter(|host: &Host| !host.is_wildcard()).ok_or(malformed)?;
         host.address().map_or(Ok(()), |address| host.check_address(address, true)).map_err(|denial| denial.to_string())?;
-        Ok(Self { url, host })
+        let uri = format!("{}://{host}", url.scheme()).parse().map_err(|_| malformed)?;
+        Ok(Self { url, uri, host })
     }
 
     /// Its URL without user and password.
@@ -35,16 +40,37 @@ impl Proxy {
         format!("{}://{}", self.url.scheme(), &self.url[url::Position::BeforeHost..url::Position::AfterPort])
     }
 
-    /// The name by which a TLS handshake with the proxy is told from one with the server.
-    pub(super) fn tls_name(&self, server: &Host) -> Option<ServerName<'static>> {
-        let name = self.host.name();
-        (self.url.scheme() == "https" && name != server.name()).then(|| name.trim_matches(['[', ']']).to_owned().try_into().ok())?
+    /// A proxy that a component names, which must be approved.
+    pub(super) fn chosen(text: &str, grants: &Grants) -> Result<Self, Error> {
+        let proxy = Self::parse(text).map_err(|reason| ErrorCode::Invalid.because(format!("cannot use the proxy: {reason}")))?;
+        if !proxy.is_approved(grants) {
+            let host = &proxy.host;
+            return Err(ErrorCode::Denied.because(format!("the proxy {host} is not approved; add $allow: proxies: [\"{host}\"] and run pravo init")));
+        }
+        Ok(proxy)
     }
 
-    /// A SOCKS proxy always looks the name up itself, as it does for kubectl.
-    pub(super) fn for_client(&self) -> reqwest::Result<reqwest::Proxy> {
-        let scheme = if self.url.scheme() == "socks5" { "socks5h" } else { self.url.scheme() };
-        reqwest::Proxy::all(format!("{scheme}://{}{}", &self.url[url::Position::BeforeUsername..url::Position::BeforeHost], self.host))
+    fn is_approved(&self, grants: &Grants) -> bool {
+        grants.proxies.iter().any(|approved| approved.includes(&self.host))
+    }
+
+    pub(super) fn is_socks(&self) -> bool {
+        self.url.scheme().starts_with("socks")
+    }
+
+    /// Its user and password.
+    pub(super) fn login(&self) -> Option<(String, String)> {
+        let decoded = |text| percent_decode_str(text).decode_utf8_lossy().into_owned();
+        let (user, password) = (self.url.username(), self.url.password());
+        (!user.is_empty() || password.is_some()).then(|| (decoded(user), decoded(password.unwrap_or_default())))
+    }
+
+    /// The value of `Proxy-Authorization`.
+    pub(super) fn authorization(&self) -> Option<HeaderValue> {
+        let (user, password) = self.login()?;
+        let mut value = HeaderValue::try_from(basic(&user, &password)).ok()?;
+        value.set_sensitive(true);
+        Some(value)
     }
 }
 
@@ -99,7 +125,7 @@ impl Proxies {
     /// The proxy before a host, which must be approved.
     pub(super) fn approved(&self, scheme: &str, host: &Host, grants: &Grants) -> Result<Option<Proxy>, Error> {
         match self.find(scheme, host).transpose().map_err(|reason| ErrorCode::Invalid.because(reason))? {
-            Some(proxy) if !grants.proxies.iter().any(|approved| approved.includes(&proxy.host)) => Err(ErrorCode::Denied.because(format!(
+            Some(proxy) if !proxy.is_approved(grants) => Err(ErrorCode::Denied.because(format!(
                 "the environment's proxy {} is not approved; run pravo init (if $allow lists proxies, add it there first), or add {} to NO_PROXY",
                 proxy.host,
                 host.name()

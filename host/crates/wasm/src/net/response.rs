@@ -1,11 +1,17 @@
 //! Reading a response: bounded after decoding, and with the credential masked where the server repeats it.
 
+use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use tokio::io::{AsyncWrite, AsyncWriteExt};
+use async_compression::tokio::bufread::GzipDecoder;
+use http::header::{CONTENT_ENCODING, CONTENT_LENGTH};
+use http_body_util::BodyExt;
+use hyper::body::Incoming;
+use tokio::io::{AsyncBufRead, AsyncBufReadExt, AsyncWrite, AsyncWriteExt, BufReader};
+use tokio_util::io::StreamReader;
 
 use super::error::{Error, ErrorCode};
-use super::policy;
+use super::{CHUNK, policy};
 use crate::bindings::http::{Headers, Response};
 use crate::limits::{Exceeded, Limit, Limits};
 
@@ -76,8 +82,28 @@ fn mask(bytes: &mut [u8], hidden: &[String]) {
     }
 }
 
+pub(super) type Body = Box<dyn AsyncBufRead + Unpin + Send>;
+
+/// Makes the body readable. Where it is decoded, the headers that describe its encoded form go.
+pub(super) async fn open(response: http::Response<Incoming>, decodes: bool) -> Result<http::Response<Body>, Error> {
+    let (mut head, body) = response.into_parts();
+    let mut body = StreamReader::new(body.map_err(io::Error::other).into_data_stream());
+    let is_gzip = head
+        .headers
+        .get(CONTENT_ENCODING)
+        .is_some_and(|name| ["gzip", "x-gzip"].iter().any(|gzip| name.as_bytes().eq_ignore_ascii_case(gzip.as_bytes())));
+    if !decodes || !is_gzip || body.fill_buf().await.map_err(Error::receiving)?.is_empty() {
+        return Ok(http::Response::from_parts(head, Box::new(body)));
+    }
+    head.headers.remove(CONTENT_ENCODING);
+    head.headers.remove(CONTENT_LENGTH);
+    let mut decoder = GzipDecoder::new(body);
+    decoder.multiple_members(true);
+    Ok(http::Response::from_parts(head, Box::new(BufReader::with_capacity(CHUNK, decoder))))
+}
+
 /// Status and headers.
-pub(super) fn head(response: &reqwest::Response, hidden: &[String], budget: &mut Share<'_>) -> Result<Response, Error> {
+pub(super) fn head(response: &http::Response<Body>, hidden: &[String], budget: &mut Share<'_>) -> Result<Response, Error> {
     let mut headers: Headers = response.headers().iter().map(|(name, value)| (name.to_string(), value.as_bytes().to_vec())).collect();
     policy::check_size(&headers)?;
     budget.take(policy::size(&headers))?;
@@ -85,18 +111,15 @@ pub(super) fn head(response: &reqwest::Response, hidden: &[String], budget: &mut
     Ok(Response { status: response.status().as_u16(), headers, body: Vec::new() })
 }
 
-pub(super) async fn body(
-    mut response: reqwest::Response,
-    hidden: &[String],
-    budget: &mut Share<'_>,
-    mut sink: impl AsyncWrite + Unpin,
-) -> Result<(), Error> {
+pub(super) async fn body(mut source: Body, hidden: &[String], budget: &mut Share<'_>, mut sink: impl AsyncWrite + Unpin) -> Result<(), Error> {
     // The end of a chunk is held back, since a secret may go on in the next.
     let held_back = hidden.iter().map(String::len).max().unwrap_or(0);
     let mut window = Vec::new();
-    while let Some(chunk) = response.chunk().await? {
-        budget.take(chunk.len() as u64)?;
-        window.extend_from_slice(&chunk);
+    while let chunk @ [_, ..] = source.fill_buf().await.map_err(Error::receiving)? {
+        let length = chunk.len();
+        budget.take(length as u64)?;
+        window.extend_from_slice(chunk);
+        source.consume(length);
         mask(&mut window, hidden);
         let ready = window.drain(..window.len().saturating_sub(held_back));
         sink.write_all(ready.as_slice()).await?;

@@ -1,15 +1,15 @@
 //! Sending a request: its turn, its credential, its attempts.
 
-use std::io::Seek;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, Instant};
 
-use sha2::{Digest, Sha256};
-
+use super::blocking;
+use super::dial::Dialer;
 use super::error::{Error, ErrorCode};
-use super::policy::{self, Checked, Payload};
+use super::policy::{self, Checked, Transport};
 use super::proof::Proof;
+use super::request::{outgoing, uri};
 use super::response::{self, Budget, Share};
 use super::retry::{self, Retries};
 use super::tls::{Probe, Trust};
@@ -42,9 +42,17 @@ impl<'a> Sender<'a> {
     }
 
     pub(super) async fn send(&self, request: Request) -> Result<Response, Error> {
+        self.send_by(request, Transport::default()).await
+    }
+
+    pub(super) async fn send_encoded(&self, request: Request) -> Result<Response, Error> {
+        self.send_by(request, Transport { keeps_encoding: true, ..Transport::default() }).await
+    }
+
+    async fn send_by(&self, request: Request, transport: Transport<'_>) -> Result<Response, Error> {
         let shown = policy::describe(&request.method, &request.url);
         let outcome = async {
-            let mut request = self.check(request, &shown)?;
+            let mut request = self.check(request, transport, &shown)?;
             let Some(cassette) = self.provider.egress.network.cassette.get() else { return self.attempts(&request, &shown).await };
             // A cassette holds the body, so it passes through memory.
             let file = self.destination(request.save_to.take()).await?;
@@ -64,10 +72,10 @@ impl<'a> Sender<'a> {
         outcome.await.map_err(|error: Error| error.about(&shown))
     }
 
-    pub(super) async fn peer_certificates(&self, url: String, verify: bool) -> Result<Vec<Vec<u8>>, Error> {
+    pub(super) async fn peer_certificates(&self, url: String, verify: bool, proxy: Option<&str>) -> Result<Vec<Vec<u8>>, Error> {
         let shown = policy::describe("TLS", &url);
         let outcome = async {
-            let request = self.check(Request::new("HEAD", url), &shown)?;
+            let request = self.check(Request::new("HEAD", url), Transport { proxy, ..Transport::default() }, &shown)?;
             if request.url.scheme() != "https" {
                 return Err(ErrorCode::Invalid.because("certificates need an https URL"));
             }
@@ -79,23 +87,19 @@ impl<'a> Sender<'a> {
         outcome.await.map_err(|error: Error| error.about(&shown))
     }
 
-    fn check(&self, request: Request, shown: &str) -> Result<Checked, Error> {
+    fn check(&self, request: Request, transport: Transport<'_>, shown: &str) -> Result<Checked, Error> {
         let log = |error: &Error| tracing::info!(target: "http", provider = %self.provider.name, refused = %error.message, "{shown}");
-        policy::check(self.provider, self.phase, request).inspect_err(log)
+        policy::check(self.provider, self.phase, request, transport).inspect_err(log)
     }
 
     async fn handshake(&self, request: &Checked, verify: bool, shown: &str) -> Result<Vec<Vec<u8>>, Error> {
         let mut connector = request.connector(self.provider, None).await?;
-        if connector.proxy.as_ref().is_some_and(|proxy| proxy.url.scheme() == "https") && connector.tls.proxy.is_none() {
-            return Err(ErrorCode::Invalid.because("the certificates cannot be told from those of the https proxy, which has the same name"));
-        }
         if !verify {
             connector.tls.trust = Trust::Anybody;
         }
         let probe = Arc::new(Probe::default());
-        let client = connector.client(Some(probe.clone()))?;
-        let (ended, time) =
-            self.in_turn(request, async { client.head(request.url.clone()).send().await.map_err(|error| connector.explain(error)) }).await;
+        let dialer = Dialer::new(connector, Some(probe.clone()))?;
+        let (ended, time) = self.in_turn(request, dialer.dial(uri(&request.url)?)).await;
         let outcome = probe.chain().map_or_else(|| ended.map(|_| Vec::new()), Ok);
         self.log(shown, None, outcome.as_ref().err(), time);
         outcome
@@ -170,10 +174,8 @@ impl<'a> Sender<'a> {
         let connector = request.connector(self.provider, proof.identity.clone()).await?;
         let client = self.provider.egress.network.clients.get(&connector)?;
         let file = self.destination(request.save_to.clone()).await?;
-        let mut outgoing = self.outgoing(request, proof).await?;
-        connector.announce(&mut outgoing);
-        let incoming = client.execute(outgoing).await.map_err(|error| connector.explain(error))?;
-        let outcome = self.receive(incoming, proof, file, memory).await;
+        let incoming = client.send(|| outgoing(request, proof, &self.provider.files)).await?;
+        let outcome = async { self.receive(response::open(incoming, request.decodes).await?, proof, file, memory).await }.await;
         // Whatever fails now, the server has acted and the guest does not learn how.
         self.unanswered.fetch_or(!request.is_read && outcome.is_err(), Ordering::Relaxed);
         outcome
@@ -181,7 +183,7 @@ impl<'a> Sender<'a> {
 
     async fn receive(
         &self,
-        incoming: reqwest::Response,
+        incoming: http::Response<response::Body>,
         proof: &Proof,
         file: Option<Replacement>,
         memory: &mut Share<'_>,
@@ -190,12 +192,12 @@ impl<'a> Sender<'a> {
         match file.filter(|_| response.is_success()) {
             Some(file) => {
                 let mut written = Share::of(&self.written);
-                response::body(incoming, &proof.hidden, &mut written, tokio::fs::File::from_std(file.writer()?)).await?;
+                response::body(incoming.into_body(), &proof.hidden, &mut written, tokio::fs::File::from_std(file.writer()?)).await?;
                 self.made.take(1)?;
                 blocking(move || file.commit(&[])).await?;
                 written.keep();
             }
-            None => response::body(incoming, &proof.hidden, memory, &mut response.body).await?,
+            None => response::body(incoming.into_body(), &proof.hidden, memory, &mut response.body).await?,
         }
         Ok(response)
     }
@@ -204,49 +206,10 @@ impl<'a> Sender<'a> {
         let (Some(path), files) = (path, self.provider.files.clone()) else { return Ok(None) };
         blocking(move || files.begin_replacement(&path, 0o666)).await.map(Some)
     }
-
-    async fn outgoing(&self, request: &Checked, proof: &Proof) -> Result<reqwest::Request, Error> {
-        let (body, length, digest) = self.payload(&request.payload, proof.signer.is_some()).await?;
-        let mut outgoing = reqwest::Request::new(request.method.clone(), request.url.clone());
-        *outgoing.headers_mut() = request.headers.clone();
-        outgoing.headers_mut().extend(proof.headers.clone());
-        if length > 0 || matches!(request.method.as_str(), "POST" | "PUT" | "PATCH") {
-            outgoing.headers_mut().insert(http::header::CONTENT_LENGTH, length.into());
-            *outgoing.body_mut() = Some(body);
-        }
-        if let Some((signer, digest)) = proof.signer.as_ref().zip(digest) {
-            let signed = signer.sign(&mut outgoing, format!("{:x}", digest.finalize()), SystemTime::now());
-            signed.map_err(|error| ErrorCode::Credential.because(format!("it cannot be signed: {error}")))?;
-        }
-        Ok(outgoing)
-    }
-
-    /// A body, its length and, where it is to be signed, its hash.
-    async fn payload(&self, payload: &Payload, signed: bool) -> Result<(reqwest::Body, u64, Option<Sha256>), Error> {
-        let (path, files) = match payload {
-            Payload::Bytes(bytes) => return Ok((bytes.clone().into(), bytes.len() as u64, signed.then(|| Sha256::new_with_prefix(bytes)))),
-            Payload::File(path) => (path.clone(), self.provider.files.clone()),
-        };
-        blocking(move || {
-            let mut file = files.open(&path)?;
-            let mut digest = signed.then(Sha256::new);
-            if let Some(digest) = &mut digest {
-                std::io::copy(&mut file, digest)?;
-                file.rewind()?;
-            }
-            let length = file.metadata()?.len();
-            Ok::<_, Error>((tokio::fs::File::from_std(file).into(), length, digest))
-        })
-        .await
-    }
 }
 
 impl Request {
     pub(super) fn new(method: &str, url: String) -> Self {
         Self { method: method.to_owned(), url, headers: Vec::new(), body: None, timeout_ms: None, retry: false, save_to: None, tls: None }
     }
-}
-
-async fn blocking<T: Send + 'static, E: Into<Error>>(run: impl FnOnce() -> Result<T, E> + Send + 'static) -> Result<T, Error> {
-    tokio::task::spawn_blocking(|| run().map_err(Into::into)).await.map_err(|error| ErrorCode::Other.because(error.to_string()))?
 }

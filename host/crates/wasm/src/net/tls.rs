@@ -10,8 +10,12 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{CertificateError, ClientConfig, DigitallySignedStruct, InconsistentKeys, RootCertStore, SignatureScheme};
+use tokio_rustls::TlsConnector;
 
 use super::error::{Error, ErrorCode};
+
+const HTTP1: &[u8] = b"http/1.1";
+pub(super) const HTTP2: &[u8] = b"h2";
 
 static CRYPTO: LazyLock<Arc<CryptoProvider>> = LazyLock::new(|| Arc::new(crypto::aws_lc_rs::default_provider()));
 
@@ -47,10 +51,9 @@ pub(super) struct Identity {
 pub(super) struct Settings {
     pub(super) trust: Trust,
     pub(super) identity: Option<Identity>,
-    /// The name that the certificate must have, where it is not the URL's.
+    /// The name that is announced and that the certificate must have, where it is not the URL's.
     pub(super) server_name: Option<ServerName<'static>>,
-    /// A proxy that speaks TLS itself. A guest's settings never apply to it.
-    pub(super) proxy: Option<(ServerName<'static>, Trust)>,
+    pub(super) offers_http2: bool,
 }
 
 /// Takes the server's chain, and ends the handshake once the server has proved that the chain is its own.
@@ -67,16 +70,17 @@ impl Probe {
 }
 
 impl Settings {
-    pub(super) fn config(&self, probe: Option<Arc<Probe>>) -> Result<ClientConfig, Error> {
-        let proxy = self.proxy.as_ref().map(|(name, trust)| Authorities::new(trust).map(|authorities| (name.clone(), authorities))).transpose()?;
-        let verifier = Verifier { server: Authorities::new(&self.trust)?, server_name: self.server_name.clone(), proxy, probe };
+    pub(super) fn connector(&self, probe: Option<Arc<Probe>>) -> Result<TlsConnector, Error> {
+        let verifier = Verifier { authorities: Authorities::new(&self.trust)?, probe };
         let builder = ClientConfig::builder_with_provider(CRYPTO.clone()).with_safe_default_protocol_versions();
         let builder =
             builder.map_err(|error| ErrorCode::Tls.because(error.to_string()))?.dangerous().with_custom_certificate_verifier(Arc::new(verifier));
-        Ok(match &self.identity {
+        let mut config = match &self.identity {
             Some(identity) => builder.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(identity.certified()?))),
             None => builder.with_no_client_auth(),
-        })
+        };
+        config.alpn_protocols = if self.offers_http2 { vec![HTTP2.into(), HTTP1.into()] } else { vec![HTTP1.into()] };
+        Ok(Arc::new(config).into())
     }
 }
 
@@ -155,9 +159,7 @@ impl Authorities {
 
 #[derive(Debug)]
 struct Verifier {
-    server: Authorities,
-    proxy: Option<(ServerName<'static>, Authorities)>,
-    server_name: Option<ServerName<'static>>,
+    authorities: Authorities,
     probe: Option<Arc<Probe>>,
 }
 
@@ -165,7 +167,7 @@ type Signed = Result<HandshakeSignatureValid, rustls::Error>;
 
 impl Verifier {
     fn proved(&self, valid: HandshakeSignatureValid) -> Signed {
-        let Some(probe) = self.probe.as_ref().filter(|probe| probe.presented.get().is_some()) else { return Ok(valid) };
+        let Some(probe) = &self.probe else { return Ok(valid) };
         probe.proved.get_or_init(|| ());
         Err(CertificateError::ApplicationVerificationFailure.into())
     }
@@ -180,13 +182,10 @@ impl ServerCertVerifier for Verifier {
         _ocsp: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, rustls::Error> {
-        if let Some((_, authorities)) = self.proxy.as_ref().filter(|(proxy, _)| proxy == name) {
-            return authorities.verify(leaf, chain, name, now);
-        }
         if let Some(probe) = &self.probe {
             probe.presented.get_or_init(|| std::iter::once(leaf).chain(chain).map(|certificate| certificate.to_vec()).collect());
         }
-        self.server.verify(leaf, chain, self.server_name.as_ref().unwrap_or(name), now)
+        self.authorities.verify(leaf, chain, name, now)
     }
 
     fn verify_tls12_signature(&self, message: &[u8], leaf: &CertificateDer<'_>, signature: &DigitallySignedStruct) -> Signed {

@@ -5,13 +5,16 @@ use std::path::Path;
 use sha2::{Digest, Sha256};
 
 /// The folders under `wit/provider` with the hash of their files: name, NUL, contents, NUL, in the order of the names.
-const FROZEN: [(&str, &str); 1] = [("v0_1", "c3a17aad82ec6a325efd8e8b2e80e732654991a71cbd5b4dda6bf6ec9f327d02")];
+const FROZEN: [(&str, &str); 2] = [
+    ("v0_1", "c3a17aad82ec6a325efd8e8b2e80e732654991a71cbd5b4dda6bf6ec9f327d02"),
+    ("v0_2", "9fa5a3286c903e1f08d2db931a10698c3e07206ed40cf9fd2e63e233c21588bd"),
+];
 
 /// The folders that are not released yet.
-const OPEN: [&str; 1] = ["v0_2"];
+const OPEN: [&str; 1] = ["v0_2_1"];
 
 fn hash(folder: &Path) -> String {
-    let mut names: Vec<_> = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().file_name()).collect();
+    let mut names: Vec<_> = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().file_name()).filter(|name| name != "deps").collect();
     names.sort();
     let mut hash = Sha256::new();
     for name in names {

@@ -117,7 +117,7 @@ async fn a_source_that_fails_is_named() {
 async fn certificates_are_fetched_without_a_request() {
     let own = certified("127.0.0.1");
     let server = Server::tls(&own, None, &[Answer::status(200)]).await;
-    let fetch = async |client: Client, verify| client.sender(Phase::Plan).peer_certificates(server.url(""), verify).await;
+    let fetch = async |client: Client, verify| client.sender(Phase::Plan).peer_certificates(server.url(""), verify, None).await;
     assert_eq!(fetch(Client::of(&server), false).await.unwrap(), [own.cert.der().to_vec()]);
     assert_fails(fetch(Client::of(&server), true).await, ErrorCode::Tls, "unknown authority");
     assert_fails(fetch(Client::new(json!({})), false).await, ErrorCode::Denied, "$allow");

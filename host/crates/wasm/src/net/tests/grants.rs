@@ -4,7 +4,7 @@ use crate::net::policy;
 #[test]
 fn names_are_judged_as_the_client_reads_them() {
     let client = Client::new(json!({"net": ["api.example", "*.cdn.example"]}));
-    let check = |url: &str| policy::check(&client.shared, Phase::Plan, Request::new("GET", url.to_owned())).map(drop);
+    let check = |url: &str| policy::check(&client.shared, Phase::Plan, Request::new("GET", url.to_owned()), Default::default()).map(drop);
     for url in ["https://API.example./", "http://api.example:80", "https://a.b.cdn.example/"] {
         check(url).unwrap();
     }

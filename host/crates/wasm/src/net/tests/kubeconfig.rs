@@ -149,6 +149,12 @@ async fn a_client_certificate_and_a_server_name_are_presented() {
     client.plan(server.get()).await.unwrap();
     assert_eq!(server.announced.lock().unwrap().as_deref(), Some("api.invalid"));
     assert!(server.requests()[0].contains(&format!("host: {}\r\n", server.host())));
+
+    let proxy = Server::plain(&[Answer::Tunnel(server.port)]).await;
+    client.connect(&text.replace(": ca\n", &format!(": ca\n    tls-server-name: api.invalid\n    proxy-url: {}\n", proxy.url(""))));
+    client.plan(server.get()).await.unwrap();
+    assert!(proxy.requests()[0].starts_with(&format!("CONNECT {} ", server.host())));
+    assert_eq!(server.announced.lock().unwrap().as_deref(), Some("api.invalid"));
 }
 
 #[tokio::test]

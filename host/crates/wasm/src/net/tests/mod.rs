@@ -1,6 +1,8 @@
 //! Every rule and limit of the network, against servers on loopback that the tests start.
 
+mod connections;
 mod credentials;
+mod encodings;
 mod grants;
 mod kubeconfig;
 mod server;
@@ -76,4 +78,10 @@ impl Request {
 fn assert_fails<T: std::fmt::Debug>(outcome: Result<T, Error>, code: ErrorCode, words: &str) {
     let error = outcome.unwrap_err();
     assert!(error.code == code && error.message.contains(words), "{error:?}");
+}
+
+fn gzip(bytes: &[u8]) -> Vec<u8> {
+    let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::default());
+    std::io::Write::write_all(&mut encoder, bytes).unwrap();
+    encoder.finish().unwrap()
 }

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 
 use rustls::server::WebPkiClientVerifier;
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufStream};
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
 
 use super::{Request, Value, json};
@@ -20,6 +20,8 @@ pub enum Answer {
     /// The request as a body, in chunks of one byte.
     Echo,
     Endless,
+    /// Accepts a `CONNECT`, and leads to this port.
+    Tunnel(u16),
     Silence,
 }
 
@@ -37,6 +39,19 @@ pub type Certified = rcgen::CertifiedKey<rcgen::KeyPair>;
 
 pub fn certified(name: &str) -> Certified {
     rcgen::generate_simple_self_signed([name.to_owned()]).unwrap()
+}
+
+/// With `client`, it insists on that certificate.
+pub fn tls_config(own: &Certified, client: Option<&Certified>) -> rustls::ServerConfig {
+    let crypto = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
+    let verifier = client.map_or_else(WebPkiClientVerifier::no_client_auth, |client| {
+        let mut roots = rustls::RootCertStore::empty();
+        roots.add(client.cert.der().clone()).unwrap();
+        WebPkiClientVerifier::builder_with_provider(roots.into(), crypto.clone()).build().unwrap()
+    });
+    let config = rustls::ServerConfig::builder_with_provider(crypto).with_safe_default_protocol_versions().unwrap();
+    let key = own.signing_key.serialize_der().try_into().unwrap();
+    config.with_client_cert_verifier(verifier).with_single_cert(vec![own.cert.der().clone()], key).unwrap()
 }
 
 #[derive(Clone)]
@@ -57,16 +72,7 @@ impl Server {
     }
 
     pub async fn tls(own: &Certified, client: Option<&Certified>, answers: &[Answer]) -> Self {
-        let crypto = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
-        let verifier = client.map_or_else(WebPkiClientVerifier::no_client_auth, |client| {
-            let mut roots = rustls::RootCertStore::empty();
-            roots.add(client.cert.der().clone()).unwrap();
-            WebPkiClientVerifier::builder_with_provider(roots.into(), crypto.clone()).build().unwrap()
-        });
-        let config = rustls::ServerConfig::builder_with_provider(crypto).with_safe_default_protocol_versions().unwrap();
-        let key = own.signing_key.serialize_der().try_into().unwrap();
-        let config = config.with_client_cert_verifier(verifier).with_single_cert(vec![own.cert.der().clone()], key).unwrap();
-        Self::start(Some(Arc::new(config).into()), answers).await
+        Self::start(Some(Arc::new(tls_config(own, client)).into()), answers).await
     }
 
     async fn start(tls: Option<TlsAcceptor>, answers: &[Answer]) -> Self {
@@ -112,6 +118,11 @@ impl Server {
                     stream.write_all(format!("HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n{chunks}0\r\n\r\n").as_bytes()).await?;
                 }
                 Answer::Endless => drop(tokio::io::copy(&mut b"HTTP/1.1 200 OK\r\n\r\n".chain(tokio::io::repeat(b'x')), &mut stream).await?),
+                Answer::Tunnel(port) => {
+                    stream.get_mut().write_all(b"HTTP/1.1 200 OK\r\n\r\n").await?;
+                    let mut onward = TcpStream::connect(("127.0.0.1", *port)).await?;
+                    return tokio::io::copy_bidirectional(stream.get_mut(), &mut onward).await.map(drop);
+                }
                 Answer::Silence => {}
             }
             stream.flush().await?;

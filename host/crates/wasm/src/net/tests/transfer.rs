@@ -1,5 +1,3 @@
-use std::io::Write;
-
 use futures::FutureExt;
 
 use super::*;
@@ -13,9 +11,7 @@ async fn outcome(answer: Answer, limit: Limit, value: u64) -> Result<Response, E
 
 #[tokio::test]
 async fn responses_are_bounded_after_decoding() {
-    let mut packed = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::default());
-    packed.write_all(&vec![0; 1 << 20]).unwrap();
-    let packed = Answer::new(200, "content-encoding: gzip\r\n", &packed.finish().unwrap());
+    let packed = Answer::new(200, "content-encoding: gzip\r\n", &gzip(&vec![0; 1 << 20]));
     assert_eq!(outcome(packed.clone(), Limit::Transfer, 2 << 20).await.unwrap().body.len(), 1 << 20);
     for answer in [packed, Answer::Endless] {
         assert_fails(outcome(answer, Limit::Transfer, 64 << 10).await, ErrorCode::TooLarge, "PRAVO_LIMIT_TRANSFER=128KiB");
@@ -113,7 +109,9 @@ async fn connections_are_kept_and_bounded() {
     assert_eq!(server.connections(), 1);
     let clients = &client.shared.egress.network.clients;
     for i in 0..2 * MAX_CLIENTS {
-        let unsent = crate::net::policy::check(&client.shared, Phase::Plan, Request::new("GET", format!("https://h{i}.a.invalid"))).unwrap();
+        let unsent =
+            crate::net::policy::check(&client.shared, Phase::Plan, Request::new("GET", format!("https://h{i}.a.invalid")), Default::default())
+                .unwrap();
         clients.get(&unsent.connector(&client.shared, None).await.unwrap()).unwrap();
     }
     assert_eq!(clients.0.lock().unwrap().len(), MAX_CLIENTS);
@@ -148,18 +146,9 @@ async fn errors_and_certificates_are_played_back_too() {
         client.shared.egress.network.cassette.set(open(file.path()).unwrap()).unwrap();
         let sender = client.sender(Phase::Plan);
         assert_fails(sender.send(broken.get()).await, ErrorCode::Lost, "the connection ended");
-        assert_fails(sender.peer_certificates(secure.url(""), true).await, ErrorCode::Tls, "unknown authority");
-        assert_eq!(sender.peer_certificates(secure.url(""), false).await.unwrap(), [own.cert.der().to_vec()]);
+        assert_fails(sender.peer_certificates(secure.url(""), true, None).await, ErrorCode::Tls, "unknown authority");
+        assert_eq!(sender.peer_certificates(secure.url(""), false, None).await.unwrap(), [own.cert.der().to_vec()]);
         assert_eq!((secure.connections(), broken.connections()), (2, 1));
-    }
-}
-
-#[tokio::test]
-async fn only_encodings_that_the_host_can_decode_are_asked_for() {
-    let server = Server::plain(&[Answer::status(200)]).await;
-    for (name, value, sent) in [("Accept-Encoding", "br", "gzip"), ("Accept-Encoding", "identity", "identity"), ("Range", "bytes=1-2", "identity")] {
-        Client::of(&server).plan(server.get().header(name, value)).await.unwrap();
-        assert!(server.requests().pop().unwrap().contains(&format!("accept-encoding: {sent}\r\n")), "{value}");
     }
 }
 

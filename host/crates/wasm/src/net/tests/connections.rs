@@ -1,0 +1,73 @@
+use tokio::net::TcpListener;
+use tokio_rustls::TlsAcceptor;
+
+use super::server::{Certified, certified, tls_config};
+use super::*;
+
+#[tokio::test]
+async fn a_client_certificate_is_shown_to_its_host_and_not_to_the_proxy() {
+    let (own, of_proxy, me) = (certified("api.invalid"), certified("127.0.0.1"), certified("me"));
+    let server = Server::tls(&own, Some(&me), &[Answer::status(200)]).await;
+    let through_proxy = async |wanted| {
+        let proxy = Server::tls(&of_proxy, wanted, &[Answer::Tunnel(server.port)]).await;
+        let credential = json!({"tls": {"certificate": {"file": "me"}, "key": {"file": "key"}}});
+        let grant = json!({"host": "api.invalid", "authority": {"file": "ca"}, "credential": credential});
+        let client = Client::behind(&proxy.url(""), json!({"net": [grant], "proxies": [proxy.host()]}));
+        client.write("ca", own.cert.pem() + &of_proxy.cert.pem());
+        client.write("me", me.cert.pem());
+        client.write("key", me.signing_key.serialize_pem());
+        client.plan(Request::new("GET", "https://api.invalid/".to_owned())).await
+    };
+    assert_fails(through_proxy(Some(&me)).await, ErrorCode::Tls, "client certificate required");
+    assert_eq!(server.connections(), 0);
+    assert_eq!(through_proxy(None).await.unwrap().status, 200);
+}
+
+#[tokio::test]
+async fn a_components_proxy_must_be_approved_and_leads_only_to_granted_hosts() {
+    let own = certified("api.invalid");
+    let proxy = Server::plain(&[Answer::Tunnel(Server::tls(&own, None, &[]).await.port)]).await;
+    let fetch = async |proxies, url: &str| {
+        let client = Client::new(json!({"net": ["api.invalid", proxy.grant()], "proxies": proxies}));
+        client.sender(Phase::Plan).peer_certificates(url.to_owned(), false, Some(&proxy.url(""))).await
+    };
+    assert_fails(fetch(vec![], "https://api.invalid").await, ErrorCode::Denied, "$allow: proxies");
+    assert_fails(fetch(vec![proxy.host()], "https://other.invalid").await, ErrorCode::Denied, "not granted");
+    assert_eq!(proxy.connections(), 0);
+    assert_eq!(fetch(vec![proxy.host()], "https://api.invalid").await.unwrap(), [own.cert.der().to_vec()]);
+}
+
+/// An HTTP/2 server that resets its first streams for these reasons.
+async fn resetting(own: &Certified, reasons: Vec<h2::Reason>) -> String {
+    let mut config = tls_config(own, None);
+    config.alpn_protocols = vec![b"h2".into()];
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let host = listener.local_addr().unwrap().to_string();
+    tokio::spawn(async move {
+        let stream = TlsAcceptor::from(Arc::new(config)).accept(listener.accept().await.unwrap().0).await.unwrap();
+        let (mut connection, mut reasons) = (h2::server::handshake(stream).await.unwrap(), reasons.into_iter());
+        while let Some(Ok((_, mut respond))) = connection.accept().await {
+            match reasons.next() {
+                Some(reason) => respond.send_reset(reason),
+                None => drop(respond.send_response(http::Response::new(()), true)),
+            }
+        }
+    });
+    host
+}
+
+#[tokio::test]
+async fn a_write_is_sent_again_only_if_its_stream_was_refused() {
+    let own = certified("127.0.0.1");
+    for (reasons, expected) in [
+        (vec![h2::Reason::REFUSED_STREAM; 2], Ok(200)),
+        (vec![h2::Reason::REFUSED_STREAM; 3], Err(ErrorCode::Connect)),
+        (vec![h2::Reason::INTERNAL_ERROR], Err(ErrorCode::Lost)),
+    ] {
+        let host = resetting(&own, reasons).await;
+        let client = Client::new(json!({"net": [{"host": host, "private": true, "authority": {"file": "ca"}}]}));
+        client.write("ca", own.cert.pem());
+        let outcome = client.apply(Request::new("POST", format!("https://{host}/"))).await;
+        assert_eq!(outcome.map(|response| response.status).map_err(|error| error.code), expected);
+    }
+}
