@@ -5,13 +5,11 @@ use std::path::Path;
 use sha2::{Digest, Sha256};
 
 /// The folders under `wit/provider` with the hash of their files: name, NUL, contents, NUL, in the order of the names.
-const FROZEN: [(&str, &str); 2] = [
+const FROZEN: [(&str, &str); 3] = [
     ("v0_1", "c3a17aad82ec6a325efd8e8b2e80e732654991a71cbd5b4dda6bf6ec9f327d02"),
     ("v0_2", "9fa5a3286c903e1f08d2db931a10698c3e07206ed40cf9fd2e63e233c21588bd"),
+    ("v0_2_1", "2f6dc2b5e3a373dd4d67a512a79df3f3dd8329c1d8c131109f3870b817a3ceea"),
 ];
-
-/// The folders that are not released yet.
-const OPEN: [&str; 1] = ["v0_2_1"];
 
 fn hash(folder: &Path) -> String {
     let mut names: Vec<_> = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().file_name()).filter(|name| name != "deps").collect();
@@ -34,7 +32,7 @@ fn released_worlds_are_as_they_were() {
         assert_eq!(found, expected, "wit/provider/{version} is frozen; put what is new into the next version's folder");
     }
     let folders = std::fs::read_dir(&all).unwrap().count();
-    assert_eq!(folders, FROZEN.len() + OPEN.len(), "a new version stands in FROZEN too, once it is released");
+    assert_eq!(folders, FROZEN.len(), "a new version stands in FROZEN too");
 }
 
 /// The fixture is `hashicorp/local` as version 0.1.0 bundled it, with the build directory blanked in its panic messages. Never rebuild it.
