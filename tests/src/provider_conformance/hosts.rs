@@ -1,24 +1,27 @@
 //! Keeps every case on its own server.
 
+use pravo_model::capability::Host;
 use regex::Regex;
 use serde_json::Value as Json;
 
 use super::case::Case;
 use super::server::Server;
 
-/// A host other than the case's server that a URL, a redirect or a `Host` header names. Such a case is not run.
+/// A host other than the case's server that a URL or a redirect names. Such a case is not run.
 pub fn foreign(case: &Case) -> Option<String> {
-    let headers = |object: Option<&Json>, wanted: &str| -> Vec<String> {
-        let all = object.and_then(Json::as_object).into_iter().flatten();
-        all.filter(|(name, _)| name.eq_ignore_ascii_case(wanted)).map(|(_, value)| value.to_string()).collect()
-    };
-    let mut urls = Vec::new();
-    for step in &case.steps {
-        urls.extend(step.config.get("url").map(without_localhost));
-        urls.extend(headers(step.config.get("request_headers"), "host").iter().map(|host| format!("//{}", host.trim_matches('"'))));
-    }
-    urls.extend(case.server["answers"].as_array().into_iter().flatten().flat_map(|answer| headers(answer.get("headers"), "location")));
-    urls.iter().find_map(|url| named_host(url))
+    let urls = case.steps.iter().filter_map(|step| step.config.get("url")).map(without_localhost);
+    let redirects = case.server["answers"].as_array().into_iter().flatten().flat_map(|answer| headers(answer.get("headers"), "location"));
+    urls.chain(redirects.map(Json::to_string)).find_map(|url| named_host(&url))
+}
+
+/// The names in a case's `Host` headers. They need a grant, though the connection goes to the URL's host.
+pub fn virtual_hosts(case: &Case) -> impl Iterator<Item = &str> {
+    let names = case.steps.iter().flat_map(|step| headers(step.config.get("request_headers"), "host")).filter_map(Json::as_str);
+    names.filter(|name| name.parse::<Host>().is_ok_and(|host| host.address().is_none()))
+}
+
+fn headers<'j>(all: Option<&'j Json>, wanted: &'j str) -> impl Iterator<Item = &'j Json> {
+    all.and_then(Json::as_object).into_iter().flatten().filter(|(name, _)| name.eq_ignore_ascii_case(wanted)).map(|(_, value)| value)
 }
 
 /// `localhost` stands in URLs that must be refused. Should one be sent, it goes to the case's closed port.

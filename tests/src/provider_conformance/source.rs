@@ -31,7 +31,8 @@ pub fn instance(case: &Case, server: Option<&Server>, is_binary: bool) -> Json {
     match server {
         _ if is_binary => json!({"$source": format!("terraform://hashicorp/{}", case.provider)}),
         Some(server) => {
-            let hosts = [server.address, server.closed].map(|host| json!({"host": host, "private": true}));
+            let own = [server.address, server.closed].map(|host| json!({"host": host, "private": true}));
+            let hosts: Vec<_> = own.into_iter().chain(super::hosts::virtual_hosts(case).map(Json::from)).collect();
             let paths = case.server["answers"].as_array().into_iter().flatten().filter_map(|answer| answer["path"].as_str());
             let queries = paths.filter_map(|path| path.get(path.find('?')?..)).filter(|query| query.bytes().all(|byte| byte.is_ascii_graphic()));
             let reads: Vec<_> = queries.chain([""]).map(|query| format!("POST /**{query}")).collect();

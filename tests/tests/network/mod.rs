@@ -2,6 +2,7 @@
 
 mod credentials;
 mod grants;
+mod http;
 mod proxies;
 mod pull_requests;
 mod scenarios;

@@ -18,6 +18,8 @@ use tokio_rustls::TlsAcceptor;
 /// A name that only the proxy knows.
 pub const BEHIND_PROXY: &str = "api.invalid";
 
+const HI_IN_GZIP: &[u8] = b"\x1f\x8b\x08\x00\x00\x00\x00\x00\x02\x03\xcb\xc8\x04\x00\xac\x2a\x93\xd8\x02\x00\x00\x00";
+
 pub static CERTIFICATE: LazyLock<rcgen::CertifiedKey<rcgen::KeyPair>> =
     LazyLock::new(|| rcgen::generate_simple_self_signed(["127.0.0.1", BEHIND_PROXY].map(str::to_owned)).unwrap());
 
@@ -88,11 +90,11 @@ fn acceptor(protocol: &str) -> TlsAcceptor {
     let builder = rustls::ServerConfig::builder_with_provider(rustls::crypto::aws_lc_rs::default_provider().into());
     let (chain, key) = (vec![CERTIFICATE.cert.der().clone()], CERTIFICATE.signing_key.serialize_der().try_into().unwrap());
     let mut config = builder.with_safe_default_protocol_versions().unwrap().with_no_client_auth().with_single_cert(chain, key).unwrap();
-    config.alpn_protocols = vec![protocol.into()];
+    config.alpn_protocols = vec![protocol.into(), "http/1.1".into()];
     Arc::new(config).into()
 }
 
-/// `/endless` has no end, `/redirect?URL` redirects, and any other path repeats the request with its credentials.
+/// `/endless` has no end, `/gzip` is compressed, `/redirect?URL` redirects, and any other path repeats the request with its credentials.
 fn answer(request: &Request<Incoming>, log: &Log) -> hyper::http::Result<Response<BoxBody<Bytes, Infallible>>> {
     let credentials = ["authorization", "proxy-authorization"].into_iter().filter_map(|name| request.headers().get(name)?.to_str().ok());
     let line = credentials.fold(format!("{} {} {:?}", request.method(), request.uri().path(), request.version()), |line, more| line + " " + more);
@@ -100,6 +102,7 @@ fn answer(request: &Request<Incoming>, log: &Log) -> hyper::http::Result<Respons
     let (response, echo) = (Response::builder().header("content-type", "text/plain"), Full::from(line).boxed());
     match request.uri().path() {
         "/endless" => response.body(StreamBody::new(futures::stream::repeat_with(|| Ok(Frame::data(Bytes::from_static(&[b'x'; 8192]))))).boxed()),
+        "/gzip" => response.header("content-encoding", "gzip").body(Full::from(HI_IN_GZIP).boxed()),
         "/redirect" => response.status(302).header("location", request.uri().query().unwrap()).body(echo),
         _ => response.body(echo),
     }

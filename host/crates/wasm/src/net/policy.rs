@@ -197,7 +197,7 @@ fn check_binding(provider: &Shared, route: &Route, url: &Url, headers: &HeaderMa
         let named = value.to_str().ok().and_then(|text| text.parse::<Host>().ok());
         let is_granted = !has_credential && named.is_some_and(|named| provider.egress.route(&named, &provider.grants).is_ok());
         if !is_granted && value != url.authority() {
-            return denied("the header Host must name a granted host, and the URL's own where there is a credential");
+            return denied("the header Host must name a host that is granted with $allow: net, and the URL's own where there is a credential");
         }
     }
     Ok(())
