@@ -25,7 +25,8 @@ pub fn to_send<'a>(configured: impl Iterator<Item = (&'a String, &'a Attr<String
 /// The headers of a response by their capitalized names.
 pub fn joined(headers: Vec<(String, String)>) -> BTreeMap<String, String> {
     let capitalized = |word: &str| word.split_at_checked(1).map(|(first, rest)| first.to_ascii_uppercase() + rest).unwrap_or_default();
-    let is_framing = |name: &str, value: &str| name == "transfer-encoding" || (name == "connection" && value.eq_ignore_ascii_case("close"));
+    let is_framing =
+        |name: &str, value: &str| matches!(name, "transfer-encoding" | "trailer") || (name == "connection" && value.eq_ignore_ascii_case("close"));
     let mut all = BTreeMap::<String, Vec<String>>::new();
     for (name, value) in headers.into_iter().filter(|(name, value)| !is_framing(name, value)) {
         all.entry(name.split('-').map(capitalized).collect::<Vec<_>>().join("-")).or_default().push(value);

@@ -1,4 +1,4 @@
-//! Making a connection: TCP to a checked address, a proxy's tunnel, TLS. A proxy and the server behind it share no TLS setting.
+//! Making a connection: TCP to a checked address, a proxy's tunnel, TLS. A proxy has a handshake of its own, without the client certificate.
 
 use std::io;
 use std::sync::Arc;
@@ -19,13 +19,14 @@ use tower::{ServiceExt, service_fn};
 use super::error::{Error, ErrorCode};
 use super::proxy::Proxy;
 use super::stream::{Connection, Stream};
-use super::tls::{HTTP2, Probe, Settings, Trust};
+use super::tls::{HTTP1, HTTP2, Probe, Settings, Trust};
 use super::{PRODUCT, address};
 
 const CONNECT_TIME: Duration = Duration::from_secs(10);
 
-/// Keeps gateways from forgetting a connection on which a slow answer is awaited.
+/// Probes keep gateways from forgetting a connection, and find a dead one before the request's time is up.
 const TCP_KEEPALIVE: Duration = Duration::from_secs(15);
+const TCP_PROBES: u32 = 3;
 
 /// The terms of a connection.
 #[derive(Clone, PartialEq, Eq)]
@@ -87,6 +88,10 @@ async fn tcp(host: &Host, private: bool, target: &Uri) -> Result<Stream, Error> 
     connector.enforce_http(false);
     connector.set_nodelay(true);
     connector.set_keepalive(Some(TCP_KEEPALIVE));
+    connector.set_keepalive_interval(Some(TCP_KEEPALIVE));
+    connector.set_keepalive_retries(Some(TCP_PROBES));
+    #[cfg(target_os = "linux")]
+    connector.set_tcp_user_timeout(Some(TCP_KEEPALIVE * TCP_PROBES));
     // The addresses of a name share this time, so that a dead one does not use it up.
     connector.set_connect_timeout(Some(CONNECT_TIME));
     Ok(Box::new(connector.oneshot(target.clone()).await.map_err(Error::connecting)?.into_inner()))
@@ -97,7 +102,7 @@ async fn reach(proxy: &Proxy, trust: &Trust) -> Result<Stream, Error> {
     if !is_https(&proxy.uri) {
         return Ok(stream);
     }
-    let anonymous = Settings { trust: trust.clone(), identity: None, server_name: None, offers_http2: false };
+    let anonymous = Settings { trust: trust.clone(), identity: None, server_name: None, protocols: &[HTTP1] };
     Ok(Box::new(handshake(&anonymous.connector(None)?, server_name(&proxy.host)?, stream).await?))
 }
 
@@ -110,12 +115,17 @@ fn tunnel(stream: Stream, proxy: &Proxy, target: Uri) -> BoxFuture<'static, Resu
         if let Some((user, password)) = proxy.login() {
             socks = socks.with_auth(user, password);
         }
-        socks.oneshot(target).map_ok(TokioIo::into_inner).map_err(Error::connecting).boxed()
+        socks.oneshot(target).map_ok(TokioIo::into_inner).map_err(no_tunnel).boxed()
     } else {
         let mut headers = HeaderMap::from_iter([(USER_AGENT, PRODUCT)]);
         headers.extend(proxy.authorization().map(|login| (PROXY_AUTHORIZATION, login)));
-        Tunnel::new(proxy.uri.clone(), connected).with_headers(headers).oneshot(target).map_ok(TokioIo::into_inner).map_err(Error::connecting).boxed()
+        Tunnel::new(proxy.uri.clone(), connected).with_headers(headers).oneshot(target).map_ok(TokioIo::into_inner).map_err(no_tunnel).boxed()
     }
+}
+
+fn no_tunnel(error: impl std::error::Error + 'static) -> Error {
+    let Error { code, message } = Error::connecting(error);
+    code.because(format!("{message}; check the proxy's login, and that it allows and reaches this host"))
 }
 
 async fn handshake(tls: &TlsConnector, name: ServerName<'static>, stream: Stream) -> Result<TlsStream<Stream>, Error> {

@@ -35,8 +35,10 @@ impl Error {
 
     /// A failure before the head of a response.
     pub(super) fn sending(error: legacy::Error) -> Self {
-        // In TLS 1.3 a server refuses a client's certificate after the client has connected. Other late errors may follow a request.
-        if error.is_connect() || is_unprocessed(&error) || matches!(cause(&error), Some(rustls::Error::AlertReceived(_))) {
+        if is_unprocessed(&error) {
+            return ErrorCode::Connect.because("the server keeps turning the request away; it may be overloaded or shutting down");
+        }
+        if error.is_connect() || cause(&error).is_some_and(refuses_client) {
             return Self::connecting(error);
         }
         ErrorCode::Lost.because(format!("the connection ended without a usable response: {}", root_cause(&error)))
@@ -95,6 +97,14 @@ pub(super) fn is_unprocessed(error: &(dyn StdError + 'static)) -> bool {
     })
 }
 
+/// In TLS 1.3 a server refuses a client's certificate after the client has connected. Other late alerts may follow a request.
+fn refuses_client(error: &rustls::Error) -> bool {
+    use rustls::AlertDescription::*;
+    let rustls::Error::AlertReceived(alert) = error else { return false };
+    matches!(alert, CertificateRequired | CertificateExpired | CertificateRevoked | CertificateUnknown | BadCertificate | UnsupportedCertificate)
+        || matches!(alert, UnknownCA | AccessDenied | DecryptError | HandshakeFailure)
+}
+
 fn explain_tls(error: &rustls::Error) -> String {
     match error {
         rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer | CertificateError::BadSignature) => {
@@ -108,6 +118,9 @@ fn explain_tls(error: &rustls::Error) -> String {
         }
         rustls::Error::AlertReceived(rustls::AlertDescription::CertificateRequired) => "the server says: client certificate required".to_owned(),
         rustls::Error::InvalidCertificate(reason) => format!("the server's certificate does not fit: {reason}"),
+        rustls::Error::AlertReceived(rustls::AlertDescription::HandshakeFailure | rustls::AlertDescription::ProtocolVersion) => {
+            format!("the TLS handshake failed: {error}; the server may want a client certificate, or lack TLS 1.2 with a modern cipher")
+        }
         rustls::Error::InvalidMessage(_) => "the server does not speak TLS on this port: its answer does not look like a TLS handshake".to_owned(),
         other => format!("the TLS handshake failed: {other}"),
     }

@@ -1,5 +1,6 @@
 //! Whether a request may be sent. Nothing here touches the network, and the URL that is checked is the one that is sent.
 
+use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -15,7 +16,7 @@ use super::dial::Connector;
 use super::error::{Error, ErrorCode};
 use super::proxy::Proxy;
 use super::route::Route;
-use super::tls::{Identity, Settings, Trust};
+use super::tls::{HTTP1, HTTP2, Identity, Settings, Trust};
 use crate::bindings::http::{Body, Headers, Request, TlsOptions};
 use crate::guest::{Phase, Shared};
 use crate::text::one_line;
@@ -75,16 +76,11 @@ impl Checked {
     /// The terms of its connection. `identity` is the operator's client certificate.
     pub(super) async fn connector(&self, provider: &Shared, identity: Option<Identity>) -> Result<Connector, Error> {
         let (network, cluster) = (&provider.egress.network, self.route.cluster.as_ref());
-        // A kubeconfig's proxy was approved with its cluster.
-        let proxy = match cluster.and_then(|cluster| cluster.proxy.clone()).or_else(|| self.proxy.clone()) {
-            Some(own) => Some(own),
-            None => network.proxies.approved(self.url.scheme(), &self.host, &provider.grants)?,
-        };
         let trust = self.route.trust(&network.sources, &provider.limits).await?;
-        let proxy = proxy.map(|proxy| (proxy, trust.clone().with_system()));
+        let proxy = self.proxy(provider, &trust)?;
         let mut tls = Settings {
             // HTTP/2 takes the host from the URL alone.
-            offers_http2: self.headers.get(header::HOST).is_none_or(|host| host == self.url.authority()),
+            protocols: if self.headers.get(header::HOST).is_none_or(|host| host == self.url.authority()) { &[HTTP2, HTTP1] } else { &[HTTP1] },
             server_name: cluster.and_then(|cluster| cluster.server_name.clone()),
             trust,
             identity,
@@ -94,6 +90,19 @@ impl Checked {
             tls.identity = own.identity.as_ref().map(|own| Identity { certificate: own.certificate.as_str().into(), key: own.key.as_str().into() });
         }
         Ok(Connector { host: self.host.clone(), private: self.route.allows_private(), proxy, tls })
+    }
+
+    /// Its proxy, and who may vouch for that. `trust` is what the operator set for the host.
+    fn proxy(&self, provider: &Shared, trust: &Trust) -> Result<Option<(Proxy, Trust)>, Error> {
+        // A kubeconfig's proxy was approved with its cluster, and only that one goes unverified with it.
+        if let Some(own) = self.route.cluster.as_ref().and_then(|cluster| cluster.proxy.clone()) {
+            return Ok(Some((own, trust.clone().with_system())));
+        }
+        let proxy = match &self.proxy {
+            Some(chosen) => Some(chosen.clone()),
+            None => provider.egress.network.proxies.approved(self.url.scheme(), &self.host, &provider.grants)?,
+        };
+        Ok(proxy.map(|proxy| (proxy, if *trust == Trust::Anybody { Trust::System } else { trust.clone().with_system() })))
     }
 }
 
@@ -107,6 +116,9 @@ pub(super) fn check(provider: &Shared, phase: Phase, request: Request, transport
     let route = provider.egress.route(&host, &provider.grants)?;
     let Some(path) = route.relative_path(&url) else { return denied("the path is outside the approved URL of the cluster") };
     let proxy = transport.proxy.map(|text| Proxy::chosen(text, &provider.grants)).transpose()?;
+    if proxy.is_some() && host.name() == "localhost" {
+        host.check_address(Ipv4Addr::LOCALHOST.into(), route.allows_private())?;
+    }
     // A credential could not be masked in an encoded body.
     let decodes = !transport.keeps_encoding || route.authenticator.is_some();
     let headers = headers(&request.headers, decodes)?;

@@ -11,7 +11,7 @@ use super::error::{Error, ErrorCode};
 use super::tls::Identity;
 
 /// A shorter secret is not looked for in responses: it would be found in ordinary data.
-const MIN_HIDDEN: usize = 12;
+pub(super) const MIN_HIDDEN: usize = 12;
 
 /// How long before its end a credential is renewed.
 const MARGIN: Duration = Duration::from_secs(10);
@@ -61,7 +61,7 @@ impl Proof {
 
     pub(super) fn basic(&mut self, user: &str, password: &str) -> Result<(), Error> {
         self.hide(password);
-        self.secret_header("authorization", &basic(user, password))
+        self.secret_header("authorization", &format!("Basic {}", BASE64_STANDARD.encode(format!("{user}:{password}"))))
     }
 
     /// Takes an RFC 3339 time. Without one, the server's refusal shows the end.
@@ -76,8 +76,4 @@ impl PartialEq for Proof {
     fn eq(&self, other: &Self) -> bool {
         (&self.headers, &self.identity, &self.signer) == (&other.headers, &other.identity, &other.signer)
     }
-}
-
-pub(super) fn basic(user: &str, password: &str) -> String {
-    format!("Basic {}", BASE64_STANDARD.encode(format!("{user}:{password}")))
 }

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
 use http::{HeaderValue, Uri};
 use hyper_util::client::proxy::matcher::Matcher;
 use percent_encoding::percent_decode_str;
@@ -9,7 +11,6 @@ use pravo_model::capability::{Grants, Host};
 use url::Url;
 
 use super::error::{Error, ErrorCode};
-use super::proof::basic;
 
 const SOCKS_PORT: u16 = 1080;
 
@@ -65,10 +66,14 @@ impl Proxy {
         (!user.is_empty() || password.is_some()).then(|| (decoded(user), decoded(password.unwrap_or_default())))
     }
 
+    /// The login as basic authentication spells it.
+    pub(super) fn token(&self) -> Option<String> {
+        self.login().map(|(user, password)| BASE64_STANDARD.encode(format!("{user}:{password}")))
+    }
+
     /// The value of `Proxy-Authorization`.
     pub(super) fn authorization(&self) -> Option<HeaderValue> {
-        let (user, password) = self.login()?;
-        let mut value = HeaderValue::try_from(basic(&user, &password)).ok()?;
+        let mut value = HeaderValue::try_from(format!("Basic {}", self.token()?)).ok()?;
         value.set_sensitive(true);
         Some(value)
     }

@@ -6,7 +6,7 @@ use std::time::SystemTime;
 
 use bytes::Bytes;
 use futures::TryStreamExt;
-use http::header::{ACCEPT_ENCODING, CONTENT_LENGTH, HeaderValue, USER_AGENT};
+use http::header::{ACCEPT_ENCODING, CONTENT_LENGTH, HOST, HeaderValue, USER_AGENT};
 use http::{Method, Uri};
 use http_body_util::combinators::BoxBody;
 use http_body_util::{BodyExt, Full, StreamBody};
@@ -33,6 +33,10 @@ pub(super) async fn outgoing(request: &Checked, proof: &Proof, files: &Arc<Files
     if let Some((signer, digest)) = proof.signer.as_ref().zip(digest) {
         let signed = signer.sign(&request.method, &mut url, &mut headers, format!("{:x}", digest.finalize()), SystemTime::now());
         signed.map_err(|error| ErrorCode::Credential.because(format!("it cannot be signed: {error}")))?;
+    }
+    // The client adds it for HTTP/1. In HTTP/2, nginx takes it for a duplicate.
+    if headers.get(HOST).is_some_and(|host| host == url.authority()) {
+        headers.remove(HOST);
     }
     // These are not signed, since gateways rewrite them.
     headers.entry(USER_AGENT).or_insert(PRODUCT);

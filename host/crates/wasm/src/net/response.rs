@@ -88,10 +88,8 @@ pub(super) type Body = Box<dyn AsyncBufRead + Unpin + Send>;
 pub(super) async fn open(response: http::Response<Incoming>, decodes: bool) -> Result<http::Response<Body>, Error> {
     let (mut head, body) = response.into_parts();
     let mut body = StreamReader::new(body.map_err(io::Error::other).into_data_stream());
-    let is_gzip = head
-        .headers
-        .get(CONTENT_ENCODING)
-        .is_some_and(|name| ["gzip", "x-gzip"].iter().any(|gzip| name.as_bytes().eq_ignore_ascii_case(gzip.as_bytes())));
+    let codings = head.headers.get_all(CONTENT_ENCODING).iter().flat_map(|value| value.as_bytes().split(|byte| *byte == b','));
+    let is_gzip = codings.map(|name| name.trim_ascii().to_ascii_lowercase()).filter(|name| name != b"identity").eq([b"gzip"]);
     if !decodes || !is_gzip || body.fill_buf().await.map_err(Error::receiving)?.is_empty() {
         return Ok(http::Response::from_parts(head, Box::new(body)));
     }

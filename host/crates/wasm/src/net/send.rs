@@ -8,7 +8,7 @@ use super::blocking;
 use super::dial::Dialer;
 use super::error::{Error, ErrorCode};
 use super::policy::{self, Checked, Transport};
-use super::proof::Proof;
+use super::proof::{MIN_HIDDEN, Proof};
 use super::request::{outgoing, uri};
 use super::response::{self, Budget, Share};
 use super::retry::{self, Retries};
@@ -94,6 +94,8 @@ impl<'a> Sender<'a> {
 
     async fn handshake(&self, request: &Checked, verify: bool, shown: &str) -> Result<Vec<Vec<u8>>, Error> {
         let mut connector = request.connector(self.provider, None).await?;
+        // The server may speak anything, and refuse HTTP.
+        connector.tls.protocols = &[];
         if !verify {
             connector.tls.trust = Trust::Anybody;
         }
@@ -175,7 +177,10 @@ impl<'a> Sender<'a> {
         let client = self.provider.egress.network.clients.get(&connector)?;
         let file = self.destination(request.save_to.clone()).await?;
         let incoming = client.send(|| outgoing(request, proof, &self.provider.files)).await?;
-        let outcome = async { self.receive(response::open(incoming, request.decodes).await?, proof, file, memory).await }.await;
+        let mut hidden = proof.hidden.clone();
+        // The error page of a proxy may repeat the request.
+        hidden.extend(connector.proxy.iter().filter_map(|(proxy, _)| proxy.token()).filter(|token| token.len() >= MIN_HIDDEN));
+        let outcome = async { self.receive(response::open(incoming, request.decodes).await?, &hidden, file, memory).await }.await;
         // Whatever fails now, the server has acted and the guest does not learn how.
         self.unanswered.fetch_or(!request.is_read && outcome.is_err(), Ordering::Relaxed);
         outcome
@@ -184,20 +189,20 @@ impl<'a> Sender<'a> {
     async fn receive(
         &self,
         incoming: http::Response<response::Body>,
-        proof: &Proof,
+        hidden: &[String],
         file: Option<Replacement>,
         memory: &mut Share<'_>,
     ) -> Result<Response, Error> {
-        let mut response = response::head(&incoming, &proof.hidden, memory)?;
+        let mut response = response::head(&incoming, hidden, memory)?;
         match file.filter(|_| response.is_success()) {
             Some(file) => {
                 let mut written = Share::of(&self.written);
-                response::body(incoming.into_body(), &proof.hidden, &mut written, tokio::fs::File::from_std(file.writer()?)).await?;
+                response::body(incoming.into_body(), hidden, &mut written, tokio::fs::File::from_std(file.writer()?)).await?;
                 self.made.take(1)?;
                 blocking(move || file.commit(&[])).await?;
                 written.keep();
             }
-            None => response::body(incoming.into_body(), &proof.hidden, memory, &mut response.body).await?,
+            None => response::body(incoming.into_body(), hidden, memory, &mut response.body).await?,
         }
         Ok(response)
     }

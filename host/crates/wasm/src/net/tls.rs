@@ -14,7 +14,7 @@ use tokio_rustls::TlsConnector;
 
 use super::error::{Error, ErrorCode};
 
-const HTTP1: &[u8] = b"http/1.1";
+pub(super) const HTTP1: &[u8] = b"http/1.1";
 pub(super) const HTTP2: &[u8] = b"h2";
 
 static CRYPTO: LazyLock<Arc<CryptoProvider>> = LazyLock::new(|| Arc::new(crypto::aws_lc_rs::default_provider()));
@@ -53,10 +53,11 @@ pub(super) struct Settings {
     pub(super) identity: Option<Identity>,
     /// The name that is announced and that the certificate must have, where it is not the URL's.
     pub(super) server_name: Option<ServerName<'static>>,
-    pub(super) offers_http2: bool,
+    /// What is offered by ALPN.
+    pub(super) protocols: &'static [&'static [u8]],
 }
 
-/// Takes the server's chain, and ends the handshake once the server has proved that the chain is its own.
+/// Takes the server's chain, and ends the handshake once the server's signature is accepted.
 #[derive(Debug, Default)]
 pub(super) struct Probe {
     presented: OnceLock<Vec<Vec<u8>>>,
@@ -79,7 +80,7 @@ impl Settings {
             Some(identity) => builder.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(identity.certified()?))),
             None => builder.with_no_client_auth(),
         };
-        config.alpn_protocols = if self.offers_http2 { vec![HTTP2.into(), HTTP1.into()] } else { vec![HTTP1.into()] };
+        config.alpn_protocols = self.protocols.iter().map(|name| name.to_vec()).collect();
         Ok(Arc::new(config).into())
     }
 }
@@ -166,7 +167,9 @@ struct Verifier {
 type Signed = Result<HandshakeSignatureValid, rustls::Error>;
 
 impl Verifier {
-    fn proved(&self, valid: HandshakeSignatureValid) -> Signed {
+    fn proved(&self, signed: Signed) -> Signed {
+        // Where any certificate will do, a signature proves nothing, and those of X.509 version 1 and short keys cannot be checked.
+        let valid = if self.authorities.trust == Trust::Anybody { HandshakeSignatureValid::assertion() } else { signed? };
         let Some(probe) = &self.probe else { return Ok(valid) };
         probe.proved.get_or_init(|| ());
         Err(CertificateError::ApplicationVerificationFailure.into())
@@ -189,11 +192,11 @@ impl ServerCertVerifier for Verifier {
     }
 
     fn verify_tls12_signature(&self, message: &[u8], leaf: &CertificateDer<'_>, signature: &DigitallySignedStruct) -> Signed {
-        self.proved(crypto::verify_tls12_signature(message, leaf, signature, &CRYPTO.signature_verification_algorithms)?)
+        self.proved(crypto::verify_tls12_signature(message, leaf, signature, &CRYPTO.signature_verification_algorithms))
     }
 
     fn verify_tls13_signature(&self, message: &[u8], leaf: &CertificateDer<'_>, signature: &DigitallySignedStruct) -> Signed {
-        self.proved(crypto::verify_tls13_signature(message, leaf, signature, &CRYPTO.signature_verification_algorithms)?)
+        self.proved(crypto::verify_tls13_signature(message, leaf, signature, &CRYPTO.signature_verification_algorithms))
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {

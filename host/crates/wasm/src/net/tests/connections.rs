@@ -4,6 +4,12 @@ use tokio_rustls::TlsAcceptor;
 use super::server::{Certified, certified, tls_config};
 use super::*;
 
+fn trusting(host: &str, own: &Certified) -> Client {
+    let client = Client::new(json!({"net": [{"host": host, "private": true, "authority": {"file": "ca"}}]}));
+    client.write("ca", own.cert.pem());
+    client
+}
+
 #[tokio::test]
 async fn a_client_certificate_is_shown_to_its_host_and_not_to_the_proxy() {
     let (own, of_proxy, me) = (certified("api.invalid"), certified("127.0.0.1"), certified("me"));
@@ -46,7 +52,8 @@ async fn resetting(own: &Certified, reasons: Vec<h2::Reason>) -> String {
     tokio::spawn(async move {
         let stream = TlsAcceptor::from(Arc::new(config)).accept(listener.accept().await.unwrap().0).await.unwrap();
         let (mut connection, mut reasons) = (h2::server::handshake(stream).await.unwrap(), reasons.into_iter());
-        while let Some(Ok((_, mut respond))) = connection.accept().await {
+        while let Some(Ok((request, mut respond))) = connection.accept().await {
+            assert!(!request.headers().contains_key("host"), "the host is named twice");
             match reasons.next() {
                 Some(reason) => respond.send_reset(reason),
                 None => drop(respond.send_response(http::Response::new(()), true)),
@@ -65,9 +72,48 @@ async fn a_write_is_sent_again_only_if_its_stream_was_refused() {
         (vec![h2::Reason::INTERNAL_ERROR], Err(ErrorCode::Lost)),
     ] {
         let host = resetting(&own, reasons).await;
-        let client = Client::new(json!({"net": [{"host": host, "private": true, "authority": {"file": "ca"}}]}));
-        client.write("ca", own.cert.pem());
-        let outcome = client.apply(Request::new("POST", format!("https://{host}/"))).await;
+        let outcome = trusting(&host, &own).apply(Request::new("POST", format!("https://{host}/")).header("host", &host)).await;
         assert_eq!(outcome.map(|response| response.status).map_err(|error| error.code), expected);
     }
+}
+
+#[tokio::test]
+async fn a_components_proxy_does_not_make_localhost_public() {
+    let proxy = Server::plain(&[Answer::status(403)]).await;
+    let client = Client::new(json!({"net": ["localhost"], "proxies": [proxy.host()]}));
+    let outcome = client.sender(Phase::Plan).peer_certificates("https://localhost".to_owned(), false, Some(&proxy.url(""))).await;
+    assert_fails(outcome, ErrorCode::Denied, "private");
+}
+
+#[tokio::test]
+async fn a_proxy_that_repeats_its_password_does_not_show_it() {
+    let proxy = Server::plain(&[Answer::Echo]).await;
+    let client = Client::behind(&format!("http://me:open-sesame@{}", proxy.host()), json!({"net": ["api.invalid"], "proxies": [proxy.host()]}));
+    let page = client.plan(Request::new("GET", "http://api.invalid/".to_owned())).await.unwrap().body;
+    assert!(proxy.requests()[0].contains("proxy-authorization: Basic bWU6b3Blbi1zZXNhbWU=\r\n"));
+    assert!(String::from_utf8(page).unwrap().contains("proxy-authorization: Basic ********************\r\n"));
+}
+
+#[tokio::test]
+async fn an_old_server_is_understood_unless_its_answer_is_short() {
+    let own = certified("127.0.0.1");
+    let answers = ["HTTP/1.0 200 OK\r\na : b\r\n c\r\n\r\nhi", "HTTP/1.0 200 OK\r\ncontent-length: 3\r\n\r\nhi"].map(Answer::Cut);
+    let server = Server::tls(&own, None, &answers).await;
+    let client = trusting(&server.host(), &own);
+    let response = client.plan(server.get()).await.unwrap();
+    assert_eq!((response.header("a"), &response.body[..]), (Some("b c"), &b"hi"[..]));
+    assert_fails(client.plan(server.get()).await, ErrorCode::Incomplete, "cut off");
+}
+
+#[tokio::test]
+async fn an_unverified_certificate_may_be_one_that_cannot_be_checked() {
+    let mut extension = rcgen::CustomExtension::from_oid_content(&[2, 999, 1], vec![5, 0]);
+    extension.set_criticality(true);
+    let (mut parameters, signing_key) = (rcgen::CertificateParams::default(), rcgen::KeyPair::generate().unwrap());
+    parameters.custom_extensions.push(extension);
+    let own = Certified { cert: parameters.self_signed(&signing_key).unwrap(), signing_key };
+    let server = Server::tls(&own, None, &[]).await;
+    let fetch = async |verify| trusting(&server.host(), &own).sender(Phase::Plan).peer_certificates(server.url(""), verify, None).await;
+    assert_fails(fetch(true).await, ErrorCode::Tls, "does not fit");
+    assert_eq!(fetch(false).await.unwrap(), [own.cert.der().to_vec()]);
 }

@@ -19,7 +19,7 @@ async fn gzip_is_decoded_whole_or_not_at_all() {
         Client::of(&server).plan(server.get()).await
     };
     let members = [gzip(b"one "), gzip(b"two")].concat();
-    for headers in [GZIP, "Content-Encoding: GZip\r\n", "content-encoding: x-gzip\r\n"] {
+    for headers in [GZIP, "Content-Encoding: GZip\r\n", "content-encoding: identity\r\ncontent-encoding: gzip\r\n"] {
         let response = fetch(headers, &members).await.unwrap();
         assert_eq!((response.headers, response.body), (vec![], b"one two".to_vec()));
     }

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use rustls::server::WebPkiClientVerifier;
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufStream};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
@@ -49,9 +50,10 @@ pub fn tls_config(own: &Certified, client: Option<&Certified>) -> rustls::Server
         roots.add(client.cert.der().clone()).unwrap();
         WebPkiClientVerifier::builder_with_provider(roots.into(), crypto.clone()).build().unwrap()
     });
-    let config = rustls::ServerConfig::builder_with_provider(crypto).with_safe_default_protocol_versions().unwrap();
-    let key = own.signing_key.serialize_der().try_into().unwrap();
-    config.with_client_cert_verifier(verifier).with_single_cert(vec![own.cert.der().clone()], key).unwrap()
+    let config = rustls::ServerConfig::builder_with_provider(crypto.clone()).with_safe_default_protocol_versions().unwrap();
+    let key = crypto.key_provider.load_private_key(own.signing_key.serialize_der().try_into().unwrap()).unwrap();
+    let certified = SingleCertAndKey::from(CertifiedKey::new(vec![own.cert.der().clone()], key));
+    config.with_client_cert_verifier(verifier).with_cert_resolver(Arc::new(certified))
 }
 
 #[derive(Clone)]
