@@ -51,3 +51,10 @@ fn headers_of_a_body_go_with_it() {
     let sent: Vec<_> = script.requests().iter().map(|request| (request.headers.len(), request.body.is_some())).collect();
     assert_eq!(sent, [(2, true), (1, false)]);
 }
+
+#[test]
+fn paths_and_headers_are_spelled_as_by_go() {
+    let script = Script::new().answer("GET /a%7C%5E?b|", Response::new(200).with_header("trailer", "x").with_header("x-a", "1"));
+    let page = read(&script, json!({"url": "https://a.example/a|^?b|"})).unwrap();
+    assert_eq!(page.attribute("response_headers").to_json().unwrap(), json!({"X-A": "1"}));
+}

@@ -8,6 +8,7 @@ use percent_encoding::{AsciiSet, percent_decode_str, utf8_percent_encode};
 
 /// What a URL must not hold, but often does.
 const STRAY: &AsciiSet = &AsciiSet::EMPTY.add(b' ').add(b'"').add(b'<').add(b'>').add(b'\\');
+const STRAY_IN_PATH: &AsciiSet = &AsciiSet::EMPTY.add(b'|').add(b'^');
 
 const ADVICE: &str = "begin the URL with https:// or http://";
 
@@ -72,6 +73,6 @@ fn escaped(text: &str) -> Result<String, String> {
 impl fmt::Display for Url {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (scheme, host) = self.origin();
-        write!(f, "{scheme}://{host}{}", self.0.path())
+        write!(f, "{scheme}://{host}{}", utf8_percent_encode(self.0.path(), STRAY_IN_PATH))
     }
 }
