@@ -95,9 +95,20 @@ pub(crate) struct Call {
     pub(crate) written: u64,
     /// Files and directories made.
     pub(crate) made: u64,
-    /// Whether a request that writes went out and got no answer.
-    pub(crate) unanswered: bool,
+    pub(crate) effect: Effect,
     pub(crate) waiting: Waiting,
+}
+
+/// What the requests of a call may have changed. The greatest counts.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Effect {
+    /// All writes were refused, if there were any.
+    #[default]
+    None,
+    /// A write was answered with success or with a fault of the server.
+    Possible,
+    /// A write went out and got no answer.
+    Unanswered,
 }
 
 /// Something that the guest was not granted and cannot go on without.

@@ -21,6 +21,7 @@ use pravo_model::{Type, Value};
 use crate::bindings::types;
 use crate::convert::{decode, diagnostics, encode, outcome, path};
 use crate::failure;
+use crate::guest::Effect;
 use crate::pool::{Applying, Pool, Run};
 use crate::schema::TypedSchema;
 
@@ -227,19 +228,26 @@ impl Provider for WasmProvider {
             private: request.private.clone(),
         };
         let name = type_name.to_owned();
-        let applying = Applying { progress, seconds: typed.schema.get(Kind::Resource, type_name).and_then(|schema| schema.apply_seconds) };
+        let schema = typed.schema.get(Kind::Resource, type_name);
+        let applying = Applying { progress, seconds: schema.and_then(|schema| schema.apply_seconds) };
         let run: Run<_> = Box::new(move |ready| {
             Box::pin(async move {
                 let configured = ready.configured()?;
                 let answer =
                     ready.world.pravo_provider0_1_0_provider().configured().call_apply(&mut *ready.store, configured, &name, &encoded).await?;
-                Ok((answer, ready.store.data().call.unanswered))
+                Ok((answer, ready.store.data().call.effect))
             })
         });
-        let (answer, unanswered) = self.pool.call_configured(&operation, Some(applying), run).await?;
+        let (answer, effect) = self.pool.call_configured(&operation, Some(applying), run).await?;
         let reply = self.current(&operation, kind, &[&request.planned], answer)?;
+        let is_in_doubt = match effect {
+            Effect::None => false,
+            // With other types, the search could adopt a foreign object or need the operator.
+            Effect::Possible => schema.is_some_and(|schema| schema.findable && schema.repeatable),
+            Effect::Unanswered => true,
+        };
         // The guest cannot know that nothing was made. As a failed call, the create keeps its intent, and the next run looks for the object.
-        let may_exist = unanswered && request.prior.is_null() && reply.value.as_ref().is_none_or(|object| object.value.is_null());
+        let may_exist = is_in_doubt && request.prior.is_null() && reply.value.as_ref().is_none_or(|object| object.value.is_null());
         match reply.diagnostics.iter().find(|diagnostic| may_exist && diagnostic.error) {
             Some(error) => Err(ProviderFailure { kind: FailureKind::TimedOut, message: error.summary.clone(), detail: error.detail.clone() }),
             None => Ok(reply),

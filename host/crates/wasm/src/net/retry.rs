@@ -5,6 +5,7 @@ use std::time::{Duration, SystemTime};
 use super::error::{Error, ErrorCode};
 use super::policy::Checked;
 use crate::bindings::http::Response;
+use crate::guest::Effect;
 
 const MAX_ATTEMPTS: u32 = 4;
 const FIRST_BACKOFF: Duration = Duration::from_millis(200);
@@ -28,11 +29,12 @@ impl Retries {
     }
 }
 
-/// Whether the server may have acted without saying so. A gateway answers 502 or 504 where it lost the answer itself.
-pub(super) fn is_unanswered(outcome: &Result<Response, Error>) -> bool {
-    match outcome {
-        Ok(response) => matches!(response.status, 502 | 504),
-        Err(error) => matches!(error.code, ErrorCode::Lost | ErrorCode::Timeout | ErrorCode::Incomplete),
+/// What a write may have changed. A gateway answers 502 or 504 where it lost the answer itself.
+pub(super) fn effect(outcome: &Result<Response, Error>) -> Effect {
+    match outcome.as_ref().map(|response| response.status).map_err(|error| error.code) {
+        Ok(502 | 504) | Err(ErrorCode::Lost | ErrorCode::Timeout | ErrorCode::Incomplete) => Effect::Unanswered,
+        Ok(200..300 | 500..) => Effect::Possible,
+        _ => Effect::None,
     }
 }
 

@@ -1,10 +1,8 @@
 //! Sending a request: its turn, its credential, its attempts.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use super::blocking;
 use super::dial::Dialer;
 use super::error::{Error, ErrorCode};
 use super::policy::{self, Checked, Transport};
@@ -13,9 +11,10 @@ use super::request::{outgoing, uri};
 use super::response::{self, Budget, Share};
 use super::retry::{self, Retries};
 use super::tls::{Probe, Trust};
+use super::{blocking, lock};
 use crate::bindings::http::{Request, Response};
 use crate::files::Replacement;
-use crate::guest::{Call, Phase, Shared};
+use crate::guest::{Call, Effect, Phase, Shared};
 use crate::limits::Limit;
 
 /// The requests of one host call.
@@ -25,20 +24,20 @@ pub(super) struct Sender<'a> {
     memory: Budget,
     written: Budget,
     made: Budget,
-    unanswered: AtomicBool,
+    effect: Mutex<Effect>,
 }
 
 impl<'a> Sender<'a> {
     pub(super) fn new(provider: &'a Shared, call: &Call) -> Self {
         let budget = |limit, used| Budget::new(&provider.limits, limit, used);
         let (written, made) = (budget(Limit::Written, call.written), budget(Limit::Files, call.made));
-        Self { provider, phase: call.phase, memory: budget(Limit::Transfer, 0), written, made, unanswered: call.unanswered.into() }
+        Self { provider, phase: call.phase, memory: budget(Limit::Transfer, 0), written, made, effect: call.effect.into() }
     }
 
     /// Adds what was done to the guest's call.
     pub(super) fn account(self, call: &mut Call) {
         call.waiting.note_io();
-        (call.written, call.made, call.unanswered) = (self.written.used(), self.made.used(), self.unanswered.into_inner());
+        (call.written, call.made, call.effect) = (self.written.used(), self.made.used(), *lock(&self.effect));
     }
 
     pub(super) async fn send(&self, request: Request) -> Result<Response, Error> {
@@ -59,7 +58,7 @@ impl<'a> Sender<'a> {
             let outcome = cassette.exchange(&request, self.attempts(&request, &shown)).await;
             if cassette.is_playing() {
                 self.log(&shown, outcome.as_ref().ok(), outcome.as_ref().err(), Duration::ZERO);
-                self.unanswered.fetch_or(!request.is_read && retry::is_unanswered(&outcome), Ordering::Relaxed);
+                self.note(&request, retry::effect(&outcome));
             }
             let mut response = outcome?;
             if let Some(file) = file.filter(|_| response.is_success()) {
@@ -107,6 +106,13 @@ impl<'a> Sender<'a> {
         outcome
     }
 
+    fn note(&self, request: &Checked, effect: Effect) {
+        if !request.is_read {
+            let mut greatest = lock(&self.effect);
+            *greatest = effect.max(*greatest);
+        }
+    }
+
     fn log(&self, shown: &str, response: Option<&Response>, error: Option<&Error>, time: Duration) {
         let (status, error) = (response.map(|response| response.status), error.map(|error| &error.message));
         tracing::info!(target: "http", provider = %self.provider.name, status, error, time = %format_args!("{time:.1?}"), "{shown}");
@@ -119,7 +125,7 @@ impl<'a> Sender<'a> {
             let mut memory = Share::of(&self.memory);
             let (outcome, time) = self.in_turn(request, self.exchange(request, &proof, &mut memory)).await;
             self.log(shown, outcome.as_ref().ok(), outcome.as_ref().err(), time);
-            self.unanswered.fetch_or(!request.is_read && retry::is_unanswered(&outcome), Ordering::Relaxed);
+            self.note(request, retry::effect(&outcome));
             if !self.await_retry(request, &proof, &outcome, &mut retries).await? {
                 return outcome.inspect(|_| memory.keep());
             }
@@ -182,8 +188,7 @@ impl<'a> Sender<'a> {
         hidden.extend(connector.proxy.iter().filter_map(|(proxy, _)| proxy.token()).filter(|token| token.len() >= MIN_HIDDEN));
         let outcome = async { self.receive(response::open(incoming, request.decodes).await?, &hidden, file, memory).await }.await;
         // Whatever fails now, the server has acted and the guest does not learn how.
-        self.unanswered.fetch_or(!request.is_read && outcome.is_err(), Ordering::Relaxed);
-        outcome
+        outcome.inspect_err(|_| self.note(request, Effect::Unanswered))
     }
 
     async fn receive(

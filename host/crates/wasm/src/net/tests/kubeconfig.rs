@@ -194,3 +194,12 @@ async fn a_token_file_lies_beside_its_own_kubeconfig_and_wins_if_it_can_be_read(
         assert!(proof.headers["authorization"] == sent && proof.renew_at.is_some());
     }
 }
+
+#[tokio::test]
+async fn an_unverified_cluster_leaves_the_environments_proxy_verified() {
+    let proxy = Server::tls(&certified("127.0.0.1"), None, &[Answer::status(403)]).await;
+    let mut client = Client::behind(&proxy.url(""), json!({"kubeconfig": true, "proxies": [proxy.host()]}));
+    client.connect(&kubeconfig("https://api.invalid", "{}").replace("certificate-authority: ca", "insecure-skip-tls-verify: true"));
+    assert_fails(client.plan(Request::new("GET", "https://api.invalid/".to_owned())).await, ErrorCode::Tls, "unknown authority");
+    assert!(proxy.requests().is_empty());
+}
