@@ -3,7 +3,7 @@
 //! Kept true here: nothing is changed but, where it is accepted, what is recorded. A record that is accepted loses its
 //! fingerprint, so that the next plan compares it with its configuration.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
@@ -126,6 +126,9 @@ async fn compare_all(request: &DriftRequest<'_>, services: &Services) -> Result<
             Some(Ok(compared)) => note(compared, &mut report, &mut changes),
         }
     }
+    // An instance that cannot be configured fails all of its reads alike.
+    let mut seen = HashSet::new();
+    report.errors.retain(|error| seen.insert((error.path.clone(), error.summary.clone(), error.detail.clone())));
     report.drift.sort_by_cached_key(|drift| drift.address.segments());
     Ok((report, changes))
 }

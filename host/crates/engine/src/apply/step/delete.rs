@@ -121,7 +121,7 @@ impl RunningStep<'_> {
         Ok(StepOutcome::Destroyed)
     }
 
-    /// A delete that failed: what is left of the object is recorded.
+    /// A delete that failed: what is left of the object is recorded. It may yet go, so the next plan visits it.
     async fn not_deleted(
         &mut self,
         object: &Object,
@@ -133,14 +133,10 @@ impl RunningStep<'_> {
         if !failed {
             self.bug("the provider deleted an object, but says that it is still there", &[]);
         }
-        let mut changes = vec![self.close(key)];
         let stored = left.and_then(|left| record::store(&self.job.subject, &left, &object.sensitive).ok());
-        if let Some(stored) = stored {
-            let record = kept(stored);
-            changes.push(Change::Put(Box::new(record.clone())));
-            self.done.record = Some(Some(record));
-        }
-        self.commit(changes).await?;
+        let record = kept(stored.unwrap_or_else(|| object.clone()));
+        self.commit(vec![self.close(key), Change::Put(Box::new(record.clone()))]).await?;
+        self.done.record = Some(Some(record));
         Err(Failed)
     }
 }
