@@ -3,7 +3,7 @@
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use pravo_sdk::schema::{SensitiveRule, pattern_steps};
-use pravo_sdk::{Problem, Value};
+use pravo_sdk::{Diagnostic, DiagnosticExt, Problem, Value};
 
 use crate::manifest::LAST_APPLIED;
 
@@ -34,14 +34,24 @@ pub fn check_paths<'p>(paths: impl IntoIterator<Item = &'p String>) -> Result<()
     malformed.map_or(Ok(()), |path| Err(Problem::new(format!("{path:?} is no path"), r#"Write paths such as spec.users[0].name or data."tls.key"."#)))
 }
 
-/// Refuses a path that begins with an attribute of the resource: it would hide nothing.
+/// Refuses a path that begins with an attribute of the resource, or is JSONPath: it would hide nothing.
 pub fn check_sensitive(paths: &[String]) -> Result<(), Problem> {
     for path in paths {
-        if let Some(("manifest" | "object" | "objects[*]" | "$", rest)) = path.split_once('.') {
+        if let Some(("manifest" | "object" | "objects[*]" | "$" | "{" | "{$", rest)) = path.trim_end_matches('}').split_once('.') {
             return Err(Problem::new(format!("{path:?} hides nothing"), format!("Paths begin inside the object: write {rest:?}.")));
         }
     }
     check_paths(paths)
+}
+
+/// A warning for each path of `sensitive` that is in neither manifest nor object. A `status` may come later.
+pub fn unmatched(paths: &[String], resource: &Value) -> Vec<Diagnostic> {
+    let is_absent = |path: &String, within: &str| {
+        SensitiveRule { within: within.to_owned(), paths: vec![path.clone()], ..SensitiveRule::default() }.apply(resource).is_empty()
+    };
+    let unmatched = paths.iter().filter(|path| !path.starts_with("status") && is_absent(path, "manifest") && is_absent(path, "object"));
+    let warning = |path| Diagnostic::warning(format!("{path:?} hides nothing"), "The object has no such field. Check the spelling.");
+    unmatched.map(|path| warning(path).at_attribute("sensitive")).collect()
 }
 
 /// A message without the secrets of a resource: as they are, quoted, or in base64.

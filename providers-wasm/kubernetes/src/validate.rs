@@ -60,7 +60,8 @@ fn has_strings(manifest: &Value, fields: &[&str]) -> Checked {
 /// The server would quote a value of the wrong type, and a plan without a dry run would show a misspelled field.
 fn is_secret(manifest: &Value) -> Checked {
     match manifest.as_map().into_iter().flatten().find(|(field, _)| !FIELDS_OF_A_SECRET.contains(&field.as_str())) {
-        Some((field, _)) => refuse(&[field], &format!("A Secret has no field {field}"), "Its values go into stringData, or as base64 into data."),
+        // The line of the field is not quoted: no rule hides its values.
+        Some((field, _)) => refuse(&["kind"], &format!("A Secret has no field {field}"), "Its values go into stringData, or as base64 into data."),
         None => has_strings(manifest, &["data"]).and_then(|()| has_strings(manifest, &["stringData"])),
     }
 }

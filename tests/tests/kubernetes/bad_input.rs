@@ -3,7 +3,7 @@
 use super::cluster::{APPLY, Cluster, declare, object, run};
 
 pub fn kubeconfigs(cluster: &Cluster) {
-    let good = format!("a: {}", object("ConfigMap", "bad", "manifest: data: a: \"1\""));
+    let good = format!("a: {}, b: {}", object("ConfigMap", "bad", "manifest: data: a: \"1\""), object("ConfigMap", "worse", ""));
     let project = cluster.project(&good);
     for (old, new, words) in [
         ("token: admin", "token: expired", &["ConfigMap/bad on https://127.0.0.1", "401", "log in again"][..]),
@@ -17,6 +17,7 @@ pub fn kubeconfigs(cluster: &Cluster) {
     run(&project, APPLY, 0, &[]);
     project.write("cluster.yaml", cluster.kubeconfig().replace("server:", "tls-server-name: other, server:"));
     run(&project, "plan", 1, &["changed since it was approved", "pravo init"]);
+    assert_eq!(run(&project, "drift", 1, &[]).matches("changed since it was approved").count(), 1);
     run(&project, "init", 1, &["needs cluster https://127.0.0.1"]);
     run(&project, "init --approve", 0, &["no longer uses"]);
     run(&project, "plan", 1, &["certificate does not fit"]);

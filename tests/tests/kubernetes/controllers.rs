@@ -55,7 +55,7 @@ pub fn namespace_deletion(cluster: &Cluster) {
     cluster.kubectl("-n stuck create configmap theirs");
     cluster.kubectl(r#"-n stuck patch configmap theirs -p {"metadata":{"finalizers":["example.com/hold"]}}"#);
     cluster.kubectl("delete namespace stuck --wait=false");
-    run(&project, CHECK, 0, &["Namespace/stuck is being deleted"]);
+    run(&project, CHECK, 2, &["Namespace/stuck is being deleted", "deletionTimestamp"]);
     let destroying = run_until(&project, DESTROY, "example.com/hold");
     cluster.kubectl(r#"-n stuck patch configmap theirs --type=merge -p {"metadata":{"finalizers":null}}"#);
     finish(destroying);

@@ -1,6 +1,6 @@
 //! No apply deletes more than its plan shows, or an object that it is known not to bring back.
 
-use super::cluster::{APPLY, CHECK, Cluster, custom, declare, definition, object, run};
+use super::cluster::{APPLY, CHECK, Cluster, DESTROY, custom, declare, definition, object, run};
 
 pub fn contents(cluster: &Cluster) {
     let (space, kind) = (object("Namespace", "box", ""), definition("Toy"));
@@ -39,5 +39,19 @@ pub fn renames(cluster: &Cluster) {
         run(&project, APPLY, 1, &["Cannot replace Service/", words]);
         project.write(&format!("{name}.cue"), format!("package demo\n{name}: {prerequisite}\n"));
         run(&project, APPLY, 0, &["2 added, 0 changed, 1 destroyed"]);
+    }
+}
+
+pub fn timed_out(cluster: &Cluster) {
+    let project =
+        cluster.project(&format!("a: {}", object("ConfigMap", "late", r#"manifest: metadata: finalizers: ["a.example/b"], timeout: "1s""#)));
+    run(&project, APPLY, 0, &[]);
+    for applies_meanwhile in [false, true] {
+        run(&project, DESTROY, 1, &["a.example/b"]);
+        if applies_meanwhile {
+            run(&project, APPLY, 1, &["it is being deleted"]);
+        }
+        cluster.kubectl(r#"patch configmap late --type=merge -p {"metadata":{"finalizers":null}}"#);
+        run(&project, APPLY, 0, &["1 added"]);
     }
 }

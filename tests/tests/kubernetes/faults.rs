@@ -82,3 +82,15 @@ pub fn lost_answers(cluster: &Cluster) {
     run(&project, DESTROY, 0, &[]);
     assert_eq!(cluster.kubectl("get configmap lost --ignore-not-found"), "");
 }
+
+pub fn misleading_answers(cluster: &Cluster) {
+    let proxy = Proxy::start(cluster);
+    let project = project_at(&proxy.kubeconfig(), &map("garbled", "1"));
+    for (fault, found) in [(Fault::Garble(500), 1), (Fault::Garble(200), 1), (Fault::Answer(500, JSON, "{}"), 0)] {
+        proxy.fail(move |line| is_write(line).then_some(fault));
+        run(&project, APPLY, 1, &["ConfigMap/default/garbled", "the next run looks for it"]);
+        proxy.fail(|_| None);
+        run(&project, DESTROY, 0, &[&format!(r#""destroyed":{found}"#)]);
+        assert_eq!(cluster.kubectl("get configmap garbled --ignore-not-found"), "");
+    }
+}

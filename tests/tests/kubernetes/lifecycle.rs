@@ -39,6 +39,7 @@ pub fn ownership(cluster: &Cluster) {
     run(&project, APPLY, 0, &["1 imported"]);
     assert_eq!(cluster.kubectl("get configmap taken -o jsonpath={.data}"), r#"{"a":"1","theirs":"2"}"#);
     run(&cluster.project(&format!("a: {taken}")), "plan", 1, &["this project did not make it"]);
+    run(&cluster.project(&format!(r#"a: {taken}, a: $import: "ConfigMap/taken""#)), "plan", 0, &["made by another project", "$forget"]);
 
     let new = object("ConfigMap", "twice", "");
     declare(&project, &format!("a: {taken}, b: {taken}, c: {new}, d: {new}"));

@@ -18,6 +18,8 @@ pub enum Fault {
     Lose,
     /// Answers by itself with a status, a content type and a body.
     Answer(u16, &'static str, &'static str),
+    /// Forwards the request, and answers with this status and a page.
+    Garble(u16),
 }
 
 /// Chooses the fault by the first line of a request.
@@ -69,6 +71,7 @@ fn serve(mut client: TcpStream, upstream: u16, rule: &Mutex<Rule>) -> io::Result
             request(&client)?;
             write!(client, "HTTP/1.1 {status} No\r\nconnection: close\r\ncontent-type: {kind}\r\ncontent-length: {}\r\n\r\n{body}", body.len())
         }
+        Some(Fault::Garble(status)) => forward(&client, upstream).and_then(|_| write!(client, "HTTP/1.0 {status} No\r\n\r\n<html>")),
         Some(Fault::Lose) => forward(&client, upstream).map(drop),
         Some(Fault::Half) => forward(&client, upstream).and_then(|answer| client.write_all(&answer[..answer.len().saturating_sub(100)])),
         None => forward(&client, upstream).and_then(|answer| client.write_all(&answer)),

@@ -81,3 +81,16 @@ pub fn moved_in_a_list(cluster: &Cluster) {
     assert_hidden(&run(&project, "plan --destroy", 0, &[]));
     assert_hidden(&through_a_file(&project));
 }
+
+pub fn misspelt(cluster: &Cluster) {
+    let project = cluster.project("");
+    for (kind, fields, code, words) in [
+        ("Secret", r#"manifest: stringdata: a: "hunter1""#, 1, "no field stringdata"),
+        ("Secret", "\nmanifest: values: a: \"hunter1\"\n", 1, "no field values"),
+        ("ConfigMap", r#"sensitive: ["{.data.a}"]"#, 1, r#"write "data.a""#),
+        ("ConfigMap", r#"manifest: data: a: "hunter1", sensitive: ["data.a", "data.b"]"#, 0, r#""data.b" hides nothing"#),
+    ] {
+        declare(&project, &format!("a: {}", object(kind, "misspelt", fields)));
+        assert_hidden(&run(&project, "plan", code, &[words]));
+    }
+}

@@ -13,6 +13,7 @@ use crate::forecast::{forecast, forget};
 use crate::id::{Id, group_of};
 use crate::manifest::{NAMING, all_of_kind, part, stored};
 use crate::refusal::Status;
+use crate::secrets;
 
 pub fn all(mut plans: Vec<(&mut Plan<Object>, &Context)>) {
     // The SDK leaves `object` known where nothing changes.
@@ -85,6 +86,9 @@ fn conclude(plan: &mut Plan<Object>, context: &Context, target: &Target, outcome
     }
     let planned = &mut plan.planned;
     planned.object = forecast(stored(answer)?, &planned.manifest, plan.prior.as_ref().map_or(&Value::Null, |prior| &prior.object));
+    if let Some(paths) = planned.sensitive.known() {
+        plan.diagnostics.0.extend(secrets::unmatched(paths, &pravo_sdk::Object::to_value(planned)));
+    }
     for (path, _) in planned.wait.known().and_then(|wait| wait.fields.known()).into_iter().flatten() {
         forget(&mut planned.object, &pattern_steps(path).unwrap_or_default());
     }

@@ -50,7 +50,7 @@ fn refresh(object: &mut Object, target: &Target, live: Json, context: &Context) 
     }
     let warn = |what: &str, detail: &str| context.warn(Diagnostic::warning(format!("{} {what}", target.id), detail));
     if is_terminating(&live) {
-        warn("is being deleted", &format!("It is still there because {}.", holding(&live)));
+        warn("is being deleted", &format!("It is still there because {}. It can be applied again once it is gone.", holding(&live)));
     } else if mark(&live).is_some_and(|mark| mark != claim.mark) {
         warn("was adopted by another resource", "Two resources for one object undo each other's changes; remove this one.");
     }
@@ -60,7 +60,18 @@ fn refresh(object: &mut Object, target: &Target, live: Json, context: &Context) 
     } else if differs("uid") || differs("resourceVersion") {
         (object.manifest, object.object) = observe(&object.manifest, &object.object, live, &target.kind)?;
     }
+    show_deletion(object);
     Ok(true)
+}
+
+/// Makes a pending deletion drift, so that no plan takes the object for settled.
+fn show_deletion(object: &mut Object) {
+    if let Some(since) = text(&object.object, &["metadata", "deletionTimestamp"])
+        && let Value::Map(manifest) = &mut object.manifest
+        && let Value::Map(metadata) = manifest.entry("metadata".into()).or_default()
+    {
+        metadata.insert("deletionTimestamp".into(), since.into());
+    }
 }
 
 /// Completes the record of a create that never got its answer, and did not wait.
@@ -94,6 +105,10 @@ pub fn import(text: &str, context: &Context) -> Result<Object> {
     let kind = api.search(Some(id.group.as_str()).filter(|group| !group.is_empty()), &id.kind)?;
     let target = api.target(kind, id.namespace.as_deref(), &id.name);
     let live = api::object(Request::get(api.url(&target)).send())?;
+    if let Some(other) = mark(&live).map(manager_of).filter(|other| *other != api.manager) {
+        let detail = format!("Its field manager is {other}. That project can still change and delete it: release it there with $forget.");
+        context.warn(Diagnostic::warning(format!("{} was made by another project", target.id), detail));
+    }
     Claim::store(context, &target.id, &live);
     Ok(Object { manifest: naming(&target)?, id: target.id.to_string().into(), object: stored(live)?, ..Object::default() })
 }

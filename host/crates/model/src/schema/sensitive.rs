@@ -44,7 +44,7 @@ pub fn pattern_steps(pattern: &str) -> Option<Vec<&str>> {
 ///
 /// - `*` of a scalar is the scalar, so that a secret of the wrong shape stays hidden;
 /// - an index or a selector (`[name="a"]`) is every element, since a service may reorder them, and it may be left out;
-/// - a key with dots needs no quotes.
+/// - a key with dots needs no quotes, and a name may be in another case.
 fn select<'v>(path: &Path, value: &'v Value, pattern: &str) -> Vec<(Path, &'v Value)> {
     let mut found = Vec::new();
     descend(path.clone(), value, &pattern_steps(pattern).unwrap_or_default(), &mut found);
@@ -59,7 +59,7 @@ fn descend<'v>(path: Path, value: &'v Value, steps: &[&str], found: &mut Vec<(Pa
             for (name, value) in entries.iter() {
                 let after_dots =
                     || name.split('.').try_fold(steps, |steps, part| steps.get(1..).filter(|_| steps.first().is_some_and(|step| *step == part)));
-                if let Some(rest) = (*step == "*" || *step == name.as_str()).then_some(rest).or_else(after_dots) {
+                if let Some(rest) = (*step == "*" || step.eq_ignore_ascii_case(name)).then_some(rest).or_else(after_dots) {
                     descend(path.then(field(name.clone())), value, rest, found);
                 }
             }
@@ -115,7 +115,7 @@ mod tests {
     #[test]
     fn loose_spellings_select_the_secret() {
         let object = Value::object([("env", Value::List(vec![Value::object([("tls.key", Value::string("1")), ("tls", Value::string("2"))])]))]);
-        for pattern in [r#"env[*]."tls.key""#, "env[7].tls.key", "env.tls.key", r#"env[name="a"].tls.key"#] {
+        for pattern in [r#"env[*]."tls.key""#, "env[7].tls.key", "env.tls.key", "Env.tls.key", r#"env[name="a"].tls.key"#] {
             let found: Vec<_> = select(&Path::root(), &object, pattern).into_iter().map(|(_, value)| value.as_str()).collect();
             assert_eq!(found, [Some("1")], "{pattern}");
         }
