@@ -3,7 +3,7 @@
 //! Kept true here: nothing is changed but, where it is accepted, what is recorded. A record that is accepted loses its
 //! fingerprint, so that the next plan compares it with its configuration.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
@@ -16,7 +16,7 @@ use tokio::task::JoinSet;
 
 use crate::calls::Calls;
 use crate::diagnose::Failed;
-use crate::failure::Failure;
+use crate::failure::{Failure, drop_repetitions};
 use crate::instances::{self, Instances};
 use crate::observer::{Observer, RunEvent};
 use crate::pool::{Pool, Slot};
@@ -127,8 +127,7 @@ async fn compare_all(request: &DriftRequest<'_>, services: &Services) -> Result<
         }
     }
     // An instance that cannot be configured fails all of its reads alike.
-    let mut seen = HashSet::new();
-    report.errors.retain(|error| seen.insert((error.path.clone(), error.summary.clone(), error.detail.clone())));
+    drop_repetitions(&mut report.errors);
     report.drift.sort_by_cached_key(|drift| drift.address.segments());
     Ok((report, changes))
 }

@@ -16,15 +16,9 @@ pub struct Failure {
 
 impl Failure {
     /// From diagnostics without repetitions, in the order in which they came.
-    pub fn new(diagnostics: Vec<Diagnostic>, sources: SourceMap) -> Self {
-        let mut unique: Vec<Diagnostic> = Vec::new();
-        let mut seen = std::collections::HashSet::new();
-        for diagnostic in diagnostics {
-            if seen.insert(format!("{diagnostic:?}")) {
-                unique.push(diagnostic);
-            }
-        }
-        Self { diagnostics: unique, sources, interrupted: false }
+    pub fn new(mut diagnostics: Vec<Diagnostic>, sources: SourceMap) -> Self {
+        drop_repetitions(&mut diagnostics);
+        Self { diagnostics, sources, interrupted: false }
     }
 
     /// From one diagnostic without places.
@@ -37,6 +31,12 @@ impl Failure {
         let diagnostic = Diagnostic::error("engine.interrupted", "interrupted: nothing was changed");
         Self { interrupted: true, ..Self::of(diagnostic) }
     }
+}
+
+/// Keeps the first of equal diagnostics.
+pub(crate) fn drop_repetitions(diagnostics: &mut Vec<Diagnostic>) {
+    let mut seen = std::collections::HashSet::new();
+    diagnostics.retain(|diagnostic| seen.insert(format!("{diagnostic:?}")));
 }
 
 /// An error of the store as a diagnostic.
