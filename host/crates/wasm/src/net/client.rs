@@ -75,19 +75,19 @@ impl Client {
 
 /// The clients that were used last, the latest at the end.
 #[derive(Default)]
-pub(super) struct Clients(pub(super) Mutex<Vec<(Connector, Arc<Client>)>>);
+pub(super) struct Clients(pub(super) Mutex<Vec<Arc<Client>>>);
 
 impl Clients {
     pub(super) fn get(&self, connector: &Connector) -> Result<Arc<Client>, Error> {
         let mut clients = lock(&self.0);
-        let client = match clients.iter().rposition(|(known, _)| known == connector) {
-            Some(at) => clients.remove(at).1,
+        let client = match clients.iter().rposition(|known| known.dialer.terms == *connector) {
+            Some(at) => clients.remove(at),
             None => Arc::new(Client::new(connector.clone())?),
         };
         if clients.len() == MAX_CLIENTS {
             clients.remove(0);
         }
-        clients.push((connector.clone(), client.clone()));
+        clients.push(client.clone());
         Ok(client)
     }
 }

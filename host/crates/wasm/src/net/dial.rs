@@ -40,7 +40,7 @@ pub(super) struct Connector {
 
 /// Makes connections on the terms of a [`Connector`].
 pub(super) struct Dialer {
-    terms: Connector,
+    pub(super) terms: Connector,
     tls: TlsConnector,
 }
 

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use futures::{FutureExt, StreamExt};
 
 use super::send::Sender;
@@ -13,27 +14,29 @@ use crate::limits::Limit;
 
 type Outcome<T> = wasmtime::Result<Result<T, Error>>;
 
-impl http::Host for Guest {
-    async fn send(&mut self, request: Request) -> Outcome<Response> {
+impl Guest {
+    /// Runs the requests of one host call, and charges them to the guest's call.
+    async fn with_sender<T>(&mut self, run: impl for<'s> FnOnce(&'s Sender<'s>) -> BoxFuture<'s, T>) -> wasmtime::Result<T> {
         let sender = Sender::new(&self.shared, &self.call);
-        let outcome = sender.send(request).boxed().await;
+        let outcome = run(&sender).await;
         sender.account(&mut self.call);
         Ok(outcome)
+    }
+}
+
+impl http::Host for Guest {
+    async fn send(&mut self, request: Request) -> Outcome<Response> {
+        self.with_sender(|sender| sender.send(request).boxed()).await
     }
 
     async fn send_all(&mut self, requests: Vec<Request>) -> wasmtime::Result<Vec<Result<Response, Error>>> {
-        let sender = Sender::new(&self.shared, &self.call);
-        let sending = futures::stream::iter(requests).map(|request| sender.send(request).boxed());
-        let outcomes = sending.buffered(self.shared.limits.size(Limit::Requests)).collect().boxed().await;
-        sender.account(&mut self.call);
-        Ok(outcomes)
+        let at_once = self.shared.limits.size(Limit::Requests);
+        self.with_sender(|sender| futures::stream::iter(requests).map(|request| sender.send(request).boxed()).buffered(at_once).collect().boxed())
+            .await
     }
 
     async fn peer_certificates(&mut self, url: String, verify: bool) -> Outcome<Vec<Vec<u8>>> {
-        let sender = Sender::new(&self.shared, &self.call);
-        let outcome = sender.peer_certificates(url, verify, None).boxed().await;
-        sender.account(&mut self.call);
-        Ok(outcome)
+        self.with_sender(|sender| sender.peer_certificates(url, verify, None).boxed()).await
     }
 
     async fn current_cluster(&mut self) -> wasmtime::Result<Option<Cluster>> {
@@ -45,17 +48,11 @@ impl http::Host for Guest {
 
 impl transport::Host for Guest {
     async fn send_encoded(&mut self, request: Request) -> Outcome<Response> {
-        let sender = Sender::new(&self.shared, &self.call);
-        let outcome = sender.send_encoded(request).boxed().await;
-        sender.account(&mut self.call);
-        Ok(outcome)
+        self.with_sender(|sender| sender.send_encoded(request).boxed()).await
     }
 
     async fn peer_certificates_via(&mut self, proxy: String, url: String, verify: bool) -> Outcome<Vec<Vec<u8>>> {
-        let sender = Sender::new(&self.shared, &self.call);
-        let outcome = sender.peer_certificates(url, verify, Some(&proxy)).boxed().await;
-        sender.account(&mut self.call);
-        Ok(outcome)
+        self.with_sender(|sender| async move { sender.peer_certificates(url, verify, Some(&proxy)).await }.boxed()).await
     }
 }
 

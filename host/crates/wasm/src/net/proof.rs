@@ -61,7 +61,7 @@ impl Proof {
 
     pub(super) fn basic(&mut self, user: &str, password: &str) -> Result<(), Error> {
         self.hide(password);
-        self.secret_header("authorization", &format!("Basic {}", BASE64_STANDARD.encode(format!("{user}:{password}"))))
+        self.secret_header("authorization", &format!("Basic {}", basic_token(user, password)))
     }
 
     /// Takes an RFC 3339 time. Without one, the server's refusal shows the end.
@@ -76,4 +76,8 @@ impl PartialEq for Proof {
     fn eq(&self, other: &Self) -> bool {
         (&self.headers, &self.identity, &self.signer) == (&other.headers, &other.identity, &other.signer)
     }
+}
+
+pub(super) fn basic_token(user: &str, password: &str) -> String {
+    BASE64_STANDARD.encode(format!("{user}:{password}"))
 }

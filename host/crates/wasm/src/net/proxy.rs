@@ -2,15 +2,14 @@
 
 use std::fmt;
 
-use base64::Engine;
-use base64::prelude::BASE64_STANDARD;
 use http::{HeaderValue, Uri};
 use hyper_util::client::proxy::matcher::Matcher;
 use percent_encoding::percent_decode_str;
-use pravo_model::capability::{Grants, Host};
+use pravo_model::capability::{Capability, Grants, Host};
 use url::Url;
 
 use super::error::{Error, ErrorCode};
+use super::proof::basic_token;
 
 const SOCKS_PORT: u16 = 1080;
 
@@ -45,8 +44,8 @@ impl Proxy {
     pub(super) fn chosen(text: &str, grants: &Grants) -> Result<Self, Error> {
         let proxy = Self::parse(text).map_err(|reason| ErrorCode::Invalid.because(format!("cannot use the proxy: {reason}")))?;
         if !proxy.is_approved(grants) {
-            let host = &proxy.host;
-            return Err(ErrorCode::Denied.because(format!("the proxy {host} is not approved; add $allow: proxies: [\"{host}\"] and run pravo init")));
+            let (host, allow) = (&proxy.host, Capability::Proxy(proxy.host.clone()).allow_text());
+            return Err(ErrorCode::Denied.because(format!("the proxy {host} is not approved; add {allow} and run pravo init")));
         }
         Ok(proxy)
     }
@@ -68,7 +67,7 @@ impl Proxy {
 
     /// The login as basic authentication spells it.
     pub(super) fn token(&self) -> Option<String> {
-        self.login().map(|(user, password)| BASE64_STANDARD.encode(format!("{user}:{password}")))
+        self.login().map(|(user, password)| basic_token(&user, &password))
     }
 
     /// The value of `Proxy-Authorization`.
