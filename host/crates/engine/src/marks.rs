@@ -7,6 +7,7 @@ use pravo_model::state::Record;
 use pravo_model::{Path, PathStep, Value};
 
 use crate::secrets::{MIN_LENGTH, quotes};
+use crate::subject::Subject;
 
 /// The marks of a record's object.
 pub(crate) fn recorded(record: Option<&Record>) -> &[Path] {
@@ -54,7 +55,7 @@ fn at_any_index(path: &Path, value: &Value) -> Vec<Path> {
 }
 
 /// The marks of an object: the inherited ones, those of its body, and wherever the provider has copied a marked string.
-pub(crate) fn of_object(body: &Body, object: &Value, inherited: &[Path]) -> Vec<Path> {
+pub(crate) fn of_object(_subject: &Subject, body: &Body, object: &Value, inherited: &[Path]) -> Vec<Path> {
     let marks = union([&body.sensitive, inherited]);
     let secrets: Vec<&str> = marks.iter().filter_map(|mark| object.get(mark)?.as_str()).filter(|text| text.len() >= MIN_LENGTH).collect();
     if secrets.is_empty() {

@@ -13,6 +13,7 @@ pub mod contract;
 pub mod dependencies;
 pub mod json;
 pub mod limits;
+pub mod location;
 pub mod msgpack;
 pub mod normal;
 pub mod number;
@@ -32,6 +33,7 @@ pub mod value;
 
 pub use address::{Address, AddressError, Segment};
 pub use dependencies::{Dependencies, Junction, JunctionId};
+pub use location::Location;
 pub use number::Number;
 pub use path::{Path, PathStep};
 pub use refresh::RefreshAge;

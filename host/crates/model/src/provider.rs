@@ -10,7 +10,7 @@ use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
 
 use crate::schema::{Kind, ProviderSchema};
-use crate::{Path, Value};
+use crate::{Location, Path, Value};
 
 mod private;
 
@@ -265,6 +265,11 @@ pub trait Provider: Send + Sync {
     /// Ends its process, if it has one. A later call starts another.
     async fn shutdown(&self) {}
 
+    /// The account or cluster that the configured provider works in, as the service names it. `None` if the provider has no way to ask.
+    async fn account(&self) -> Called<Option<String>> {
+        Ok(Reply::of(None))
+    }
+
     /// Whether a plan or an apply of a type has come from Terraform's old SDK. Its plans may contradict the configuration and its
     /// results the plan; both have to be tolerated.
     fn has_legacy_types(&self, _type_name: &str) -> bool {
@@ -334,6 +339,18 @@ pub trait Providers: Send + Sync {
     /// What selects an account or a region outside the configuration, as sorted names and values, for fingerprints. Never a credential.
     fn selectors(&self, _binding: &ProviderBinding) -> Vec<(String, String)> {
         Vec::new()
+    }
+
+    /// Where an instance with this configuration works, found without starting it. Attributes that are not set may be left out of `config`.
+    /// `None` if the provider's objects do not live in any service.
+    fn location(&self, _binding: &ProviderBinding, _config: &Value) -> Option<Location> {
+        None
+    }
+
+    /// A hash of the local files that the provider would read as the input of a resource, such as a chart or an archive. `None` if the
+    /// configuration names none. It is called for every resource in every plan, so that answer has to be cheap.
+    fn input_digest(&self, _binding: &ProviderBinding, _type_name: &str, _config: &Value) -> Option<[u8; 32]> {
+        None
     }
 
     /// Paths in a package's configuration that hold credentials. They rotate, so fingerprints leave them out.

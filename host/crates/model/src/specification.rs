@@ -121,6 +121,25 @@ impl Trigger {
     }
 }
 
+/// An entry of `$lifecycle.replace_triggered_by`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ReplaceTrigger {
+    /// The resource that is replaced.
+    pub resource: Address,
+    /// The resource whose update or replacement causes that. It is among the other's [`Body::depends_on`].
+    pub source: Address,
+    /// The attribute of the source that has to change, as a path into the provider's value; the root for any change.
+    pub attribute: Path,
+}
+
+impl ReplaceTrigger {
+    /// A change of `attribute` in `source` replaces `resource`.
+    pub fn new(resource: Address, source: Address, attribute: Path) -> Self {
+        Self { resource, source, attribute }
+    }
+}
+
 /// Number of a provider instance in one conversation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct InstanceId(pub u32);
@@ -315,6 +334,11 @@ pub trait Specification: Send {
     /// The bodies of the actions that the last [`Specification::advance`] completed. They are never stored, so their kind is
     /// [`Kind::Ephemeral`]; their types are in the schema's `actions`.
     fn take_actions(&mut self) -> Vec<Body> {
+        Vec::new()
+    }
+
+    /// The `replace_triggered_by` entries of the bodies that the last [`Specification::advance`] returned.
+    fn take_replace_triggers(&mut self) -> Vec<ReplaceTrigger> {
         Vec::new()
     }
 

@@ -295,6 +295,10 @@ pub trait StateView: Send + Sync {
     fn project_id(&self) -> String {
         format!("{:.16}", blake3::Hash::from(blake3::derive_key("pravo lineage", &self.key())).to_hex())
     }
+    /// Whether what is written to this state is encrypted.
+    fn is_encrypted(&self) -> bool {
+        false
+    }
     /// The last transaction, if any.
     fn last_transaction(&self) -> Result<Option<TransactionRecord>, StateError>;
     /// Heads of all records in the order of their texts. Cost does not depend on the size of records.

@@ -52,12 +52,12 @@ impl Integrator<'_> {
             (_, value) => (value, &[]),
         };
         visited.before = before.clone();
-        visited.sensitive_before = marks::of_object(&body, before, &marks::union([&marks::after_read(record, &recorded, before), by_old_schema]));
+        visited.sensitive_before = marks::of_object(&visited.subject, &body, before, &marks::union([&marks::after_read(record, &recorded, before), by_old_schema]));
         match plan {
             Some(plan) => self.take_plan(&mut visited, &body, &source, record, plan)?,
             None => visited.after = before.clone(),
         }
-        visited.sensitive_after = marks::of_object(&body, &visited.after, &marks::retained(&visited.sensitive_before, before, &visited.after));
+        visited.sensitive_after = marks::of_object(&visited.subject, &body, &visited.after, &marks::retained(&visited.sensitive_before, before, &visited.after));
 
         if let Source::Import(key) = &source {
             let is_secret = visited.subject.clone().hiding_value(before, &visited.sensitive_before).reporter.is_secret_id(&key.text());
@@ -127,7 +127,7 @@ impl Integrator<'_> {
         if visit.reason.is_none() && visited.before == value {
             return Ok(self.outcome(visited));
         }
-        visited.sensitive_after = marks::of_object(&body, &value, &marks::retained(&visited.sensitive_before, &visited.before, &value));
+        visited.sensitive_after = marks::of_object(&visited.subject, &body, &value, &marks::retained(&visited.sensitive_before, &visited.before, &value));
         if visit.reason.is_none() {
             visited.reason = Some(Reason::Drift);
         }

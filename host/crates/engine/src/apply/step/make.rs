@@ -48,7 +48,7 @@ impl RunningStep<'_> {
             [] => Vec::new(),
             recorded => marks::retained(recorded, &record::current(&job.subject, job.record.as_ref()), object),
         };
-        job.body.as_ref().map(|body| marks::of_object(body, object, &marks::union([&retained, &job.target.sensitive]))).unwrap_or_default()
+        job.body.as_ref().map(|body| marks::of_object(&job.subject, body, object, &marks::union([&retained, &job.target.sensitive]))).unwrap_or_default()
     }
 
     /// What is known of an object that is about to be created, if a read can find it by that.
