@@ -21,4 +21,5 @@ mod provider_schemas;
 mod released_api;
 mod remote_state;
 mod sdk;
+mod services;
 mod tfstate;

@@ -5,7 +5,7 @@ use std::net::TcpListener;
 use std::process::{Command, Stdio};
 
 use pravo_tests::support::guest::component;
-use pravo_tests::support::parts::program;
+use pravo_tests::support::parts::Script;
 use pravo_tests::support::sandbox::{Ran, Sandbox, binary, environment, repository};
 
 const ROOT: &str = r#"package demo
@@ -56,14 +56,10 @@ fn script(name: &str) -> Command {
 }
 
 fn on_store(kind: &str, needs: &str, settings: fn(&str) -> String) {
-    if program(needs).and(program("python3")).is_none() {
-        return;
-    }
-    let mut server = script("stores.py").arg(kind).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
-    let port = BufReader::new(server.stdout.take().unwrap()).lines().next().expect("the store starts").unwrap();
+    let Some((_server, port)) = Script::store(kind, needs) else { return };
+    let port = port.to_string();
     a_team_shares(&settings(&port));
     ran(script("kill_remote.py").args([binary(), component("trace")]).args(["--store", kind, "--port", &port, "--rounds", "4"])).exits(0);
-    server.wait().unwrap();
 }
 
 fn a_team_shares(store: &str) {

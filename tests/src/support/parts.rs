@@ -2,14 +2,16 @@
 //!
 //! A test that lacks one is skipped and says so, unless `PRAVO_TEST_REAL_PARTS` is set: then it fails.
 
-use std::io::Write as _;
+use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
+use super::sandbox::repository;
+
 /// How long a server may take to listen, on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(180);
+pub(super) const PATIENCE: Duration = Duration::from_secs(180);
 
 /// A program on the PATH.
 pub fn program(name: &str) -> Option<PathBuf> {
@@ -20,7 +22,16 @@ pub fn program(name: &str) -> Option<PathBuf> {
 
 /// A mirror in Terraform's layout that has the AWS provider.
 pub fn provider_directory() -> Option<PathBuf> {
-    std::env::var_os("PRAVO_TEST_PROVIDER_DIR").map(PathBuf::from).or_else(|| skip("PRAVO_TEST_PROVIDER_DIR is not set"))
+    directory("PRAVO_TEST_PROVIDER_DIR")
+}
+
+/// A mirror in Terraform's layout that has `archive`, `external`, `helm`, `kubernetes`, `vault` and `cyrilgdn/postgresql`.
+pub fn service_provider_directory() -> Option<PathBuf> {
+    directory("PRAVO_TEST_SERVICE_PROVIDER_DIR")
+}
+
+fn directory(variable: &str) -> Option<PathBuf> {
+    std::env::var_os(variable).map(PathBuf::from).or_else(|| skip(&format!("{variable} is not set")))
 }
 
 fn skip<T>(reason: &str) -> Option<T> {
@@ -73,11 +84,58 @@ impl Server {
     pub fn url(&self) -> String {
         format!("http://127.0.0.1:{}", self.port)
     }
+
+    /// Sends an HTTP request with one header of the caller's, and returns the status and the body of the answer.
+    ///
+    /// # Panics
+    /// Where it gets no answer.
+    pub fn request(&self, method: &str, path: &str, header: &str, body: &str) -> (u16, String) {
+        let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, self.port)).expect("the server listens");
+        let head = format!("{method} {path} HTTP/1.0\r\nHost: 127.0.0.1:{}\r\n{header}\r\nContent-Length: {}", self.port, body.len());
+        stream.write_all(format!("{head}\r\n\r\n{body}").as_bytes()).expect("the server reads");
+        let mut answer = String::new();
+        stream.read_to_string(&mut answer).expect("the server answers");
+        let (head, body) = answer.split_once("\r\n\r\n").expect("an answer has a head");
+        (head.split(' ').nth(1).and_then(|status| status.parse().ok()).expect("an answer has a status"), body.to_owned())
+    }
 }
 
 impl Drop for Server {
     fn drop(&mut self) {
         let _ = self.child.kill();
         let _ = self.child.wait();
+    }
+}
+
+/// A script that runs servers until its standard input ends, which happens when this is dropped or the test is killed.
+#[derive(Debug)]
+pub struct Script(Child);
+
+impl Script {
+    /// Starts a script, and returns it with the line that it prints when its servers are ready.
+    ///
+    /// # Panics
+    /// Where it ends before that.
+    pub fn start(command: &mut Command) -> (Self, String) {
+        let mut script = Self(command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("the script starts"));
+        let line = BufReader::new(script.0.stdout.as_mut().expect("it is piped")).lines().map_while(Result::ok).next();
+        (script, line.unwrap_or_else(|| panic!("{command:?} has ended")))
+    }
+
+    /// Starts a store of `tests/bench/stores.py`, and returns it with its port. The store needs the program `needs`.
+    ///
+    /// # Panics
+    /// Where it does not start.
+    pub fn store(kind: &str, needs: &str) -> Option<(Self, u16)> {
+        program(needs)?;
+        let (script, port) = Self::start(Command::new(program("python3")?).arg("-B").arg(repository().join("tests/bench/stores.py")).arg(kind));
+        Some((script, port.parse().expect("the script prints a port")))
+    }
+}
+
+impl Drop for Script {
+    fn drop(&mut self) {
+        // Waiting closes the script's input first.
+        let _ = self.0.wait();
     }
 }

@@ -1,10 +1,11 @@
 //! A real API server, and projects that use it.
 
 use std::io::{BufRead, BufReader};
-use std::process::{Child, Command, Stdio};
+use std::ops::Deref;
+use std::process::{Child, Stdio};
 
-use pravo_tests::support::parts::{free_port, program};
-use pravo_tests::support::sandbox::{Ran, Sandbox, repository};
+use pravo_tests::support::cluster::ApiServer;
+use pravo_tests::support::sandbox::{Ran, Sandbox};
 
 pub const HEAD: &str = r#"package demo
 
@@ -17,37 +18,12 @@ pub const APPLY: &str = "apply --auto-approve";
 pub const DESTROY: &str = "destroy --auto-approve --json";
 pub const CHECK: &str = "plan --refresh=all --detailed-exitcode";
 
-pub struct Cluster {
-    script: Child,
-    pub directory: Sandbox,
-}
+/// An API server with the controllers that the cases need.
+pub struct Cluster(ApiServer);
 
 impl Cluster {
     pub fn start() -> Option<Self> {
-        ["etcd", "kube-apiserver", "kube-controller-manager", "kubectl"].into_iter().try_for_each(|name| program(name).map(drop))?;
-        let directory = Sandbox::new();
-        let mut command = Command::new(repository().join("tests/cluster.sh"));
-        command.arg(directory.path()).args([(); 3].map(|()| free_port().to_string())).stdin(Stdio::piped()).stdout(Stdio::piped());
-        command.arg("namespace,serviceaccount,garbagecollector,deployment,replicaset,statefulset");
-        let mut cluster = Self { script: command.spawn().expect("the script starts"), directory };
-        await_line(&mut cluster.script, "ready");
-        Some(cluster)
-    }
-
-    pub fn kubeconfig(&self) -> String {
-        self.directory.read("kubeconfig").expect("the script wrote it")
-    }
-
-    /// Arguments are separated by blanks.
-    pub fn kubectl_command(&self, line: &str) -> Command {
-        let mut command = Command::new("kubectl");
-        command.args(["--kubeconfig=kubeconfig", "--cache-dir=cache"]).args(line.split_whitespace()).current_dir(self.directory.path());
-        command
-    }
-
-    #[track_caller]
-    pub fn kubectl(&self, line: &str) -> String {
-        Ran::from(self.kubectl_command(line).output().expect("kubectl starts")).exits(0).stdout
+        ApiServer::with_controllers("namespace,serviceaccount,garbagecollector,deployment,replicaset,statefulset").map(Self)
     }
 
     /// An initialised project with these declarations.
@@ -56,10 +32,11 @@ impl Cluster {
     }
 }
 
-impl Drop for Cluster {
-    fn drop(&mut self) {
-        // This closes the script's input, which ends it.
-        let _ = self.script.wait();
+impl Deref for Cluster {
+    type Target = ApiServer;
+
+    fn deref(&self) -> &ApiServer {
+        &self.0
     }
 }
 

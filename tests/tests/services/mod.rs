@@ -1,0 +1,3 @@
+//! Terraform's real providers against their real services.
+
+mod lifecycle;
