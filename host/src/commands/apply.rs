@@ -3,6 +3,7 @@
 //! The lock is held from before the plan to the end, so that what is approved can be done. The plan is made on a plain view: where it is
 //! refused, by pravo or by its operator, there is no state file that was not there before.
 
+mod rounds;
 pub(crate) mod undo;
 
 use std::io::IsTerminal as _;
@@ -15,6 +16,7 @@ use pravo_model::Address;
 use pravo_model::state::{StateLock, StateStore as _};
 use serde_json::json;
 
+use self::rounds::Review;
 use super::planning::Planning;
 use super::planning::{Planned, failed_document, make, policy_paths, with_sources};
 use super::publisher::{Publication, Publisher};
@@ -30,8 +32,8 @@ use crate::workspace::{Context, Workspace};
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "Examples:\n  pravo apply\n  pravo apply --auto-approve\n  pravo apply plan.bin")]
 pub struct Apply {
-    /// A saved plan: exactly this is applied, without a question
-    #[arg(value_name = "FILE", value_hint = ValueHint::FilePath, conflicts_with_all = ["refresh", "targets", "excludes", "replace", "retry", "invoke", "destroy"])]
+    /// A saved plan: nothing but this is applied, without a question
+    #[arg(value_name = "FILE", value_hint = ValueHint::FilePath, conflicts_with_all = ["refresh", "targets", "excludes", "replace", "retry", "relocate", "invoke", "destroy"])]
     pub file: Option<PathBuf>,
     /// What is planned.
     #[command(flatten)]
@@ -156,7 +158,7 @@ async fn plan_and_apply(context: &Context, arguments: &Arguments) -> Outcome {
     };
     let may_act = !planned.is_refused() && !planned.plan.is_empty();
     let conversations: Box<dyn Conversations> = if may_act { Box::new(workspace.conversation_ahead()) } else { Box::new(workspace.conversations()) };
-    carry_out(context, arguments, &workspace, &*conversations, lock, &planned, observer).await
+    carry_out(&Review { context, arguments, first: &planned, undo: None }, &workspace, &*conversations, lock, observer).await
 }
 
 fn observer(context: &Context, arguments: &Arguments) -> Arc<dyn Observer> {
@@ -165,14 +167,13 @@ fn observer(context: &Context, arguments: &Arguments) -> Arc<dyn Observer> {
 
 /// Shows a plan, asks, and applies it.
 async fn carry_out(
-    context: &Context,
-    arguments: &Arguments,
+    review: &Review<'_>,
     workspace: &Workspace,
     conversations: &dyn Conversations,
     lock: Box<dyn StateLock>,
-    planned: &Planned,
     observer: Arc<dyn Observer>,
 ) -> Outcome {
+    let Review { context, arguments, first: planned, .. } = *review;
     show(context, arguments, planned);
     if planned.is_refused() {
         return Ok(Done::Failed);
@@ -186,7 +187,7 @@ async fn carry_out(
         }
         return Ok(Done::Failed);
     }
-    let applied = apply(context, arguments, workspace, conversations, lock, &planned.plan, observer).await?;
+    let applied = apply(review, workspace, conversations, lock, observer).await?;
     finish(context, arguments, planned, &applied)
 }
 
@@ -219,14 +220,13 @@ async fn approved(context: &Context, arguments: &Arguments, plan: &Plan) -> bool
 }
 
 async fn apply(
-    context: &Context,
-    arguments: &Arguments,
+    review: &Review<'_>,
     workspace: &Workspace,
     conversations: &dyn Conversations,
     lock: Box<dyn StateLock>,
-    plan: &Plan,
     observer: Arc<dyn Observer>,
 ) -> Result<Applied, Failure> {
+    let Review { context, arguments, first: Planned { plan, policies, .. }, .. } = *review;
     let publisher = Publisher::new(lock.write()?);
     let request = ApplyRequest {
         plan,
@@ -239,7 +239,7 @@ async fn apply(
         observer,
         interrupt: context.interrupt.clone(),
     };
-    let applied = pravo_engine::apply(request).await;
+    let applied = pravo_engine::apply_in_rounds(request, policies, review).await;
     context.terminal.live("");
     let is_whole = applied.as_ref().is_ok_and(Applied::is_complete) && !plan.is_partial() && matches!(arguments.command, "apply" | "destroy");
     let publication = match (is_whole, plan.is_destroy()) {

@@ -37,8 +37,11 @@ pub struct Planning {
     /// Go on with an uncertain address as if its object did not exist; repeatable
     #[arg(long, value_name = "ADDR")]
     pub retry: Vec<Address>,
+    /// Confirm that the objects of this provider instance, resource or group are where the provider points now; repeatable
+    #[arg(long, value_name = "ADDR")]
+    pub relocate: Vec<Address>,
     /// Run this action of a provider, and nothing else; repeatable
-    #[arg(long, value_name = "ADDR", conflicts_with_all = ["targets", "excludes", "replace", "retry"])]
+    #[arg(long, value_name = "ADDR", conflicts_with_all = ["targets", "excludes", "replace", "retry", "relocate"])]
     pub invoke: Vec<Address>,
     /// A policy that may refuse the plan: a CUE file or a package directory; repeatable
     #[arg(long = "policy", value_name = "PATH", value_hint = ValueHint::AnyPath)]
@@ -69,8 +72,10 @@ pub enum RefreshArgument {
 pub struct Planned {
     /// The plan.
     pub plan: Plan,
+    /// The policies, which also judge the further rounds of its apply.
+    pub(super) policies: Vec<Arc<dyn Policy>>,
     /// The sources of each policy.
-    policies: Vec<SourceMap>,
+    policy_sources: Vec<SourceMap>,
 }
 
 /// The sources of a policy under the path that it was named by; generated ones keep theirs.
@@ -157,13 +162,13 @@ pub async fn make(
         observer,
         interrupt: context.interrupt.clone(),
     };
-    let plan = pravo_engine::plan(request).await;
+    let plan = pravo_engine::plan_relocating(request, &planning.relocate).await;
     context.terminal.live("");
     // Whatever else is said of it.
     workspace.check()?;
     let mut plan = plan.map_err(|failure| with_sources(failure.into(), workspace))?;
     plan.document.warnings.extend(workspace.root().warnings());
-    Ok(Planned { plan, policies: places })
+    Ok(Planned { plan, policies, policy_sources: places })
 }
 
 /// The sources of the workspace, where a failure came without any.
@@ -180,9 +185,14 @@ impl Planned {
     /// # Errors
     /// Where a policy cannot be read.
     pub fn saved(mut plan: Plan, policies: &[PathBuf]) -> Result<Self, Failure> {
-        let (loaded, policies) = load(policies)?;
-        plan.judge(&loaded);
-        Ok(Self { plan, policies })
+        let (policies, policy_sources) = load(policies)?;
+        plan.judge(&policies);
+        Ok(Self { plan, policies, policy_sources })
+    }
+
+    /// The plan of a further round, which the same policies have judged.
+    pub(super) fn followed_by(&self, plan: Plan) -> Self {
+        Self { plan, policies: self.policies.clone(), policy_sources: self.policy_sources.clone() }
     }
 
     /// Whether the plan must not be applied, or not all of it.
@@ -206,7 +216,7 @@ impl Planned {
         }
         terminal.report(&self.plan.blocked, &self.plan.sources);
         for violation in &self.plan.violations {
-            if let Some(sources) = self.policies.get(violation.policy) {
+            if let Some(sources) = self.policy_sources.get(violation.policy) {
                 terminal.report(std::slice::from_ref(&violation.diagnostic), sources);
             }
         }
@@ -217,7 +227,7 @@ impl Planned {
         let mut diagnostics = write_diagnostics(&self.plan.document.warnings, &self.plan.sources, Phase::Plan);
         diagnostics.extend(write_diagnostics(&self.plan.blocked, &self.plan.sources, Phase::Plan));
         for violation in &self.plan.violations {
-            if let Some(sources) = self.policies.get(violation.policy) {
+            if let Some(sources) = self.policy_sources.get(violation.policy) {
                 diagnostics.extend(write_diagnostics(std::slice::from_ref(&violation.diagnostic), sources, Phase::Plan));
             }
         }

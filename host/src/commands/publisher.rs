@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 use async_trait::async_trait;
 use pravo_model::Address;
 use pravo_model::specification::Output;
-use pravo_model::state::{Change, Object, StateError, StateWriter, TransactionId, TransactionRecord};
+use pravo_model::state::{Annotation, Change, Object, StateError, StateWriter, TransactionId, TransactionRecord};
 
 use crate::exit::Failure;
 use crate::published::PUBLISHED;
@@ -83,6 +83,10 @@ impl StateWriter for Publisher {
 
     async fn commit(&self, changes: Vec<Change>) -> Result<(), StateError> {
         self.writer.commit(changes).await
+    }
+
+    async fn commit_annotated(&self, changes: Vec<Change>, annotations: Vec<Annotation>) -> Result<(), StateError> {
+        self.writer.commit_annotated(changes, annotations).await
     }
 
     fn calling(&self, address: &Address) -> Result<(), StateError> {

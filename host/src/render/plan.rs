@@ -180,6 +180,7 @@ fn remark(change: &ResourceChange) -> &'static str {
     match change.reason {
         Reason::Tainted if change.action.is_replace() => " # tainted",
         Reason::Requested if change.action.is_replace() => " # requested",
+        Reason::Dependency if change.action.is_replace() && change.replace_paths.is_empty() => " # replace_triggered_by",
         _ => "",
     }
 }

@@ -1,9 +1,7 @@
 //! The calls of a provider with the checks that belong to them: the same for a plan and for the apply that repeats it.
 
-use std::sync::Arc;
-
 use pravo_diag::Diagnostic;
-use pravo_model::provider::{Called, CurrentObject, MoveRequest, PlanRequest, PlannedObject, Provider, Reply, StoredObject, Subject as Checked};
+use pravo_model::provider::{Called, CurrentObject, MoveRequest, PlanRequest, PlannedObject, Reply, StoredObject, Subject as Checked};
 use pravo_model::specification::{IgnoreChanges, Meta};
 use pravo_model::state::{Object, Record};
 use pravo_model::{Path, Value};
@@ -12,6 +10,8 @@ use crate::check::check_config;
 use crate::diagnose::{Failed, Phase};
 use crate::fingerprint::digest;
 use crate::ignore::ignore_changes;
+use crate::location::{self, Admitted};
+use crate::pool::Running;
 use crate::proposed::proposed_new;
 use crate::replacing::requires_replace;
 use crate::shape::{Shape, brief, conforms, write_only_set};
@@ -20,7 +20,7 @@ use crate::validity::{Problem, assert_plan_valid};
 
 /// A provider and what is asked of it; diagnostics gather in it.
 pub(crate) struct Calls<'a> {
-    pub(crate) provider: &'a Arc<dyn Provider>,
+    pub(crate) provider: &'a Running,
     pub(crate) subject: &'a Subject,
     pub(crate) diagnostics: &'a mut Vec<Diagnostic>,
 }
@@ -103,6 +103,14 @@ impl Calls<'_> {
         Failed
     }
 
+    /// Checks that an object with these stored private bytes lives where the provider points.
+    pub(crate) fn admit(&mut self, stored: &[u8]) -> Result<Admitted, Failed> {
+        self.provider.site.admit(stored).map_err(|mismatch| {
+            self.diagnostics.push(mismatch.about(self.subject.address()));
+            Failed
+        })
+    }
+
     /// The result of a call that must have one, unless the provider defers it.
     pub(crate) fn result<T>(&mut self, phase: Phase, what: &str, called: Called<T>) -> Result<T, Failed> {
         if let Some(reason) = called.as_ref().ok().and_then(Reply::deferral).filter(|_| self.provider.may_defer()) {
@@ -115,14 +123,16 @@ impl Calls<'_> {
     /// Converts the object of a record of another type.
     pub(crate) async fn convert(&mut self, record: &Record, object: &Object) -> Result<CurrentObject, Failed> {
         let stored = StoredObject { type_name: record.type_name.clone(), version: object.schema_version, json: object.attributes.clone() };
-        let source = MoveRequest { package: record.binding.package.clone(), stored, private: object.private.clone() };
+        // Providers name the parts of a location differently.
+        let admitted = self.admit(if record.binding.package == self.subject.package() { &object.private } else { &[] })?;
+        let source = MoveRequest { package: record.binding.package.clone(), stored, private: location::split(&object.private).1.to_vec() };
         let called = self.provider.move_state(&self.subject.type_name, &source).await;
         let moved = self.result(Phase::Move, "converted a record", called)?;
         if moved.value.is_null() {
             return Err(self.bug("the provider converted a record to null", &[]));
         }
         self.check_known(&moved.value, "converted a record to an object that breaks its schema")?;
-        Ok(moved)
+        Ok(CurrentObject { private: admitted.locate(moved.private), ..moved })
     }
 
     pub(crate) async fn validate_action(&mut self, config: &Value) -> Result<(), Failed> {
@@ -172,11 +182,13 @@ impl Calls<'_> {
 
     /// The object as it is now; null where it is gone.
     pub(crate) async fn read(&mut self, object: CurrentObject) -> Result<CurrentObject, Failed> {
+        let admitted = self.admit(&object.private)?;
+        let object = CurrentObject { private: admitted.private.clone(), ..object };
         let called = self.provider.read(&self.subject.type_name, std::slice::from_ref(&object)).await;
         let called = called.map(only);
         let read = self.result(Phase::Read, "read an object", called)?;
         self.check_known(&read.value, "read an object that breaks its schema")?;
-        Ok(read)
+        Ok(CurrentObject { private: admitted.locate(read.private), ..read })
     }
 
     /// Finds an existing object and reads it.
@@ -186,6 +198,7 @@ impl Calls<'_> {
             ImportKey::Identity(identity) => ("identity", self.provider.import_identity(&self.subject.type_name, identity).await),
         };
         let found = self.result(Phase::Import, "imported an object", called)?;
+        let found = CurrentObject { private: self.admit(&[])?.locate(found.private), ..found };
         let read = if found.value.is_null() { found } else { self.read(found).await? };
         if read.value.is_null() {
             let address = self.subject.address();
@@ -270,9 +283,12 @@ impl Calls<'_> {
     }
 
     async fn planned(&mut self, request: PlanRequest) -> Result<PlannedObject, Failed> {
+        let admitted = self.admit(&request.private)?;
+        let request = PlanRequest { private: admitted.private.clone(), ..request };
         let called = self.provider.plan(&self.subject.type_name, std::slice::from_ref(&request)).await;
         let called = called.map(only);
-        self.result(Phase::Plan, "planned an object", called)
+        let planned = self.result(Phase::Plan, "planned an object", called)?;
+        Ok(PlannedObject { private: admitted.locate(planned.private), ..planned })
     }
 
     /// Asks whether an object may be deleted, where the type wants to be asked; gives the private bytes for the delete.

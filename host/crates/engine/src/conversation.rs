@@ -5,7 +5,7 @@
 use std::thread;
 
 use pravo_diag::Diagnostic;
-use pravo_model::specification::{Answer, Body, Event, Progress, QuestionId, Specification};
+use pravo_model::specification::{Answer, Body, Event, Progress, QuestionId, ReplaceTrigger, Specification};
 use tokio::runtime::Handle;
 
 /// The engine's side of a conversation.
@@ -18,6 +18,9 @@ pub(crate) trait Participant: Send {
 
     /// Takes a batch, possibly empty, and does all that is possible without waiting.
     fn receive(&mut self, events: Vec<Event>, actions: Vec<Body>) -> Result<(), Self::Error>;
+
+    /// Takes the `replace_triggered_by` entries of the batch that it is about to receive.
+    fn note_triggers(&mut self, _triggers: Vec<ReplaceTrigger>) {}
 
     /// The answers found since the last call.
     fn take_answers(&mut self) -> Vec<(QuestionId, Answer)>;
@@ -36,8 +39,8 @@ pub(crate) enum Ending {
     Invalid(Vec<Diagnostic>),
 }
 
-/// The result of one [`Specification::advance`], with the actions that it completed.
-pub(crate) type Batch = Result<(Progress, Vec<Body>), Vec<Diagnostic>>;
+/// The result of one [`Specification::advance`], with the actions and the triggers that it completed.
+pub(crate) type Batch = Result<(Progress, Vec<Body>, Vec<ReplaceTrigger>), Vec<Diagnostic>>;
 
 /// Runs a conversation to its end. `ahead` is a first batch that [`overlap`] has evaluated already.
 pub(crate) async fn converse<P: Participant>(
@@ -48,10 +51,11 @@ pub(crate) async fn converse<P: Participant>(
     // Whether the batch ahead was evaluated before the latest answers were given.
     let mut outdated = false;
     loop {
-        let (Progress { events, more, done }, actions) = match ahead.take().unwrap_or_else(|| advance(specification)) {
+        let (Progress { events, more, done }, actions, triggers) = match ahead.take().unwrap_or_else(|| advance(specification)) {
             Ok(batch) => batch,
             Err(errors) => return Ok(Ending::Invalid(errors)),
         };
+        participant.note_triggers(triggers);
         let was_empty = events.is_empty() && actions.is_empty();
         let (received, next) = overlap((P::CONCURRENT && more).then_some(&mut *specification), || participant.receive(events, actions));
         received?;
@@ -78,7 +82,7 @@ pub(crate) async fn converse<P: Participant>(
 }
 
 fn advance(specification: &mut dyn Specification) -> Batch {
-    Ok((specification.advance()?, specification.take_actions()))
+    Ok((specification.advance()?, specification.take_actions(), specification.take_replace_triggers()))
 }
 
 /// Runs `work` while the specification, if one is given, evaluates one batch. The results do not depend on which is faster.

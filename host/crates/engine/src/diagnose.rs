@@ -67,6 +67,13 @@ pub(crate) fn locate(diagnostics: &mut [Diagnostic], specification: &dyn Specifi
     }
 }
 
+/// `a, b and 3 more`.
+pub(crate) fn some_of(addresses: &[Address]) -> String {
+    const MOST_NAMED: usize = 5;
+    let named = Vec::from_iter(addresses.iter().take(MOST_NAMED).map(Address::as_str)).join(", ");
+    if addresses.len() > MOST_NAMED { format!("{named} and {} more", addresses.len() - MOST_NAMED) } else { named }
+}
+
 impl Reporter {
     pub(crate) fn new(address: &Address) -> Self {
         Self { address: address.clone(), secrets: Secrets::default(), sensitive: Vec::new() }
@@ -91,7 +98,7 @@ impl Reporter {
     /// A provider that cannot answer before other changes are applied.
     pub(crate) fn deferred(&self, reason: &str) -> Diagnostic {
         let diagnostic = Diagnostic::error(DEFERRED, format!("{} is deferred by its provider", self.address)).with_detail(self.redact(reason));
-        self.locate(diagnostic.with_help("apply the other changes, then run pravo apply again"), &Path::root())
+        self.locate(diagnostic.with_help("pravo apply plans it again once the other changes are applied"), &Path::root())
     }
 
     /// The CUE path of a part.

@@ -3,7 +3,7 @@
 //! Kept true here: nothing is changed but, where it is accepted, what is recorded. A record that is accepted loses its
 //! fingerprint, so that the next plan compares it with its configuration.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
@@ -15,15 +15,17 @@ use pravo_model::{Address, Value};
 use tokio::task::JoinSet;
 
 use crate::calls::Calls;
+use crate::configured::{Configured, Configuring};
 use crate::diagnose::Failed;
 use crate::failure::{Failure, drop_repetitions};
-use crate::instances::{self, Instances};
+use crate::instances::{self, Instances, stored};
+use crate::location::{self, Mismatch};
 use crate::observer::{Observer, RunEvent};
 use crate::pool::{Pool, Slot};
-use crate::request::{DriftReport, DriftRequest, Known};
+use crate::request::{DriftReport, DriftRequest};
 use crate::services::Services;
 use crate::subject::Subject;
-use crate::survey::{Found, Survey};
+use crate::survey::Found;
 use crate::{marks, record};
 
 /// One record that is read.
@@ -92,20 +94,18 @@ async fn compare(request: &DriftRequest<'_>) -> Result<(DriftReport, Vec<Change>
 async fn compare_all(request: &DriftRequest<'_>, services: &Services) -> Result<(DriftReport, Vec<Change>), Failure> {
     let pool = &services.pool;
     let mut specification = request.conversations.begin()?;
-    specification.demand(Demand::Nothing);
-    let mut instances = Instances::new(request.state.instances()?);
-    let mut bodies: HashMap<Address, Body> = HashMap::new();
-    Survey::new(request.state, pool, Known::Records)
-        .opening(services)?
-        .run(specification.as_mut(), |found| match found {
-            Found::Instance(instance) => instances.add(instance, None),
-            Found::Body(body) if body.kind == Kind::Data || !body.sensitive.is_empty() => _ = bodies.insert(body.address.clone(), *body),
-            Found::Body(_) => {}
-        })
-        .await?;
+    let configuring = Configuring { conversations: request.conversations, state: request.state, services, demand: Demand::Nothing, reads_data: true };
+    let collect = |(instances, bodies): &mut (Vec<_>, HashMap<Address, Body>), found| match found {
+        Found::Instance(instance) => instances.push(instance),
+        Found::Body(body) if body.kind == Kind::Data || !body.sensitive.is_empty() => _ = bodies.insert(body.address.clone(), *body),
+        Found::Body(_) => {}
+    };
+    let Configured { found: (current, bodies), warnings, .. } = configuring.run(&mut specification, collect).await?;
+    let mut instances = Instances::new(request.state)?;
+    current.into_iter().for_each(|instance| instances.add(instance, None));
     let parallelism = specification.settings().parallelism.max(1);
-    let mut report = DriftReport { sources: specification.sources().clone(), ..DriftReport::default() };
-    let mut changes = Vec::new();
+    let mut report = DriftReport { sources: specification.sources().clone(), warnings, ..DriftReport::default() };
+    let (mut changes, mut doubtful, mut confirmed) = (Vec::new(), Vec::new(), HashSet::new());
     let mut waiting = reads(request, pool, &instances, &bodies, &mut report)?.into_iter().peekable();
     let mut reads: JoinSet<Compared> = JoinSet::new();
     loop {
@@ -123,13 +123,30 @@ async fn compare_all(request: &DriftRequest<'_>, services: &Services) -> Result<
         match compared {
             None => break,
             Some(Err(error)) => report.errors.push(Diagnostic::error("engine.job", format!("an internal error ended a read: {error}"))),
-            Some(Ok(compared)) => note(compared, &mut report, &mut changes),
+            Some(Ok(compared)) if is_doubtful(pool, &compared) => doubtful.push(compared),
+            Some(Ok(compared)) => {
+                confirmed.extend((compared.1.is_ok() && compared.0.config.is_none()).then(|| compared.0.record.instance.clone()));
+                note(compared, &mut report, &mut changes);
+            }
         }
     }
+    for compared in doubtful {
+        match &compared.0.record {
+            record if confirmed.contains(&record.instance) => note(compared, &mut report, &mut changes),
+            record => report.errors.push(Mismatch::not_found().about(&record.address)),
+        }
+    }
+    report.warnings.extend(stored::exposure_warning(&stored::exposed(pool.providers(), request.state)?));
     // An instance that cannot be configured fails all of its reads alike.
     drop_repetitions(&mut report.errors);
     report.drift.sort_by_cached_key(|drift| drift.address.segments());
     Ok((report, changes))
+}
+
+/// Whether an object was not found, and its record does not say that this is the right place to look.
+fn is_doubtful(pool: &Pool, (read, compared, _): &Compared) -> bool {
+    let is_missing = compared.as_ref().is_ok_and(|(_, current)| current.value.is_null());
+    is_missing && location::is_missing(&read.record) && pool.site(&read.slot).location().is_some()
 }
 
 /// Everything that is to be read.
@@ -184,6 +201,7 @@ async fn run(pool: Arc<Pool>, observer: Arc<dyn Observer>, read: ReadJob) -> Com
 async fn current(pool: &Pool, observer: &dyn Observer, read: &ReadJob, diagnostics: &mut Vec<Diagnostic>) -> Result<(Value, CurrentObject), Failed> {
     let subject = &read.subject;
     let object = read.record.object.as_ref().ok_or(Failed)?;
+    pool.check_location(&read.slot, &read.record, diagnostics).await?;
     let provider = pool.get(&read.slot, diagnostics).await?;
     let mut calls = Calls { provider: &provider, subject, diagnostics };
     if let Some(config) = &read.config {
@@ -209,8 +227,9 @@ fn note(compared: Compared, report: &mut DriftReport, changes: &mut Vec<Change>)
     if !subject.has_drifted(&recorded, &current.value) {
         let mut head = record.head.clone();
         head.read_at = Timestamp::now();
-        // Volatile attributes may have changed.
-        let is_news = !subject.schema().volatile.is_empty() && recorded != current.value;
+        // Volatile attributes may have changed, or the record may have learned its location.
+        let is_located = location::is_missing(&record) && location::split(&current.private).0.is_some();
+        let is_news = is_located || !subject.schema().volatile.is_empty() && recorded != current.value;
         match is_news.then(|| record::store(&subject, &current, marks::recorded(Some(&record)))) {
             Some(Ok(object)) => changes.push(Change::Put(Box::new(Record { object: Some(object), head, ..record }))),
             Some(Err(diagnostic)) => report.errors.push(diagnostic),

@@ -7,13 +7,13 @@ use std::time::Duration;
 
 use pravo_diag::Diagnostic;
 use pravo_model::Value;
-use pravo_model::provider::{OpenedEphemeral, Provider};
+use pravo_model::provider::OpenedEphemeral;
 use tokio::sync::Mutex;
 use tokio::task::JoinHandle;
 
 use crate::calls::Calls;
 use crate::diagnose::{Failed, Phase};
-use crate::pool::{Pool, Slot};
+use crate::pool::{Pool, Running, Slot};
 use crate::shape::conforms;
 use crate::subject::Subject;
 use crate::validity::{Problem, assert_plan_valid};
@@ -35,7 +35,7 @@ struct Opened {
     config: Value,
     value: Value,
     subject: Subject,
-    provider: Arc<dyn Provider>,
+    provider: Arc<Running>,
     lease: Arc<Mutex<Lease>>,
     renewal: Option<JoinHandle<()>>,
 }
@@ -97,7 +97,7 @@ fn check(subject: &Subject, config: &Value, open: &OpenedEphemeral, diagnostics:
 }
 
 /// Renews an ephemeral until its provider names no further time, or fails.
-async fn renew(provider: Arc<dyn Provider>, subject: Subject, lease: Arc<Mutex<Lease>>, first: u64) {
+async fn renew(provider: Arc<Running>, subject: Subject, lease: Arc<Mutex<Lease>>, first: u64) {
     let mut next = Some(first);
     while let Some(after) = next.take() {
         tokio::time::sleep(Duration::from_millis(after).max(MIN_RENEWAL)).await;

@@ -25,6 +25,8 @@ pub(crate) struct Input<'a> {
     pub(crate) ephemeral: &'a [Path],
     /// A value that becomes sensitive is a change: its record needs the mark.
     pub(crate) sensitive: &'a [Path],
+    /// A hash of the local files that the provider reads for it.
+    pub(crate) files: Option<[u8; 32]>,
 }
 
 /// The fingerprint; `None` where the body holds unknowns.
@@ -43,6 +45,7 @@ pub(crate) fn fingerprint(key: &[u8; 32], input: &Input<'_>) -> Option<Fingerpri
     for mark in input.sensitive.iter().filter(|mark| !marks::touch(input.ephemeral, mark)) {
         writer.text(&mark.to_string());
     }
+    input.files.iter().for_each(|files| writer.bytes(files));
     Some(Fingerprint(short_hash(key, buffer)))
 }
 
@@ -279,7 +282,17 @@ mod tests {
         sample.attributes.insert("n".into(), nested(Nesting::Single, [("p", optional(Type::String)), ("w", write_only(Type::String))]));
         sample.blocks.insert("disk".into(), block(Nesting::List, schema([("size", optional(Type::Number))])));
         let shape = Shape::from(&sample);
-        let input = Input { kind: Kind::Resource, type_name: "t", provider: b"h", instance: "$i", shape, config: &config, ephemeral, sensitive: &[] };
+        let input = Input {
+            kind: Kind::Resource,
+            type_name: "t",
+            provider: b"h",
+            instance: "$i",
+            shape,
+            config: &config,
+            ephemeral,
+            sensitive: &[],
+            files: None,
+        };
         fingerprint(&[7; 32], &input)
     }
 

@@ -1,16 +1,19 @@
 //! Provider instances of a conversation, and those that only the state knows.
 
+pub(crate) mod stored;
+
 use std::collections::HashMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use pravo_diag::Diagnostic;
 use pravo_model::provider::{ProviderBinding, ProviderFailure, Providers};
-use pravo_model::specification::{Body, Instance, InstanceId};
-use pravo_model::state::InstanceRecord;
-use pravo_model::{Address, Dependencies, Value, json};
+use pravo_model::specification::{Body, Instance, InstanceId, Kind};
+use pravo_model::state::{InstanceRecord, StateError, StateView};
+use pravo_model::{Address, Dependencies, Path, Value};
 
 use crate::fingerprint::{self, Fingerprints};
-use crate::pool::{Pool, Slot};
+use crate::pool::{Pool, Running, Slot};
+use crate::secrets::FRAGMENT;
 use crate::shape::{Shape, clear};
 use crate::subject::Subject;
 
@@ -20,15 +23,26 @@ pub(crate) struct ProviderInstance {
     pub(crate) binding: Arc<ProviderBinding>,
     /// What fingerprints hold of it; `None` where its configuration is not known.
     pub(crate) fingerprint: Option<Vec<u8>>,
+    secrets: OnceLock<Vec<Path>>,
 }
 
 impl ProviderInstance {
     /// The type of a body of this instance, with the secrets of both hidden.
     pub(crate) fn subject(&self, pool: &Pool, body: &Body) -> Result<Subject, Diagnostic> {
         let mut subject = Subject::new(pool, &self.binding, body.kind, &body.type_name, &body.address)?.hiding(body);
-        subject.reporter.hide(&self.instance.config, &self.instance.sensitive);
+        let Instance { binding, config, sensitive, .. } = &self.instance;
+        // An unmarked credential as short as "test" or "root" is a placeholder, and would be found in ordinary words.
+        let is_secret = |path: &Path| sensitive.contains(path) || config.get(path).and_then(Value::as_str).is_none_or(|text| text.len() >= FRAGMENT);
+        let secrets = self
+            .secrets
+            .get_or_init(|| stored::secrets(pool.providers(), &binding.package, config, sensitive).into_iter().filter(is_secret).collect());
+        subject.reporter.hide(config, secrets);
         subject.reporter.hide(&self.instance.config, &self.instance.ephemeral);
         Ok(subject)
+    }
+
+    fn can_serve(&self, binding: &ProviderBinding) -> bool {
+        self.binding.package == binding.package && self.instance.config.is_wholly_known()
     }
 
     /// What a body of this instance depends on directly.
@@ -37,12 +51,12 @@ impl ProviderInstance {
     }
 
     /// The fingerprints of a body of this instance; `None` while either holds unknowns.
-    pub(crate) fn fingerprints(&self, key: &[u8; 32], shape: Shape<'_>, body: &Body) -> Option<Fingerprints> {
-        self.fingerprints_at(&self.instance.address, key, shape, body)
+    pub(crate) fn fingerprints(&self, pool: &Pool, key: &[u8; 32], shape: Shape<'_>, body: &Body) -> Option<Fingerprints> {
+        self.fingerprints_at(&self.instance.address, pool, key, shape, body)
     }
 
     /// The same as if the instance had another address.
-    pub(crate) fn fingerprints_at(&self, instance: &Address, key: &[u8; 32], shape: Shape<'_>, body: &Body) -> Option<Fingerprints> {
+    pub(crate) fn fingerprints_at(&self, instance: &Address, pool: &Pool, key: &[u8; 32], shape: Shape<'_>, body: &Body) -> Option<Fingerprints> {
         let Body { kind, type_name, config, ephemeral, sensitive, .. } = body;
         let input = fingerprint::Input {
             kind: *kind,
@@ -53,6 +67,8 @@ impl ProviderInstance {
             config,
             ephemeral,
             sensitive,
+            // Every plan reads a data source anyway.
+            files: (*kind == Kind::Resource).then(|| pool.providers().input_digest(&self.binding, type_name, config)).flatten(),
         };
         let exact = fingerprint::fingerprint(key, &input)?;
         Some(Fingerprints::new(key, exact, &body.meta.ignore_changes))
@@ -65,19 +81,20 @@ pub(crate) struct Instances {
     by_id: HashMap<InstanceId, Arc<ProviderInstance>>,
     by_address: HashMap<Address, InstanceId>,
     stored: HashMap<Address, InstanceRecord>,
+    is_encrypted: bool,
 }
 
 impl Instances {
     /// With what the state remembers.
-    pub(crate) fn new(stored: Vec<(Address, InstanceRecord)>) -> Self {
-        Self { stored: stored.into_iter().collect(), ..Self::default() }
+    pub(crate) fn new(state: &dyn StateView) -> Result<Self, StateError> {
+        Ok(Self { stored: state.instances()?.into_iter().collect(), is_encrypted: state.is_encrypted(), ..Self::default() })
     }
 
     /// An instance was found in the specification.
     pub(crate) fn add(&mut self, instance: Instance, fingerprint: Option<Vec<u8>>) {
         self.by_address.insert(instance.address.clone(), instance.id);
         let binding = Arc::new(instance.binding.clone());
-        self.by_id.insert(instance.id, Arc::new(ProviderInstance { instance, binding, fingerprint }));
+        self.by_id.insert(instance.id, Arc::new(ProviderInstance { instance, binding, fingerprint, secrets: OnceLock::new() }));
     }
 
     pub(crate) fn get(&self, id: InstanceId) -> Option<&Arc<ProviderInstance>> {
@@ -94,31 +111,44 @@ impl Instances {
         self.get(*self.by_address.get(address)?)
     }
 
-    /// Whether the last configuration of an instance read one of these.
-    pub(crate) fn reads(&self, instance: &Address, addresses: &[Address]) -> bool {
-        self.stored.get(instance).is_some_and(|record| record.dependencies.iter().any(|address| addresses.contains(address)))
+    /// Whether the state has a configuration of an instance for this provider.
+    pub(crate) fn has_stored(&self, address: &Address, binding: &ProviderBinding) -> bool {
+        self.stored.get(address).is_some_and(|record| record.binding.package == binding.package)
     }
 
-    /// The slot that a record's object is reached through: the instance's of the specification where its configuration is
-    /// known, else its last configuration, else any instance of the same provider package.
+    /// What the last configuration of an instance read.
+    pub(crate) fn stored_dependencies(&self, address: &Address) -> impl Iterator<Item = &Address> {
+        self.stored.get(address).into_iter().flat_map(|record| record.dependencies.iter())
+    }
+
+    /// The slot of an instance's last configuration, if the state has all of it.
+    pub(crate) fn stored_slot(&self, pool: &Pool, address: &Address, binding: &ProviderBinding) -> Option<Arc<Slot>> {
+        let record = self.stored.get(address).filter(|record| record.binding.package == binding.package)?;
+        Some(pool.slot(&record.binding, Some(stored::restore(pool.providers(), record)?), address, &record.sensitive))
+    }
+
+    /// The slot of an instance of the specification, if it is of this provider and its configuration is known.
+    pub(crate) fn current_slot(&self, pool: &Pool, address: &Address, binding: &ProviderBinding) -> Option<Arc<Slot>> {
+        self.at(address).filter(|provider| provider.can_serve(binding)).map(|provider| slot(pool, provider))
+    }
+
+    /// The slot through which a record's object is reached: that of its instance in the specification, or else that of the instance's last
+    /// configuration. If neither knows the instance, the specification's only instance of the provider stands in.
     pub(crate) fn slot_for_record(&self, pool: &Pool, address: &Address, binding: &ProviderBinding) -> Option<Arc<Slot>> {
-        let fits = |provider: &&Arc<ProviderInstance>| provider.binding.package == binding.package && provider.instance.config.is_wholly_known();
-        if let Some(provider) = self.at(address).filter(fits) {
-            return Some(slot(pool, provider));
+        if self.has(address) {
+            return self.current_slot(pool, address, binding).or_else(|| self.stored_slot(pool, address, binding));
         }
-        let stored = |address: &Address, record: &InstanceRecord| {
-            let config = restore(pool.providers(), record)?;
-            Some(pool.slot(&record.binding, Some(config), address, &record.sensitive))
-        };
-        if let Some(record) = self.stored.get(address).filter(|record| record.binding.package == binding.package) {
-            return stored(address, record);
-        }
-        let mut fitting: Vec<&Arc<ProviderInstance>> = self.by_id.values().filter(fits).collect();
-        fitting.sort_by_key(|provider| provider.instance.id);
-        if let [only] = fitting.as_slice() {
-            return Some(slot(pool, only));
-        }
-        None
+        let mut candidates = self.by_id.values().filter(|provider| provider.binding.package == binding.package);
+        let only = candidates.next().filter(|_| candidates.next().is_none())?;
+        only.can_serve(binding).then(|| slot(pool, only))
+    }
+
+    /// The instances of the specification whose providers have started and have a location.
+    pub(crate) fn started(&self, pool: &Pool) -> HashMap<Address, Arc<Running>> {
+        let has_started = pool.has_started();
+        let known = self.by_id.values().filter(|provider| has_started && provider.instance.config.is_wholly_known());
+        let running = known.filter_map(|provider| Some((provider.instance.address.clone(), slot(pool, provider).running()?)));
+        running.filter(|(_, provider)| provider.site.location().is_some()).collect()
     }
 
     /// Configurations that the state does not have as they are now; those that are not known yet are left out.
@@ -126,7 +156,9 @@ impl Instances {
         let mut changed: Vec<(Address, InstanceRecord)> = self
             .by_id
             .values()
-            .filter_map(|provider| Some((provider.instance.address.clone(), record(pool.providers(), &provider.instance)?)))
+            .filter_map(|provider| {
+                Some((provider.instance.address.clone(), stored::record(pool.providers(), &provider.instance, self.is_encrypted)?))
+            })
             .filter(|(address, record)| self.stored.get(address) != Some(record))
             .collect();
         changed.sort_by(|a, b| a.0.as_str().cmp(b.0.as_str()));
@@ -163,38 +195,18 @@ pub(crate) fn fingerprint(key: &[u8; 32], providers: &dyn Providers, instance: &
     left_out.extend_from_slice(&instance.ephemeral);
     let selectors = providers.selectors(&instance.binding);
     let selectors = selectors.iter().flat_map(|(name, value)| fingerprint::digest(key, &[name.as_bytes(), value.as_bytes()], []));
-    Ok(fingerprint::provider(key, &code, shape, &instance.config, &left_out).map(|provider| provider.into_iter().chain(selectors).collect()))
+    let Some(provider) = fingerprint::provider(key, &code, shape, &instance.config, &left_out) else { return Ok(None) };
+    // A plan without changes opens no ephemerals.
+    let mut lasting = instance.config.clone();
+    instance.ephemeral.iter().for_each(|path| clear(&mut lasting, path.steps()));
+    let location = providers.location(&instance.binding, &lasting).map(|location| {
+        let settings: Vec<&[u8]> = location.address.iter().flat_map(|(name, value)| [name.as_bytes(), value.as_bytes()]).collect();
+        fingerprint::digest(key, &settings, [])
+    });
+    Ok(Some(provider.into_iter().chain(selectors).chain(location.into_iter().flatten()).collect()))
 }
 
 /// The error for an instance whose provider is not there.
 pub(crate) fn unavailable(failure: ProviderFailure) -> Diagnostic {
     Diagnostic::error("provider.unavailable", failure.message).with_detail(failure.detail)
-}
-
-/// The configuration as the state keeps it; `None` where it is not known yet.
-fn record(providers: &dyn Providers, instance: &Instance) -> Option<InstanceRecord> {
-    let mut config = instance.config.clone();
-    instance.ephemeral.iter().for_each(|path| clear(&mut config, path.steps()));
-    if !config.is_wholly_known() {
-        return None;
-    }
-    let schema = providers.schema(&instance.binding.package).ok()?;
-    let complete = Shape::from(&schema.provider).complete(&config);
-    let bytes = json::encode_bytes(&complete, &schema.provider.value_type()).ok()?;
-    Some(InstanceRecord {
-        binding: instance.binding.clone(),
-        config: String::from_utf8(bytes).ok()?,
-        sensitive: instance.sensitive.clone(),
-        dependencies: instance.dependencies.clone(),
-    })
-}
-
-/// A stored configuration as a value in which what is not set is left out.
-fn restore(providers: &dyn Providers, record: &InstanceRecord) -> Option<Value> {
-    let schema = providers.schema(&record.binding.package).ok()?;
-    let config = json::decode_bytes(record.config.as_bytes(), &schema.provider.value_type()).ok()?;
-    match config {
-        Value::Map(entries) => Some(Value::Map(entries.into_iter().filter(|(_, value)| !value.is_null()).collect())),
-        _ => None,
-    }
 }

@@ -1,6 +1,6 @@
-//! Tolerance for Terraform's old SDK, which cannot tell null from empty.
+//! Tolerance for Terraform's old SDK, which cannot tell null from empty, nor what a failed update has applied.
 
-use pravo_model::Value;
+use pravo_model::{Name, Value};
 
 /// Whether two values differ at most in null against an empty collection, `""`, `false` or zero. An unknown on the left, as in a
 /// plan, matches anything.
@@ -14,6 +14,20 @@ pub(crate) fn equivalent(left: &Value, right: &Value) -> bool {
         }
         _ => left == right,
     }
+}
+
+/// The result of a failed update, without the changes that were planned. The old SDK answers with the planned values whether or
+/// not they were applied, and a read cannot correct those that the service never reveals, such as a password. If one was applied after
+/// all, it is only applied once more.
+pub(crate) fn without_echo(prior: &Value, planned: &Value, result: Value) -> Value {
+    let Value::Map(attributes) = result else { return result };
+    let confirmed = |(name, value): (Name, Value)| {
+        let (before, planned) = (prior.attribute(&name), planned.attribute(&name));
+        // The id is how the object is found again, and a value that was unknown has come from the service.
+        let is_news = name == "id" || planned.is_unknown() || planned == before;
+        (name, if is_news { value } else { before.clone() })
+    };
+    Value::Map(attributes.into_iter().map(confirmed).collect())
 }
 
 #[cfg(test)]

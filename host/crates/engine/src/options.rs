@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 use pravo_diag::Span;
 use pravo_model::Address;
 use pravo_model::state::Timestamp;
+use serde::{Deserialize, Serialize};
 
 /// `-refresh=…`: overrides refresh ages for one run.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Refresh {
     /// As the ages say.
     #[default]

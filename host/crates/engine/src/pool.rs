@@ -1,12 +1,14 @@
 //! Providers that are started: each once per distinct package, grants and configuration, when it is first needed.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::ops::Deref;
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use pravo_diag::Diagnostic;
 use pravo_model::provider::{Provider, ProviderBinding, Providers, Subject};
 use pravo_model::schema::{Block, ProviderSchema};
 use pravo_model::specification::Kind;
+use pravo_model::state::Record;
 use pravo_model::{Address, Path, Type, Value};
 use tokio::sync::OnceCell;
 
@@ -14,12 +16,28 @@ use crate::bulk::Bulk;
 use crate::check::check_config;
 use crate::deprecated::deprecates;
 use crate::diagnose::{Failed, Phase, Reporter};
+use crate::location::{self, Site};
+use crate::renewal::Renewal;
 use crate::sensitive::{holds_secrets, sensitive_paths};
 use crate::shape::Shape;
 
 /// What a provider is found by: its package and grants, and its complete configuration.
 type Key = (ProviderBinding, Option<Value>);
-type Started = Result<Arc<dyn Provider>, Vec<Diagnostic>>;
+type Started = Result<Arc<Running>, Vec<Diagnostic>>;
+
+/// A provider that has started, and where it points.
+pub(crate) struct Running {
+    provider: Arc<dyn Provider>,
+    pub(crate) site: Site,
+}
+
+impl Deref for Running {
+    type Target = dyn Provider;
+
+    fn deref(&self) -> &Self::Target {
+        &*self.provider
+    }
+}
 
 /// A provider with one configuration, started or not.
 pub(crate) struct Slot {
@@ -27,7 +45,21 @@ pub(crate) struct Slot {
     binding: ProviderBinding,
     /// What is set; `None` where it is not configured, for functions.
     config: Option<Value>,
+    /// The sensitive and ephemeral parts of the configuration.
+    hidden: Vec<Path>,
+    site: OnceLock<Site>,
     started: OnceCell<Started>,
+}
+
+impl Slot {
+    pub(crate) fn package(&self) -> &str {
+        &self.binding.package
+    }
+
+    /// The provider, if it has started.
+    pub(crate) fn running(&self) -> Option<Arc<Running>> {
+        self.started.get()?.as_ref().ok().cloned()
+    }
 }
 
 /// All providers of a run.
@@ -48,11 +80,12 @@ pub(crate) struct BodyType {
     pub(crate) deprecates: bool,
     /// Whether something in it is sensitive or write-only.
     pub(crate) has_secrets: bool,
+    pub(crate) renewal: Renewal,
 }
 
 impl BodyType {
     pub(crate) fn new(block: &Block) -> Self {
-        Self { value: block.value_type(), deprecates: deprecates(block), has_secrets: holds_secrets(block.into(), true) }
+        Self { value: block.value_type(), deprecates: deprecates(block), has_secrets: holds_secrets(block.into(), true), renewal: Renewal::of(block) }
     }
 }
 
@@ -111,13 +144,34 @@ impl Pool {
             if let (Some(config), Ok(schema)) = (&config, self.providers.schema(&binding.package)) {
                 reporter.hide(config, &[sensitive, &sensitive_paths((&schema.provider).into(), config)].concat());
             }
-            Arc::new(Slot { reporter, binding: binding.clone(), config, started: OnceCell::new() })
+            Arc::new(Slot { reporter, binding: binding.clone(), config, hidden: sensitive.to_vec(), site: OnceLock::new(), started: OnceCell::new() })
         });
         Arc::clone(slot)
     }
 
+    /// Where the provider of a slot points, as far as that is known without starting it.
+    pub(crate) fn site<'s>(&self, slot: &'s Slot) -> &'s Site {
+        slot.site
+            .get_or_init(|| slot.config.as_ref().map(|config| Site::new(&*self.providers, &slot.binding, config, &slot.hidden)).unwrap_or_default())
+    }
+
+    /// Checks that the objects of a record live where a provider points. The provider is started only if its account has to be compared.
+    pub(crate) async fn check_location(&self, slot: &Slot, record: &Record, diagnostics: &mut Vec<Diagnostic>) -> Result<(), Failed> {
+        for recorded in location::of_record(record) {
+            let mut checked = self.site(slot).check(&recorded);
+            if checked.is_ok() && recorded.account.is_some() {
+                checked = self.get(slot, diagnostics).await?.site.check(&recorded);
+            }
+            if let Err(mismatch) = checked {
+                diagnostics.push(mismatch.about(&record.address));
+                return Err(Failed);
+            }
+        }
+        Ok(())
+    }
+
     /// The provider of a slot, started and configured.
-    pub(crate) async fn get(&self, slot: &Slot, diagnostics: &mut Vec<Diagnostic>) -> Result<Arc<dyn Provider>, Failed> {
+    pub(crate) async fn get(&self, slot: &Slot, diagnostics: &mut Vec<Diagnostic>) -> Result<Arc<Running>, Failed> {
         let started = slot.started.get_or_init(|| self.start(slot, diagnostics)).await;
         started.as_ref().map(Arc::clone).map_err(|errors| {
             diagnostics.extend(errors.iter().cloned());
@@ -126,10 +180,10 @@ impl Pool {
     }
 
     /// A provider for function calls, which need no configuration: any that is started, else one of its own.
-    pub(crate) async fn for_functions(&self, binding: &ProviderBinding, diagnostics: &mut Vec<Diagnostic>) -> Result<Arc<dyn Provider>, Failed> {
+    pub(crate) async fn for_functions(&self, binding: &ProviderBinding, diagnostics: &mut Vec<Diagnostic>) -> Result<Arc<Running>, Failed> {
         let started = {
             let slots = self.slots.lock().unwrap_or_else(PoisonError::into_inner);
-            slots.values().filter(|slot| slot.binding == *binding).find_map(|slot| slot.started.get()?.as_ref().ok().cloned())
+            slots.values().filter(|slot| slot.binding == *binding).find_map(|slot| slot.running())
         };
         if let Some(provider) = started {
             return Ok(provider);
@@ -152,7 +206,7 @@ impl Pool {
         }
     }
 
-    async fn start_configured(&self, slot: &Slot, diagnostics: &mut Vec<Diagnostic>) -> Result<Arc<dyn Provider>, Failed> {
+    async fn start_configured(&self, slot: &Slot, diagnostics: &mut Vec<Diagnostic>) -> Result<Arc<Running>, Failed> {
         let reporter = &slot.reporter;
         let failed = |failure, diagnostics: &mut Vec<Diagnostic>| {
             diagnostics.push(reporter.failed(&failure));
@@ -161,9 +215,9 @@ impl Pool {
         tracing::debug!(package = %slot.binding.package, configured = slot.config.is_some(), "starting a provider");
         let schema = self.providers.schema(&slot.binding.package).map_err(|failure| failed(failure, diagnostics))?;
         let provider = self.providers.start(&slot.binding).await.map_err(|failure| failed(failure, diagnostics))?;
-        let provider = Bulk::wrap(provider, &schema);
+        let running = |site| Arc::new(Running { provider: Bulk::wrap(Arc::clone(&provider), &schema), site });
         let Some(config) = &slot.config else {
-            return Ok(provider);
+            return Ok(running(Site::default()));
         };
         let shape = Shape::from(&schema.provider);
         let problems = check_config(shape, config);
@@ -174,14 +228,27 @@ impl Pool {
         let config = shape.complete(config);
         reporter.optional(Phase::Configure, provider.validate(Subject::Provider, &config).await, diagnostics)?;
         reporter.optional(Phase::Configure, provider.configure(&config).await, diagnostics)?;
-        Ok(provider)
+        let site = self.site(slot);
+        if site.location().is_none() {
+            return Ok(running(Site::default()));
+        }
+        // A failed probe matters only to records that have an account.
+        let mut errors = Vec::new();
+        let account = reporter.optional(Phase::Configure, provider.account().await, &mut errors).map(Option::flatten);
+        let reason = || errors.iter().find(|error| error.is_error()).map(|error| error.summary.clone()).unwrap_or_default();
+        Ok(running(site.with_account(account.map_err(|Failed| reason()))))
+    }
+
+    /// Whether any provider has started.
+    pub(crate) fn has_started(&self) -> bool {
+        self.slots.lock().unwrap_or_else(PoisonError::into_inner).values().any(|slot| slot.running().is_some())
     }
 
     /// Asks every started provider to end what it does soon.
     pub(crate) async fn stop(&self) {
-        let started: Vec<Arc<dyn Provider>> = {
+        let started: Vec<Arc<Running>> = {
             let slots = self.slots.lock().unwrap_or_else(PoisonError::into_inner);
-            slots.values().filter_map(|slot| slot.started.get()?.as_ref().ok().cloned()).collect()
+            slots.values().filter_map(|slot| slot.running()).collect()
         };
         futures::future::join_all(started.iter().map(|provider| provider.stop())).await;
     }

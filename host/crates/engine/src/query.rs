@@ -11,13 +11,14 @@ use pravo_model::state::{Record, StateError, StateView};
 use pravo_model::{Address, Value, json};
 
 use crate::check::check_config;
+use crate::configured::{Configured, Configuring};
 use crate::diagnose::{Failed, Phase};
 use crate::failure::Failure;
 use crate::observer::Silent;
 use crate::pool::Pool;
-use crate::request::{Conversations, Known};
+use crate::request::Conversations;
 use crate::services::Services;
-use crate::survey::{Found, Survey};
+use crate::survey::Found;
 
 /// What is to be listed.
 pub struct QueryRequest<'a> {
@@ -61,19 +62,11 @@ pub async fn query(request: QueryRequest<'_>) -> Result<Listing, Failure> {
 
 async fn run(request: &QueryRequest<'_>, services: &Services) -> Result<Listing, Failure> {
     let mut specification = request.conversations.begin()?;
-    specification.demand(Demand::Nothing);
-    let mut instances = Vec::new();
-    Survey::new(request.state, &services.pool, Known::Records)
-        .opening(services)?
-        .run(specification.as_mut(), |found| {
-            if let Found::Instance(instance) = found {
-                instances.push(instance);
-            }
-        })
-        .await?;
+    let configuring = Configuring { conversations: request.conversations, state: request.state, services, demand: Demand::Nothing, reads_data: true };
+    let collect = |instances: &mut Vec<_>, found| instances.extend(if let Found::Instance(instance) = found { Some(instance) } else { None });
+    let Configured { found: instances, warnings: mut diagnostics, .. } = configuring.run(&mut specification, collect).await?;
     let failure = |diagnostics| Failure::new(diagnostics, specification.sources().clone());
-    let (instance, schema) = choose(request, instances).map_err(|error| failure(vec![error]))?;
-    let mut diagnostics = Vec::new();
+    let (instance, schema) = choose(request, instances).map_err(|error| failure([&[error], diagnostics.as_slice()].concat()))?;
     let Ok(objects) = list(request, &services.pool, &instance, &schema, &mut diagnostics).await else { return Err(failure(diagnostics)) };
     let managed = managed(request, &instance, &schema)?;
     let objects = objects.into_iter().map(|object| {
@@ -139,7 +132,9 @@ async fn list(
 fn managed(request: &QueryRequest<'_>, instance: &Instance, schema: &ProviderSchema) -> Result<HashMap<Value, Address>, StateError> {
     let identity = schema.get(Kind::Resource, request.type_name).and_then(|resource| resource.identity_schema.as_ref());
     let Some(kind) = identity.map(|identity| identity.block.value_type()) else { return Ok(HashMap::new()) };
-    let entry = |record: Record| Some((json::decode_bytes(&Private::decode(&record.object?.private).identity?.json, &kind).ok()?, record.address));
+    let entry = |record: Record| {
+        Some((json::decode_bytes(&Private::decode(crate::location::split(&record.object?.private).1).identity?.json, &kind).ok()?, record.address))
+    };
     let records = request.state.records()?.into_iter();
     Ok(records
         .filter(|record| record.type_name == request.type_name && record.binding.package == instance.binding.package)

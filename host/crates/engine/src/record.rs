@@ -5,7 +5,7 @@
 
 use pravo_diag::Diagnostic;
 use pravo_model::provider::CurrentObject;
-use pravo_model::state::{Object, Record};
+use pravo_model::state::{Head, Object, Record, Timestamp};
 use pravo_model::{Address, Path, PathStep, Type, Value};
 use serde::Deserializer as _;
 use serde::de::{IgnoredAny, MapAccess, Visitor};
@@ -13,6 +13,14 @@ use serde_json::value::RawValue;
 
 use crate::subject::Subject;
 use pravo_model::json;
+
+/// The time of reading of a record whose object a deletion may have affected. The next plan reads it, whatever its refresh age.
+/// (Zero is the time of a record from another program's state, which has never been read.)
+pub(crate) const UNVERIFIED: Timestamp = Timestamp(1);
+
+pub(crate) fn is_unverified(head: &Head) -> bool {
+    head.read_at == UNVERIFIED
+}
 
 /// An object as the state holds it. Values are wholly known.
 ///
@@ -81,7 +89,7 @@ fn entry<'a>(json: &'a [u8], name: &str) -> Option<&'a RawValue> {
     found
 }
 
-/// A hash of all that a plan may rest on in a record: not of its fingerprint, its edges and its times.
+/// A hash of all that a plan may rest on in a record: not of its fingerprint, its edges and its times, unless it is unverified.
 pub(crate) fn stamp(record: &Record) -> [u8; 16] {
     let mut hasher = blake3::Hasher::new();
     let mut part = |bytes: &[u8]| {
@@ -99,6 +107,9 @@ pub(crate) fn stamp(record: &Record) -> [u8; 16] {
     }
     part(&[u8::from(record.object.is_some())]);
     record.deposed.iter().for_each(|deposed| part(deposed.key.as_bytes()));
+    if is_unverified(&record.head) {
+        part(b"unverified");
+    }
     let mut short = [0; 16];
     short.iter_mut().zip(hasher.finalize().as_bytes()).for_each(|(to, from)| *to = *from);
     short

@@ -186,6 +186,11 @@ impl Subject {
         self.schema.is_terraform()
     }
 
+    /// Whether an object with this configuration comes due with time alone, according to the schema.
+    pub(crate) fn expires(&self, config: &Value) -> bool {
+        self.schema().expires || self.is_terraform() && self.body_type.renewal.applies(config)
+    }
+
     /// Whether a read makes a plan necessary. Only the provider knows whether null against empty matters to it.
     pub(crate) fn needs_plan(&self, recorded: &Value, current: &Value) -> bool {
         if self.schema.is_terraform() { recorded != current } else { self.has_drifted(recorded, current) }

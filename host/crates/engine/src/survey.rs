@@ -1,7 +1,7 @@
 //! A conversation without a plan: answers come from the records, or nothing is known.
 //!
 //! It serves `output`, `validate`, `drift`, `destroy` and the scope of `--target`. Providers are started only for function calls and, on
-//! request, for data sources without a record or for the ephemerals in providers' configurations.
+//! request, for data sources without a record or for the data sources and ephemerals that providers are configured from.
 
 use std::collections::{HashMap, HashSet};
 use std::convert::Infallible;
@@ -44,10 +44,11 @@ pub(crate) struct Survey<'a> {
     errors: Vec<Diagnostic>,
 }
 
-/// Opens the given ephemerals or, if there is no such set, reads data sources.
+/// Reads data sources and opens ephemerals.
 struct Fetcher<'a> {
     services: &'a Services,
-    ephemerals: Option<HashSet<Address>>,
+    /// What is fetched even if it has a record, and where the errors of that go. Without it, data sources without a record are fetched.
+    wanted: Option<(&'a HashSet<Address>, &'a mut Vec<Diagnostic>)>,
 }
 
 impl<'a> Survey<'a> {
@@ -76,16 +77,14 @@ impl<'a> Survey<'a> {
     /// Also reads data sources that have no record and whose values are asked for: the existence of a resource may depend on them.
     #[must_use]
     pub(crate) fn reading(self, services: &'a Services) -> Self {
-        Self { fetcher: Some(Fetcher { services, ephemerals: None }), ..self }
+        Self { fetcher: Some(Fetcher { services, wanted: None }), ..self }
     }
 
-    /// Also opens the ephemerals that the providers of records were configured with. Whoever asks for that closes them.
-    ///
-    /// # Errors
-    /// Where the state cannot be read.
-    pub(crate) fn opening(self, services: &'a Services) -> Result<Self, Failure> {
-        let wanted = self.state.instances()?.iter().flat_map(|(_, instance)| instance.dependencies.iter()).cloned().collect();
-        Ok(Self { fetcher: Some(Fetcher { services, ephemerals: Some(wanted) }), ..self })
+    /// Also fetches these data sources and ephemerals. A failure goes to `errors`, and leaves unknown what depends on it. The caller
+    /// closes the ephemerals.
+    #[must_use]
+    pub(crate) fn fetching(self, services: &'a Services, wanted: &'a HashSet<Address>, errors: &'a mut Vec<Diagnostic>) -> Self {
+        Self { fetcher: Some(Fetcher { services, wanted: Some((wanted, errors)) }), ..self }
     }
 
     /// Runs a conversation to its end; returns the bodies of the actions.
@@ -126,7 +125,8 @@ impl<'a> Survey<'a> {
     }
 
     fn recorded(&mut self, owner: &Address, path: &Path) -> Option<Answer> {
-        if self.known == Known::Nothing {
+        let is_fetched = self.fetcher.as_ref().and_then(|fetcher| fetcher.wanted.as_ref()).is_some_and(|(wanted, _)| wanted.contains(owner));
+        if self.known == Known::Nothing || is_fetched {
             return None;
         }
         let record = match self.state.record(owner) {
@@ -148,7 +148,7 @@ impl<'a> Survey<'a> {
     /// Opens or reads what questions wait for, as far as its inputs are known.
     async fn fetch_waiting(&mut self) {
         let Some(fetcher) = &self.fetcher else { return };
-        let mut left = Vec::new();
+        let (mut left, mut errors) = (Vec::new(), Vec::new());
         for (question, owner, path) in std::mem::take(&mut self.waiting) {
             let Some((body, instance)) = self.bodies.get(&owner).and_then(|body| Some((body, self.ready_instance(body)?))) else {
                 left.push((question, owner, path));
@@ -157,10 +157,15 @@ impl<'a> Survey<'a> {
             let mut diagnostics = Vec::new();
             let answer = match fetcher.fetch(body, instance, &mut diagnostics).await {
                 Ok((subject, value)) => answers::from_object(&subject, &value, &body.sensitive, &path),
+                Err(Failed) if fetcher.wanted.is_some() => Answer::Unknown { sensitive: false, ephemeral: body.kind == Kind::Ephemeral },
                 Err(Failed) => Answer::Failed,
             };
             self.answers.push(question, answer);
-            self.errors.extend(diagnostics.into_iter().filter(|diagnostic| diagnostic.is_error() && diagnostic.code != DEFERRED));
+            errors.extend(diagnostics.into_iter().filter(|diagnostic| diagnostic.is_error() && diagnostic.code != DEFERRED));
+        }
+        match self.fetcher.as_mut().and_then(|fetcher| fetcher.wanted.as_mut()) {
+            Some((_, tolerated)) => tolerated.extend(errors),
+            None => self.errors.extend(errors),
         }
         self.waiting = left;
     }
@@ -170,7 +175,7 @@ impl<'a> Survey<'a> {
         let instance = self.instances.get(&body.instance)?;
         let is_made = |address: &Address| self.state.record(address).ok().flatten().is_some_and(|record| record.object.is_some());
         // Other data sources count as available: they are fetched too.
-        let is_there = |address: &Address| self.bodies.contains_key(address) || is_made(address);
+        let is_there = |address: &Address| self.bodies.contains_key(address) || self.ephemerals.contains(address) || is_made(address);
         let mut dependencies = body.references.iter().chain(body.depends_on.iter()).chain(instance.dependencies.iter());
         let is_known = body.config.is_wholly_known() && instance.config.is_wholly_known();
         (is_known && (body.kind == Kind::Ephemeral || dependencies.all(is_there))).then_some(instance)
@@ -196,8 +201,8 @@ impl<'a> Survey<'a> {
 
 impl Fetcher<'_> {
     fn is_wanted(&self, body: &Body) -> bool {
-        match &self.ephemerals {
-            Some(wanted) => body.kind == Kind::Ephemeral && wanted.contains(&body.address),
+        match &self.wanted {
+            Some((wanted, _)) => body.kind != Kind::Resource && wanted.contains(&body.address),
             None => body.kind == Kind::Data,
         }
     }

@@ -17,13 +17,14 @@ use pravo_model::state::{Record, StateError, StateView, TransactionId};
 use pravo_model::{Address, Entries, Value};
 
 use self::replay::Replay;
+use crate::configured::Configuring;
 use crate::failure::Failure;
 use crate::observer::Silent;
 use crate::options::Departures;
 use crate::plan::Plan;
-use crate::request::{Conversations, Known};
+use crate::request::Conversations;
 use crate::services::Services;
-use crate::survey::{Found, Survey};
+use crate::survey::Found;
 
 /// What leads back to the state before a transaction.
 pub struct Undo {
@@ -63,6 +64,12 @@ fn living(record: Option<Record>) -> Option<Record> {
     record.filter(|record| record.head.kind == Kind::Resource && record.object.is_some())
 }
 
+/// Whether two records agree in all but their locations, which are nothing to undo.
+fn is_same_object(mut old: Record, mut new: Record) -> bool {
+    [&mut old, &mut new].into_iter().for_each(crate::location::forget);
+    old.object == new.object
+}
+
 impl Undo {
     /// Providers are configured as the specification of today says. Call [`Undo::close`] at the end.
     ///
@@ -83,22 +90,25 @@ impl Undo {
             warnings: Vec::new(),
             services: Services::new(&providers, &(Arc::new(Silent) as _)),
         };
-        let read = undo.survey(specification.as_mut(), state).await.and_then(|()| undo.read_history(state, TransactionId(first.0.saturating_sub(1))));
+        let read =
+            undo.survey(today, &mut specification, state).await.and_then(|()| undo.read_history(state, TransactionId(first.0.saturating_sub(1))));
         if read.is_err() {
             undo.close().await;
         }
         read.map(|()| undo)
     }
 
-    async fn survey(&mut self, specification: &mut dyn Specification, state: &dyn StateView) -> Result<(), Failure> {
-        specification.demand(Demand::Nothing);
-        let survey = Survey::new(state, &self.services.pool, Known::Records).opening(&self.services)?;
-        let found = |found| match found {
-            Found::Instance(instance) if instance.config.is_wholly_known() => self.replay.instances.push(instance),
-            Found::Body(body) if body.meta.prevent_destroy => _ = self.protected.insert(body.address),
+    async fn survey(&mut self, today: &dyn Conversations, specification: &mut Box<dyn Specification>, state: &dyn StateView) -> Result<(), Failure> {
+        let configuring = Configuring { conversations: today, state, services: &self.services, demand: Demand::Nothing, reads_data: true };
+        let collect = |(instances, protected): &mut (Vec<_>, HashSet<_>), found| match found {
+            Found::Instance(instance) if instance.config.is_wholly_known() => instances.push(instance),
+            Found::Body(body) if body.meta.prevent_destroy => _ = protected.insert(body.address),
             _ => {}
         };
-        survey.run(specification, found).await.map(drop)
+        let configured = configuring.run(specification, collect).await?;
+        (self.replay.instances, self.protected) = configured.found;
+        self.warnings.extend(configured.warnings);
+        Ok(())
     }
 
     fn read_history(&mut self, state: &dyn StateView, then: TransactionId) -> Result<(), Failure> {
@@ -108,7 +118,7 @@ impl Undo {
         for address in state.history(then, now)?.into_iter().map(|entry| entry.address).collect::<BTreeSet<_>>() {
             match (living(state.record_at(&address, then)?), living(state.record(&address)?)) {
                 (None, None) => continue,
-                (Some(old), Some(new)) if old.object == new.object => continue,
+                (Some(old), Some(new)) if is_same_object(old.clone(), new.clone()) => continue,
                 (None, Some(_)) if only_recorded.contains(&address) => self.departures.forget.push((address.clone(), None)),
                 (None, Some(_)) => {}
                 (Some(_), _) if only_recorded.contains(&address) => {

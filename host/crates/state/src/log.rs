@@ -91,6 +91,11 @@ impl Log {
         Ok(Arc::new(Self { client, locking, around, accepts_plain, new_key: random()?, known: Mutex::default() }))
     }
 
+    /// Whether what is written from now on is encrypted.
+    pub(crate) fn is_encrypted(&self) -> bool {
+        !self.around.keys.is_empty() && !self.accepts_plain
+    }
+
     /// The state as it is now.
     pub(crate) fn view(self: &Arc<Self>) -> Result<View, StateError> {
         let mut known = locked(&self.known);

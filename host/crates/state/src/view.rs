@@ -200,6 +200,10 @@ impl StateView for View {
         self.key
     }
 
+    fn is_encrypted(&self) -> bool {
+        matches!(&self.source, Source::Log { log, .. } if log.is_encrypted())
+    }
+
     fn last_transaction(&self) -> Result<Option<TransactionRecord>, StateError> {
         self.guarded(|| {
             let table = self.transaction.open_table(TRANSACTIONS)?;

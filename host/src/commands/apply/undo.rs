@@ -6,7 +6,7 @@ use clap::{Args, ValueHint};
 use pravo_engine::{PlanOptions, PlanRequest};
 use pravo_model::state::{StateLock, StateStore as _};
 
-use super::{Arguments, carry_out, observer, show};
+use super::{Arguments, Review, carry_out, observer, show};
 use crate::commands::planning::{Planned, Planning, policy_paths};
 use crate::commands::state::history::known;
 use crate::evaluation::Evaluation;
@@ -83,7 +83,7 @@ async fn plan_and_apply(
         show(context, arguments, &planned);
         return Ok(if planned.is_refused() { Done::Failed } else { Done::Success });
     };
-    let done = carry_out(context, arguments, workspace, undo, lock, &planned, observer).await?;
+    let done = carry_out(&Review { context, arguments, first: &planned, undo: Some(undo) }, workspace, undo, lock, observer).await?;
     if done == Done::Success {
         context.terminal.note("\nNote: the specification is unchanged; revert it too, or the next apply redoes what was undone.");
     }

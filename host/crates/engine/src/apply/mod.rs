@@ -1,9 +1,12 @@
 //! Applying a plan.
 
+mod collateral;
+mod deleters;
 mod overlay;
 mod pending;
 mod request;
 mod results;
+mod rounds;
 mod run;
 mod schedule;
 mod stale;
@@ -15,28 +18,47 @@ use std::sync::Arc;
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::specification::{Demand, Specification};
-use pravo_model::state::{Change, Timestamp, TransactionRecord};
+use pravo_model::state::{Annotation, Change, StateView, Timestamp, TransactionRecord};
 use tokio::sync::Semaphore;
 
+use self::collateral::Collateral;
+use self::deleters::Deleters;
 pub use self::request::{Applied, ApplyRequest};
+pub use self::rounds::{Reviewer, apply_in_rounds};
 use self::run::Applier;
 use self::step::StepContext;
 use self::turns::Turns;
-use crate::ephemerals::Ephemerals;
 use crate::failure::{Failure, state_diagnostic};
-use crate::instances::Instances;
+use crate::instances::{Instances, stored};
 use crate::observer::{Operation, RunEvent};
 use crate::plan::Content;
 use crate::pool::Pool;
+use crate::renewal;
 use crate::secrets::REDACTED;
+use crate::services::Services;
 
 /// Applies a plan. Whatever fails of it is in the result. The transaction is finished, unless nothing was written: then there is none.
+///
+/// What the plan could not include, and the reading of what its deletions may have affected, are left to the next plan.
+/// [`apply_in_rounds`] goes on with them.
 ///
 /// # Errors
 /// Where nothing was begun: the plan is stale or refused, or the state cannot be written.
 pub async fn apply(request: ApplyRequest<'_>) -> Result<Applied, Failure> {
+    conclude(&request, async { round(&request).await.map(|round| round.applied) }).await
+}
+
+/// What one round did.
+struct AppliedRound {
+    applied: Applied,
+    /// Whether its deletions may have left unverified records.
+    has_marked: bool,
+}
+
+/// Runs the rounds of an apply, and finishes their transaction.
+async fn conclude(request: &ApplyRequest<'_>, rounds: impl Future<Output = Result<Applied, Failure>>) -> Result<Applied, Failure> {
     let begun = Timestamp::now();
-    let applied = begin(&request).await;
+    let applied = rounds.await;
     if let (Err(_), 0) = (&applied, request.writer.commits()) {
         return applied;
     }
@@ -57,7 +79,7 @@ pub async fn apply(request: ApplyRequest<'_>) -> Result<Applied, Failure> {
     Ok(applied)
 }
 
-async fn begin(request: &ApplyRequest<'_>) -> Result<Applied, Failure> {
+async fn round(request: &ApplyRequest<'_>) -> Result<AppliedRound, Failure> {
     let plan = request.plan;
     let content = &plan.content;
     if let Some(violation) = plan.violations.first() {
@@ -71,38 +93,60 @@ async fn begin(request: &ApplyRequest<'_>) -> Result<Applied, Failure> {
         return Err(Failure::of(stale));
     }
     drop(view);
-    let mut applied = steps(request, specification.as_mut()).await?;
+    let services = Services::new(&request.providers, &request.observer);
+    let round = steps(request, &services, specification.as_mut()).await;
+    for diagnostic in services.ephemerals.close().await {
+        request.observer.event(RunEvent::Warning { diagnostic: Box::new(diagnostic) });
+    }
+    let AppliedRound { mut applied, has_marked } = round?;
     applied.failed.sort();
     applied.failed.dedup();
     applied.skipped.extend(plan.document.held_back.iter().cloned());
     applied.skipped.sort();
-    Ok(applied)
+    Ok(AppliedRound { applied, has_marked })
 }
 
-async fn steps(request: &ApplyRequest<'_>, specification: &mut dyn Specification) -> Result<Applied, Failure> {
+async fn steps(request: &ApplyRequest<'_>, services: &Arc<Services>, specification: &mut dyn Specification) -> Result<AppliedRound, Failure> {
     let content = &request.plan.content;
+    let view = request.store.view()?;
+    request.providers.set_project(view.project_id());
+    let (key, instances, mut deleters) = (view.key(), Instances::new(&*view)?, Deleters::new(content, Instances::new(&*view)?));
+    let (annotations, is_encrypted) = (annotations(request, &*view)?, view.is_encrypted());
+    drop(view);
+    if !annotations.is_empty() {
+        // They are only reminders, and a store need not keep any. One that cannot be written at all fails the next commit.
+        let _ = request.writer.commit_annotated(Vec::new(), annotations).await;
+    }
+    // A destroy forgets its data sources with the findings, and any other plan records them with those.
+    if content.destroy {
+        deleters.survey(request, services).await?;
+    }
+    write_findings(request, &key, is_encrypted).await?;
+    if !content.destroy {
+        deleters.survey(request, services).await?;
+    }
+    let (collateral, marks) = Collateral::find(content, &*request.store.view()?, &*request.providers)?;
+    if !marks.is_empty() {
+        request.writer.commit(marks).await?;
+    }
+
     let parallelism = specification.settings().parallelism.clamp(1, Semaphore::MAX_PERMITS);
     let context = Arc::new(StepContext {
-        pool: Pool::new(Arc::clone(&request.providers)),
+        pool: Arc::clone(&services.pool),
+        services: Arc::clone(services),
         key: content.key,
         parallelism,
-        ephemerals: Ephemerals::default(),
+        collateral,
+        triggered: content.targets.iter().flat_map(|target| target.replaces.iter().cloned()).collect(),
         observer: Arc::clone(&request.observer),
         writer: Arc::clone(&request.writer),
         preparing: Arc::new(Semaphore::new(parallelism)),
         turns: Turns::new(Arc::clone(&request.writer), parallelism),
     });
-    let view = request.store.view()?;
-    request.providers.set_project(view.project_id());
-    let (key, instances) = (view.key(), Instances::new(view.instances()?));
-    drop(view);
-    let mut applier = Applier::new(request, Arc::clone(&context), key, instances);
-    write_findings(request, &key, &mut applier).await?;
+    let mut applier = Applier::new(request, Arc::clone(&context), key, instances, deleters);
+    applier.applied.transaction.imported = content.imports.len() as u64;
     if applier.needs_conversation() {
         applier.run(specification).await;
-    }
-    for diagnostic in context.ephemerals.close().await {
-        context.observer.event(RunEvent::Warning { diagnostic: Box::new(diagnostic) });
     }
     if !content.steps.is_empty() || !content.removes.is_empty() {
         let changes = instance_changes(content, &mut applier, &context.pool);
@@ -113,24 +157,40 @@ async fn steps(request: &ApplyRequest<'_>, specification: &mut dyn Specification
         };
         applier.applied.errors.extend(committed.err());
     }
-    Ok(applier.applied)
+    Ok(AppliedRound { applied: applier.applied, has_marked: !context.collateral.is_empty() })
+}
+
+/// What later runs have to know about the state as a whole, as far as it is new.
+fn annotations(request: &ApplyRequest<'_>, state: &dyn StateView) -> Result<Vec<Annotation>, Failure> {
+    let mut annotations = Vec::new();
+    let (exposed, seen) = (stored::exposed(&*request.providers, state)?, &request.plan.content.renewing);
+    let listed = serde_json::to_vec(&exposed).ok();
+    if !exposed.is_empty() && state.annotation(stored::EXPOSED)? != listed {
+        annotations.push((stored::EXPOSED.to_owned(), listed));
+    }
+    let known = renewal::observed(state)?;
+    if !seen.is_subset(&known) {
+        annotations.push((renewal::OBSERVED.to_owned(), serde_json::to_vec(&(&known | seen)).ok()));
+    }
+    Ok(annotations)
 }
 
 /// Writes what a plan found out, in one commit, before any step.
-async fn write_findings(request: &ApplyRequest<'_>, key: &[u8; 32], applier: &mut Applier<'_>) -> Result<(), Failure> {
+async fn write_findings(request: &ApplyRequest<'_>, key: &[u8; 32], is_encrypted: bool) -> Result<(), Failure> {
     let content = &request.plan.content;
     let moves = content.moves.iter().map(|(from, to)| Change::Move { from: from.clone(), to: to.clone() });
     let removes = content.removes.iter().map(|address| Change::Remove(address.clone()));
     let puts = content.unsealed_puts(key).map_err(Failure::of)?.into_iter().map(|record| Change::Put(Box::new(record)));
     let heads = content.heads.iter().map(|(address, head)| Change::Head(address.clone(), Box::new(head.clone())));
     let closes = content.closes.iter().map(|(address, key)| Change::Close(address.clone(), key.clone()));
-    let instances = content.instances.iter().map(|(address, record)| Change::PutInstance(address.clone(), Box::new(record.clone())));
+    // The plan file of an earlier version may hold credentials.
+    let instances = content.instances.iter().filter(|(_, record)| is_encrypted || !stored::has_secrets(&*request.providers, record));
+    let instances = instances.map(|(address, record)| Change::PutInstance(address.clone(), Box::new(record.clone())));
     let changes: Vec<Change> = closes.chain(moves).chain(removes).chain(puts).chain(heads).chain(instances).collect();
     if !changes.is_empty() {
         request.writer.commit(changes).await?;
     }
     for (address, id) in &content.imports {
-        applier.applied.transaction.imported += 1;
         let completed = RunEvent::Completed {
             address: address.clone(),
             operation: Operation::Import,
@@ -144,7 +204,7 @@ async fn write_findings(request: &ApplyRequest<'_>, key: &[u8; 32], applier: &mu
 
 /// Configurations that became known in the apply, and those that no record needs any more.
 fn instance_changes(content: &Content, applier: &mut Applier<'_>, pool: &Pool) -> Result<Vec<Change>, Diagnostic> {
-    let changed = applier.instances.changed(pool).into_iter().filter(|one| !content.instances.contains(one));
+    let changed = applier.instances.changed(pool).into_iter().filter(|one| !content.instances.contains(one) && !content.displaced.contains(&one.0));
     let mut changes: Vec<Change> = changed.map(|(address, record)| Change::PutInstance(address, Box::new(record))).collect();
     let left: Vec<Address> = applier.instances.left();
     // Without a conversation every instance looks as if it had left.

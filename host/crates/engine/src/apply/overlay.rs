@@ -42,9 +42,14 @@ impl<'a> Overlay<'a> {
         }
         self.written.insert(address.clone(), record);
         if self.written.len() >= FRESH {
-            self.view = None;
-            self.written.clear();
+            self.reopen();
         }
+    }
+
+    /// Reads the state anew from now on.
+    pub(super) fn reopen(&mut self) {
+        self.view = None;
+        self.written.clear();
     }
 
     /// The record of an address as it is now.

@@ -19,7 +19,7 @@ impl PendingFingerprints {
     pub(super) fn new(content: &Content, key: &[u8; 32]) -> Self {
         let other_key = plan_key(key) != content.key;
         // In these plans "no action" does not mean that a record matches its body.
-        let was_compared = !content.adopts_only && !content.destroy;
+        let was_compared = !content.adopts_only && !content.destroy && !content.follows;
         let is_open = |head: &Head| head.status == Status::Ready && if head.fingerprint.is_some() { other_key } else { was_compared };
         let puts = content.puts.iter().map(|record| (&record.address, &record.head));
         let written = content.heads.iter().map(|(address, head)| (address, head)).chain(puts);

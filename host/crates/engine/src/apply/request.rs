@@ -34,6 +34,23 @@ pub struct ApplyRequest<'a> {
     pub interrupt: Interrupt,
 }
 
+impl ApplyRequest<'_> {
+    /// The same request for the plan of a further round.
+    pub(super) fn with_plan<'p>(&'p self, plan: &'p Plan) -> ApplyRequest<'p> {
+        ApplyRequest {
+            plan,
+            conversations: self.conversations,
+            providers: Arc::clone(&self.providers),
+            store: self.store,
+            writer: Arc::clone(&self.writer),
+            command: self.command.clone(),
+            lock: self.lock.clone(),
+            observer: Arc::clone(&self.observer),
+            interrupt: self.interrupt.clone(),
+        }
+    }
+}
+
 /// What an apply did.
 #[derive(Clone, Debug, Default)]
 pub struct Applied {

@@ -15,6 +15,7 @@ use pravo_model::specification::{Answer, Body, Event, Instance, Kind, Question, 
 use pravo_model::{Address, Value};
 use tokio::task::JoinSet;
 
+use super::deleters::Deleters;
 use super::overlay::Overlay;
 use super::pending::PendingFingerprints;
 use super::request::{Applied, ApplyRequest};
@@ -44,6 +45,7 @@ pub(super) struct Applier<'a> {
     key: [u8; 32],
     pub(super) overlay: Overlay<'a>,
     pub(super) instances: Instances,
+    deleters: Deleters<'a>,
     schedule: Schedule<'a>,
     /// Bodies whose steps have not started, and those of actions.
     bodies: HashMap<Address, Box<Body>>,
@@ -89,7 +91,7 @@ impl Participant for Applier<'_> {
 }
 
 impl<'a> Applier<'a> {
-    pub(super) fn new(request: &'a ApplyRequest<'a>, context: Arc<StepContext>, key: [u8; 32], instances: Instances) -> Self {
+    pub(super) fn new(request: &'a ApplyRequest<'a>, context: Arc<StepContext>, key: [u8; 32], instances: Instances, deleters: Deleters<'a>) -> Self {
         let content = &request.plan.content;
         Self {
             request,
@@ -97,6 +99,7 @@ impl<'a> Applier<'a> {
             key,
             overlay: Overlay::new(request.store),
             instances,
+            deleters,
             schedule: Schedule::new(&content.steps, &content.targets),
             bodies: HashMap::new(),
             opening: Vec::new(),
@@ -164,7 +167,7 @@ impl<'a> Applier<'a> {
 
     fn fingerprints(&self, body: &Body) -> Option<Fingerprints> {
         let provider = self.instances.get(body.instance)?;
-        provider.fingerprints(&self.key, provider.subject(&self.context.pool, body).ok()?.shape(), body)
+        provider.fingerprints(&self.context.pool, &self.key, provider.subject(&self.context.pool, body).ok()?.shape(), body)
     }
 
     fn ephemeral(&mut self, body: Box<Body>) {

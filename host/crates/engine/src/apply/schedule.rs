@@ -36,6 +36,8 @@ pub(super) struct Schedule<'a> {
     queue: VecDeque<StepId>,
     postponed: VecDeque<StepId>,
     producers: HashMap<&'a Address, StepId>,
+    /// How many deletions are not done.
+    deletions: usize,
 }
 
 fn next_queued(queue: &mut VecDeque<StepId>, states: &[StepState]) -> Option<StepId> {
@@ -53,6 +55,7 @@ impl<'a> Schedule<'a> {
             queue: VecDeque::new(),
             postponed: VecDeque::new(),
             producers: HashMap::new(),
+            deletions: 0,
         };
         for (id, step) in (0..).map(StepId).zip(steps) {
             for need in &step.needs {
@@ -60,6 +63,7 @@ impl<'a> Schedule<'a> {
                     dependents.push(id);
                 }
             }
+            schedule.deletions += usize::from(schedule.is_deletion(id));
             if let Some((Work::Create | Work::Update | Work::Read, target)) = schedule.task(id) {
                 schedule.producers.insert(&target.address, id);
             }
@@ -76,6 +80,15 @@ impl<'a> Schedule<'a> {
     pub(super) fn task(&self, id: StepId) -> Option<(&'a Work, &'a Arc<StepTarget>)> {
         let task = self.steps.get(id.0)?.task.as_ref()?;
         Some((&task.work, self.targets.get(task.target)?))
+    }
+
+    fn is_deletion(&self, id: StepId) -> bool {
+        matches!(self.task(id), Some((Work::Delete | Work::DeleteDeposed(_), _)))
+    }
+
+    /// Whether a deletion is still to come, is running, or has failed and may yet take effect.
+    pub(super) fn has_open_deletions(&self) -> bool {
+        self.deletions > 0
     }
 
     pub(super) fn address(&self, id: StepId) -> Option<&'a Address> {
@@ -122,6 +135,7 @@ impl<'a> Schedule<'a> {
 
     /// Marks a step as done, and queues the steps that only it blocked.
     pub(super) fn finish(&mut self, id: StepId) {
+        self.deletions = self.deletions.saturating_sub(usize::from(self.is_deletion(id)));
         let mut done = vec![id];
         while let Some(id) = done.pop() {
             self.set(id, StepState::Done);

@@ -10,6 +10,7 @@ mod make;
 mod replan;
 mod verify;
 
+use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -20,16 +21,17 @@ use pravo_model::specification::Body;
 use pravo_model::state::{Change, Intent, IntentAction, Record, StateError, StateWriter};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
+use super::collateral::Collateral;
 use super::results::Produced;
 use super::schedule::StepId;
 use super::turns::{Turn, Turns};
 use crate::diagnose::Failed;
-use crate::ephemerals::Ephemerals;
 use crate::failure::state_diagnostic;
 use crate::fingerprint::Fingerprints;
 use crate::observer::{Observer, Operation, RunEvent};
 use crate::plan::{StepTarget, Work};
 use crate::pool::{Pool, Slot};
+use crate::services::Services;
 use crate::subject::Subject;
 use crate::validity::Problem;
 
@@ -39,7 +41,10 @@ const STILL: Duration = Duration::from_secs(10);
 /// What all steps of an apply share.
 pub(super) struct StepContext {
     pub(super) pool: Arc<Pool>,
-    pub(super) ephemerals: Ephemerals,
+    pub(super) services: Arc<Services>,
+    pub(super) collateral: Collateral,
+    /// The resources that are replaced by `replace_triggered_by`.
+    pub(super) triggered: HashSet<Address>,
     pub(super) parallelism: usize,
     /// The plan's, for digests.
     pub(super) key: [u8; 32],
@@ -65,6 +70,10 @@ pub(super) struct StepJob {
     pub(super) record: Option<Record>,
     /// Since when the replacement goes on, and the id of the new object.
     pub(super) replacing: Option<(Instant, Option<String>)>,
+    /// Whether a deletion was not yet done when the step started.
+    pub(super) precedes_deletions: bool,
+    /// What is committed together with a successful result.
+    pub(super) taints: Vec<Change>,
 }
 
 /// What a step did.

@@ -39,7 +39,7 @@ impl<'f> Placement<'f> {
         loop {
             let mut specification = conversations.begin()?;
             specification.demand(Demand::Nothing);
-            let mut placement = Self { instances: Instances::new(state.instances()?), ..Self::default() };
+            let mut placement = Self { instances: Instances::new(state)?, ..Self::default() };
             let survey = Survey::new(state, pool, request::Known::Records).assuming(&assumed);
             let surveyed = survey.run(specification.as_mut(), |found| placement.add(found)).await;
             for one in foreign {

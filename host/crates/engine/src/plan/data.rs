@@ -1,5 +1,6 @@
 //! A plan as data: what it shows, what it rests on, and the steps that an apply takes.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, SourceMap};
@@ -11,6 +12,8 @@ use pravo_model::state::{Head, InstanceRecord, Record};
 use pravo_model::{Address, Dependencies, Path, Value};
 use serde::{Deserialize, Serialize};
 
+use super::round::Remaining;
+use crate::renewal::Observed;
 use crate::stored_value;
 use crate::subject::Subject;
 
@@ -128,6 +131,33 @@ pub(crate) struct Content {
     pub(crate) calls: Vec<([u8; 16], [u8; 16])>,
     /// Ephemerals that something reached needs.
     pub(crate) ephemerals: Vec<Address>,
+    /// `None` in the plan files of earlier versions, as is `remaining`.
+    #[serde(default)]
+    pub(crate) deleters: Option<DeletionInstances>,
+    #[serde(default)]
+    pub(crate) remaining: Option<Remaining>,
+    /// Whether this is a further round of an apply.
+    #[serde(default)]
+    pub(crate) follows: bool,
+    /// Provider instances that point elsewhere than their records. Their last configurations stay as they are.
+    #[serde(default)]
+    pub(crate) displaced: Vec<Address>,
+    /// The types that this plan has seen to come due with time.
+    #[serde(default)]
+    pub(crate) renewing: Observed,
+}
+
+/// The provider instances through which a plan deletes, by where the apply gets their configurations.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct DeletionInstances {
+    /// From the specification, where they read nothing.
+    pub(crate) constant: BTreeSet<Address>,
+    /// From a survey of the specification before the first step.
+    pub(crate) surveyed: BTreeSet<Address>,
+    /// From the state.
+    pub(crate) stored: BTreeSet<Address>,
+    /// The data sources and ephemerals that the survey fetches.
+    pub(crate) inputs: BTreeSet<Address>,
 }
 
 impl Content {
@@ -186,6 +216,12 @@ pub(crate) struct StepTarget {
     /// The marks of `after`.
     #[serde(default)]
     pub(crate) sensitive: Vec<Path>,
+    /// Whether `after` was planned without the provider, which may yet fill in defaults.
+    #[serde(default)]
+    pub(crate) is_provisional: bool,
+    /// The resources that this change replaces by `replace_triggered_by`. They are tainted together with its result.
+    #[serde(default)]
+    pub(crate) replaces: Vec<Address>,
 }
 
 impl StepTarget {
@@ -203,6 +239,8 @@ impl StepTarget {
             private: Vec::new(),
             planned_from: None,
             sensitive: Vec::new(),
+            is_provisional: false,
+            replaces: Vec::new(),
         }
     }
 }

@@ -6,13 +6,17 @@ use pravo_model::specification::Body;
 use pravo_model::state::{Fingerprint, Head, Intent, Record, Status, Timestamp};
 
 use super::recovery::{Recovery, recover};
+use super::report::LONG_UNREAD;
+use super::round::Round;
 use crate::calls::ImportKey;
 use crate::options::{PlanOptions, Refresh};
+use crate::record::is_unverified;
 
 /// What the command line and the settings ask of every decision.
 #[derive(Clone, Copy)]
 pub(super) struct Rules<'a> {
     pub(super) options: &'a PlanOptions,
+    pub(super) round: Round<'a>,
     pub(super) default_age: RefreshAge,
 }
 
@@ -30,6 +34,10 @@ pub(super) struct Facts<'a> {
     pub(super) repeatable: bool,
     /// Whether objects of its type change with time alone, so that a plan reads them unless their own refresh age says otherwise.
     pub(super) expires: bool,
+    /// Whether its `replace_triggered_by` fires.
+    pub(super) triggered: bool,
+    /// Whether `--relocate` names it or its provider instance.
+    pub(super) relocates: bool,
 }
 
 #[derive(Debug, PartialEq)]
@@ -48,22 +56,28 @@ pub(super) struct Visit {
     /// Why it is planned. Without a reason it is only read, unless that shows one.
     pub(super) reason: Option<Reason>,
     pub(super) read: bool,
-    /// Whether `--replace` names it.
+    /// Whether it is replaced, whatever its provider says.
     pub(super) replace: bool,
+    /// Whether an earlier round has planned it, so that only a changed object is worth planning again.
+    pub(super) is_settled: bool,
 }
 
 impl Rules<'_> {
     /// Decides a resource. `load` gives its record, and is not called if nothing changed.
     pub(super) fn decide<E>(&self, facts: Facts<'_>, load: impl FnOnce() -> Result<Option<Record>, E>) -> Result<Decision, E> {
         let Facts { body, head, intents, .. } = facts;
-        let replace = self.options.replace.contains(&body.address);
-        let differs = facts.fingerprint.is_none() || head.and_then(|head| head.fingerprint) != facts.fingerprint;
-        let cause = [(replace, Reason::Requested), (differs, Reason::Configuration), (facts.dependency_changes, Reason::Dependency)]
-            .into_iter()
-            .find_map(|(applies, reason)| applies.then_some(reason));
+        let requested = self.options.replace.contains(&body.address);
+        let is_settled = self.round.has_planned(&body.address);
+        let recorded = head.and_then(|head| head.fingerprint);
+        // A record that an earlier round left without a fingerprint would otherwise be applied again and again.
+        let differs = (facts.fingerprint.is_none() || recorded != facts.fingerprint) && !(is_settled && recorded.is_none());
+        let causes = [(requested, Reason::Requested), (facts.triggered, Reason::Dependency), (differs, Reason::Configuration)];
+        let cause =
+            causes.into_iter().chain([(facts.dependency_changes, Reason::Dependency)]).find_map(|(applies, reason)| applies.then_some(reason));
         let reached = cause.is_some() || !intents.is_empty() || head.is_none_or(|head| head.status != Status::Ready);
         let may_have_expired = facts.expires && body.meta.refresh.is_none() && self.options.refresh != Refresh::Off;
-        let due = head.is_some_and(|head| may_have_expired || self.is_due(body, head.read_at, reached));
+        let is_aged = |head: &Head| (reached || !is_settled) && (may_have_expired || self.is_due(body, head.read_at, reached));
+        let due = head.is_some_and(|head| facts.relocates || is_unverified(head) || is_aged(head));
         if !reached && !due {
             return Ok(Decision::Unchanged);
         }
@@ -78,7 +92,7 @@ impl Rules<'_> {
             Some(record) if record.head.status == Status::Tainted => Some(Reason::Tainted),
             Some(_) => cause,
         };
-        Ok(Decision::Visit(Visit { record, reason, read, replace }))
+        Ok(Decision::Visit(Visit { record, reason, read, replace: requested || facts.triggered, is_settled }))
     }
 
     fn decide_uncertain(&self, Facts { body, repeatable, .. }: Facts<'_>, record: Record) -> Decision {
@@ -90,6 +104,12 @@ impl Rules<'_> {
             return Decision::Uncertain(record);
         };
         Decision::Visit(Visit { record: Some(record), reason: Some(reason), ..Visit::default() })
+    }
+
+    /// Whether a record that is skipped has gone unread for longer than its owner may expect.
+    pub(super) fn is_long_unread(&self, body: &Body, head: &Head) -> bool {
+        let is_meant = self.options.refresh == Refresh::Off || body.meta.refresh.unwrap_or(self.default_age) == RefreshAge::Never;
+        !is_meant && self.round.remaining.is_none() && u128::from(self.options.now.0.saturating_sub(head.read_at.0)) > LONG_UNREAD.as_millis()
     }
 
     /// Whether a record is to be read, by its age and by `-refresh`.

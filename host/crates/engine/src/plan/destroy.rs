@@ -2,24 +2,47 @@
 
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
-use pravo_model::specification::{Body, Kind};
+use pravo_model::specification::{Body, Demand, Kind, Specification};
 
+use super::named::check_relocated;
 use super::planner::Planner;
 use super::prior::Prior;
 use super::surveyed::Surveyed;
+use crate::configured::{Configured, Configuring};
 use crate::failure::Failure;
+use crate::options::Refresh;
+use crate::request::PlanRequest;
+use crate::services::Services;
 
-/// Plans the deletion of everything in the scope. Nothing is read before `prevent_destroy` is checked.
-pub(super) async fn destroy(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Result<(), Failure> {
+/// Plans the deletion of everything in the scope.
+pub(super) async fn destroy(
+    request: &PlanRequest<'_>,
+    services: &Services,
+    planner: &mut Planner<'_>,
+    specification: &mut Box<dyn Specification>,
+) -> Result<(), Failure> {
+    let PlanRequest { conversations, state, options, .. } = request;
+    let configuring =
+        Configuring { conversations: *conversations, state: *state, services, demand: Demand::Meta, reads_data: options.refresh != Refresh::Off };
+    let Configured { found: surveyed, inputs, warnings } = configuring.run(specification, Surveyed::add).await?;
+    if options.is_limited() {
+        planner.dispatcher.scope = Some(surveyed.scope(&planner.draft.prior, options, specification.as_ref())?);
+    }
+    planner.dispatcher.provider_inputs.extend(inputs);
+    planner.draft.report.warnings.clone_from(&warnings);
+    plan_deletions(planner, &surveyed).await.map_err(|mut failure| {
+        // They may explain why a provider has no configuration.
+        failure.diagnostics.extend(warnings);
+        failure
+    })
+}
+
+/// No object is read before `prevent_destroy` is checked.
+async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Result<(), Failure> {
     let mut bodies: Vec<(&Address, &Body)> = surveyed.bodies.values().map(|body| (recorded_at(&planner.draft.prior, surveyed, body), body)).collect();
     bodies.sort_by(|a, b| a.0.as_str().cmp(b.0.as_str()));
     check_prevent_destroy(planner, &bodies)?;
 
-    // The survey has opened these.
-    let is_ephemeral = |address: &&Address| surveyed.bodies.get(*address).is_some_and(|body| body.kind == Kind::Ephemeral);
-    for (_, instance) in planner.draft.prior.view.instances()? {
-        planner.dispatcher.ephemerals.addresses.extend(instance.dependencies.iter().filter(is_ephemeral).cloned());
-    }
     surveyed.instances.iter().for_each(|instance| planner.add_instance(instance.clone()));
 
     for (address, body) in bodies {
@@ -35,6 +58,7 @@ pub(super) async fn destroy(planner: &mut Planner<'_>, surveyed: &Surveyed) -> R
     }
     planner.plan_orphans();
     planner.wait_for_all().await?;
+    planner.draft.report.errors.extend(check_relocated(&planner.draft.graph, planner.dispatcher.rules.round));
     planner.draft.report.check()
 }
 

@@ -5,7 +5,7 @@ use pravo_model::state::{IntentAction, Record, StateError, StateView};
 
 use super::data::Content;
 use super::graph::Graph;
-use super::node::{NodeId, NodeOutcome};
+use super::node::{Hold, NodeId, NodeOutcome};
 use super::prior::Prior;
 use super::recovery::uncertain;
 use super::report::Report;
@@ -40,7 +40,7 @@ impl<'a> Draft<'a> {
         if !self.prior.intents_of(self.graph.node(id)).is_empty() {
             self.content.puts.push(record);
         }
-        NodeOutcome::Blocked
+        NodeOutcome::Blocked(Hold::Uncertain)
     }
 
     /// Lets the apply close the intents that a killed run left for a node.

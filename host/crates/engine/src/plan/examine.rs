@@ -12,11 +12,9 @@ use pravo_model::{Path, Value};
 use super::decide::Visit;
 use crate::calls::{Calls, ImportKey, PlanInput, ResourcePlan, Verdict};
 use crate::diagnose::Failed;
-use crate::ignore::ignore_changes;
 use crate::observer::RunEvent;
 use crate::pool::Slot;
 use crate::proposed::placeholder;
-use crate::record;
 use crate::services::Services;
 use crate::shape::without_write_only;
 use crate::subject::Subject;
@@ -24,11 +22,13 @@ use crate::subject::Subject;
 /// A resource or a data source for its provider.
 pub(super) struct ResourceJob {
     pub(super) subject: Subject,
-    /// `None` while the provider's configuration is unknown.
+    /// `None` while the provider is pending. The resource is then a new one.
     pub(super) slot: Option<Arc<Slot>>,
     pub(super) body: Box<Body>,
     pub(super) visit: Visit,
     pub(super) source: Source,
+    /// Whether the record changes to the body's provider instance before any action, since its own cannot reach the object any more.
+    pub(super) rebinds: bool,
 }
 
 /// Where the prior object comes from.
@@ -72,6 +72,9 @@ impl ResourceJob {
     /// `key` is the plan's, for digests.
     pub(super) async fn resource(&self, services: &Services, key: &[u8; 32], diagnostics: &mut Vec<Diagnostic>) -> Result<Examined, Failed> {
         let Some(slot) = &self.slot else { return Ok(self.without_provider()) };
+        if let Some(record) = self.visit.record.as_ref().filter(|record| self.is_of_same_provider(record)) {
+            services.pool.check_location(slot, record, diagnostics).await?;
+        }
         let provider = services.pool.get(slot, diagnostics).await?;
         let mut calls = Calls { provider: &provider, subject: &self.subject, diagnostics };
         let recorded = self.recorded(&mut calls).await?;
@@ -80,7 +83,8 @@ impl ResourceJob {
         // A record may say already that its object has expired, so that a read finds no difference.
         let needs_plan = || self.subject.schema().expires || self.subject.needs_plan(&recorded.value, &prior.value);
         let reason = self.visit.reason.or_else(|| needs_plan().then_some(Reason::Drift));
-        if reason.is_none() && !self.subject.is_terraform() {
+        let is_as_planned = self.visit.is_settled && self.visit.reason.is_none() && !self.subject.has_drifted(&recorded.value, &prior.value);
+        if is_as_planned || reason.is_none() && !self.subject.is_terraform() {
             return Ok(Examined { recorded: recorded.value, current, ..Examined::default() });
         }
 
@@ -116,6 +120,10 @@ impl ResourceJob {
         services.read_data(&self.subject, self.slot.as_ref().ok_or(Failed)?, &self.body.config, diagnostics).await
     }
 
+    fn is_of_same_provider(&self, record: &Record) -> bool {
+        record.binding.package == self.subject.package()
+    }
+
     async fn recorded(&self, calls: &mut Calls<'_>) -> Result<CurrentObject, Failed> {
         match (&self.source, &self.visit.record) {
             (Source::Record, Some(Record { object: Some(object), .. })) => {
@@ -144,20 +152,12 @@ impl ResourceJob {
         Ok(Some(current))
     }
 
-    /// A plan in which all that the provider computes is unknown.
+    /// The plan of a new object in which all that the provider computes is unknown.
     fn without_provider(&self) -> Examined {
-        let (shape, reason) = (self.subject.shape(), self.visit.reason);
-        let recorded = record::current(&self.subject, self.visit.record.as_ref().filter(|_| self.source == Source::Record));
-        let config = shape.complete(&self.body.config);
-        let (verdict, config) = match reason {
-            None => return Examined { recorded, ..Examined::default() },
-            _ if recorded.is_null() => (Verdict::Create, config),
-            Some(reason) if reason == Reason::Tainted || self.visit.replace => (Verdict::Replace, config),
-            _ => (Verdict::Update, ignore_changes(shape, &self.body.meta.ignore_changes, &recorded, &config).into_owned()),
-        };
-        let planned = without_write_only(shape, &placeholder(shape, &config));
-        let plan = Some(ResourcePlan { verdict, planned, private: Vec::new(), replace_paths: Vec::new() });
-        Examined { recorded, reason, plan, ..Examined::default() }
+        let shape = self.subject.shape();
+        let planned = without_write_only(shape, &placeholder(shape, &shape.complete(&self.body.config)));
+        let plan = Some(ResourcePlan { verdict: Verdict::Create, planned, private: Vec::new(), replace_paths: Vec::new() });
+        Examined { reason: self.visit.reason, plan, ..Examined::default() }
     }
 }
 
@@ -165,20 +165,20 @@ impl ResourceJob {
 pub(super) async fn deletion(
     services: &Services,
     subject: &Subject,
-    slot: Option<&Slot>,
+    slot: &Slot,
     record: &Record,
     read: bool,
     diagnostics: &mut Vec<Diagnostic>,
 ) -> Result<ExaminedDeletion, Failed> {
+    services.pool.check_location(slot, record, diagnostics).await?;
     let Some(object) = &record.object else {
         return Ok(ExaminedDeletion { recorded: Value::Null, current: None, private: Vec::new() });
     };
     let is_current = object.schema_version == subject.schema().version;
     let asks = subject.schema().plans_destroy && subject.kind == Kind::Resource;
-    let slot = match slot {
-        Some(slot) if read || asks || !is_current => slot,
-        _ => return Ok(ExaminedDeletion { recorded: subject.restore(object), current: None, private: object.private.clone() }),
-    };
+    if is_current && !read && !asks {
+        return Ok(ExaminedDeletion { recorded: subject.restore(object), current: None, private: object.private.clone() });
+    }
     let provider = services.pool.get(slot, diagnostics).await?;
     let mut calls = Calls { provider: &provider, subject, diagnostics };
     let recorded = calls.upgrade(object).await?;

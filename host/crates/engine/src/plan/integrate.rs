@@ -14,6 +14,7 @@ use super::report::Report;
 use crate::calls::{ResourcePlan, Verdict};
 use crate::instances::Instances;
 use crate::options::PlanOptions;
+use crate::pool::Pool;
 use crate::secrets::REDACTED;
 use crate::subject::Subject;
 use crate::{marks, record};
@@ -26,6 +27,7 @@ pub(super) struct Integrator<'a> {
     pub(super) report: &'a mut Report,
     pub(super) options: &'a PlanOptions,
     pub(super) instances: &'a Instances,
+    pub(super) pool: &'a Pool,
     /// The state's key for fingerprints.
     pub(super) key: &'a [u8; 32],
 }
@@ -43,21 +45,23 @@ impl Integrator<'_> {
     }
 
     fn integrate_resource(&mut self, job: ResourceJob, examined: Examined) -> Result<NodeOutcome, Diagnostic> {
-        let ResourceJob { subject, body, visit, source, .. } = job;
+        let ResourceJob { subject, slot, body, visit, source, rebinds } = job;
         let Examined { recorded, current, reason, plan, planned_from, ignored } = examined;
         let record = visit.record.as_ref();
-        let mut visited = Visited { reason, planned_from, ..self.visited(subject, &body) };
+        let mut visited = Visited { reason, planned_from, is_provisional: slot.is_none(), ..self.visited(subject, &body) };
         let (before, by_old_schema): (&Value, &[Path]) = match (&source, current.as_ref().map_or(&recorded, |current| &current.value)) {
             (Source::Retyped { value, sensitive }, _) | (Source::Converted(sensitive), value) => (value, sensitive),
             (_, value) => (value, &[]),
         };
         visited.before = before.clone();
-        visited.sensitive_before = marks::of_object(&visited.subject, &body, before, &marks::union([&marks::after_read(record, &recorded, before), by_old_schema]));
+        visited.sensitive_before =
+            marks::of_object(&visited.subject, &body, before, &marks::union([&marks::after_read(record, &recorded, before), by_old_schema]));
         match plan {
             Some(plan) => self.take_plan(&mut visited, &body, &source, record, plan)?,
             None => visited.after = before.clone(),
         }
-        visited.sensitive_after = marks::of_object(&visited.subject, &body, &visited.after, &marks::retained(&visited.sensitive_before, before, &visited.after));
+        visited.sensitive_after =
+            marks::of_object(&visited.subject, &body, &visited.after, &marks::retained(&visited.sensitive_before, before, &visited.after));
 
         if let Source::Import(key) = &source {
             let is_secret = visited.subject.clone().hiding_value(before, &visited.sensitive_before).reporter.is_secret_id(&key.text());
@@ -65,20 +69,33 @@ impl Integrator<'_> {
         } else if current.is_some() {
             self.note_read(&visited, recorded.clone());
         }
+        // Nothing but time can explain a change of a resource whose configuration and object are as recorded.
+        if visit.reason.is_none()
+            && visited.action != Action::NoOp
+            && visited.subject.is_terraform()
+            && !visited.subject.has_drifted(&recorded, before)
+        {
+            self.report.renewing.insert((visited.subject.package().to_owned(), body.type_name.to_string()));
+        }
         let object = match &current {
             Some(current) => stored(&visited, current)?,
             None => record.and_then(|record| record.object.clone()).map(|object| Object { sensitive: visited.sensitive_before.clone(), ..object }),
         };
         // An object that is to be changed or replaced stays with the instance that made it until then.
-        let rebinds = visited.action == Action::NoOp || matches!(source, Source::Import(_) | Source::Converted(_));
+        let rebinds = rebinds || visited.action == Action::NoOp || matches!(source, Source::Import(_) | Source::Converted(_));
         match record {
             _ if rebinds => visited.write = self.write(record, self.rebound(&visited, &body, record), object),
             Some(record) if current.is_some() => visited.write = self.write(Some(record), record.clone(), object),
             _ => {}
         }
         if visited.action == Action::NoOp && reason.is_some() {
-            let fingerprints = self.instances.get(body.instance).and_then(|provider| provider.fingerprints(self.key, visited.subject.shape(), &body));
+            let fingerprints =
+                self.instances.get(body.instance).and_then(|provider| provider.fingerprints(self.pool, self.key, visited.subject.shape(), &body));
             self.node.fingerprint = fingerprints.map(|fingerprints| fingerprints.select(ignored));
+        }
+        if reason.is_none() && record.is_some_and(|record| record.head.fingerprint.is_none()) {
+            // A further round has only read it, which does not show that it matches its body.
+            self.node.fingerprint = None;
         }
         Ok(self.outcome(visited))
     }
@@ -127,7 +144,8 @@ impl Integrator<'_> {
         if visit.reason.is_none() && visited.before == value {
             return Ok(self.outcome(visited));
         }
-        visited.sensitive_after = marks::of_object(&visited.subject, &body, &value, &marks::retained(&visited.sensitive_before, &visited.before, &value));
+        visited.sensitive_after =
+            marks::of_object(&visited.subject, &body, &value, &marks::retained(&visited.sensitive_before, &visited.before, &value));
         if visit.reason.is_none() {
             visited.reason = Some(Reason::Drift);
         }
@@ -153,6 +171,7 @@ impl Integrator<'_> {
             sensitive_before: marks::after_read(Some(record), &recorded, &before),
             before,
             private,
+            outlives_successor: record.create_before_destroy,
             ..Visited::new(subject, record.instance.clone())
         };
         if let Some(current) = current {
@@ -180,11 +199,17 @@ impl Integrator<'_> {
         }
     }
 
-    /// Notes a read, and its drift unless a killed run explains that.
+    /// Notes a read, and its drift unless a killed run or a deletion by pravo explains that.
     fn note_read(&mut self, visited: &Visited, recorded: Value) {
+        let was_unverified = self.node.head.as_ref().is_some_and(record::is_unverified);
         self.touch();
-        if visited.subject.has_drifted(&recorded, &visited.before) && !self.was_interrupted {
+        if self.was_interrupted || !visited.subject.has_drifted(&recorded, &visited.before) {
+            return;
+        }
+        if !was_unverified {
             self.report.drift.push(visited.subject.drift(recorded, visited.before.clone(), &visited.sensitive_before));
+        } else if visited.before.is_null() {
+            self.report.lost.push(self.node.address.clone());
         }
     }
 

@@ -24,7 +24,7 @@ pub(super) enum Job {
     Resource(Box<ResourceJob>),
     Data(Box<ResourceJob>),
     Open { subject: Subject, slot: Arc<Slot>, body: Box<Body> },
-    Destroy { subject: Subject, slot: Option<Arc<Slot>>, record: Box<Record>, read: bool },
+    Destroy { subject: Subject, slot: Arc<Slot>, record: Box<Record>, read: bool },
     Action { subject: Subject, slot: Arc<Slot>, config: Value },
     Call(Call),
 }
@@ -124,7 +124,7 @@ async fn run(services: &Services, key: &[u8; 32], job: Job, diagnostics: &mut Ve
             Ok(JobResult::Open(subject, value))
         }
         Job::Destroy { subject, slot, record, read } => {
-            let found = examine::deletion(services, &subject, slot.as_deref(), &record, read, diagnostics).await?;
+            let found = examine::deletion(services, &subject, &slot, &record, read, diagnostics).await?;
             Ok(JobResult::Destroy(subject, record, found))
         }
         Job::Action { subject, slot, config } => {

@@ -30,13 +30,16 @@ mod planner;
 mod prior;
 mod recovery;
 mod report;
+mod round;
 mod scope;
 mod surveyed;
+mod triggers;
 mod withheld;
 
 use std::collections::BTreeSet;
 
 use pravo_diag::Diagnostic;
+use pravo_model::Address;
 use pravo_model::specification::{Demand, Specification};
 
 pub(crate) use cycle::through as cycle_through;
@@ -45,14 +48,16 @@ pub use data::{Plan, Violation};
 pub use file::PlanFileError;
 pub(crate) use finish::abandoned;
 pub(crate) use graph::Graph;
+pub(crate) use round::Round;
+pub(crate) use scope::{Edges, dependents};
 
 use self::dispatch::invocations::PlannedInvocation;
 use self::planner::{Halt, Planner};
-use self::scope::Edges;
 use self::surveyed::{Surveyed, resolve_aliases};
 use crate::conversation::{Batch, overlap};
 use crate::diagnose::locate;
 use crate::failure::Failure;
+use crate::instances::stored;
 use crate::request::PlanRequest;
 use crate::services::Services;
 
@@ -61,27 +66,43 @@ use crate::services::Services;
 /// # Errors
 /// Whatever refuses the plan: a broken specification, a provider that rejects it, `prevent_destroy`, a state that cannot be read.
 pub async fn plan(request: PlanRequest<'_>) -> Result<Plan, Failure> {
+    plan_round(request, Round::default()).await
+}
+
+/// Plans, and looks for the objects of some provider instances, resources or groups where their providers point now, whatever location
+/// their records have.
+///
+/// # Errors
+/// As for [`plan`].
+pub async fn plan_relocating(request: PlanRequest<'_>, relocate: &[Address]) -> Result<Plan, Failure> {
+    plan_round(request, Round { relocate, remaining: None }).await
+}
+
+pub(crate) async fn plan_round(request: PlanRequest<'_>, round: Round<'_>) -> Result<Plan, Failure> {
     if request.options.destroy && !request.options.invoke.is_empty() {
         return Err(Failure::of(Diagnostic::error("plan.action", "--invoke runs actions and nothing else: it cannot be part of a destroy")));
     }
     request.providers.set_project(request.state.project_id());
     let services = Services::new(&request.providers, &request.observer);
-    let planned = planned(&request, &services).await;
+    let planned = planned(&request, round, &services).await;
     let warnings = services.ephemerals.close().await;
     let mut plan = planned?;
     plan.document.warnings.extend(warnings);
+    if round.remaining.is_none() {
+        plan.document.warnings.extend(stored::exposure_warning(&stored::exposed(&*request.providers, request.state)?));
+    }
     plan.judge(request.policies);
     Ok(plan)
 }
 
-async fn planned(request: &PlanRequest<'_>, services: &std::sync::Arc<Services>) -> Result<Plan, Failure> {
+async fn planned(request: &PlanRequest<'_>, round: Round<'_>, services: &std::sync::Arc<Services>) -> Result<Plan, Failure> {
     let mut needed = BTreeSet::new();
     loop {
         let mut specification = request.conversations.begin()?;
         let settings = specification.settings().clone();
         // The state is read while the first batch is evaluated.
         let is_whole = !request.options.is_limited() && !request.options.destroy;
-        let (planner, ahead) = overlap(is_whole.then_some(specification.as_mut()), || Planner::new(request, services, &settings));
+        let (planner, ahead) = overlap(is_whole.then_some(specification.as_mut()), || Planner::new(request, round, services, &settings));
         let mut planner = planner?;
         planner.dispatcher.ephemerals.addresses = needed;
         let invocations = match decide_all(request, services, &mut planner, &mut specification, ahead).await {
@@ -117,18 +138,20 @@ async fn decide_all(
     ahead: Option<Batch>,
 ) -> Result<Vec<PlannedInvocation>, Halt> {
     let options = &request.options;
-    if options.is_limited() || options.destroy {
+    let round = planner.dispatcher.rules.round;
+    if options.destroy {
+        destroy::destroy(request, services, planner, specification).await?;
+        return Ok(Vec::new());
+    }
+    if options.is_limited() {
         let targeted = Demand::Part { targets: options.targets.clone(), excludes: options.excludes.clone() };
-        specification.demand(if options.destroy { Demand::Meta } else { targeted.clone() });
-        let surveyed = Surveyed::read(request, services, specification.as_mut()).await?;
-        if options.is_limited() {
+        // A further round has the scope of the first.
+        if round.remaining.is_none() {
+            specification.demand(targeted.clone());
+            let surveyed = Surveyed::read(request, services, specification.as_mut()).await?;
             planner.dispatcher.scope = Some(surveyed.scope(&planner.draft.prior, options, specification.as_ref())?);
+            *specification = request.conversations.begin()?;
         }
-        if options.destroy {
-            destroy::destroy(planner, &surveyed).await?;
-            return Ok(Vec::new());
-        }
-        *specification = request.conversations.begin()?;
         specification.demand(targeted);
     }
     // Kept records are decided first, since bodies may wait for them.
@@ -142,6 +165,7 @@ async fn decide_all(
     }
     planner.wait_for_all().await?;
     planner.draft.report.errors.extend(named::check_options(&planner.draft.graph, options, specification.as_ref()));
+    planner.draft.report.errors.extend(named::check_relocated(&planner.draft.graph, round));
     planner.draft.report.check()?;
     Ok(invocations)
 }

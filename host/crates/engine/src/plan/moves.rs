@@ -12,8 +12,6 @@ use pravo_model::specification::{Body, Group, Move};
 use super::draft::Draft;
 use super::node::{Node, NodeId};
 use crate::fingerprint::Fingerprints;
-use crate::instances::ProviderInstance;
-use crate::shape::Shape;
 
 /// What the `$from` fields of a specification have done so far.
 #[derive(Default)]
@@ -88,14 +86,14 @@ impl Moves {
     }
 }
 
-/// Carries the fingerprint over if the provider instance moves along in the same group, and nothing else has changed.
-pub(super) fn move_with_instance(node: &mut Node, key: &[u8; 32], body: &Body, provider: &ProviderInstance, shape: Shape<'_>, now: Fingerprints) {
-    let old_instance = body.meta.from.as_ref().and_then(|from| from.instance.as_ref()).filter(|_| node.previous.is_some());
-    let before = old_instance.and_then(|instance| provider.fingerprints_at(instance, key, shape, body));
+/// Carries the fingerprint over if the provider instance moves along in the same group, and nothing else has changed. `at` gives the
+/// fingerprints for another address of the instance.
+pub(super) fn move_with_instance(node: &mut Node, body: &Body, now: Fingerprints, at: impl FnOnce(&Address) -> Option<Fingerprints>) {
+    let before = body.meta.from.as_ref().and_then(|from| from.instance.as_ref()).filter(|_| node.previous.is_some()).and_then(at);
     let (Some(before), Some(head)) = (before, &mut node.head) else { return };
     if let Some(ignored) = [false, true].into_iter().find(|ignored| head.fingerprint == Some(before.select(*ignored))) {
         head.fingerprint = Some(now.select(ignored));
-        node.moved_instance = Some(provider.instance.address.clone());
+        node.moved_instance.clone_from(&node.instance);
         node.head_changed = true;
     }
 }

@@ -1,4 +1,4 @@
-//! Checks the addresses that `--replace`, `--retry`, `pravo import` and `$forget` name, once all nodes are known.
+//! Checks the addresses that `--replace`, `--retry`, `--relocate`, `pravo import` and `$forget` name, once all nodes are known.
 
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
@@ -7,6 +7,7 @@ use pravo_model::state::Status;
 
 use super::draft::Draft;
 use super::graph::Graph;
+use super::round::Round;
 use super::scope::names_nothing;
 use crate::options::{Departures, PlanOptions};
 
@@ -18,6 +19,16 @@ pub(super) fn check_options(graph: &Graph, options: &PlanOptions, specification:
     errors.extend(options.replace.iter().filter_map(|name| cannot_be_replaced(graph, name)));
     errors.extend(options.import.as_ref().and_then(|(address, _)| cannot_be_imported(graph, address, specification)));
     errors
+}
+
+pub(super) fn check_relocated(graph: &Graph, round: Round<'_>) -> Vec<Diagnostic> {
+    let is_used =
+        |name: &Address| graph.iter().any(|(_, node)| name.contains(&node.address) || node.instance.as_ref().is_some_and(|of| name.contains(of)));
+    let error = |name| {
+        Diagnostic::error("plan.address", format!("--relocate {name} names neither a resource nor a provider instance that has one"))
+            .with_help("quote an instance for the shell: --relocate '$aws'")
+    };
+    round.relocate.iter().filter(|name| round.remaining.is_none() && !is_used(name)).map(error).collect()
 }
 
 /// What is forgotten and still has a struct would be made a second time. A name without a record may be misspelled.

@@ -24,6 +24,10 @@ pub(crate) struct Node {
     pub(crate) repeatable: bool,
     /// Whether objects of its type change with time alone.
     pub(crate) expires: bool,
+    /// Whether its record does not say where its object lives, although its provider has locations.
+    pub(crate) lacks_location: bool,
+    /// The address of its provider instance.
+    pub(crate) instance: Option<Address>,
     /// Whether its head is to be written again.
     pub(crate) head_changed: bool,
     /// The new address of its provider instance, if that moves along with it.
@@ -64,7 +68,27 @@ pub(crate) enum NodeOutcome {
     /// It cannot be planned, and the plan fails.
     Failed,
     /// It cannot be planned, and the plan goes on without it.
-    Blocked,
+    Blocked(Hold),
+}
+
+/// Why a node is held back, from the briefest reason to the most lasting.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Hold {
+    /// The configuration of a provider depends on other changes of the plan.
+    ForProvider,
+    /// A provider has asked for other changes to be applied first.
+    Deferred,
+    /// The operator has to act: it is in another location, or depends on something that cannot be planned.
+    Indefinitely,
+    /// Its creation was interrupted, and the object may exist.
+    Uncertain,
+}
+
+impl Hold {
+    /// Whether it can be planned once the rest of the plan is applied.
+    pub(crate) fn ends_with_round(self) -> bool {
+        self <= Self::Deferred
+    }
 }
 
 /// What becomes of a record before any step.
@@ -100,6 +124,10 @@ pub(crate) struct Visited {
     pub(crate) sensitive_after: Vec<Path>,
     /// A replacement cannot create first: the old object is of another type, or is the same real object as the new one.
     pub(crate) destroys_first: bool,
+    /// A deleted object whose record has `create_before_destroy`.
+    pub(crate) outlives_successor: bool,
+    /// It was planned without its provider, which may yet fill in defaults.
+    pub(crate) is_provisional: bool,
     pub(crate) triggers: Vec<(Trigger, Address)>,
 }
 
@@ -147,6 +175,8 @@ impl Visited {
             sensitive_before: Vec::new(),
             sensitive_after: Vec::new(),
             destroys_first: false,
+            outlives_successor: false,
+            is_provisional: false,
             triggers: Vec::new(),
         }
     }
@@ -167,6 +197,8 @@ impl Node {
             is_action: false,
             repeatable: false,
             expires: false,
+            lacks_location: false,
+            instance: None,
             head_changed: false,
             moved_instance: None,
             head: None,
@@ -195,6 +227,14 @@ impl Node {
         }
     }
 
+    /// Why it is held back, if it is.
+    pub(crate) fn hold(&self) -> Option<Hold> {
+        match self.outcome {
+            Some(NodeOutcome::Blocked(why)) => Some(why),
+            _ => None,
+        }
+    }
+
     /// Whether it is waited for although the specification has no such struct.
     pub(crate) fn is_dangling(&self) -> bool {
         !self.walked && self.outcome.is_none() && !(self.waiters.is_empty() && self.questions.is_empty())
@@ -204,7 +244,7 @@ impl Node {
     pub(super) fn as_upstream(&self) -> Upstream {
         match &self.outcome {
             Some(NodeOutcome::Failed) => Upstream { failed: true, ..Upstream::default() },
-            Some(NodeOutcome::Blocked) => Upstream { blocked: true, ..Upstream::default() },
+            Some(NodeOutcome::Blocked(why)) => Upstream { blocked: Some(Hold::Indefinitely.min(*why)), ..Upstream::default() },
             Some(NodeOutcome::Ephemeral(..) | NodeOutcome::Action(_)) => {
                 Upstream { ephemeral: true, changes: self.waits.upstream.changes, ..Upstream::default() }
             }
@@ -223,8 +263,8 @@ impl Node {
 pub(crate) struct Upstream {
     /// One failed.
     pub(crate) failed: bool,
-    /// One is held back.
-    pub(crate) blocked: bool,
+    /// The most lasting reason for which one is held back.
+    pub(crate) blocked: Option<Hold>,
     /// One has an action.
     pub(crate) changes: bool,
     /// One is ephemeral.
@@ -235,7 +275,7 @@ impl Upstream {
     pub(super) fn with(self, other: Self) -> Self {
         Self {
             failed: self.failed || other.failed,
-            blocked: self.blocked || other.blocked,
+            blocked: self.blocked.max(other.blocked),
             changes: self.changes || other.changes,
             ephemeral: self.ephemeral || other.ephemeral,
         }

@@ -6,8 +6,8 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, Severity};
-use pravo_model::specification::{Answer, Body, Event, Instance, InstanceId, Kind, Question, QuestionId, Settings, Specification};
-use pravo_model::{Address, Path};
+use pravo_model::specification::{Answer, Body, Event, Instance, InstanceId, Kind, Question, QuestionId, ReplaceTrigger, Settings, Specification};
+use pravo_model::{Address, Path, Value};
 
 use super::decide::Rules;
 use super::dispatch::{Dispatched, Dispatcher};
@@ -17,7 +17,8 @@ use super::integrate::Integrator;
 use super::jobs::{Finished, Job, JobResult, Jobs};
 use super::moves::{Moves, move_with_instance};
 use super::needed::NeededEphemerals;
-use super::node::{NodeId, NodeOutcome};
+use super::node::{Hold, NodeId, NodeOutcome};
+use super::round::Round;
 use super::scope::Scope;
 use crate::answers::{self, Answers, UNKNOWN};
 use crate::conversation::{Batch, Ending, Participant, converse};
@@ -27,6 +28,8 @@ use crate::failure::Failure;
 use crate::fingerprint::plan_key;
 use crate::functions::Functions;
 use crate::instances::{self, Instances, ProviderInstance, unavailable};
+use crate::location::{DISPLACED, Mismatch};
+use crate::renewal::{self, Observed};
 use crate::request::PlanRequest;
 use crate::services::Services;
 use crate::subject::Subject;
@@ -53,6 +56,8 @@ pub(super) struct Planner<'a> {
     pub(super) key: [u8; 32],
     imports: Vec<Import>,
     types: HashMap<(InstanceId, Kind, Arc<str>), Subject>,
+    /// The types that earlier plans have seen to come due with time.
+    renewing: Observed,
     /// Nodes whose dependencies are decided.
     ready: VecDeque<NodeId>,
 }
@@ -74,6 +79,7 @@ impl Participant for Planner<'_> {
         self.answers.take_calls().into_iter().for_each(|call| self.dispatcher.jobs.push(None, Job::Call(call)));
         loop {
             while let Some(id) = self.ready.pop_front() {
+                self.fingerprint(id);
                 let dispatched = self.dispatcher.dispatch(&mut self.draft, id);
                 self.conclude(id, dispatched);
             }
@@ -83,6 +89,10 @@ impl Participant for Planner<'_> {
             let Some(finished) = self.dispatcher.jobs.try_next()? else { return Ok(()) };
             self.integrate(finished);
         }
+    }
+
+    fn note_triggers(&mut self, triggers: Vec<ReplaceTrigger>) {
+        self.dispatcher.triggers.add(triggers);
     }
 
     fn take_answers(&mut self) -> Vec<(QuestionId, Answer)> {
@@ -97,18 +107,32 @@ impl Participant for Planner<'_> {
 }
 
 impl<'a> Planner<'a> {
-    pub(super) fn new(request: &'a PlanRequest<'a>, services: &Arc<Services>, settings: &Settings) -> Result<Self, Failure> {
+    pub(super) fn new(request: &'a PlanRequest<'a>, round: Round<'a>, services: &Arc<Services>, settings: &Settings) -> Result<Self, Failure> {
         let key = request.state.key();
         let dispatcher = Dispatcher {
-            rules: Rules { options: &request.options, default_age: settings.refresh },
-            scope: (!request.options.invoke.is_empty()).then(Scope::default),
+            rules: Rules { options: &request.options, round, default_age: settings.refresh },
+            scope: round.remaining.map_or_else(|| (!request.options.invoke.is_empty()).then(Scope::default), |remaining| remaining.scope.clone()),
             pool: Arc::clone(&services.pool),
-            instances: Instances::new(request.state.instances()?),
+            instances: Instances::new(request.state)?,
             ephemerals: NeededEphemerals::default(),
+            triggers: Default::default(),
+            pending: HashMap::new(),
+            provider_inputs: Default::default(),
             jobs: Jobs::new(Arc::clone(services), request.interrupt.clone(), plan_key(&key), settings.parallelism),
         };
         let (draft, answers) = (Draft::new(request.state)?, Answers::new(Functions::new(plan_key(&key), &[])));
-        Ok(Self { draft, dispatcher, answers, moves: Moves::default(), key, imports: Vec::new(), types: HashMap::new(), ready: VecDeque::new() })
+        let renewing = renewal::observed(request.state)?;
+        Ok(Self {
+            draft,
+            dispatcher,
+            answers,
+            moves: Moves::default(),
+            key,
+            imports: Vec::new(),
+            types: HashMap::new(),
+            renewing,
+            ready: VecDeque::new(),
+        })
     }
 
     /// Decides every body of the specification.
@@ -210,21 +234,33 @@ impl<'a> Planner<'a> {
         }
         if body.kind != Kind::Ephemeral {
             self.moves.claim(&mut self.draft, id, &body)?;
-            if let Some(fingerprints) = provider.fingerprints(&self.key, subject.shape(), &body) {
-                let node = self.draft.graph.node_mut(id);
-                move_with_instance(node, &self.key, &body, &provider, subject.shape(), fingerprints);
-                let ignored = node.head.as_ref().is_some_and(|head| head.fingerprint == Some(fingerprints.ignoring));
-                node.fingerprint = Some(fingerprints.select(ignored));
-            }
         }
         self.imports.extend(Import::of(&body, &subject));
         self.draft.graph.connect(id, provider.dependencies(&body));
         let node = self.draft.graph.node_mut(id);
-        (node.body, node.repeatable, node.expires) = (Some(body), subject.schema().repeatable, subject.schema().expires);
+        node.expires =
+            subject.expires(&body.config) || self.renewing.iter().any(|(package, name)| **name == *body.type_name && package == subject.package());
+        (node.body, node.repeatable, node.instance) = (Some(body), subject.schema().repeatable, Some(provider.instance.address.clone()));
         if node.waits.open == 0 {
             self.ready.push_back(id);
         }
         Ok(None)
+    }
+
+    /// Computes the fingerprint of a node whose dependencies are decided. One of them may have written a file that counts in it.
+    fn fingerprint(&mut self, id: NodeId) {
+        let node = self.draft.graph.node_mut(id);
+        let Some(body) = node.body.take() else { return };
+        let (pool, key) = (&self.dispatcher.pool, &self.key);
+        if let Some(provider) = self.dispatcher.instances.get(body.instance).filter(|_| body.kind != Kind::Ephemeral)
+            && let Some(subject) = self.types.get(&(body.instance, body.kind, Arc::clone(&body.type_name)))
+            && let Some(fingerprints) = provider.fingerprints(pool, key, subject.shape(), &body)
+        {
+            move_with_instance(node, &body, fingerprints, |instance| provider.fingerprints_at(instance, pool, key, subject.shape(), &body));
+            let ignored = node.head.as_ref().is_some_and(|head| head.fingerprint == Some(fingerprints.ignoring));
+            node.fingerprint = Some(fingerprints.select(ignored));
+        }
+        node.body = Some(body);
     }
 
     /// The type of a body, looked up once per instance. Its address is that of the first such body.
@@ -239,7 +275,7 @@ impl<'a> Planner<'a> {
     }
 
     fn integrate(&mut self, Finished { node, result, mut diagnostics }: Finished) {
-        let Draft { graph, prior, content, report } = &mut self.draft;
+        let Draft { graph, prior, report, .. } = &mut self.draft;
         let Some(id) = node else {
             if let Ok(JobResult::Call(call, result)) = result {
                 self.answers.finish_call(&call, result, &mut diagnostics);
@@ -248,15 +284,23 @@ impl<'a> Planner<'a> {
         };
         let (node, options, instances) = (graph.node_mut(id), self.dispatcher.rules.options, &self.dispatcher.instances);
         let was_interrupted = !prior.intents_of(node).is_empty();
-        let outcome = match (result, diagnostics.iter_mut().find(|diagnostic| diagnostic.code == DEFERRED)) {
-            (Ok(result), _) => Integrator { node, was_interrupted, report, options, instances, key: &self.key }.integrate(result),
-            (Err(Failed), None) => Ok(NodeOutcome::Failed),
-            (Err(Failed), Some(deferral)) => {
-                deferral.severity = Severity::Warning;
-                // The intents of a killed run stay open until the object can be read.
-                content.closes.retain(|(address, _)| address != node.stored_address());
-                Ok(NodeOutcome::Blocked)
+        let outcome = match result {
+            Ok(result) => {
+                Integrator { node, was_interrupted, report, options, instances, pool: &self.dispatcher.pool, key: &self.key }.integrate(result)
             }
+            Err(Failed) => Ok(match diagnostics.iter_mut().find(|diagnostic| diagnostic.code == DEFERRED) {
+                Some(deferral) => {
+                    deferral.severity = Severity::Warning;
+                    NodeOutcome::Blocked(Hold::Deferred)
+                }
+                None => match diagnostics.pop_if(|last| last.code == DISPLACED) {
+                    Some(displaced) => {
+                        report.displaced.push((id, Mismatch(displaced.detail)));
+                        NodeOutcome::Blocked(Hold::Indefinitely)
+                    }
+                    None => NodeOutcome::Failed,
+                },
+            }),
         };
         report.add(diagnostics);
         self.conclude(id, outcome.map(Some));
@@ -282,9 +326,14 @@ impl<'a> Planner<'a> {
     fn answer(&mut self, id: NodeId, question: QuestionId, path: &Path) {
         let node = self.draft.graph.node(id);
         let answer = match &node.outcome {
-            Some(NodeOutcome::Visited(visited)) => answers::from_object(&visited.subject, &visited.after, &visited.sensitive_after, path),
+            Some(NodeOutcome::Visited(visited)) => match answers::from_object(&visited.subject, &visited.after, &visited.sensitive_after, path) {
+                // The provider may have a default for it.
+                Answer::Known { value: Value::Null, sensitive, ephemeral } if visited.is_provisional => Answer::Unknown { sensitive, ephemeral },
+                answer => answer,
+            },
             Some(NodeOutcome::Ephemeral(opened)) => answers::from_object(&opened.1, &opened.0, &[], path),
-            Some(NodeOutcome::Recorded) => {
+            // What reads a resource that is held back is held back too. Its record still tells which resources exist.
+            Some(NodeOutcome::Recorded | NodeOutcome::Blocked(_)) => {
                 let record = self.draft.prior.load(node);
                 let answer =
                     record.and_then(|record| record.map_or(Ok(UNKNOWN), |record| answers::from_record(&self.dispatcher.pool, &record, path)));
@@ -293,7 +342,7 @@ impl<'a> Planner<'a> {
                     Answer::Failed
                 })
             }
-            Some(NodeOutcome::Absent | NodeOutcome::Forgotten | NodeOutcome::Blocked | NodeOutcome::Action(_)) => UNKNOWN,
+            Some(NodeOutcome::Absent | NodeOutcome::Forgotten | NodeOutcome::Action(_)) => UNKNOWN,
             Some(NodeOutcome::Failed) | None => Answer::Failed,
         };
         self.answers.push(question, answer);

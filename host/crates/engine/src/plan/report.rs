@@ -1,9 +1,19 @@
 //! The counts, the drift and the diagnostics of a plan.
 
+use std::time::Duration;
+
 use pravo_diag::{Diagnostic, SourceMap};
+use pravo_model::Address;
 use pravo_model::plan::{Drift, GraphCounts};
 
+use super::node::NodeId;
+use crate::diagnose::some_of;
 use crate::failure::Failure;
+use crate::location::Mismatch;
+use crate::renewal::Observed;
+
+/// The age at which a plan points out that it has not read a record.
+pub(super) const LONG_UNREAD: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
 #[derive(Default)]
 pub(super) struct Report {
@@ -13,6 +23,14 @@ pub(super) struct Report {
     pub(super) warnings: Vec<Diagnostic>,
     /// Errors that hold back single addresses.
     pub(super) blocked: Vec<Diagnostic>,
+    /// Records that belong to another location than their provider points to.
+    pub(super) displaced: Vec<(NodeId, Mismatch)>,
+    /// Unverified records whose objects turned out to be gone.
+    pub(super) lost: Vec<Address>,
+    /// How many of the records that were not read are older than [`LONG_UNREAD`].
+    pub(super) long_unread: u64,
+    /// The types that were seen to come due with time.
+    pub(super) renewing: Observed,
 }
 
 impl Report {
@@ -27,6 +45,21 @@ impl Report {
             }
         }
         self.warnings.extend(warnings);
+    }
+
+    /// Adds the warnings about what was lost, and about what has not been read for long.
+    pub(super) fn summarize(&mut self) {
+        self.lost.sort();
+        if !self.lost.is_empty() {
+            let warning = Diagnostic::warning("plan.lost", format!("a deletion by pravo has also removed {}", some_of(&self.lost)))
+                .with_detail("These objects were read again because of that deletion, and are gone. Data that they held is not restored.");
+            self.warnings.push(warning);
+        }
+        if self.long_unread > 0 {
+            let subject = if self.long_unread == 1 { "1 record has".to_owned() } else { format!("{} records have", self.long_unread) };
+            let warning = Diagnostic::warning("plan.unread", format!("{subject} not been read for more than a week"));
+            self.warnings.push(warning.with_help("pravo apply -refresh=all reads everything and records when; pravo drift only compares"));
+        }
     }
 
     /// Fails if there are errors.

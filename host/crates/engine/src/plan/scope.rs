@@ -6,9 +6,10 @@ use std::collections::{HashMap, HashSet};
 use pravo_diag::Diagnostic;
 use pravo_model::dependencies::Parts;
 use pravo_model::{Address, Dependencies, JunctionId};
+use serde::{Deserialize, Serialize};
 
 /// The addresses that a plan is about; both in the specification and in the state.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Scope(HashSet<Address>);
 
 impl Scope {
@@ -91,6 +92,11 @@ fn with_dependencies(start: Vec<Address>, edges: &Edges) -> HashSet<Address> {
 
 /// Everything that depends on some addresses, themselves included.
 fn with_dependents(start: &[Address], edges: &Edges) -> HashSet<Address> {
+    dependents(start, edges).into_iter().chain(start.iter().cloned()).collect()
+}
+
+/// Everything that depends on some addresses, directly or not.
+pub(crate) fn dependents(start: &[Address], edges: &Edges) -> HashSet<Address> {
     let mut backwards: HashMap<Vertex<'_>, Vec<Vertex<'_>>> = HashMap::new();
     for (address, dependencies) in edges {
         let mut open = vec![(Vertex::Address(address), dependencies)];
@@ -108,8 +114,8 @@ fn with_dependents(start: &[Address], edges: &Edges) -> HashSet<Address> {
             }
         }
     }
-    let mut found: HashSet<Vertex<'_>> = start.iter().map(Vertex::Address).collect();
-    let mut open: Vec<Vertex<'_>> = found.iter().copied().collect();
+    let mut found = HashSet::new();
+    let mut open: Vec<Vertex<'_>> = start.iter().map(Vertex::Address).collect();
     while let Some(next) = open.pop() {
         open.extend(backwards.get(&next).into_iter().flatten().copied().filter(|other| found.insert(*other)));
     }

@@ -24,22 +24,18 @@ pub(super) struct Surveyed {
 impl Surveyed {
     pub(super) async fn read(request: &PlanRequest<'_>, services: &Services, specification: &mut dyn Specification) -> Result<Surveyed, Failure> {
         let mut surveyed = Surveyed::default();
-        let survey = Survey::new(request.state, &services.pool, Known::Records);
-        // A destroy needs its providers' ephemerals. Otherwise data sources are read, since they may decide which resources exist.
-        let survey = if request.options.destroy { survey.opening(services)? } else { survey.reading(services) };
-        let actions = survey
-            .run(specification, |found| match found {
-                Found::Instance(instance) => surveyed.instances.push(instance),
-                Found::Body(body) => {
-                    let body = Body { config: pravo_model::Value::Null, ..*body };
-                    surveyed.bodies.insert(body.address.clone(), body);
-                }
-            })
-            .await?;
-        if !request.options.destroy {
-            surveyed.bodies.extend(actions.into_iter().map(|action| (action.address.clone(), action)));
-        }
+        // Data sources are read, since they may decide which resources exist.
+        let survey = Survey::new(request.state, &services.pool, Known::Records).reading(services);
+        let actions = survey.run(specification, |found| surveyed.add(found)).await?;
+        surveyed.bodies.extend(actions.into_iter().map(|action| (action.address.clone(), action)));
         Ok(surveyed)
+    }
+
+    pub(super) fn add(&mut self, found: Found) {
+        match found {
+            Found::Instance(instance) => self.instances.push(instance),
+            Found::Body(body) => _ = self.bodies.insert(body.address.clone(), Body { config: pravo_model::Value::Null, ..*body }),
+        }
     }
 
     /// Direct dependencies of every address, for targets: of the specification, and as stored.

@@ -2,13 +2,15 @@
 
 use std::sync::{Arc, Mutex};
 
+use async_trait::async_trait;
+use pravo_model::Address;
 use pravo_model::plan::Action;
 use pravo_model::policy::Policy;
 use pravo_model::specification::Specification;
 use pravo_model::state::Timestamp;
 
 use super::provider::{Fakes, Fault, Shared};
-use super::scripted::{Conversation, Script, Struct};
+use super::scripted::{Conversation, Expr, Script, Struct};
 use super::state::MemoryState;
 use crate::*;
 
@@ -33,6 +35,22 @@ impl Observer for Lines {
     }
 }
 
+/// Notes the plans of further rounds.
+#[derive(Default)]
+pub(super) struct Operator {
+    pub(super) declines: bool,
+    shown: Mutex<Vec<String>>,
+}
+
+#[async_trait]
+impl Reviewer for Operator {
+    async fn approve(&self, round: usize, plan: &Plan) -> bool {
+        let changes = shown(plan).into_iter().take(plan.document.changes.len());
+        self.shown.lock().unwrap().extend(changes.map(|change| format!("round {round}: {change}")));
+        !self.declines && plan.violations.is_empty()
+    }
+}
+
 /// Begins conversations.
 pub(super) type Begin = Arc<dyn Fn() -> Result<Box<dyn Specification>, Failure> + Send + Sync>;
 
@@ -43,6 +61,8 @@ pub(super) struct Bench {
     pub(super) world: Shared,
     pub(super) state: MemoryState,
     pub(super) options: PlanOptions,
+    pub(super) relocate: Vec<Address>,
+    pub(super) operator: Operator,
     pub(super) now: u64,
     pub(super) lines: Arc<Lines>,
     pub(super) interrupt: Interrupt,
@@ -60,6 +80,8 @@ impl Bench {
             world: Shared::default(),
             state: MemoryState::default(),
             options: PlanOptions::default(),
+            relocate: Vec::new(),
+            operator: Operator::default(),
             now: 1_000_000,
             lines: Arc::default(),
             interrupt: Interrupt::new(),
@@ -96,7 +118,7 @@ impl Bench {
         self.now += 1000;
         let conversations = self.conversations();
         let view = self.state.view();
-        plan(PlanRequest {
+        let request = PlanRequest {
             conversations: &move || conversations(),
             providers: Arc::new(Fakes(self.world.clone())),
             state: &view,
@@ -104,13 +126,13 @@ impl Bench {
             policies: &self.policies,
             observer: self.lines.clone(),
             interrupt: self.interrupt.clone(),
-        })
-        .await
+        };
+        plan_relocating(request, &self.relocate).await
     }
 
     pub(super) async fn apply_plan(&mut self, plan: &Plan) -> Result<Applied, Failure> {
         let conversations = self.conversations();
-        apply(ApplyRequest {
+        let request = ApplyRequest {
             plan,
             conversations: &move || conversations(),
             providers: Arc::new(Fakes(self.world.clone())),
@@ -120,8 +142,28 @@ impl Bench {
             lock: self.options.lock.clone(),
             observer: self.lines.clone(),
             interrupt: self.interrupt.clone(),
-        })
-        .await
+        };
+        apply_in_rounds(request, &self.policies, &self.operator).await
+    }
+
+    /// The changes of further rounds since the last time that they were asked for.
+    pub(super) fn rounds(&self) -> Vec<String> {
+        std::mem::take(&mut self.operator.shown.lock().unwrap())
+    }
+
+    /// The summaries of a plan's warnings.
+    pub(super) async fn warnings(&mut self) -> Vec<String> {
+        self.plan().await.unwrap().document.warnings.into_iter().map(|warning| warning.summary).collect()
+    }
+
+    /// The calls that change an object.
+    pub(super) fn writes(&self) -> Vec<String> {
+        self.calls().into_iter().filter(|call| ["create ", "update ", "delete "].iter().any(|verb| call.starts_with(verb))).collect()
+    }
+
+    pub(super) fn configure(&mut self, instance: &str, attribute: &str, value: impl Into<Expr>) {
+        self.script.version += 1;
+        self.script.instances.entry(instance.to_owned()).or_default().insert(attribute.to_owned(), value.into());
     }
 
     /// Plans and applies; through a plan file, so that every test tests it.
@@ -187,6 +229,8 @@ pub(super) fn shown(plan: &Plan) -> Vec<String> {
         lines.push(format!("{sign} {}{previous}{import}", change.address));
     }
     lines.extend(plan.blocked.iter().map(|diagnostic| format!("Blocked: {}", diagnostic.summary)));
+    let is_unexplained = plan.blocked.is_empty() && !document.held_back.is_empty();
+    lines.extend(is_unexplained.then(|| format!("Held back: {}", crate::diagnose::some_of(&document.held_back))));
     let summary = document.summary;
     if summary != Default::default() {
         lines.push(format!("+{} ~{} -{} ={}", summary.add, summary.change, summary.destroy, summary.import));

@@ -105,7 +105,7 @@ async fn a_failed_replacement_that_creates_first_keeps_the_previous_object() {
     assert_eq!(done, "+1 ~0 -0 =0");
     assert_eq!(bench.state.view().records["a"].deposed.len(), 1);
     bench.no_faults();
-    assert_eq!(bench.planned().await, ["- deposed a", "+0 ~0 -1 =0", "planned 0 of 1, 1 unchanged and skipped, 1 not read."]);
+    assert_eq!(bench.planned().await, ["- deposed a", "+0 ~0 -1 =0", "planned 0 of 1, 1 unchanged and skipped, 1 refreshed."]);
     assert_eq!(bench.applied().await, "+0 ~0 -1 =0");
     assert_eq!(bench.planned().await, ["planned 0 of 1, 1 unchanged and skipped, 1 not read."]);
     assert_eq!(bench.world.lock().unwrap().objects.len(), 1);

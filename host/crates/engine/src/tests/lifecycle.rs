@@ -38,6 +38,8 @@ async fn the_page_of_the_meta_fields() {
         "pet: CreateReplacement complete [id-3]",
         "pet: DeletePrevious... [id-1]",
         "pet: DeletePrevious complete [id-3]",
+        "pet: refreshing [id-3]",
+        "note: refreshing [id-2]",
     ];
     assert_eq!(bench.lines(), lines);
     let view = bench.state.view();

@@ -56,7 +56,7 @@ async fn a_move_may_come_with_a_change_and_a_deletion_in_order() {
     assert_eq!(bench.planned().await, expected);
     bench.lines();
     assert_eq!(bench.applied().await, "+0 ~1 -1 =0");
-    assert_eq!(bench.lines().last().map(String::as_str), Some("a: Delete complete [id-1]"));
+    assert_eq!(bench.lines().last_chunk().unwrap(), &["a: Delete complete [id-1]", "c: refreshing [id-2]"]);
     assert_eq!(bench.records(), ["c"]);
 }
 
@@ -96,7 +96,13 @@ async fn a_move_without_a_record_is_nothing_but_a_likely_mistake_is_told() {
     bench.script.set("b", from("A", false, thing().with("name", "a")));
     let plan = bench.plan().await.unwrap();
     let warnings: Vec<String> = plan.document.warnings.iter().map(|warning| format!("{} / {}", warning.summary, warning.help)).collect();
-    assert_eq!(warnings, ["b: $from names A, which has no record / a left the specification and has the same type: is it the one that moves?"]);
+    assert_eq!(
+        warnings,
+        [
+            "b: $from names A, which has no record / a left the specification and has the same type: is it the one that moves?",
+            "b looks like a under a new name / to keep the object, add $from: \"a\" to b"
+        ]
+    );
 }
 
 #[tokio::test]

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use async_trait::async_trait;
 use pravo_model::provider::*;
 use pravo_model::schema::{FunctionSchema, Parameter, ProviderSchema, ResourceSchema};
-use pravo_model::{Path, Type, Value};
+use pravo_model::{Location, Path, Type, Value};
 
 use crate::testing::{both, computed, optional, required, schema, write_only};
 
@@ -23,6 +23,10 @@ pub(super) enum Fault {
     Contradict,
     /// It never ends.
     Hang,
+    /// An error that comes with the planned object, although nothing was done.
+    Echo,
+    /// A plan changes the note, as if the object were due for renewal.
+    Renew,
     /// It takes a moment.
     Slow,
 }
@@ -46,6 +50,12 @@ pub(super) struct World {
     pub(super) legacy: bool,
     pub(super) generation: String,
     pub(super) hash: String,
+    /// Whether the region is a location. Objects are found in every region all the same.
+    pub(super) has_locations: bool,
+    pub(super) account: Option<String>,
+    /// The hash of the files that a resource with a `note` reads.
+    pub(super) files: Option<[u8; 32]>,
+    pub(super) is_terraform: bool,
 }
 
 pub(super) type Shared = Arc<Mutex<World>>;
@@ -87,6 +97,7 @@ fn fake_schema(world: &World) -> ProviderSchema {
         data_sources: [("look".to_owned(), resource(look))].into(),
         ephemerals: [("token".to_owned(), resource(token))].into(),
         functions: [("upper".to_owned(), function)].into(),
+        terraform: world.is_terraform.then(Default::default),
         ..ProviderSchema::default()
     }
 }
@@ -145,8 +156,15 @@ impl Fakes {
         if request.prior.is_null() {
             planned = set(&planned, "id", Value::Unknown);
         }
+        if self.0.lock().unwrap().legacy && planned.attribute("size").is_null() {
+            // The old SDK has defaults for attributes that are not computed.
+            planned = set(&planned, "size", Value::integer(1));
+        }
         if fault == Some(Fault::Contradict) {
             planned = set(&planned, "name", "else".into());
+        }
+        if fault == Some(Fault::Renew) {
+            planned = set(&planned, "note", "renewed".into());
         }
         Ok(Reply::of(PlannedObject { planned, requires_replace: vec![Path::attribute("size")], private: b"planned".to_vec() }))
     }
@@ -202,6 +220,9 @@ impl Provider for Fakes {
         let fault = self.log(operation, &name);
         match fault {
             Some(Fault::Reject) => return rejected(operation),
+            Some(Fault::Echo) => {
+                return Ok(Reply { value: Some(CurrentObject { value: request.planned.clone(), private: vec![] }), ..rejected(operation)? });
+            }
             Some(Fault::Hang) => std::future::pending::<()>().await,
             Some(Fault::Slow) => tokio::time::sleep(std::time::Duration::from_millis(30)).await,
             _ => {}
@@ -216,7 +237,8 @@ impl Provider for Fakes {
             }
         };
         if request.planned.is_null() {
-            world.objects.remove(&id);
+            // An object that is named like a path below this one goes with it.
+            world.objects.retain(|other, object| *other != id && !name_of(object).starts_with(&format!("{name}/")));
             return if fault == Some(Fault::Crash) {
                 Err(crashed("delete"))
             } else {
@@ -277,6 +299,10 @@ impl Provider for Fakes {
         Ok(Reply::of(text.to_uppercase().into()))
     }
 
+    async fn account(&self) -> Called<Option<String>> {
+        Ok(Reply::of(self.0.lock().unwrap().account.clone()))
+    }
+
     fn has_legacy_types(&self, _: &str) -> bool {
         self.0.lock().unwrap().legacy
     }
@@ -294,6 +320,16 @@ impl Providers for Fakes {
 
     fn selectors(&self, _: &ProviderBinding) -> Vec<(String, String)> {
         self.0.lock().unwrap().selectors.clone()
+    }
+
+    fn location(&self, _: &ProviderBinding, config: &Value) -> Option<Location> {
+        let mut location = Location::default();
+        location.address.extend(config.attribute("region").as_str().map(|region| ("region".to_owned(), region.to_owned())));
+        self.0.lock().unwrap().has_locations.then_some(location)
+    }
+
+    fn input_digest(&self, _: &ProviderBinding, _: &str, config: &Value) -> Option<[u8; 32]> {
+        self.0.lock().unwrap().files.filter(|_| !config.attribute("note").is_null())
     }
 
     fn credentials(&self, _: &str) -> Vec<Path> {

@@ -23,8 +23,8 @@ async fn a_configuration_may_depend_on_a_resource() {
     assert_eq!(bench.edges(), ["user -> base"]);
     assert_eq!(bench.planned().await, ["planned 0 of 2, 2 unchanged and skipped, 2 not read."]);
     bench.script.set("base", thing().with("name", "base").with("size", 2).on("$plain"));
-    assert_eq!(bench.planned().await, ["-/+ base", "~ user", "+1 ~1 -1 =0", "planned 2 of 2, 1 refreshed."]);
-    assert_eq!(bench.applied().await, "+1 ~0 -1 =0", "an update that turns out to change nothing is not counted");
+    assert_eq!(bench.planned().await, ["-/+ base", "Held back: user", "+1 ~0 -1 =0", "planned 2 of 2, 1 refreshed."]);
+    assert_eq!(bench.applied().await, "+1 ~0 -1 =0");
     assert_eq!(bench.planned().await, ["planned 0 of 2, 2 unchanged and skipped, 2 not read."]);
 }
 

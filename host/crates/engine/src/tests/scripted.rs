@@ -114,6 +114,7 @@ pub(super) struct Script {
     pub(super) groups: Vec<(String, String)>,
     /// Other names of structs.
     pub(super) aliases: BTreeMap<String, String>,
+    pub(super) triggers: Vec<ReplaceTrigger>,
     pub(super) version: u32,
     /// How many events a batch has; 0 for all.
     pub(super) batch: usize,
@@ -363,6 +364,10 @@ impl Specification for Conversation {
     fn answer(&mut self, question: QuestionId, answer: Answer) {
         assert!(self.answers.insert(question, answer).is_none(), "a question is answered once");
         self.dirty = true;
+    }
+
+    fn take_replace_triggers(&mut self) -> Vec<ReplaceTrigger> {
+        std::mem::take(&mut self.script.triggers)
     }
 
     fn demand(&mut self, _: Demand) {}

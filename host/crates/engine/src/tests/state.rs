@@ -14,6 +14,8 @@ pub(super) struct Contents {
     pub(super) intents: Vec<Intent>,
     pub(super) instances: BTreeMap<String, InstanceRecord>,
     pub(super) transactions: Vec<TransactionRecord>,
+    pub(super) annotations: BTreeMap<String, Vec<u8>>,
+    pub(super) is_encrypted: bool,
     pub(super) next: u64,
     /// How many records were read, with how many heads.
     pub(super) reads: Arc<AtomicU64>,
@@ -55,6 +57,14 @@ impl StateLock for MemoryState {
 impl StateView for Contents {
     fn key(&self) -> [u8; 32] {
         [self.key; 32]
+    }
+
+    fn is_encrypted(&self) -> bool {
+        self.is_encrypted
+    }
+
+    fn annotation(&self, name: &str) -> Result<Option<Vec<u8>>, StateError> {
+        Ok(self.annotations.get(name).cloned())
     }
 
     fn last_transaction(&self) -> Result<Option<TransactionRecord>, StateError> {
@@ -142,7 +152,7 @@ impl Contents {
                     record.head.dependencies = record.head.dependencies.renamed(&from, &to);
                 }
             }
-            Change::Head(address, head) => self.records.get_mut(address.as_str()).expect("a head has a record").head = *head,
+            Change::Head(address, head) => self.records.get_mut(address.as_str()).into_iter().for_each(|record| record.head = (*head).clone()),
             Change::Open(intent) => self.intents.push(*intent),
             Change::Close(address, key) => self.intents.retain(|intent| intent.address != address || intent.deposed != key),
             Change::PutInstance(address, record) => _ = self.instances.insert(address.to_string(), *record),
@@ -165,6 +175,12 @@ impl StateWriter for Writer {
         }
         contents.changes += changes.len() as u64;
         changes.into_iter().for_each(|change| contents.write(change, self.transaction));
+        Ok(())
+    }
+
+    async fn commit_annotated(&self, changes: Vec<Change>, annotations: Vec<Annotation>) -> Result<(), StateError> {
+        self.commit(changes).await?;
+        self.state.0.lock().unwrap().annotations.extend(annotations.into_iter().filter_map(|(name, value)| Some((name, value?))));
         Ok(())
     }
 

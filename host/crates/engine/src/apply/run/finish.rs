@@ -91,6 +91,10 @@ impl Applier<'_> {
         if let Some(record) = record {
             self.overlay.write(&address, record);
         }
+        if self.schedule.task(step).is_some_and(|(_, target)| !target.replaces.is_empty()) {
+            // The step has tainted other records.
+            self.overlay.reopen();
+        }
         let counts = &mut self.applied.transaction;
         match result {
             Err(Failed) => return self.fail(step),

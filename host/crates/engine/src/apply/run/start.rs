@@ -3,10 +3,11 @@
 use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
-use pravo_model::Address;
 use pravo_model::specification::Body;
+use pravo_model::state::{Change, Head, Status};
 
 use super::{Applier, FinishedStep};
+use crate::apply::overlay::Overlay;
 use crate::apply::results::Produced;
 use crate::apply::schedule::{StepId, StepState};
 use crate::apply::step::{self, StepJob};
@@ -56,7 +57,7 @@ impl Applier<'_> {
                 Ok(subject) => subject,
                 Err(error) => return FinishedStep::Open(body.address, None, vec![error]),
             };
-            let value = context.ephemerals.open(pool, &instances::slot(pool, &provider), &subject, &body.config, &mut diagnostics).await;
+            let value = context.services.ephemerals.open(pool, &instances::slot(pool, &provider), &subject, &body.config, &mut diagnostics).await;
             FinishedStep::Open(body.address, value.ok().map(|value| Produced { subject, value, sensitive: Vec::new() }), diagnostics)
         });
     }
@@ -117,12 +118,13 @@ impl Applier<'_> {
             let help = "apply what it depends on as well: see --target and --exclude";
             return Err(Diagnostic::error("apply.unknown", text).at(provider.instance.span, "").with_help(help));
         }
+        let taints = taints(&mut self.overlay, target)?;
         let (pool, record) = (&self.context.pool, self.overlay.get(&target.address)?);
         let subject = match work {
             Work::Invoke => Subject::of_action(pool, &provider.binding, &body)?,
             _ => provider.subject(pool, &body)?.hiding_record(record.as_ref()),
         };
-        let (slot, fingerprints) = (instances::slot(pool, provider), provider.fingerprints(&self.key, subject.shape(), &body));
+        let (slot, fingerprints) = (instances::slot(pool, provider), provider.fingerprints(pool, &self.key, subject.shape(), &body));
         Ok(Some(StepJob {
             step,
             work: work.clone(),
@@ -133,38 +135,44 @@ impl Applier<'_> {
             fingerprints,
             record,
             replacing: None,
+            precedes_deletions: self.schedule.has_open_deletions(),
+            taints,
         }))
     }
 
-    /// `None` while the provider waits for an ephemeral. The record names type and instance: those of a new object may be others.
+    /// `None` while the evaluation has not reached the provider instance. The record names type and instance: those of a new object may be others.
     fn deletion(&mut self, step: StepId, work: &Work, target: &Arc<StepTarget>) -> Result<Option<StepJob>, Diagnostic> {
         let record = self.overlay.get(&target.address)?;
         let (instance, binding, type_name) = match &record {
             Some(record) => (&record.instance, &record.binding, &record.type_name),
             None => (&target.instance, &target.binding, &target.type_name),
         };
-        if !self.is_configured(instance)? {
-            return Ok(None);
-        }
+        let Some(slot) = self.deleters.slot(&self.context.pool, &self.instances, instance, binding)? else { return Ok(None) };
         let subject = Subject::new(&self.context.pool, &Arc::new(binding.clone()), target.kind, &type_name.as_str().into(), &target.address)?;
-        let Some(slot) = self.instances.slot_for_record(&self.context.pool, instance, binding) else {
-            let text = format!("{}: the configuration of its provider instance {instance} is not known", target.address);
-            return Err(Diagnostic::error("provider.instance", text));
-        };
         let (subject, replacing) = (subject.hiding_record(record.as_ref()), self.replacing.get(&target.address).cloned());
-        Ok(Some(StepJob { step, work: work.clone(), target: Arc::clone(target), subject, slot, body: None, fingerprints: None, record, replacing }))
+        Ok(Some(StepJob {
+            step,
+            work: work.clone(),
+            target: Arc::clone(target),
+            subject,
+            slot,
+            body: None,
+            fingerprints: None,
+            record,
+            replacing,
+            precedes_deletions: true,
+            taints: Vec::new(),
+        }))
     }
+}
 
-    /// Whether the provider instance of an object that goes has its configuration, or can do with the recorded one: where it is configured
-    /// with ephemerals, they are opened first.
-    fn is_configured(&self, instance: &Address) -> Result<bool, Diagnostic> {
-        match self.instances.at(instance) {
-            Some(provider) if provider.instance.config.is_wholly_known() || provider.instance.ephemeral.is_empty() => Ok(true),
-            Some(_) => {
-                let text = format!("the configuration of the provider instance {instance} is not known, for an ephemeral in it could not be opened");
-                Err(Diagnostic::error("provider.instance", text))
-            }
-            None => Ok(!self.instances.reads(instance, &self.request.plan.content.ephemerals)),
+/// Taints the resources that a change replaces by `replace_triggered_by`. Once the change is recorded, no plan would see it again.
+fn taints(overlay: &mut Overlay<'_>, target: &StepTarget) -> Result<Vec<Change>, Diagnostic> {
+    let mut taints = Vec::new();
+    for address in &target.replaces {
+        if let Some(record) = overlay.get(address)?.filter(|record| record.object.is_some() && record.head.status == Status::Ready) {
+            taints.push(Change::Head(address.clone(), Box::new(Head { status: Status::Tainted, ..record.head })));
         }
     }
+    Ok(taints)
 }

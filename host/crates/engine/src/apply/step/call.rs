@@ -4,25 +4,33 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use pravo_model::Value;
-use pravo_model::provider::{ApplyRequest, Called, CurrentObject, FailureKind, Provider};
+use pravo_model::provider::{ApplyRequest, Called, CurrentObject, FailureKind};
 use pravo_model::state::Object;
 
 use super::{RunningStep, STILL};
 use crate::calls::Calls;
 use crate::compatible::assert_resource_compatible;
 use crate::diagnose::{Failed, Phase};
+use crate::location::Admitted;
 use crate::observer::{Operation, RunEvent};
+use crate::pool::Running;
 use crate::shape::{conforms, known_part, write_only_set};
 use crate::validity::Problem;
 
 impl RunningStep<'_> {
-    /// Calls the provider, and says every ten seconds that it still goes on.
+    /// Checks that an object with these stored private bytes lives where the provider points. This comes before the intent.
+    pub(super) fn admit(&mut self, provider: &Running, stored: &[u8]) -> Result<Admitted, Failed> {
+        Calls { provider, subject: &self.job.subject, diagnostics: &mut self.done.diagnostics }.admit(stored)
+    }
+
+    /// Calls the provider, and says every ten seconds that it still goes on. The request has the private bytes of `admitted`.
     pub(super) async fn call(
         &mut self,
-        provider: &Arc<dyn Provider>,
+        provider: &Running,
         operation: Operation,
         id: Option<String>,
         request: &ApplyRequest,
+        admitted: &Admitted,
     ) -> Called<CurrentObject> {
         self.started(operation, id);
         self.done.began = Instant::now();
@@ -35,19 +43,21 @@ impl RunningStep<'_> {
         let call = provider.apply(&self.job.subject.type_name, request, progress);
         tokio::pin!(call);
         let mut interval = tokio::time::interval_at(tokio::time::Instant::now() + STILL, STILL);
-        loop {
+        let mut reply = loop {
             tokio::select! {
-                called = &mut call => return called,
+                called = &mut call => break called?,
                 _ = interval.tick() => observer.event(RunEvent::Still { address: address.clone(), operation, elapsed: self.done.began.elapsed() }),
             }
-        }
+        };
+        reply.value = reply.value.map(|object| CurrentObject { private: admitted.locate(object.private), ..object });
+        Ok(reply)
     }
 
     /// What a call of `apply` came to: the object, if any, and whether it failed all the same. A call without an answer is
     /// an error, and leaves its intent open.
     pub(super) fn answer(
         &mut self,
-        provider: &dyn Provider,
+        provider: &Running,
         called: Called<CurrentObject>,
         planned: &Value,
     ) -> Result<(Option<CurrentObject>, bool), Failed> {
@@ -101,7 +111,7 @@ impl RunningStep<'_> {
     }
 
     /// The current object in the form of the current schema.
-    pub(super) async fn prior(&mut self, provider: &Arc<dyn Provider>, object: &Object) -> Result<Value, Failed> {
+    pub(super) async fn prior(&mut self, provider: &Running, object: &Object) -> Result<Value, Failed> {
         Calls { provider, subject: &self.job.subject, diagnostics: &mut self.done.diagnostics }.upgrade(object).await
     }
 }

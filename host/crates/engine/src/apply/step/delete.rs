@@ -20,7 +20,10 @@ impl RunningStep<'_> {
         let private = if job.target.action == Action::Delete { job.target.private.clone() } else { object.private.clone() };
         let rest =
             (!record.deposed.is_empty()).then(|| Record { object: None, head: Head { fingerprint: None, ..record.head.clone() }, ..record.clone() });
-        let kept = |object: Object| Record { object: Some(object), head: Head { fingerprint: None, ..record.head.clone() }, ..record.clone() };
+        // The change that triggers a replacement may be recorded while this deletion runs.
+        let is_triggered = self.context.triggered.contains(&record.address);
+        let head = Head { fingerprint: None, status: if is_triggered { Status::Tainted } else { record.head.status }, ..record.head.clone() };
+        let kept = |object: Object| Record { object: Some(object), head: head.clone(), ..record.clone() };
         self.delete(&object, private, Operation::Delete, IntentAction::Delete, None, rest, &kept).await
     }
 
@@ -85,14 +88,15 @@ impl RunningStep<'_> {
     ) -> Result<StepOutcome, Failed> {
         let job = self.job;
         let provider = self.context.pool.get(&job.slot, &mut self.done.diagnostics).await?;
+        let admitted = self.admit(&provider, &private)?;
         let prior = self.prior(&provider, object).await?;
         let opened = self.open(intent, key.clone(), None);
         if !self.begin(vec![opened], vec![self.close(key.clone())]).await? {
             return Ok(StepOutcome::NotStarted);
         }
         let id = job.subject.id(&prior);
-        let request = ApplyRequest { prior, planned: Value::Null, config: Value::Null, private };
-        let called = self.call(&provider, operation, id.clone(), &request).await;
+        let request = ApplyRequest { prior, planned: Value::Null, config: Value::Null, private: admitted.private.clone() };
+        let called = self.call(&provider, operation, id.clone(), &request, &admitted).await;
         let reporter = &job.subject.reporter;
         let reply = match called {
             Ok(reply) => reply,

@@ -12,9 +12,11 @@ use crate::apply::results::Produced;
 use crate::calls::{Calls, Verdict};
 use crate::diagnose::Failed;
 use crate::ignore::ignore_changes;
+use crate::location::Admitted;
 use crate::observer::Operation;
+use crate::plan::Work;
 use crate::shape::known_part;
-use crate::{marks, record};
+use crate::{legacy, marks, record};
 
 impl RunningStep<'_> {
     /// A record for what is being made, with everything but its object.
@@ -41,6 +43,13 @@ impl RunningStep<'_> {
         }
     }
 
+    /// The time of reading for a record that is written now. An update is no read, and a deletion that is still to come may undo the step.
+    fn read_at(&self, record: &Record) -> Timestamp {
+        let job = self.job;
+        let stays_unverified = job.work == Work::Update && job.record.as_ref().is_some_and(|old| record::is_unverified(&old.head));
+        if stays_unverified || job.precedes_deletions && self.context.collateral.affects(record) { record::UNVERIFIED } else { Timestamp::now() }
+    }
+
     /// The marks of the new object: the planned ones, and those of the old object whose values have stayed.
     fn marks(&self, object: &Value) -> Vec<Path> {
         let job = self.job;
@@ -48,26 +57,32 @@ impl RunningStep<'_> {
             [] => Vec::new(),
             recorded => marks::retained(recorded, &record::current(&job.subject, job.record.as_ref()), object),
         };
-        job.body.as_ref().map(|body| marks::of_object(&job.subject, body, object, &marks::union([&retained, &job.target.sensitive]))).unwrap_or_default()
+        job.body
+            .as_ref()
+            .map(|body| marks::of_object(&job.subject, body, object, &marks::union([&retained, &job.target.sensitive])))
+            .unwrap_or_default()
     }
 
     /// What is known of an object that is about to be created, if a read can find it by that.
-    fn identity(&self, planned: &Value) -> Option<Object> {
+    fn identity(&self, planned: &Value, admitted: &Admitted) -> Option<Object> {
         if !self.job.subject.schema().findable {
             self.job.subject.identity(planned)?;
         }
-        let object = CurrentObject { value: known_part(planned), private: Vec::new() };
+        let object = CurrentObject { value: known_part(planned), private: admitted.locate(Vec::new()) };
         record::store(&self.job.subject, &object, &self.marks(planned)).ok()
     }
 
     pub(super) async fn create(&mut self) -> Result<StepOutcome, Failed> {
         let job = self.job;
         let provider = self.context.pool.get(&job.slot, &mut self.done.diagnostics).await?;
+        // An object is created only in the location for which it was planned.
+        self.admit(&provider, &job.target.private)?;
         let private: &[u8] = if job.target.action.is_replace() { &job.target.private } else { &[] };
         let (plan, config) = self.replan(&provider, &Value::Null, private, &IgnoreChanges::None).await?;
         let Some(body) = job.body.as_deref() else {
             return Err(Failed);
         };
+        let admitted = self.admit(&provider, &plan.private)?;
         let mut base = self.new_record(body);
         let mut changes = Vec::new();
         let mut deposed = None;
@@ -85,7 +100,8 @@ impl RunningStep<'_> {
             changes.push(Change::Put(Box::new(waiting.clone())));
             deposed = Some((key, waiting));
         }
-        let intended = Record { object: self.identity(&plan.planned), head: Head { fingerprint: None, ..base.head.clone() }, ..base.clone() };
+        let intended =
+            Record { object: self.identity(&plan.planned, &admitted), head: Head { fingerprint: None, ..base.head.clone() }, ..base.clone() };
         changes.push(self.open(IntentAction::Create, None, Some(intended)));
         if !self.begin(changes, self.rollback(creates_first)).await? {
             return Ok(StepOutcome::NotStarted);
@@ -95,9 +111,9 @@ impl RunningStep<'_> {
             self.done.record = Some(Some(waiting));
         }
         let operation = if creates_first { Operation::CreateReplacement } else { Operation::Create };
-        let request = ApplyRequest { prior: Value::Null, planned: plan.planned, config, private: plan.private };
-        let called = self.call(&provider, operation, None, &request).await;
-        let (object, failed) = self.answer(&*provider, called, &request.planned)?;
+        let request = ApplyRequest { prior: Value::Null, planned: plan.planned, config, private: admitted.private.clone() };
+        let called = self.call(&provider, operation, None, &request, &admitted).await;
+        let (object, failed) = self.answer(&provider, called, &request.planned)?;
         let Some(object) = object else {
             return self.create_failed(creates_first).await;
         };
@@ -138,8 +154,9 @@ impl RunningStep<'_> {
         if failed {
             record.head.fingerprint = None;
         }
-        record.head.read_at = Timestamp::now();
-        let changes = vec![Change::Put(Box::new(record.clone())), self.close(None)];
+        record.head.read_at = self.read_at(&record);
+        let mut changes = vec![Change::Put(Box::new(record.clone())), self.close(None)];
+        changes.extend(job.taints.iter().filter(|_| !failed).cloned());
         let subject = job.subject.clone().hiding_value(&object.value, &sensitive);
         let id = subject.id(&object.value);
         if let Err(Failed) = self.commit(changes).await {
@@ -179,15 +196,19 @@ impl RunningStep<'_> {
         if plan.verdict == Verdict::NoOp {
             return self.unchanged(base, object, prior).await;
         }
+        let admitted = self.admit(&provider, &plan.private)?;
         let opened = self.open(IntentAction::Update, None, None);
         if !self.begin(vec![opened], vec![self.close(None)]).await? {
             return Ok(StepOutcome::NotStarted);
         }
         let id = job.subject.id(&prior);
-        let request = ApplyRequest { prior, planned: plan.planned, config, private: plan.private };
-        let called = self.call(&provider, Operation::Update, id, &request).await;
-        let (new, failed) = self.answer(&*provider, called, &request.planned)?;
-        match new {
+        let request = ApplyRequest { prior, planned: plan.planned, config, private: admitted.private.clone() };
+        let called = self.call(&provider, Operation::Update, id, &request, &admitted).await;
+        let (new, failed) = self.answer(&provider, called, &request.planned)?;
+        let may_echo = failed && (job.subject.is_terraform() || provider.has_legacy_types(&job.subject.type_name));
+        match new
+            .map(|new| if may_echo { CurrentObject { value: legacy::without_echo(&request.prior, &request.planned, new.value), ..new } } else { new })
+        {
             Some(new) => self.record_applied(&provider, &request, base, new, failed, Operation::Update).await.map(|()| StepOutcome::Changed),
             None => {
                 // The record stays, but no longer as if its configuration were applied.
@@ -204,7 +225,8 @@ impl RunningStep<'_> {
     /// An update that turned out to change nothing: only what is known of it is recorded.
     async fn unchanged(&mut self, base: Record, object: &Object, value: Value) -> Result<StepOutcome, Failed> {
         let sensitive = self.marks(&value);
-        let record = Record { object: Some(Object { sensitive: sensitive.clone(), ..object.clone() }), ..base };
+        let mut record = Record { object: Some(Object { sensitive: sensitive.clone(), ..object.clone() }), ..base };
+        record.head.read_at = self.read_at(&record);
         self.commit(vec![Change::Put(Box::new(record.clone()))]).await?;
         self.done.record = Some(Some(record));
         self.done.produced = Some(Produced { subject: self.job.subject.clone(), value, sensitive });

@@ -2,17 +2,16 @@
 //!
 //! A provider's plan follows from the body, the prior object and the private bytes. If these are as in the plan, its answer is reused.
 
-use std::sync::Arc;
-
 use pravo_diag::Diagnostic;
 use pravo_model::Value;
-use pravo_model::provider::Provider;
 use pravo_model::specification::{Body, IgnoreChanges};
 
 use super::RunningStep;
 use crate::calls::{Calls, PlanInput, ResourcePlan, Verdict};
 use crate::compatible::assert_resource_compatible;
 use crate::diagnose::Failed;
+use crate::pool::Running;
+use crate::proposed::placeholder;
 use crate::validity::Problem;
 
 impl<'a> RunningStep<'a> {
@@ -50,7 +49,7 @@ impl<'a> RunningStep<'a> {
     /// Plans again with what is known now, and compares with what was shown.
     pub(super) async fn replan(
         &mut self,
-        provider: &Arc<dyn Provider>,
+        provider: &Running,
         prior: &Value,
         private: &[u8],
         ignore: &IgnoreChanges,
@@ -71,7 +70,9 @@ impl<'a> RunningStep<'a> {
             let paths: Vec<Problem> = plan.replace_paths.iter().map(|path| Problem::new(path, "it forces a replacement")).collect();
             return Err(self.turned_into_replacement(&paths));
         }
-        let problems = assert_resource_compatible(subject.schema(), &self.job.target.after, &plan.planned);
+        // What was shown without the provider is only the configuration, to which the provider may add its defaults.
+        let configured = self.job.target.is_provisional.then(|| placeholder(subject.shape(), &config));
+        let problems = assert_resource_compatible(subject.schema(), &self.job.target.after, configured.as_ref().unwrap_or(&plan.planned));
         let is_as_configured =
             |problem: &Problem| config.get(&problem.path).is_some_and(|set| !set.is_null() && plan.planned.get(&problem.path) == Some(set));
         if problems.is_empty() {

@@ -1,9 +1,7 @@
 //! A result of Terraform's old SDK may contradict its plan. That is tolerated, but then it is open whether the body is applied.
 
-use std::sync::Arc;
-
 use pravo_model::Value;
-use pravo_model::provider::{ApplyRequest, CurrentObject, Provider};
+use pravo_model::provider::{ApplyRequest, CurrentObject};
 use pravo_model::state::{Change, Head, Record};
 
 use super::RunningStep;
@@ -11,12 +9,13 @@ use crate::calls::{Calls, PlanInput, Verdict};
 use crate::diagnose::Failed;
 use crate::legacy;
 use crate::observer::Operation;
+use crate::pool::Running;
 
 impl RunningStep<'_> {
     /// Records the result of a create or an update. One that deviates from its plan gets its fingerprint only once it is verified.
     pub(super) async fn record_applied(
         &mut self,
-        provider: &Arc<dyn Provider>,
+        provider: &Running,
         request: &ApplyRequest,
         mut base: Record,
         result: CurrentObject,
@@ -33,7 +32,7 @@ impl RunningStep<'_> {
 
     /// Plans the recorded result once more, and adds the fingerprint if nothing is left to do. Otherwise the next plan reaches the
     /// resource, and reports whatever the provider has to say.
-    async fn verify(&mut self, provider: &Arc<dyn Provider>, config: &Value) -> Result<(), Failed> {
+    async fn verify(&mut self, provider: &Running, config: &Value) -> Result<(), Failed> {
         let (Some(body), Some(produced), Some(Some(record))) = (&self.job.body, &self.done.produced, &self.done.record) else { return Ok(()) };
         let (subject, private) = (&self.job.subject, record.object.as_ref().map_or(&[][..], |object| &object.private));
         let input = PlanInput { prior: &produced.value, private, config, ignore: &body.meta.ignore_changes, replace: false, tainted: false };

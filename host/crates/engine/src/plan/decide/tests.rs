@@ -47,12 +47,22 @@ fn record() -> Record {
 }
 
 fn facts<'a>(body: &'a Body, head: Option<&'a Head>) -> Facts<'a> {
-    Facts { body, fingerprint: APPLIED, head, intents: &[], dependency_changes: false, repeatable: false, expires: false }
+    Facts {
+        body,
+        fingerprint: APPLIED,
+        head,
+        intents: &[],
+        dependency_changes: false,
+        repeatable: false,
+        expires: false,
+        triggered: false,
+        relocates: false,
+    }
 }
 
 /// The reason of a visit, and whether it reads.
 fn visit(refresh: Refresh, facts: Facts<'_>) -> Option<(Option<Reason>, bool)> {
-    let rules = Rules { options: &PlanOptions { refresh, ..PlanOptions::default() }, default_age: RefreshAge::Always };
+    let rules = Rules { round: Round::default(), options: &PlanOptions { refresh, ..PlanOptions::default() }, default_age: RefreshAge::Always };
     match rules.decide(facts, || Ok::<_, ()>(facts.head.map(|head| Record { head: head.clone(), ..record() }))).unwrap() {
         Decision::Visit(visit) => Some((visit.reason, visit.read)),
         Decision::Unchanged | Decision::Uncertain(_) => None,
@@ -61,7 +71,7 @@ fn visit(refresh: Refresh, facts: Facts<'_>) -> Option<(Option<Reason>, bool)> {
 
 #[test]
 fn the_record_of_an_unchanged_resource_is_not_loaded() {
-    let rules = Rules { options: &PlanOptions::default(), default_age: RefreshAge::Always };
+    let rules = Rules { round: Round::default(), options: &PlanOptions::default(), default_age: RefreshAge::Always };
     assert_eq!(rules.decide(facts(&body(), Some(&record().head)), || Err("loaded")), Ok(Decision::Unchanged));
 }
 

@@ -1,5 +1,7 @@
 //! Dispatches a record that has left the specification or is to be destroyed.
 
+use std::sync::Arc;
+
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::specification::Kind;
@@ -9,8 +11,10 @@ use super::{Dispatched, Dispatcher};
 use crate::plan::draft::Draft;
 use crate::plan::graph::Graph;
 use crate::plan::jobs::Job;
-use crate::plan::node::{NodeId, NodeOutcome};
+use crate::plan::node::{Hold, NodeId, NodeOutcome};
 use crate::plan::recovery::{Recovery, recover};
+use crate::pool::Slot;
+use crate::record::is_unverified;
 use crate::subject::Subject;
 
 impl Dispatcher<'_> {
@@ -21,6 +25,9 @@ impl Dispatcher<'_> {
             draft.report.counts.not_read += 1;
             return Ok(Some(NodeOutcome::Recorded));
         }
+        if self.stays_held(address) {
+            return Ok(Some(NodeOutcome::Blocked(Hold::Indefinitely)));
+        }
         if draft.graph.node(id).kind == Kind::Data {
             draft.content.removes.push(address.clone());
             return Ok(Some(NodeOutcome::Forgotten));
@@ -30,24 +37,57 @@ impl Dispatcher<'_> {
             return forget(draft, id, address);
         }
         let node = draft.graph.node(id);
-        let (record, read) = match recover(address, draft.prior.load(node)?, draft.prior.intents_of(node)) {
+        let (mut record, read) = match recover(address, draft.prior.load(node)?, draft.prior.intents_of(node)) {
             Recovery::Intact(None) => return Ok(Some(NodeOutcome::Absent)),
             Recovery::Intact(Some(record)) => (record, due),
             Recovery::Unverified(record) => (record, true),
             Recovery::Uncertain(record) => return Ok(Some(self.give_up_create(draft, id, record))),
         };
         let subject = Subject::of_record(&self.pool, &record)?.hiding_record(Some(&record));
-        self.need_ephemerals_of(&draft.graph, &record.instance);
-        let slot = self.instances.slot_for_record(&self.pool, &record.instance, &record.binding);
-        if slot.is_none() && !self.instances.has(&record.instance) {
-            let text = format!("{address}: its provider instance {} is neither in the specification nor in the state", record.instance);
-            let help = format!("add the instance again to delete the object, or forget it with pravo state rm '{address}'");
-            return Err(Diagnostic::error("provider.instance", text).with_help(help));
+        draft.graph.node_mut(id).instance = Some(record.instance.clone());
+        let Some(slot) = self.deletion_slot(draft, &record)? else { return Ok(Some(NodeOutcome::Blocked(Hold::ForProvider))) };
+        let relocates = self.rules.round.relocates(address, &record.instance);
+        if !self.locate(draft, id, &mut record, &slot, relocates) {
+            return Ok(Some(NodeOutcome::Blocked(Hold::Indefinitely)));
         }
-        let read = read && slot.is_some();
+        let read = read || relocates || is_unverified(&record.head) || draft.graph.node(id).lacks_location;
         draft.report.counts.refreshed += u64::from(read && record.object.is_some());
         self.jobs.push(Some(id), Job::Destroy { subject, slot, record: Box::new(record), read });
         Ok(None)
+    }
+
+    /// The provider through which the objects of a record are deleted; `None` if that has to wait for the next round.
+    pub(super) fn deletion_slot(&mut self, draft: &Draft<'_>, record: &Record) -> Result<Option<Arc<Slot>>, Diagnostic> {
+        let Record { address, instance, binding, .. } = record;
+        self.need_ephemerals_of(&draft.graph, instance);
+        // Earlier versions did not note which values they left out. Those came from ephemerals, which have no records.
+        let has_record = |read: &Address| draft.prior.view.record(read).is_ok_and(|record| record.is_some());
+        let stored = |this: &Self| {
+            this.instances.stored_slot(&this.pool, instance, binding).filter(|_| this.instances.stored_dependencies(instance).all(has_record))
+        };
+        let slot = match self.instances.at(instance).filter(|provider| provider.binding.package == binding.package).cloned() {
+            Some(provider) if self.is_pending(&draft.graph, &provider.instance) => {
+                return Ok(stored(self).filter(|_| provider.instance.ephemeral.is_empty()));
+            }
+            Some(_) => self.instances.current_slot(&self.pool, instance, binding).or_else(|| stored(self)),
+            None if self.instances.has(instance) => stored(self),
+            None => self.instances.slot_for_record(&self.pool, instance, binding),
+        };
+        slot.map(Some).ok_or_else(|| self.unconfigured(address, instance))
+    }
+
+    fn unconfigured(&self, address: &Address, instance: &Address) -> Diagnostic {
+        let forget = format!("to leave the object in place instead, use $forget or pravo state rm '{address}'");
+        let (why, help) = match self.instances.at(instance) {
+            Some(provider) if !provider.instance.config.is_wholly_known() => {
+                ("its configuration is not known", format!("make sure that what {instance} reads exists and can be read; {forget}"))
+            }
+            _ => (
+                "it has left the specification, and the state does not have its whole configuration, such as its credentials",
+                format!("keep {instance} in the specification until its resources are gone, and remove it after that apply; {forget}"),
+            ),
+        };
+        Diagnostic::error("provider.instance", format!("{address} cannot be deleted through the provider instance {instance}: {why}")).with_help(help)
     }
 
     /// Forgets an interrupted create if it can have left nothing behind, or the operator says so. Deposed objects are still deleted.
@@ -65,9 +105,9 @@ impl Dispatcher<'_> {
         NodeOutcome::Forgotten
     }
 
-    /// A deletion needs the ephemerals that its provider instance is configured with.
+    /// A deletion needs the ephemerals that its provider instance is configured with. A destroy has opened them beforehand.
     pub(crate) fn need_ephemerals_of(&mut self, graph: &Graph, instance: &Address) {
-        if let Some(provider) = self.instances.at(instance) {
+        if let Some(provider) = self.instances.at(instance).filter(|_| !self.rules.options.destroy) {
             self.ephemerals.add(graph, &provider.instance.dependencies);
         }
     }

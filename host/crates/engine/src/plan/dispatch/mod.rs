@@ -2,7 +2,9 @@
 
 mod deletion;
 pub(super) mod invocations;
+mod pending;
 
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
@@ -17,15 +19,16 @@ use super::examine::{ResourceJob, Source};
 use super::graph::Graph;
 use super::jobs::{Job, Jobs};
 use super::needed::NeededEphemerals;
-use super::node::{Node, NodeId, NodeOutcome, Visited};
+use super::node::{Hold, Node, NodeId, NodeOutcome, Visited};
 use super::scope::Scope;
+use super::triggers::Triggers;
 use crate::calls::ImportKey;
 use crate::instances::{self, Instances, ProviderInstance};
 use crate::options::Refresh;
 use crate::pool::{Pool, Slot};
 use crate::proposed::placeholder;
 use crate::subject::Subject;
-use crate::{marks, record};
+use crate::{location, marks, record};
 
 /// What became of a node; `None` while a job works on it.
 pub(super) type Dispatched = Result<Option<NodeOutcome>, Diagnostic>;
@@ -38,12 +41,22 @@ pub(super) struct Dispatcher<'a> {
     pub(super) pool: Arc<Pool>,
     pub(super) instances: Instances,
     pub(super) ephemerals: NeededEphemerals,
+    pub(super) triggers: Triggers,
+    /// A cache for [`Dispatcher::is_pending`].
+    pub(super) pending: HashMap<Address, bool>,
+    /// In a destroy, the data sources and ephemerals that the providers are configured from.
+    pub(super) provider_inputs: BTreeSet<Address>,
     pub(super) jobs: Jobs,
 }
 
 impl Dispatcher<'_> {
     pub(super) fn in_scope(&self, address: &Address) -> bool {
         self.scope.as_ref().is_none_or(|scope| scope.holds(address))
+    }
+
+    /// Whether an earlier round has held an address back for a reason that still stands.
+    fn stays_held(&self, address: &Address) -> bool {
+        self.rules.round.remaining.is_some_and(|remaining| remaining.held.contains(address))
     }
 
     pub(super) fn dispatch(&mut self, draft: &mut Draft<'_>, id: NodeId) -> Dispatched {
@@ -53,8 +66,11 @@ impl Dispatcher<'_> {
         let Some(provider) = self.instances.get(body.instance).filter(|_| !node.waits.upstream.failed).cloned() else {
             return Ok(Some(NodeOutcome::Failed));
         };
+        let held = if self.stays_held(&body.address) { Some(Hold::Indefinitely) } else { node.waits.upstream.blocked };
+        if let Some(why) = held.filter(|why| !why.ends_with_round() || body.kind == Kind::Ephemeral || self.in_scope(&body.address)) {
+            return Ok(Some(NodeOutcome::Blocked(why)));
+        }
         match body.kind {
-            _ if node.waits.upstream.blocked => Ok(Some(NodeOutcome::Blocked)),
             Kind::Ephemeral if node.is_action => Ok(Some(NodeOutcome::Action(body))),
             Kind::Ephemeral => self.dispatch_ephemeral(draft, id, body, &provider),
             _ if !self.in_scope(&body.address) && node.head.is_none() => Ok(Some(NodeOutcome::Absent)),
@@ -80,10 +96,13 @@ impl Dispatcher<'_> {
             dependency_changes: node.waits.upstream.changes,
             repeatable: node.repeatable,
             expires: node.expires,
+            triggered: self.triggers.fire_for(&draft.graph, &body.address),
+            relocates: self.rules.round.relocates(&body.address, &provider.instance.address),
         };
         match self.rules.decide(facts, || draft.prior.load(node))? {
             Decision::Unchanged => {
                 draft.report.counts.not_read += 1;
+                draft.report.long_unread += u64::from(node.head.as_ref().is_some_and(|head| self.rules.is_long_unread(&body, head)));
                 Ok(Some(draft.unchanged(id)))
             }
             Decision::Uncertain(record) => Ok(Some(draft.block_uncertain(id, record))),
@@ -95,16 +114,54 @@ impl Dispatcher<'_> {
         let subject = provider.subject(&self.pool, &body)?.hiding_record(visit.record.as_ref());
         let slot = self.slot(&draft.graph, id, &body, provider);
         let source = self.source(draft.graph.node(id), &subject, &body, visit.record.as_ref())?;
+        let has_objects = visit.record.as_ref().is_some_and(|record| record.object.is_some() || !record.deposed.is_empty());
         match (&source, &slot) {
-            (Source::Import(_), None) => return Err(needs_provider("import.provider", "$import", &body, provider)),
-            (Source::Converted(_), None) => return Err(needs_provider("move.refused", "a move to another type", &body, provider)),
-            (_, None) if visit.reason == Some(Reason::Dependency) => visit.reason = Some(Reason::ProviderUnknown),
+            (Source::Import(_), None) if self.rules.options.import.is_some() => return Err(needs_provider(&body, provider)),
+            (Source::Import(_), None) => return Ok(Some(NodeOutcome::Blocked(Hold::ForProvider))),
+            (_, None) if has_objects => return Ok(Some(NodeOutcome::Blocked(Hold::ForProvider))),
             (Source::Record | Source::Converted(_), Some(_)) if visit.read => draft.report.counts.refreshed += 1,
             (Source::Record | Source::Converted(_), Some(_)) => draft.report.counts.within_age += 1,
             _ => {}
         }
-        self.jobs.push(Some(id), Job::Resource(Box::new(ResourceJob { subject, slot, body, visit, source })));
+        let mut rebinds = false;
+        if let Some((record, slot)) = visit.record.as_mut().zip(slot.as_ref()).filter(|_| has_objects) {
+            if matches!(source, Source::Retyped { .. }) {
+                // The old object is deleted through the instance that created it.
+                if self.deletion_slot(draft, record)?.is_none() {
+                    return Ok(Some(NodeOutcome::Blocked(Hold::ForProvider)));
+                }
+            } else {
+                let relocates = self.rules.round.relocates(&body.address, &provider.instance.address);
+                if !self.locate(draft, id, record, slot, relocates) {
+                    return Ok(Some(NodeOutcome::Blocked(Hold::Indefinitely)));
+                }
+                rebinds = relocates || record.instance != provider.instance.address && !matches!(self.deletion_slot(draft, record), Ok(Some(_)));
+            }
+        }
+        self.jobs.push(Some(id), Job::Resource(Box::new(ResourceJob { subject, slot, body, visit, source, rebinds })));
         Ok(None)
+    }
+
+    /// Prepares a record for the check of its location, which its job makes. Returns `false` if it is already known to be elsewhere.
+    fn locate(&self, draft: &mut Draft<'_>, id: NodeId, record: &mut Record, slot: &Slot, relocates: bool) -> bool {
+        if relocates {
+            location::forget(record);
+            if record.object.is_none() {
+                // There is nothing to read, which would write the record.
+                draft.content.puts.push(record.clone());
+            }
+            return true;
+        }
+        let site = self.pool.site(slot);
+        if !location::is_missing(record) || site.location().is_none() || !draft.prior.intents_of(draft.graph.node(id)).is_empty() {
+            return true;
+        }
+        draft.graph.node_mut(id).lacks_location = true;
+        // The last configuration of its instance is the best evidence that there is.
+        let last = self.instances.stored_slot(&self.pool, &record.instance, &record.binding).filter(|last| last.package() == slot.package());
+        let mismatch = last.and_then(|last| site.check(self.pool.site(&last).location()?).err());
+        draft.report.displaced.extend(mismatch.clone().map(|mismatch| (id, mismatch)));
+        mismatch.is_none()
     }
 
     fn source(&self, node: &Node, subject: &Subject, body: &Body, record: Option<&Record>) -> Result<Source, Diagnostic> {
@@ -133,14 +190,14 @@ impl Dispatcher<'_> {
         }
     }
 
-    /// The provider of a body; `None` while its configuration is unknown. Asks for the ephemerals that either still lacks.
+    /// The provider of a body; `None` while it is pending. Asks for the ephemerals that either still lacks.
     fn slot(&mut self, graph: &Graph, id: NodeId, body: &Body, provider: &ProviderInstance) -> Option<Arc<Slot>> {
         let is_known = provider.instance.config.is_wholly_known();
         let body_waits = body.ephemeral.iter().filter_map(|path| body.config.get(path)).any(|value| !value.is_wholly_known());
         if body_waits || !is_known && !provider.instance.ephemeral.is_empty() {
             self.ephemerals.add(graph, &graph.node(id).dependencies);
         }
-        is_known.then(|| instances::slot(&self.pool, provider))
+        (!self.is_pending(graph, &provider.instance)).then(|| instances::slot(&self.pool, provider))
     }
 
     fn dispatch_data(&mut self, draft: &mut Draft<'_>, id: NodeId, body: Box<Body>, provider: &ProviderInstance) -> Dispatched {
@@ -148,7 +205,7 @@ impl Dispatcher<'_> {
         let (subject, record) = (provider.subject(&self.pool, &body)?, draft.prior.load(node)?);
         let must_wait = node.waits.upstream.changes;
         let same = node.fingerprint.is_some() && node.head.as_ref().is_some_and(|head| head.fingerprint == node.fingerprint);
-        if !must_wait && same && self.rules.options.refresh == Refresh::Off {
+        if !must_wait && same && (self.rules.options.refresh == Refresh::Off || self.rules.round.has_planned(&body.address)) {
             return Ok(Some(draft.unchanged(id)));
         }
         let slot = self.slot(&draft.graph, id, &body, provider);
@@ -166,8 +223,8 @@ impl Dispatcher<'_> {
         }
         draft.report.counts.refreshed += u64::from(record.is_some());
         let reason = if record.is_none() { Some(Reason::New) } else { (!same).then_some(Reason::Configuration) };
-        let visit = Visit { record, reason, read: true, replace: false };
-        self.jobs.push(Some(id), Job::Data(Box::new(ResourceJob { subject, slot, body, visit, source: Source::Nothing })));
+        let visit = Visit { record, reason, read: true, ..Visit::default() };
+        self.jobs.push(Some(id), Job::Data(Box::new(ResourceJob { subject, slot, body, visit, source: Source::Nothing, rebinds: false })));
         Ok(None)
     }
 
@@ -186,10 +243,11 @@ impl Dispatcher<'_> {
     }
 }
 
-fn needs_provider(code: &'static str, what: &str, body: &Body, provider: &ProviderInstance) -> Diagnostic {
+fn needs_provider(body: &Body, provider: &ProviderInstance) -> Diagnostic {
     let (address, instance) = (&body.address, &provider.instance.address);
-    let text = format!("{address}: {what} needs a provider whose configuration is known, and {instance} depends on what is known after an apply");
-    Diagnostic::error(code, text).at(body.span, "")
+    let text =
+        format!("{address}: an import needs a provider whose configuration is known, and {instance} depends on changes that are not applied yet");
+    Diagnostic::error("import.provider", text).at(body.span, "").with_help("apply those changes first, or adopt the object with $import")
 }
 
 fn other_kind(body: &Body) -> Diagnostic {

@@ -8,7 +8,7 @@ use crate::failure::Failure;
 use crate::plan::data::StepTarget;
 use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
-use crate::plan::node::{NodeId, NodeOutcome};
+use crate::plan::node::NodeId;
 
 /// The action of a node, or the deletion of one of its deposed objects.
 pub(super) struct PlannedAction {
@@ -19,7 +19,7 @@ pub(super) struct PlannedAction {
 
 /// Everything that has an action, in the order of addresses.
 pub(super) fn planned_actions(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<Vec<PlannedAction>, Failure> {
-    let mut actions = Vec::new();
+    let (mut actions, mut replaced) = (Vec::new(), dispatcher.triggers.fired(&draft.graph));
     for id in draft.graph.ids() {
         let node = draft.graph.node(id);
         if let Some(visited) = node.visited().filter(|visited| visited.action != Action::NoOp) {
@@ -29,12 +29,14 @@ pub(super) fn planned_actions(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>
                 private: visited.private.clone(),
                 planned_from: visited.planned_from,
                 sensitive: visited.sensitive_after.clone(),
+                is_provisional: visited.is_provisional,
+                replaces: replaced.remove(&node.address).unwrap_or_default(),
                 ..StepTarget::new(&visited.subject, &visited.instance_address, visited.action, visited.reason.unwrap_or(Reason::Configuration))
             };
             actions.push(PlannedAction { node: id, target, deposed: None });
         }
         let in_scope = dispatcher.in_scope(&node.address);
-        let is_blocked = matches!(node.outcome, Some(NodeOutcome::Blocked));
+        let is_blocked = node.hold().is_some();
         if node.head.as_ref().is_some_and(|head| head.has_deposed) && in_scope && !is_blocked {
             let record = draft.load(id).map_err(Failure::of)?;
             actions.extend(record.iter().flat_map(|record| record.deposed.iter().map(move |deposed| deposed_deletion(id, record, deposed))));
@@ -58,6 +60,8 @@ fn deposed_deletion(node: NodeId, record: &Record, deposed: &Deposed) -> Planned
         private: deposed.object.private.clone(),
         planned_from: None,
         sensitive: Vec::new(),
+        is_provisional: false,
+        replaces: Vec::new(),
     };
     PlannedAction { node, target, deposed: Some(deposed.key.clone()) }
 }

@@ -6,14 +6,13 @@ use pravo_diag::Diagnostic;
 use pravo_model::state::StateView;
 use pravo_model::{Address, Value};
 
+use crate::diagnose::some_of;
 use crate::failure::Failure;
 use crate::plan::graph::Graph;
 use crate::plan::node::{Node, NodeOutcome, Visited};
 use crate::plan::report::Report;
 use crate::record;
 use crate::subject::Subject;
-
-const MOST_NAMED: usize = 5;
 
 /// A provider instance and a type.
 type Family = (Address, String);
@@ -25,7 +24,7 @@ struct Container<'g> {
     /// The resource that creates it again.
     successor: Option<&'g Address>,
     /// The resources whose objects would be deleted with it, unplanned.
-    lost: Vec<&'g Address>,
+    lost: Vec<Address>,
 }
 
 /// Refuses to delete a container whose contents are to stay, and orders new contents after its successor.
@@ -40,7 +39,7 @@ pub(super) fn check(graph: &mut Graph, state: &dyn StateView, report: &mut Repor
         for container in deleted.get_mut(&family).into_iter().flatten().filter(|container| matches(container.pattern, &identity)) {
             match container.successor.filter(|_| node.visited().is_some_and(Visited::creates)) {
                 Some(successor) => edges.push((id, successor.clone())),
-                None => container.lost.push(&node.address),
+                None => container.lost.push(node.address.clone()),
             }
         }
     }
@@ -87,7 +86,7 @@ fn identity_after(node: &Node, state: &dyn StateView, deleted: &HashMap<Family, 
     let text = |subject: &Subject, object: &Value| Some(subject.identity(object)?.first()?.as_str()?.to_owned());
     Ok(match &node.outcome {
         Some(NodeOutcome::Visited(visited)) => text(&visited.subject, &visited.after).map(|identity| (family(visited), identity)),
-        Some(NodeOutcome::Recorded | NodeOutcome::Blocked) => state.record(node.stored_address())?.and_then(|record| {
+        Some(NodeOutcome::Recorded | NodeOutcome::Blocked(_)) => state.record(node.stored_address())?.and_then(|record| {
             let family = (node.moved_instance.as_ref().unwrap_or(&record.instance).clone(), record.type_name.clone());
             let subject = Some(deleted.get(&family)?.first()?.subject).filter(|subject| subject.kind == node.kind)?;
             Some((family, text(subject, &record::current(subject, Some(&record)))?))
@@ -98,14 +97,12 @@ fn identity_after(node: &Node, state: &dyn StateView, deleted: &HashMap<Family, 
 
 fn refusal(Container { subject, successor, lost, .. }: &Container<'_>) -> Diagnostic {
     let address = subject.address();
-    let named: Vec<_> = lost.iter().take(MOST_NAMED).map(|lost| lost.as_str()).collect();
-    let more = if lost.len() > MOST_NAMED { format!(" and {} more", lost.len() - MOST_NAMED) } else { String::new() };
     let help = match successor {
         Some(new) if *new != address => format!("{new} is the same object: keep it with $from: {:?}", address.as_str()),
         Some(_) => "name them with --replace too, or destroy them first".to_owned(),
         None => format!("remove or replace them too, or leave {address} in place with $forget"),
     };
-    Diagnostic::error("plan.contained", format!("deleting {address} would also delete {}{more}", named.join(", ")))
+    Diagnostic::error("plan.contained", format!("deleting {address} would also delete {}", some_of(lost)))
         .with_path(address.to_string())
         .with_help(help)
 }

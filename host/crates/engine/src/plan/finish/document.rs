@@ -45,7 +45,7 @@ pub(super) fn document(draft: &mut Draft<'_>, pool: &Pool, options: &PlanOptions
     let changes: Vec<ResourceChange> = changes.into_values().collect();
     let mut drift = std::mem::take(&mut draft.report.drift);
     drift.sort_by_cached_key(|drift| drift.address.segments());
-    let blocked = draft.graph.iter().filter(|(_, node)| matches!(node.outcome, Some(NodeOutcome::Blocked)));
+    let blocked = draft.graph.iter().filter(|(_, node)| node.hold().is_some() && node.kind != Kind::Ephemeral);
     let mut held_back: Vec<_> = blocked.map(|(_, node)| node.address.clone()).collect();
     held_back.sort();
     let warnings = std::mem::take(&mut draft.report.warnings);
@@ -66,7 +66,7 @@ fn count(draft: &mut Draft<'_>, options: &PlanOptions) {
         total += 1;
         let reached = match &node.outcome {
             Some(NodeOutcome::Visited(visited)) => visited.reason.is_some(),
-            Some(NodeOutcome::Blocked | NodeOutcome::Forgotten) => true,
+            Some(NodeOutcome::Blocked(_) | NodeOutcome::Forgotten) => true,
             _ => false,
         };
         planned += u64::from(reached);

@@ -2,8 +2,12 @@
 
 mod actions;
 mod containers;
+mod deleters;
 mod document;
+mod hold;
 mod identities;
+mod locations;
+mod lookalikes;
 mod order;
 mod propagate;
 mod stored_edges;
@@ -26,19 +30,25 @@ use super::imports::only_adopt;
 use super::moves::Moves;
 use super::node::{NodeId, RecordWrite, Visited};
 use super::planner::Planner;
+use super::round::Remaining;
 use crate::failure::Failure;
 
-pub(super) fn finish(planner: Planner<'_>, invocations: Vec<PlannedInvocation>) -> Result<Plan, Failure> {
+pub(super) fn finish(planner: Planner<'_>, mut invocations: Vec<PlannedInvocation>) -> Result<Plan, Failure> {
     let Planner { mut draft, mut dispatcher, answers, moves, key, .. } = planner;
     let options = dispatcher.rules.options;
     if options.import.is_some() {
         only_adopt(&mut draft.graph);
     }
+    let displaced = locations::check(&mut draft, &dispatcher)?;
     identities::check(&mut draft.graph, draft.prior.view, &mut draft.report)?;
+    let renames = lookalikes::renames(&draft.graph);
+    draft.report.warnings.extend(lookalikes::warning(&renames));
 
     // One node's action may change those of others.
-    let held_back = propagate::hold_back_deletions(&mut draft.graph);
-    draft.content.closes.retain(|(address, _)| !held_back.contains(address));
+    hold::hold_back_deletions(&mut draft.graph, &dispatcher);
+    let (waiting, held) = hold::settle(&mut draft);
+    invocations
+        .retain(|invocation| invocation.shown.trigger.as_ref().is_none_or(|(resource, _)| !waiting.contains(resource) && !held.contains(resource)));
     containers::check(&mut draft.graph, draft.prior.view, &mut draft.report)?;
     let successors = propagate::successors(&draft.graph);
     propagate::make_way(&mut draft.graph, &successors);
@@ -46,10 +56,18 @@ pub(super) fn finish(planner: Planner<'_>, invocations: Vec<PlannedInvocation>) 
     destroyed_first.extend(successors.iter().map(|(old, _)| old.clone()));
 
     let actions = planned_actions(&mut draft, &dispatcher)?;
-    actions.iter().filter(|action| action.deposed.is_some()).for_each(|action| dispatcher.need_ephemerals_of(&draft.graph, &action.target.instance));
+    let deleters = deleters::deletion_instances(&mut draft, &mut dispatcher, &actions)?;
     let stored = stored_edges(&draft.graph, &moves, &actions);
-    let constraints = Constraints { invocations: &invocations, successors: &successors };
-    let steps = order::steps(&ordered(&actions, &stored, &destroyed_first), constraints).map_err(Failure::of)?;
+    let precedences = lookalikes::precedences(&draft.graph);
+    let order = |renamed: &[(Address, Address)]| {
+        let destroyed_first = destroyed_first.iter().chain(renamed.iter().map(|(old, _)| old)).cloned().collect();
+        let constraints = Constraints { invocations: &invocations, successors: &[&successors, renamed].concat(), precedences: &precedences };
+        order::steps(&ordered(&actions, &stored, &destroyed_first), constraints)
+    };
+    // A rename is only a guess, so it gives way to the dependencies.
+    let renamed: Vec<_> = renames.into_iter().filter(|rename| rename.is_certain).map(|rename| (rename.old, rename.new)).collect();
+    let steps = order(&renamed).or_else(|_| order(&[])).map_err(Failure::of)?;
+    draft.report.summarize();
 
     let (shown, invoked): (Vec<_>, Vec<_>) = invocations.into_iter().map(|invocation| (invocation.shown, invocation.target)).unzip();
     let document = PlanDocument { invocations: shown, ..document::document(&mut draft, &dispatcher.pool, options, &actions)? };
@@ -61,12 +79,17 @@ pub(super) fn finish(planner: Planner<'_>, invocations: Vec<PlannedInvocation>) 
         lock: options.lock.clone(),
         key: crate::fingerprint::plan_key(&key),
         moves: sorted_moves(&draft, &moves),
-        instances: dispatcher.instances.changed(&dispatcher.pool),
+        instances: dispatcher.instances.changed(&dispatcher.pool).into_iter().filter(|(address, _)| !displaced.contains(address)).collect(),
         basis: basis(&mut draft, &moves, &actions)?,
         targets: actions.into_iter().map(|action| action.target).chain(invoked).map(Arc::new).collect(),
         steps,
         calls: answers.functions.digests(),
         ephemerals: dispatcher.ephemerals.addresses.iter().cloned().collect(),
+        deleters: Some(deleters),
+        remaining: Some(Remaining::new(waiting, held, dispatcher.scope, options, dispatcher.rules.round)),
+        follows: dispatcher.rules.round.remaining.is_some(),
+        displaced,
+        renewing: draft.report.renewing,
         ..draft.content
     };
     Ok(Plan { document, blocked: draft.report.blocked, content, ..Plan::default() })

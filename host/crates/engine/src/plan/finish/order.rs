@@ -17,6 +17,7 @@ use pravo_model::specification::Trigger;
 use pravo_model::{Address, Dependencies, Junction, JunctionId};
 
 use self::sort::{explain, sorted};
+use super::lookalikes::Precedence;
 use crate::plan::data::{Step, Task, Work};
 use crate::plan::dispatch::invocations::PlannedInvocation;
 
@@ -39,6 +40,7 @@ pub(super) struct Constraints<'a> {
     pub(super) invocations: &'a [PlannedInvocation],
     /// The first address deletes the real object that the second creates.
     pub(super) successors: &'a [(Address, Address)],
+    pub(super) precedences: &'a [Precedence],
 }
 
 /// A step whose needs are being found.
@@ -202,6 +204,7 @@ pub(super) fn steps(targets: &[OrderInput], constraints: Constraints<'_>) -> Res
     constraints.successors.iter().for_each(|(old, new)| steps.succeed(old, new));
     if !steps.deletions.is_empty() {
         delete_in_order(targets, &mut steps);
+        delete_before_creating(constraints.precedences, &mut steps);
     }
     let invoked = constraints.invocations.iter().map(|invocation| &invocation.target.address);
     sorted(&steps).ok_or_else(|| explain(&targets.iter().map(|target| &target.address).chain(invoked).collect::<Vec<_>>(), &steps))
@@ -269,6 +272,23 @@ fn delete_in_order(targets: &[OrderInput], steps: &mut Steps<'_>) {
                 }
             }
         }
+    }
+}
+
+/// Orders deletions before the creations that could be the same object. A deletion that waits for one of these creations cannot be.
+fn delete_before_creating(precedences: &[Precedence], steps: &mut Steps<'_>) {
+    let creations =
+        |precedence: &Precedence, steps: &Steps<'_>| Vec::from_iter(precedence.creations.iter().filter_map(|new| steps.main.get(new).copied()));
+    let late = reachable(precedences.iter().flat_map(|precedence| creations(precedence, steps)).collect(), &steps.dependents());
+    for precedence in precedences {
+        let early: Vec<usize> =
+            precedence.deletions.iter().filter_map(|old| steps.delete.get(old).copied()).filter(|step| !late.contains(step)).collect();
+        let deleted = match early.as_slice() {
+            [] => continue,
+            [only] => *only,
+            _ => steps.add(None, early),
+        };
+        creations(precedence, steps).into_iter().for_each(|creation| steps.need(creation, deleted));
     }
 }
 

@@ -3,7 +3,6 @@
 use std::collections::{HashMap, HashSet};
 
 use pravo_model::plan::Action;
-use pravo_model::state::Status;
 use pravo_model::{Address, Dependencies};
 
 use crate::plan::graph::Graph;
@@ -27,21 +26,6 @@ pub(super) fn spread_create_before_destroy(graph: &mut Graph) -> HashSet<Address
     destroyed_first
 }
 
-/// Holds back the deletion of whatever a held-back object still uses. Returns those addresses.
-pub(super) fn hold_back_deletions(graph: &mut Graph) -> HashSet<Address> {
-    let mut held = HashSet::new();
-    let has_object = |node: &Node| node.head.as_ref().is_some_and(|head| head.status != Status::Uncertain);
-    let is_held = |node: &Node| matches!(node.outcome, Some(NodeOutcome::Blocked)) && has_object(node);
-    for id in upstream(graph, is_held, |node| node.head.as_ref().map(|head| &head.dependencies)) {
-        let node = graph.node_mut(id);
-        if node.visited().is_some_and(|visited| visited.action == Action::Delete) {
-            held.insert(node.address.clone());
-            node.outcome = Some(NodeOutcome::Blocked);
-        }
-    }
-    held
-}
-
 /// Pairs of addresses of which the first deletes the real object that the second creates, as after a rename without `$from`.
 pub(super) fn successors(graph: &Graph) -> Vec<(Address, Address)> {
     let visited = || graph.iter().filter_map(|(_, node)| node.visited());
@@ -62,7 +46,7 @@ pub(super) fn make_way(graph: &mut Graph, successors: &[(Address, Address)]) {
 }
 
 /// The nodes that some nodes depend on, directly or not.
-fn upstream(graph: &Graph, is_start: impl Fn(&Node) -> bool, edges: impl Fn(&Node) -> Option<&Dependencies>) -> HashSet<NodeId> {
+pub(super) fn upstream(graph: &Graph, is_start: impl Fn(&Node) -> bool, edges: impl Fn(&Node) -> Option<&Dependencies>) -> HashSet<NodeId> {
     let mut open: Vec<NodeId> = graph.ids().filter(|id| is_start(graph.node(*id))).collect();
     let (mut found, mut junctions) = (HashSet::new(), HashSet::new());
     while let Some(id) = open.pop() {

@@ -1,0 +1,147 @@
+//! An apply in several rounds, which form one transaction.
+//!
+//! A round may leave work behind: resources that waited for their provider's configuration, and records that a deletion may have affected.
+//! That work is planned, shown and applied like the first plan, under the same policies and targets.
+
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use pravo_diag::Diagnostic;
+use pravo_model::Address;
+use pravo_model::policy::Policy;
+
+use super::request::{Applied, ApplyRequest};
+use super::{conclude, round};
+use crate::diagnose::some_of;
+use crate::failure::Failure;
+use crate::observer::RunEvent;
+use crate::options::PlanOptions;
+use crate::plan::{Plan, Round, plan_round};
+use crate::record::is_unverified;
+use crate::request::PlanRequest;
+
+/// Each layer of providers that are configured from another's resources takes a round, and so does re-creating what was lost.
+const MOST_ROUNDS: usize = 10;
+
+/// Decides about the further rounds of an apply.
+#[async_trait]
+pub trait Reviewer: Send + Sync {
+    /// Shows the plan of a round, counted from 1, and says whether it may be applied. Rounds that change nothing are not shown.
+    async fn approve(&self, round: usize, plan: &Plan) -> bool;
+}
+
+/// Applies a plan, then plans and applies what it has left, until nothing is left, something fails or the reviewer declines.
+///
+/// # Errors
+/// As for [`apply`](crate::apply). Whatever goes wrong in a further round is in the result.
+pub async fn apply_in_rounds(request: ApplyRequest<'_>, policies: &[Arc<dyn Policy>], reviewer: &dyn Reviewer) -> Result<Applied, Failure> {
+    let all = async {
+        let first = round(&request).await?;
+        let mut rounds = Rounds { request: &request, policies, reviewer, total: first.applied };
+        if let Err(failure) = rounds.follow(first.has_marked).await {
+            rounds.total.errors.extend(failure.diagnostics);
+            rounds.total.interrupted |= failure.interrupted;
+            rounds.total.sources = failure.sources;
+        }
+        Ok(rounds.total)
+    };
+    conclude(&request, all).await
+}
+
+struct Rounds<'a> {
+    request: &'a ApplyRequest<'a>,
+    policies: &'a [Arc<dyn Policy>],
+    reviewer: &'a dyn Reviewer,
+    total: Applied,
+}
+
+impl Rounds<'_> {
+    /// `has_marked` says whether the first round may have left unverified records.
+    async fn follow(&mut self, mut has_marked: bool) -> Result<(), Failure> {
+        let mut latest = None;
+        for number in 2.. {
+            let previous: &Plan = latest.as_ref().unwrap_or(self.request.plan);
+            if !self.total.errors.is_empty() || self.total.interrupted || !self.has_work(previous, has_marked)? {
+                break;
+            }
+            let plan = self.plan(previous).await?;
+            if plan.is_empty() && plan.violations.is_empty() {
+                self.warn(plan.document.warnings.iter().filter(|warning| !self.request.plan.document.warnings.contains(warning)));
+            } else if number > MOST_ROUNDS {
+                return Err(self.leave(&plan, &format!("the apply has not settled after {MOST_ROUNDS} rounds")));
+            } else if !self.reviewer.approve(number, &plan).await {
+                return Err(self.leave(&plan, &format!("round {number} was not applied")));
+            }
+            let done = round(&self.request.with_plan(&plan)).await?;
+            self.add(done.applied);
+            (has_marked, latest) = (done.has_marked, Some(plan));
+        }
+        Ok(())
+    }
+
+    /// Whether another round can achieve anything. Warns of unverified records that it cannot read.
+    fn has_work(&self, previous: &Plan, has_marked: bool) -> Result<bool, Failure> {
+        let content = &previous.content;
+        let heads = if has_marked { self.request.store.view()?.heads()? } else { Vec::new() };
+        let unverified = heads.into_iter().filter(|(_, head)| is_unverified(head)).map(|(address, _)| address);
+        // A plan file from before there were rounds does not say what it was limited to.
+        let remaining = content.remaining.as_ref().filter(|_| !content.destroy);
+        let (covered, others): (Vec<_>, Vec<Address>) = unverified.partition(|address| remaining.is_some_and(|remaining| remaining.covers(address)));
+        self.warn(unread_warning(&others).iter());
+        Ok(!covered.is_empty() || !content.steps.is_empty() && remaining.is_some_and(|remaining| !remaining.waiting.is_empty()))
+    }
+
+    async fn plan(&self, previous: &Plan) -> Result<Plan, Failure> {
+        let (request, remaining) = (self.request, previous.content.remaining.clone().unwrap_or_default());
+        let view = request.store.view()?;
+        let next = PlanRequest {
+            conversations: request.conversations,
+            providers: Arc::clone(&request.providers),
+            state: &*view,
+            options: PlanOptions { lock: request.lock.clone(), tags: previous.tags().to_vec(), ..remaining.options() },
+            policies: self.policies,
+            observer: Arc::clone(&request.observer),
+            interrupt: request.interrupt.clone(),
+        };
+        match plan_round(next, Round { relocate: &remaining.relocate, remaining: Some(&remaining) }).await {
+            // The plan's own message says that nothing was changed.
+            Err(failure) if failure.interrupted => Err(Failure {
+                interrupted: true,
+                ..Failure::of(Diagnostic::error("engine.interrupted", "interrupted while planning a further round"))
+            }),
+            planned => planned,
+        }
+    }
+
+    fn warn<'w>(&self, warnings: impl Iterator<Item = &'w Diagnostic>) {
+        warnings.for_each(|warning| self.request.observer.event(RunEvent::Warning { diagnostic: Box::new(warning.clone()) }));
+    }
+
+    /// Ends the apply without a plan's changes.
+    fn leave(&mut self, plan: &Plan, why: &str) -> Failure {
+        let changes = plan.document.changes.iter().map(|change| &change.address);
+        self.total.skipped = changes.chain(&plan.document.held_back).cloned().collect();
+        self.total.skipped.sort();
+        self.total.skipped.dedup();
+        Failure::of(Diagnostic::error("apply.incomplete", why).with_help("what was done so far is recorded; plan and apply again to do the rest"))
+    }
+
+    /// Adds the result of a round. What earlier rounds held back and this one could not plan either is among what it skipped.
+    fn add(&mut self, round: Applied) {
+        let (total, counts) = (&self.total.transaction, &round.transaction);
+        let transaction = pravo_model::state::TransactionRecord {
+            added: total.added + counts.added,
+            changed: total.changed + counts.changed,
+            destroyed: total.destroyed + counts.destroyed,
+            imported: total.imported + counts.imported,
+            ..round.transaction.clone()
+        };
+        self.total = Applied { transaction, ..round };
+    }
+}
+
+fn unread_warning(addresses: &[Address]) -> Option<Diagnostic> {
+    let names = (!addresses.is_empty()).then(|| some_of(addresses))?;
+    let warning = Diagnostic::warning("apply.unverified", format!("a deletion may have affected {names}, which this apply does not cover"));
+    Some(warning.with_help("the next plan that includes them reads them, and creates again what is gone"))
+}

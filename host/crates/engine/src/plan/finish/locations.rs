@@ -1,0 +1,103 @@
+//! What it means for a provider instance as a whole if its records belong to another location.
+//!
+//! Each record that a plan visits is checked on its own. This covers the rest: records that were skipped, new objects, and records
+//! that do not know their location yet.
+
+use std::collections::{BTreeMap, HashSet};
+
+use pravo_diag::Diagnostic;
+use pravo_model::Address;
+use pravo_model::plan::Action;
+use pravo_model::specification::Kind;
+
+use super::hold::hold;
+use crate::diagnose::some_of;
+use crate::failure::Failure;
+use crate::location::{self, DISPLACED, Mismatch};
+use crate::plan::dispatch::Dispatcher;
+use crate::plan::draft::Draft;
+use crate::plan::node::{Hold, Node, NodeId, NodeOutcome, RecordWrite};
+
+/// Holds back what must not happen in the wrong location, and warns. Returns the instances concerned.
+pub(super) fn check(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<Vec<Address>, Failure> {
+    let confirmed = compare_skipped_records(draft, dispatcher)?;
+    doubt_missing_objects(draft, confirmed);
+
+    let displaced = std::mem::take(&mut draft.report.displaced);
+    if displaced.is_empty() {
+        return Ok(Vec::new());
+    }
+    let mut by_instance = BTreeMap::<Address, (Vec<Address>, Mismatch)>::new();
+    for (node, mismatch) in displaced.iter().map(|(id, mismatch)| (draft.graph.node(*id), mismatch)) {
+        let instance = node.instance.clone().unwrap_or_else(|| node.address.clone());
+        by_instance.entry(instance).or_insert_with(|| (Vec::new(), mismatch.clone())).0.push(node.address.clone());
+    }
+    // New objects would end up in another location than the others.
+    let is_new = |node: &Node| node.visited().is_some_and(|visited| visited.action == Action::Create || visited.import.is_some());
+    let new =
+        draft.graph.iter().filter(|(_, node)| is_new(node) && node.instance.as_ref().is_some_and(|instance| by_instance.contains_key(instance)));
+    let held: Vec<NodeId> = new.map(|(id, _)| id).chain(displaced.iter().map(|(id, _)| *id)).collect();
+    hold(&mut draft.graph, &held, Hold::Indefinitely);
+
+    for (instance, (addresses, mismatch)) in &mut by_instance {
+        addresses.sort();
+        draft.report.warnings.push(warning(instance, addresses, mismatch));
+    }
+    Ok(by_instance.into_keys().collect())
+}
+
+/// Credentials alone can select another account, and no fingerprint shows that. So each provider that has started is compared with one of
+/// its skipped records. Returns the instances that this confirms.
+fn compare_skipped_records(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<HashSet<Address>, Failure> {
+    let mut confirmed = HashSet::new();
+    let started = dispatcher.instances.started(&dispatcher.pool);
+    if started.is_empty() {
+        return Ok(confirmed);
+    }
+    let mut skipped = BTreeMap::<&Address, Vec<NodeId>>::new();
+    for (id, node) in draft.graph.iter().filter(|(_, node)| node.kind == Kind::Resource && matches!(node.outcome, Some(NodeOutcome::Recorded))) {
+        if let Some(instance) = node.instance.as_ref().filter(|instance| started.contains_key(*instance))
+            && !dispatcher.rules.round.relocates(&node.address, instance)
+        {
+            skipped.entry(instance).or_default().push(id);
+        }
+    }
+    for (instance, nodes) in skipped {
+        let Some((provider, sample)) = started.get(instance).zip(nodes.first()) else { continue };
+        let record = draft.prior.view.record(draft.graph.node(*sample).stored_address())?;
+        match record.as_ref().and_then(|record| location::of_record(record).next()).map(|recorded| provider.site.check(&recorded)) {
+            Some(Ok(())) => _ = confirmed.insert(instance.clone()),
+            Some(Err(mismatch)) => draft.report.displaced.extend(nodes.into_iter().map(|id| (id, mismatch.clone()))),
+            None => {}
+        }
+    }
+    Ok(confirmed)
+}
+
+/// For a record without a location, "not found" means "deleted" only if another object of its instance is known to be here.
+fn doubt_missing_objects(draft: &mut Draft<'_>, mut confirmed: HashSet<Address>) {
+    let mut missing = Vec::new();
+    for (id, node) in draft.graph.iter().filter(|(_, node)| node.kind == Kind::Resource) {
+        let Some((visited, instance)) = node.visited().zip(node.instance.as_ref()) else { continue };
+        let was_read = visited.write != RecordWrite::Keep;
+        match (node.lacks_location, visited.before.is_null()) {
+            (true, true) if was_read => missing.push((id, instance)),
+            (lacks_location, false) if visited.import.is_none() && (was_read || !lacks_location) => _ = confirmed.insert(instance.clone()),
+            _ => {}
+        }
+    }
+    let doubted = missing.into_iter().filter(|(_, instance)| !confirmed.contains(*instance));
+    draft.report.displaced.extend(doubted.map(|(id, _)| (id, Mismatch::not_found())));
+}
+
+fn warning(instance: &Address, addresses: &[Address], mismatch: &Mismatch) -> Diagnostic {
+    let verb = if *mismatch == Mismatch::not_found() { "may point" } else { "points" };
+    let help = format!(
+        "point it back, or confirm with pravo apply --relocate '{instance}' that this is the same place under a new address; \
+         what is not found there then counts as deleted"
+    );
+    Diagnostic::warning(DISPLACED, format!("{instance} {verb} to another location than the records of {}", some_of(addresses)))
+        .with_detail(format!("{}\nThe records are kept, and nothing is done with their objects.", mismatch.0))
+        .with_path(instance.to_string())
+        .with_help(help)
+}

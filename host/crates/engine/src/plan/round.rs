@@ -1,0 +1,84 @@
+//! What a plan leaves to the next round of the same apply.
+//!
+//! A further round is not a whole new plan. It takes up the resources that waited, reads the records that a deletion may have affected,
+//! and follows the consequences. What the first round has done is not compared again, so a provider that always finds a difference
+//! cannot keep an apply going.
+
+use std::collections::BTreeSet;
+
+use pravo_model::Address;
+use serde::{Deserialize, Serialize};
+
+use super::scope::Scope;
+use crate::options::{PlanOptions, Refresh};
+
+/// What a plan is asked for beyond its [`PlanOptions`].
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Round<'a> {
+    /// Provider instances, resources and groups whose objects are now to be looked for where their provider points.
+    pub(crate) relocate: &'a [Address],
+    /// What the previous round left; `None` in the first.
+    pub(crate) remaining: Option<&'a Remaining>,
+}
+
+impl Round<'_> {
+    pub(super) fn relocates(&self, address: &Address, instance: &Address) -> bool {
+        let is_done = self.remaining.is_some_and(|remaining| !remaining.waiting.contains(address));
+        !is_done && self.relocate.iter().any(|named| named.contains(instance) || named.contains(address))
+    }
+
+    /// Whether an earlier round has dealt with an address.
+    pub(super) fn has_planned(&self, address: &Address) -> bool {
+        self.remaining.is_some_and(|remaining| !remaining.waiting.contains(address))
+    }
+}
+
+/// The work that a plan could not include, and the options under which it is to be planned.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Remaining {
+    /// Addresses that can be planned once this round is applied.
+    pub(crate) waiting: BTreeSet<Address>,
+    /// Addresses that no round can plan, such as uncertain ones.
+    pub(super) held: BTreeSet<Address>,
+    pub(super) scope: Option<Scope>,
+    pub(crate) relocate: Vec<Address>,
+    targets: Vec<Address>,
+    excludes: Vec<Address>,
+    replace: Vec<Address>,
+    retry: Vec<Address>,
+    keep: BTreeSet<Address>,
+    refresh: Refresh,
+}
+
+impl Remaining {
+    pub(super) fn new(waiting: BTreeSet<Address>, held: BTreeSet<Address>, scope: Option<Scope>, options: &PlanOptions, round: Round<'_>) -> Self {
+        // An option that names a resource acts once, in the round that plans it.
+        let unused = |named: &[Address]| named.iter().filter(|address| waiting.contains(*address)).cloned().collect();
+        Self {
+            relocate: round.relocate.to_vec(),
+            targets: options.targets.clone(),
+            excludes: options.excludes.clone(),
+            replace: unused(&options.replace),
+            retry: unused(&options.retry),
+            keep: options.departures.keep.clone(),
+            refresh: options.refresh,
+            waiting,
+            held,
+            scope,
+        }
+    }
+
+    /// Whether the next round may plan an address.
+    pub(crate) fn covers(&self, address: &Address) -> bool {
+        self.scope.as_ref().is_none_or(|scope| scope.holds(address)) && !self.held.contains(address) && !self.keep.contains(address)
+    }
+
+    /// The options of the next round.
+    pub(crate) fn options(&self) -> PlanOptions {
+        let Self { targets, excludes, replace, retry, keep, refresh, .. } = self;
+        let (targets, excludes, replace, retry) = (targets.clone(), excludes.clone(), replace.clone(), retry.clone());
+        let mut options = PlanOptions { refresh: *refresh, targets, excludes, replace, retry, ..PlanOptions::default() };
+        options.departures.keep.clone_from(keep);
+        options
+    }
+}

@@ -1,0 +1,123 @@
+//! What a deletion takes with it is found, also after a kill.
+
+use pravo_model::RefreshAge;
+use pravo_model::state::Timestamp;
+
+use super::bench::{Bench, counts};
+use super::provider::Fault;
+use super::scripted::{address, of, thing};
+use crate::Refresh;
+
+const SKIPPED: &str = "planned 0 of 4, 4 unchanged and skipped, 4 not read.";
+
+/// A mount with two secrets, one of which names it only by a literal path, and a bystander.
+async fn mounted() -> Bench {
+    let mut bench = Bench::new([
+        ("mount", thing().with("name", "m")),
+        ("secret", thing().with("name", "m/secret").after("mount").meta(|meta| meta.refresh = Some(RefreshAge::Never))),
+        ("loose", thing().with("name", "m/loose")),
+        ("bystander", thing().with("name", "other")),
+    ]);
+    bench.applied().await;
+    bench.options.replace = vec![address("mount")];
+    bench.calls();
+    bench
+}
+
+#[tokio::test]
+async fn what_went_with_a_replaced_parent_is_created_in_a_second_round() {
+    let mut bench = mounted().await;
+    assert_eq!(bench.applied().await, "+3 ~0 -1 =0");
+    assert_eq!(bench.rounds(), ["round 2: + loose", "round 2: + secret"]);
+    assert!(!bench.calls().contains(&"read other".to_owned()));
+    assert_eq!(bench.state.view().transactions.len(), 2, "both rounds are one transaction");
+    bench.options.replace.clear();
+    assert_eq!(bench.planned().await, [SKIPPED]);
+}
+
+#[tokio::test]
+async fn a_declined_round_leaves_the_loss_to_the_next_plan() {
+    let mut bench = mounted().await;
+    bench.operator.declines = true;
+    let applied = bench.apply().await.unwrap();
+    assert_eq!((counts(&applied).as_str(), applied.skipped), ("+1 ~0 -1 =0", vec![address("loose"), address("secret")]));
+    bench.options.replace.clear();
+    bench.options.refresh = Refresh::Off;
+    assert_eq!(bench.planned().await[..2], ["+ loose", "+ secret"]);
+    assert_eq!(bench.warnings().await, ["a deletion by pravo has also removed loose, secret"]);
+}
+
+#[tokio::test]
+async fn a_kill_after_any_commit_does_not_hide_the_loss() {
+    for commits in 0..8 {
+        let mut bench = mounted().await;
+        let before = bench.state.view().commits;
+        bench.state.0.lock().unwrap().full_after = Some(before + commits);
+        let _ = bench.apply().await;
+        bench.state.0.lock().unwrap().full_after = None;
+        bench.options.replace.clear();
+        bench.options.retry = ["mount", "secret", "loose"].map(address).into();
+        bench.applied().await;
+        let names: Vec<_> = bench.world.lock().unwrap().objects.values().map(|object| object.attribute("name").clone()).collect();
+        assert!(["m", "m/secret", "m/loose"].iter().all(|name| names.contains(&(*name).into())), "after {commits} commits: {names:?}");
+    }
+}
+
+#[tokio::test]
+async fn what_a_target_leaves_out_is_read_by_the_next_plan() {
+    let mut bench = mounted().await;
+    bench.options.targets = vec![address("mount")];
+    assert_eq!(bench.applied().await, "+1 ~0 -1 =0");
+    assert_eq!(bench.lines().last().unwrap(), "Warning: a deletion may have affected loose, secret, which this apply does not cover");
+    (bench.options.targets, bench.options.replace) = Default::default();
+    assert_eq!(bench.applied().await, "+2 ~0 -0 =0");
+}
+
+#[tokio::test]
+async fn a_saved_plan_cannot_clear_the_obligation_to_read() {
+    let mut bench = mounted().await;
+    let replace = std::mem::take(&mut bench.options.replace);
+    (bench.options.refresh, bench.options.targets) = (Refresh::All, vec![address("loose")]);
+    let saved = bench.plan().await.unwrap();
+    (bench.options.replace, bench.options.targets) = (replace.clone(), replace);
+    bench.applied().await;
+    assert_eq!(bench.apply_plan(&saved).await.unwrap_err().diagnostics[0].summary, "the plan is stale: the record of loose changed");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_rename_without_from_warns_and_deletes_first() {
+    let mut bench = Bench::new([("old", thing().with("name", "same")), ("user", thing().with("name", "user").with("note", of("old", "id")))]);
+    bench.applied().await;
+    bench.script.remove("old");
+    bench.script.set("new", thing().with("name", "same"));
+    bench.script.set("user", thing().with("name", "user").with("note", of("new", "id")));
+    assert_eq!(bench.warnings().await, ["new looks like old under a new name"]);
+    bench.fault("delete same", Fault::Slow);
+    bench.calls();
+    bench.applied().await;
+    assert_eq!(bench.writes(), ["delete same", "create same", "update user"]);
+}
+
+#[tokio::test]
+async fn only_creations_that_could_be_the_same_object_wait_for_a_deletion() {
+    let mut bench = Bench::new([("old", thing().with("name", "x").with("note", "1"))]);
+    bench.applied().await;
+    bench.script.remove("old");
+    bench.script.set("namesake", thing().with("name", "x").with("note", "2"));
+    bench.script.set("unnamed", thing().with("size", 1));
+    bench.script.set("another", thing().with("name", "y"));
+    bench.fault("delete x", Fault::Reject);
+    assert_eq!(bench.apply().await.unwrap().skipped, [address("namesake"), address("unnamed")]);
+}
+
+#[tokio::test]
+async fn the_new_object_of_create_before_destroy_is_read_afterwards() {
+    let mut bench = Bench::new([("a", thing().with("name", "a").meta(|meta| meta.create_before_destroy = true))]);
+    bench.applied().await;
+    bench.options.replace = vec![address("a")];
+    let plan = bench.plan().await.unwrap();
+    bench.calls();
+    assert!(bench.apply_plan(&plan).await.unwrap().is_complete());
+    assert_eq!(bench.calls(), ["plan a", "create a", "delete a", "read a"]);
+    assert!(bench.state.view().records["a"].head.read_at > Timestamp(1));
+}

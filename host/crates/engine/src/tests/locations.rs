@@ -1,0 +1,122 @@
+//! Nothing is deleted, and nothing is taken for deleted, in another location than the recorded one.
+
+use super::bench::Bench;
+use super::scripted::{address, look, of, thing, token};
+use crate::Refresh;
+
+const HELD: [&str; 2] = ["Held back: a, b", "planned 2 of 2, 2 refreshed."];
+
+async fn located(has_locations: bool) -> Bench {
+    let mut bench = Bench::new([("a", thing().with("name", "a")), ("b", thing().with("name", "b"))]);
+    bench.world.lock().unwrap().has_locations = has_locations;
+    bench.world.lock().unwrap().account = Some("111".into());
+    bench.applied().await;
+    bench.world.lock().unwrap().has_locations = true;
+    bench.calls();
+    bench
+}
+
+#[tokio::test]
+async fn another_region_holds_everything_back_without_asking_it() {
+    let mut bench = located(true).await;
+    bench.configure("$fake", "region", "there");
+    assert_eq!(bench.planned().await, HELD);
+    let warning = bench.plan().await.unwrap().document.warnings.remove(0);
+    assert_eq!(warning.summary, "$fake points to another location than the records of a, b");
+    assert!(warning.detail.starts_with("region: \"here\" -> \"there\"\n"), "{}", warning.detail);
+
+    bench.script.remove("b");
+    bench.script.set("new", thing().with("name", "new"));
+    assert_eq!(bench.apply().await.unwrap().skipped, ["a", "b", "new"].map(address));
+    bench.options.destroy = true;
+    assert_eq!(bench.apply().await.unwrap().skipped, ["a", "b"].map(address));
+    assert_eq!((bench.calls(), bench.records()), (vec!["plan new".to_owned()], vec!["a".to_owned(), "b".to_owned()]));
+
+    bench.configure("$fake", "region", "here");
+    assert_eq!(bench.applied().await, "+0 ~0 -2 =0");
+}
+
+#[tokio::test]
+async fn relocating_confirms_the_new_address_once() {
+    let mut bench = located(true).await;
+    bench.configure("$fake", "region", "there");
+    bench.world.lock().unwrap().objects.retain(|_, object| object.attribute("name").as_str() == Some("a"));
+    bench.relocate = vec![address("$typo")];
+    assert_eq!(bench.planned().await, ["Error: --relocate $typo names neither a resource nor a provider instance that has one"]);
+    bench.relocate = vec![address("$fake")];
+    assert_eq!(bench.applied().await, "+1 ~0 -0 =0");
+    bench.relocate.clear();
+    bench.options.refresh = Refresh::All;
+    assert_eq!(bench.planned().await, ["planned 0 of 2, 2 unchanged and skipped, 2 refreshed."]);
+}
+
+#[tokio::test]
+async fn another_account_is_noticed_whenever_the_provider_starts() {
+    let mut bench = located(true).await;
+    bench.world.lock().unwrap().account = Some("222".into());
+    assert_eq!(bench.planned().await, ["planned 0 of 2, 2 unchanged and skipped, 2 not read."]);
+    bench.script.set("found", look().with("key", "k"));
+    assert_eq!(bench.planned().await[0], "Held back: a, b");
+    bench.script.remove("found");
+    bench.script.set("new", thing().with("name", "new"));
+    assert_eq!(bench.planned().await[0], "Held back: a, b, new");
+}
+
+#[tokio::test]
+async fn a_saved_plan_does_nothing_in_another_account() {
+    let mut bench = located(true).await;
+    bench.script.remove("b");
+    bench.script.set("a", thing().with("name", "a").with("note", "changed"));
+    bench.script.set("new", thing().with("name", "new"));
+    let saved = bench.plan().await.unwrap();
+    bench.world.lock().unwrap().account = Some("222".into());
+    let applied = bench.apply_plan(&saved).await.unwrap();
+    assert_eq!(applied.errors.iter().map(|error| &*error.code).collect::<Vec<_>>(), ["plan.location"; 3]);
+    assert_eq!((bench.writes().len(), bench.state.view().intents.len()), (0, 0));
+}
+
+#[tokio::test]
+async fn old_records_learn_their_location_at_their_first_read() {
+    let mut bench = located(false).await;
+    assert_eq!(bench.applied().await, "+0 ~0 -0 =0");
+    bench.world.lock().unwrap().account = Some("222".into());
+    bench.options.refresh = Refresh::All;
+    assert_eq!(bench.planned().await, HELD);
+}
+
+#[tokio::test]
+async fn an_old_record_is_gone_only_if_a_neighbour_is_found() {
+    let mut bench = located(false).await;
+    let (id, first) = bench.world.lock().unwrap().objects.pop_first().unwrap();
+    bench.world.lock().unwrap().objects.clear();
+    bench.options.destroy = true;
+    assert_eq!(bench.planned().await, HELD);
+    bench.world.lock().unwrap().objects.insert(id, first);
+    assert_eq!(bench.applied().await, "+0 ~0 -1 =0");
+    assert_eq!(bench.records(), [""; 0]);
+}
+
+#[tokio::test]
+async fn an_old_record_goes_by_the_last_configuration_of_its_instance() {
+    let mut bench = located(false).await;
+    bench.configure("$fake", "region", "there");
+    for _ in 0..2 {
+        assert_eq!(bench.apply().await.unwrap().skipped, ["a", "b"].map(address));
+    }
+    assert_eq!(bench.calls(), [""; 0]);
+}
+
+#[tokio::test]
+async fn a_location_from_an_ephemeral_is_not_stored_in_plain() {
+    let mut bench = Bench::new([("t", token().on("$plain")), ("a", thing().with("name", "a"))]);
+    bench.world.lock().unwrap().has_locations = true;
+    bench.script.instances.insert("$plain".into(), Default::default());
+    bench.configure("$fake", "region", of("t", "value"));
+    bench.applied().await;
+    let private = bench.state.view().records["a"].object.clone().unwrap().private;
+    assert!(!String::from_utf8_lossy(&private).contains("hush"));
+    bench.configure("$fake", "region", "elsewhere");
+    assert_eq!(bench.planned().await[0], "Held back: a");
+    bench.configure("$fake", "region", "hush");
+    assert_eq!(bench.applied().await, "+0 ~0 -0 =0");
+}
