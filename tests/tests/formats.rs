@@ -24,6 +24,21 @@ fn a_plan_of_format_1_is_applied_by_a_component_of_world_0_1() {
 }
 
 #[test]
+fn a_plan_from_before_there_were_rounds_leaves_what_it_affected_to_the_next_plan() {
+    let sandbox = Sandbox::with(include_str!("../fixtures/deletion/main.cue"));
+    sandbox.write("pravo.lock", include_str!("../fixtures/plan/pravo.lock"));
+    sandbox.write("pravo.state", unpacked(include_bytes!("../fixtures/deletion/format-1.state.gz")));
+    sandbox.write("saved.plan", include_bytes!("../fixtures/deletion/format-1.plan"));
+    sandbox.write("local.wasm", unpacked(include_bytes!("../fixtures/local-world-0.1.wasm.gz")));
+    sandbox.write("same.txt", "text");
+    sandbox.pravo("init").exits(0);
+    sandbox.pravo("apply saved.plan").exits(0);
+    assert_eq!(sandbox.read("same.txt"), None);
+    sandbox.pravo("apply --auto-approve").exits(0);
+    assert_eq!(sandbox.read("same.txt").unwrap(), "text");
+}
+
+#[test]
 fn an_encrypted_log_opens_with_its_history_and_its_plan() {
     let sandbox = Sandbox::with(include_str!("../fixtures/encrypted/main.cue"));
     sandbox.write("pravo.state", unpacked(include_bytes!("../fixtures/encrypted/format-2.state.gz")));

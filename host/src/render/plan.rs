@@ -9,7 +9,7 @@ use pravo_model::{Path, Value};
 use super::diff::{Body, write_body};
 use super::marks::Marks;
 use super::paint::{Color, Paint};
-use super::text::quote;
+use super::text::{quote, some_of};
 
 /// How changes are shown.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -43,8 +43,7 @@ pub fn plan_text(plan: &PlanDocument, view: View) -> String {
         let _ = writeln!(out, "{}", no_changes_line(plan.graph, view.paint));
     }
     if !plan.held_back.is_empty() {
-        let names: Vec<&str> = plan.held_back.iter().map(pravo_model::Address::as_str).collect();
-        let _ = writeln!(out, "Held back: {}.", names.join(", "));
+        let _ = writeln!(out, "Held back: {}.", some_of(&plan.held_back, 20));
     }
     let _ = writeln!(out, "{}", graph_line(plan.graph));
     out

@@ -222,6 +222,13 @@ mod tests {
     }
 
     #[test]
+    fn format_1_is_read_and_written() {
+        let (fixture, site) = (include_bytes!("../../../../tests/fixtures/format-1.location"), site("a", "me").with_account(Ok(Some("1".into()))));
+        assert_eq!(split(fixture), (site.location.clone(), b"own\nbytes".as_slice()));
+        assert_eq!(stored(&site), fixture);
+    }
+
+    #[test]
     fn a_concealed_setting_equals_its_plain_form() {
         assert_eq!(verdict(&site(&conceal("a"), "me"), &site("a", "me")), "own\nbytes");
         assert_eq!(verdict(&site(&conceal("a"), "me"), &site("b", "me")), r#"region: (sensitive value) -> "b""#);

@@ -17,9 +17,6 @@ pub(crate) const PROVIDER_META: &str = "provider_meta";
 
 const MAX_NAME: usize = 256;
 
-/// Types that are known to change by the clock alone. The protocol has no way to say so.
-const EXPIRING: [&str; 4] = ["acme_certificate", "time_rotating", "tls_locally_signed_cert", "tls_self_signed_cert"];
-
 type Result<T> = std::result::Result<T, String>;
 
 pub(crate) fn convert(
@@ -33,7 +30,6 @@ pub(crate) fn convert(
     let mut resources = named(response.resources, |schema| reader.schema(schema))?;
     for (name, resource) in &mut resources {
         resource.plans_destroy = capabilities.plan_destroy;
-        resource.expires = EXPIRING.contains(&name.as_str());
         resource.identity_schema = identities.remove(name);
     }
     let mut provider = reader.schema(response.provider.unwrap_or_default())?.block;

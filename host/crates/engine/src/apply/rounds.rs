@@ -61,7 +61,7 @@ impl Rounds<'_> {
         let mut latest = None;
         for number in 2.. {
             let previous: &Plan = latest.as_ref().unwrap_or(self.request.plan);
-            if !self.total.errors.is_empty() || self.total.interrupted || !self.has_work(previous, has_marked)? {
+            if !self.has_work(previous, has_marked)? {
                 break;
             }
             let plan = self.plan(previous).await?;
@@ -81,11 +81,15 @@ impl Rounds<'_> {
 
     /// Whether another round can achieve anything. Warns of unverified records that it cannot read.
     fn has_work(&self, previous: &Plan, has_marked: bool) -> Result<bool, Failure> {
-        let content = &previous.content;
-        let heads = if has_marked { self.request.store.view()?.heads()? } else { Vec::new() };
+        let (content, has_ended) = (&previous.content, !self.total.errors.is_empty() || self.total.interrupted);
+        let heads = match has_marked.then(|| self.request.store.view()?.heads()) {
+            // The next destroy goes on with what is left, and a state that fails has been reported.
+            Some(heads) if has_ended && (content.destroy || heads.is_err()) => return Ok(false),
+            heads => heads.transpose()?.unwrap_or_default(),
+        };
         let unverified = heads.into_iter().filter(|(_, head)| is_unverified(head)).map(|(address, _)| address);
         // A plan file from before there were rounds does not say what it was limited to.
-        let remaining = content.remaining.as_ref().filter(|_| !content.destroy);
+        let remaining = content.remaining.as_ref().filter(|_| !content.destroy && !has_ended);
         let (covered, others): (Vec<_>, Vec<Address>) = unverified.partition(|address| remaining.is_some_and(|remaining| remaining.covers(address)));
         self.warn(unread_warning(&others).iter());
         Ok(!covered.is_empty() || !content.steps.is_empty() && remaining.is_some_and(|remaining| !remaining.waiting.is_empty()))
@@ -142,6 +146,6 @@ impl Rounds<'_> {
 
 fn unread_warning(addresses: &[Address]) -> Option<Diagnostic> {
     let names = (!addresses.is_empty()).then(|| some_of(addresses))?;
-    let warning = Diagnostic::warning("apply.unverified", format!("a deletion may have affected {names}, which this apply does not cover"));
+    let warning = Diagnostic::warning("apply.unverified", format!("a deletion may have affected {names}, which this apply has not read again"));
     Some(warning.with_help("the next plan that includes them reads them, and creates again what is gone"))
 }

@@ -56,7 +56,7 @@ async fn another_account_is_noticed_whenever_the_provider_starts() {
     bench.world.lock().unwrap().account = Some("222".into());
     assert_eq!(bench.planned().await, ["planned 0 of 2, 2 unchanged and skipped, 2 not read."]);
     bench.script.set("found", look().with("key", "k"));
-    assert_eq!(bench.planned().await[0], "Held back: a, b");
+    assert_eq!(bench.planned().await[0], "Held back: a, b, found");
     bench.script.remove("found");
     bench.script.set("new", thing().with("name", "new"));
     assert_eq!(bench.planned().await[0], "Held back: a, b, new");

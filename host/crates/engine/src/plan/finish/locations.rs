@@ -32,10 +32,11 @@ pub(super) fn check(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resul
         let instance = node.instance.clone().unwrap_or_else(|| node.address.clone());
         by_instance.entry(instance).or_insert_with(|| (Vec::new(), mismatch.clone())).0.push(node.address.clone());
     }
-    // New objects would end up in another location than the others.
-    let is_new = |node: &Node| node.visited().is_some_and(|visited| visited.action == Action::Create || visited.import.is_some());
+    // New objects would end up in another location than the others, and what data sources found there would change other resources.
+    let is_misled =
+        |node: &Node| node.kind == Kind::Data || node.visited().is_some_and(|visited| visited.action == Action::Create || visited.import.is_some());
     let new =
-        draft.graph.iter().filter(|(_, node)| is_new(node) && node.instance.as_ref().is_some_and(|instance| by_instance.contains_key(instance)));
+        draft.graph.iter().filter(|(_, node)| is_misled(node) && node.instance.as_ref().is_some_and(|instance| by_instance.contains_key(instance)));
     let held: Vec<NodeId> = new.map(|(id, _)| id).chain(displaced.iter().map(|(id, _)| *id)).collect();
     hold(&mut draft.graph, &held, Hold::Indefinitely);
 
