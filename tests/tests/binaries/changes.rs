@@ -3,7 +3,7 @@
 use super::{APPLY, LOGGING, SETTLED, fixture, output, prints, rewrite};
 
 #[test]
-fn a_deferred_resource_and_its_dependents_wait_for_the_next_apply() {
+fn a_deferred_resource_and_its_dependents_wait_for_the_next_round() {
     let body = r#"
         first: $p.#Resource.trace_object & {name: "first"}
         late: $p.#Resource.trace_object & {name: "late", behavior: "defer"}
@@ -12,8 +12,9 @@ fn a_deferred_resource_and_its_dependents_wait_for_the_next_apply() {
     let Some(sandbox) = fixture("framework", LOGGING, body) else { return };
     prints(sandbox.pravo("plan").says(&["Warning: late is deferred by its provider"]), "Held back: late, user.");
     sandbox.pravo("plan --target late --detailed-exitcode").exits(2);
-    assert!(sandbox.pravo(APPLY).exits(1).stdout.contains("1 added, 0 changed, 0 destroyed; 0 failed, 2 skipped"));
-    prints(sandbox.pravo(APPLY), "2 added");
+    assert!(sandbox.pravo("apply --auto-approve --target late").exits(1).stdout.contains("0 added, 0 changed, 0 destroyed; 0 failed, 1 skipped"));
+    let applied = sandbox.pravo(APPLY).exits(0).stdout;
+    assert!(applied.split_once("Round 2").is_some_and(|(_, second)| second.contains("Plan: 2 to add") && second.contains("3 added")), "{applied}");
 }
 
 #[test]
