@@ -17,6 +17,17 @@ pub(super) fn entry_number(name: &str) -> Option<u64> {
     name.split_once('/')?.1.parse().ok().filter(|number| entry_name(*number) == name)
 }
 
+pub(super) fn snapshot_name(number: u64, id: &str) -> String {
+    format!("{SNAPSHOTS}/{number:012}-{id}")
+}
+
+pub(super) fn is_snapshot_name(name: &str) -> bool {
+    let parts = name.split_once('/').and_then(|(_, file)| file.split_once('-'));
+    parts.is_some_and(|(number, id)| {
+        id.bytes().all(|byte| byte.is_ascii_hexdigit()) && number.parse().is_ok_and(|number| snapshot_name(number, id) == name)
+    })
+}
+
 /// The end of a log. The hash is of the last entry's plain bytes, so it stays when keys change.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Tip {

@@ -6,7 +6,7 @@ use pravo_model::state::{Change, Intent, StateError, StateErrorKind, StateLock, 
 use redb::ReadableDatabase as _;
 
 use super::cache::Cache;
-use super::entry::{SNAPSHOTS, entry_name};
+use super::entry::{SNAPSHOTS, entry_name, is_snapshot_name, snapshot_name};
 use super::lease::{Lease, Validity};
 use super::manifest::{MANIFEST, Manifest};
 use super::replica::Replica;
@@ -21,7 +21,7 @@ use crate::image::{Extent, Image};
 use crate::junctions::Junctions;
 use crate::lock::Lock;
 use crate::operator::Notice;
-use crate::remote::{Put, Version};
+use crate::remote::{Object, Put, Version};
 use crate::system::locked;
 use crate::writer::{Sink, Start, Writer};
 
@@ -158,13 +158,26 @@ impl Session {
         if !with_snapshot {
             return self.update_manifest(|_| {});
         }
-        let older = self.log.client.list(SNAPSHOTS, format!("{SNAPSHOTS}/0"))?;
-        let name = format!("{SNAPSHOTS}/{:012}-{}", self.replica.tip.number, random_id()?);
+        let older = self.own_snapshots()?;
+        let name = snapshot_name(self.replica.tip.number, &random_id()?);
         let snapshot = self.replica.tip.snapshot(&self.image()?);
         (self.replica.snapshot_cost, self.replica.entries_cost) = (snapshot.len(), 0);
         self.store(&name, snapshot, None)?;
         self.update_manifest(|manifest| manifest.snapshot = Some(name))?;
         older.into_iter().try_for_each(|name| self.log.client.delete(name))
+    }
+
+    /// The snapshots of this log: the manifest's, and those that interrupted runs have left. Others may keep objects in the same folder,
+    /// so one counts only if it has the name of a snapshot and the seal of this log.
+    fn own_snapshots(&self) -> Result<Vec<String>, StateError> {
+        let mut own = Vec::new();
+        for name in self.log.client.list(SNAPSHOTS, format!("{SNAPSHOTS}/0"))?.into_iter().filter(|name| is_snapshot_name(name)) {
+            let is_sealed = |object: Object| self.replica.open(&self.log, &name, &object.bytes).is_ok();
+            if self.replica.manifest.snapshot.as_ref() == Some(&name) || self.log.client.get(&name)?.is_some_and(is_sealed) {
+                own.push(name);
+            }
+        }
+        Ok(own)
     }
 
     pub(super) fn next_transaction(&self) -> Result<u64, StateError> {
