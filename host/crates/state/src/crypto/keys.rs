@@ -21,7 +21,7 @@ const MIN_SECRET: usize = 16;
 
 type Secret = Zeroizing<Vec<u8>>;
 
-/// The keys that settings name. Each is fetched at most once, and only when it is needed.
+/// The keys that settings name. Each is fetched only when it is needed, and then once, unless something new is encrypted with it.
 pub struct Keys {
     root: PathBuf,
     sources: Vec<(KeySource, OnceLock<Result<Secret, String>>)>,
@@ -55,7 +55,19 @@ impl Keys {
 
     pub(crate) fn all(&self) -> Result<Vec<&[u8]>, StateError> {
         let help = "To encrypt a state, every key in its encryption.keys must be at hand. Afterwards one is enough.";
-        self.secrets().map(|(_, secret)| secret.map_err(|why| state_error(StateErrorKind::System, why.to_owned(), help))).collect()
+        let usable = |(source, secret): (_, Result<_, &str>)| {
+            self.repeatable(source, secret.map_err(|why| state_error(StateErrorKind::System, why.to_owned(), help))?)
+        };
+        self.secrets().map(usable).collect()
+    }
+
+    /// Runs the command of a key again. What is encrypted with an output that never comes back is lost.
+    fn repeatable<'s>(&self, source: &KeySource, secret: &'s [u8]) -> Result<&'s [u8], StateError> {
+        if !matches!(source, KeySource::Command(_)) || fetch(source, &self.root).is_ok_and(|again| *again == secret) {
+            return Ok(secret);
+        }
+        let message = format!("{} cannot be used as a key: a second run did not give the same", describe(source));
+        Err(state_error(StateErrorKind::System, message, "Let the command print the key and nothing else on stdout."))
     }
 
     /// Opens the keyring of `what` with the first key that fits.
@@ -87,7 +99,8 @@ impl Keys {
     /// # Errors
     /// Where none of the keys is at hand.
     pub fn encrypt(&self, plain: Vec<u8>) -> Result<Vec<u8>, StateError> {
-        let secrets: Vec<&[u8]> = self.secrets().filter_map(|(_, secret)| secret.ok()).collect();
+        let secrets: Vec<&[u8]> =
+            self.secrets().filter_map(|(source, secret)| Some(self.repeatable(source, secret.ok()?))).collect::<Result<_, _>>()?;
         if secrets.is_empty() {
             return self.all().map(|_| plain);
         }
@@ -135,4 +148,20 @@ fn fetch(source: &KeySource, root: &Path) -> io::Result<Secret> {
         return Err(io::Error::other(format!("a key has at least {MIN_SECRET} bytes, and this has {}", secret.len())));
     }
     Ok(secret)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn nothing_is_encrypted_with_a_key_that_changes_from_run_to_run() {
+        let keys = |script: &str| Keys::new(&[KeySource::Command(["sh", "-c", script].map(str::to_owned).into())], Path::new("."));
+        let seals = Seals::from(Seal::new_key().unwrap());
+        assert!(keys("echo plum-lantern-orbit-saddle").keyring(&seals).is_ok());
+        let changing = keys("echo request $$; echo plum-lantern-orbit-saddle");
+        for error in [changing.keyring(&seals).err(), changing.encrypt(Vec::new()).err()] {
+            assert_eq!(error.unwrap().message, "the output of sh cannot be used as a key: a second run did not give the same");
+        }
+    }
 }
