@@ -1,6 +1,6 @@
 //! Version constraints, `$version`: the grammar that users of Terraform know, and `^` beside it.
 //!
-//! `1.2.3` is exactly that, `~> 1.2` lets the last written part grow, several are joined by commas and all must hold. A
+//! `1.2.3` is exactly that, `~> 1.2` lets the last written part grow (`~> 1` is `~> 1.0`), several are joined by commas and all must hold. A
 //! pre-release is only taken where it is named exactly.
 
 use std::cmp::Ordering;
@@ -102,7 +102,7 @@ fn partial(text: &str) -> Option<(Version, usize)> {
 fn below(operator: Operator, version: &Version, parts: usize) -> Option<Version> {
     let next = |major: u64, minor: u64, patch: u64| Some(Version::new(major, minor, patch));
     match (operator, parts) {
-        (Operator::Pessimistic, 2) => next(version.major.checked_add(1)?, 0, 0),
+        (Operator::Pessimistic, 1 | 2) => next(version.major.checked_add(1)?, 0, 0),
         (Operator::Pessimistic, 3) => next(version.major, version.minor.checked_add(1)?, 0),
         (Operator::Caret, _) if version.major > 0 || parts == 1 => next(version.major.checked_add(1)?, 0, 0),
         (Operator::Caret, _) if version.minor > 0 || parts == 2 => next(0, version.minor.checked_add(1)?, 0),
@@ -158,7 +158,7 @@ mod tests {
         check("1.2", &["1.2.0"], &["1.2.1"]);
         check("~> 1.2", &["1.2.0", "1.9.0"], &["1.1.9", "2.0.0"]);
         check("~>1.2.3", &["1.2.3", "1.2.9"], &["1.3.0", "1.2.2"]);
-        check("~> 1", &["1.0.0", "3.0.0"], &["0.9.0"]);
+        check("~> 1", &["1.0.0", "1.9.0"], &["0.9.0", "2.0.0"]);
         check(">= 1.0, < 2.0, != 1.5.0", &["1.0.0", "1.5.1"], &["1.5.0", "2.0.0", "1.6.0-rc1"]);
         check("> 1, <= 1.4", &["1.0.1", "1.4.0"], &["1.0.0", "1.4.1"]);
         check("= 1.2.3-rc1", &["1.2.3-rc1"], &["1.2.3"]);
