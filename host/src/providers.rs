@@ -218,9 +218,11 @@ fn parse_allow(name: &str, allow: &str) -> Result<Allow, ProviderFailure> {
 
 /// What an instance may do.
 fn grants(name: &str, allow: &Allow, needs: &Needs, approved: &Grants) -> Result<Grants, ProviderFailure> {
-    allow.effective(needs, approved).map_err(|beyond| {
-        unavailable(format!("provider {name} asks for capabilities that were not approved: {beyond}; run pravo init to approve them"))
-    })
+    allow.effective(needs, approved).map_err(|beyond| not_approved(name, &beyond))
+}
+
+fn not_approved(name: &str, beyond: &Grants) -> ProviderFailure {
+    unavailable(format!("provider {name} asks for capabilities that were not approved: {beyond}; run pravo init to approve them"))
 }
 
 #[async_trait]
@@ -252,6 +254,10 @@ impl Providers for HostProviders {
             return current_clusters(&package.pinned.locked.approved, &self.root);
         }
         self.binaries.get(&binding.package).ok().flatten().map(|binary| binary.selectors(&binding.allow)).unwrap_or_default()
+    }
+
+    fn input_digest(&self, binding: &ProviderBinding, type_name: &str, config: &pravo_model::Value) -> Option<[u8; 32]> {
+        self.binaries.get(&binding.package).ok()??.input_digest(type_name, config)
     }
 
     fn credentials(&self, package: &str) -> Vec<pravo_model::Path> {

@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
-use pravo_legacy::Binary;
-use pravo_model::capability::{Allow, Needs};
+use pravo_legacy::{Binary, Inputs};
+use pravo_model::Value;
+use pravo_model::capability::Allow;
 use pravo_model::provider::{Provider, ProviderFailure};
 use pravo_model::schema::ProviderSchema;
 use pravo_registry::{ContentHash, Package, Requirement, binary};
 
-use super::{grants, parse_allow, registry_failure, unavailable};
+use super::{not_approved, parse_allow, registry_failure, unavailable};
 use crate::approval::trusted;
 use crate::exit::Failure;
 
@@ -24,6 +25,8 @@ pub(super) struct BinaryPackage {
     installed: Option<binary::Binary>,
     schema: OnceLock<Result<Arc<ProviderSchema>, ProviderFailure>>,
     runnable: OnceLock<Result<Binary, ProviderFailure>>,
+    /// `None` without a schema, which fails the plan anyway.
+    inputs: OnceLock<Option<Inputs>>,
 }
 
 impl Binaries {
@@ -39,6 +42,7 @@ impl Binaries {
             installed,
             schema: OnceLock::new(),
             runnable: OnceLock::new(),
+            inputs: OnceLock::new(),
         };
         let mut packages = BTreeMap::new();
         for (package, installed) in binary::load(requirements, root).map_err(|error| registry_failure(&error))? {
@@ -71,11 +75,17 @@ impl BinaryPackage {
         pravo_legacy::selectors(&self.name, &Allow::parse(allow).unwrap_or_default())
     }
 
+    pub(super) fn input_digest(&self, type_name: &str, config: &Value) -> Option<[u8; 32]> {
+        let inputs = self.inputs.get_or_init(|| Some(Inputs::new(&self.name, &self.root, self.schema().ok()?)));
+        inputs.as_ref()?.digest(type_name, config)
+    }
+
     /// Blocks if the package has to be hashed.
     pub(super) fn provider(&self, allow: &str) -> Result<Arc<dyn Provider>, ProviderFailure> {
         let allow = parse_allow(&self.name, allow)?;
-        if let Some(installed) = &self.installed {
-            grants(&self.name, &allow, &Needs::default(), &installed.locked.approved)?;
+        if let Some(beyond) = self.installed.as_ref().map(|installed| installed.locked.unapproved(&allow.asked())).filter(|beyond| !beyond.is_empty())
+        {
+            return Err(not_approved(&self.name, &beyond));
         }
         Ok(self.runnable()?.provider(self.schema()?, allow))
     }
@@ -84,7 +94,7 @@ impl BinaryPackage {
         let verify = || {
             let Some(installed) = &self.installed else { return Ok(Binary::new(&self.name, "0.0.0", "", &self.root)) };
             let executable = installed.executable().map_err(|error| ProviderFailure { detail: error.help(), ..unavailable(error.to_string()) })?;
-            Ok(Binary::new(&self.name, installed.locked.version.to_string(), executable, &self.root))
+            Ok(Binary::new(&self.name, installed.locked.version.to_string(), executable, &self.root).with_inputs(installed.locked.inputs.clone()))
         };
         self.runnable.get_or_init(verify).clone()
     }

@@ -44,7 +44,7 @@ func (probe) Metadata(_ context.Context, _ datasource.MetadataRequest, resp *dat
 
 func (probe) Schema(_ context.Context, _ datasource.SchemaRequest, resp *datasource.SchemaResponse) {
 	resp.Schema.Attributes = map[string]schema.Attribute{
-		"try":    schema.StringAttribute{Required: true, Description: "read FILE, write FILE, port NUMBER, socket FILE, env NAME, pid or group."},
+		"try":    schema.StringAttribute{Required: true, Description: "read FILE, write FILE, port NUMBER, mptcp NUMBER, fastopen NUMBER, socket FILE, env NAME, pid or group."},
 		"result": schema.StringAttribute{Computed: true},
 	}
 }
@@ -67,6 +67,8 @@ func try(verb, argument string) (string, error) {
 		return "written", os.WriteFile(argument, nil, 0o644)
 	case "port":
 		return dial("tcp", "127.0.0.1:"+argument)
+	case "mptcp", "fastopen":
+		return connectIndirectly(verb, argument)
 	case "socket":
 		return dial("unix", argument)
 	case "env":
@@ -85,4 +87,26 @@ func dial(network, address string) (string, error) {
 		return "", err
 	}
 	return "connected", connection.Close()
+}
+
+// connectIndirectly reaches a loopback port in one of Linux's ways that involve no connect on a TCP socket.
+func connectIndirectly(way, port string) (string, error) {
+	const protocolMPTCP, flagFastOpen = 262, 0x20000000
+	number, err := strconv.Atoi(port)
+	if err != nil {
+		return "", err
+	}
+	address, protocol := &syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}, Port: number}, 0
+	if way == "mptcp" {
+		protocol = protocolMPTCP
+	}
+	socket, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, protocol)
+	if err != nil {
+		return "", err
+	}
+	defer syscall.Close(socket)
+	if way == "mptcp" {
+		return "connected", syscall.Connect(socket, address)
+	}
+	return "connected", syscall.Sendto(socket, []byte("x"), flagFastOpen, address)
 }

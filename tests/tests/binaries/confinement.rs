@@ -2,7 +2,10 @@
 
 use std::io::Write as _;
 use std::net::TcpListener;
+use std::os::unix::fs::PermissionsExt as _;
 use std::os::unix::net::UnixListener;
+
+use pravo_registry::binary::Platform;
 
 use super::*;
 
@@ -67,4 +70,71 @@ fn the_environment_is_cut_down_and_a_wider_grant_needs_approval() {
     }
     configure(&sandbox, "framework", "$p: $allow: env: [\"OTHER\"]");
     sandbox.pravo("plan").exits(1).says(&["OTHER", "pravo init"]);
+}
+
+#[test]
+fn mptcp_and_fast_open_do_not_get_around_the_port_rule() {
+    let Some(sandbox) = fixture("framework", "", "").filter(|_| confines("TCP ports")) else { return };
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    listener.set_nonblocking(true).unwrap();
+    for (way, error) in [("mptcp", "protocol not supported"), ("fastopen", "operation not supported")] {
+        run(&mut probe(&sandbox, &format!("{way} {}", listener.local_addr().unwrap().port()))).exits(1).says(&[error]);
+        assert_eq!(listener.accept().unwrap_err().kind(), std::io::ErrorKind::WouldBlock, "{way}");
+    }
+}
+
+#[test]
+fn a_grant_in_the_home_directory_works_and_needs_its_own_approval() {
+    let home = Sandbox::new();
+    home.write("shared/file", "at home");
+    let Some(sandbox) = fixture("framework", r#"$p: $allow: fs: [{path: ".", access: "read"}]"#, "") else { return };
+    configure(&sandbox, "framework", r#"$p: $allow: fs: [{path: ".", access: "read"}, {path: "~/shared", access: "read"}]"#);
+    sandbox.pravo("plan").exits(1).says(&["~/shared", "pravo init"]);
+    let init = |options: &str| run(sandbox.command(&format!("init {options} --provider-dir")).arg(mirror().unwrap()));
+    assert!(init("").exits(1).stdout.contains("fs read on ~/shared (not approved yet)"));
+    init("--approve").exits(0);
+    run(probe(&sandbox, "read $HOME/shared/file").env("HOME", home.path())).exits(0);
+    assert_eq!(output(&sandbox, "out"), r#""at home""#);
+}
+
+/// Runs a shell script in place of a well-known provider. It gives no handshake, so pravo quotes its first line.
+fn stand_in(package: &str, script: &str, home: &Sandbox, variables: &[(&str, &str)]) -> Ran {
+    let sandbox = Sandbox::with(&format!("package demo\n\nimport p \"pravo.dev/providers/{package}\"\n\n$p: p.#Provider\n"));
+    let (mirror, name) = (Sandbox::new(), package.rsplit('/').next().unwrap());
+    write_script(&mirror, &format!("registry.terraform.io/{package}/1.0.0/{}/terraform-provider-{name}", Platform::current()), script);
+    run(sandbox.command("init --approve --provider-dir").arg(mirror.path()).env("HOME", home.path()).envs(variables.iter().copied())).exits(1)
+}
+
+fn write_script(directory: &Sandbox, name: &str, script: &str) {
+    directory.write(name, format!("#!/bin/sh\n{script}\n"));
+    std::fs::set_permissions(directory.path().join(name), std::fs::Permissions::from_mode(0o755)).unwrap();
+}
+
+#[test]
+fn default_caches_can_be_written_on_a_fresh_machine() {
+    for (package, cache) in [("hashicorp/helm", ".cache/helm"), ("hashicorp/kubernetes", ".kube/cache"), ("hashicorp/aws", ".aws/sso/cache")] {
+        let home = Sandbox::new();
+        stand_in(package, &format!("mkdir -p \"$HOME/{cache}/new\" 2>&1 && echo made"), &home, &[]);
+        assert!(home.path().join(cache).join("new").is_dir(), "{package}");
+    }
+}
+
+#[test]
+fn azure_providers_get_the_login_of_azure_pipelines() {
+    let variables = [("SYSTEM_OIDCREQUESTURI", "uri"), ("SYSTEM_ACCESSTOKEN", "token"), ("SYSTEM_OTHER", "other")];
+    let script = r#"echo "sees [$SYSTEM_OIDCREQUESTURI $SYSTEM_ACCESSTOKEN $SYSTEM_OTHER]""#;
+    stand_in("hashicorp/azurerm", script, &Sandbox::new(), &variables).says(&["sees [uri token ]"]);
+}
+
+#[test]
+fn a_credential_helper_runs_through_the_shim_of_a_version_manager() {
+    let home = Sandbox::new();
+    write_script(&home, ".pyenv/shims/aws", r#"exec "$HOME/.pyenv/versions/${PYENV_VERSION:-$(cat "$HOME/.python-version")}/bin/aws""#);
+    home.write(".python-version", "3.1");
+    for version in ["3.1", "3.2"] {
+        write_script(&home, &format!(".pyenv/versions/{version}/bin/aws"), &format!("echo helper {version}"));
+    }
+    let path = format!("{}/.pyenv/shims:/usr/bin:/bin", home.path().display());
+    stand_in("hashicorp/aws", "aws 2>&1", &home, &[("PATH", &path), ("PYENV_VERSION", "")]).says(&["helper 3.1"]);
+    stand_in("hashicorp/aws", "aws 2>&1", &home, &[("PATH", &path), ("PYENV_VERSION", "3.2")]).says(&["helper 3.2"]);
 }

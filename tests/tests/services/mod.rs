@@ -1,3 +1,4 @@
 //! Terraform's real providers against their real services.
 
+mod inputs;
 mod lifecycle;

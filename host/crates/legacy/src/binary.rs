@@ -1,10 +1,11 @@
 //! One executable, and the sessions that its providers share.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use pravo_model::Value;
-use pravo_model::capability::Allow;
+use pravo_model::capability::{Allow, GrantPath};
 use pravo_model::provider::{Provider, ProviderFailure};
 use pravo_model::schema::ProviderSchema;
 
@@ -26,8 +27,20 @@ impl Binary {
     /// The executable of a package such as `hashicorp/aws`, to be run in the directory `root`. Starts nothing.
     pub fn new(name: impl Into<String>, version: impl Into<String>, executable: impl Into<PathBuf>, root: impl Into<PathBuf>) -> Self {
         let absolute = |path: PathBuf| std::path::absolute(&path).unwrap_or(path);
-        let program = Program { name: name.into(), version: version.into(), executable: absolute(executable.into()), root: absolute(root.into()) };
+        let program = Program {
+            name: name.into(),
+            version: version.into(),
+            executable: absolute(executable.into()),
+            root: absolute(root.into()),
+            inputs: BTreeSet::new(),
+        };
         Self { sessions: Arc::new(Sessions::new(program)) }
+    }
+
+    /// The same executable with read access to the approved input files. It shares no process with this one.
+    #[must_use]
+    pub fn with_inputs(&self, inputs: BTreeSet<GrantPath>) -> Self {
+        Self { sessions: Arc::new(Sessions::new(Program { inputs, ..Program::clone(&self.sessions.program) })) }
     }
 
     /// Starts a process, asks it for its schema and ends it.

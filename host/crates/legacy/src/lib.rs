@@ -12,6 +12,7 @@ mod binary;
 mod confine;
 mod dynamic;
 mod error;
+mod inputs;
 mod plugin;
 mod program;
 mod provider;
@@ -24,6 +25,7 @@ mod wire;
 
 pub use binary::Binary;
 pub use confine::{confinement, default_grants};
+pub use inputs::{Inputs, Proposal, Proposals};
 pub use plugin::{is_reattached, shutdown};
 pub use selectors::{credentials, selectors};
 

@@ -1,15 +1,21 @@
 //! The executable of a provider.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
+
+use pravo_model::capability::GrantPath;
 
 use crate::error::Error;
 
 /// What is run, and where.
+#[derive(Clone)]
 pub(crate) struct Program {
     pub(crate) name: String,
     pub(crate) version: String,
     pub(crate) executable: PathBuf,
     pub(crate) root: PathBuf,
+    /// The input files that were approved for reading.
+    pub(crate) inputs: BTreeSet<GrantPath>,
 }
 
 impl Program {

@@ -27,6 +27,17 @@ pub(crate) fn done(diagnostics: Vec<Diagnostic>) -> Reply<()> {
     new((!diagnostics.iter().any(is_error)).then_some(()), diagnostics)
 }
 
+/// Makes a call unless one of pravo's own findings is an error, and adds the findings to its reply.
+pub(crate) async fn unless_refused<T>(findings: Vec<ProviderDiagnostic>, call: impl Future<Output = Result<Reply<T>>>) -> Result<Reply<T>> {
+    let mut reply = Reply { value: None, diagnostics: findings };
+    if !reply.has_errors() {
+        let answered = call.await?;
+        reply.value = answered.value;
+        reply.diagnostics.extend(answered.diagnostics);
+    }
+    Ok(reply)
+}
+
 /// The reply to a call whose result counts only if it has neither failed nor been deferred.
 pub(crate) fn decoded<T>(diagnostics: Vec<Diagnostic>, deferred: Option<Deferred>, decode: impl FnOnce() -> Result<T>) -> Result<Reply<T>> {
     let mut reply = new(None, diagnostics);

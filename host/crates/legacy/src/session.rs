@@ -5,13 +5,14 @@ use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use pravo_model::capability::Allow;
-use pravo_model::provider::{FailureKind, Reply};
+use pravo_model::provider::{FailureKind, ProviderDiagnostic, Reply};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::{Type, Value};
 use tokio::sync::OnceCell;
 
 use crate::confine::Policy;
 use crate::error::{Error, Result};
+use crate::inputs::{self, Inputs, Owner};
 use crate::plugin::{Plugin, while_starting};
 use crate::program::Program;
 use crate::schema::{PROVIDER_META, has_attributes};
@@ -19,6 +20,9 @@ use crate::{lock, proto, reply, rpc, wire};
 
 /// A process is stopped after a whole period of this length without a call.
 const IDLE: Duration = Duration::from_secs(30);
+
+/// How often a process that was replaced is checked for calls that still run.
+const RETIREMENT: Duration = Duration::from_millis(100);
 
 /// The release of Terraform whose protocol pravo speaks. Providers refuse versions that are too old.
 const TERRAFORM_VERSION: &str = "1.14.0";
@@ -44,12 +48,13 @@ impl Sessions {
 pub(crate) struct Session {
     program: Arc<Program>,
     pub(crate) schema: Arc<ProviderSchema>,
+    inputs: Inputs,
     allow: Allow,
     /// Null if the process stays unconfigured.
     config: Value,
     slot: tokio::sync::Mutex<Slot>,
-    /// One lease for each open ephemeral, which may live in the process.
-    pub(crate) ephemerals: Mutex<Vec<Lease>>,
+    /// The open ephemerals by type and private bytes, with the processes that they may live in.
+    pub(crate) ephemerals: Mutex<Vec<(proto::EphemeralRequest, Lease)>>,
     /// The resource types whose answers come from the old SDK.
     pub(crate) legacy_types: Mutex<HashSet<String>>,
     /// The object types of resources, derived once.
@@ -59,6 +64,8 @@ pub(crate) struct Session {
 #[derive(Default)]
 struct Slot {
     running: Option<Lease>,
+    /// Processes that were replaced while calls may still have been running in them.
+    retired: Vec<Weak<Running>>,
     was_used: bool,
 }
 
@@ -67,6 +74,7 @@ pub(crate) type Lease = Arc<Running>;
 
 pub(crate) struct Running {
     pub(crate) plugin: Arc<Plugin>,
+    policy: Policy,
     configured: OnceCell<Result<Vec<proto::Diagnostic>>>,
     validated: OnceCell<Vec<proto::Diagnostic>>,
 }
@@ -74,20 +82,37 @@ pub(crate) struct Running {
 impl Session {
     pub(crate) fn new(program: Arc<Program>, schema: Arc<ProviderSchema>, allow: Allow, config: Value) -> Self {
         let slot = tokio::sync::Mutex::default();
-        Self { program, schema, allow, config, slot, ephemerals: Mutex::default(), legacy_types: Mutex::default(), types: Mutex::default() }
+        let inputs = Inputs::new(&program.name, &program.root, Arc::clone(&schema));
+        Self { program, schema, inputs, allow, config, slot, ephemerals: Mutex::default(), legacy_types: Mutex::default(), types: Mutex::default() }
     }
 
     pub(crate) async fn validate_config(self: &Arc<Self>) -> Result<Reply<()>> {
         let running = self.started().await?;
-        Ok(reply::done(self.validate_once(&running).await?.clone()))
+        let validate = async { Ok(reply::done(self.validate_once(&running).await?.clone())) };
+        reply::unless_refused(self.check(&running, Owner::Provider, &self.config), validate).await
     }
 
     pub(crate) async fn configure(self: &Arc<Self>) -> Result<Reply<()>> {
         let running = self.started().await?;
-        Ok(reply::done(self.configure_once(&running).await?))
+        let mut refusals = self.check(&running, Owner::Provider, &self.config);
+        // The validation has given the warnings.
+        refusals.retain(|diagnostic| diagnostic.error);
+        reply::unless_refused(refusals, async { Ok(reply::done(self.configure_once(&running).await?)) }).await
     }
 
-    /// A process that has the configuration: a new one if the last has crashed or was stopped.
+    /// What the confinement of a process would keep from a configuration.
+    pub(crate) fn check(&self, running: &Running, owner: Owner<'_>, config: &Value) -> Vec<ProviderDiagnostic> {
+        if running.plugin.is_reattached() {
+            return Vec::new();
+        }
+        let mut diagnostics = inputs::check(&self.inputs, owner, config, &running.policy);
+        if matches!(owner, Owner::Provider) {
+            diagnostics.extend(inputs::check_variables(&running.policy));
+        }
+        diagnostics
+    }
+
+    /// A process that has the configuration: a new one if the last has crashed, was stopped, or predates a file that it is granted.
     pub(crate) async fn lease(self: &Arc<Self>) -> Result<Lease> {
         let prepare = async {
             let running = self.started().await?;
@@ -102,10 +127,10 @@ impl Session {
 
     pub(crate) async fn stop(&self) {
         // The slot is held for long only by a start, and then no call is running.
-        let running = tokio::time::timeout(Duration::from_secs(1), self.slot.lock()).await.ok().and_then(|slot| slot.running.clone());
-        if let Some(running) = running {
-            running.plugin.stop().await;
-        }
+        let Ok(slot) = tokio::time::timeout(Duration::from_secs(1), self.slot.lock()).await else { return };
+        let all: Vec<Lease> = slot.retired.iter().filter_map(Weak::upgrade).chain(slot.running.clone()).collect();
+        drop(slot);
+        futures::future::join_all(all.iter().map(|running| running.plugin.stop())).await;
     }
 
     pub(crate) async fn shutdown(&self) {
@@ -159,16 +184,31 @@ impl Session {
         let mut slot = self.slot.lock().await;
         slot.was_used = true;
         if let Some(running) = slot.running.as_ref().filter(|running| !running.plugin.has_ended()) {
-            return Ok(Arc::clone(running));
+            if running.plugin.is_reattached() || !running.policy.is_outdated() {
+                return Ok(Arc::clone(running));
+            }
+            tracing::debug!(provider = self.program.name, "replacing a provider's process, since a granted file has appeared");
+            let outdated = Arc::downgrade(running);
+            tokio::spawn(stop_when_released(outdated.clone(), Arc::clone(&running.plugin)));
+            slot.retired.push(outdated);
+            slot.running = None;
         }
-        let plugin = Plugin::start(&self.program, &Policy::new(&self.program, &self.allow, &self.config)?).await?;
+        let policy = Policy::new(&self.program, &self.allow, &self.config)?;
+        let plugin = Plugin::start(&self.program, &policy).await?;
         if !self.schema.terraform.as_ref().is_some_and(|features| features.schema_optional) {
             while_starting(plugin.call(rpc::SCHEMA_UNREAD, ())).await.map_err(|reason| self.program.cannot_start(&reason))??;
         }
-        let running = slot.running.insert(Arc::new(Running { plugin, configured: OnceCell::new(), validated: OnceCell::new() }));
+        let running = slot.running.insert(Arc::new(Running { plugin, policy, configured: OnceCell::new(), validated: OnceCell::new() }));
         tokio::spawn(stop_when_idle(Arc::downgrade(self), Arc::downgrade(running), Arc::clone(&running.plugin)));
         Ok(Arc::clone(running))
     }
+}
+
+async fn stop_when_released(watched: Weak<Running>, plugin: Arc<Plugin>) {
+    while watched.strong_count() > 0 {
+        tokio::time::sleep(RETIREMENT).await;
+    }
+    plugin.shutdown().await;
 }
 
 /// Holds the plugin, so that one whose session is dropped still ends gracefully: here, or in [`crate::shutdown`].

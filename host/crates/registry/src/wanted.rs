@@ -79,7 +79,10 @@ impl Wanted {
     }
 
     pub fn check_approval(&self, asked: &Capabilities, approved: &Grants) -> Result<(), Error> {
-        let beyond = asked.beyond(approved);
+        self.refuse_unapproved(asked.beyond(approved))
+    }
+
+    pub fn refuse_unapproved(&self, beyond: Capabilities) -> Result<(), Error> {
         if beyond.is_empty() { Ok(()) } else { Err(Error::NotApproved { package: self.package.clone(), beyond: Box::new(beyond) }) }
     }
 

@@ -1,5 +1,6 @@
 //! `pravo init`: resolve, show, ask, learn the schemas, and write.
 
+mod inputs;
 mod report;
 mod resolution;
 
@@ -51,7 +52,7 @@ pub(super) async fn run(context: &Context, arguments: &Init) -> Outcome {
     let file = Lock::read(directory).map_err(failed)?;
     let before = file.clone().unwrap_or_default();
     let resolution = Resolution::new(context, arguments, &root, &before).await?;
-    let approved = resolution.clone().approved();
+    let mut approved = resolution.clone().approved();
     let lock = approved.lock();
     trusted::check(&lock, directory)?;
     if arguments.check && lock != before {
@@ -72,8 +73,9 @@ pub(super) async fn run(context: &Context, arguments: &Init) -> Outcome {
     if writes {
         lock.write(directory).map_err(failed)?;
     }
-    let extended = !arguments.check && environment::approve(context, &arguments.evaluation, &lock, arguments.approve).await?;
-    terminal.line(match (root.requirements().is_empty() && lock == Lock::default(), writes || extended) {
+    let has_new_inputs = inputs::approve(context, arguments, &mut approved).await?;
+    let extended = !arguments.check && environment::approve(context, &arguments.evaluation, &approved.lock(), arguments.approve).await?;
+    terminal.line(match (root.requirements().is_empty() && lock == Lock::default(), writes || has_new_inputs || extended) {
         (true, _) => "The specification imports no providers.",
         (false, true) => "\npravo.lock was written. Keep it in version control.",
         (false, false) => "\npravo.lock is up to date.",

@@ -53,7 +53,9 @@ fn needs(asked: &Capabilities, approved: &Grants) -> Vec<Need> {
 
 fn binary_needs(one: &ResolvedBinary) -> Vec<Need> {
     let locked = &one.binary.locked;
-    [(pravo_legacy::default_grants(&locked.package.short()), one.is_approved)].into_iter().chain(needs(&one.asked, &locked.approved)).collect()
+    let asked = one.asked.iter().map(|capability| (capability.to_string(), locked.approves(&capability)));
+    let inputs = locked.inputs.iter().map(|path| (format!("fs read on the input {path}"), true));
+    [(pravo_legacy::default_grants(&locked.package.short()), one.is_approved)].into_iter().chain(asked).chain(inputs).collect()
 }
 
 /// A line for each need that is not approved.

@@ -26,9 +26,7 @@ impl Environment {
     }
 
     pub(super) fn matching(&self, patterns: &str) -> Variables {
-        let matches = |name: &str| {
-            patterns.split_whitespace().any(|pattern| pattern.strip_suffix('*').map_or(name == pattern, |prefix| name.starts_with(prefix)))
-        };
+        let matches = |name: &str| patterns.split_whitespace().any(|pattern| profile::matches(pattern, name));
         self.0.iter().filter(|(name, _)| matches(name)).map(|(name, value)| (name.clone(), value.clone())).collect()
     }
 
@@ -47,11 +45,14 @@ impl Environment {
         }
     }
 
-    /// The real path of a command.
-    pub(super) fn find_program(&self, command: &str) -> Option<PathBuf> {
-        let command = self.expand(command)?;
-        let directories = std::env::split_paths(self.text("PATH").unwrap_or("/usr/bin"));
-        directories.map(|directory| directory.join(&command)).find(|file| file.is_absolute() && file.is_file())?.canonicalize().ok()
+    pub(super) fn search_path(&self) -> impl Iterator<Item = PathBuf> {
+        std::env::split_paths(self.text("PATH").unwrap_or("/usr/bin"))
+    }
+
+    /// The files that a command may stand for, in the order of `PATH`.
+    pub(super) fn find_programs(&self, command: &str) -> Vec<PathBuf> {
+        let Some(command) = self.expand(command) else { return Vec::new() };
+        self.search_path().map(|directory| directory.join(&command)).filter(|file| file.is_absolute() && file.is_file()).collect()
     }
 }
 
@@ -65,6 +66,13 @@ pub(crate) fn read_settings(path: &Path) -> String {
 pub(crate) fn setting(line: &str) -> Option<(&str, &str)> {
     let (key, value) = line.split_once(['=', ':'])?;
     Some((key.trim().trim_matches('"'), value.trim()))
+}
+
+/// The tokens, keys and certificates that AWS's settings and kubeconfigs keep in other files.
+pub(super) fn credential_files(settings: &str) -> impl Iterator<Item = &str> {
+    let keys = ["web_identity_token_file", "ca_bundle", "certificate-authority", "client-certificate", "client-key", "tokenFile"];
+    let values = settings.lines().filter_map(setting).filter(move |(key, _)| keys.contains(key));
+    values.map(|(_, path)| path.trim_matches(['"', '\'', ','])).filter(|path| path.starts_with(['/', '~']))
 }
 
 /// The words of the commands that AWS's settings and kubeconfigs run for credentials: programs, and the scripts that those are given.

@@ -1,34 +1,46 @@
 //! The files that a process may use.
 
-use std::os::unix::fs::{FileTypeExt as _, PermissionsExt as _};
+use std::os::unix::fs::FileTypeExt as _;
 use std::path::{Path, PathBuf};
 
 use pravo_model::capability::{Access, FileGrant};
 
-use super::environment::{Environment, Variables, helper_words};
-use super::profile::{self, SYSTEM_READ, SYSTEM_WRITE};
+use super::environment::{Environment, Variables, credential_files, helper_words};
+use super::helpers::Helpers;
+use super::places::{Places, real};
+use super::profile::{self, Profile, SYSTEM_READ, SYSTEM_WRITE};
 use crate::error::{Error, Result};
+use crate::inputs::is_safe_grant;
 use crate::program::Program;
 
-/// What a program in a `bin` directory needs of the installation around it.
-const INSTALLATION: [&str; 5] = ["lib", "lib64", "libexec", "platform", "pyvenv.cfg"];
+/// The endings of the names of variables that name a cache, and of those that name something to read.
+const CACHE_ENDINGS: [&str; 3] = ["_CACHE", "_CACHE_DIR", "_CACHE_HOME"];
+const DIRECTORY_ENDINGS: [&str; 6] = ["DIR", "PATH", "CONFIG", "_CONFIG_HOME", "_DATA_HOME", "_PLUGINS"];
+const FILE_ENDINGS: [&str; 8] = ["FILE", "PATH", "PATHS", "CONFIG", "CREDENTIALS", "CERT", "BUNDLE", "KEYFILE_JSON"];
 
-/// Collects grants. Reading includes running, and a path that does not exist grants nothing.
+/// Collects grants, and changes nothing on the disk. Reading includes running.
 pub(super) struct Files<'a> {
     program: &'a Program,
     environment: &'a Environment,
+    pub(super) places: Places,
     pub(super) grants: Vec<(PathBuf, Access)>,
+    /// Paths that an apply may create or replace while the process runs.
+    pub(super) watched: Vec<PathBuf>,
+    /// Default directories to create before the process starts.
+    pub(super) caches: Vec<PathBuf>,
+    pub(super) has_shims: bool,
 }
 
 impl<'a> Files<'a> {
     /// What every binary gets: the system and its own package.
     pub(super) fn new(program: &'a Program, environment: &'a Environment) -> Self {
-        let mut files = Self { program, environment, grants: Vec::new() };
-        files.add_listed(SYSTEM_READ.split_whitespace(), Access::Read);
-        files.add_listed(SYSTEM_WRITE.split_whitespace(), Access::Write);
+        let places = Places::new(&program.root, environment);
+        let mut files = Self { program, environment, places, grants: Vec::new(), watched: Vec::new(), caches: Vec::new(), has_shims: false };
+        files.add_listed(SYSTEM_READ, Access::Read);
+        files.add_listed(SYSTEM_WRITE, Access::Write);
         files.add_named_by(&environment.matching(profile::CERTIFICATE_VARIABLES));
-        files.grants.push((program.executable.clone(), Access::Read));
         if let Some(package) = program.executable.parent() {
+            files.grants.push((program.executable.clone(), Access::Read));
             files.add_derived(package, Access::Read);
         }
         files
@@ -36,26 +48,52 @@ impl<'a> Files<'a> {
 
     /// The usual places of the package's credentials, and the programs that fetch them.
     pub(super) fn add_credentials(&mut self, settings: &str) {
-        let (name, environment) = (&self.program.name, self.environment);
-        self.add_listed(profile::words(name, |profile| profile.read), Access::Read);
-        // These are often links into a directory of dotfiles.
-        self.add_listed(profile::words(name, |profile| profile.settings), Access::Read);
-        self.add_listed(profile::words(name, |profile| profile.write), Access::Write);
-        let mut commands: Vec<&str> = profile::words(name, |profile| profile.helpers).collect();
-        commands.extend(helper_words(settings));
-        commands.into_iter().filter_map(|command| environment.find_program(command)).for_each(|helper| self.add_helper(&helper));
+        let mut helpers = Helpers::new(self.environment);
+        for (index, profile) in profile::profiles(&self.program.name).iter().enumerate() {
+            let first = self.grants.len();
+            self.add_listed(profile.read, Access::Read);
+            // These are often links into a directory of dotfiles.
+            self.add_listed(profile.settings, Access::Read);
+            self.add_listed(profile.write, Access::Write);
+            self.watched.extend(self.grants.iter().skip(first).map(|(path, _)| path.clone()));
+            // The later profiles are those of other services, which most users of the package do not have.
+            if index == 0 || self.is_in_use(profile) {
+                let caches = profile.write.split_whitespace().filter(|path| path.starts_with("~/"));
+                self.caches.extend(caches.filter_map(|path| self.places.resolve(path)));
+            }
+            profile.helpers.split_whitespace().for_each(|command| helpers.add(command));
+            if profile.runs_scripts {
+                helpers.add_search_path(&self.program.root);
+            }
+        }
+        helper_words(settings).for_each(|command| helpers.add(command));
+        self.has_shims = helpers.has_shims;
+        helpers.into_paths(&self.program.root).iter().for_each(|path| self.add_derived(path, Access::Read));
+        for file in credential_files(settings).filter_map(|path| self.places.resolve(path)).filter(|file| file.is_file()) {
+            self.grants.push((file.clone(), Access::Read));
+            self.watched.push(file);
+        }
     }
 
     /// The files, sockets and directories that variables name, such as `AWS_CONFIG_FILE`, `DOCKER_HOST` and `SSL_CERT_DIR`.
     pub(super) fn add_named_by(&mut self, variables: &Variables) {
         for (name, value) in variables {
-            for path in self.paths_in(&value.to_string_lossy()) {
+            let ends_in = |endings: &[&str]| endings.iter().any(|ending| name.ends_with(ending));
+            let value = value.to_string_lossy();
+            for path in self.paths_in(&value) {
+                if names_a_file(name) {
+                    self.watched.push(path.clone());
+                }
+                // The first two stand in for directories that the profiles let their tools write.
+                let is_cache = name == "AZURE_CONFIG_DIR" || name == "CLOUDSDK_CONFIG" || (ends_in(&CACHE_ENDINGS) && value.contains('/'));
                 match path.metadata().map(|metadata| metadata.file_type()) {
                     Ok(kind) if kind.is_socket() => self.grants.push((path, Access::Write)),
                     Ok(kind) if kind.is_file() => self.grants.push((path, Access::Read)),
-                    // These stand in for directories that the profiles let their tools write.
-                    Ok(_) if name == "AZURE_CONFIG_DIR" || name == "CLOUDSDK_CONFIG" => self.add_derived(&path, Access::Write),
-                    Ok(_) if ["DIR", "PATH", "CONFIG"].iter().any(|end| name.ends_with(end)) => self.add_derived(&path, Access::Read),
+                    _ if is_cache => {
+                        self.add_derived(&path, Access::Write);
+                        self.caches.push(path);
+                    }
+                    Ok(_) if ends_in(&DIRECTORY_ENDINGS) => self.add_derived(&path, Access::Read),
                     _ => {}
                 }
             }
@@ -65,52 +103,54 @@ impl<'a> Files<'a> {
     /// The paths in the value of a variable.
     pub(super) fn paths_in(&self, value: &str) -> Vec<PathBuf> {
         let list = Some(value.trim_start_matches("unix://")).filter(|list| !list.contains("://")).unwrap_or_default();
-        list.split(':').filter(|path| !path.is_empty()).filter_map(|path| self.resolve(path)).collect()
+        list.split(':').filter(|path| !path.is_empty()).filter_map(|path| self.places.resolve(path)).collect()
+    }
+
+    /// The input files that `pravo init` proposed. One that it would not propose as it is today grants nothing.
+    pub(super) fn add_inputs(&mut self) {
+        for path in self.program.inputs.iter().filter_map(|input| self.places.resolve(input.as_str())) {
+            if is_safe_grant(&self.places, &path) {
+                self.grants.push((path.clone(), Access::Read));
+            }
+            self.watched.push(path);
+        }
     }
 
     pub(super) fn add_allowed(&mut self, grant: &FileGrant) -> Result<()> {
         let written = Path::new(grant.path.as_str());
-        let path = self.program.root.join(written);
-        let refused = |reason: &str| Error::unavailable(format!("cannot be granted {}: {reason}", grant.path));
-        let real = path.ancestors().find_map(|above| above.canonicalize().ok()).unwrap_or_default();
-        let is_within_root = self.program.root.canonicalize().is_ok_and(|root| real.starts_with(root));
-        if written.is_relative() && !written.starts_with("..") && !is_within_root {
-            return Err(refused(&format!("a link leads out of the root directory, to {}; name that path in $allow", real.display())));
+        let path = self.places.resolve(grant.path.as_str()).ok_or_else(|| refused(grant, "HOME is not set to an absolute path"))?;
+        let real = real(&path);
+        if written.is_relative() && !written.starts_with("..") && !written.starts_with("~") && !self.places.is_in_root(&real) {
+            return Err(refused(grant, &format!("a link leads out of the root directory, to {}; name that path in $allow", real.display())));
         }
-        // The kernel attaches a rule to a directory, not to a name.
-        if grant.access == Access::Write && !path.exists() {
-            std::fs::create_dir_all(&path).map_err(|error| refused(&pravo_diag::reason(&error)))?;
-        }
-        self.grants.push((path, grant.access));
+        self.grants.push((path.clone(), grant.access));
+        self.watched.push(path);
         Ok(())
     }
 
-    fn add_helper(&mut self, helper: &Path) {
-        self.grants.push((helper.to_owned(), Access::Read));
-        let is_program = helper.metadata().is_ok_and(|metadata| metadata.permissions().mode() & 0o111 != 0);
-        let Some(directory) = helper.parent().filter(|_| is_program) else { return };
-        self.add_derived(directory, Access::Read);
-        if directory.ends_with("bin") {
-            INSTALLATION.iter().for_each(|part| self.add_derived(&directory.with_file_name(part), Access::Read));
-        }
+    fn is_in_use(&self, profile: &Profile) -> bool {
+        profile.read.split_whitespace().filter_map(|path| self.places.resolve(path)).any(|path| path.exists())
+            || profile.helpers.split_whitespace().any(|command| !self.environment.find_programs(command).is_empty())
     }
 
-    fn add_listed(&mut self, paths: impl Iterator<Item = &'static str>, access: Access) {
-        for path in paths {
-            self.grants.extend(self.resolve(path).map(|path| (path, access)));
-        }
+    fn add_listed(&mut self, paths: &str, access: Access) {
+        self.grants.extend(paths.split_whitespace().filter_map(|path| self.places.resolve(path)).map(|path| (path, access)));
     }
 
-    /// A directory that nobody approved by name is left out if the home or the root directory lies within it.
-    fn add_derived(&mut self, directory: &Path, access: Access) {
-        let Ok(directory) = directory.canonicalize() else { return };
-        let mut guarded = [".", "~/"].into_iter().filter_map(|path| self.resolve(path)?.canonicalize().ok());
-        if !guarded.any(|guarded| guarded.starts_with(&directory)) {
-            self.grants.push((directory, access));
+    /// A path that nobody approved by name is left out if the home or the root directory lies within it.
+    fn add_derived(&mut self, path: &Path, access: Access) {
+        let real = real(path);
+        if !self.places.is_too_wide(&real) {
+            self.grants.push((real, access));
         }
     }
+}
 
-    fn resolve(&self, path: &str) -> Option<PathBuf> {
-        Some(self.program.root.join(self.environment.expand(path)?))
-    }
+/// Whether the name of a variable says that its value is the path of a file.
+pub(super) fn names_a_file(variable: &str) -> bool {
+    FILE_ENDINGS.iter().any(|ending| variable.ends_with(ending))
+}
+
+pub(super) fn refused(grant: &FileGrant, reason: &str) -> Error {
+    Error::unavailable(format!("cannot be granted {}: {reason}", grant.path))
 }

@@ -1,6 +1,7 @@
 //! Enforcement on Linux.
 
 use std::path::Path;
+use std::sync::LazyLock;
 
 use landlock::{
     ABI, Access as _, AccessFs, AccessNet, CompatLevel, Compatible, NetPort, Ruleset, RulesetAttr, RulesetCreatedAttr, RulesetError, Scope,
@@ -14,6 +15,11 @@ use super::{Policy, Support};
 const KNOWN: ABI = ABI::V9;
 
 pub(super) fn support() -> Support {
+    static SUPPORT: LazyLock<Support> = LazyLock::new(probe);
+    *SUPPORT
+}
+
+fn probe() -> Support {
     let probe = || Ruleset::default().set_compatibility(CompatLevel::HardRequirement);
     if probe().handle_access(AccessFs::ResolveUnix).is_ok() {
         Support::Sockets
@@ -32,7 +38,7 @@ pub(super) fn restrict_thread(policy: &Policy, private: &Path) -> Result<(), Rul
     if policy.ports.is_some() {
         ruleset = ruleset.handle_access(AccessNet::ConnectTcp)?;
     }
-    let paths = |wanted| policy.files.iter().filter(move |(_, access)| *access == wanted).map(|(path, _)| path.as_path());
+    let paths = |wanted| policy.files.iter().filter(move |(_, access)| **access == wanted).map(|(path, _)| path.as_path());
     // A device node would open the whole disk to root.
     let write = AccessFs::from_all(KNOWN) & !(AccessFs::MakeBlock | AccessFs::MakeChar);
     ruleset

@@ -28,11 +28,13 @@ pub(super) struct Profile {
     pub(super) helpers: &'static str,
     /// Files that may name further helpers and endpoints.
     pub(super) settings: &'static str,
+    /// Whether it runs the user's scripts, which may use any program on `PATH`.
+    pub(super) runs_scripts: bool,
     /// `None` for all.
     pub(super) ports: Option<&'static [u16]>,
 }
 
-const NOTHING: Profile = Profile { variables: "", read: "", write: "", helpers: "", settings: "", ports: Some(&[]) };
+const NOTHING: Profile = Profile { variables: "", read: "", write: "", helpers: "", settings: "", runs_scripts: false, ports: Some(&[]) };
 
 const AWS: Profile = Profile {
     variables: "AWS_* TF_AWS_*",
@@ -44,7 +46,8 @@ const AWS: Profile = Profile {
 };
 const GOOGLE: Profile = Profile { variables: "GOOGLE_* GCLOUD_* CLOUDSDK_* GCE_*", write: "~/.config/gcloud", helpers: "gcloud", ..NOTHING };
 const AZURE: Profile = Profile {
-    variables: "ARM_* AZURE_* AZDO_* MSI_* IDENTITY_* ACTIONS_ID_TOKEN_REQUEST_*",
+    variables: "ARM_* AZURE_* AZDO_* MSI_* IDENTITY_* ACTIONS_ID_TOKEN_REQUEST_* SYSTEM_OIDCREQUESTURI SYSTEM_ACCESSTOKEN \
+        AZURESUBSCRIPTION_SERVICE_CONNECTION_ID",
     read: "/opt/az /run/secrets/azure",
     write: "~/.azure",
     helpers: "az",
@@ -56,6 +59,7 @@ const KUBERNETES: Profile = Profile {
     write: "~/.kube/cache",
     helpers: "kubelogin gke-gcloud-auth-plugin aws-iam-authenticator",
     settings: "~/.kube/config",
+    runs_scripts: false,
     ports: None,
 };
 
@@ -74,7 +78,7 @@ pub(super) fn profiles(name: &str) -> &'static [Profile] {
         "hashicorp/consul" => &[Profile { ports: Some(&[8500]), ..NOTHING }],
         "hashicorp/nomad" => &[Profile { ports: Some(&[4646]), ..NOTHING }],
         "hashicorp/local" | "hashicorp/archive" => &[Profile { write: ".", ..NOTHING }],
-        "hashicorp/external" => &[Profile { read: ".", ..NOTHING }],
+        "hashicorp/external" => &[Profile { read: ".", runs_scripts: true, ..NOTHING }],
         "hashicorp/http" | "hashicorp/tls" => &[Profile { ports: None, ..NOTHING }],
         "integrations/github" => &[Profile { variables: "GH_*", read: "~/.config/gh", helpers: "gh", ..NOTHING }],
         "kreuzwerker/docker" => &[Profile { read: "~/.docker", write: "/run/docker.sock", ..NOTHING }],
@@ -107,6 +111,16 @@ pub(super) fn variables(name: &str) -> Vec<String> {
     patterns
 }
 
+pub(super) fn matches(pattern: &str, variable: &str) -> bool {
+    pattern.strip_suffix('*').map_or(variable == pattern, |prefix| variable.starts_with(prefix))
+}
+
+/// Whether a variable belongs to a package's own service.
+pub(crate) fn is_variable_of(name: &str, variable: &str) -> bool {
+    let own = format!("{}_*", variable_prefix(name));
+    profiles(name).iter().take(1).flat_map(|profile| profile.variables.split_whitespace()).chain([&*own]).any(|pattern| matches(pattern, variable))
+}
+
 /// The TCP ports of a package beside those that its settings name; `None` for all.
 pub(super) fn ports(name: &str) -> Option<Vec<u16>> {
     profiles(name).iter().try_fold(vec![80, 443], |ports, profile| Some([&ports, profile.ports?].concat()))
@@ -127,5 +141,8 @@ pub fn default_grants(name: &str) -> String {
         ("credential helpers such as", shown(|profile| profile.helpers)),
     ];
     parts.extend(lists.iter().filter(|(_, list)| !list.is_empty()).map(|(what, list)| format!("{what} {list}")));
+    if profiles(name).iter().any(|profile| profile.runs_scripts) {
+        parts.push("the programs on PATH".to_owned());
+    }
     parts.join("; ")
 }

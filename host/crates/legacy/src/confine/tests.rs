@@ -1,4 +1,11 @@
+use std::path::PathBuf;
+
+use pravo_model::Value;
+use pravo_model::capability::Allow;
+
 use super::*;
+use crate::error::Result;
+use crate::program::Program;
 
 /// A home directory with a root in it.
 struct Home(tempfile::TempDir);
@@ -22,8 +29,15 @@ impl Home {
     fn policy(&self, name: &str, variables: &[(&str, &str)], allow: &str, config: &Value) -> Result<Policy> {
         let mut outer = Environment(variables.iter().map(|(name, value)| ((*name).to_owned(), value.into())).collect());
         outer.0.insert("HOME".to_owned(), self.path("").into());
-        let program = Program { name: name.to_owned(), version: String::new(), executable: self.path("root/provider"), root: self.path("root") };
-        Policy::within(&outer, &program, &Allow::parse(allow).unwrap(), config)
+        let program = Program {
+            name: name.to_owned(),
+            version: String::new(),
+            executable: self.path("root/provider"),
+            root: self.path("root"),
+            inputs: BTreeSet::new(),
+        };
+        let allow = Allow::parse(allow).unwrap();
+        Policy::within(&outer, &program, &allow, config)?.prepared(&allow)
     }
 
     fn is_readable(&self, policy: &Policy, name: &str) -> bool {
@@ -79,4 +93,33 @@ fn ports_come_from_the_settings_unless_allow_names_them() {
     assert_eq!(ports(r#"{"net":["db.example:9"]}"#), Some(vec![9, 53, 3128]));
     assert_eq!(ports(r#"{"net":[]}"#), Some(vec![]));
     assert_eq!(ports(r#"{"net":["db.example"]}"#), None);
+}
+
+#[test]
+fn a_policy_is_outdated_once_a_granted_path_appears_or_is_replaced() {
+    let home = Home::new();
+    let allow = r#"{"fs":[{"path":"build","access":"read"},{"path":"key","access":"read"}]}"#;
+    let policy = || home.policy("any/it", &[("IT_TOKEN_FILE", "~/token")], allow, &Value::Null).unwrap();
+    let replace = || std::fs::rename(home.path("root/main.cue"), home.path("root/key")).unwrap();
+    let changes: [&dyn Fn(); 4] = [&|| home.write("root/build/a", ""), &|| home.write("root/key", ""), &|| home.write("token", ""), &replace];
+    for change in changes {
+        let before = policy();
+        assert!(!before.is_outdated());
+        change();
+        assert_eq!(before.is_outdated(), before.confines_files());
+    }
+    let before = policy();
+    home.write("root/build/b", "");
+    home.write("root/key", "written in place");
+    assert!(!before.is_outdated());
+}
+
+#[test]
+fn files_that_the_operators_settings_name_are_readable() {
+    let home = Home::new();
+    home.write("certs/client.key", "");
+    home.write("certs/other.key", "");
+    home.write(".kube/config", &format!("users:\n- user:\n    client-key: {}\n", home.path("certs/client.key").display()));
+    let policy = home.policy("hashicorp/kubernetes", &[], "", &Value::Null).unwrap();
+    assert!(home.is_readable(&policy, "certs/client.key") && !home.is_readable(&policy, "certs/other.key"));
 }

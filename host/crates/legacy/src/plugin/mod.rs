@@ -81,6 +81,10 @@ impl Plugin {
         }
     }
 
+    pub(crate) fn is_reattached(&self) -> bool {
+        self.process.is_none()
+    }
+
     pub(crate) fn has_ended(&self) -> bool {
         self.process.as_ref().is_some_and(Process::has_ended)
     }

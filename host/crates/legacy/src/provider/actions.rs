@@ -8,18 +8,24 @@ use pravo_model::text::one_line;
 
 use super::{body_request, offered};
 use crate::error::{Error, MAX_SUMMARY, Result};
-use crate::session::Session;
+use crate::inputs::Owner;
+use crate::session::{Lease, Session};
 use crate::{proto, reply, rpc};
 
 pub(super) async fn validate(session: &Arc<Session>, type_name: &str, config: &Value) -> Result<Reply<()>> {
     let request = request(session, type_name, config)?;
     let lease = session.lease().await?;
-    Ok(reply::done(lease.plugin.call(rpc::VALIDATE_ACTION, request).await?.diagnostics))
+    let validate = async { Ok(reply::done(lease.plugin.call(rpc::VALIDATE_ACTION, request).await?.diagnostics)) };
+    reply::unless_refused(session.check(&lease, Owner::Action(type_name), config), validate).await
 }
 
 pub(super) async fn plan(session: &Arc<Session>, type_name: &str, config: &Value) -> Result<Reply<()>> {
     let request = request(session, type_name, config)?;
     let lease = session.lease().await?;
+    reply::unless_refused(session.check(&lease, Owner::Action(type_name), config), validate_and_plan(&lease, request)).await
+}
+
+async fn validate_and_plan(lease: &Lease, request: proto::BodyRequest) -> Result<Reply<()>> {
     let mut diagnostics = lease.plugin.call(rpc::VALIDATE_ACTION, request.clone()).await?.diagnostics;
     if diagnostics.iter().any(reply::is_error) {
         return Ok(reply::done(diagnostics));

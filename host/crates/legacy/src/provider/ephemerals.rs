@@ -9,7 +9,7 @@ use pravo_model::state::Timestamp;
 
 use super::{body_request, offered};
 use crate::error::Result;
-use crate::session::Session;
+use crate::session::{Lease, Session};
 use crate::{lock, proto, reply, rpc, wire};
 
 pub(super) async fn open(session: &Arc<Session>, type_name: &str, config: &Value) -> Result<Reply<OpenedEphemeral>> {
@@ -18,21 +18,34 @@ pub(super) async fn open(session: &Arc<Session>, type_name: &str, config: &Value
     let response = lease.plugin.call(rpc::OPEN, body_request(type_name, schema, config)?).await?;
     reply::decoded(response.diagnostics, response.deferred, || {
         let value = wire::decode(response.result.as_ref(), &schema.block.value_type(), &[config])?;
-        lock(&session.ephemerals).push(lease);
+        lock(&session.ephemerals).push((request(type_name, &response.private), lease));
         Ok(OpenedEphemeral { value, private: response.private, renew_after: response.renew_at.map(milliseconds_until) })
     })
 }
 
 pub(super) async fn renew(session: &Arc<Session>, type_name: &str, private: &[u8]) -> Result<Reply<OpenedEphemeral>> {
-    let response = session.lease().await?.plugin.call(rpc::RENEW, request(type_name, private)).await?;
-    let private = response.private.unwrap_or_else(|| private.to_vec());
+    let lease = take_lease(session, type_name, private).await?;
+    let response = lease.plugin.call(rpc::RENEW, request(type_name, private)).await;
+    let private = response.as_ref().ok().and_then(|response| response.private.clone()).unwrap_or_else(|| private.to_vec());
+    lock(&session.ephemerals).push((request(type_name, &private), lease));
+    let response = response?;
     let renewed = OpenedEphemeral { value: Value::Null, private, renew_after: response.renew_at.map(milliseconds_until) };
     reply::decoded(response.diagnostics, None, || Ok(renewed))
 }
 
 pub(super) async fn close(session: &Arc<Session>, type_name: &str, private: &[u8]) -> Result<Reply<()>> {
-    let _lease = lock(&session.ephemerals).pop();
-    Ok(reply::done(session.lease().await?.plugin.call(rpc::CLOSE, request(type_name, private)).await?.diagnostics))
+    let lease = take_lease(session, type_name, private).await?;
+    Ok(reply::done(lease.plugin.call(rpc::CLOSE, request(type_name, private)).await?.diagnostics))
+}
+
+/// The process that opened an ephemeral, or the current one if that has ended.
+async fn take_lease(session: &Arc<Session>, type_name: &str, private: &[u8]) -> Result<Lease> {
+    let wanted = request(type_name, private);
+    let opened = lock(&session.ephemerals).extract_if(.., |(open, _)| *open == wanted).next();
+    match opened {
+        Some((_, lease)) if !lease.plugin.has_ended() => Ok(lease),
+        _ => session.lease().await,
+    }
 }
 
 fn request(type_name: &str, private: &[u8]) -> proto::EphemeralRequest {

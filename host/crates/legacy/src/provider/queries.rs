@@ -8,6 +8,7 @@ use pravo_model::{Path, Type, Value};
 
 use super::{body_request, offered};
 use crate::error::{Error, Result};
+use crate::inputs::Owner;
 use crate::session::Session;
 use crate::{proto, reply, rpc, wire};
 
@@ -18,7 +19,9 @@ pub(super) async fn validate(session: &Arc<Session>, kind: Kind, type_name: &str
         Kind::Ephemeral => rpc::VALIDATE_EPHEMERAL,
     };
     let request = body_request(type_name, offered(session.schema.get(kind, type_name), "type", type_name)?, config)?;
-    Ok(reply::done(session.lease().await?.plugin.call(method, request).await?.diagnostics))
+    let lease = session.lease().await?;
+    let validate = async { Ok(reply::done(lease.plugin.call(method, request).await?.diagnostics)) };
+    reply::unless_refused(session.check(&lease, Owner::Body(kind, type_name), config), validate).await
 }
 
 pub(super) async fn read_data(session: &Arc<Session>, type_name: &str, config: &Value) -> Result<Reply<Value>> {

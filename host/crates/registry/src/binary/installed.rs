@@ -211,6 +211,6 @@ fn load_one(machine: &Machine, wanted: &Wanted, lock: &Lock, root: &Path) -> Res
             return Err(again(&format!("{} is not the package that pravo.lock pins", binary.directory.display())));
         }
     }
-    wanted.check_approval(&wanted.allowed, &binary.locked.approved)?;
+    wanted.refuse_unapproved(binary.locked.unapproved(&wanted.allowed))?;
     Ok(binary)
 }

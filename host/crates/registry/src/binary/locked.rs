@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pravo_model::capability::Grants;
+use pravo_model::capability::{Capabilities, Capability, FileGrant, GrantPath, Grants};
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
@@ -27,9 +27,26 @@ pub struct LockedBinary {
     /// What was approved beyond the defaults.
     #[serde(default, skip_serializing_if = "Grants::is_empty")]
     pub approved: Grants,
+    /// Files and directories that the specification names, approved for every instance to read.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub inputs: BTreeSet<GrantPath>,
 }
 
 impl LockedBinary {
+    /// Whether a capability was approved. For a binary `~` is the home directory, which a grant for the root directory does not cover.
+    pub fn approves(&self, capability: &Capability) -> bool {
+        let is_in_home = |grant: &FileGrant| grant.path.as_str().split('/').next() == Some("~");
+        match capability {
+            Capability::Fs(wanted) => self.approved.fs.iter().any(|grant| grant.covers(wanted) && is_in_home(grant) == is_in_home(wanted)),
+            other => self.approved.covers(other),
+        }
+    }
+
+    /// What of `asked` was not approved.
+    pub fn unapproved(&self, asked: &Capabilities) -> Capabilities {
+        asked.iter().filter(|capability| !self.approves(capability)).collect()
+    }
+
     pub(super) fn hashes_of(&self, platform: &Platform) -> Hashes {
         self.hashes.get(platform).cloned().unwrap_or_default()
     }

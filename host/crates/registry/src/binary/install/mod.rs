@@ -109,8 +109,10 @@ impl Installer {
         let overridden = self.config.overrides.get(&source);
         let receipt = overridden.and_then(|_| Receipt::read(&self.options.common.root, &wanted.package));
         let before = receipt.as_ref().and_then(Receipt::overridden).or(before).filter(|locked| locked.source == source);
-        let approved: Grants = wanted.allowed.iter().filter(|asked| before.is_some_and(|locked| locked.approved.covers(asked))).collect();
-        let mut locked = LockedBinary { package: wanted.package.clone(), source, version: Version::new(0, 0, 0), hashes: BTreeMap::new(), approved };
+        let approved: Grants = wanted.allowed.iter().filter(|asked| before.is_some_and(|locked| locked.approves(asked))).collect();
+        let inputs = before.map(|locked| locked.inputs.clone()).unwrap_or_default();
+        let mut locked =
+            LockedBinary { package: wanted.package.clone(), source, version: Version::new(0, 0, 0), hashes: BTreeMap::new(), approved, inputs };
         let mut notes = Vec::new();
         let (directory, hash) = match overridden {
             Some(directory) => {

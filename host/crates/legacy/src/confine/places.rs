@@ -1,0 +1,82 @@
+//! Where a written path leads, and how a grant for it is spelled.
+
+use std::path::{Component, Path, PathBuf};
+
+use super::environment::Environment;
+
+/// The two directories at which paths begin.
+#[derive(Clone)]
+pub(crate) struct Places {
+    root: Base,
+    home: Option<Base>,
+}
+
+#[derive(Clone)]
+struct Base {
+    written: PathBuf,
+    real: PathBuf,
+}
+
+impl Places {
+    pub(crate) fn new(root: &Path, environment: &Environment) -> Self {
+        let base = |path: &Path| Base { written: path.to_owned(), real: real(path) };
+        Self { root: base(root), home: environment.text("HOME").map(Path::new).filter(|home| home.is_absolute()).map(base) }
+    }
+
+    /// The absolute form of a path, whose own links are not followed. `None` for `~` without a home directory.
+    pub(crate) fn resolve(&self, text: &str) -> Option<PathBuf> {
+        let path = Path::new(text);
+        if let Ok(below) = path.strip_prefix("~") {
+            return Some(self.home.as_ref()?.real.join(below));
+        }
+        let rebased = self.bases().find_map(|base| Some(base.real.join(path.strip_prefix(&base.written).ok()?)));
+        Some(rebased.unwrap_or_else(|| self.root.real.join(path)))
+    }
+
+    pub(crate) fn is_in_root(&self, path: &Path) -> bool {
+        path.starts_with(&self.root.real)
+    }
+
+    pub(crate) fn is_in_root_or_home(&self, path: &Path) -> bool {
+        self.bases().any(|base| path.starts_with(&base.real))
+    }
+
+    /// Whether the root or the home directory lies within a real path.
+    pub(crate) fn is_too_wide(&self, real: &Path) -> bool {
+        self.bases().any(|base| base.real.starts_with(real))
+    }
+
+    /// A real path as a grant names it, so that it means the same on other machines. `written` is the text that led to it.
+    pub(crate) fn spell(&self, real: &Path, written: &str) -> String {
+        let steps_up = Path::new(written).components().filter(|step| *step == Component::ParentDir).count();
+        let mut above = self.root.real.ancestors().take(steps_up + 1).enumerate();
+        let relative = above.find_map(|(up, base)| Some(Path::new(&"../".repeat(up)).join(real.strip_prefix(base).ok()?)));
+        let in_home = || Some(Path::new("~").join(real.strip_prefix(&self.home.as_ref()?.real).ok()?));
+        let spelled: PathBuf = relative.or_else(in_home).unwrap_or_else(|| real.to_owned()).components().collect();
+        if spelled.as_os_str().is_empty() { ".".to_owned() } else { spelled.to_string_lossy().into_owned() }
+    }
+
+    fn bases(&self) -> impl Iterator<Item = &Base> {
+        [&self.root].into_iter().chain(&self.home)
+    }
+}
+
+/// Where an absolute path leads, or will lead once it exists.
+pub(crate) fn real(path: &Path) -> PathBuf {
+    let path = pravo_files::follow_links(path).unwrap_or_else(|_| path.to_owned());
+    let existing = path.ancestors().find_map(|above| Some(above.canonicalize().ok()?.join(path.strip_prefix(above).ok()?)));
+    normal(existing.as_deref().unwrap_or(&path))
+}
+
+/// Where an absolute path would lead if it had no links.
+pub(crate) fn normal(path: &Path) -> PathBuf {
+    let mut normal = PathBuf::new();
+    for step in path.components() {
+        if step == Component::ParentDir {
+            normal.pop();
+        } else {
+            normal.push(step);
+        }
+    }
+    normal
+}

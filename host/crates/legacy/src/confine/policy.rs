@@ -1,0 +1,172 @@
+//! What one process may do.
+
+use std::collections::{BTreeSet, HashMap};
+use std::fs::DirBuilder;
+use std::os::unix::fs::DirBuilderExt as _;
+use std::path::{Path, PathBuf};
+
+use pravo_model::Value;
+use pravo_model::capability::{Access, Allow};
+
+use super::environment::{Environment, Variables, read_settings};
+use super::files::{Files, names_a_file, refused};
+use super::helpers::is_manager_variable;
+use super::places::{Places, real};
+use super::watch::Watch;
+use super::{Support, UNCONFINED, is_revoked, ports, profile, restrict_thread, support};
+use crate::error::Result;
+use crate::program::Program;
+
+const DNS: u16 = 53;
+
+pub(crate) struct Policy {
+    pub(crate) environment: Variables,
+    /// The operator's variables that it does not get.
+    pub(crate) withheld: BTreeSet<String>,
+    /// The files that its variables name, with those variables.
+    pub(crate) named_by_variables: Vec<(String, PathBuf)>,
+    pub(crate) places: Places,
+    /// By real path.
+    pub(super) files: HashMap<PathBuf, Access>,
+    /// The TCP ports that it may connect to; `None` for all.
+    pub(super) ports: Option<BTreeSet<u16>>,
+    watched: Vec<PathBuf>,
+    watch: Watch,
+    caches: Vec<PathBuf>,
+    is_exempt: bool,
+}
+
+impl Policy {
+    /// The policy of a process that is about to start. Creates the directories that it may write: the kernel attaches a rule to a
+    /// directory, not to a name.
+    pub(crate) fn new(program: &Program, allow: &Allow, config: &Value) -> Result<Self> {
+        Self::within(&Environment::current(), program, allow, config)?.prepared(allow)
+    }
+
+    /// Changes nothing on the disk.
+    pub(crate) fn within(outer: &Environment, program: &Program, allow: &Allow, config: &Value) -> Result<Self> {
+        let mut files = Files::new(program, outer);
+        if outer.text(UNCONFINED).is_some_and(|names| names.split(',').any(|name| name.trim().eq_ignore_ascii_case(&program.name))) {
+            return Ok(Self { is_exempt: true, ..Self::of(outer, outer.0.clone(), files) });
+        }
+        let mut environment = outer.granted(&program.name, allow);
+        let proxies = outer.matching(profile::PROXY_VARIABLES);
+
+        let settings = settings(&program.name, &environment, &files);
+        if !is_revoked(allow.fs.as_ref()) {
+            files.add_credentials(&settings);
+            files.add_named_by(&environment);
+            files.add_inputs();
+        }
+        allow.fs.iter().flatten().try_for_each(|grant| files.add_allowed(grant))?;
+        let named_by_variables = named_files(&environment, &files);
+
+        let mut ports: Option<BTreeSet<u16>> = match &allow.net {
+            Some(hosts) => hosts.iter().map(|host| host.port()).collect(),
+            None => profile::ports(&program.name).map(|usual| {
+                usual.into_iter().chain(ports::in_value("", config)).chain(named_ports(&environment)).chain(ports::in_text(&settings)).collect()
+            }),
+        };
+        if let Some(ports) = ports.as_mut().filter(|ports| !ports.is_empty()) {
+            ports.extend(named_ports(&proxies).chain([DNS]));
+        }
+
+        environment
+            .extend([proxies, outer.matching(profile::SYSTEM_VARIABLES), outer.matching(profile::CERTIFICATE_VARIABLES)].into_iter().flatten());
+        if files.has_shims {
+            environment.extend(outer.0.clone().into_iter().filter(|(name, _)| is_manager_variable(name)));
+        }
+        tracing::debug!(provider = program.name, variables = ?environment.keys(), ?ports, files = ?files.grants, "confining a provider");
+        Ok(Self { ports, named_by_variables, ..Self::of(outer, environment, files) })
+    }
+
+    fn of(outer: &Environment, environment: Variables, files: Files<'_>) -> Self {
+        let Files { places, mut grants, watched, caches, .. } = files;
+        // Of two grants for one path, the wider one comes last and stays.
+        grants.sort_by_key(|(_, access)| *access);
+        Self {
+            withheld: outer.0.keys().filter(|name| !environment.contains_key(*name)).cloned().collect(),
+            environment,
+            named_by_variables: Vec::new(),
+            places,
+            files: grants.into_iter().map(|(path, access)| (real(&path), access)).collect(),
+            ports: None,
+            watched,
+            watch: Watch::default(),
+            caches,
+            is_exempt: false,
+        }
+    }
+
+    pub(super) fn prepared(mut self, allow: &Allow) -> Result<Self> {
+        if !self.confines_files() {
+            self.watched.clear();
+            self.caches.clear();
+        }
+        for grant in allow.fs.iter().flatten().filter(|grant| grant.access == Access::Write && !self.is_exempt) {
+            if let Some(path) = self.places.resolve(grant.path.as_str()).filter(|path| !path.exists()) {
+                std::fs::create_dir_all(path).map_err(|error| refused(grant, &pravo_diag::reason(&error)))?;
+            }
+        }
+        for cache in &self.caches {
+            // Where pravo cannot create it, an unconfined provider could not either.
+            if let Err(error) = DirBuilder::new().recursive(true).mode(0o700).create(cache) {
+                tracing::debug!(cache = %cache.display(), %error, "cannot create a provider's cache");
+            }
+        }
+        let watched = std::mem::take(&mut self.watched);
+        self.watch = Watch::new(watched.into_iter().filter(|path| !self.is_within_granted_directory(&real(path))));
+        Ok(self)
+    }
+
+    /// Whether the rule of an existing directory above a path gives all that its own grant would.
+    fn is_within_granted_directory(&self, real: &Path) -> bool {
+        let access = self.files.get(real).copied().unwrap_or(Access::Read);
+        real.ancestors().skip(1).any(|above| self.files.get(above).is_some_and(|granted| *granted >= access) && above.is_dir())
+    }
+
+    /// Whether the grants cover a real path, which need not exist yet.
+    pub(crate) fn permits(&self, real: &Path, access: Access) -> bool {
+        self.is_exempt || real.ancestors().any(|above| self.files.get(above).is_some_and(|granted| *granted >= access))
+    }
+
+    /// Whether the system keeps the process from the files that it is not granted.
+    pub(crate) fn confines_files(&self) -> bool {
+        !self.is_exempt && support() != Support::None
+    }
+
+    /// Whether a process that started now could use a granted file that this one cannot.
+    pub(crate) fn is_outdated(&self) -> bool {
+        self.watch.has_changed()
+    }
+
+    /// Runs `spawn` on a thread of its own that is confined, with write access to `private`. A child inherits that, and pravo does not.
+    pub(crate) fn confined<T: Send>(&self, private: &Path, spawn: impl FnOnce() -> T + Send) -> Result<T, String> {
+        if self.is_exempt {
+            return Ok(spawn());
+        }
+        let restricted = || restrict_thread(self, private).map(|()| spawn()).map_err(|error| format!("it cannot be confined: {error}"));
+        std::thread::scope(|scope| {
+            let thread = std::thread::Builder::new().spawn_scoped(scope, restricted).map_err(|error| pravo_diag::reason(&error))?;
+            thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+        })
+    }
+}
+
+/// The text of the package's files of settings, in their usual places and where its variables move them.
+fn settings(package: &str, granted: &Variables, files: &Files<'_>) -> String {
+    let moved = ["AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE", "KUBECONFIG", "KUBE_CONFIG_PATH", "KUBE_CONFIG_PATHS"];
+    let mut lists: Vec<&str> = profile::words(package, |profile| profile.settings).collect();
+    lists.extend(moved.into_iter().filter_map(|name| granted.get(name)?.to_str()));
+    lists.into_iter().flat_map(|list| files.paths_in(list)).map(|path| read_settings(&path) + "\n").collect()
+}
+
+fn named_files(variables: &Variables, files: &Files<'_>) -> Vec<(String, PathBuf)> {
+    let named = variables.iter().filter(|(name, _)| names_a_file(name));
+    let paths = named.flat_map(|(name, value)| files.paths_in(&value.to_string_lossy()).into_iter().map(|path| (name.clone(), path)));
+    paths.filter(|(_, path)| path.is_file()).collect()
+}
+
+fn named_ports(variables: &Variables) -> impl Iterator<Item = u16> {
+    variables.iter().flat_map(|(name, value)| ports::in_setting(name, &value.to_string_lossy()))
+}

@@ -1,0 +1,97 @@
+//! The local files that a configuration gives a provider.
+//!
+//! Schemas do not say which strings are paths. One classification decides, from a table for well-known types and from the names and
+//! descriptions of attributes for all others. It serves the grants that `pravo init` proposes, the refusal of what is not granted,
+//! and the fingerprints of resources.
+
+mod check;
+mod digest;
+mod guess;
+mod known;
+mod named;
+mod propose;
+mod script;
+#[cfg(test)]
+mod tests;
+mod tree;
+
+use std::collections::HashMap;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+
+use pravo_model::Value;
+use pravo_model::schema::{Block, Kind, ProviderSchema};
+
+pub(crate) use self::check::{check, check_variables};
+use self::digest::Hashes;
+use self::named::{Named, Rule};
+pub(crate) use self::propose::is_safe_grant;
+pub use self::propose::{Proposal, Proposals};
+use crate::confine::environment::Environment;
+use crate::confine::places::Places;
+use crate::lock;
+
+/// What a configuration belongs to.
+#[derive(Clone, Copy)]
+pub(crate) enum Owner<'a> {
+    Provider,
+    Body(Kind, &'a str),
+    Action(&'a str),
+}
+
+/// Finds the local files in the configurations of one provider package, without starting it.
+pub struct Inputs {
+    package: String,
+    root: PathBuf,
+    schema: Arc<ProviderSchema>,
+    environment: Environment,
+    places: Places,
+    /// The rules of resource types, which every plan asks for.
+    of_resources: Mutex<HashMap<String, Arc<[Rule]>>>,
+    hashes: Hashes,
+}
+
+impl Inputs {
+    /// For a package such as `hashicorp/aws` that runs in the directory `root`.
+    pub fn new(package: &str, root: &Path, schema: Arc<ProviderSchema>) -> Self {
+        Self::within(Environment::current(), package, root, schema)
+    }
+
+    fn within(environment: Environment, package: &str, root: &Path, schema: Arc<ProviderSchema>) -> Self {
+        let root = std::path::absolute(root).unwrap_or_else(|_| root.to_owned());
+        let places = Places::new(&root, &environment);
+        Self { package: package.to_owned(), root, schema, environment, places, of_resources: Mutex::default(), hashes: Hashes::default() }
+    }
+
+    /// A hash of the contents of the files that a resource reads, the same in every clone. `None` if it names none.
+    pub fn digest(&self, type_name: &str, config: &Value) -> Option<[u8; 32]> {
+        self.hashes.digest(&self.find(Owner::Body(Kind::Resource, type_name), config))
+    }
+
+    fn find(&self, owner: Owner<'_>, config: &Value) -> Vec<Named> {
+        self.rules(owner).iter().flat_map(|rule| rule.find(config, self)).collect()
+    }
+
+    fn rules(&self, owner: Owner<'_>) -> Arc<[Rule]> {
+        let of_type = |name, block: Option<&Block>| known::of_type(name).or_else(|| block.map(guess::of_body)).unwrap_or_default().into();
+        match owner {
+            Owner::Provider => {
+                let mut rules = known::of_provider(&self.package);
+                let guessed = guess::of_provider(&self.schema.provider).into_iter();
+                rules.extend(guessed.filter(|guess| rules.iter().all(|known| known.steps != guess.steps)).collect::<Vec<_>>());
+                rules.into()
+            }
+            Owner::Action(name) => of_type(name, self.schema.actions.get(name).map(|action| &action.block)),
+            Owner::Body(Kind::Resource, name) => {
+                let mut cached = lock(&self.of_resources);
+                if let Some(rules) = cached.get(name) {
+                    return Arc::clone(rules);
+                }
+                let rules = of_type(name, self.schema.get(Kind::Resource, name).map(|schema| &schema.block));
+                Arc::clone(cached.entry(name.to_owned()).or_insert(rules))
+            }
+            Owner::Body(Kind::Data, name) if let Some(rules) = known::of_data_source(name) => rules.into(),
+            Owner::Body(kind, name) => of_type(name, self.schema.get(kind, name).map(|schema| &schema.block)),
+        }
+    }
+}

@@ -1,0 +1,174 @@
+//! Rules for the attributes that may hold paths, and the files that they find in a configuration.
+
+use std::path::{Path as FilePath, PathBuf};
+
+use pravo_model::{Name, Path, PathStep, Value};
+
+use super::Inputs;
+use crate::confine::places::real;
+
+/// The longest path, in bytes.
+const MAX_PATH: usize = 4096;
+
+/// In the steps of a rule, every key of a map.
+pub(super) const ANY_KEY: &str = "*";
+
+/// What the provider does with a file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Role {
+    /// It reads it, and the result depends on the contents.
+    Input,
+    /// It reads it to log in.
+    Credential,
+    /// It writes this file.
+    Output,
+    /// It writes into this directory.
+    Cache,
+    /// The attribute is a command line, whose words may be files to read.
+    Command,
+}
+
+/// What it takes for the value of an attribute to count as a local path.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Evidence {
+    /// Nothing: it always is one.
+    Always,
+    /// It exists, or begins with `./` or `../`.
+    ExistsOrDotted,
+    /// It exists.
+    Exists,
+    /// It is a regular file.
+    IsFile,
+    /// As `Exists`; but outside the root and home directories it may as well be a path on another machine.
+    Nested,
+    /// The attribute seldom holds a local path, so even an existing file is only a hint.
+    Weak,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Certainty {
+    /// It is a local path.
+    Sure,
+    /// It may only look like one, and is never refused.
+    Unsure,
+    /// Nothing is there. It is a local path only if something writes it.
+    Missing,
+}
+
+/// An attribute that may hold paths.
+#[derive(Clone, Debug)]
+pub(super) struct Rule {
+    /// The names that lead to it, through any lists.
+    pub(super) steps: Vec<Name>,
+    pub(super) role: Role,
+    pub(super) evidence: Evidence,
+}
+
+/// A file or directory that a configuration names.
+#[derive(Debug)]
+pub(super) struct Named {
+    pub(super) attribute: Path,
+    pub(super) text: String,
+    /// Absolute, with its links not followed.
+    pub(super) path: PathBuf,
+    pub(super) real: PathBuf,
+    pub(super) role: Role,
+    pub(super) certainty: Certainty,
+}
+
+impl Named {
+    pub(super) fn is_written(&self) -> bool {
+        matches!(self.role, Role::Output | Role::Cache)
+    }
+}
+
+impl Rule {
+    pub(super) fn find(&self, config: &Value, inputs: &Inputs) -> Vec<Named> {
+        let mut texts = Vec::new();
+        self.collect(&self.steps, config, &Path::root(), &mut texts);
+        let directory = FilePath::new(working_directory(config).filter(|_| self.role == Role::Command).unwrap_or_default());
+        let named = texts.into_iter().enumerate().filter_map(|(index, (attribute, text))| {
+            if text.is_empty() || text.len() > MAX_PATH || text.contains(char::is_control) || text.contains("://") {
+                return None;
+            }
+            let (text, evidence) = match self.role {
+                Role::Credential => (expand_variables(text, inputs), self.evidence),
+                // After the interpreter and its script come arguments, which may mean anything.
+                Role::Command => (directory.join(text).to_str()?.to_owned(), if index < 2 { Evidence::IsFile } else { Evidence::Weak }),
+                _ => (text.to_owned(), self.evidence),
+            };
+            let path = inputs.places.resolve(&text)?;
+            let certainty = evidence.weigh(&text, &path, inputs)?;
+            Some(Named { attribute, text, real: real(&path), path, role: self.role, certainty })
+        });
+        named.collect()
+    }
+
+    fn collect<'v>(&self, steps: &[Name], value: &'v Value, at: &Path, texts: &mut Vec<(Path, &'v str)>) {
+        match (value, steps.split_first()) {
+            (Value::String(text), None) => texts.push((at.clone(), text)),
+            (Value::List(elements), _) => {
+                (0..).zip(elements).for_each(|(index, element)| self.collect(steps, element, &at.then(PathStep::Index(index)), texts));
+            }
+            (Value::Map(entries), Some((step, rest))) if step == ANY_KEY => {
+                entries.iter().for_each(|(key, entry)| self.collect(rest, entry, &at.then(PathStep::Key(key.clone())), texts));
+            }
+            (Value::Map(_), Some((step, rest))) => {
+                let inner = value.attribute(step);
+                if !inner.is_null() && !(rest.is_empty() && self.names_destination(step, value)) {
+                    self.collect(rest, inner, &at.then(PathStep::Attribute(step.clone())), texts);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Beside the content itself, a `filename` says where that content goes.
+    fn names_destination(&self, name: &str, object: &Value) -> bool {
+        self.evidence != Evidence::Always
+            && ["file", "filename", "file_name", "file_path", "path"].contains(&name)
+            && ["content", "contents", "content_base64"].iter().any(|content| !object.attribute(content).is_null())
+    }
+}
+
+impl Evidence {
+    fn weigh(self, text: &str, path: &FilePath, inputs: &Inputs) -> Option<Certainty> {
+        let is_dotted = text.starts_with("./") || text.starts_with("../");
+        let is_near = || FilePath::new(text).is_relative() || inputs.places.is_in_root_or_home(path);
+        match self {
+            Self::Always => Some(Certainty::Sure),
+            Self::ExistsOrDotted if is_dotted => Some(Certainty::Sure),
+            _ if !path.exists() => Some(Certainty::Missing),
+            Self::ExistsOrDotted | Self::Exists => Some(Certainty::Sure),
+            Self::IsFile => path.is_file().then_some(Certainty::Sure),
+            Self::Nested if is_near() => Some(Certainty::Sure),
+            Self::Nested => path.is_file().then_some(Certainty::Unsure),
+            Self::Weak => ((path.is_file() || (is_dotted && text != "./")) && is_near()).then_some(Certainty::Unsure),
+        }
+    }
+}
+
+/// Where a command runs, if not in the root directory.
+pub(super) fn working_directory(config: &Value) -> Option<&str> {
+    config.attribute("working_dir").as_str()
+}
+
+/// Providers expand `$NAME` and `${NAME}` in the paths of their credentials.
+fn expand_variables(text: &str, inputs: &Inputs) -> String {
+    let mut parts = text.split('$');
+    let mut expanded = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let (name, rest) = split_variable(part);
+        match inputs.environment.text(name) {
+            Some(value) => expanded.extend([value, rest]),
+            None => expanded.extend(["$", part]),
+        }
+    }
+    expanded
+}
+
+/// The name at the start of what follows a `$`, and the rest.
+pub(super) fn split_variable(text: &str) -> (&str, &str) {
+    let braced = text.strip_prefix('{').and_then(|inner| inner.split_once('}'));
+    braced.unwrap_or_else(|| text.split_at(text.find(|c: char| !c.is_ascii_alphanumeric() && c != '_').unwrap_or(text.len())))
+}
