@@ -4,6 +4,7 @@
 //! it may do is what the lock file approved, narrowed by `$allow`.
 
 mod binaries;
+mod location;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -254,6 +255,10 @@ impl Providers for HostProviders {
             return current_clusters(&package.pinned.locked.approved, &self.root);
         }
         self.binaries.get(&binding.package).ok().flatten().map(|binary| binary.selectors(&binding.allow)).unwrap_or_default()
+    }
+
+    fn location(&self, binding: &ProviderBinding, config: &pravo_model::Value) -> Option<pravo_model::Location> {
+        location::of(self, binding, config)
     }
 
     fn input_digest(&self, binding: &ProviderBinding, type_name: &str, config: &pravo_model::Value) -> Option<[u8; 32]> {

@@ -19,7 +19,7 @@ use crate::exit::Failure;
 pub(super) struct Binaries(BTreeMap<String, Result<BinaryPackage, String>>);
 
 pub(super) struct BinaryPackage {
-    name: String,
+    pub(super) name: String,
     root: PathBuf,
     /// `None` if its developer runs it.
     installed: Option<binary::Binary>,

@@ -34,7 +34,8 @@ fn a_process_starts_for_another_region_and_not_for_another_credential() {
     assert_eq!(starts(sandbox.command(APPLY).env("SDK_REGION", "a")), 1);
     configure(&sandbox, "sdk", "$p: token: \"second\"");
     assert_eq!(starts(sandbox.command("plan").env("SDK_REGION", "a").env("SDK_SESSION_TOKEN", "new")), 0);
-    assert_eq!(starts(sandbox.command("plan").env("SDK_REGION", "b")), 1);
+    run(sandbox.command("plan --detailed-exitcode").env("SDK_REGION", "b")).exits(2).says(&[r#"region: "a" -> "b""#]);
+    assert_eq!(starts(sandbox.command("plan --relocate $p").env("SDK_REGION", "b")), 1);
 }
 
 #[test]

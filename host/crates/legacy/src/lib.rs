@@ -10,9 +10,11 @@
 
 mod binary;
 mod confine;
+mod credentials;
 mod dynamic;
 mod error;
 mod inputs;
+mod location;
 mod plugin;
 mod program;
 mod provider;
@@ -25,9 +27,11 @@ mod wire;
 
 pub use binary::Binary;
 pub use confine::{confinement, default_grants};
+pub use credentials::{credentials, credentials_in};
 pub use inputs::{Inputs, Proposal, Proposals};
+pub use location::{component_location, location};
 pub use plugin::{is_reattached, shutdown};
-pub use selectors::{credentials, selectors};
+pub use selectors::selectors;
 
 /// The messages of the provider service. Public for servers in tests only.
 #[doc(hidden)]

@@ -3,24 +3,35 @@
 //! Providers do not declare which is which, so the words in a name decide.
 
 use pravo_model::capability::Allow;
-use pravo_model::schema::{AttributeKind, Block, Nesting};
-use pravo_model::{Path, PathStep, Type};
 
 use crate::confine::environment::{Environment, read_settings, setting};
 
 const SELECTING: &str = "account addr address arn cluster context ctx database datacenter domain endpoint environment host hostname kubeconfig location \
     namespace org organization owner pgdatabase pghost pgport port profile project region server site subscription tags tenancy tenant url workspace zone";
-const SECRET: &str = "apikey certificate credentials jwt key passphrase password secret token";
+pub(crate) const SECRET: &str = "apikey certificate credentials jwt key passphrase password secret token";
 /// Words in the names of what changes from one login to the next.
 const TRANSIENT: &str = "identity metadata msi oidc session";
 
-fn is_among(word: &str, list: &str) -> bool {
+pub(crate) fn is_among(word: &str, list: &str) -> bool {
     list.split_whitespace().any(|known| known.eq_ignore_ascii_case(word))
 }
 
+/// Whether a name such as `api_url` or `assume_role.role_arn` has one of the words of a list.
+pub(crate) fn has_word(name: &str, list: &str) -> bool {
+    name.split(['_', '.']).any(|word| is_among(word, list))
+}
+
+pub(crate) fn is_secret_or_transient(name: &str) -> bool {
+    has_word(name, SECRET) || has_word(name, TRANSIENT)
+}
+
+/// Such a setting names a server and holds its password.
+pub(crate) fn is_connection_string(name: &str) -> bool {
+    ["dsn", "connection_string", "conn_str"].iter().any(|end| name.ends_with(end))
+}
+
 fn is_selector(name: &str) -> bool {
-    let has = |list| name.split('_').any(|word| is_among(word, list));
-    (has(SELECTING) || name.starts_with("KUBE_CONFIG")) && !has(SECRET) && !has(TRANSIENT)
+    (has_word(name, SELECTING) || name.starts_with("KUBE_CONFIG")) && !is_secret_or_transient(name)
 }
 
 /// What selects the account and the region of a package such as `hashicorp/aws` outside its configuration, as sorted names and values.
@@ -48,40 +59,20 @@ fn selectors_in(environment: &Environment, name: &str, allow: &Allow) -> Vec<(St
     found
 }
 
+/// The lines of an INI file that are not comments.
+pub(crate) fn ini_lines(file: &str) -> impl Iterator<Item = &str> {
+    file.lines().filter(|line| !line.trim_start().starts_with(['#', ';']))
+}
+
 fn aws_profile<'a>(config: &'a str, profile: &str) -> impl Iterator<Item = (&'a str, &'a str)> {
     let section = |line: &'a str| Some(line.strip_prefix('[')?.split_once(']')?.0.trim().trim_start_matches("profile ").trim());
-    let lines = config.lines().map(str::trim).filter(|line| !line.starts_with(['#', ';']));
+    let lines = ini_lines(config).map(str::trim);
     lines.skip_while(move |line| section(line) != Some(profile)).skip(1).take_while(move |line| section(line).is_none()).filter_map(setting)
 }
 
 fn without_password(value: &str) -> String {
     let stripped = value.split_once("://").and_then(|(scheme, rest)| Some(format!("{scheme}://{}", rest.rsplit_once('@')?.1)));
     stripped.unwrap_or_else(|| value.to_owned())
-}
-
-/// The paths of the credentials in a provider's configuration.
-pub fn credentials(config: &Block) -> Vec<Path> {
-    credentials_below(&Path::root(), config)
-}
-
-fn credentials_below(above: &Path, block: &Block) -> Vec<Path> {
-    let mut paths = Vec::new();
-    for (name, attribute) in &block.attributes {
-        let is_secret = name.rsplit('_').next().is_some_and(|word| is_among(word, SECRET));
-        // A bare `key` is as often the name of a tag.
-        if is_secret && (attribute.sensitive || name != "key") && attribute.kind == AttributeKind::Type(Type::String) {
-            paths.push(above.then(PathStep::Attribute(name.clone())));
-        }
-    }
-    for (name, nested) in &block.blocks {
-        let path = above.then(PathStep::Attribute(name.clone()));
-        match nested.nesting {
-            Nesting::Single | Nesting::Group => paths.extend(credentials_below(&path, &nested.block)),
-            Nesting::List => paths.extend(credentials_below(&path.then(PathStep::Index(0)), &nested.block)),
-            Nesting::Set | Nesting::Map => {}
-        }
-    }
-    paths
 }
 
 #[cfg(test)]

@@ -51,7 +51,7 @@ pub(crate) struct Session {
     inputs: Inputs,
     allow: Allow,
     /// Null if the process stays unconfigured.
-    config: Value,
+    pub(crate) config: Value,
     slot: tokio::sync::Mutex<Slot>,
     /// The open ephemerals by type and private bytes, with the processes that they may live in.
     pub(crate) ephemerals: Mutex<Vec<(proto::EphemeralRequest, Lease)>>,

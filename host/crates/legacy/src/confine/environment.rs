@@ -13,6 +13,7 @@ const MAX_SETTINGS: u64 = 8 << 20;
 
 pub(crate) type Variables = BTreeMap<String, OsString>;
 
+#[derive(Clone)]
 pub(crate) struct Environment(pub(crate) Variables);
 
 impl Environment {
@@ -25,7 +26,7 @@ impl Environment {
         self.0.get(name)?.to_str().filter(|text| !text.is_empty())
     }
 
-    pub(super) fn matching(&self, patterns: &str) -> Variables {
+    pub(crate) fn matching(&self, patterns: &str) -> Variables {
         let matches = |name: &str| patterns.split_whitespace().any(|pattern| profile::matches(pattern, name));
         self.0.iter().filter(|(name, _)| matches(name)).map(|(name, value)| (name.clone(), value.clone())).collect()
     }

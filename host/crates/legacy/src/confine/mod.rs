@@ -92,3 +92,7 @@ pub(crate) fn hint(error: &str) -> Option<&'static str> {
 pub(crate) fn is_revoked<T>(list: Option<&BTreeSet<T>>) -> bool {
     list.is_some_and(BTreeSet::is_empty)
 }
+
+pub(crate) fn is_unconfined(outer: &Environment, package: &str) -> bool {
+    outer.text(UNCONFINED).is_some_and(|names| names.split(',').any(|name| name.trim().eq_ignore_ascii_case(package)))
+}

@@ -13,7 +13,7 @@ use super::files::{Files, names_a_file, refused};
 use super::helpers::is_manager_variable;
 use super::places::{Places, real};
 use super::watch::Watch;
-use super::{Support, UNCONFINED, is_revoked, ports, profile, restrict_thread, support};
+use super::{Support, is_revoked, is_unconfined, ports, profile, restrict_thread, support};
 use crate::error::Result;
 use crate::program::Program;
 
@@ -46,7 +46,7 @@ impl Policy {
     /// Changes nothing on the disk.
     pub(crate) fn within(outer: &Environment, program: &Program, allow: &Allow, config: &Value) -> Result<Self> {
         let mut files = Files::new(program, outer);
-        if outer.text(UNCONFINED).is_some_and(|names| names.split(',').any(|name| name.trim().eq_ignore_ascii_case(&program.name))) {
+        if is_unconfined(outer, &program.name) {
             return Ok(Self { is_exempt: true, ..Self::of(outer, outer.0.clone(), files) });
         }
         let mut environment = outer.granted(&program.name, allow);

@@ -163,6 +163,10 @@ impl Provider for BinaryProvider {
         self.session().shutdown().await;
     }
 
+    async fn account(&self) -> Called<Option<String>> {
+        crate::location::account(self, &self.sessions.program, &self.allow, &self.session().config).await
+    }
+
     fn has_legacy_types(&self, type_name: &str) -> bool {
         lock(&self.session().legacy_types).contains(type_name)
     }

@@ -1,0 +1,73 @@
+//! The account or cluster of a running provider, asked through one of its own data sources.
+
+use std::time::Duration;
+
+use pravo_model::Value;
+use pravo_model::capability::Allow;
+use pravo_model::provider::{Called, Provider, Reply};
+use pravo_model::schema::Kind;
+
+use super::settings::{Settings, blocks};
+use super::{aws, kubernetes, without_registry};
+use crate::confine::environment::Environment;
+use crate::program::Program;
+
+/// Providers retry a server that does not answer for many minutes.
+const PATIENCE: Duration = Duration::from_secs(20);
+
+struct Probe {
+    /// The first that the provider has is read.
+    data_sources: &'static [&'static str],
+    config: Value,
+    /// The attributes that lead to the account in the result.
+    answer: &'static [&'static str],
+    /// Words of the errors that mean only that this login may not ask.
+    refusals: &'static [&'static str],
+}
+
+/// `None` if the provider has no way to ask, or its login is not allowed to.
+pub(crate) async fn account(provider: &dyn Provider, program: &Program, allow: &Allow, config: &Value) -> Called<Option<String>> {
+    let probe = probe(&program.name, &Settings::of_binary(&Environment::current(), &program.name, allow, &program.root, config));
+    let schema = provider.schema().await?;
+    let offered = |probe: Probe| Some((*probe.data_sources.iter().find(|name| schema.get(Kind::Data, name).is_some())?, probe));
+    let Some((data_source, probe)) = probe.and_then(offered) else { return Ok(Reply::of(None)) };
+    let Ok(reply) = tokio::time::timeout(PATIENCE, provider.read_data(data_source, &probe.config)).await else {
+        return Ok(Reply::error(format!("{data_source} did not name the account within {} seconds", PATIENCE.as_secs())));
+    };
+    let Reply { value, mut diagnostics } = reply?;
+    // The user did not write this data source, so its warnings are of no use.
+    diagnostics.retain(|found| found.error && !probe.refusals.iter().any(|words| found.summary.contains(words) || found.detail.contains(words)));
+    if !diagnostics.is_empty() {
+        return Ok(Reply { value: None, diagnostics });
+    }
+    let answer = value.as_ref().and_then(|value| probe.answer.iter().try_fold(value, |value, name| blocks(value.attribute(name)).first()));
+    Ok(Reply::of(answer.and_then(Value::as_str).filter(|account| is_plausible(account)).map(str::to_owned)))
+}
+
+fn is_plausible(account: &str) -> bool {
+    (1..=128).contains(&account.len()) && account.bytes().all(|byte| byte.is_ascii_graphic())
+}
+
+fn probe(package: &str, settings: &Settings<'_>) -> Option<Probe> {
+    let plain = |data_sources, answer| Probe { data_sources, config: Value::Null, answer, refusals: &[] };
+    match without_registry(package) {
+        "hashicorp/aws" if aws::reaches_sts(settings) => Some(plain(&["aws_caller_identity"], &["account_id"])),
+        "hashicorp/azurerm" => Some(plain(&["azurerm_client_config"], &["subscription_id"])),
+        "hashicorp/azuread" => Some(plain(&["azuread_client_config"], &["tenant_id"])),
+        "azure/azapi" => Some(plain(&["azapi_client_config"], &["subscription_id"])),
+        // Without a server the provider would try localhost.
+        "hashicorp/kubernetes" if kubernetes::kubernetes(settings) != pravo_model::Location::default() => Some(Probe {
+            data_sources: &["kubernetes_namespace_v1", "kubernetes_namespace"],
+            config: Value::object([("metadata", Value::List(vec![Value::object([("name", Value::string("kube-system"))])]))]),
+            answer: &["metadata", "uid"],
+            refusals: &["forbidden", "Forbidden", "not found"],
+        }),
+        "hashicorp/vault" => Some(Probe {
+            data_sources: &["vault_generic_secret"],
+            config: Value::object([("path", Value::string("sys/seal-status"))]),
+            answer: &["data", "cluster_id"],
+            refusals: &["Code: 403", "Code: 404", "no secret found", "unsupported path"],
+        }),
+        _ => None,
+    }
+}

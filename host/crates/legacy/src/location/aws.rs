@@ -1,0 +1,125 @@
+//! The region, the endpoints and the login of `aws` and `awscc`.
+
+use std::collections::BTreeMap;
+
+use pravo_model::Location;
+
+use super::settings::{Settings, blocks, is_true, text};
+use super::{at, server};
+use crate::confine::environment::setting;
+use crate::selectors::ini_lines;
+
+/// Stands for all services that have no endpoint of their own.
+const ANY_SERVICE: &str = "";
+
+type Section = BTreeMap<String, String>;
+
+pub(super) fn location(settings: &Settings<'_>) -> Location {
+    let files = SharedFiles::read(settings);
+    let region = settings.get("region", &["AWS_REGION", "AWS_DEFAULT_REGION"]).or_else(|| files.profile.get("region").cloned());
+    // Which service goes to which server does not count: one more override for the same server is no move.
+    let servers = server::origins(endpoints(settings, &files).into_values());
+    let mut location = at([("region", region), ("endpoints", Some(servers))]);
+    location.login.extend(login(settings, &files).map(|(name, value)| (name.to_owned(), value)));
+    location
+}
+
+/// Whether asking for the caller's identity stays with hosts that the provider contacts anyway.
+pub(super) fn reaches_sts(settings: &Settings<'_>) -> bool {
+    let endpoints = endpoints(settings, &SharedFiles::read(settings));
+    settings.flag("skip_credentials_validation", &[]) != Some(true) || endpoints.contains_key("sts") || endpoints.contains_key(ANY_SERVICE)
+}
+
+/// The shared configuration and credentials files.
+struct SharedFiles {
+    config: String,
+    /// The settings of the selected profile.
+    profile: Section,
+}
+
+impl SharedFiles {
+    fn read(settings: &Settings<'_>) -> Self {
+        let read = |attribute, variable, usual| -> String {
+            let paths = settings.list(attribute).unwrap_or_else(|| Vec::from_iter(settings.variable(&[variable]).or_else(|| settings.usual(usual))));
+            paths.iter().map(|path| settings.read(path) + "\n").collect()
+        };
+        let config = read("shared_config_files", "AWS_CONFIG_FILE", "~/.aws/config");
+        let credentials = read("shared_credentials_files", "AWS_SHARED_CREDENTIALS_FILE", "~/.aws/credentials");
+        let name = profile_name(settings).unwrap_or_else(|| "default".to_owned());
+        // Later sections win. In the configuration file, only the default profile may go without the word `profile`.
+        let mut profile = if name == "default" { section(&config, &name) } else { Section::new() };
+        profile.extend(section(&config, &format!("profile {name}")));
+        profile.extend(section(&credentials, &name));
+        Self { config, profile }
+    }
+}
+
+fn profile_name(settings: &Settings<'_>) -> Option<String> {
+    settings.get("profile", &["AWS_PROFILE", "AWS_DEFAULT_PROFILE"])
+}
+
+/// The settings of all sections with this title. One that is indented below an empty one, `s3 =`, is called `s3.endpoint_url`.
+fn section(file: &str, title: &str) -> Section {
+    let (mut found, mut is_inside, mut parent) = (Section::new(), false, None);
+    for line in ini_lines(file) {
+        let indent = line.len() - line.trim_start().len();
+        if let Some((header, _)) = line.trim_start().strip_prefix('[').and_then(|rest| rest.split_once(']')) {
+            is_inside = header.split_whitespace().map(|word| word.trim_matches('"')).eq(title.split_whitespace());
+            parent = None;
+        } else if let Some((key, value)) = setting(line).filter(|_| is_inside) {
+            // None of the values that count has a blank, so a comment can only follow one.
+            let value = value.split_whitespace().next().filter(|word| !word.starts_with(['#', ';'])).unwrap_or_default().trim_matches(['"', '\'']);
+            parent = parent.filter(|(_, outer)| indent > *outer);
+            if value.is_empty() {
+                parent = parent.or(Some((key, indent)));
+            } else {
+                found.insert(parent.map_or_else(|| key.to_owned(), |(outer, _)| format!("{outer}.{key}")).to_lowercase(), value.to_owned());
+            }
+        }
+    }
+    found
+}
+
+/// The overridden endpoints by service. Each source replaces what the ones before it say.
+fn endpoints(settings: &Settings<'_>, files: &SharedFiles) -> BTreeMap<String, String> {
+    let service = |name: &str| name.replace('_', "").to_lowercase();
+    let mut found = BTreeMap::new();
+    let ignored =
+        settings.variable(&["AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"]).or_else(|| files.profile.get("ignore_configured_endpoint_urls").cloned());
+    if !ignored.is_some_and(|flag| is_true(&flag)) {
+        let from_variable = settings.variable(&["AWS_ENDPOINT_URL"]);
+        if let Some(name) = files.profile.get("services").filter(|_| from_variable.is_none()) {
+            let services = section(&files.config, &format!("services {name}"));
+            found.extend(services.into_iter().filter_map(|(key, url)| Some((service(key.strip_suffix(".endpoint_url")?), url))));
+        }
+        found.extend(from_variable.or_else(|| files.profile.get("endpoint_url").cloned()).map(|url| (ANY_SERVICE.to_owned(), url)));
+        let own = |name: &String| Some((service(name.strip_prefix("AWS_ENDPOINT_URL_")?), settings.variable(&[name])?));
+        found.extend(settings.variables.0.keys().filter_map(own));
+    }
+    for name in ["DYNAMODB", "IAM", "S3", "STS"] {
+        let older = [format!("AWS_ENDPOINT_URL_{name}"), format!("TF_AWS_{name}_ENDPOINT"), format!("AWS_{name}_ENDPOINT")];
+        let [current, older @ ..] = older.each_ref().map(String::as_str);
+        found.extend(settings.variable(&older).filter(|_| settings.variable(&[current]).is_none()).map(|url| (service(name), url)));
+    }
+    let configured = blocks(settings.config.attribute("endpoints")).iter().filter_map(|block| block.as_map()).flat_map(|entries| entries.iter());
+    found.extend(configured.filter_map(|(name, url)| Some((service(name), text(url)?))));
+    found
+}
+
+/// The account if the settings name it, or else the profile that has the credentials. Keys say nothing.
+fn login(settings: &Settings<'_>, files: &SharedFiles) -> Option<(&'static str, String)> {
+    let account = |arn: &str| Some(("account", arn.split(':').nth(4)?.to_owned()));
+    // The last role of a chain is the one that acts.
+    let assumed = |block| blocks(settings.config.attribute(block)).iter().rev().find_map(|role| text(role.attribute("role_arn")));
+    if let Some(arn) = assumed("assume_role").or_else(|| assumed("assume_role_with_web_identity")) {
+        return account(&arn);
+    }
+    let variables_count = settings.get("profile", &[]).is_none();
+    if settings.get("access_key", if variables_count { &["AWS_ACCESS_KEY_ID"] } else { &[] }).is_some() {
+        return None;
+    }
+    let web_role = settings.variable(&["AWS_WEB_IDENTITY_TOKEN_FILE"]).and(settings.variable(&["AWS_ROLE_ARN"])).filter(|_| variables_count);
+    let role = web_role.as_ref().or(files.profile.get("role_arn")).and_then(|arn| account(arn));
+    let named = || ["sso_account_id", "aws_account_id"].iter().find_map(|key| Some(("account", files.profile.get(*key)?.clone())));
+    role.or_else(named).or_else(|| Some(("profile", profile_name(settings).filter(|name| name != "default")?)))
+}

@@ -1,0 +1,111 @@
+//! The API server of the providers that are built on Kubernetes' Go client. They differ in how they choose their kubeconfigs.
+
+use pravo_model::{Location, Value};
+use serde::Deserialize;
+
+use super::settings::Settings;
+use super::{digest, server};
+
+pub(super) fn kubernetes(settings: &Settings<'_>) -> Location {
+    let single = settings.get("config_path", &["KUBE_CONFIG_PATH"]).map(|path| vec![path]);
+    cluster(settings, &single.or_else(|| settings.list("config_paths")).or_else(|| paths_variable(settings)).unwrap_or_default())
+}
+
+pub(super) fn helm(outer: &Settings<'_>) -> Location {
+    let settings = outer.within("kubernetes");
+    // Before version 3 this is a list of blocks. Since then, the variable overrides the configuration and both attributes add up.
+    let mut location = if matches!(outer.config.attribute("kubernetes"), Value::List(_)) {
+        kubernetes(&settings)
+    } else {
+        let named = || settings.get("config_path", &["KUBE_CONFIG_PATH"]).into_iter().chain(settings.list("config_paths").unwrap_or_default());
+        cluster(&settings, &paths_variable(&settings).unwrap_or_else(|| named().collect()))
+    };
+    // Helm finds only the releases that were stored with the same driver.
+    let driver = outer.get("helm_driver", &["HELM_DRIVER"]).map(|driver| driver.to_lowercase().trim_end_matches('s').to_owned());
+    location.address.extend(driver.filter(|driver| driver != "secret").map(|driver| ("driver".to_owned(), driver)));
+    location
+}
+
+pub(super) fn kubectl(settings: &Settings<'_>) -> Location {
+    if settings.flag("load_config_file", &["KUBE_LOAD_CONFIG_FILE"]) == Some(false) {
+        return cluster(settings, &[]);
+    }
+    let single = settings.get("config_path", &["KUBE_CONFIG", "KUBECONFIG", "KUBE_CONFIG_PATH"]).map(|path| vec![path]);
+    let paths = single.or_else(|| settings.list("config_paths")).or_else(|| paths_variable(settings));
+    cluster(settings, &paths.unwrap_or_else(|| Vec::from_iter(settings.usual("~/.kube/config"))))
+}
+
+fn paths_variable(settings: &Settings<'_>) -> Option<Vec<String>> {
+    settings.variable(&["KUBE_CONFIG_PATHS"]).map(|list| list.split(':').map(str::to_owned).collect())
+}
+
+fn cluster(settings: &Settings<'_>, kubeconfigs: &[String]) -> Location {
+    let mut location = Location::default();
+    let server = settings.get("host", &["KUBE_HOST"]).or_else(|| {
+        let mut files = Vec::new();
+        for text in kubeconfigs.iter().map(|path| settings.read(path)) {
+            let Some(file) = Kubeconfig::parse(&text) else {
+                // The provider may understand what pravo does not. Then any change of the file may be a move.
+                location.login.insert("unreadable kubeconfig".to_owned(), digest(&text));
+                return None;
+            };
+            files.push(file);
+        }
+        selected_server(settings, &files).or_else(|| in_cluster_server(settings))
+    });
+    if let Some(server) = server {
+        server::add(&mut location, "server", &server, "https");
+    }
+    location
+}
+
+/// Of several files, the first that has a setting or a name decides.
+fn selected_server(settings: &Settings<'_>, files: &[Kubeconfig]) -> Option<String> {
+    let cluster = settings.get("config_context_cluster", &["KUBE_CTX_CLUSTER"]).or_else(|| {
+        let current = || files.iter().find_map(|file| file.current_context.clone().filter(|name| !name.is_empty()));
+        let name = settings.get("config_context", &["KUBE_CTX"]).or_else(current)?;
+        files.iter().find_map(|file| find(file.contexts.as_deref(), &name))?.cluster.clone()
+    })?;
+    files.iter().find_map(|file| find(file.clusters.as_deref(), &cluster))?.server.clone().filter(|server| !server.is_empty())
+}
+
+fn in_cluster_server(settings: &Settings<'_>) -> Option<String> {
+    let (host, port) = (settings.variable(&["KUBERNETES_SERVICE_HOST"])?, settings.variable(&["KUBERNETES_SERVICE_PORT"])?);
+    Some(if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") })
+}
+
+/// The part of a kubeconfig that leads to a server.
+#[derive(Default, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+struct Kubeconfig {
+    current_context: Option<String>,
+    contexts: Option<Vec<Named>>,
+    clusters: Option<Vec<Named>>,
+}
+
+#[derive(Deserialize)]
+struct Named {
+    name: Option<String>,
+    #[serde(alias = "context", alias = "cluster")]
+    entry: Option<Entry>,
+}
+
+/// A context names a cluster, and a cluster a server.
+#[derive(Deserialize)]
+struct Entry {
+    cluster: Option<String>,
+    server: Option<String>,
+}
+
+impl Kubeconfig {
+    /// As the Go client reads it: the first document counts, and the last of two equal keys.
+    fn parse(text: &str) -> Option<Self> {
+        let options = serde_saphyr::options! { duplicate_keys: serde_saphyr::DuplicateKeyPolicy::LastWins };
+        let yaml = || Some(serde_saphyr::from_multiple_with_options(text, options).ok()?.into_iter().next().unwrap_or_default());
+        serde_json::from_str(text).ok().or_else(yaml)
+    }
+}
+
+fn find<'a>(list: Option<&'a [Named]>, name: &str) -> Option<&'a Entry> {
+    list?.iter().rev().find(|named| named.name.as_deref() == Some(name))?.entry.as_ref()
+}

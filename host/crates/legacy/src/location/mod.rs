@@ -1,0 +1,75 @@
+//! Where the objects of a provider instance live, as far as its configuration, its variables and the files that they name tell.
+//!
+//! Kept true here: nothing is started or contacted; no value is a credential; an address is the same on every machine that reaches the
+//! same service. `docs/concepts/terraform-providers.md` lists what counts for each provider.
+
+mod account;
+mod aws;
+mod clouds;
+mod generic;
+mod kubernetes;
+mod server;
+mod services;
+mod settings;
+#[cfg(test)]
+mod tests;
+
+use std::path::Path;
+
+use pravo_model::capability::{Allow, Grants};
+use pravo_model::schema::Block;
+use pravo_model::{Location, Value};
+
+pub(crate) use self::account::account;
+use self::settings::Settings;
+use crate::confine::environment::Environment;
+
+/// The location that an instance of a binary such as `hashicorp/aws` selects when it runs in the directory `root`.
+/// `None` if nothing in the `schema` of its configuration selects one.
+pub fn location(name: &str, allow: &Allow, root: &Path, schema: &Block, config: &Value) -> Option<Location> {
+    locate(name, schema, &Settings::of_binary(&Environment::current(), name, allow, root, config))
+}
+
+/// The same for a component, which is judged by the names of its settings alone.
+pub fn component_location(name: &str, grants: &Grants, schema: &Block, config: &Value) -> Option<Location> {
+    let patterns: Vec<&str> = grants.env.iter().map(|variable| variable.as_str()).collect();
+    let variables = Environment(Environment::current().matching(&patterns.join(" ")));
+    generic::location(name, schema, &Settings::without_files(variables, config))
+}
+
+fn locate(name: &str, schema: &Block, settings: &Settings<'_>) -> Option<Location> {
+    Some(match without_registry(name) {
+        "hashicorp/aws" | "hashicorp/awscc" => aws::location(settings),
+        "hashicorp/google" | "hashicorp/google-beta" => clouds::google(settings),
+        "hashicorp/azurerm" | "azure/azapi" => clouds::azure(settings),
+        "hashicorp/azuread" => clouds::entra(settings),
+        "hashicorp/kubernetes" => kubernetes::kubernetes(settings),
+        "hashicorp/helm" => kubernetes::helm(settings),
+        "gavinbunney/kubectl" | "alekc/kubectl" => kubernetes::kubectl(settings),
+        "hashicorp/vault" => services::vault(settings),
+        "hashicorp/consul" => services::consul(settings),
+        "hashicorp/nomad" => services::nomad(settings),
+        "cyrilgdn/postgresql" => services::postgresql(settings),
+        "kreuzwerker/docker" => services::docker(settings),
+        "integrations/github" | "hashicorp/github" => services::github(settings),
+        _ => return generic::location(name, schema, settings),
+    })
+}
+
+/// `hashicorp/aws` for `registry.opentofu.org/hashicorp/aws`.
+fn without_registry(name: &str) -> &str {
+    name.split_once('/').map(|(_, rest)| rest).filter(|rest| rest.contains('/')).unwrap_or(name)
+}
+
+/// A location with those parts of an address that have a value.
+fn at<const N: usize>(parts: [(&str, Option<String>); N]) -> Location {
+    let mut location = Location::default();
+    location.address.extend(parts.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value.filter(|value| !value.is_empty())?))));
+    location
+}
+
+/// Stands for a text that has to be compared and must not be shown.
+fn digest(text: &str) -> String {
+    use sha2::{Digest, Sha256};
+    format!("sha256:{:.16x}", Sha256::digest(text))
+}

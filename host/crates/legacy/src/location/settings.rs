@@ -1,0 +1,98 @@
+//! What a provider can see: its configuration, the variables that it is granted, and files.
+
+use std::path::{Path, PathBuf};
+
+use pravo_model::Value;
+use pravo_model::capability::Allow;
+
+use crate::confine::environment::{Environment, read_settings};
+use crate::confine::{is_revoked, is_unconfined};
+
+/// Stands for a setting that is not known yet, so that no variable or default is taken for it.
+const UNKNOWN: &str = "(unknown)";
+
+#[derive(Clone)]
+pub(super) struct Settings<'a> {
+    pub(super) config: &'a Value,
+    pub(super) variables: Environment,
+    /// Where relative paths start; `None` if the provider reads no files.
+    root: Option<&'a Path>,
+    /// Whether it may read the usual files in the home directory.
+    has_usual_files: bool,
+}
+
+impl<'a> Settings<'a> {
+    pub(super) fn of_binary(outer: &Environment, name: &str, allow: &Allow, root: &'a Path, config: &'a Value) -> Self {
+        let is_free = is_unconfined(outer, name) || crate::is_reattached(name);
+        let mut variables = if is_free { outer.0.clone() } else { outer.granted(name, allow) };
+        variables.extend(outer.matching("HOME"));
+        Self { config, variables: Environment(variables), root: Some(root), has_usual_files: is_free || !is_revoked(allow.fs.as_ref()) }
+    }
+
+    pub(super) fn without_files(variables: Environment, config: &'a Value) -> Self {
+        Self { config, variables, root: None, has_usual_files: false }
+    }
+
+    /// The same with a nested block as the configuration.
+    pub(super) fn within(&self, block: &str) -> Self {
+        Self { config: blocks(self.config.attribute(block)).first().unwrap_or(&Value::Null), ..self.clone() }
+    }
+
+    /// An attribute, or else the first of these variables that is set.
+    pub(super) fn get(&self, attribute: &str, variables: &[&str]) -> Option<String> {
+        text(self.config.attribute(attribute)).or_else(|| self.variable(variables))
+    }
+
+    /// The first of these variables that is set.
+    pub(super) fn variable(&self, names: &[&str]) -> Option<String> {
+        names.iter().find_map(|name| self.variables.text(name)).map(str::to_owned)
+    }
+
+    /// As [`Settings::get`], for a truth value as Go spells it.
+    pub(super) fn flag(&self, attribute: &str, variables: &[&str]) -> Option<bool> {
+        self.get(attribute, variables).map(|text| is_true(&text))
+    }
+
+    /// The elements of an attribute that is a list; `None` if it has none.
+    pub(super) fn list(&self, attribute: &str) -> Option<Vec<String>> {
+        Some(blocks(self.config.attribute(attribute)).iter().filter_map(text).collect::<Vec<_>>()).filter(|list| !list.is_empty())
+    }
+
+    /// A path that the provider reads by default, unless `$allow` takes that away.
+    pub(super) fn usual(&self, path: &str) -> Option<String> {
+        self.has_usual_files.then(|| path.to_owned())
+    }
+
+    pub(super) fn path(&self, path: &str) -> Option<PathBuf> {
+        Some(self.root?.join(self.variables.expand(path)?))
+    }
+
+    /// The text of a file; empty if it cannot be read.
+    pub(super) fn read(&self, path: &str) -> String {
+        self.path(path).map(|path| read_settings(&path)).unwrap_or_default()
+    }
+}
+
+pub(super) fn is_true(text: &str) -> bool {
+    ["1", "t", "true"].iter().any(|word| word.eq_ignore_ascii_case(text))
+}
+
+/// A plain value as text; `None` if it is not set or empty.
+pub(super) fn text(value: &Value) -> Option<String> {
+    match value {
+        Value::String(text) if !text.is_empty() => Some(text.clone()),
+        Value::Number(number) => Some(number.to_string()),
+        Value::Bool(truth) => Some(truth.to_string()),
+        Value::Unknown => Some(UNKNOWN.to_owned()),
+        _ => None,
+    }
+}
+
+/// The elements of a list, or a single value as a list of one: providers change between blocks and nested attributes.
+pub(super) fn blocks(value: &Value) -> &[Value] {
+    match value {
+        Value::Null => &[],
+        Value::List(elements) => elements,
+        single => std::slice::from_ref(single),
+    }
+}

@@ -1,0 +1,192 @@
+use pravo_model::schema::{Attribute, AttributeKind, Nesting};
+use pravo_model::{Name, Type};
+use serde_json::{Value as Json, json};
+use tempfile::TempDir;
+
+use super::*;
+
+/// A directory that is both the root and the home directory.
+struct Machine {
+    directory: TempDir,
+    allow: Allow,
+    schema: Block,
+}
+
+impl Machine {
+    fn with(files: &[(&str, &str)]) -> Self {
+        let directory = TempDir::new().unwrap();
+        for (name, text) in files {
+            let path = directory.path().join(name);
+            std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+            std::fs::write(path, text).unwrap();
+        }
+        Self { directory, allow: Allow::default(), schema: Block::default() }
+    }
+
+    /// `variables` are `NAME=value`, separated by blanks.
+    fn settings<'a>(&'a self, package: &str, config: &'a Value, variables: &str) -> Settings<'a> {
+        let variables = variables.split_whitespace().map(|pair| pair.split_once('=').unwrap()).map(|(name, value)| (name.to_owned(), value.into()));
+        let outer = Environment(variables.chain([("HOME".to_owned(), self.directory.path().into())]).collect());
+        Settings::of_binary(&outer, package, &self.allow, self.directory.path(), config)
+    }
+
+    /// The address, then the login in brackets.
+    #[track_caller]
+    fn expect(&self, package: &str, config: Json, variables: &str, expected: &str) {
+        let shown = locate(package, &self.schema, &self.settings(package, &value(config), variables)).map(|location| {
+            let address = location.address.iter().map(|(name, value)| format!("{name}={value}"));
+            address.chain(location.login.iter().map(|(name, value)| format!("[{name}={value}]"))).collect::<Vec<_>>().join(" ")
+        });
+        assert_eq!(shown.as_deref().unwrap_or("nowhere"), expected);
+    }
+}
+
+fn value(json: Json) -> Value {
+    match json {
+        Json::Null => Value::Null,
+        Json::Bool(truth) => Value::Bool(truth),
+        Json::Number(number) => Value::integer(number.as_i64().unwrap()),
+        Json::String(text) => Value::String(text),
+        Json::Array(elements) => Value::List(elements.into_iter().map(value).collect()),
+        Json::Object(entries) => Value::object(entries.into_iter().map(|(name, entry)| (name, value(entry)))),
+    }
+}
+
+#[test]
+fn a_server_has_one_spelling_and_no_credentials() {
+    for (text, expected) in [
+        (" HTTPS://Vault.Example.:443/ ", "https://vault.example"),
+        ("vault.example:8200/v1/", "https://vault.example:8200/v1"),
+        ("http://me:p%40ss@localhost:80/a?token=t#f", "http://127.0.0.1/a"),
+        ("postgres://me:a/b?c@DB:5432/app?password=p", "postgres://DB:5432/app"),
+        ("me:secret@tcp(db:3306)/app?x=y", "https://tcp(db:3306)/app"),
+        ("sqlserver://db:1433;password=p", "sqlserver://db:1433"),
+        ("ssh://me@Build", "ssh://build"),
+        ("[::1]:6443", "https://[::1]:6443"),
+    ] {
+        assert_eq!(server::url(text, "https"), expected);
+    }
+}
+
+const AWS_CONFIG: &str = "\u{feff}# ours\r\n[default]\r\nregion = a # usual\r\ns3 =\r\n  region = nested\r\n\r\n[work]\nregion = ignored\n\
+    [profile  work] ; comment\n  Region=b\n  role_arn = arn:aws:iam::111:role/me\n[profile sso]\nsso_account_id = 222\nnonsense\nregion: c\n\
+    [profile mock]\nservices = local\n[services local]\ns3 =\n  endpoint_url = http://localhost:9000\n";
+
+#[test]
+fn aws_has_a_region_and_a_login() {
+    let machine = Machine::with(&[(".aws/config", AWS_CONFIG), (".aws/credentials", "[keys]\nregion = d"), ("own", "[default]\nregion = e")]);
+    let expect = |config, variables, expected| machine.expect("hashicorp/aws", config, variables, expected);
+    expect(json!({"default_tags": [{"tags": {"region": "x"}}], "max_retries": 3}), "", "region=a");
+    expect(json!({}), "AWS_PROFILE=work", "region=b [account=111]");
+    expect(json!({"profile": "sso"}), "AWS_PROFILE=work AWS_ACCESS_KEY_ID=k", "region=c [account=222]");
+    expect(json!({}), "AWS_PROFILE=work AWS_ACCESS_KEY_ID=k", "region=b");
+    expect(json!({}), "AWS_PROFILE=keys", "region=d [profile=keys]");
+    expect(json!({"shared_config_files": ["~/.aws/config", "own"]}), "AWS_CONFIG_FILE=none", "region=e");
+    expect(json!({}), "AWS_DEFAULT_REGION=f AWS_REGION=g", "region=g");
+    let chain = json!([{"role_arn": "arn:aws:iam::333:role/a"}, {"role_arn": "arn:aws:iam::444:role/b", "session_name": "me"}]);
+    expect(json!({"region": "h", "assume_role": chain}), "AWS_REGION=g", "region=h [account=444]");
+}
+
+#[test]
+fn aws_endpoints_count_by_server() {
+    let machine = Machine::with(&[(".aws/config", AWS_CONFIG)]);
+    for (config, variables, reaches_sts) in [
+        (json!({"endpoints": [{"s3": "http://localhost:9000/"}]}), "AWS_ENDPOINT_URL_S3=http://shadowed", false),
+        (json!({"endpoints": [{"s3": "http://localhost:9000", "sts": "http://LOCALHOST:9000", "iam": null}]}), "", true),
+        (json!({}), "AWS_ENDPOINT_URL=http://me:secret@localhost:9000", true),
+        (json!({}), "AWS_S3_ENDPOINT=http://localhost:9000", false),
+        (json!({"profile": "mock"}), "", false),
+    ] {
+        let mut config = config;
+        config.as_object_mut().unwrap().extend([("access_key".into(), json!("k")), ("skip_credentials_validation".into(), json!(true))]);
+        machine.expect("hashicorp/aws", config.clone(), &format!("AWS_REGION=a {variables}"), "endpoints=http://127.0.0.1:9000 region=a");
+        assert_eq!(aws::reaches_sts(&machine.settings("hashicorp/aws", &value(config), variables)), reaches_sts, "{variables}");
+    }
+    assert!(aws::reaches_sts(&machine.settings("hashicorp/aws", &Value::Null, "")));
+}
+
+#[test]
+fn only_what_the_provider_gets_counts() {
+    let mut machine = Machine::with(&[(".aws/config", AWS_CONFIG)]);
+    machine.allow = Allow::parse(r#"{"env": [], "fs": []}"#).unwrap();
+    machine.expect("hashicorp/aws", json!({}), "AWS_REGION=b", "");
+    machine.expect("hashicorp/aws", json!({}), "AWS_REGION=b PRAVO_UNCONFINED=hashicorp/aws", "region=b");
+}
+
+const KUBECONFIG: &str = "\u{feff}---\r\n# ours\r\ncurrent-context: \"one\"\r\nclusters:\r\n- {name: a, cluster: {server: 'https://A:443/'}}\r\n\
+    - name: b\r\n  cluster:\r\n    server: https://b:6443 # second\r\ncontexts:\r\n- {name: one, context: {cluster: a, namespace: n}}\r\n\
+    - {name: 2, context: {cluster: b}}\r\nusers: null\r\n";
+
+#[test]
+fn kubernetes_is_the_server_that_the_settings_lead_to() {
+    let other = "{\n\t\"current-context\": \"2\",\n\t\"clusters\": [{\"name\": \"b\", \"cluster\": {\"server\": \"https://c\"}}]\n}";
+    let machine = Machine::with(&[(".kube/config", KUBECONFIG), ("ours", KUBECONFIG), ("other", other), ("broken", "clusters: [")]);
+    let expect = |config, variables, expected| machine.expect("hashicorp/kubernetes", config, variables, expected);
+    expect(json!({}), "KUBECONFIG=ours", "");
+    expect(json!({"config_path": "ours"}), "KUBE_CONFIG_PATH=other KUBERNETES_SERVICE_HOST=h KUBERNETES_SERVICE_PORT=1", "server=https://a");
+    expect(json!({}), "KUBE_CONFIG_PATH=~/.kube/config KUBE_CTX=2", "server=https://b:6443");
+    expect(json!({"config_path": "ours", "config_context_cluster": "b"}), "", "server=https://b:6443");
+    expect(json!({"config_paths": ["missing", "other", "ours"]}), "KUBE_CONFIG_PATHS=ours", "server=https://c");
+    expect(json!({"config_path": "ours", "host": "d:6443", "token": "t"}), "KUBE_HOST=e", "server=https://d:6443");
+    expect(json!({}), "KUBERNETES_SERVICE_HOST=fd00::1 KUBERNETES_SERVICE_PORT=443", "server=https://[fd00::1]");
+    let unreadable = format!("[unreadable kubeconfig={}]", digest("clusters: ["));
+    expect(json!({"config_path": "broken"}), "", &unreadable);
+
+    machine.expect("hashicorp/helm", json!({"kubernetes": {"config_path": "ours"}, "helm_driver": "Secrets"}), "", "server=https://a");
+    machine.expect("hashicorp/helm", json!({"kubernetes": {"config_path": "ours"}}), "KUBE_CONFIG_PATHS=other:ours", "server=https://c");
+    machine.expect("hashicorp/helm", json!({"kubernetes": [{"config_path": "ours"}]}), "KUBE_CONFIG_PATHS=other:ours", "server=https://a");
+    machine.expect("hashicorp/helm", json!({}), "KUBE_HOST=e HELM_DRIVER=sql", "driver=sql server=https://e");
+    machine.expect("alekc/kubectl", json!({}), "", "server=https://a");
+    machine.expect("alekc/kubectl", json!({"load_config_file": false}), "", "");
+}
+
+#[test]
+fn servers_and_clouds_follow_their_providers() {
+    let context = r#"{"Name": "far", "Endpoints": {"docker": {"Host": "ssh://me@far"}}}"#;
+    let meta = format!(".docker/contexts/meta/{:x}/meta.json", <sha2::Sha256 as sha2::Digest>::digest("far"));
+    let azure = "\u{feff}{\"subscriptions\": [{\"id\": \"S1\", \"isDefault\": false}, {\"id\": \"S2\", \"tenantId\": \"T\", \"isDefault\": true}]}";
+    let machine = Machine::with(&[(&meta, context), (".azure/azureProfile.json", azure)]);
+    let google = json!({"zone": "z", "storage_custom_endpoint": "http://mock/storage/v1/"});
+    for (package, config, variables, expected) in [
+        ("hashicorp/vault", json!({"address": "https://a/", "token": "t"}), "VAULT_ADDR=b VAULT_NAMESPACE=n/", "namespace=n server=https://a"),
+        ("hashicorp/vault", json!({"address": "a", "auth_login_jwt": [{"namespace": "n"}]}), "VAULT_AGENT_ADDR=b", "namespace=n server=https://b"),
+        ("registry.opentofu.org/hashicorp/consul", json!({"datacenter": "d"}), "", "datacenter=d server=http://127.0.0.1:8500"),
+        ("hashicorp/consul", json!({}), "CONSUL_HTTP_ADDR=a:8501 CONSUL_HTTP_SSL=true", "server=https://a:8501"),
+        ("hashicorp/nomad", json!({}), "NOMAD_ADDR=http://a:4646 NOMAD_REGION=r NOMAD_NAMESPACE=n", "region=r server=http://a:4646"),
+        ("cyrilgdn/postgresql", json!({"host": "DB", "port": 5432, "username": "u"}), "PGHOST=b", "database=postgres host=db port=5432"),
+        ("cyrilgdn/postgresql", json!({}), "PGHOST=/tmp PGDATABASE=d", "database=d host=local socket port=5432 [socket=/tmp]"),
+        ("kreuzwerker/docker", json!({}), "", "server=local socket [socket=/run/docker.sock]"),
+        ("kreuzwerker/docker", json!({"host": "tcp://a:2376"}), "DOCKER_CONTEXT=far", "server=ssh://far"),
+        ("integrations/github", json!({"owner": "Acme"}), "GITHUB_OWNER=acme", "owner=acme server=https://api.github.com"),
+        ("integrations/github", json!({"owner": "a"}), "GITHUB_OWNER=b GITHUB_BASE_URL=g/api/v3/", "configured owner=a owner=b server=https://g"),
+        ("hashicorp/google", google, "GCLOUD_PROJECT=a GOOGLE_PROJECT=b", "endpoints=http://mock project=b"),
+        ("hashicorp/azurerm", json!({"environment": "public"}), "", "subscription=s2"),
+        ("hashicorp/azurerm", json!({}), "ARM_SUBSCRIPTION_ID=S3 ARM_TENANT_ID=t ARM_ENVIRONMENT=china", "environment=china subscription=s3"),
+        ("hashicorp/azuread", json!({}), "", "tenant=t"),
+    ] {
+        machine.expect(package, config, variables, expected);
+    }
+}
+
+#[test]
+fn other_providers_are_judged_by_their_names() {
+    let texts = |names: &str| names.split(' ').map(|name| (Name::from(name), Attribute::new(AttributeKind::Type(Type::String)))).collect();
+    let nested = |names| Attribute::new(AttributeKind::Nested(Nesting::Single, texts(names)));
+    let mut machine = Machine::with(&[("ours", KUBECONFIG)]);
+    machine.schema.attributes = texts("api_key token_url tls_server_name service_account default_tags username timeout");
+    machine.schema.attributes.insert("proxy".into(), nested("url"));
+    machine.expect("acme/thing", json!({"proxy": {"url": "http://p"}}), "THING_REGION=r", "nowhere");
+
+    machine.schema.attributes.append(&mut texts("api_url organization profile dsn project_id"));
+    machine.schema.attributes.insert("kubernetes".into(), nested("host config_path config_context"));
+    let expect = |config, variables, expected| machine.expect("acme/thing", config, variables, expected);
+    expect(json!({"api_key": "k", "username": "u"}), "THING_TOKEN=t OTHER_REGION=r", "");
+    expect(json!({"api_url": "https://me:pw@A/?key=k", "organization": "o"}), "THING_ORG=shadowed", "api_url=a organization=o");
+    expect(json!({"profile": "mine"}), "THING_API_URL=a:443 THING_ORG=o THING_REGION=r", "api_url=a organization=o region=r [profile=mine]");
+    expect(json!({"dsn": "host=db password=p user=u dbname=app"}), "", "dsn=host=db dbname=app");
+    expect(json!({"api_url": "unix:///home/me/socket"}), "", "[api_url=unix:///home/me/socket]");
+    expect(json!({"kubernetes": {"config_path": "ours", "config_context": "one"}}), "", "server=https://a");
+
+    machine.schema.attributes.get_mut("project_id").unwrap().sensitive = true;
+    machine.expect("acme/thing", json!({"project_id": "p"}), "", &format!("project_id={}", digest("p")));
+}
