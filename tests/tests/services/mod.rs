@@ -1,4 +1,8 @@
 //! Terraform's real providers against their real services.
 
+mod deletions;
 mod inputs;
 mod lifecycle;
+mod locations;
+mod logins;
+mod updates;
