@@ -28,10 +28,12 @@ fn an_edited_chart_is_upgraded() {
     assert!(shown.contains("hashicorp/helm needs fs read on chart (named by app)"), "{shown}");
     root.apply();
     root.pravo("plan --detailed-exitcode").exits(0);
+    assert!(!root.pravo("state pull").exits(0).stdout.contains(&cluster.token("admin")), "the state has the nested token");
 
     write_chart("0.2.0");
     root.apply();
     assert_eq!(cluster.kubectl("get configmap app -o jsonpath={.data.edition}"), "v0.2.0");
+    root.assert_settled();
 }
 
 #[test]

@@ -142,3 +142,30 @@ fn another_vault_at_the_same_address_needs_a_confirmation() {
     root.pravo("destroy --auto-approve").exits(0);
     assert!(second.read("sys/mounts")["shop/"].is_null());
 }
+
+#[test]
+fn a_kubeconfig_that_the_apply_writes_gives_the_location() {
+    let Some(cluster) = ApiServer::start() else { return };
+    let server = format!("clusters: [{{name: c, cluster: {{server: {:?}, insecure-skip-tls-verify: true}}}}]", cluster.url());
+    let user = format!("users: [{{name: u, user: {{token: {}}}}}]", cluster.token("admin"));
+    let kubeconfig = format!("current-context: c\ncontexts: [{{name: c, context: {{cluster: c, user: u}}}}]\n{server}\n{user}\n");
+    let declarations = format!(
+        r#"$local: local.#Provider
+        file: $local.#Resource.local_file & {{filename: "kubeconfig", content: {kubeconfig:?}}}
+        $helm: helm.#Provider & {{
+            kubernetes: config_path: file.filename
+            $allow: fs: [{{path: "kubeconfig", access: "read"}}, {{path: "chart", access: "read"}}]
+        }}
+        app: $helm.#Resource.helm_release & {{name: "app", chart: "./chart"}}"#
+    );
+    let Some(root) = Root::new() else { return };
+    root.write("chart/Chart.yaml", "apiVersion: v2\nname: app\nversion: 0.1.0\n");
+    root.write("chart/templates/map.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: app}\n");
+    root.declare(&["hashicorp/local", "hashicorp/helm"], &declarations);
+    root.pravo("init --approve").exits(0);
+    root.apply();
+    assert_eq!(cluster.kubectl("get configmap app -o name"), "configmap/app\n");
+    root.assert_settled();
+    root.pravo("destroy --auto-approve").exits(0);
+    assert_eq!(cluster.kubectl("get configmap app --ignore-not-found"), "");
+}

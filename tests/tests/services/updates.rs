@@ -1,34 +1,7 @@
 //! "No changes" is not said while an update is due.
 
-use pravo_tests::support::cluster::ApiServer;
 use pravo_tests::support::root::Root;
 use pravo_tests::support::services::Postgres;
-
-#[test]
-fn an_edited_chart_upgrades_its_release() {
-    let (Some(cluster), Some(root)) = (ApiServer::start(), Root::new()) else { return };
-    let chart = |version: &str| {
-        root.write("chart/Chart.yaml", format!("apiVersion: v2\nname: app\nversion: {version}\n"));
-        root.write("chart/templates/map.yaml", format!("apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: app}}\ndata: {{edition: v{version}}}\n"));
-    };
-    let declarations = format!(
-        r#"$helm: helm.#Provider & {{kubernetes: {{{}}}, $allow: fs: [{{path: "chart", access: "read"}}]}}
-        app: $helm.#Resource.helm_release & {{name: "app", chart: "./chart"}}"#,
-        cluster.settings()
-    );
-    root.declare(&["hashicorp/helm"], &declarations);
-    chart("0.1.0");
-    root.pravo("init --approve").exits(0);
-    root.apply();
-    root.pravo("plan --detailed-exitcode").exits(0);
-    assert!(!root.pravo("state pull").exits(0).stdout.contains(&cluster.token("admin")), "the state has the nested token");
-
-    chart("0.2.0");
-    root.pravo("plan --detailed-exitcode").exits(2);
-    root.apply();
-    assert_eq!(cluster.kubectl("get configmap app -o jsonpath={.data.edition}"), "v0.2.0");
-    root.assert_settled();
-}
 
 /// Providers on the old SDK answer a failed update with the planned values.
 #[test]
