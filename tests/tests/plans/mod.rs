@@ -1,5 +1,6 @@
 //! What plans and applies say and do, through the command line.
 
+mod references;
 mod rounds;
 mod secrets;
 mod truth;

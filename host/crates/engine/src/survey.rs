@@ -89,6 +89,7 @@ impl<'a> Survey<'a> {
 
     /// Runs a conversation to its end; returns the bodies of the actions.
     pub(crate) async fn run(self, specification: &mut dyn Specification, found: impl FnMut(Found) + Send) -> Result<Vec<Body>, Failure> {
+        specification.makes_nothing();
         let mut surveyor = Surveyor { survey: self, found, actions: Vec::new() };
         let Ok(ending) = converse(specification, &mut surveyor, None).await;
         let mut errors = surveyor.survey.errors;

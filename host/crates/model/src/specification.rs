@@ -358,6 +358,10 @@ pub trait Specification: Send {
     /// Says before the first [`Specification::advance`] what must be known; where nothing is said, all.
     fn demand(&mut self, demand: Demand);
 
+    /// Says before the first answer that no object will be made from the bodies. They may then read a value that `ignore_changes` keeps
+    /// from its object; an output may not.
+    fn makes_nothing(&mut self) {}
+
     /// Says before the first [`Specification::advance`] that the value at a path will be read by [`Specification::output`]: what it
     /// needs is then asked for too. `None` for all plain fields.
     ///

@@ -154,6 +154,15 @@ impl Tree {
         fields.iter().map(|(name, field)| (PathStep::Attribute(name.clone()), field)).chain((0..).map(PathStep::Index).zip(elements))
     }
 
+    pub(crate) fn children_mut(&mut self) -> impl Iterator<Item = (PathStep, &mut Tree)> {
+        let (fields, elements): (&mut [Field], &mut [Tree]) = match &mut self.data {
+            Data::Struct(fields) => (fields, &mut []),
+            Data::List(elements) => (&mut [], elements),
+            _ => (&mut [], &mut []),
+        };
+        fields.iter_mut().map(|(name, field)| (PathStep::Attribute(name.clone()), field)).chain((0..).map(PathStep::Index).zip(elements))
+    }
+
     /// The fields of a struct; none for other values.
     pub(crate) fn into_fields(self) -> Vec<Field> {
         if let Data::Struct(fields) = self.data { fields } else { Vec::new() }

@@ -23,6 +23,7 @@ impl Evaluator {
             && !self.graph.has_structure(node)
             && let Some(scalar) = self.final_scalar(end)?
         {
+            self.note_read(end);
             return Ok(Target::Scalar(scalar));
         }
         Ok(Target::Node(end, definition))

@@ -4,7 +4,7 @@ use thin_vec::ThinVec;
 
 use super::evaluator::Evaluator;
 use crate::graph::{
-    Conjunct, Datum, ErrorCode, Flags, Graph, InfoId, OccurrenceId, Operand, Phase, Reason, Run, Scalar, Target, Task, Term, TraceId,
+    Conjunct, Datum, ErrorCode, Flags, Graph, InfoId, NO_NODE, OccurrenceId, Operand, Phase, Reason, Run, Scalar, Target, Task, Term, TraceId,
 };
 use crate::hosting::attributes;
 use crate::program::{Expr, ExprId, Operands, StructId};
@@ -18,6 +18,10 @@ impl Evaluator {
             let data = self.graph.node(node);
             let Some(conjunct) = data.conjuncts.get(data.processed as usize).copied() else { break };
             self.graph.node_mut(node).processed += 1;
+            if self.tracer.is_active() {
+                // A field of a copied struct reads the field of the original.
+                self.watched.note(&self.graph, self.graph.info(conjunct.info).via, node, NO_NODE);
+            }
             self.unify(node, conjunct)?;
         }
         self.unify_postponed(node)?;

@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use pravo_diag::Span;
 
-use crate::graph::{BottomId, ErrorCode, FrameId, Graph, MAP_ENTRY, Reason, Run, Stop, TraceId};
-use crate::hosting::{Questions, Tracer};
+use crate::graph::{BottomId, ErrorCode, FrameId, Graph, MAP_ENTRY, NO_NODE, Reason, Run, Stop, TraceId};
+use crate::hosting::{Questions, Tracer, WatchedReads};
+use crate::intern::Label;
 use crate::limits::{Budget, Limits};
 use crate::order::FieldOrder;
 use crate::program::{ExprId, LetId, PackageId, Program};
@@ -23,8 +24,19 @@ pub(crate) struct Evaluator {
     pub order: FieldOrder,
     pub questions: Questions,
     pub tracer: Tracer,
+    pub watched: WatchedReads,
+    pub(super) reading: Reading,
     pub(super) memo: Memo,
     pub(super) calls: Calls,
+}
+
+/// Who reads, and what for.
+#[derive(Clone, Copy)]
+pub(super) struct Reading {
+    /// The node that is being settled.
+    pub node: Node,
+    /// Whether it evaluates the operand of a test for presence.
+    pub is_test: bool,
 }
 
 /// Cached results for retried tasks and for forks.
@@ -39,6 +51,8 @@ pub(super) struct Memo {
     pub chain_ends: Map<Node, Node>,
     /// Where a reference marked with `?` found nothing.
     pub missed: Vec<Node>,
+    /// The nodes for optional fields that a hosted node does not set, by struct and label.
+    pub stand_ins: Map<(Node, Label), Node>,
 }
 
 /// The functions and validators that are running.
@@ -65,6 +79,8 @@ impl Evaluator {
             order: FieldOrder::default(),
             questions: Questions::default(),
             tracer: Tracer::new(&program.code),
+            watched: WatchedReads::default(),
+            reading: Reading { node: NO_NODE, is_test: false },
             memo: Memo::default(),
             calls: Calls::default(),
             program,

@@ -57,7 +57,7 @@ impl Evaluator {
                     .zip(value)
                     .is_some_and(|(scalar, value)| !bounds::satisfies(&mut self.graph, &mut self.budget, scalar, Bound { operator, value, expr })))
             }
-            _ if self.program.code.is_reference(expr) => match self.resolve(expr, disjunction.env, node) {
+            _ if self.program.code.is_reference(expr) => match self.testing(|eval| eval.resolve(expr, disjunction.env, node)) {
                 Ok(Target::Node(target, definition)) => self.conflicts_node(node, target, Some((definition, disjunction))),
                 Ok(Target::Bottom(bottom)) => Ok(self.graph.code_of(bottom).is_final()),
                 Ok(_) | Err(Stop::Wait(_)) => Ok(false),

@@ -190,7 +190,8 @@ impl Evaluator {
         let at = spans::of_node(&self.graph, node);
         let bound = self.graph.node(self.graph.deref(original)).kinds;
         let read = if call.is_some() { self.tracer.reads() } else { TraceId::NONE };
-        let question = QuestionState { owner, path, bound, at, call, read, answer: None, marks: Marks::default(), waiters: Vec::new() };
+        let is_optional = self.graph.has(original, Flags::UNSET);
+        let question = QuestionState { owner, path, bound, at, call, is_optional, read, answer: None, marks: Marks::default(), waiters: Vec::new() };
         Ok(Some(self.questions.raise(question)))
     }
 
@@ -235,6 +236,21 @@ impl Evaluator {
         Some(self.bottom(ErrorCode::Eval, node, reason, Vec::new()))
     }
 
+    /// The error for an optional field that the host has no value for either.
+    fn stays_unset(&mut self, node: Node, question: QuestionId) -> Option<BottomId> {
+        let label = *self.questions.get(question).filter(|data| data.is_optional)?.path.last()?;
+        let reference = self.graph.state(node).and_then(|state| state.origins.iter().find(|origin| self.graph.has(origin.target, Flags::UNSET)));
+        let at = reference.map(|reference| spans::of_expr(&self.graph, reference.expr)).into_iter().collect();
+        Some(self.bottom(ErrorCode::Incomplete, node, Reason::OptionalReference(label), at))
+    }
+
+    /// Notes that the running task reads a node, in case that is a field of a watched one.
+    pub(super) fn note_read(&mut self, node: Node) {
+        if self.tracer.is_active() {
+            self.watched.note(&self.graph, node, self.reading.node, self.graph.info(self.schedule.running()).via);
+        }
+    }
+
     fn take_answer(&mut self, node: Node, question: QuestionId, answer: Answer) -> Run<()> {
         let (marks, owner, arguments) =
             self.questions.get(question).map_or((Marks::default(), NO_NODE, TraceId::NONE), |data| (data.marks, data.owner, data.read));
@@ -243,6 +259,7 @@ impl Evaluator {
         self.tracer.add_to(&mut self.graph, node, read);
         state::push_lean(&mut self.graph.state_mut(node).asked, question);
         let datum = match answer {
+            Answer::Known(Value::Null) => self.stays_unset(node, question).map_or(Datum::Value(Value::Null), Datum::Bottom),
             Answer::Known(value) => Datum::Value(value),
             Answer::Unknown => match self.never_fits(node, question) {
                 Some(bottom) => Datum::Bottom(bottom),

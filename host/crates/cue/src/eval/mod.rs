@@ -25,7 +25,7 @@
 //! | unify a conjunct | [`conjuncts`] | [`scalars`], [`bounds`], [`structs`], [`lists`], [`references`], [`comprehensions`], [`validators`] |
 //! | decide a disjunction | [`disjunctions`] | [`filters`], [`forks`] |
 //! | compute an operand | [`operands`] | [`resolve`], [`operators`], [`calls`] |
-//! | ask the host | [`hosted`] | |
+//! | ask the host | [`hosted`] | [`unset`], [`pointers`] |
 //!
 //! These files call each other, as the language's constructs contain each other. A rule that needs no evaluation belongs in [`crate::rules`].
 
@@ -48,6 +48,7 @@ mod lists;
 mod operands;
 mod operators;
 mod patterns;
+mod pointers;
 mod predeclared;
 mod references;
 mod resolve;
@@ -55,6 +56,7 @@ mod run;
 mod scalars;
 mod structs;
 mod tries;
+mod unset;
 mod validators;
 
 pub(crate) use evaluator::Evaluator;

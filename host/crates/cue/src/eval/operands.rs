@@ -59,6 +59,7 @@ impl Evaluator {
     /// Evaluates a node for a reader. Returns the node with its value, which includes the host's answer.
     pub(super) fn read_answered(&mut self, node: Node) -> Run<Node> {
         let mut node = self.graph.deref(node);
+        self.note_read(node);
         self.ensure(node)?;
         node = self.graph.deref(node);
         if let Some(answered) = self.answered(node)? {

@@ -143,13 +143,14 @@ impl Evaluator {
     fn compare_bottom(&mut self, operand: ExprId, operator: Operator, env: FrameId, at: Node) -> Run<Operand> {
         let val = match self.program.code.expr(operand) {
             Expr::Bottom => return Ok(Operand::Scalar(Scalar::Bool(operator == Operator::Equal))),
-            _ if self.program.code.is_reference(operand) => match self.resolve(operand, env, at)? {
+            _ if self.program.code.is_reference(operand) => match self.testing(|eval| eval.resolve(operand, env, at))? {
+                Target::Node(node, _) if self.names_unset_field(node)? => return Ok(Operand::Scalar(Scalar::Bool(operator == Operator::Equal))),
                 Target::Bottom(bottom) => Operand::Bottom(bottom),
                 Target::Scalar(scalar) => Operand::Scalar(scalar),
                 Target::Unknown(kinds, _) => Operand::Unknown(kinds),
                 Target::Node(node, _) => Operand::Node(node),
             },
-            _ => self.eval_open(operand, env, at)?,
+            _ => self.testing(|eval| eval.eval_open(operand, env, at))?,
         };
         let is_error = match val {
             Operand::Node(node) => self.is_error(node)?,

@@ -1,14 +1,11 @@
 //! Unifies a node with the target of a reference, by adding the conjuncts of that target.
 
-use std::sync::Arc;
-
 use thin_vec::ThinVec;
 
 use super::evaluator::Evaluator;
-use crate::graph::{BottomId, Closing, Conjunct, ConjunctInfo, Flags, Hosted, InfoId, NO_NODE, Operand, Phase, Run, Stop, Target};
+use crate::graph::{BottomId, Closing, Conjunct, ConjunctInfo, Flags, Hosted, InfoId, NO_NODE, Operand, Phase, Run, Stop};
 use crate::hosting::attributes;
-use crate::intern::Label;
-use crate::program::{Declared, Expr, ExprId, StructId};
+use crate::program::{Expr, ExprId};
 use crate::rules::{Detected, cycles, embedding, references};
 use crate::{Kinds, Node};
 
@@ -18,6 +15,9 @@ impl Evaluator {
         let target = self.graph.deref(target);
         if target == node {
             return Ok(());
+        }
+        if self.tracer.is_active() {
+            self.watched.note(&self.graph, target, node, self.graph.info(conjunct.info).via);
         }
         if let Some(result) = self.result_of_call(target)? {
             references::note_origin(&mut self.graph, node, target, conjunct);
@@ -128,41 +128,5 @@ impl Evaluator {
             child.hosted = if declared { Hosted::Askable } else { Hosted::Inside };
         }
         if child == data { info } else { self.graph.push_info(child) }
-    }
-
-    /// Settles an element of a `@reference()` list: its targets are recorded, not unified.
-    pub(super) fn settle_pointer(&mut self, node: Node) -> Run<()> {
-        for conjunct in self.graph.node(node).conjuncts.clone() {
-            self.point_at(node, conjunct)?;
-        }
-        let count = self.graph.node(node).conjuncts.len() as u32;
-        self.graph.node_mut(node).processed = count;
-        Ok(())
-    }
-
-    fn point_at(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
-        if !conjunct.expr.is_expression() {
-            return self.unify(node, conjunct);
-        }
-        if self.program.code.is_reference(conjunct.expr) {
-            match self.resolve(conjunct.expr, conjunct.env, node)? {
-                Target::Node(target, _) => references::note_origin(&mut self.graph, node, target, conjunct),
-                Target::Bottom(bottom) => self.graph.fail(node, bottom),
-                _ => self.graph.set(node, Flags::UNKNOWN),
-            }
-            return Ok(());
-        }
-        if let Expr::Struct(literal) = self.program.code.expr(conjunct.expr) {
-            let program = Arc::clone(&self.program);
-            let declarations = program.code.declarations(StructId(literal));
-            if let [Declared::Embedding(value)] = declarations {
-                let env = self.graph.push_frame(conjunct.env, node, Label::NONE);
-                return self.point_at(node, Conjunct { expr: *value, env, ..conjunct });
-            }
-        }
-        match self.program.code.expr(conjunct.expr) {
-            Expr::Kind(_) => Ok(()),
-            _ => self.unify(node, conjunct),
-        }
     }
 }

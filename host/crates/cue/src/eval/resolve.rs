@@ -251,14 +251,20 @@ impl Evaluator {
             let (kinds, declared) = (self.graph.node(node).kinds, attributes::declared_type(&self.graph, &self.tracer, node));
             return Ok(unknowns::select_unknown(&mut self.graph, &self.tracer, kinds, declared, label, expr, at));
         }
+        let is_list = data.kinds == Kinds::LIST;
         let scalar = data.scalar.is_some() || !data.kinds.intersects(Kinds::STRUCT | Kinds::LIST);
         if self.graph.find_arc(node, label).is_some_and(|arc| self.graph.node(arc).presence == Presence::Required) {
             return Ok(Target::Bottom(self.bottom_at(ErrorCode::Incomplete, at, Reason::RequiredMissing(label), expr)));
         }
         if self.graph.declares_constraint(node, label) {
+            if let Some(stand_in) = self.stand_in(node, label, at)? {
+                self.tracer.read_owner(&self.graph, stand_in);
+                self.tracer.read_marks_of_whole(&mut self.graph, node);
+                return Ok(Target::Node(stand_in, false));
+            }
             return Ok(Target::Bottom(self.bottom_at(ErrorCode::Incomplete, at, Reason::OptionalReference(label), expr)));
         }
-        let is_list = data.kinds == Kinds::LIST;
+        self.note_read(node);
         if scalar && label.is_regular() {
             return Ok(Target::Bottom(self.without_fields(node, expr, at)));
         }

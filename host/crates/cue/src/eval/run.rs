@@ -1,6 +1,6 @@
 //! The main loop, and evaluation on demand.
 
-use super::evaluator::Evaluator;
+use super::evaluator::{Evaluator, Reading};
 use crate::Node;
 use crate::graph::{Flags, FrameId, NO_NODE, Operand, Phase, Run, Stop, Wait};
 use crate::limits::LimitExceeded;
@@ -42,7 +42,9 @@ impl Evaluator {
         }
         self.graph.set(node, Flags::ON_STACK);
         let outer = self.tracer.begin_reads();
+        let reading = std::mem::replace(&mut self.reading, Reading { node, is_test: false });
         let result = stacker::maybe_grow(128 * 1024, 4 * 1024 * 1024, || self.advance(node));
+        self.reading = reading;
         self.tracer.end_reads(outer);
         self.graph.clear(node, Flags::ON_STACK);
         self.schedule.ascend();
@@ -101,7 +103,7 @@ impl Evaluator {
     fn check_assumed(&mut self) -> Result<(), LimitExceeded> {
         for assumed in self.schedule.take_assumed() {
             let outer = self.tracer.begin_reads();
-            let now = self.presence_of(assumed.operand, assumed.env, assumed.at);
+            let now = self.testing(|eval| eval.presence_of(assumed.operand, assumed.env, assumed.at));
             self.tracer.end_reads(outer);
             match now {
                 Ok(true) => {

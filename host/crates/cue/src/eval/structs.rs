@@ -32,6 +32,9 @@ impl Evaluator {
         self.graph.push_literal(node, literal, frame, info);
         if let Some(attributes) = &structure.attributes {
             state::push_lean(&mut self.graph.state_mut(node).attributes, Arc::clone(attributes));
+            if self.graph.has_attribute(attributes, "@templates()") {
+                self.graph.set(node, Flags::TEMPLATE);
+            }
         }
         closedness::require(&mut self.graph, node, info);
         // Optional fields and patterns do not force an embedded value to be a struct.

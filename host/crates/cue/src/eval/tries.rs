@@ -11,7 +11,7 @@ use crate::program::ExprId;
 impl Evaluator {
     /// Resolves a reference marked with `?`.
     pub(super) fn resolve_tried(&mut self, inner: ExprId, env: FrameId, at: Node) -> Run<Target> {
-        let target = self.resolve(inner, env, at)?;
+        let target = self.testing(|eval| eval.resolve(inner, env, at))?;
         if let Target::Bottom(bottom) = target
             && let Some(data) = self.graph.bottom_data(bottom)
             && !data.code.is_final()

@@ -61,5 +61,9 @@ bitflags::bitflags! {
         const OPEN_ENDED = 1 << 27;
         /// It has `@reference()`: its elements are pointers and are not evaluated.
         const REFERENCE = 1 << 28;
+        /// It stands in for an optional field of a hosted node that the body does not set.
+        const UNSET = 1 << 29;
+        /// It has a field with `@watch()`: the host is told which of its fields others read.
+        const WATCHED = 1 << 30;
     }
 }

@@ -135,9 +135,16 @@ impl Graph {
             return;
         }
         state::push_lean(&mut state.attributes, Arc::clone(attributes));
-        if attributes.iter().any(|text| &**self.scalars.texts.get(*text) == "@reference()") {
+        if self.has_attribute(attributes, "@reference()") {
             self.set(arc, Flags::REFERENCE);
         }
+        if self.has_attribute(attributes, "@watch()") {
+            self.set(self.node(arc).parent, Flags::WATCHED);
+        }
+    }
+
+    pub(crate) fn has_attribute(&self, attributes: &[Text], wanted: &str) -> bool {
+        attributes.iter().any(|text| &**self.scalars.texts.get(*text) == wanted)
     }
 
     /// Sets the error of a node. The first final error is kept.

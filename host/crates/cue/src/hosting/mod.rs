@@ -2,7 +2,7 @@
 //!
 //! A struct with `@host(kind)` is a *template*. A node that is unified with one is *hosted*, and *owns* its fields unless it is an alias of
 //! another hosted node. A field that the template declares and that is not concrete raises a question when another node reads it. The
-//! owner's own body never contains the answers.
+//! owner's own body never contains the answers. A struct with `@templates()` holds templates, and is one under whatever name it is given.
 
 pub(crate) mod attributes;
 pub(crate) mod owners;
@@ -10,8 +10,11 @@ mod questions;
 mod sets;
 mod tracer;
 mod traces;
+mod watched;
 
 pub use questions::{Answer, Question};
 pub(crate) use questions::{QuestionState, Questions};
 pub(crate) use tracer::Tracer;
 pub use traces::{Marks, NodeSet, QuestionSet, Trace};
+pub use watched::WatchedRead;
+pub(crate) use watched::WatchedReads;

@@ -37,6 +37,24 @@ pub(crate) fn is_own(graph: &Graph, node: Node, owner: Node) -> bool {
     false
 }
 
+/// The owner of the body that a node is a field of, at any depth and also through an alias.
+pub(crate) fn owner_of_field(graph: &Graph, node: Node) -> Option<Node> {
+    let is_data = |at: &Node| graph.node(*at).label.is_regular() || graph.node(*at).label.is_index();
+    let mut parents = graph.ancestors(node).take_while(is_data).map(|at| graph.node(at).parent);
+    let hosted = parents.find(|at| graph.has(*at, Flags::HOSTED))?;
+    let owner = graph.deref(graph.state(hosted)?.owner?);
+    (!graph.has(owner, Flags::TEMPLATE | Flags::BINDING)).then_some(owner)
+}
+
+/// Whether a node is inside its owner or an alias of it. A copy that is a value in another body is no alias.
+pub(crate) fn is_inside(graph: &Graph, node: Node, owner: Node) -> bool {
+    let is_alias = |at: Node| {
+        let has_owner = graph.has(at, Flags::HOSTED) && graph.state(at).and_then(|state| state.owner).map(|other| graph.deref(other)) == Some(owner);
+        has_owner && owner_of_field(graph, at).is_none()
+    };
+    graph.ancestors(node).any(|at| graph.deref(at) == owner || is_alias(at))
+}
+
 fn is_in_hosted(graph: &Graph, node: Node) -> bool {
     graph.ancestors(node).any(|at| graph.has(graph.deref(at), Flags::HOSTED))
 }

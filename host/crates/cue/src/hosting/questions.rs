@@ -49,6 +49,8 @@ pub(crate) struct QuestionState {
     pub bound: Kinds,
     pub at: Option<Span>,
     pub call: Option<Value>,
+    /// It is about an optional field, which is absent if the answer is null.
+    pub is_optional: bool,
     /// The dependencies of a call's arguments.
     pub read: TraceId,
     pub answer: Option<Answer>,

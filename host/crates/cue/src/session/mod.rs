@@ -19,6 +19,6 @@ pub use pravo_cue_library::INTEGER_BITS;
 pub use traces::Origin;
 
 pub use crate::graph::{ErrorCode as Code, quote};
-pub use crate::hosting::{Answer, Marks, NodeSet, Question, QuestionSet, QuestionSet as AskSet, Trace};
+pub use crate::hosting::{Answer, Marks, NodeSet, Question, QuestionSet, QuestionSet as AskSet, Trace, WatchedRead};
 pub use crate::inspect::{Choice, FieldArc, FieldClass, Shape};
 pub use crate::limits::{LimitExceeded, Limits, Stats};

@@ -1,7 +1,8 @@
 //! Questions to the host, and their answers.
 
 use super::control::Session;
-use crate::hosting::{Answer, Marks, Question};
+use crate::graph::NO_NODE;
+use crate::hosting::{Answer, Marks, Question, WatchedRead};
 use crate::schedule::deadlocks;
 use crate::{Node, QuestionId};
 
@@ -10,6 +11,19 @@ impl Session {
     pub fn answered_node(&self, node: Node) -> Node {
         let node = self.eval.graph.deref(node);
         self.eval.graph.state(node).and_then(|state| state.shadow).map_or(node, |shadow| self.eval.graph.deref(shadow))
+    }
+
+    /// What others read for an optional field that a hosted node does not set, if its template declares the field. `node` is the hosted node
+    /// or a settled struct in it.
+    pub fn unset_field(&mut self, node: Node, name: &str) -> Option<Node> {
+        let label = self.regular_label(name);
+        // A limit that is exceeded here is reported by the next run.
+        self.eval.stand_in(self.eval.graph.deref(node), label, NO_NODE).ok().flatten()
+    }
+
+    /// The fields of watched nodes that were read for the first time since the last call.
+    pub fn take_watched_reads(&mut self) -> Vec<WatchedRead> {
+        self.eval.watched.take()
     }
 
     /// How many questions were raised.

@@ -88,6 +88,9 @@ async fn round(request: &ApplyRequest<'_>) -> Result<AppliedRound, Failure> {
     }
     let mut specification = request.conversations.begin()?;
     specification.demand(Demand::Meta);
+    if content.destroy {
+        specification.makes_nothing();
+    }
     let view = request.store.view()?;
     if let Some(stale) = stale::check(content, &*view, &request.lock, &specification.inputs())? {
         return Err(Failure::of(stale));

@@ -4,14 +4,15 @@ use std::collections::VecDeque;
 
 use pravo_cue::{Map, QuestionId};
 use pravo_model::Address;
-use pravo_model::specification::{Body, Event};
+use pravo_model::specification::{Body, Event, ReplaceTrigger};
 
-use super::body;
 use super::context::Context;
+use super::ignored::IgnoredAttributes;
 use super::questions::Questions;
 use super::reference_lists::{DependsOn, NotReady, triggers};
 use super::registry::{BodyState, Registry, Resource, ResourceId};
 use super::walk::Walk;
+use super::{body, replace_triggers};
 use crate::nodes::Readiness;
 
 #[derive(Default)]
@@ -22,26 +23,34 @@ pub(super) struct Bodies {
     parked: Map<QuestionId, Vec<ResourceId>>,
     /// Waiting for their instance, their group or the walk; tried again in every turn.
     blocked: Vec<ResourceId>,
+    /// By the resource whose ignored attributes have to be checked first.
+    held: Map<ResourceId, Vec<ResourceId>>,
     depends_on: DependsOn,
+    replace_triggers: Vec<ReplaceTrigger>,
     /// Complete actions, which the engine takes apart from the events.
     actions: Vec<Body>,
 }
 
 impl Bodies {
     /// Emits complete bodies until the batch is full; returns whether there was one.
-    pub(super) fn emit(&mut self, cx: &mut Context, walk: &Walk, questions: &Questions) -> bool {
+    pub(super) fn emit(&mut self, cx: &mut Context, walk: &Walk, questions: &Questions, ignored: &mut IgnoredAttributes) -> bool {
         self.queued.extend(cx.registry.resources_since(self.seen).chain(self.blocked.drain(..)));
         self.seen = cx.registry.resources().len();
         let mut progressed = false;
         while let Some(id) = self.queued.pop_front() {
-            match self.complete(cx, walk, questions, id) {
+            match self.complete(cx, walk, questions, ignored, id) {
                 Ok(body) => {
                     progressed = true;
+                    ignored.add(cx, id, &body);
                     cx.registry.resource_mut(id).state = BodyState::Emitted;
                     if cx.registry.resource(id).is_action { self.actions.push(body) } else { cx.events.push(Event::Body(Box::new(body))) }
                 }
                 Err(NotReady::Waiting(question)) => self.parked.entry(question).or_default().push(id),
                 Err(NotReady::Blocked) => self.blocked.push(id),
+                Err(NotReady::Held(by)) => {
+                    cx.registry.resource_mut(id).state = BodyState::Held(by);
+                    self.held.entry(by).or_default().push(id);
+                }
                 Err(NotReady::Invalid(errors)) => {
                     cx.registry.resource_mut(id).state = BodyState::Invalid;
                     cx.errors.extend(errors);
@@ -54,7 +63,14 @@ impl Bodies {
         progressed
     }
 
-    fn complete(&mut self, cx: &mut Context, walk: &Walk, questions: &Questions, id: ResourceId) -> Result<Body, NotReady> {
+    fn complete(
+        &mut self,
+        cx: &mut Context,
+        walk: &Walk,
+        questions: &Questions,
+        ignored: &IgnoredAttributes,
+        id: ResourceId,
+    ) -> Result<Body, NotReady> {
         let resource = cx.registry.resource(id);
         match Readiness::of(&cx.evaluator.session, resource.node) {
             // The last question is usually answered last, so the body is woken once.
@@ -66,9 +82,29 @@ impl Bodies {
             return Err(NotReady::Blocked);
         }
         let (depends_on, triggers) = (self.depends_on.read(cx, walk, id)?, triggers(cx, walk, id)?);
+        let replace_triggers = replace_triggers::read(cx, walk, id)?;
         let mut body = body::read(cx, questions, id).map_err(NotReady::Invalid)?;
+        if let Some(unchecked) = ignored.awaited_by(cx, &body) {
+            return Err(NotReady::Held(unchecked));
+        }
         (body.depends_on, body.meta.triggers) = (depends_on, triggers);
+        if !replace_triggers.is_empty() {
+            body.depends_on = body.depends_on.union(&replace_triggers.iter().map(|trigger| trigger.source.clone()).collect());
+            self.replace_triggers.extend(replace_triggers);
+        }
         Ok(body)
+    }
+
+    /// Queues the bodies that were held back until the ignored attributes of a resource were checked.
+    pub(super) fn release(&mut self, registry: &mut Registry, checked: ResourceId) {
+        for id in self.held.remove(&checked).unwrap_or_default() {
+            registry.resource_mut(id).state = BodyState::Pending;
+            self.queued.push_back(id);
+        }
+    }
+
+    pub(super) fn take_replace_triggers(&mut self) -> Vec<ReplaceTrigger> {
+        std::mem::take(&mut self.replace_triggers)
     }
 
     pub(super) fn wake(&mut self, answered: QuestionId) {
@@ -80,7 +116,7 @@ impl Bodies {
     }
 
     pub(super) fn is_done(&self, registry: &Registry) -> bool {
-        self.seen == registry.resources().len() && self.queued.is_empty() && self.parked.is_empty() && self.blocked.is_empty()
+        self.seen == registry.resources().len() && self.queued.is_empty() && self.parked.is_empty() && self.blocked.is_empty() && self.held.is_empty()
     }
 }
 
@@ -88,7 +124,7 @@ impl Bodies {
 pub(super) fn invalid(cx: &Context) -> Vec<Address> {
     let is_invalid = |resource: &&Resource| match resource.state {
         BodyState::Pending => matches!(Readiness::of(&cx.evaluator.session, resource.node), Readiness::Failed { .. }),
-        BodyState::Emitted => false,
+        BodyState::Held(_) | BodyState::Emitted => false,
         BodyState::Invalid => true,
     };
     cx.registry.resources().iter().filter(is_invalid).map(|resource| resource.address.clone()).collect()

@@ -15,6 +15,7 @@ use crate::evaluator::RootEvaluator;
 use crate::meta::MetaReader;
 use crate::names::qualified;
 use crate::nodes::{self, Relation};
+use crate::package::REPLACE_TRIGGERED_BY;
 use crate::schema::path::SchemaPath;
 use crate::schema::typing;
 use crate::tree::{Data, Field, Tree};
@@ -79,7 +80,7 @@ fn unknown_body(resource: &Resource) -> Body {
 fn without_reference_lists(mut fields: Vec<Field>) -> Vec<Field> {
     fields.retain(|(name, _)| name != "$depends_on");
     if let Some((_, Tree { data: Data::Struct(lifecycle), .. })) = fields.iter_mut().find(|(name, _)| name == "$lifecycle") {
-        lifecycle.retain(|(name, _)| Trigger::ALL.iter().all(|trigger| trigger.name() != name));
+        lifecycle.retain(|(name, _)| name != REPLACE_TRIGGERED_BY && Trigger::ALL.iter().all(|trigger| trigger.name() != name));
     }
     fields
 }

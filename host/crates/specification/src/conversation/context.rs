@@ -21,6 +21,8 @@ pub(super) struct Context {
     /// By provider package.
     pub(super) schemas: HashMap<String, Arc<ProviderSchema>>,
     pub(super) demand: Demand,
+    /// Whether the engine only looks at the bodies, or deletes.
+    pub(super) makes_nothing: bool,
     pub(super) registry: Registry,
     pub(super) groups: Groups,
     pub(super) edges: EdgeCache,
@@ -31,7 +33,12 @@ pub(super) struct Context {
 impl Context {
     pub(super) fn new(evaluator: RootEvaluator, sources: SourceMap, schemas: HashMap<String, Arc<ProviderSchema>>) -> Self {
         let (demand, registry, groups, edges, events, errors) = Default::default();
-        Self { evaluator, sources, schemas, demand, registry, groups, edges, events, errors }
+        Self { evaluator, sources, schemas, demand, makes_nothing: false, registry, groups, edges, events, errors }
+    }
+
+    /// Whether objects will be made from the bodies.
+    pub(super) fn uses_values(&self) -> bool {
+        self.demand != Demand::Nothing && !self.makes_nothing
     }
 
     pub(super) fn is_batch_full(&self) -> bool {

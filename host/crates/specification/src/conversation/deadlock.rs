@@ -33,7 +33,8 @@ pub(super) fn wait_graph(session: &Session, registry: &Registry) -> BTreeMap<Add
     let awaited = |resource: &Resource| {
         let instance = registry.instance(resource.instance);
         let nodes = instance.dependencies.is_none().then_some(instance.node).into_iter().chain([resource.node]);
-        (resource.address.clone(), nodes.flat_map(questions).filter(|id| session.is_open(*id)).filter_map(owner).collect())
+        let held_by = if let BodyState::Held(other) = resource.state { Some(registry.resource(other).address.clone()) } else { None };
+        (resource.address.clone(), nodes.flat_map(questions).filter(|id| session.is_open(*id)).filter_map(owner).chain(held_by).collect())
     };
     registry.resources().iter().filter(|resource| resource.state != BodyState::Emitted).map(awaited).collect()
 }

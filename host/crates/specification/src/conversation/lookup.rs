@@ -10,8 +10,11 @@ use crate::evaluator::RootEvaluator;
 use crate::nodes::{self, HostKind};
 
 /// Follows a path as far as it has nodes; returns the last of them and the rest of the path.
-pub(super) fn find<'p>(evaluator: &RootEvaluator, mut path: &'p [Segment]) -> (Node, &'p [Segment]) {
-    let mut node = evaluator.session.root();
+pub(super) fn find<'p>(evaluator: &RootEvaluator, path: &'p [Segment]) -> (Node, &'p [Segment]) {
+    find_below(evaluator, evaluator.session.root(), path)
+}
+
+pub(super) fn find_below<'p>(evaluator: &RootEvaluator, mut node: Node, mut path: &'p [Segment]) -> (Node, &'p [Segment]) {
     while let [segment, rest @ ..] = path
         && let Some(child) = evaluator.child(node, segment)
     {

@@ -3,9 +3,10 @@
 //! Each turn runs these parts in order. Each owns its queues; they share only the [`Context`].
 //!
 //! 1. [`Walk`] finds resources, provider instances, aliases and groups, and registers them.
-//! 2. [`InstanceQueue`] emits the provider instances whose configuration is evaluated.
-//! 3. [`Bodies`] emits the resources whose configuration is evaluated, each after its instance.
-//! 4. [`Questions`] emits what the evaluator needs from the engine. An answer wakes what waited for it.
+//! 2. [`IgnoredAttributes`] compares the ignored attributes that were read with the objects.
+//! 3. [`InstanceQueue`] emits the provider instances whose configuration is evaluated.
+//! 4. [`Bodies`] emits the resources whose configuration is evaluated, each after its instance.
+//! 5. [`Questions`] emits what the evaluator needs from the engine. An answer wakes what waited for it.
 //!
 //! No event leaves once there is an error. If no part can proceed and the engine owes no answer, there is a cycle.
 
@@ -17,6 +18,7 @@ mod context;
 mod deadlock;
 mod edges;
 mod groups;
+mod ignored;
 mod instances;
 mod lookup;
 mod output;
@@ -24,6 +26,7 @@ mod presence;
 mod questions;
 mod reference_lists;
 mod registry;
+mod replace_triggers;
 mod scan;
 mod template;
 #[cfg(test)]
@@ -35,11 +38,12 @@ use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, SourceMap, Span};
 use pravo_model::schema::ProviderSchema;
-use pravo_model::specification::{Answer, Body, Demand, Input, Output, Progress, QuestionId, Settings, Specification};
+use pravo_model::specification::{Answer, Body, Demand, Input, Output, Progress, QuestionId, ReplaceTrigger, Settings, Specification};
 use pravo_model::{Address, Dependencies};
 
 use self::bodies::Bodies;
 use self::context::Context;
+use self::ignored::IgnoredAttributes;
 use self::instances::InstanceQueue;
 use self::output::Outputs;
 use self::questions::Questions;
@@ -61,6 +65,7 @@ pub(crate) struct Conversation {
     root: RootInfo,
     cx: Context,
     walk: Walk,
+    ignored: IgnoredAttributes,
     instances: InstanceQueue,
     bodies: Bodies,
     questions: Questions,
@@ -75,6 +80,7 @@ impl Conversation {
             walk: Walk::new(evaluator.session.root(), Arc::clone(&root.packages)),
             cx: Context::new(evaluator, sources, schemas),
             root,
+            ignored: IgnoredAttributes::default(),
             instances: InstanceQueue::default(),
             bodies: Bodies::default(),
             questions: Questions::default(),
@@ -101,12 +107,15 @@ impl Conversation {
             self.walk.run(cx)?;
             self.outputs.request(&mut cx.evaluator);
             cx.evaluator.run()?;
+            for checked in self.ignored.check(cx)? {
+                self.bodies.release(&mut cx.registry, checked);
+            }
             if !cx.errors.is_empty() {
                 return Ok(false);
             }
             cx.events.extend(cx.groups.resolve(&cx.evaluator, &cx.demand, &mut cx.errors));
             let mut progressed = self.instances.emit(cx, &self.root.requirements);
-            progressed |= self.bodies.emit(cx, &self.walk, &self.questions);
+            progressed |= self.bodies.emit(cx, &self.walk, &self.questions, &mut self.ignored);
             for answered in self.questions.emit(cx, &self.walk) {
                 self.wake(answered);
                 progressed = true;
@@ -145,6 +154,10 @@ impl Specification for Conversation {
         self.cx.demand = demand;
     }
 
+    fn makes_nothing(&mut self) {
+        self.cx.makes_nothing = true;
+    }
+
     fn advance(&mut self) -> Result<Progress, Vec<Diagnostic>> {
         self.prepared.take().unwrap_or_else(|| self.next_batch())
     }
@@ -163,6 +176,10 @@ impl Specification for Conversation {
         self.bodies.take_actions()
     }
 
+    fn take_replace_triggers(&mut self) -> Vec<ReplaceTrigger> {
+        self.bodies.take_replace_triggers()
+    }
+
     fn incomplete_resources(&self) -> Vec<Diagnostic> {
         self.walk.presence().incomplete_resources(&self.cx.evaluator)
     }
@@ -172,11 +189,12 @@ impl Specification for Conversation {
     }
 
     fn want_output(&mut self, path: Option<&str>) -> Result<(), Vec<Diagnostic>> {
+        self.ignored.has_output = true;
         self.outputs.add(path)
     }
 
     fn output(&mut self, path: Option<&str>) -> Result<Output, Vec<Diagnostic>> {
-        output::read(&mut self.cx.evaluator, path)
+        output::read(&mut self.cx, &self.ignored, path)
     }
 
     fn not_concrete(&self) -> Vec<Diagnostic> {

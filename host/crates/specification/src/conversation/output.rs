@@ -6,6 +6,8 @@ use pravo_diag::Diagnostic;
 use pravo_model::specification::{Kind, Output};
 use pravo_model::{Address, Path, PathStep, Segment, Value};
 
+use super::context::Context;
+use super::ignored::IgnoredAttributes;
 use super::lookup;
 use super::scan::Scan;
 use crate::evaluator::RootEvaluator;
@@ -39,7 +41,8 @@ impl Outputs {
                 let _ = session.want_answer(node);
                 self.answered.extend((session.shape(session.answered_node(node)) != Shape::Waiting).then_some(node));
             }
-            if matches!(session.shape(node), Shape::Struct { .. } | Shape::List { .. } | Shape::Waiting | Shape::Bottom) {
+            if !session.is_template(node) && matches!(session.shape(node), Shape::Struct { .. } | Shape::List { .. } | Shape::Waiting | Shape::Bottom)
+            {
                 let is_output = |(segment, child): &(Segment, Node)| match segment {
                     Segment::Field(name) => !name.starts_with('$') && HostKind::of(&evaluator.session, *child) != Some(HostKind::Provider),
                     Segment::Index(_) => true,
@@ -51,22 +54,30 @@ impl Outputs {
     }
 }
 
-pub(super) fn read(evaluator: &mut RootEvaluator, path: Option<&str>) -> Result<Output, Vec<Diagnostic>> {
-    let (segments, path) = (segments(path)?, path.unwrap_or_default());
+pub(super) fn read(cx: &mut Context, ignored: &IgnoredAttributes, path: Option<&str>) -> Result<Output, Vec<Diagnostic>> {
+    let (evaluator, segments, path) = (&mut cx.evaluator, segments(path)?, path.unwrap_or_default());
     if let Some(node) = expression(&mut evaluator.session, &segments) {
-        return read_node(evaluator, node, "expression");
+        return read_node(cx, ignored, node, "expression");
     }
     let missing = |help: String| vec![Diagnostic::error("specification.output", format!("there is no field {path}")).with_help(help)];
     let (node, rest) = find(evaluator, &segments).map_err(|(parent, segment)| {
         let fields: Vec<(String, Node)> = evaluator.fields(parent).collect();
         missing(nearest(segment, fields.iter().map(|(name, _)| name.as_str())))
     })?;
-    rest.iter().try_fold(read_node(evaluator, node, path)?, select).map_err(missing)
+    rest.iter().try_fold(read_node(cx, ignored, node, path)?, select).map_err(missing)
 }
 
 /// The node that a path is read from, and the rest of the path: the parts of a computed attribute exist only in its answer.
-fn find<'p>(evaluator: &RootEvaluator, path: &'p [Segment]) -> Result<(Node, &'p [Segment]), (Node, &'p Segment)> {
-    let (session, (node, rest)) = (&evaluator.session, lookup::find(evaluator, path));
+fn find<'p>(evaluator: &mut RootEvaluator, path: &'p [Segment]) -> Result<(Node, &'p [Segment]), (Node, &'p Segment)> {
+    let (mut node, mut rest) = lookup::find(evaluator, path);
+    if let [Segment::Field(name), below @ ..] = rest
+        && let Some(unset) = evaluator.session.unset_field(nodes::resolve_default(&evaluator.session, node), name)
+    {
+        // The next run reports an exceeded limit.
+        let _ = evaluator.evaluate([unset], Want::Value);
+        (node, rest) = lookup::find_below(evaluator, unset, below);
+    }
+    let session = &evaluator.session;
     let is_attribute = nodes::ancestors(session, node).skip(1).any(|ancestor| HostKind::of(session, ancestor).is_some());
     match rest {
         [missing, ..] if !is_attribute => Err((node, missing)),
@@ -96,9 +107,11 @@ fn select(Output { value, sensitive }: Output, segment: &Segment) -> Result<Outp
     Ok(Output { value: member.clone(), sensitive: marks.collect() })
 }
 
-fn read_node(evaluator: &RootEvaluator, node: Node, name: &str) -> Result<Output, Vec<Diagnostic>> {
+fn read_node(cx: &Context, ignored: &IgnoredAttributes, node: Node, name: &str) -> Result<Output, Vec<Diagnostic>> {
+    let evaluator = &cx.evaluator;
     let is_incomplete = |field: &Tree| matches!(field.data, Data::Invalid(Defect::Incomplete(_) | Defect::Missing));
-    let tree = export(evaluator, node, is_incomplete);
+    let mut tree = export(evaluator, node, is_incomplete);
+    ignored.overlay(cx, &mut tree);
     let mut scan = Scan::of(&evaluator.session, &tree);
     // Only a value that is asked for by name has to be concrete.
     scan.defects.retain(|(.., defect)| node != evaluator.session.root() || matches!(defect, Defect::Error));
@@ -149,7 +162,9 @@ fn export(evaluator: &RootEvaluator, node: Node, omit: fn(&Tree) -> bool) -> Tre
 fn prune(session: &Session, tree: &mut Tree, omit: fn(&Tree) -> bool) {
     match &mut tree.data {
         Data::Struct(fields) => {
-            let is_internal = |node| matches!(HostKind::of(session, node), Some(HostKind::Provider | HostKind::Body(Kind::Ephemeral)));
+            let holds_types = |node| session.is_template(node) && session.parent(node).is_some_and(|parent| !session.is_template(parent));
+            let is_internal =
+                |node| holds_types(node) || matches!(HostKind::of(session, node), Some(HostKind::Provider | HostKind::Body(Kind::Ephemeral)));
             fields.retain(|(name, field)| !(name.starts_with('$') || is_internal(field.node) || omit(field) || field.marks(session).ephemeral));
             fields.iter_mut().for_each(|(_, field)| prune(session, field, omit));
         }

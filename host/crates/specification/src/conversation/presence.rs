@@ -1,7 +1,9 @@
 //! A plan must know which resources exist: it would delete one that an unknown or incomplete value hides.
 
+mod names;
 mod syntax;
 
+use std::cell::OnceCell;
 use std::sync::Arc;
 
 use pravo_cue::Node;
@@ -10,6 +12,7 @@ use pravo_diag::{Diagnostic, Span};
 use pravo_model::specification::Demand;
 use pravo_model::{Address, Segment};
 
+use self::names::Names;
 use self::syntax::Search;
 use super::registry::Registry;
 use crate::evaluator::RootEvaluator;
@@ -18,6 +21,7 @@ use crate::nodes::HostKind;
 
 pub(super) struct PresenceCheck {
     packages: Arc<Vec<Package>>,
+    names: OnceCell<Names>,
     undecided: Vec<Undecided>,
     incomplete: Vec<Node>,
 }
@@ -31,7 +35,11 @@ struct Undecided {
 
 impl PresenceCheck {
     pub(super) fn new(packages: Arc<Vec<Package>>) -> Self {
-        Self { packages, undecided: Vec::new(), incomplete: Vec::new() }
+        Self { packages, names: OnceCell::new(), undecided: Vec::new(), incomplete: Vec::new() }
+    }
+
+    fn search(&self) -> Search<'_> {
+        Search::new(&self.packages, self.names.get_or_init(|| Names::of(&self.packages)))
     }
 
     /// The error for a comprehension or a label in `node` that depends on an unknown, if it may yield resources.
@@ -39,7 +47,7 @@ impl PresenceCheck {
         if !needs_presence(demand) {
             return None;
         }
-        let names = Search::new(&self.packages).resources_at(open.at)?;
+        let names = self.search().resources_at(open.at)?;
         let parent = evaluator.address(node);
         let prefixes: Vec<Option<Address>> = names.iter().map(|name| prefix(parent.as_ref(), name.as_deref())).collect();
         let texts = names.iter().zip(&prefixes).map(|pair| match pair {
@@ -71,9 +79,9 @@ impl PresenceCheck {
 
     /// An unresolved reference may be one to a resource. It is allowed in hidden fields, which often serve as templates.
     fn hides_no_resources(&self, evaluator: &RootEvaluator, node: Node) -> Result<(), Vec<Diagnostic>> {
-        let (mut search, errors) = (Search::new(&self.packages), evaluator.errors(node));
+        let (search, errors) = (self.search(), evaluator.errors(node));
         let is_hidden = evaluator.address(node).iter().flat_map(Address::segments).any(|segment| matches!(segment, Segment::Hidden(..)));
-        let mut may_hide = |at: Span| search.resources_at(at).is_some() || !is_hidden && search.is_reference(at);
+        let may_hide = |at: Span| search.resources_at(at).is_some() || !is_hidden && search.is_reference(at);
         let is_hosted = HostKind::of(&evaluator.session, node).is_some();
         if is_hosted || errors.iter().any(|error| error.labels.first().is_none_or(|label| may_hide(label.span))) { Err(errors) } else { Ok(()) }
     }

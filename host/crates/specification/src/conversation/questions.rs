@@ -7,7 +7,7 @@ use pravo_cue::{Map, Node, QuestionId, Set, Value as CueValue};
 use pravo_diag::Diagnostic;
 use pravo_model::provider::ProviderBinding;
 use pravo_model::specification::{self as model, CallSite, Event, QuestionKind};
-use pravo_model::{Path, Value};
+use pravo_model::{Path, PathStep, Value};
 
 use super::context::Context;
 use super::instances;
@@ -18,7 +18,7 @@ use crate::convert::{path_from_cue, to_cue};
 use crate::evaluator::RootEvaluator;
 use crate::names::qualified;
 use crate::nodes::{self, HostKind};
-use crate::package::argument_field;
+use crate::package::{argument_field, without_view};
 use crate::schema::answer::{Ambiguous, select, unwrap_singletons};
 use crate::schema::path::SchemaPath;
 use crate::schema::typing;
@@ -103,7 +103,11 @@ impl Questions {
 }
 
 fn route_attribute(cx: &Context, walk: &Walk, id: QuestionId, owner: Node, path: Path) -> Result<Route, Diagnostic> {
-    let session = &cx.evaluator.session;
+    let (session, path) = (&cx.evaluator.session, without_view(path));
+    if matches!(path.steps().first(), Some(PathStep::Attribute(name)) if name.starts_with('$')) {
+        // A meta field that is not set.
+        return Ok(Route::Local(Answer::Known(CueValue::Null)));
+    }
     if let Some(owner) = cx.registry.resolve(session, owner) {
         let resource = cx.registry.resource(owner);
         let path = cx.registry.schema(resource).map(|schema| SchemaPath::resolve(&schema.block, &path).path).unwrap_or(path);
@@ -169,7 +173,7 @@ fn translate(cx: &Context, id: QuestionId, owner: Option<ResourceId>, mut value:
     let (Some(owner), Value::List(_) | Value::Map(_)) = (owner, &value) else { return Ok(value) };
     let (session, resource) = (&cx.evaluator.session, cx.registry.resource(owner));
     let (Some(schema), Some(Question::Attribute { path, .. })) = (cx.registry.schema(resource), session.question(id)) else { return Ok(value) };
-    let path = path_from_cue(session, &path);
+    let path = without_view(path_from_cue(session, &path));
     let resolved = SchemaPath::resolve(&schema.block, &path);
     if cx.registry.instance(resource.instance).schema.is_terraform() {
         value = unwrap_singletons(resolved.level, value);

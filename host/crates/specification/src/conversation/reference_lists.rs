@@ -18,6 +18,8 @@ pub(super) enum NotReady {
     Waiting(QuestionId),
     /// It waits for something other than one answer.
     Blocked,
+    /// It reads a resource whose ignored attributes are not checked yet.
+    Held(ResourceId),
     Invalid(Vec<Diagnostic>),
 }
 
@@ -39,12 +41,8 @@ impl DependsOn {
         let (session, resource) = (&cx.evaluator.session, cx.registry.resource(id));
         let Some(list) = session.member(resource.node, "$depends_on") else { return Ok(Dependencies::default()) };
         let elements = elements(cx, &resource.address, "$depends_on", list)?;
-        // In `[for x in [pet, web] {x}]` the elements refer to an inner list, which has no origins before it is evaluated.
-        let is_unevaluated = |target: &Node| nodes::is_within(session, *target, list) && nodes::origins(session, *target).is_empty();
-        let unevaluated: Vec<Node> = elements.iter().filter_map(|(_, target)| *target).filter(is_unevaluated).collect();
-        if !unevaluated.is_empty() {
-            cx.evaluator.evaluate(unevaluated, Want::Value).map_err(NotReady::Invalid)?;
-        }
+        evaluate_bindings(cx, list, &elements)?;
+        let resource = cx.registry.resource(id);
 
         let (mut found, mut errors, mut is_blocked) = (Dependencies::default(), Vec::new(), false);
         for (span, target) in elements {
@@ -127,8 +125,17 @@ pub(super) fn triggers(cx: &Context, walk: &Walk, id: ResourceId) -> Result<Vec<
     Ok(found)
 }
 
+/// Evaluates the targets that are a `let`, or an inner list as in `[for x in [pet, web] {x}]`. They have no origins before that.
+pub(super) fn evaluate_bindings(cx: &mut Context, list: Node, elements: &[(Span, Option<Node>)]) -> Result<(), NotReady> {
+    let session = &cx.evaluator.session;
+    let is_binding = |target: &Node| session.is_binding(*target) || nodes::is_within(session, *target, list);
+    let bindings = elements.iter().filter_map(|(_, target)| *target).filter(is_binding);
+    let unevaluated: Vec<Node> = bindings.filter(|target| nodes::origins(session, *target).is_empty()).collect();
+    if unevaluated.is_empty() { Ok(()) } else { cx.evaluator.evaluate(unevaluated, Want::Value).map_err(NotReady::Invalid) }
+}
+
 /// The position of each element of a list, and its target if it is a reference.
-fn elements(cx: &Context, owner: &Address, field: &str, list: Node) -> Result<Vec<(Span, Option<Node>)>, NotReady> {
+pub(super) fn elements(cx: &Context, owner: &Address, field: &str, list: Node) -> Result<Vec<(Span, Option<Node>)>, NotReady> {
     let session = &cx.evaluator.session;
     match session.shape(list) {
         Shape::Waiting => return Err(NotReady::Blocked),

@@ -18,7 +18,7 @@ use crate::nodes::{self, HostKind};
 /// The longest chain of aliases that is followed.
 pub(super) const MAXIMUM_ALIASES: u32 = 64;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(super) struct ResourceId(u32);
 
 /// A managed resource, a data source, an ephemeral or an action.
@@ -42,6 +42,8 @@ pub(super) struct Resource {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum BodyState {
     Pending,
+    /// It reads a resource whose ignored attributes are not checked yet.
+    Held(ResourceId),
     Emitted,
     Invalid,
 }
@@ -159,6 +161,10 @@ impl Registry {
 
     /// Every resource at or below a node, following aliases.
     pub(super) fn resources_below(&self, evaluator: &RootEvaluator, node: Node) -> Dependencies {
+        self.addresses(&self.ids_below(evaluator, node))
+    }
+
+    pub(super) fn ids_below(&self, evaluator: &RootEvaluator, node: Node) -> Vec<ResourceId> {
         let (mut found, mut seen, mut stack) = (Vec::new(), Set::default(), vec![node]);
         while let Some(node) = stack.pop() {
             if !seen.insert(node) {
@@ -173,6 +179,6 @@ impl Registry {
                 stack.extend(evaluator.children(node).map(|(_, child)| child));
             }
         }
-        self.addresses(&found)
+        found
     }
 }

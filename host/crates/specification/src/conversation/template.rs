@@ -53,22 +53,33 @@ pub(super) fn templates(session: &Session, node: Node) -> Vec<(Template, Span)> 
     let (mut seen, mut stack) = (vec![node], vec![(node, 0)]);
     while let Some((node, depth)) = stack.pop() {
         for origin in nodes::origins(session, node) {
-            if let Some(template) = as_template(session, origin.target) {
+            let selected = as_templates(session, origin.target);
+            if selected.is_empty() && depth < MAXIMUM_DEPTH && !seen.contains(&origin.target) {
+                seen.push(origin.target);
+                stack.push((origin.target, depth + 1));
+            }
+            for template in selected {
                 if found.iter().all(|(other, _)| *other != template) {
                     found.push((template, origin.at));
                 }
-            } else if depth < MAXIMUM_DEPTH && !seen.contains(&origin.target) {
-                seen.push(origin.target);
-                stack.push((origin.target, depth + 1));
             }
         }
     }
     found
 }
 
-fn as_template(session: &Session, node: Node) -> Option<Template> {
+/// The types that a node is, if its parent is a struct of types or a short name for one: `let R = $aws.#Resource`.
+fn as_templates(session: &Session, node: Node) -> Vec<Template> {
+    let Some(parent) = session.parent(node) else { return Vec::new() };
+    match as_template(session, parent, node) {
+        Some(template) => vec![template],
+        None => session.origins(parent).into_iter().filter_map(|origin| as_template(session, origin.target, node)).collect(),
+    }
+}
+
+/// The type in `definition` that has the name of `node`.
+fn as_template(session: &Session, definition: Node, node: Node) -> Option<Template> {
     let name = |node, kind| Some(session.label(node)).filter(|label| label.kind() == kind).map(|label| session.label_name(label));
-    let definition = session.parent(node)?;
     let (kind, is_action) = match name(definition, LabelKind::Definition)?.as_str() {
         "#Resource" => (HostKind::Body(Kind::Resource), false),
         "#Data" => (HostKind::Body(Kind::Data), false),

@@ -148,6 +148,10 @@ impl Walk {
 
     fn visit_composite(&mut self, cx: &mut Context, node: Node, mut enclosing: Enclosing) {
         let session = &mut cx.evaluator.session;
+        // A short name for the types of an instance: `_R: $aws.#Resource`.
+        if session.is_template(node) {
+            return;
+        }
         match Relation::of(session, node) {
             Relation::Original => {}
             Relation::Alias(target) => return cx.registry.add_alias(node, target),

@@ -5,13 +5,37 @@
 
 use pravo_cue::session::quote;
 use pravo_model::schema::{Attribute, AttributeKind, Block, NestedBlock, Nesting};
-use pravo_model::{Name, Type};
+use pravo_model::{Name, Path, PathStep, Type};
 
 use super::writer::{Writer, label};
 use crate::schema::path::is_singleton;
 
 /// How deep nested structs are written out; below it, anything goes and the provider judges. Real schemas stay below 30.
 const MAXIMUM_DEPTH: usize = 60;
+
+/// The field through which the attributes of the object are read, whatever the body says.
+pub(crate) const VIEW: &str = "$object";
+
+/// A path below a body as one into its object.
+pub(crate) fn without_view(mut path: Path) -> Path {
+    if matches!(path.steps(), [PathStep::Attribute(name), ..] if name == VIEW) {
+        path.0.remove(0);
+    }
+    path
+}
+
+/// The field [`VIEW`]. Only scalars have their types, so that nested blocks are not written twice.
+pub(super) fn view(writer: &mut Writer, block: &Block) {
+    let attributes = block.attributes.iter().filter(|(_, attribute)| !attribute.write_only).map(|(name, attribute)| {
+        let kind = match &attribute.kind {
+            AttributeKind::Type(kind @ (Type::Bool | Type::Number | Type::String)) => element_text(kind, 0),
+            _ => "_".to_owned(),
+        };
+        format!("{}: {kind}{}", label(name), if attribute.sensitive { " @mark(sensitive)" } else { "" })
+    });
+    let fields: Vec<String> = attributes.chain(block.blocks.keys().map(|name| format!("{}: _", label(name)))).collect();
+    writer.line(&format!("{VIEW}?: {{{}}} @view()", fields.join(", ")));
+}
 
 /// All attributes and nested blocks of a block.
 pub(super) fn block(writer: &mut Writer, block: &Block, depth: usize) {

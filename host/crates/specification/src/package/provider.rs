@@ -5,8 +5,11 @@ use pravo_model::schema::{FunctionSchema, ProviderSchema, ResourceSchema};
 use pravo_model::specification::{Kind, Trigger};
 
 use super::Selection;
-use super::attribute::{block, deprecated, terraform_configuration, type_text};
+use super::attribute::{block, deprecated, terraform_configuration, type_text, view};
 use super::writer::{RESERVED, Writer, label};
+
+/// The field of `$lifecycle` that names what replaces a resource.
+pub(crate) const REPLACE_TRIGGERED_BY: &str = "replace_triggered_by";
 
 /// The name of the package clause for an import path: its last segment as an identifier, which `null` is not.
 pub fn package_name(import_path: &str) -> String {
@@ -50,6 +53,7 @@ pub fn provider_package(import_path: &str, schema: &ProviderSchema, selection: &
     actions(&mut writer, schema, selection);
     writer.doc("The functions.");
     writer.open("#Function: {");
+    writer.line("@templates()");
     for (name, signature) in schema.functions.iter().filter(|(name, _)| selection.contains(name)) {
         function(&mut writer, name, signature);
     }
@@ -69,6 +73,8 @@ fn lifecycle(writer: &mut Writer) {
     writer.line("ignore_changes?: [...string]");
     writer.doc("\"always\", \"never\" or a number with a unit (ms, s, m, h, d).");
     writer.line("refresh?: string");
+    writer.doc("References to resources or their attributes, whose changes replace this resource.");
+    writer.line(&format!("{REPLACE_TRIGGERED_BY}?: [...] @reference()"));
     for trigger in Trigger::ALL {
         writer.doc("References to actions, which run in this order.");
         writer.line(&format!("{}?: [...] @reference()", trigger.name()));
@@ -108,6 +114,7 @@ fn types(writer: &mut Writer, kind: Kind, schema: &ProviderSchema, selection: &S
         Kind::Ephemeral => "The ephemeral resources.",
     });
     writer.open(&format!("{definition}: {{"));
+    writer.line("@templates()");
     let all = schema.type_names(kind);
     let meant = selection.meant(&all);
     let selected = all.into_iter().filter(|name| selection.contains(name) || meant.contains(name));
@@ -124,6 +131,7 @@ fn actions(writer: &mut Writer, schema: &ProviderSchema, selection: &Selection) 
     }
     writer.doc("The actions.");
     writer.open("#Action: {");
+    writer.line("@templates()");
     for (name, action) in schema.actions.iter().filter(|(name, _)| selection.contains(name)) {
         resource(writer, Kind::Ephemeral, holder(Kind::Ephemeral).1, name, action);
     }
@@ -139,11 +147,12 @@ fn resource(writer: &mut Writer, kind: Kind, marker: &str, name: &str, schema: &
     writer.line("$depends_on?: [...] @reference()");
     if kind != Kind::Ephemeral {
         writer.line("$from?: string");
+        view(writer, attributes);
     }
     if kind == Kind::Resource {
         // The identity's attributes are checked with the other meta fields, where the message can name them.
         writer.line(if schema.identity_schema.is_some() { "$import?: string | {...}" } else { "$import?: string" });
-        writer.line("$lifecycle?: #Lifecycle");
+        writer.line("$lifecycle?: #Lifecycle @watch()");
     }
     let tail = attributes.deprecated.as_deref().map(deprecated).unwrap_or_default();
     writer.close(&format!("}}{tail}"));

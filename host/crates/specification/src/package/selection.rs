@@ -16,6 +16,9 @@ pub enum Selection {
 /// The definitions that hold types.
 const HOLDERS: &[&str] = &["#Resource", "#Data", "#Ephemeral", "#Action", "#Function"];
 
+/// Each line is searched for each short name.
+const MOST_SHORT_NAMES: usize = 32;
+
 impl Selection {
     /// Whether a type is selected.
     pub fn contains(&self, name: &str) -> bool {
@@ -37,10 +40,17 @@ impl Selection {
 
     /// What the sources may use: every word of theirs is a name that may be meant, which takes too much now and then but never too
     /// little. Where a `#Resource` is not followed by a name (`#Resource[x]`, `for t in $p.#Resource`), any type may be meant.
+    /// The same goes for a short name of it, as in `let R = $p.#Resource`.
     pub fn of_sources<'a>(sources: impl IntoIterator<Item = &'a str>) -> Selection {
+        let lines: Vec<&str> = sources.into_iter().flat_map(str::lines).filter(|line| !line.trim_start().starts_with("//")).collect();
+        let mut holders: BTreeSet<&str> = lines.iter().filter_map(|line| short_name(line)).collect();
+        if holders.len() > MOST_SHORT_NAMES {
+            return Selection::All;
+        }
+        holders.extend(HOLDERS);
         let mut names = HashSet::new();
-        for line in sources.into_iter().flat_map(str::lines).filter(|line| !line.trim_start().starts_with("//")) {
-            if HOLDERS.iter().any(|holder| holds_without_name(line, holder)) {
+        for line in lines {
+            if holders.iter().any(|holder| holds_without_name(line, holder)) && short_name(line).is_none() {
                 return Selection::All;
             }
             names.extend(line.split(|c: char| !c.is_ascii_alphanumeric() && c != '_').filter(|word| !word.is_empty()));
@@ -49,11 +59,27 @@ impl Selection {
     }
 }
 
+fn is_in_identifier(c: char) -> bool {
+    c.is_alphanumeric() || matches!(c, '_' | '$' | '#')
+}
+
+/// The name that a line gives a holder, if it does nothing else. A regular field is not one: a comprehension reaches it without its name.
+fn short_name(line: &str) -> Option<&str> {
+    let line = line.split_once("//").map_or(line, |(code, _)| code).trim();
+    let (instance, _) = line.rsplit_once('.').filter(|(_, holder)| HOLDERS.contains(holder))?;
+    let (name, instance) = match instance.strip_prefix("let ") {
+        Some(binding) => binding.split_once('=')?,
+        None => instance.split_once(':').filter(|_| instance.starts_with(['_', '#']))?,
+    };
+    let is_plain = instance.trim().chars().all(|c| is_in_identifier(c) || c == '.');
+    Some(name.trim()).filter(|name| is_plain && !name.is_empty() && name.chars().all(is_in_identifier))
+}
+
 /// Whether a holder occurs in the line and no plain name is selected from it.
 fn holds_without_name(line: &str, holder: &str) -> bool {
     line.match_indices(holder).any(|(at, _)| {
         let rest = line.get(at + holder.len()..).unwrap_or("");
-        if rest.starts_with(|c: char| c.is_alphanumeric() || c == '_' || c == '$') {
+        if rest.starts_with(is_in_identifier) || line.get(..at).is_some_and(|before| before.ends_with(is_in_identifier)) {
             return false;
         }
         let Some(name) = rest.trim_start().strip_prefix('.').map(str::trim_start) else {
@@ -87,8 +113,18 @@ mod tests {
     }
 
     #[test]
+    fn a_short_name_selects_what_is_used() {
+        for (declaration, name) in [("let R = $p.#Resource", "R"), ("\t_r: group.$p.#Data // short", "_r"), ("#R: $p.#Ephemeral", "#R")] {
+            let selection = Selection::of_sources([declaration, &format!("Rest: {name}.random_pet")]);
+            assert!(selection.contains("random_pet") && !selection.contains("random_id"), "{declaration}");
+        }
+    }
+
+    #[test]
     fn a_computed_name_selects_all() {
-        for text in ["x: $p.#Resource[name]", "let R = $p.#Resource", "for t in $p.#Data {}", "x: $p.#Function.\"a\\u0062\""] {
+        for text in
+            ["x: $p.#Resource[name]", "let R = $p.#Resource\nx: R[name]", "R: $p.#Resource", "for t in $p.#Data {}", "x: $p.#Function.\"a\\u0062\""]
+        {
             assert_eq!(Selection::of_sources([text]), Selection::All, "{text}");
         }
         assert_ne!(Selection::of_sources(["x: #Resources"]), Selection::All);

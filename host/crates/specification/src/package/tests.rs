@@ -209,8 +209,9 @@ fn a_package_has_a_field_for_each_attribute() {
 			}]
 			$depends_on?: [...] @reference()
 			$from?: string
+			$object?: {any: _, disks: _, id: null | string, name: null | string, "string": null | bool, tags: _, zones: _, rule: _} @view()
 			$import?: string
-			$lifecycle?: #Lifecycle
+			$lifecycle?: #Lifecycle @watch()
 		}
 	}
 	// The data sources.

@@ -44,6 +44,20 @@ pub(crate) fn is_singleton(nested: &NestedBlock) -> bool {
     nested.max_items == 1 && matches!(nested.nesting, Nesting::List | Nesting::Set)
 }
 
+/// Whether a CUE path leads to something that a body may have. Keys and indices are not looked at.
+pub(crate) fn is_declared(block: &Block, written: &Path) -> bool {
+    let has = |level: Level<'_>, step: &PathStep| match (level, step) {
+        (Level::Object(_) | Level::Singleton(..), PathStep::Attribute(name)) => level.attribute(name).is_some() || level.block(name).is_some(),
+        (Level::Type(Type::Object(kinds)), PathStep::Attribute(name)) => kinds.contains_key(name),
+        (Level::Collection(Nesting::Map, _) | Level::Type(Type::Map(_)), step) => matches!(step, PathStep::Attribute(_)),
+        (Level::Collection(..) | Level::Type(Type::List(_) | Type::Set(_) | Type::Tuple(_)), PathStep::Index(_))
+        | (Level::Singleton(..), PathStep::Index(0))
+        | (Level::Type(Type::Dynamic), _) => true,
+        _ => false,
+    };
+    written.steps().iter().try_fold(Level::Object(Fields::Block(block)), |level, step| has(level, step).then(|| level.step(step))).is_some()
+}
+
 impl<'s> SchemaPath<'s> {
     pub(crate) fn resolve(block: &'s Block, written: &Path) -> Self {
         let mut resolved = Self { path: Path::root(), level: Level::Object(Fields::Block(block)), steps: 0, write_only: false };

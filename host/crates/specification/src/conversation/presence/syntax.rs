@@ -1,28 +1,27 @@
 //! Looks for resources in code that cannot be evaluated, because its guard or its label is unknown.
 //!
-//! A value counts as a resource if it selects a type, or unifies with a definition that does.
-
-use std::collections::HashSet;
+//! A value counts as a resource if it selects a type, or unifies with a definition or a `let` that does.
 
 use pravo_cue::syntax::ast::{BinaryOperator, Clause, Comprehension, Declaration, Expression, Label, SelectorName, UnaryOperator};
 use pravo_diag::Span;
 
+use super::names::Names;
 use crate::literals;
 use crate::load::Package;
 
-/// Recursion is bounded: the parser limits the depth of a tree, and a definition is not entered from within itself.
+/// Recursion is bounded: the parser limits the depth of a tree.
 pub(super) struct Search<'p> {
     packages: &'p [Package],
-    seen: HashSet<String>,
+    names: &'p Names,
 }
 
 impl<'p> Search<'p> {
-    pub(super) fn new(packages: &'p [Package]) -> Self {
-        Self { packages, seen: HashSet::new() }
+    pub(super) fn new(packages: &'p [Package], names: &'p Names) -> Self {
+        Self { packages, names }
     }
 
     /// The resources that depend on the clause, label or value at a position, with their names unless those are computed.
-    pub(super) fn resources_at(&mut self, at: Span) -> Option<Vec<Option<String>>> {
+    pub(super) fn resources_at(&self, at: Span) -> Option<Vec<Option<String>>> {
         let mut names = Vec::new();
         match self.conditional_at(at)? {
             Conditional::Comprehension(comprehension) => {
@@ -47,7 +46,7 @@ impl<'p> Search<'p> {
         files.find_map(|file| file.body().into_iter().find_map(|declaration| find_in_declaration(declaration, at)))
     }
 
-    fn yields(&mut self, value: &'p Expression, names: &mut Vec<Option<String>>) {
+    fn yields(&self, value: &'p Expression, names: &mut Vec<Option<String>>) {
         match value {
             Expression::Struct(inner) => self.declarations(&inner.declarations, names),
             other if self.is_resource(other) => names.push(None),
@@ -55,7 +54,7 @@ impl<'p> Search<'p> {
         }
     }
 
-    fn declarations(&mut self, declarations: &'p [Declaration], names: &mut Vec<Option<String>>) {
+    fn declarations(&self, declarations: &'p [Declaration], names: &mut Vec<Option<String>>) {
         for declaration in declarations {
             match declaration {
                 Declaration::Field(field) if self.is_resource(&field.value) => {
@@ -69,7 +68,7 @@ impl<'p> Search<'p> {
     }
 
     /// Whether a value is a resource or holds one.
-    fn is_resource(&mut self, value: &'p Expression) -> bool {
+    pub(super) fn is_resource(&self, value: &'p Expression) -> bool {
         match value {
             Expression::Parenthesised(inner) => self.is_resource(&inner.inner),
             Expression::Alias(alias) => self.is_resource(&alias.value),
@@ -82,38 +81,38 @@ impl<'p> Search<'p> {
             Expression::Comprehension(inner) => self.is_resource(&inner.value),
             Expression::Unary(unary) => self.is_resource(&unary.operand),
             Expression::Binary(binary) => binary.operands().into_iter().any(|operand| self.is_resource(operand)),
-            Expression::Identifier(name) => self.is_definition_of_resources(&name.name),
-            Expression::Index(index) => selects_type(&index.operand),
-            Expression::Selector(selector) => {
-                selects_type(&selector.operand)
-                    || matches!(&selector.name, SelectorName::Identifier(name) if self.is_definition_of_resources(&name.name))
-            }
-            _ => false,
+            Expression::Index(index) => self.holds_types(&index.operand),
+            Expression::Selector(selector) if self.holds_types(&selector.operand) => true,
+            // A `let` cannot be selected.
+            Expression::Selector(_) => last_name(value).is_some_and(|name| name.contains('#') && self.names.templates.contains(name)),
+            _ => last_name(value).is_some_and(|name| self.names.templates.contains(name)),
         }
     }
 
-    fn is_definition_of_resources(&mut self, name: &str) -> bool {
-        if !name.trim_start_matches('_').starts_with('#') || !self.seen.insert(name.to_owned()) {
-            return false;
+    /// Whether an expression ends in `.#Resource` or the like, or in a short name for one.
+    pub(super) fn holds_types(&self, value: &Expression) -> bool {
+        match value {
+            Expression::Parenthesised(inner) => self.holds_types(&inner.inner),
+            Expression::Unary(unary) => self.holds_types(&unary.operand),
+            Expression::Binary(binary) => binary.operands().into_iter().any(|operand| self.holds_types(operand)),
+            Expression::Struct(inner) => inner
+                .declarations
+                .iter()
+                .any(|declaration| matches!(declaration, Declaration::Embedding(embedding) if self.holds_types(&embedding.value))),
+            _ => last_name(value).is_some_and(|name| self.names.holders.contains(name)),
         }
-        let files: Vec<_> = self.packages.iter().flat_map(|package| package.files.iter()).collect();
-        let bodies = files.into_iter().flat_map(|file| file.body()).filter_map(|declaration| match declaration {
-            Declaration::Field(field) if literals::name(&field.label).as_deref() == Some(name) => Some(&field.value),
-            _ => None,
-        });
-        let found = bodies.collect::<Vec<_>>().into_iter().any(|body| self.is_resource(body));
-        self.seen.remove(name);
-        found
     }
 }
 
-/// Whether an expression ends in `.#Resource` or the like.
-fn selects_type(expression: &Expression) -> bool {
-    match expression {
-        Expression::Selector(selector) => {
-            matches!(&selector.name, SelectorName::Identifier(name) if matches!(name.name.as_str(), "#Resource" | "#Data" | "#Ephemeral" | "#Action"))
-        }
-        _ => false,
+/// The identifier that a reference is or ends in.
+fn last_name(value: &Expression) -> Option<&str> {
+    match value {
+        Expression::Identifier(name) => Some(&name.name),
+        Expression::Selector(selector) => match &selector.name {
+            SelectorName::Identifier(name) => Some(&name.name),
+            _ => None,
+        },
+        _ => None,
     }
 }
 
@@ -227,7 +226,7 @@ mod tests {
         let start = text.find("if ").or_else(|| text.find("(y)").map(|at| at + 1)).unwrap() as u32;
         let length = if text.contains("if ") { 2 } else { 1 };
         let packages = [Package { import_path: String::new(), name: String::new(), files: vec![parsed.file].into() }];
-        Search::new(&packages)
+        Search::new(&packages, &Names::of(&packages))
             .resources_at(Span::new(id, start, start + length))
             .map(|names| names.into_iter().map(|name| name.unwrap_or_else(|| "a resource".to_owned())).collect::<Vec<_>>().join(" "))
     }
@@ -242,6 +241,8 @@ mod tests {
             ("for x in y {if c {(x): $p.#Resource.x}}", Some("a resource")),
             ("a: {(y): b: $p.#Resource.x}", Some("a resource")),
             ("a: {(y): $p.#Resource.x}", Some("a resource")),
+            ("if c {a: R.x, b: _S[t], c: short.T.x, d: other.x}\nlet R = _S\n_S: $p.#Data\nshort: T: R", Some("a b c")),
+            ("web: {let Pet = R.x, #Toy: Pet, if c {a: Pet & {n: 1}, b: #Toy, c: other.Pet}}\nlet R = $p.#Resource", Some("a b")),
             ("a: {(y): \"tag\"}", None),
             ("if c {greeting: \"hi \\(pet.id)\"}", None),
             ("if c {size: #Sizes.small}\n#Sizes: {small: 1}", None),

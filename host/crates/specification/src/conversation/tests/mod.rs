@@ -2,9 +2,13 @@
 
 mod blocks;
 mod edges;
+mod ignored;
 mod meta;
 mod presence;
+mod replace_triggers;
 mod resources;
+mod short_names;
+mod unset;
 mod values;
 
 use std::collections::BTreeMap;
@@ -14,6 +18,7 @@ use pravo_model::specification::{Answer, Body, Demand, Event, Instance, Question
 use pravo_model::{Value, specification::Output};
 
 use crate::fixtures::schemas;
+use crate::names::qualified;
 use crate::{Options, Root};
 
 /// What a conversation gave.
@@ -24,6 +29,7 @@ struct Transcript {
     groups: Vec<String>,
     asked: Vec<String>,
     order: Vec<String>,
+    replace_triggers: Vec<String>,
 }
 
 /// Answers a question about an attribute `owner.path`.
@@ -74,6 +80,8 @@ fn drive(specification: &mut dyn Specification, answers: Answers<'_>) -> Result<
             Ok(progress) => progress,
             Err(errors) => return Err(render_all(&errors, specification.sources(), pravo_diag::Style::default())),
         };
+        let triggers = specification.take_replace_triggers().into_iter();
+        told.replace_triggers.extend(triggers.map(|trigger| format!("{} by {}", trigger.resource, qualified(trigger.source, &trigger.attribute))));
         for event in progress.events {
             match event {
                 Event::Instance(instance) => {

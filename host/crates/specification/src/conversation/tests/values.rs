@@ -86,7 +86,7 @@ fn a_value_that_is_not_there_says_why() {
     let mut specification = open("pet: $random.#Resource.random_pet & {length: 2}\np: pet.prefix\nname: string\nx: name + \"!\"").unwrap();
     specification.demand(pravo_model::specification::Demand::Nothing);
     ["p", "name", "x"].into_iter().for_each(|path| specification.want_output(Some(path)).unwrap());
-    drive(&mut *specification, &unknown).unwrap();
+    drive(&mut *specification, &|_| known(Value::Null)).unwrap();
     let mut wrong = |path: &str| specification.output(Some(path)).unwrap_err().remove(0).summary;
     assert_eq!(wrong("p"), "p: cannot reference optional field: prefix");
     assert_eq!(wrong("name"), "name: the value is not concrete: string");

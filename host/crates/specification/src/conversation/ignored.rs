@@ -1,0 +1,225 @@
+//! Keeps the value of an ignored attribute from being taken for the object's.
+//!
+//! A reference to an attribute that the body sets gives the body's value. Under `ignore_changes` the object may have another. So the evaluator
+//! reports which attributes of such a resource are read; the engine is asked for them, and a difference is an error. The bodies that read the
+//! resource are held back until then. An output shows the object's values instead. Resources that ignore nothing cost nothing here.
+
+use std::collections::BTreeSet;
+
+use pravo_cue::session::{Session, Shape, Want, WatchedRead};
+use pravo_cue::{Map, Node};
+use pravo_diag::Diagnostic;
+use pravo_model::specification::{Body, IgnoreChanges};
+use pravo_model::{Address, Name, Path, PathStep, Value};
+
+use super::context::Context;
+use super::registry::{BodyState, ResourceId};
+use crate::convert::{path_from_cue, to_cue};
+use crate::names::qualified;
+use crate::nodes;
+use crate::package::VIEW;
+use crate::schema::ignored::Ignored;
+use crate::tree::{self, Data, Tree};
+
+#[derive(Default)]
+pub(super) struct IgnoredAttributes {
+    /// The emitted resources that ignore something, until they are read.
+    unread: Map<ResourceId, IgnoreChanges>,
+    /// The same afterwards.
+    ignoring: Map<ResourceId, Ignoring>,
+    /// Reads of structs that the walk has not reached yet.
+    early: Vec<WatchedRead>,
+    /// The reads that are not checked yet, by the resource that is read.
+    unchecked: Map<ResourceId, Vec<Read>>,
+    /// The addresses of those resources.
+    awaited: Map<Address, ResourceId>,
+    /// Whether an output will be read.
+    pub(super) has_output: bool,
+}
+
+struct Ignoring {
+    ignored: Ignored,
+    /// The attributes as the body sets them.
+    configured: Value,
+    /// The attributes of the object that were asked for, each with the node of the answer.
+    object: Map<Name, (Node, Value)>,
+}
+
+struct Read {
+    path: Path,
+    /// `None` for an output.
+    reader: Option<Node>,
+}
+
+impl IgnoredAttributes {
+    /// Takes note of a body that is emitted.
+    pub(super) fn add(&mut self, cx: &Context, id: ResourceId, body: &Body) {
+        if body.meta.ignore_changes == IgnoreChanges::None {
+            return;
+        }
+        if !self.has_output {
+            self.unread.insert(id, body.meta.ignore_changes.clone());
+        } else if let Some(ignoring) = Ignoring::new(cx, id, &body.meta.ignore_changes) {
+            for (name, _) in ignoring.configured.as_map().into_iter().flatten() {
+                self.queue(cx, id, Read { path: Path::attribute(name.clone()), reader: None });
+            }
+            self.ignoring.insert(id, ignoring);
+        }
+    }
+
+    /// A resource that a body reads, and whose check it has to wait for.
+    pub(super) fn awaited_by(&self, cx: &Context, body: &Body) -> Option<ResourceId> {
+        if self.awaited.is_empty() {
+            return None;
+        }
+        let through_instance = cx.registry.instance(body.instance).dependencies.iter().flat_map(|dependencies| dependencies.iter());
+        body.references.iter().chain(through_instance).find_map(|address| self.awaited.get(address).copied())
+    }
+
+    /// Checks the reads for which the engine has answered, and asks for the others. Returns the resources that have none left.
+    pub(super) fn check(&mut self, cx: &mut Context) -> Result<Vec<ResourceId>, Vec<Diagnostic>> {
+        self.collect(cx);
+        let mut checked = Vec::new();
+        let emitted = self.unchecked.keys().copied().filter(|id| cx.registry.resource(*id).state == BodyState::Emitted);
+        for id in emitted.collect::<BTreeSet<_>>() {
+            let mut reads = self.unchecked.remove(&id).unwrap_or_default();
+            self.ignoring.extend(self.unread.remove(&id).and_then(|ignore| Some((id, Ignoring::new(cx, id, &ignore)?))));
+            match self.ignoring.get_mut(&id) {
+                Some(ignoring) => reads = ignoring.check(cx, id, reads, self.has_output || cx.uses_values())?,
+                None => reads.clear(),
+            }
+            if reads.is_empty() {
+                self.awaited.remove(&cx.registry.resource(id).address);
+                checked.push(id);
+            } else {
+                self.unchecked.insert(id, reads);
+            }
+        }
+        Ok(checked)
+    }
+
+    fn collect(&mut self, cx: &mut Context) {
+        let new = cx.evaluator.session.take_watched_reads();
+        if !self.has_output && !cx.uses_values() {
+            return;
+        }
+        let session = &cx.evaluator.session;
+        for read in std::mem::take(&mut self.early).into_iter().chain(new) {
+            match cx.registry.resolve(session, read.owner) {
+                Some(id) if may_ignore(session, cx.registry.resource(id).node) => {
+                    self.queue(cx, id, Read { path: path_from_cue(session, &read.path), reader: Some(read.reader) });
+                }
+                Some(_) => {}
+                None => self.early.push(read),
+            }
+        }
+    }
+
+    fn queue(&mut self, cx: &Context, id: ResourceId, read: Read) {
+        self.awaited.insert(cx.registry.resource(id).address.clone(), id);
+        self.unchecked.entry(id).or_default().push(read);
+    }
+
+    /// Puts what the objects have in place of the ignored values in an output.
+    pub(super) fn overlay(&self, cx: &Context, tree: &mut Tree) {
+        if self.ignoring.is_empty() {
+            return;
+        }
+        let session = &cx.evaluator.session;
+        let around = nodes::ancestors(session, tree.node).find_map(|node| Some((node, cx.registry.resolve(session, node)?)));
+        let mut path = around.map_or_else(Path::root, |(node, _)| path_from_cue(session, &nodes::relative_path(session, node, tree.node)));
+        self.overlay_at(cx, tree, around.map(|(_, id)| id), &mut path);
+    }
+
+    /// `path` leads to `tree` from the resource `within`.
+    fn overlay_at(&self, cx: &Context, tree: &mut Tree, within: Option<ResourceId>, path: &mut Path) {
+        let session = &cx.evaluator.session;
+        if let Some(id) = session.owner(tree.node).and_then(|owner| cx.registry.resource_at(owner)).filter(|id| Some(*id) != within) {
+            return self.overlay_at(cx, tree, Some(id), &mut Path::root());
+        }
+        if let Some((answer, value)) = within.and_then(|id| self.ignoring.get(&id)?.differing(cx, id, path)) {
+            let node = if session.trace(answer).marks.sensitive { answer } else { tree.node };
+            *tree = Tree::exported(session, node, to_cue(value.clone()));
+            return;
+        }
+        for (step, child) in tree.children_mut() {
+            path.0.push(step);
+            self.overlay_at(cx, child, within, path);
+            path.0.pop();
+        }
+    }
+}
+
+impl Ignoring {
+    fn new(cx: &Context, id: ResourceId, ignore: &IgnoreChanges) -> Option<Self> {
+        let resource = cx.registry.resource(id);
+        let fields = tree::configured_fields(&cx.evaluator.session, resource.node).into_iter().filter(|(name, _)| !name.starts_with('$'));
+        let configured = Tree { node: resource.node, data: Data::Struct(fields.collect()) }.into_value();
+        Some(Self { ignored: Ignored::new(&cx.registry.schema(resource)?.block, ignore), configured, object: Map::default() })
+    }
+
+    /// Compares reads with the object and, if it `refuses`, reports those that differ. Returns the reads that wait for an answer.
+    fn check(&mut self, cx: &mut Context, id: ResourceId, reads: Vec<Read>, refuses: bool) -> Result<Vec<Read>, Vec<Diagnostic>> {
+        let mut waiting = Vec::new();
+        for read in reads {
+            let Some(PathStep::Attribute(name)) = read.path.steps().first() else { continue };
+            if !self.ignored.touches(&read.path) || self.configured.get(&read.path).is_none() {
+                continue;
+            }
+            if !self.ask(cx, id, name)? {
+                waiting.push(read);
+            } else if let Some(reader) = read.reader.filter(|_| refuses && self.differing(cx, id, &read.path).is_some()) {
+                cx.errors.push(self.refusal(cx, id, &read.path, reader));
+            }
+        }
+        Ok(waiting)
+    }
+
+    /// Asks for an attribute of the object. Returns whether there is no answer to wait for.
+    fn ask(&mut self, cx: &mut Context, id: ResourceId, name: &Name) -> Result<bool, Vec<Diagnostic>> {
+        if self.object.contains_key(name) {
+            return Ok(true);
+        }
+        let evaluator = &mut cx.evaluator;
+        let Some(view) = evaluator.session.unset_field(cx.registry.resource(id).node, VIEW) else { return Ok(true) };
+        evaluator.evaluate([view], Want::Value)?;
+        // A write-only attribute is in no object.
+        let Some(attribute) = evaluator.session.member(view, name) else { return Ok(true) };
+        evaluator.evaluate([attribute], Want::Value)?;
+        // The run reports an exceeded limit.
+        let _ = evaluator.session.want_answer(attribute);
+        evaluator.run()?;
+        let answer = evaluator.session.answered_node(attribute);
+        if evaluator.session.shape(answer) == Shape::Waiting {
+            return Ok(false);
+        }
+        self.object.insert(name.clone(), (answer, Tree::answered(&evaluator.session, answer).into_value()));
+        Ok(true)
+    }
+
+    /// What the object has at a path where the body has something else that is ignored, and the node of the answer that says so.
+    fn differing(&self, cx: &Context, id: ResourceId, path: &Path) -> Option<(Node, &Value)> {
+        let (PathStep::Attribute(name), below) = path.steps().split_first()? else { return None };
+        let ((answer, object), schema) = (self.object.get(name)?, cx.registry.schema(cx.registry.resource(id))?);
+        let differs = self.ignored.hides_difference(&schema.block, path, self.configured.attribute(name), object);
+        differs.then(|| (*answer, object.get(&Path(below.to_vec())).unwrap_or(&Value::Null)))
+    }
+
+    fn refusal(&self, cx: &Context, id: ResourceId, path: &Path, reader: Node) -> Diagnostic {
+        let address = &cx.registry.resource(id).address;
+        let (read, actual) = (qualified(address, path), qualified(format!("{address}.{VIEW}"), path));
+        let has = if self.configured.get(path).is_some_and(Value::is_unknown) { "may have" } else { "has" };
+        Diagnostic::error("specification.ignored", format!("{read} is read, but the object {has} another value, which ignore_changes keeps"))
+            .with_path(read)
+            .at_known(cx.evaluator.value_span(reader))
+            .with_help(format!("read {actual} for what the object has; if the value that is written is meant, give it a field of its own"))
+    }
+}
+
+/// Whether a resource has `ignore_changes`, or may get it by an answer.
+fn may_ignore(session: &Session, resource: Node) -> bool {
+    match session.member(resource, "$lifecycle") {
+        Some(lifecycle) => session.shape(lifecycle) == Shape::Waiting || nodes::field(session, lifecycle, "ignore_changes").is_some(),
+        None => session.shape(resource) == Shape::Waiting,
+    }
+}

@@ -1,0 +1,172 @@
+//! `$lifecycle.replace_triggered_by`: the resources and attributes whose changes replace a resource.
+
+use pravo_cue::session::{Session, Shape};
+use pravo_cue::{LabelKind, Node};
+use pravo_diag::{Diagnostic, Span};
+use pravo_model::specification::{Kind, ReplaceTrigger};
+use pravo_model::{Address, Path};
+
+use super::context::Context;
+use super::reference_lists::{NotReady, elements, evaluate_bindings};
+use super::registry::{MAXIMUM_ALIASES, Resource, ResourceId};
+use super::walk::Walk;
+use crate::convert::path_from_cue;
+use crate::names::qualified;
+use crate::nodes::{self, HostKind};
+use crate::package::{REPLACE_TRIGGERED_BY, without_view};
+use crate::schema::path::{SchemaPath, is_declared};
+
+const FORMS: &str = "name a resource, a group of resources, or one attribute: replace_triggered_by: [db, config.version]";
+
+/// What an element of the list names.
+enum Target {
+    /// A resource of any kind, and an attribute of it or the root.
+    Resource(ResourceId, Path),
+    Group(Vec<ResourceId>),
+    /// A group that an answer may still add to.
+    Undecided,
+    Nothing,
+}
+
+/// The triggers of a resource, each once.
+pub(super) fn read(cx: &mut Context, walk: &Walk, id: ResourceId) -> Result<Vec<ReplaceTrigger>, NotReady> {
+    let (session, resource) = (&cx.evaluator.session, cx.registry.resource(id));
+    let list = session.member(resource.node, "$lifecycle").and_then(|lifecycle| nodes::field(session, lifecycle, REPLACE_TRIGGERED_BY));
+    let Some(list) = list else { return Ok(Vec::new()) };
+    let address = resource.address.clone();
+    let elements = elements(cx, &address, &format!("$lifecycle.{REPLACE_TRIGGERED_BY}"), list)?;
+    check_evaluated(cx, list)?;
+    evaluate_bindings(cx, list, &elements)?;
+
+    let (mut sources, mut errors) = (Vec::new(), Vec::new());
+    for (span, node) in elements {
+        let found = match node.map_or(Target::Nothing, |node| target(cx, walk, node, 0)) {
+            Target::Resource(source, path) => attribute(cx, id, source, &path).map(|attribute| vec![(source, attribute)]),
+            Target::Group(members) => group(cx, id, members),
+            Target::Undecided => return Err(NotReady::Blocked),
+            Target::Nothing => Err(Refusal::new("has an element that refers to no resource", FORMS)),
+        };
+        match found {
+            Ok(found) => sources.extend(found.into_iter().map(|(source, attribute)| (cx.registry.resource(source).address.clone(), attribute))),
+            Err(refusal) => errors.push(refusal.diagnostic(&address, span)),
+        }
+    }
+    if !errors.is_empty() {
+        return Err(NotReady::Invalid(errors));
+    }
+    sources.sort();
+    sources.dedup();
+    Ok(sources.into_iter().map(|(source, attribute)| ReplaceTrigger::new(address.clone(), source, attribute)).collect())
+}
+
+/// An element may have an error, such as a misspelt attribute, or wait for an index.
+fn check_evaluated(cx: &Context, list: Node) -> Result<(), NotReady> {
+    let session = &cx.evaluator.session;
+    for element in nodes::members(session, list) {
+        if session.shape(element) == Shape::Bottom {
+            return Err(NotReady::Invalid(cx.evaluator.errors(element)));
+        }
+        if let Some(question) = session.waits_for(element).last() {
+            return Err(NotReady::Waiting(*question));
+        }
+    }
+    Ok(())
+}
+
+fn target(cx: &Context, walk: &Walk, node: Node, depth: u32) -> Target {
+    let (session, registry) = (&cx.evaluator.session, &cx.registry);
+    if let Some((hosted, path)) = place_in_body(session, node) {
+        let source = registry.resolve(session, hosted).or_else(|| registry.resource_at(session.owner(hosted)?));
+        match source {
+            Some(source) => return Target::Resource(source, without_view(path)),
+            None if !walk.is_done() && !session.is_template(hosted) && !session.is_binding(hosted) => return Target::Undecided,
+            None => return Target::Nothing,
+        }
+    }
+    let Some(node) = registry.follow_aliases(session, node).filter(|node| !session.is_template(*node)) else { return Target::Nothing };
+    if let Some(source) = registry.resource_at(node) {
+        return Target::Resource(source, Path::root());
+    }
+    if walk.is_parked_below(session, node) {
+        return Target::Undecided;
+    }
+    let members = if session.is_binding(node) { Vec::new() } else { registry.ids_below(&cx.evaluator, node) };
+    if !members.is_empty() {
+        return Target::Group(members);
+    }
+    // A plain field such as `version: config.version` stands for what it refers to.
+    match nodes::walked_origins(session, node).next() {
+        Some(origin) if depth < MAXIMUM_ALIASES => target(cx, walk, origin.target, depth + 1),
+        _ => Target::Nothing,
+    }
+}
+
+/// The resource, or alias of one, that a node is or is an attribute of, and the path from there.
+fn place_in_body(session: &Session, node: Node) -> Option<(Node, Path)> {
+    for ancestor in nodes::ancestors(session, node) {
+        if matches!(HostKind::of(session, ancestor), Some(HostKind::Body(_))) {
+            return Some((ancestor, path_from_cue(session, &nodes::relative_path(session, ancestor, node))));
+        }
+        if session.is_reference_list(ancestor) || !matches!(session.label(ancestor).kind(), LabelKind::Regular | LabelKind::Index) {
+            break;
+        }
+    }
+    None
+}
+
+/// The path of an attribute in the provider's value, if its changes can replace `id`.
+fn attribute(cx: &Context, id: ResourceId, source: ResourceId, path: &Path) -> Result<Path, Refusal> {
+    let resource = cx.registry.resource(source);
+    let name = qualified(&resource.address, path);
+    if source == id {
+        let help = "to replace it whenever a value changes, put the value into the keepers of a random_id, and name that resource";
+        return Err(Refusal::new(format!("names {name}, but a resource cannot trigger its own replacement"), help));
+    }
+    if let Some(kind) = unmanaged(resource) {
+        let help = "only managed resources have changes: put a value that is not ephemeral into the keepers of a random_id, and name that resource";
+        return Err(Refusal::new(format!("names {name}, but {} is {kind}", resource.address), help));
+    }
+    let Some(schema) = cx.registry.schema(resource).filter(|schema| is_declared(&schema.block, path)) else {
+        return Err(Refusal::new(format!("names {name}, but the type {} has no attribute {path}", resource.type_name), FORMS));
+    };
+    let resolved = SchemaPath::resolve(&schema.block, path);
+    if resolved.write_only {
+        let help = "name the resource, or the attribute that holds the version of the value";
+        return Err(Refusal::new(format!("names {name}, which is write-only, so no plan sees it change"), help));
+    }
+    Ok(resolved.path)
+}
+
+/// The managed resources of a group, other than `id`.
+fn group(cx: &Context, id: ResourceId, members: Vec<ResourceId>) -> Result<Vec<(ResourceId, Path)>, Refusal> {
+    let managed = members.into_iter().filter(|member| *member != id && unmanaged(cx.registry.resource(*member)).is_none());
+    let sources: Vec<_> = managed.map(|member| (member, Path::root())).collect();
+    if sources.is_empty() { Err(Refusal::new("names a group that has no other managed resource", FORMS)) } else { Ok(sources) }
+}
+
+fn unmanaged(resource: &Resource) -> Option<&'static str> {
+    match resource.kind {
+        Kind::Resource => None,
+        Kind::Data => Some("a data source"),
+        Kind::Ephemeral if resource.is_action => Some("an action"),
+        Kind::Ephemeral => Some("ephemeral"),
+    }
+}
+
+/// What is wrong with an element.
+struct Refusal {
+    what: String,
+    help: &'static str,
+}
+
+impl Refusal {
+    fn new(what: impl Into<String>, help: &'static str) -> Self {
+        Self { what: what.into(), help }
+    }
+
+    fn diagnostic(self, owner: &Address, span: Span) -> Diagnostic {
+        let field = format!("$lifecycle.{REPLACE_TRIGGERED_BY}");
+        let error = Diagnostic::error("specification.meta", format!("{owner}: {field} {}", self.what));
+        error.with_path(format!("{owner}.{field}")).at(span, "").with_help(self.help)
+    }
+}
