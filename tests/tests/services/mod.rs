@@ -5,4 +5,5 @@ mod inputs;
 mod lifecycle;
 mod locations;
 mod logins;
+mod references;
 mod updates;

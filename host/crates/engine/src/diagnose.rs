@@ -85,6 +85,11 @@ impl Reporter {
         self.sensitive.extend_from_slice(sensitive);
     }
 
+    /// The secrets that it keeps out of messages.
+    pub(crate) fn secrets(&self) -> &Secrets {
+        &self.secrets
+    }
+
     /// Whether showing an object's id would reveal a secret.
     pub(crate) fn is_secret_id(&self, id: &str) -> bool {
         marks::touch(&self.sensitive, &Path::attribute("id")) || self.secrets.occur_in(id)

@@ -169,13 +169,16 @@ fn reads(
         if kind == Kind::Data && body.is_none_or(|body| !body.config.is_wholly_known()) {
             continue;
         }
-        let subject = match Subject::of_record(pool, &record) {
+        let mut subject = match Subject::of_record(pool, &record) {
             Ok(subject) => subject.hiding_record(Some(&record)),
             Err(diagnostic) => {
                 report.errors.push(diagnostic);
                 continue;
             }
         };
+        if let Some(provider) = instances.at(&record.instance) {
+            provider.hide_secrets(pool, &mut subject);
+        }
         let known = body.and_then(|body| instances.get(body.instance)).filter(|known| known.instance.config.is_wholly_known());
         let slot = match known {
             Some(known) => Some(instances::slot(pool, known)),
@@ -237,7 +240,7 @@ fn note(compared: Compared, report: &mut DriftReport, changes: &mut Vec<Change>)
         }
         return;
     }
-    let sensitive = marks::after_read(Some(&record), &recorded, &current.value);
+    let sensitive = marks::of_drift(&subject, &record, &recorded, &current.value);
     match accepted(&subject, &record, &current, &sensitive) {
         Ok(change) => changes.push(change),
         Err(diagnostic) => report.errors.push(diagnostic),

@@ -30,6 +30,12 @@ impl ProviderInstance {
     /// The type of a body of this instance, with the secrets of both hidden.
     pub(crate) fn subject(&self, pool: &Pool, body: &Body) -> Result<Subject, Diagnostic> {
         let mut subject = Subject::new(pool, &self.binding, body.kind, &body.type_name, &body.address)?.hiding(body);
+        self.hide_secrets(pool, &mut subject);
+        Ok(subject)
+    }
+
+    /// Keeps the secrets of the configuration out of a subject's messages and shown attributes.
+    pub(crate) fn hide_secrets(&self, pool: &Pool, subject: &mut Subject) {
         let Instance { binding, config, sensitive, .. } = &self.instance;
         // An unmarked credential as short as "test" or "root" is a placeholder, and would be found in ordinary words.
         let is_secret = |path: &Path| sensitive.contains(path) || config.get(path).and_then(Value::as_str).is_none_or(|text| text.len() >= FRAGMENT);
@@ -38,7 +44,6 @@ impl ProviderInstance {
             .get_or_init(|| stored::secrets(pool.providers(), &binding.package, config, sensitive).into_iter().filter(is_secret).collect());
         subject.reporter.hide(config, secrets);
         subject.reporter.hide(&self.instance.config, &self.instance.ephemeral);
-        Ok(subject)
     }
 
     fn can_serve(&self, binding: &ProviderBinding) -> bool {

@@ -2,11 +2,14 @@
 //!
 //! A mark stays as long as the value that it was put on, whatever the configuration says by then.
 
+use std::collections::HashSet;
+
 use pravo_model::specification::Body;
 use pravo_model::state::Record;
 use pravo_model::{Path, PathStep, Value};
 
-use crate::secrets::{MIN_LENGTH, quotes};
+use crate::secrets::Copies;
+use crate::shape::clear;
 use crate::subject::Subject;
 
 /// The marks of a record's object.
@@ -54,34 +57,78 @@ fn at_any_index(path: &Path, value: &Value) -> Vec<Path> {
     path.steps().iter().fold(vec![Path::root()], |places, step| places.iter().flat_map(|place| below(place, step)).collect())
 }
 
-/// The marks of an object: the inherited ones, those of its body, and wherever the provider has copied a marked string.
-pub(crate) fn of_object(_subject: &Subject, body: &Body, object: &Value, inherited: &[Path]) -> Vec<Path> {
+/// The marks of an object: the inherited ones, those of its body, and wherever the provider has copied a secret.
+pub(crate) fn of_object(subject: &Subject, body: &Body, object: &Value, inherited: &[Path]) -> Vec<Path> {
     let marks = union([&body.sensitive, inherited]);
-    let secrets: Vec<&str> = marks.iter().filter_map(|mark| object.get(mark)?.as_str()).filter(|text| text.len() >= MIN_LENGTH).collect();
+    union([&marks, &copies(subject, &body.config, object, &union([&marks, &body.ephemeral]))])
+}
+
+/// The marks of an object that was read without a body: those of [`after_read`], and the copies of secrets before and after.
+pub(crate) fn of_drift(subject: &Subject, record: &Record, before: &Value, after: &Value) -> Vec<Path> {
+    let marks = after_read(Some(record), before, after);
+    let is_configured = |name: &str| subject.shape().attribute(name).is_none_or(|attribute| !attribute.computed);
+    let configured = before.as_map().into_iter().flatten().filter(|(name, _)| is_configured(name));
+    let config = Value::Map(configured.map(|(name, value)| (name.clone(), value.clone())).collect());
+    union([&marks, &copies(subject, &config, before, &marks), &copies(subject, &config, after, &marks)])
+}
+
+/// The paths that are not hidden yet and hold a secret: one of the object, of its record, of its body or of its provider's configuration.
+fn copies(subject: &Subject, config: &Value, object: &Value, marks: &[Path]) -> Vec<Path> {
+    let hidden = union([marks, &subject.sensitive(object)]);
+    let mut secrets = subject.reporter.secrets().clone();
+    hidden.iter().filter_map(|mark| object.get(mark)).for_each(|secret| secrets.add(secret));
     if secrets.is_empty() {
-        return marks;
+        return Vec::new();
     }
-    let mut copies = Vec::new();
-    for (name, value) in object.as_map().into_iter().flatten().filter(|(name, _)| body.config.attribute(name).is_null()) {
-        find_copies(value, Path::attribute(name.clone()), &secrets, &mut copies);
+    let (mut shown, mut unmarked) = (config.clone(), object.clone());
+    union([&hidden, &subject.sensitive(config)]).iter().for_each(|mark| clear(&mut shown, mark.steps()));
+    hidden.iter().for_each(|mark| clear(&mut unmarked, mark.steps()));
+    let copies = Copies::of(&secrets, &texts(&shown));
+    let mut found = Vec::new();
+    for (name, value) in unmarked.as_map().into_iter().flatten() {
+        let search = Search { copies: &copies, configured: texts(shown.attribute(name)).into_iter().collect() };
+        search.find(name, value, Path::attribute(name.clone()), &mut found);
     }
-    union([&marks, &copies])
+    found
 }
 
-/// A list is marked as a whole: it may be a set, whose elements have no stable positions.
-fn find_copies(value: &Value, path: Path, secrets: &[&str], copies: &mut Vec<Path>) {
-    match value {
-        Value::Map(entries) => entries.iter().for_each(|(key, entry)| find_copies(entry, path.then(PathStep::Key(key.clone())), secrets, copies)),
-        _ if contains(value, secrets) => copies.push(path),
-        _ => {}
+/// The search for copies in one attribute.
+struct Search<'a> {
+    copies: &'a Copies,
+    /// What the body says there is not the provider's doing.
+    configured: HashSet<&'a str>,
+}
+
+impl Search<'_> {
+    /// A list is marked as a whole: it may be a set, whose elements have no stable positions.
+    fn find(&self, name: &str, value: &Value, path: Path, found: &mut Vec<Path>) {
+        match value {
+            Value::Map(entries) => entries.iter().for_each(|(key, entry)| self.find(key, entry, path.then(PathStep::Key(key.clone())), found)),
+            _ if self.holds_copy(name, value) => found.push(path),
+            _ => {}
+        }
+    }
+
+    fn holds_copy(&self, name: &str, value: &Value) -> bool {
+        match value {
+            Value::String(text) => !self.configured.contains(text.as_str()) && self.copies.occur_in(name, text),
+            Value::List(elements) => elements.iter().any(|element| self.holds_copy(name, element)),
+            Value::Map(entries) => entries.iter().any(|(key, entry)| self.holds_copy(key, entry)),
+            _ => false,
+        }
     }
 }
 
-fn contains(value: &Value, secrets: &[&str]) -> bool {
-    match value {
-        Value::String(text) => secrets.iter().any(|secret| quotes(text, secret)),
-        Value::List(elements) => elements.iter().any(|element| contains(element, secrets)),
-        Value::Map(entries) => entries.values().any(|element| contains(element, secrets)),
-        _ => false,
+/// Every string in a value.
+fn texts(value: &Value) -> Vec<&str> {
+    let (mut found, mut open) = (Vec::new(), vec![value]);
+    while let Some(value) = open.pop() {
+        match value {
+            Value::String(text) => found.push(text.as_str()),
+            Value::List(elements) => open.extend(elements),
+            Value::Map(entries) => open.extend(entries.values()),
+            _ => {}
+        }
     }
+    found
 }

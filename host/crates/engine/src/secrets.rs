@@ -1,11 +1,16 @@
-//! Removes secrets from the messages of providers, which know nothing of marks.
+//! Removes secrets from the messages of providers, which know nothing of marks, and finds their [`Copies`] in attributes.
 //!
 //! A message may quote only part of a sensitive value, such as the directory of a path, so fragments are removed too.
+
+mod copies;
+mod parts;
 
 use std::collections::HashMap;
 use std::sync::Arc;
 
 use pravo_model::Value;
+
+pub(crate) use self::copies::Copies;
 
 /// What is shown in place of a secret.
 pub(crate) const REDACTED: &str = "(sensitive value)";
@@ -30,6 +35,10 @@ impl Secrets {
             Value::Map(entries) => entries.values().for_each(|element| self.add(element)),
             Value::Null | Value::Unknown | Value::Bool(_) => {}
         }
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
     }
 
     /// Whether a text is a secret or contains a whole one.

@@ -168,7 +168,7 @@ impl Integrator<'_> {
             // Deposed objects have steps of their own.
             reason: record.object.is_some().then_some(reason),
             action: if before.is_null() { Action::NoOp } else { Action::Delete },
-            sensitive_before: marks::after_read(Some(record), &recorded, &before),
+            sensitive_before: marks::of_drift(&subject, record, &recorded, &before),
             before,
             private,
             outlives_successor: record.create_before_destroy,

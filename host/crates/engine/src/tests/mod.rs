@@ -7,6 +7,7 @@ mod state;
 
 mod actions;
 mod collateral;
+mod copies;
 mod credentials;
 mod data;
 mod destroy;

@@ -1,0 +1,189 @@
+//! Finds what may be the secret in a longer sensitive text: YAML, JSON, a URL, a connection string, a script.
+//!
+//! A text is sensitive as a whole if any secret went into it, and no mark says where. So its parts are judged by their keys and their looks.
+//! No format is parsed: every `key: value` and `key=value` counts, wherever it stands, which also finds those of a document within a document.
+
+/// So much of a part is enough to know it again.
+pub(super) const LONGEST: usize = 256;
+
+/// How the key of a secret ends.
+const SECRET_ENDINGS: &[&str] = &["password", "passwd", "passphrase", "pwd", "secret", "secretid", "token", "apikey", "credential", "credentials"];
+const SECRET_WORDS: &[&str] = &["pass", "pw", "pin", "sig", "signature", "authorization"];
+
+/// The last words of keys and attributes that say what or where something is.
+const ORDINARY_WORDS: &[&str] = &[
+    "account",
+    "address",
+    "addr",
+    "arn",
+    "bucket",
+    "catalog",
+    "chart",
+    "cluster",
+    "database",
+    "db",
+    "dbname",
+    "domain",
+    "endpoint",
+    "engine",
+    "fqdn",
+    "host",
+    "hostname",
+    "id",
+    "image",
+    "ip",
+    "kind",
+    "location",
+    "login",
+    "mode",
+    "name",
+    "namespace",
+    "owner",
+    "path",
+    "port",
+    "project",
+    "protocol",
+    "region",
+    "repository",
+    "role",
+    "schema",
+    "server",
+    "sslmode",
+    "state",
+    "status",
+    "type",
+    "uid",
+    "uri",
+    "url",
+    "user",
+    "username",
+    "version",
+    "zone",
+];
+
+/// How likely a part is the secret.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Secrecy {
+    Ordinary,
+    Possible,
+    Certain,
+}
+
+pub(super) struct Part<'t> {
+    /// What stands in front of it; may be empty.
+    pub(super) key: &'t str,
+    pub(super) value: &'t str,
+    pub(super) secrecy: Secrecy,
+}
+
+/// The parts of a text without escapes. They overlap: where a value ends is not known, so each likely end gives one.
+pub(super) fn parts(text: &str) -> Vec<Part<'_>> {
+    let mut found = Vec::new();
+    let mut pieces = text.split("-----BEGIN ");
+    plain_parts(pieces.next().unwrap_or_default(), &mut found);
+    for piece in pieces {
+        let (block, rest) = piece.split_once("-----END ").unwrap_or((piece, ""));
+        let (kind, value) = block.split_once("-----").unwrap_or(("", block));
+        // A private key holds its public one, so its lines are no secrets one by one.
+        if !kind.contains("CERTIFICATE") && !kind.contains("PUBLIC") {
+            found.push(Part { key: "", value, secrecy: Secrecy::Certain });
+        }
+        plain_parts(rest, &mut found);
+    }
+    found
+}
+
+fn plain_parts<'t>(text: &'t str, found: &mut Vec<Part<'t>>) {
+    for (at, separator) in text.match_indices([':', '=']) {
+        let (before, after) = (text.get(..at).unwrap_or_default(), text.get(at + 1..).unwrap_or_default());
+        // The colons in a URL, an ARN or a time follow no key.
+        if separator == "=" || before.ends_with(is_quote) || after.starts_with(char::is_whitespace) {
+            entry(key_before(before), after, found);
+        }
+    }
+    for word in text.split(|c: char| c.is_whitespace() || is_quote(c)) {
+        user_information(word, found);
+    }
+    let random = words(text).filter(|word| looks_random(word) && !is_host(word));
+    found.extend(random.map(|value| Part { key: "", value, secrecy: Secrecy::Possible }));
+}
+
+fn key_before(text: &str) -> &str {
+    let text = text.trim_end_matches(' ').trim_end_matches(is_quote);
+    text.rsplit(|c: char| !c.is_alphanumeric() && !matches!(c, '_' | '-' | '.')).next().unwrap_or_default()
+}
+
+/// Adds a key, and the value at the start of `rest`.
+fn entry<'t>(key: &'t str, rest: &'t str, found: &mut Vec<Part<'t>>) {
+    if key.is_empty() {
+        return;
+    }
+    found.push(Part { key: "", value: key, secrecy: Secrecy::Ordinary });
+    let rest = rest.get(..rest.floor_char_boundary(LONGEST)).unwrap_or_default().trim_start_matches([' ', '\t']);
+    // The value of a YAML block starts in the next line.
+    let block = rest.split_once('\n').filter(|(header, _)| matches!(header.trim_end_matches(['-', '+', '\r']), "|" | ">"));
+    let rest = block.map_or(rest, |(_, lines)| lines.trim_start());
+    if rest.starts_with(['{', '[']) {
+        return;
+    }
+    let (line, secrecy) = (rest.trim_start_matches(is_quote).lines().next().unwrap_or_default(), secrecy_of(key));
+    let is_url = line.split([' ', ';', '&', ',', '"']).next().is_some_and(|first| first.contains("://"));
+    let ends: [&[char]; 6] = [&['"', '\''], &[' ', '\t'], &[';'], &['&'], &[',', '}'], &[]];
+    for value in ends.iter().filter_map(|end| line.split(*end).next()).map(|value| value.trim_end().trim_end_matches(is_quote)) {
+        let is_plain = matches!(value, "" | "true" | "false" | "null") || is_url || secrecy == Secrecy::Possible && is_host(value);
+        found.push(Part { key, value, secrecy: if is_plain { Secrecy::Ordinary } else { secrecy } });
+    }
+}
+
+/// The password in `scheme://user:password@host`, with or without a scheme.
+fn user_information<'t>(word: &'t str, found: &mut Vec<Part<'t>>) {
+    let authority = word.split_once("://").map_or(word, |(_, rest)| rest);
+    // An `@` may stand in the password, and behind the host.
+    for (credentials, host) in [authority.split_once('@'), authority.rsplit_once('@')].into_iter().flatten() {
+        let Some((user, password)) = credentials.split_once(':') else { continue };
+        found.push(Part { key: user, value: password, secrecy: Secrecy::Certain });
+        found.extend([user].into_iter().chain(words(host).next()).map(|value| Part { key: "", value, secrecy: Secrecy::Ordinary }));
+    }
+}
+
+/// What the name of a key or an attribute says about its value.
+pub(super) fn secrecy_of(key: &str) -> Secrecy {
+    let letters: String = key.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect();
+    let last = last_word(key).to_lowercase();
+    let is_public = letters.contains("certificate") || letters.contains("public");
+    // A bare `key` is as often the name of a tag.
+    let is_key = last == "key" && letters != "key" && !is_public;
+    if is_key || SECRET_WORDS.contains(&last.as_str()) || SECRET_ENDINGS.iter().any(|ending| letters.ends_with(ending)) {
+        Secrecy::Certain
+    } else if is_public || ORDINARY_WORDS.contains(&last.as_str()) || last.strip_suffix('s').is_some_and(|one| ORDINARY_WORDS.contains(&one)) {
+        Secrecy::Ordinary
+    } else {
+        Secrecy::Possible
+    }
+}
+
+/// The last word of `snake_case`, `kebab-case` or `camelCase`.
+fn last_word(key: &str) -> &str {
+    let word = key.rsplit(['_', '-', '.']).next().unwrap_or(key);
+    let hump = word.as_bytes().windows(2).rposition(|pair| matches!(pair, [b'a'..=b'z', b'A'..=b'Z']));
+    hump.and_then(|at| word.get(at + 1..)).unwrap_or(word)
+}
+
+pub(super) fn words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|c: char| c.is_whitespace() || is_quote(c) || ",;:=&?@/()[]{}<>".contains(c)).filter(|word| !word.is_empty())
+}
+
+fn looks_random(word: &str) -> bool {
+    word.len() >= 16 || word.contains(|c: char| c.is_ascii_digit()) && word.contains(char::is_alphabetic)
+}
+
+/// Whether a text is a domain name or an IPv4 address, perhaps with a port.
+fn is_host(text: &str) -> bool {
+    let host = text.rsplit_once(':').filter(|(_, port)| port.parse::<u16>().is_ok()).map_or(text, |(host, _)| host);
+    let is_domain = host.rsplit_once('.').is_some_and(|(_, top)| !top.is_empty() && top.bytes().all(|byte| byte.is_ascii_lowercase()));
+    is_domain && host.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'.')) || host.parse::<std::net::Ipv4Addr>().is_ok()
+}
+
+fn is_quote(c: char) -> bool {
+    matches!(c, '"' | '\'')
+}
