@@ -106,8 +106,10 @@ impl ResourceJob {
             calls.plan_destroy(&prior.value, &prior.private).await?;
         }
         let shape = self.subject.shape();
+        // Its input files may change before the apply, so the provider has to be asked again then.
+        let reads_files = services.pool.providers().input_digest(&self.subject.binding, &self.subject.type_name, &self.body.config).is_some();
         Ok(Examined {
-            planned_from: input.digest(key, shape),
+            planned_from: input.digest(key, shape).filter(|_| !reads_files),
             ignored: input.ignores_something(shape),
             recorded: recorded.value,
             current,

@@ -16,6 +16,12 @@ async fn a_changed_input_file_reaches_the_resource_that_reads_it() {
     assert_eq!(bench.planned().await, ["planned 0 of 2, 2 unchanged and skipped, 2 not read."]);
     bench.world.lock().unwrap().files = Some([2; 32]);
     assert_eq!(bench.planned().await, ["planned 1 of 2, 1 unchanged and skipped, 1 refreshed, 1 not read."]);
+
+    bench.script.set("reader", thing().with("name", "reader").with("note", "./other"));
+    let saved = bench.plan().await.unwrap();
+    bench.calls();
+    bench.apply_plan(&saved).await.unwrap();
+    assert_eq!(bench.calls(), ["plan reader", "update reader"], "the files may have changed since the plan");
 }
 
 #[tokio::test]
