@@ -52,8 +52,9 @@ fn an_encrypted_log_opens_with_its_history_and_its_plan() {
 
 #[test]
 fn a_lock_file_of_format_2_is_read_whole() {
-    let text = include_str!("../fixtures/format-2.lock");
-    assert_eq!(pravo_registry::Lock::parse(text, "pravo.lock".as_ref()).unwrap().text(), text);
+    for text in [include_str!("../fixtures/format-2.lock"), include_str!("../fixtures/format-2-inputs.lock")] {
+        assert_eq!(pravo_registry::Lock::parse(text, "pravo.lock".as_ref()).unwrap().text(), text);
+    }
 }
 
 #[test]
