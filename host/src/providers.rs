@@ -269,6 +269,10 @@ impl Providers for HostProviders {
         self.schema(package).map(|schema| pravo_legacy::credentials(&schema.provider)).unwrap_or_default()
     }
 
+    fn credentials_in(&self, package: &str, config: &pravo_model::Value) -> Vec<pravo_model::Path> {
+        self.schema(package).map(|schema| pravo_legacy::credentials_in(&schema.provider, config)).unwrap_or_default()
+    }
+
     fn set_project(&self, id: String) {
         self.host.set_project(id);
     }

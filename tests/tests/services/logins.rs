@@ -63,7 +63,7 @@ fn a_new_token_replaces_nothing_else() {
 
 #[test]
 fn the_password_of_a_provider_is_not_stored() {
-    const PASSWORDS: [&str; 2] = ["given-by-a-tag", "written-in-the-file"];
+    const PASSWORDS: [&str; 3] = ["given-by-a-tag", "written-in-the-file", "part-of-a-url"];
     let (Some(postgres), Some(vault), Some(mut root)) = (Postgres::start(), Vault::start(), Root::new()) else { return };
     postgres.sql(&format!("create role admin superuser login password '{}'", PASSWORDS[0]));
     vault.write("auth/token/create", &json!({"id": PASSWORDS[1]}));
@@ -74,7 +74,7 @@ fn the_password_of_a_provider_is_not_stored() {
         reader: $postgres.#Resource.postgresql_role & {{name: "team_reader"}}
         mount: $vault.#Resource.vault_mount & {{path: "shop", type: "kv"}}"#,
         postgres.server(),
-        vault.url(),
+        vault.url().replace("://", &format!("://proxy:{}@", PASSWORDS[2])),
         PASSWORDS[1]
     );
     root.set("PRAVO_TAG_PASSWORD", PASSWORDS[0]).declare(&[POSTGRESQL, "hashicorp/vault"], &declarations);

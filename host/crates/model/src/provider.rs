@@ -358,6 +358,11 @@ pub trait Providers: Send + Sync {
         Vec::new()
     }
 
+    /// The same for one configuration, whose values may show more: a URL with a password, say. These are kept out of the state.
+    fn credentials_in(&self, package: &str, _config: &Value) -> Vec<Path> {
+        self.credentials(package)
+    }
+
     /// The content hash of a package from the lock file, for fingerprints.
     fn hash(&self, package: &str) -> Result<String, ProviderFailure>;
 

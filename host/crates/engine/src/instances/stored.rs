@@ -19,7 +19,7 @@ pub(crate) const EXPOSED: &str = "exposed provider secrets";
 /// The parts of a configuration that are set and are marked, declared sensitive, or named like credentials.
 pub(crate) fn secrets(providers: &dyn Providers, package: &str, config: &Value, marked: &[Path]) -> Vec<Path> {
     let declared = providers.schema(package).map(|schema| sensitive_paths((&schema.provider).into(), config)).unwrap_or_default();
-    let mut paths = marks::union([marked, &declared, &providers.credentials(package)]);
+    let mut paths = marks::union([marked, &declared, &providers.credentials_in(package, config)]);
     paths.retain(|path| config.get(path).is_some_and(|value| value.is_unknown() || !value.is_zero()));
     paths
 }
