@@ -121,7 +121,7 @@ pub(crate) fn cloud() -> ProviderSchema {
         version: "1.0.0".into(),
         provider: block(&["region string ?", "token string ?*"]),
         resources: types([("cloud_server", server)]),
-        data_sources: types([("cloud_image", block(&["id string =", "name string !", "versions list(string) ="]))]),
+        data_sources: types([("cloud_image", block(&["id string =", "name string !", "versions list(string) =", "labels map(string) ="]))]),
         ephemerals: types([("cloud_token", block(&["name string ?", "value string ="]))]),
         functions: [function("join", &[("left", Type::String), ("right", Type::String)], Type::String)].into(),
         ..ProviderSchema::default()

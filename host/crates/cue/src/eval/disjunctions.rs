@@ -10,6 +10,7 @@ use crate::graph::{
     BottomId, ChosenBranch, Conjunct, DefaultMark, DefaultMode, Disjunct, ErrorCode, Flags, Graph, Hosted, Leaf, NodeState, Reason, Run, Scalar,
     state,
 };
+use crate::hosting::attributes;
 use crate::program::ExprId;
 use crate::rules::{Branches, FEW, branches, closedness, cycles, defaults, forks, structs};
 use crate::{Kinds, Map, Node};
@@ -65,7 +66,8 @@ impl Evaluator {
             }
             let Some(groups) = self.filter_disjunctions(node)? else { return Ok(true) };
             let is_unknown = self.graph.has(node, Flags::UNKNOWN) && self.graph.node(node).scalar.is_none();
-            if is_unknown || groups.iter().all(|group| is_unset_attribute(&self.graph, group)) {
+            let awaits_answer = || !attributes::askable(&self.graph, &self.tracer, node).is_empty();
+            if is_unknown || groups.iter().all(|group| is_attribute_type(&self.graph, group)) && awaits_answer() {
                 let mut kinds = self.graph.node(node).kinds;
                 for group in &groups {
                     kinds = kinds & group.left.iter().fold(Kinds::NONE, |all, branch| all | self.program.code.possible_kinds(branch.expr));
@@ -292,9 +294,10 @@ impl Evaluator {
     }
 }
 
-/// Whether a disjunction is the undecided `null | T` of a host attribute. Only an answer decides it, so forking would be wasted.
-fn is_unset_attribute(graph: &Graph, group: &Group) -> bool {
-    graph.info(group.disjunction.info).hosted == Hosted::Askable
+/// Whether a disjunction is the `null | T` of a template. If the node is asked for, the answer decides it, also where the node is an
+/// attribute itself.
+fn is_attribute_type(graph: &Graph, group: &Group) -> bool {
+    graph.info(group.disjunction.info).hosted != Hosted::No
         && matches!(group.left.as_slice(), [null, _] if graph.code().possible_kinds(null.expr) == Kinds::NULL)
         && group.left.iter().all(|branch| branch.mode == DefaultMode::Maybe)
 }

@@ -102,10 +102,8 @@ impl Evaluator {
             return Ok(false);
         }
         let has_value = asked.is_empty() && attributes::has_value(&self.graph, node);
-        if has_value && self.graph.node(node).scalar.is_none() {
-            return Ok(false);
-        }
-        if self.graph.is_composite(node) && !attributes::is_empty_open_list(&self.graph, node) {
+        let is_composite = self.graph.is_composite(node) && !attributes::is_empty_open_list(&self.graph, node);
+        if is_composite && !attributes::extends_stand_in(&self.graph, node) || !is_composite && has_value && self.graph.node(node).scalar.is_none() {
             return Ok(false);
         }
         let askable = attributes::askable(&self.graph, &self.tracer, node);
@@ -270,6 +268,9 @@ impl Evaluator {
                 Datum::Bottom(bottom)
             }
         };
+        if matches!(datum, Datum::Unknown(_)) && attributes::extends_stand_in(&self.graph, node) && self.graph.is_struct(node) {
+            self.graph.set(node, Flags::OPEN_ENDED);
+        }
         let expr = self.graph.push_datum(datum);
         let info = self.graph.push_info(ConjunctInfo { trace: read, ..ConjunctInfo::NONE });
         let conjunct = Conjunct { expr, env: FrameId::NONE, info };

@@ -27,7 +27,7 @@ impl Evaluator {
             return Ok(Some(*known));
         }
         let stand_in = self.graph.new_node(node, label, Presence::Member);
-        self.graph.set(stand_in, if is_view { Flags::FORCE_SEALED } else { Flags::FORCE_SEALED | Flags::UNSET });
+        self.graph.set(stand_in, Flags::FORCE_SEALED | if is_view { Flags::VIEW } else { Flags::UNSET });
         self.memo.stand_ins.insert((node, label), stand_in);
         self.add_slot(stand_in, field.slot, literal.frame, literal.info, node, true)?;
         if let Some(attributes) = &field.attributes {

@@ -65,5 +65,7 @@ bitflags::bitflags! {
         const UNSET = 1 << 29;
         /// It has a field with `@watch()`: the host is told which of its fields others read.
         const WATCHED = 1 << 30;
+        /// It stands in for a field with `@view()`.
+        const VIEW = 1 << 31;
     }
 }

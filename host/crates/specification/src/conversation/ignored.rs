@@ -13,7 +13,7 @@ use pravo_model::specification::{Body, IgnoreChanges};
 use pravo_model::{Address, Name, Path, PathStep, Value};
 
 use super::context::Context;
-use super::registry::{BodyState, ResourceId};
+use super::registry::{BodyState, Resource, ResourceId};
 use crate::convert::{path_from_cue, to_cue};
 use crate::names::qualified;
 use crate::nodes;
@@ -206,12 +206,15 @@ impl Ignoring {
     }
 
     fn refusal(&self, cx: &Context, id: ResourceId, path: &Path, reader: Node) -> Diagnostic {
-        let address = &cx.registry.resource(id).address;
+        let (session, Resource { address, node, .. }) = (&cx.evaluator.session, cx.registry.resource(id));
+        // The field of a copied struct stands where the original does, so the reference is the better place.
+        let mut references = nodes::ancestors(session, reader).flat_map(|at| session.origins(at));
+        let reference = references.find(|origin| nodes::is_within(session, origin.target, *node));
         let (read, actual) = (qualified(address, path), qualified(format!("{address}.{VIEW}"), path));
         let has = if self.configured.get(path).is_some_and(Value::is_unknown) { "may have" } else { "has" };
         Diagnostic::error("specification.ignored", format!("{read} is read, but the object {has} another value, which ignore_changes keeps"))
             .with_path(read)
-            .at_known(cx.evaluator.value_span(reader))
+            .at_known(reference.map(|reference| reference.at).or_else(|| cx.evaluator.value_span(reader)))
             .with_help(format!("read {actual} for what the object has; if the value that is written is meant, give it a field of its own"))
     }
 }

@@ -47,7 +47,11 @@ fn a_value_that_the_object_does_not_have_is_refused() {
     ];
     for (ignored, expression, path) in cases {
         let summary = format!("box.{path} is read, but the object has another value, which ignore_changes keeps");
-        check_refused(&reading(ignored, expression), &object, &[&summary, &format!("read box.$object.{path} for what the object has")]);
+        check_refused(
+            &reading(ignored, expression),
+            &object,
+            &[&summary, "main.cue:13:", &format!("read box.$object.{path} for what the object has")],
+        );
     }
 }
 

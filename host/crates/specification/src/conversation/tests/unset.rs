@@ -60,6 +60,29 @@ fn a_body_depends_on_the_default_that_it_reads() {
 }
 
 #[test]
+fn a_map_or_a_block_of_the_object_is_taken_whole() {
+    let (map, list) = (Value::object([("k", Value::from("d"))]), Value::List(vec!["z".into()]));
+    let boot = Value::List(vec![Value::object([("size", 9.into()), ("key", "k".into()), ("device", Value::Null), ("backup", Value::List(vec![]))])]);
+    let server = r#"$cloud.#Resource.cloud_server & {name: "r"}"#;
+    let cases = [
+        (server, "tags", "image.labels", &map),
+        (server, "tags", "box.tags", &map),
+        (server, "tags", "box.tags & {[string]: string}", &map),
+        (server, "any", "box.$object.tags & {k: string}", &map),
+        (server, "tags", "box.$object.tags", &map),
+        (server, "zones", "box.zones", &list),
+        (server, "zones", "box.$object.zones", &list),
+        ("$old.#Resource.old_server", "boot", "old.$object.boot", &boot),
+    ];
+    for (reader, attribute, expression, value) in cases {
+        let text = format!("{BOX}image: $cloud.#Data.cloud_image & {{name: \"i\"}}\nreader: {reader} & {{{attribute}: {expression}}}");
+        let read = |answers: Answers<'_>| tell(&text, answers).body("reader").config.attribute(attribute).clone();
+        assert_eq!(read(&|_| known(value.clone())), *value, "{expression}");
+        assert_eq!(read(&unknown), Value::Unknown, "{expression}");
+    }
+}
+
+#[test]
 fn without_a_default_the_attribute_is_absent() {
     assert!(read("box.zones", &defaults).unwrap_err().contains("x: cannot reference optional field: zones"));
     assert!(read("box.$from", &no_answer).unwrap_err().contains("x: cannot reference optional field: $from"));
