@@ -133,24 +133,29 @@ impl Turns {
     fn change(self: &Arc<Self>, change: impl FnOnce(&mut Inner)) {
         let mut inner = self.lock();
         change(&mut inner);
-        self.advance(inner);
+        let granted = self.grant(&mut inner);
+        self.advance(&mut inner);
+        // A step that was cancelled drops its turn at once, and that takes the lock.
+        drop(inner);
+        granted.into_iter().for_each(|step| step.answer(Ok(Some(Turn(Arc::clone(self))))));
     }
 
     fn lock(&self) -> MutexGuard<'_, Inner> {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Gives turns, takes intents, and writes what there is: at once where no call goes on, else after a moment.
-    fn advance(self: &Arc<Self>, mut inner: MutexGuard<'_, Inner>) {
+    /// The steps whose turn has come.
+    fn grant(&self, inner: &mut Inner) -> Vec<Waiting> {
         if inner.ending {
             inner.cancel_waiting();
         }
-        while inner.calling < self.parallelism
-            && let Some(next) = inner.written.pop_front()
-        {
-            inner.calling += 1;
-            next.answer(Ok(Some(Turn(Arc::clone(self)))));
-        }
+        let count = inner.written.len().min(self.parallelism.saturating_sub(inner.calling));
+        inner.calling += count;
+        inner.written.drain(..count).collect()
+    }
+
+    /// Takes intents, and writes what there is: at once where no call goes on, else after a moment.
+    fn advance(self: &Arc<Self>, inner: &mut Inner) {
         // As many calls as ended since the last commit will end until the next one; twice as many let that grow.
         let most = (self.parallelism + 2 * inner.ended).min(MOST_OPEN * self.parallelism);
         while inner.open < most
@@ -336,6 +341,14 @@ mod tests {
         let (called, begun, committed) = tokio::join!(second, third, turns.commit(first, Vec::new()));
         assert_eq!((called, begun, committed.is_ok()), (true, false, true));
         assert_eq!(disk.changes.load(Ordering::Relaxed), 1);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_turn_of_a_cancelled_step_goes_to_the_next() {
+        let turns = Turns::new(Disk::new(u64::MAX), 1);
+        // It is cancelled while its intent is being written.
+        assert!(tokio::time::timeout(Duration::ZERO, turns.begin(Vec::new(), Vec::new())).await.is_err());
+        assert!(turns.begin(Vec::new(), Vec::new()).await.unwrap().is_some());
     }
 
     #[tokio::test(start_paused = true)]
