@@ -163,10 +163,15 @@ pub(crate) fn is_missing(record: &Record) -> bool {
     record.object.as_ref().is_some_and(|object| split(&object.private).0.is_none())
 }
 
-/// Removes the locations from a record, so that its objects are admitted wherever they are read next.
+/// Removes the locations from a record, so that its objects are admitted anywhere.
 pub(crate) fn forget(record: &mut Record) {
+    relocate(record, &Site::default());
+}
+
+/// Gives the objects of a record the location of a site. They learn the account when they are read next.
+pub(crate) fn relocate(record: &mut Record, site: &Site) {
     for object in record.object.iter_mut().chain(record.deposed.iter_mut().map(|deposed| &mut deposed.object)) {
-        object.private = join(None, split(&object.private).1.to_vec());
+        object.private = join(site.location(), split(&object.private).1.to_vec());
     }
 }
 

@@ -84,6 +84,9 @@ impl Integrator<'_> {
         // An object that is to be changed or replaced stays with the instance that made it until then.
         let rebinds = rebinds || visited.action == Action::NoOp || matches!(source, Source::Import(_) | Source::Converted(_));
         match record {
+            Some(record) if rebinds && matches!(source, Source::Retyped { .. }) => {
+                visited.write = self.write(Some(record), Record { instance: visited.instance_address.clone(), ..record.clone() }, object);
+            }
             _ if rebinds => visited.write = self.write(record, self.rebound(&visited, &body, record), object),
             Some(record) if current.is_some() => visited.write = self.write(Some(record), record.clone(), object),
             _ => {}
@@ -120,6 +123,7 @@ impl Integrator<'_> {
             Verdict::Replace if body.meta.create_before_destroy && !visited.destroys_first => Action::CreateThenDelete,
             Verdict::Replace => Action::DeleteThenCreate,
         };
+        visited.replaces_type = record.filter(|_| is_retyped).map(|record| record.type_name.clone());
         if visited.action.is_replace() && body.meta.prevent_destroy {
             let text = format!("{}: replacement requires destroying the resource, but $lifecycle.prevent_destroy is set", body.address);
             return Err(Diagnostic::error("plan.prevent_destroy", text));
@@ -241,7 +245,7 @@ impl Integrator<'_> {
         if new.object.is_none() && new.deposed.is_empty() {
             return RecordWrite::Remove;
         }
-        if old == Some(&new) && !self.was_interrupted {
+        if old == Some(&new) && !self.was_interrupted && !self.node.is_relocated {
             return RecordWrite::Keep;
         }
         new.head.read_at = self.node.head.as_ref().map_or(new.head.read_at, |head| head.read_at);

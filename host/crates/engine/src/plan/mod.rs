@@ -158,6 +158,7 @@ async fn decide_all(
     options.departures.keep.iter().for_each(|address| planner.plan_deletion(address, false));
     planner.run(specification.as_mut(), ahead).await?;
     named::check_forgotten(&mut planner.draft, &options.departures);
+    planner.dispatcher.check_retyped(&mut planner.draft);
     planner.plan_orphans();
     let invocations = planner.dispatcher.plan_invocations(&mut planner.draft, specification.as_ref());
     if planner.dispatcher.ephemerals.grew {

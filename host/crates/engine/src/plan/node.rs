@@ -26,6 +26,8 @@ pub(crate) struct Node {
     pub(crate) expires: bool,
     /// Whether its record does not say where its object lives, although its provider has locations.
     pub(crate) lacks_location: bool,
+    /// Whether `--relocate` has given its record another location, which has yet to be written.
+    pub(crate) is_relocated: bool,
     /// The address of its provider instance.
     pub(crate) instance: Option<Address>,
     /// Whether its head is to be written again.
@@ -124,6 +126,8 @@ pub(crate) struct Visited {
     pub(crate) sensitive_after: Vec<Path>,
     /// A replacement cannot create first: the old object is of another type, or is the same real object as the new one.
     pub(crate) destroys_first: bool,
+    /// The type of the old object, if it is another.
+    pub(crate) replaces_type: Option<String>,
     /// A deleted object whose record has `create_before_destroy`.
     pub(crate) outlives_successor: bool,
     /// It was planned without its provider, which may yet fill in defaults.
@@ -175,6 +179,7 @@ impl Visited {
             sensitive_before: Vec::new(),
             sensitive_after: Vec::new(),
             destroys_first: false,
+            replaces_type: None,
             outlives_successor: false,
             is_provisional: false,
             triggers: Vec::new(),
@@ -198,6 +203,7 @@ impl Node {
             repeatable: false,
             expires: false,
             lacks_location: false,
+            is_relocated: false,
             instance: None,
             head_changed: false,
             moved_instance: None,

@@ -118,6 +118,7 @@ impl<'a> Planner<'a> {
             triggers: Default::default(),
             pending: HashMap::new(),
             provider_inputs: Default::default(),
+            retyped: Vec::new(),
             jobs: Jobs::new(Arc::clone(services), request.interrupt.clone(), plan_key(&key), settings.parallelism),
         };
         let (draft, answers) = (Draft::new(request.state)?, Answers::new(Functions::new(plan_key(&key), &[])));

@@ -121,3 +121,40 @@ async fn the_new_object_of_create_before_destroy_is_read_afterwards() {
     assert_eq!(bench.calls(), ["plan a", "create a", "delete a", "read a"]);
     assert!(bench.state.view().records["a"].head.read_at > Timestamp(1));
 }
+
+#[tokio::test]
+async fn what_names_an_affected_object_is_affected_too() {
+    let mut bench = mounted().await;
+    bench.script.set("reader", thing().with("name", "reader").with("note", "m-secret-id"));
+    bench.script.set("inner", thing().with("name", "m-secret-id").after("secret"));
+    let replace = std::mem::take(&mut bench.options.replace);
+    bench.applied().await;
+    bench.options.replace = replace;
+    bench.calls();
+    bench.applied().await;
+    assert!(bench.calls().contains(&"read reader".to_owned()));
+}
+
+#[tokio::test]
+async fn a_namesake_is_deleted_first_even_if_other_attributes_differ() {
+    let mut bench = Bench::new([("old", thing().with("name", "same")), ("user", thing().with("name", "user").with("note", of("old", "id")))]);
+    bench.applied().await;
+    bench.script.remove("old");
+    bench.script.set("new", thing().with("name", "same").with("size", 2));
+    bench.script.set("user", thing().with("name", "user").with("note", of("new", "id")));
+    bench.calls();
+    bench.applied().await;
+    assert_eq!(bench.writes(), ["delete same", "create same", "update user"]);
+}
+
+#[tokio::test]
+async fn a_replaced_object_gives_up_its_name_before_another_takes_it() {
+    let mut bench = Bench::new([("old", thing().with("name", "same")), ("user", thing().with("name", "user").with("note", of("old", "id")))]);
+    bench.applied().await;
+    bench.script.set("old", thing().with("name", "different").with("size", 2));
+    bench.script.set("new", thing().with("name", "same"));
+    bench.script.set("user", thing().with("name", "user").with("note", of("new", "id")));
+    bench.calls();
+    bench.applied().await;
+    assert_eq!(bench.writes()[0], "delete same");
+}

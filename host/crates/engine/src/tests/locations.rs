@@ -1,7 +1,8 @@
 //! Nothing is deleted, and nothing is taken for deleted, in another location than the recorded one.
 
 use super::bench::Bench;
-use super::scripted::{address, look, of, thing, token};
+use super::provider::Fault;
+use super::scripted::{address, look, of, other, thing, token};
 use crate::Refresh;
 
 const HELD: [&str; 2] = ["Held back: a, b", "planned 2 of 2, 2 refreshed."];
@@ -119,4 +120,67 @@ async fn a_location_from_an_ephemeral_is_not_stored_in_plain() {
     assert_eq!(bench.planned().await[0], "Held back: a");
     bench.configure("$fake", "region", "hush");
     assert_eq!(bench.applied().await, "+0 ~0 -0 =0");
+}
+
+#[tokio::test]
+async fn an_object_of_another_type_can_be_relocated() {
+    let mut bench = located(true).await;
+    bench.configure("$fake", "region", "there");
+    bench.script.set("a", other().with("name", "a"));
+    bench.relocate = vec![address("$fake")];
+    assert_eq!(bench.applied().await, "+1 ~0 -1 =0");
+}
+
+#[tokio::test]
+async fn records_outside_the_targets_keep_a_new_object_from_another_location() {
+    let mut bench = located(true).await;
+    bench.configure("$fake", "region", "there");
+    ["a", "b"].into_iter().for_each(|address| bench.script.remove(address));
+    bench.script.set("new", thing().with("name", "new"));
+    bench.options.targets = vec![address("new")];
+    assert_eq!(bench.planned().await[0], "Held back: a, b, new");
+}
+
+#[tokio::test]
+async fn a_new_object_waits_until_the_location_of_a_pending_provider_is_checked() {
+    let mut bench = located(true).await;
+    bench.script.instances.insert("$root".into(), Default::default());
+    bench.script.set("login", thing().with("name", "login").on("$root"));
+    bench.configure("$fake", "token", of("login", "id"));
+    bench.configure("$fake", "region", "there");
+    bench.script.set("new", thing().with("name", "new"));
+    assert_eq!(bench.apply().await.unwrap().skipped, ["a", "b", "new"].map(address));
+    assert_eq!(bench.writes(), ["create login"]);
+}
+
+#[tokio::test]
+async fn an_object_of_another_type_is_deleted_through_an_instance_that_is_announced_later() {
+    let mut bench = Bench::new([("a", thing().with("name", "a")), ("session", token().on("$root"))]);
+    bench.script.instances.insert("$root".into(), Default::default());
+    bench.configure("$fake", "token", of("session", "value"));
+    bench.applied().await;
+    bench.script.set("a", other().with("name", "a").on("$root"));
+    assert_eq!(bench.applied().await, "+1 ~0 -1 =0");
+}
+
+#[tokio::test]
+async fn a_moved_resource_is_replaced_through_its_new_instance_if_the_old_one_points_elsewhere() {
+    let mut bench = located(true).await;
+    bench.configure("$second", "region", "here");
+    bench.configure("$fake", "region", "there");
+    bench.script.set("a", thing().with("name", "a").with("size", 2).on("$second"));
+    bench.script.set("b", other().with("name", "b").on("$second"));
+    assert_eq!(bench.applied().await, "+2 ~0 -2 =0");
+}
+
+#[tokio::test]
+async fn an_uncertain_record_does_not_vouch_for_a_location() {
+    let mut bench = located(true).await;
+    bench.script.set("A", thing().with("name", "doubtful"));
+    bench.fault("create doubtful", Fault::Crash);
+    bench.apply().await.unwrap();
+    bench.configure("$fake", "region", "there");
+    bench.script.set("new", thing().with("name", "new"));
+    bench.options.targets = vec![address("new")];
+    assert!(bench.plan().await.unwrap().is_empty());
 }

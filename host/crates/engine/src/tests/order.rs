@@ -84,3 +84,19 @@ async fn replacements_that_swap_their_identities_destroy_first() {
     bench.script.set("b", creating_first(named("x", 2)));
     assert_eq!(changes(&mut bench).await, ["delete x", "delete y", "create y", "create x"]);
 }
+
+#[tokio::test]
+async fn a_deletion_does_not_wait_for_an_update_that_waits_for_it() {
+    let mut bench = Bench::new([
+        ("base", thing().with("name", "base")),
+        ("middle", thing().with("name", "middle").after("base")),
+        ("user", thing().with("name", "user").with("note", of("middle", "id"))),
+    ]);
+    bench.applied().await;
+    bench.script.remove("middle");
+    bench.script.set("base", thing().with("name", "base").with("size", 2));
+    bench.script.set("user", thing().with("name", "user").with("note", of("base", "id")));
+    bench.calls();
+    bench.applied().await;
+    assert_eq!(bench.writes(), ["delete middle", "delete base", "create base", "update user"]);
+}

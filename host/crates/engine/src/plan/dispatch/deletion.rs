@@ -8,7 +8,9 @@ use pravo_model::specification::Kind;
 use pravo_model::state::{Record, Status};
 
 use super::{Dispatched, Dispatcher};
+use crate::location;
 use crate::plan::draft::Draft;
+use crate::plan::finish::hold;
 use crate::plan::graph::Graph;
 use crate::plan::jobs::Job;
 use crate::plan::node::{Hold, NodeId, NodeOutcome};
@@ -56,14 +58,37 @@ impl Dispatcher<'_> {
         Ok(None)
     }
 
+    /// An object of another type is deleted through the instance that created it, which may be announced after the body that replaces it.
+    /// Once all are, this holds back the replacements whose instance is pending.
+    pub(crate) fn check_retyped(&mut self, draft: &mut Draft<'_>) {
+        let mut waiting = Vec::new();
+        for id in std::mem::take(&mut self.retyped) {
+            match draft.load(id).and_then(|record| record.map(|record| self.deletion_slot(draft, &record)).transpose()) {
+                Ok(Some(None)) => waiting.push(id),
+                Ok(_) => {}
+                Err(error) => draft.report.errors.push(error),
+            }
+        }
+        hold(&mut draft.graph, &waiting, Hold::ForProvider);
+    }
+
+    /// Whether the instance that a record names can be configured, and still points to its objects.
+    pub(super) fn is_within_reach(&mut self, draft: &Draft<'_>, record: &Record) -> bool {
+        let Ok(Some(slot)) = self.deletion_slot(draft, record) else { return false };
+        location::of_record(record).all(|recorded| self.pool.site(&slot).check(&recorded).is_ok())
+    }
+
     /// The provider through which the objects of a record are deleted; `None` if that has to wait for the next round.
     pub(super) fn deletion_slot(&mut self, draft: &Draft<'_>, record: &Record) -> Result<Option<Arc<Slot>>, Diagnostic> {
         let Record { address, instance, binding, .. } = record;
         self.need_ephemerals_of(&draft.graph, instance);
         // Earlier versions did not note which values they left out. Those came from ephemerals, which have no records.
         let has_record = |read: &Address| draft.prior.view.record(read).is_ok_and(|record| record.is_some());
+        // `--relocate` confirms where the specification points, and not where it once did.
+        let is_outdated = self.rules.round.relocates(address, instance) && self.instances.at(instance).is_some();
         let stored = |this: &Self| {
-            this.instances.stored_slot(&this.pool, instance, binding).filter(|_| this.instances.stored_dependencies(instance).all(has_record))
+            let is_usable = !is_outdated && this.instances.stored_dependencies(instance).all(has_record);
+            this.instances.stored_slot(&this.pool, instance, binding).filter(|_| is_usable)
         };
         let slot = match self.instances.at(instance).filter(|provider| provider.binding.package == binding.package).cloned() {
             Some(provider) if self.is_pending(&draft.graph, &provider.instance) => {

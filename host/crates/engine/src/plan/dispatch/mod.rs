@@ -46,6 +46,8 @@ pub(super) struct Dispatcher<'a> {
     pub(super) pending: HashMap<Address, bool>,
     /// In a destroy, the data sources and ephemerals that the providers are configured from.
     pub(super) provider_inputs: BTreeSet<Address>,
+    /// Resources whose recorded objects are of another type, and are deleted through their own instances.
+    pub(super) retyped: Vec<NodeId>,
     pub(super) jobs: Jobs,
 }
 
@@ -125,17 +127,16 @@ impl Dispatcher<'_> {
         }
         let mut rebinds = false;
         if let Some((record, slot)) = visit.record.as_mut().zip(slot.as_ref()).filter(|_| has_objects) {
-            if matches!(source, Source::Retyped { .. }) {
-                // The old object is deleted through the instance that created it.
-                if self.deletion_slot(draft, record)?.is_none() {
-                    return Ok(Some(NodeOutcome::Blocked(Hold::ForProvider)));
-                }
+            // Only a location shows that the body's instance can delete an object of another type.
+            let is_located = record.binding.package == slot.package() && !location::is_missing(record);
+            if matches!(source, Source::Retyped { .. }) && !is_located {
+                self.retyped.push(id);
             } else {
                 let relocates = self.rules.round.relocates(&body.address, &provider.instance.address);
                 if !self.locate(draft, id, record, slot, relocates) {
                     return Ok(Some(NodeOutcome::Blocked(Hold::Indefinitely)));
                 }
-                rebinds = relocates || record.instance != provider.instance.address && !matches!(self.deletion_slot(draft, record), Ok(Some(_)));
+                rebinds = relocates || record.instance != provider.instance.address && !self.is_within_reach(draft, record);
             }
         }
         self.jobs.push(Some(id), Job::Resource(Box::new(ResourceJob { subject, slot, body, visit, source, rebinds })));
@@ -144,15 +145,16 @@ impl Dispatcher<'_> {
 
     /// Prepares a record for the check of its location, which its job makes. Returns `false` if it is already known to be elsewhere.
     fn locate(&self, draft: &mut Draft<'_>, id: NodeId, record: &mut Record, slot: &Slot, relocates: bool) -> bool {
+        let site = self.pool.site(slot);
         if relocates {
-            location::forget(record);
+            location::relocate(record, site);
+            draft.graph.node_mut(id).is_relocated = true;
             if record.object.is_none() {
                 // There is nothing to read, which would write the record.
                 draft.content.puts.push(record.clone());
             }
             return true;
         }
-        let site = self.pool.site(slot);
         if !location::is_missing(record) || site.location().is_none() || !draft.prior.intents_of(draft.graph.node(id)).is_empty() {
             return true;
         }

@@ -17,7 +17,7 @@ use crate::plan::node::{Hold, Node, NodeId, NodeOutcome};
 use crate::plan::scope::{Edges, dependents};
 
 /// Takes nodes that were already decided out of the plan, together with what depends on them.
-pub(super) fn hold(graph: &mut Graph, nodes: &[NodeId], why: Hold) {
+pub(in crate::plan) fn hold(graph: &mut Graph, nodes: &[NodeId], why: Hold) {
     if nodes.is_empty() {
         return;
     }

@@ -9,6 +9,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::plan::Action;
 use pravo_model::specification::Kind;
+use pravo_model::state::Status;
 
 use super::hold::hold;
 use crate::diagnose::some_of;
@@ -22,6 +23,7 @@ use crate::plan::node::{Hold, Node, NodeId, NodeOutcome, RecordWrite};
 pub(super) fn check(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<Vec<Address>, Failure> {
     let confirmed = compare_skipped_records(draft, dispatcher)?;
     doubt_missing_objects(draft, confirmed);
+    guard_new_objects(draft, dispatcher)?;
 
     let displaced = std::mem::take(&mut draft.report.displaced);
     if displaced.is_empty() {
@@ -64,7 +66,8 @@ fn compare_skipped_records(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -
         }
     }
     for (instance, nodes) in skipped {
-        let Some((provider, sample)) = started.get(instance).zip(nodes.first()) else { continue };
+        let sample = nodes.iter().find(|id| has_object(draft.graph.node(**id)));
+        let Some((provider, sample)) = started.get(instance).zip(sample) else { continue };
         let record = draft.prior.view.record(draft.graph.node(*sample).stored_address())?;
         match record.as_ref().and_then(|record| location::of_record(record).next()).map(|recorded| provider.site.check(&recorded)) {
             Some(Ok(())) => _ = confirmed.insert(instance.clone()),
@@ -73,6 +76,42 @@ fn compare_skipped_records(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -
         }
     }
     Ok(confirmed)
+}
+
+fn has_object(node: &Node) -> bool {
+    node.kind == Kind::Resource && node.head.as_ref().is_some_and(|head| head.status != Status::Uncertain)
+}
+
+/// A new object must end up where the recorded objects of its instance are, even if the plan has looked at none of them.
+fn guard_new_objects(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<(), Failure> {
+    let is_new = |node: &Node| node.visited().is_some_and(|visited| visited.action == Action::Create || visited.import.is_some());
+    let new: Vec<NodeId> = draft.graph.iter().filter(|(_, node)| is_new(node)).map(|(id, _)| id).collect();
+    if new.is_empty() {
+        return Ok(());
+    }
+    let (started, round) = (dispatcher.instances.started(&dispatcher.pool), dispatcher.rules.round);
+    let displaced: HashSet<NodeId> = draft.report.displaced.iter().map(|(id, _)| *id).collect();
+    for id in draft.graph.ids().filter(|id| !displaced.contains(id)) {
+        let node = draft.graph.node_mut(id);
+        // Those that are held back for another reason, and those that have left the specification but are outside the targets.
+        let is_unchecked = node.hold().is_some() || !node.walked && matches!(node.outcome, Some(NodeOutcome::Recorded));
+        if !is_unchecked || node.kind != Kind::Resource {
+            continue;
+        }
+        let Some(record) = draft.prior.view.record(node.stored_address())? else { continue };
+        let instance = node.instance.get_or_insert_with(|| record.instance.clone());
+        let provider = started.get(instance).filter(|_| !round.relocates(&node.address, instance));
+        let mismatch = provider.and_then(|provider| location::of_record(&record).find_map(|recorded| provider.site.check(&recorded).err()));
+        draft.report.displaced.extend(mismatch.map(|mismatch| (id, mismatch)));
+    }
+
+    // Where a pending provider points is known only in the next round.
+    let unvisited = draft.graph.iter().filter(|(_, node)| has_object(node) && node.visited().is_none());
+    let occupied: HashSet<&Address> = unvisited.filter_map(|(_, node)| node.instance.as_ref()).collect();
+    let must_wait = |id: &NodeId| draft.graph.node(*id).visited().is_some_and(|new| new.is_provisional && occupied.contains(&new.instance_address));
+    let waiting: Vec<NodeId> = new.into_iter().filter(must_wait).collect();
+    hold(&mut draft.graph, &waiting, Hold::ForProvider);
+    Ok(())
 }
 
 /// For a record without a location, "not found" means "deleted" only if another object of its instance is known to be here.

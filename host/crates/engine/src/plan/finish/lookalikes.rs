@@ -55,6 +55,10 @@ fn name(visited: &Visited, object: &Value) -> Option<String> {
     if !visited.subject.schema().identity.is_empty() {
         return visited.subject.identity(object).map(|identity| format!("{identity:?}"));
     }
+    conventional_name(object)
+}
+
+fn conventional_name(object: &Value) -> Option<String> {
     let metadata = object.attribute("metadata");
     let metadata = metadata.as_list().and_then(<[Value]>::first).unwrap_or(metadata);
     let first =
@@ -62,9 +66,31 @@ fn name(visited: &Visited, object: &Value) -> Option<String> {
     Some(first.as_str()?.trim_matches('/').to_lowercase())
 }
 
+/// Pairs of addresses of which the second creates an object with the instance, the type and the name of the one that the first deletes.
+pub(super) fn namesakes(graph: &Graph) -> Vec<(Address, Address)> {
+    let mut deleted = HashMap::new();
+    for old in visited(graph).filter(|old| goes_first(old)) {
+        let Some(name) = conventional_name(&old.before) else { continue };
+        let key = (&old.instance_address, old.replaces_type.as_deref().unwrap_or(&old.subject.type_name), name);
+        // A name that several objects have is not unique.
+        deleted.entry(key).and_modify(|only| *only = None).or_insert(Some(old.subject.address()));
+    }
+    let pair = |new: &Visited| {
+        let old = (*deleted.get(&(&new.instance_address, &*new.subject.type_name, conventional_name(&new.after)?))?)?;
+        (old != new.subject.address()).then(|| (old.clone(), new.subject.address().clone()))
+    };
+    // A declared identity settles the question without a guess.
+    let created = visited(graph).filter(|new| !deleted.is_empty() && new.creates() && new.subject.schema().identity.is_empty());
+    created.filter_map(pair).collect()
+}
+
+fn goes_first(old: &Visited) -> bool {
+    old.action == Action::Delete && !old.outlives_successor || old.action == Action::DeleteThenCreate
+}
+
 pub(super) fn precedences(graph: &Graph) -> Vec<Precedence> {
     let mut groups = BTreeMap::<(&str, Group<'_>), Precedence>::new();
-    for old in visited(graph).filter(|old| old.action == Action::Delete && !old.outlives_successor || old.action == Action::DeleteThenCreate) {
+    for old in visited(graph).filter(|old| goes_first(old)) {
         let (type_name, name) = (&*old.subject.type_name, name(old, &old.before));
         let has_left = old.action == Action::Delete;
         let own = name.map(Group::Named).or(has_left.then_some(Group::OldUnnamed(type_name)));

@@ -20,6 +20,7 @@ use pravo_model::state::{Head, Intent, Record};
 use pravo_model::{Address, Dependencies};
 
 use self::actions::{PlannedAction, planned_actions};
+pub(super) use self::hold::hold;
 use self::order::{Constraints, OrderInput};
 use self::stored_edges::StoredEdges;
 use super::data::{Basis, Content, Plan};
@@ -65,7 +66,8 @@ pub(super) fn finish(planner: Planner<'_>, mut invocations: Vec<PlannedInvocatio
         order::steps(&ordered(&actions, &stored, &destroyed_first), constraints)
     };
     // A rename is only a guess, so it gives way to the dependencies.
-    let renamed: Vec<_> = renames.into_iter().filter(|rename| rename.is_certain).map(|rename| (rename.old, rename.new)).collect();
+    let mut renamed = lookalikes::namesakes(&draft.graph);
+    renamed.extend(renames.into_iter().filter(|rename| rename.is_certain).map(|rename| (rename.old, rename.new)));
     let steps = order(&renamed).or_else(|_| order(&[])).map_err(Failure::of)?;
     draft.report.summarize();
 

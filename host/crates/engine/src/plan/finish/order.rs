@@ -5,6 +5,7 @@
 //!
 //! Each junction gets a barrier step in each direction, so N steps that wait for the same M need N + M edges.
 
+mod relax;
 mod sort;
 
 use std::collections::{BTreeSet, HashMap, HashSet};
@@ -16,6 +17,7 @@ use pravo_model::plan::Action;
 use pravo_model::specification::Trigger;
 use pravo_model::{Address, Dependencies, Junction, JunctionId};
 
+use self::relax::relax;
 use self::sort::{explain, sorted};
 use super::lookalikes::Precedence;
 use crate::plan::data::{Step, Task, Work};
@@ -207,7 +209,11 @@ pub(super) fn steps(targets: &[OrderInput], constraints: Constraints<'_>) -> Res
         delete_before_creating(constraints.precedences, &mut steps);
     }
     let invoked = constraints.invocations.iter().map(|invocation| &invocation.target.address);
-    sorted(&steps).ok_or_else(|| explain(&targets.iter().map(|target| &target.address).chain(invoked).collect::<Vec<_>>(), &steps))
+    let order = sorted(&steps).or_else(|| {
+        relax(targets, &mut steps);
+        sorted(&steps)
+    });
+    order.ok_or_else(|| explain(&targets.iter().map(|target| &target.address).chain(invoked).collect::<Vec<_>>(), &steps))
 }
 
 /// An action waits for what it reads and for the one before it in its list, and stands before or after the step that triggers it.

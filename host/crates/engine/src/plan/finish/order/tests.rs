@@ -166,10 +166,10 @@ proptest! {
                 targets.push(OrderInput { address: address(index), action: Action::DeleteDeposed, deposed, dependencies: none(), stored: none() });
             }
         }
-        match (steps(&targets, Constraints::default()), sorted( &pairwise(&targets))) {
-            (Ok(steps), Some(pairwise)) => prop_assert_eq!(befores(&steps), befores(&pairwise)),
-            (Err(_), None) => {}
-            (steps, pairwise) => prop_assert!(false, "{steps:?} but {pairwise:?}"),
+        // Where waiting for every former user would close a cycle, there is an order all the same.
+        let steps = steps(&targets, Constraints::default()).unwrap();
+        if let Some(pairwise) = sorted(&pairwise(&targets)) {
+            prop_assert_eq!(befores(&steps), befores(&pairwise));
         }
     }
 }
