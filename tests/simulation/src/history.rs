@@ -1,0 +1,89 @@
+//! A history: everything that happens to one project, as plain data that can be replayed and shrunk.
+
+use pravo_engine::Refresh;
+use pravo_model::Address;
+
+use crate::edits::Edit;
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct History {
+    pub parallelism: usize,
+    /// Whether the provider can ask which account it is in.
+    pub tells_account: bool,
+    pub steps: Vec<Step>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub enum Step {
+    Edit(Edit),
+    /// All tokens are revoked, and those that are written out are replaced.
+    RotateTokens,
+    /// Somebody changes or deletes a managed object, chosen by its position among them.
+    Drift {
+        position: usize,
+        deletes: bool,
+    },
+    Apply(Options, Conditions),
+    SavePlan(Options),
+    /// Applies the last saved plan in the checkout that it was made in, as a delayed pipeline does.
+    ApplySavedPlan(Conditions),
+    /// The operator applies, and follows pravo's advice, until there is nothing left to do.
+    Converge,
+    /// The same with `destroy`.
+    TearDown,
+}
+
+/// The command line.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Options {
+    pub destroy: bool,
+    pub refresh: Refresh,
+    pub target: Option<Address>,
+    pub exclude: Option<Address>,
+    pub replace: Option<Address>,
+    pub retry: Vec<Address>,
+    pub relocate: Vec<Address>,
+}
+
+/// What a run of pravo is up against.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Conditions {
+    /// The seed of the latencies.
+    pub pace: u64,
+    pub troubles: Vec<Trouble>,
+}
+
+/// Reads and writes are counted from 1 in each run, and so are moments: there is one before and one after every write and commit.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Trouble {
+    Kill(u32),
+    PowerCut(u32),
+    Interrupt(u32),
+    FailRead(u32),
+    FailWrite(u32, Fault),
+    /// Every update fails as [`Fault::Misleading`].
+    FailUpdates,
+    DeclineFurtherRounds,
+}
+
+/// How a write fails.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Fault {
+    /// An error, and nothing is done.
+    Rejected,
+    /// An error with a misleading object: an old SDK's update is not done but answers with the plan; anything else is done.
+    Misleading,
+    CrashBefore,
+    CrashAfter,
+}
+
+impl Fault {
+    pub const ALL: [Self; 4] = [Self::Rejected, Self::Misleading, Self::CrashBefore, Self::CrashAfter];
+}
+
+impl Options {
+    /// Whether the plan is about making everything as specified.
+    pub fn is_whole(&self) -> bool {
+        !self.destroy && self.target.is_none() && self.exclude.is_none()
+    }
+}

@@ -1,0 +1,127 @@
+//! An operator who wants to finish. They repeat a command, and between runs act on what pravo and the provider have told them.
+
+use std::collections::BTreeSet;
+
+use pravo_diag::Diagnostic;
+use pravo_engine::{Plan, Refresh};
+use pravo_model::plan::Action;
+
+use crate::cloud::{Owner, Refusal};
+use crate::history::{Conditions, Options};
+use crate::invariants::{Checked, Invariant};
+use crate::project::{Link, Login, Resource, address};
+use crate::replay::{Pending, Replay, is_quiet};
+
+/// How many runs the operator tries, including those that only end in advice.
+const MAX_RUNS: u64 = 10;
+
+impl Replay {
+    pub fn converge(&mut self) -> Checked {
+        self.persist(&Options::default())?;
+        (self.drifted, self.pending) = (false, Pending::AtMostRotation);
+
+        let is_done = self.plan(&Options::default(), &Conditions::default())?.as_ref().is_ok_and(is_quiet);
+        Invariant::AppliesConverge.require(is_done, || "there are changes again after \"No changes\"".to_owned())?;
+        let reads_data = self.project.present_instances().any(|(_, instance)| instance.login == Login::DataSource);
+        let started = self.machine.world.lock().process.providers_started;
+        Invariant::NoChangesStartsNoProvider.require(started == 0 || reads_data, || "a plan without changes starts a provider".to_owned())?;
+        if self.project.present_instances().any(|(_, instance)| instance.is_astray()) {
+            self.pending = Pending::Anything;
+        }
+        Ok(())
+    }
+
+    pub fn tear_down(&mut self) -> Checked {
+        self.persist(&Options { destroy: true, ..Options::default() })?;
+        self.pending = Pending::Anything;
+        let world = self.machine.world.lock();
+        let left = world.cloud.objects.iter().find(|(_, object)| object.owner != Owner::Stranger);
+        left.map_or(Ok(()), |(left, _)| Err(Invariant::AppliesConverge.violated(format!("there is nothing to destroy, but {left} exists"))))
+    }
+
+    /// Runs a command until it has nothing to do.
+    fn persist(&mut self, command: &Options) -> Checked {
+        let mut options = command.clone();
+        for pace in 0..MAX_RUNS {
+            let refresh = if self.drifted { Refresh::All } else { Refresh::default() };
+            let given = Options { refresh, ..std::mem::replace(&mut options, command.clone()) };
+            let plan = match self.plan(&given, &Conditions { pace, troubles: Vec::new() })? {
+                Ok(plan) => plan,
+                Err(failure) => {
+                    options = given;
+                    self.react_to_errors(&failure.diagnostics, &mut options);
+                    if options.destroy != command.destroy {
+                        self.persist(&Options::default())?;
+                        options = command.clone();
+                    }
+                    continue;
+                }
+            };
+            if !plan.is_empty() || plan.records_something() {
+                let errors = self.carry_out(&given, &plan)?.result.and_then(Result::ok).map(|applied| applied.errors);
+                if errors.iter().flatten().any(|error| error.code == "plan.location") {
+                    self.point_back();
+                }
+            }
+            self.project.resources.values_mut().for_each(|resource| resource.import = None);
+            if is_quiet(&plan) {
+                return Ok(());
+            }
+            self.react_to_plan(&plan, &given, &mut options);
+        }
+        Err(Invariant::AppliesConverge.violated(format!("there is still work after {MAX_RUNS} runs")))
+    }
+
+    pub fn advise(&self, advice: &'static str) {
+        self.machine.world.lock().note(advice);
+    }
+
+    fn edit_all(&mut self, advice: &'static str, edit: fn(&mut Resource)) {
+        self.advise(advice);
+        self.project.resources.values_mut().for_each(edit);
+    }
+
+    fn react_to_errors(&mut self, errors: &[Diagnostic], options: &mut Options) {
+        for code in errors.iter().map(|error| &*error.code).collect::<BTreeSet<&str>>() {
+            match code {
+                "plan.prevent_destroy" => self.edit_all("advice: lift prevent_destroy", |resource| resource.prevent_destroy = false),
+                "move.refused" | "move.struct" => self.edit_all("advice: remove $from", |resource| resource.from = None),
+                "provider.instance" => self.configure_instances(options),
+                "import.absent" => {
+                    self.edit_all("advice: remove $import", |resource| resource.import = None);
+                    self.point_back();
+                }
+                "configure.rejected" => self.forget_vanished_clusters(),
+                "plan.address" => options.relocate.clear(),
+                _ => {}
+            }
+        }
+    }
+
+    /// `given` is the command line that the plan was made with.
+    fn react_to_plan(&mut self, plan: &Plan, given: &Options, options: &mut Options) {
+        let refusals = std::mem::take(&mut self.machine.world.lock().process.refusals);
+        if refusals.contains(&Refusal::NoSuchParent) && plan.document.changes.iter().any(|change| change.action == Action::CreateThenDelete) {
+            self.edit_all("advice: refer to the parent instead of naming it", |resource| {
+                resource.parent.iter_mut().filter(|(_, link)| *link == Link::Literal).for_each(|(_, link)| *link = Link::Name);
+            });
+        }
+        if refusals.contains(&Refusal::AlreadyExists) {
+            self.edit_all("advice: destroy first, as the name is taken", |resource| resource.create_before_destroy = false);
+            warnings(plan, "plan.rename").for_each(|_| self.add_moves());
+            self.choose_free_names();
+        }
+        if warnings(plan, "plan.location").next().is_some() {
+            let named = warnings(plan, "plan.location").map(|warning| address(&warning.path));
+            return self.settle_locations(given.relocate.iter().cloned().chain(named).collect(), options);
+        }
+        for uncertain in plan.blocked.iter().filter(|blocked| blocked.code == "state.uncertain") {
+            options.relocate.clone_from(&given.relocate);
+            self.settle_uncertain(address(&uncertain.path), options);
+        }
+    }
+}
+
+fn warnings<'a>(plan: &'a Plan, code: &'a str) -> impl Iterator<Item = &'a Diagnostic> {
+    plan.document.warnings.iter().filter(move |warning| warning.code == code)
+}

@@ -1,0 +1,198 @@
+//! What the operator wants: provider instances and resources, in a form that is easy to edit and to compare with the cloud.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use pravo_model::Address;
+
+use crate::schema::Type;
+
+/// Names a resource or an instance for the whole history, whatever its address is.
+pub type Id = u32;
+
+#[derive(Clone, Debug, PartialEq, Hash)]
+pub struct Resource {
+    pub address: Address,
+    pub kind: Type,
+    pub instance: Id,
+    pub name: String,
+    /// A change replaces the object.
+    pub size: i64,
+    /// A change updates the object.
+    pub note: Note,
+    /// The object that this one is in, and is deleted with.
+    pub parent: Option<(Id, Link)>,
+    pub create_before_destroy: bool,
+    pub prevent_destroy: bool,
+    pub replace_triggered_by: Option<Id>,
+    pub from: Option<Address>,
+    pub import: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Hash)]
+pub enum Note {
+    Text(u8),
+    IdOf(Id),
+}
+
+/// How a resource names its parent.
+#[derive(Clone, Copy, Debug, PartialEq, Hash)]
+pub enum Link {
+    /// By a reference that is known after the apply.
+    Id,
+    /// By a reference that is known at once.
+    Name,
+    /// By writing the name out, so that there is no dependency.
+    Literal,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Hash)]
+pub struct Instance {
+    /// Where its objects are meant to be.
+    pub home: Home,
+    pub login: Login,
+    pub aim: Aim,
+    /// An instance that has left the specification is remembered, since the operator may have to bring it back.
+    pub present: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Hash)]
+pub enum Home {
+    Region(&'static str, &'static str),
+    /// In the cluster that this resource makes.
+    Cluster(Id),
+}
+
+/// Where an instance gets its credentials.
+#[derive(Clone, Copy, Debug, PartialEq, Hash)]
+pub enum Login {
+    Profile,
+    Literal,
+    DataSource,
+    Ephemeral,
+    /// From this resource.
+    Key(Id),
+}
+
+/// Where the configuration of an instance points.
+#[derive(Clone, Copy, Debug, PartialEq, Hash)]
+pub enum Aim {
+    Home,
+    HomeByAnotherEndpoint,
+    HomeByAnotherProfile,
+    WrongRegion,
+    WrongAccount,
+}
+
+impl Resource {
+    pub fn new(address: Address, kind: Type, instance: Id, name: String) -> Self {
+        Self {
+            address,
+            kind,
+            instance,
+            name,
+            size: 0,
+            note: Note::Text(0),
+            parent: None,
+            create_before_destroy: false,
+            prevent_destroy: false,
+            replace_triggered_by: None,
+            from: None,
+            import: None,
+        }
+    }
+
+    fn links(&self) -> impl Iterator<Item = Id> {
+        let note = if let Note::IdOf(id) = self.note { Some(id) } else { None };
+        [self.parent.map(|(id, _)| id), note, self.replace_triggered_by].into_iter().flatten()
+    }
+}
+
+impl Instance {
+    pub fn account(&self) -> &'static str {
+        if let Home::Region(_, account) = self.home { account } else { crate::cloud::ACCOUNTS[0] }
+    }
+
+    pub fn is_astray(&self) -> bool {
+        matches!(self.aim, Aim::WrongRegion | Aim::WrongAccount)
+    }
+
+    /// Whether only a running provider can tell that it is astray.
+    pub fn is_astray_by_token(&self) -> bool {
+        self.aim == Aim::WrongAccount && self.login != Login::Profile
+    }
+
+    pub fn is_configured_from(&self, resource: Id) -> bool {
+        self.home == Home::Cluster(resource) || self.login == Login::Key(resource)
+    }
+}
+
+pub fn address(text: &str) -> Address {
+    text.parse().expect("the address is valid")
+}
+
+pub fn instance_address(id: Id) -> Address {
+    address(&format!("$p{id}"))
+}
+
+#[derive(Clone, Debug, Default, Hash)]
+pub struct Project {
+    pub instances: BTreeMap<Id, Instance>,
+    /// Keys and clusters stay here for good, but are in the specification only while an instance is configured from them.
+    pub resources: BTreeMap<Id, Resource>,
+    /// The instance that provides the keys, clusters and tokens of the others.
+    pub root: Id,
+    /// Of the tokens that are written out.
+    pub generation: u32,
+}
+
+impl Project {
+    pub fn present_instances(&self) -> impl Iterator<Item = (Id, &Instance)> {
+        self.instances.iter().filter(|(_, instance)| instance.present).map(|(id, instance)| (*id, instance))
+    }
+
+    pub fn present_resources(&self) -> impl Iterator<Item = (Id, &Resource)> {
+        let is_used = |id: Id| self.present_instances().any(|(_, instance)| instance.is_configured_from(id));
+        self.resources
+            .iter()
+            .map(|(id, resource)| (*id, resource))
+            .filter(move |(id, resource)| !resource.kind.configures_providers() || is_used(*id))
+    }
+
+    /// The resource that a record belongs to.
+    pub fn claimant(&self, record: &Address) -> Option<(Id, &Resource)> {
+        self.present_resources().find(|(_, resource)| resource.address == *record || resource.from.as_ref() == Some(record))
+    }
+
+    pub fn instance_at(&self, address: &Address) -> Id {
+        *self.instances.keys().find(|id| instance_address(**id) == *address).expect("no instance is forgotten")
+    }
+
+    pub fn home(&self, resource: &Resource) -> Home {
+        self.instances[&resource.instance].home
+    }
+
+    /// Whether some cloud could be as this project says.
+    pub fn is_valid(&self) -> bool {
+        let (mut addresses, mut names) = (BTreeSet::new(), Vec::new());
+        self.present_resources().all(|(id, resource)| {
+            if !self.instances.get(&resource.instance).is_some_and(|instance| instance.present) {
+                return false;
+            }
+            let name = (self.home(resource), &resource.name);
+            let is_duplicate = resource.kind.name_is_id() && names.contains(&name);
+            names.push(name);
+            !is_duplicate && addresses.insert(&resource.address) && self.has_valid_links(id, resource)
+        })
+    }
+
+    /// Links lead to older resources only, so there are no cycles.
+    fn has_valid_links(&self, id: Id, resource: &Resource) -> bool {
+        let is_plain = |resource: &Resource| !resource.kind.configures_providers();
+        let fits = |(parent, link): (Id, Link)| {
+            let parent = &self.resources[&parent];
+            parent.kind.can_be_parent() && self.home(parent) == self.home(resource) && (link == Link::Id || parent.kind.name_is_id())
+        };
+        resource.links().all(|other| other < id && is_plain(resource) && self.resources.get(&other).is_some_and(is_plain))
+            && resource.parent.is_none_or(fits)
+    }
+}

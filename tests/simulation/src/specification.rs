@@ -1,0 +1,258 @@
+//! A project as the engine sees it: a conversation, with attributes that are either values or questions.
+
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+
+use pravo_diag::{Diagnostic, SourceMap, Span};
+use pravo_model::provider::ProviderBinding;
+use pravo_model::specification::{
+    Answer, Body, Demand, Event, Input, Instance, InstanceId, Kind, Meta, Move, Output, Progress, Question, QuestionId, QuestionKind, ReplaceTrigger,
+    Settings, Specification,
+};
+use pravo_model::{Address, Dependencies, Path, Value};
+
+use crate::cloud::{ALIAS, FOREIGN_ACCOUNT, FOREIGN_REGION, token, with};
+use crate::project::{self, Aim, Home, Id, Link, Login, Note, Project, Resource, address, instance_address};
+use crate::schema::PACKAGE;
+
+/// Attributes, of which some wait for answers.
+#[derive(Default)]
+struct Draft {
+    config: Value,
+    open: Vec<(&'static str, QuestionId)>,
+    references: Vec<Address>,
+}
+
+/// A draft whose questions are all answered.
+#[derive(Default)]
+struct Evaluated {
+    config: Value,
+    sensitive: Vec<Path>,
+    ephemeral: Vec<Path>,
+    failed: bool,
+}
+
+impl Draft {
+    fn set(&mut self, name: &str, value: impl Into<Value>) {
+        self.config = with(&self.config, name, value);
+    }
+
+    fn evaluate(&self, answers: &[Option<Answer>]) -> Option<Evaluated> {
+        let mut evaluated = Evaluated { config: self.config.clone(), ..Evaluated::default() };
+        for (name, question) in &self.open {
+            let (value, sensitive, ephemeral) = match answers[question.0 as usize].clone()? {
+                Answer::Known { value, sensitive, ephemeral } => (value, sensitive, ephemeral),
+                Answer::Unknown { sensitive, ephemeral } => (Value::Unknown, sensitive, ephemeral),
+                Answer::Failed => {
+                    evaluated.failed = true;
+                    (Value::Unknown, false, false)
+                }
+            };
+            evaluated.config = with(&evaluated.config, name, value);
+            evaluated.sensitive.extend(sensitive.then(|| Path::attribute(*name)));
+            evaluated.ephemeral.extend(ephemeral.then(|| Path::attribute(*name)));
+        }
+        Some(evaluated)
+    }
+}
+
+pub struct Conversation {
+    settings: Settings,
+    sources: SourceMap,
+    span: Span,
+    hash: u64,
+    /// Instances and bodies that have not been handed out yet.
+    instances: Vec<(Id, Draft)>,
+    bodies: Vec<(Body, Draft)>,
+    /// Instances that have, and whether they read something that failed.
+    announced: Vec<(InstanceId, bool)>,
+    questions: Vec<Event>,
+    answers: Vec<Option<Answer>>,
+    triggers: Vec<ReplaceTrigger>,
+}
+
+impl Conversation {
+    pub fn new(project: &Project, parallelism: usize) -> Self {
+        let mut sources = SourceMap::new();
+        let span = Span::new(sources.add("main.cue", "simulated\n"), 0, 1);
+        let mut hasher = DefaultHasher::new();
+        project.hash(&mut hasher);
+        let mut conversation = Self {
+            settings: Settings { parallelism, ..Settings::default() },
+            sources,
+            span,
+            hash: hasher.finish(),
+            instances: Vec::new(),
+            bodies: Vec::new(),
+            announced: Vec::new(),
+            questions: Vec::new(),
+            answers: Vec::new(),
+            triggers: Vec::new(),
+        };
+        project.present_instances().for_each(|(id, instance)| conversation.add_instance(project, id, instance));
+        project.present_resources().for_each(|(_, resource)| conversation.add_resource(project, resource));
+        conversation.bodies.sort_by(|a, b| a.0.address.cmp(&b.0.address));
+        conversation
+    }
+
+    /// Sets the attribute `name` of a draft to a computed attribute of `owner`.
+    fn refer(&mut self, draft: &mut Draft, name: &'static str, owner: &Address, attribute: &str) {
+        let id = QuestionId(self.answers.len() as u32);
+        self.answers.push(None);
+        self.questions
+            .push(Event::Question(Question { id, kind: QuestionKind::Attribute { owner: owner.clone(), path: Path::attribute(attribute) } }));
+        draft.open.push((name, id));
+        draft.references.push(owner.clone());
+    }
+
+    fn body(&self, address: &Address, kind: Kind, type_name: &str, instance: Id) -> Body {
+        Body {
+            address: address.clone(),
+            kind,
+            type_name: type_name.into(),
+            instance: InstanceId(instance),
+            config: Value::Null,
+            sensitive: Vec::new(),
+            ephemeral: Vec::new(),
+            meta: Meta::default(),
+            references: Dependencies::default(),
+            depends_on: Dependencies::default(),
+            reads_failed: false,
+            span: self.span,
+        }
+    }
+
+    fn add_instance(&mut self, project: &Project, id: Id, instance: &project::Instance) {
+        let mut draft = Draft::default();
+        match (instance.home, instance.aim) {
+            (_, Aim::WrongRegion) => draft.set("endpoint", FOREIGN_REGION),
+            (Home::Region(region, _), Aim::HomeByAnotherEndpoint) => draft.set("endpoint", format!("{region}{ALIAS}")),
+            (Home::Region(region, _), _) => draft.set("endpoint", region),
+            (Home::Cluster(cluster), _) => self.refer(&mut draft, "endpoint", &project.resources[&cluster].address, "id"),
+        }
+        let account = if instance.aim == Aim::WrongAccount { FOREIGN_ACCOUNT } else { instance.account() };
+        match instance.login {
+            Login::Profile if instance.aim == Aim::HomeByAnotherProfile => draft.set("profile", format!("{account}{ALIAS}")),
+            Login::Profile => draft.set("profile", account),
+            Login::Literal => draft.set("token", token("literal", account, project.generation)),
+            Login::Key(key) => self.refer(&mut draft, "token", &project.resources[&key].address, "token"),
+            Login::DataSource | Login::Ephemeral => {
+                let (kind, type_name) = if instance.login == Login::DataSource { (Kind::Data, "lease") } else { (Kind::Ephemeral, "session") };
+                let source = self.body(&address(&format!("{type_name}{id}")), kind, type_name, project.root);
+                self.refer(&mut draft, "token", &source.address, "token");
+                self.bodies.push((source, Draft { config: Value::object([("account", account.into())]), ..Draft::default() }));
+            }
+        }
+        self.instances.push((id, draft));
+    }
+
+    fn add_resource(&mut self, project: &Project, resource: &Resource) {
+        let mut draft = Draft::default();
+        draft.set("name", resource.name.as_str());
+        draft.set("size", Value::integer(resource.size));
+        match resource.note {
+            Note::Text(number) => draft.set("note", number.to_string()),
+            Note::IdOf(other) => self.refer(&mut draft, "note", &project.resources[&other].address, "id"),
+        }
+        match resource.parent.map(|(parent, link)| (&project.resources[&parent], link)) {
+            Some((parent, Link::Id)) => self.refer(&mut draft, "parent", &parent.address, "id"),
+            Some((parent, link)) => {
+                draft.set("parent", parent.name.as_str());
+                draft.references.extend((link == Link::Name).then(|| parent.address.clone()));
+            }
+            None => {}
+        }
+        let mut body = self.body(&resource.address, Kind::Resource, resource.kind.name(), resource.instance);
+        body.meta.create_before_destroy = resource.create_before_destroy;
+        body.meta.prevent_destroy = resource.prevent_destroy;
+        body.meta.from = resource.from.clone().map(|from| Move { from, group: false, instance: None, span: self.span });
+        body.meta.import.clone_from(&resource.import);
+        body.depends_on = resource.replace_triggered_by.iter().map(|source| project.resources[source].address.clone()).collect();
+        self.bodies.push((body, draft));
+    }
+
+    fn announce_instances(&mut self, events: &mut Vec<Event>) {
+        self.instances.retain(|(id, draft)| {
+            let Some(Evaluated { config, sensitive, ephemeral, failed }) = draft.evaluate(&self.answers) else { return true };
+            self.announced.push((InstanceId(*id), failed));
+            events.push(Event::Instance(Box::new(Instance {
+                id: InstanceId(*id),
+                address: instance_address(*id),
+                binding: ProviderBinding { package: PACKAGE.to_owned(), allow: String::new() },
+                config,
+                ephemeral,
+                sensitive,
+                dependencies: draft.references.iter().cloned().collect(),
+                span: self.span,
+            })));
+            false
+        });
+    }
+
+    fn complete_bodies(&mut self, events: &mut Vec<Event>) {
+        self.bodies.retain(|(body, draft)| {
+            let Some((_, instance_failed)) = self.announced.iter().find(|(id, _)| *id == body.instance) else { return true };
+            let Some(Evaluated { config, sensitive, ephemeral, failed }) = draft.evaluate(&self.answers) else { return true };
+            // Triggers are the only source of `depends_on`.
+            self.triggers.extend(body.depends_on.iter().map(|source| ReplaceTrigger::new(body.address.clone(), source.clone(), Path::root())));
+            let (references, reads_failed) = (draft.references.iter().cloned().collect(), failed || *instance_failed);
+            events.push(Event::Body(Box::new(Body { config, sensitive, ephemeral, references, reads_failed, ..body.clone() })));
+            false
+        });
+    }
+}
+
+impl Specification for Conversation {
+    fn settings(&self) -> &Settings {
+        &self.settings
+    }
+
+    fn sources(&self) -> &SourceMap {
+        &self.sources
+    }
+
+    fn advance(&mut self) -> Result<Progress, Vec<Diagnostic>> {
+        let mut events = Vec::new();
+        self.announce_instances(&mut events);
+        self.complete_bodies(&mut events);
+        events.append(&mut self.questions);
+        Ok(Progress { events, more: false, done: self.instances.is_empty() && self.bodies.is_empty() })
+    }
+
+    fn take_replace_triggers(&mut self) -> Vec<ReplaceTrigger> {
+        std::mem::take(&mut self.triggers)
+    }
+
+    fn answer(&mut self, question: QuestionId, answer: Answer) {
+        assert!(self.answers[question.0 as usize].replace(answer).is_none(), "a question is answered once");
+    }
+
+    fn demand(&mut self, _: Demand) {}
+
+    fn want_output(&mut self, _: Option<&str>) -> Result<(), Vec<Diagnostic>> {
+        Ok(())
+    }
+
+    fn output(&mut self, _: Option<&str>) -> Result<Output, Vec<Diagnostic>> {
+        Ok(Output { value: Value::Null, sensitive: Vec::new() })
+    }
+
+    fn not_concrete(&self) -> Vec<Diagnostic> {
+        Vec::new()
+    }
+
+    fn locate(&self, _: &str) -> Option<Span> {
+        Some(self.span)
+    }
+
+    fn originals(&self, _: &Address) -> Vec<Address> {
+        Vec::new()
+    }
+
+    fn waits(&self) -> Vec<(Address, Dependencies)> {
+        self.bodies.iter().map(|(body, draft)| (body.address.clone(), draft.references.iter().cloned().collect())).collect()
+    }
+
+    fn inputs(&self) -> Vec<Input> {
+        vec![Input { name: "main.cue".to_owned(), hash: format!("{:x}", self.hash) }]
+    }
+}

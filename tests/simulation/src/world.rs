@@ -1,0 +1,181 @@
+//! What the provider, the state and the checks share: the cloud, the fate of the running process, and the log.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use fastrand::Rng;
+use pravo_engine::{Interrupt, Observer, RunEvent};
+use pravo_model::Address;
+use tokio::sync::Notify;
+
+use crate::cloud::{Cloud, Refusal};
+use crate::history::{Fault, Trouble};
+use crate::invariants::{Violation, Write};
+
+/// How often each kind of event has happened.
+pub type Counts = BTreeMap<&'static str, u64>;
+
+pub struct World {
+    pub cloud: Cloud,
+    /// Whether the provider can ask which account it is in.
+    pub tells_account: bool,
+    pub process: Process,
+    /// Clusters of which the operator has said that their objects are now to be looked for in their successors.
+    pub former_clusters: Vec<String>,
+    /// The first violation that was noticed in the middle of a command.
+    pub violation: Option<Violation>,
+    pub counts: Counts,
+    /// `None` unless somebody is going to read it.
+    pub lines: Option<Vec<String>>,
+}
+
+/// One run of pravo.
+pub struct Process {
+    troubles: Vec<Trouble>,
+    latency: Rng,
+    moments: u32,
+    reads: u32,
+    writes: u32,
+    pub killed: bool,
+    pub on_kill: Arc<Notify>,
+    pub interrupt: Interrupt,
+    /// The address whose call was announced last.
+    pub started: Option<Address>,
+    /// The writes that approved plans have shown and that have not been sent yet.
+    pub approved: Vec<Write>,
+    pub providers_started: u32,
+    /// The writes that the cloud has turned down.
+    pub refusals: Vec<Refusal>,
+}
+
+impl Process {
+    /// `pace` decides how long each call takes, and so how concurrent calls interleave.
+    pub fn new(troubles: &[Trouble], pace: u64) -> Self {
+        Self {
+            troubles: troubles.to_vec(),
+            latency: Rng::with_seed(pace),
+            moments: 0,
+            reads: 0,
+            writes: 0,
+            killed: false,
+            on_kill: Arc::default(),
+            interrupt: Interrupt::new(),
+            started: None,
+            approved: Vec::new(),
+            providers_started: 0,
+            refusals: Vec::new(),
+        }
+    }
+
+    pub fn has(&self, trouble: Trouble) -> bool {
+        self.troubles.contains(&trouble)
+    }
+
+    /// Whether the machine went down with the process, so that only what was synced is left.
+    pub fn lost_power(&self) -> bool {
+        self.has(Trouble::PowerCut(self.moments))
+    }
+}
+
+impl World {
+    pub fn count(&mut self, event: &'static str) {
+        *self.counts.entry(event).or_default() += 1;
+    }
+
+    pub fn log(&mut self, line: impl FnOnce() -> String) {
+        if let Some(lines) = &mut self.lines {
+            lines.push(line());
+        }
+    }
+
+    /// Counts an event, and logs it under the same name.
+    pub fn note(&mut self, event: &'static str) {
+        self.count(event);
+        self.log(|| format!("    ({event})"));
+    }
+
+    pub fn read_fails(&mut self) -> bool {
+        self.process.reads += 1;
+        let fails = self.process.has(Trouble::FailRead(self.process.reads));
+        if fails {
+            self.note("failed reads");
+        }
+        fails
+    }
+
+    /// What goes wrong with the write that is about to be sent.
+    pub fn next_fault(&mut self, write: &Write) -> Option<Fault> {
+        self.process.writes += 1;
+        let numbered = Fault::ALL.into_iter().find(|fault| self.process.has(Trouble::FailWrite(self.process.writes, *fault)));
+        let fault = numbered.or((matches!(write, Write::Update(_)) && self.process.has(Trouble::FailUpdates)).then_some(Fault::Misleading))?;
+        self.count("failed writes");
+        self.log(|| format!("      the call fails: {fault:?}"));
+        Some(fault)
+    }
+
+    /// Passes a moment at which the process may be killed or interrupted. Returns whether it is still alive.
+    fn survives(&mut self, kill: &'static str) -> bool {
+        if self.process.killed {
+            return false;
+        }
+        self.process.moments += 1;
+        if self.process.has(Trouble::Interrupt(self.process.moments)) {
+            self.note("interrupts");
+            self.process.interrupt.raise();
+        }
+        if self.process.has(Trouble::Kill(self.process.moments)) || self.process.lost_power() {
+            self.note(kill);
+            self.process.killed = true;
+            self.process.on_kill.notify_one();
+        }
+        !self.process.killed
+    }
+}
+
+/// A handle to the world. To the engine it is the source of providers and the observer.
+#[derive(Clone)]
+pub struct Shared(Arc<Mutex<World>>);
+
+impl Shared {
+    pub fn new(tells_account: bool, logs: bool) -> Self {
+        let (process, lines) = (Process::new(&[], 0), logs.then(Vec::new));
+        Self(Arc::new(Mutex::new(World {
+            cloud: Cloud::new(),
+            tells_account,
+            process,
+            former_clusters: Vec::new(),
+            violation: None,
+            counts: Counts::new(),
+            lines,
+        })))
+    }
+
+    /// The log is still wanted after a panic.
+    pub fn lock(&self) -> MutexGuard<'_, World> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Lets some simulated time pass.
+    pub async fn delay(&self) {
+        let milliseconds = self.lock().process.latency.u64(0..4);
+        if milliseconds > 0 {
+            tokio::time::sleep(Duration::from_millis(milliseconds)).await;
+        }
+    }
+
+    /// Never returns once the process is killed. Every effect on the cloud or the state comes right after such a moment.
+    pub async fn may_die(&self, kill: &'static str) {
+        if !self.lock().survives(kill) {
+            std::future::pending::<()>().await;
+        }
+    }
+}
+
+impl Observer for Shared {
+    fn event(&self, event: RunEvent) {
+        if let RunEvent::Started { address, .. } = event {
+            self.lock().process.started = Some(address);
+        }
+    }
+}
