@@ -70,7 +70,7 @@ pub(super) fn profiles(name: &str) -> &'static [Profile] {
         "hashicorp/google" | "hashicorp/google-beta" => &[GOOGLE],
         "hashicorp/azurerm" | "hashicorp/azuread" | "azure/azapi" | "microsoft/azuredevops" => &[AZURE],
         // A managed cluster's credentials come from its cloud.
-        "hashicorp/kubernetes" | "gavinbunney/kubectl" | "alekc/kubectl" => &[KUBERNETES, AWS, GOOGLE, AZURE],
+        "hashicorp/kubernetes" | "gavinbunney/kubectl" | "alekc/kubectl" | "hashicorp/kubectl" => &[KUBERNETES, AWS, GOOGLE, AZURE],
         "hashicorp/helm" => {
             &[Profile { read: "~/.config/helm ~/.docker ~/.local/share/helm", write: "~/.cache/helm", ..NOTHING }, KUBERNETES, AWS, GOOGLE, AZURE]
         }

@@ -63,8 +63,11 @@ fn judge_in_body(attribute: &Description<'_>) -> Option<(Role, Evidence)> {
     let is_path = attribute.ends_in(DIRECTORY) || attribute.ends_in("path paths");
     let is_named_so = attribute.ends_in(FILE) || (is_path && attribute.has_word("file source src local"));
     let says_local = attribute.says(&SAYS_LOCAL);
-    if attribute.has_word(REMOTE) || !(is_named_so || is_path || attribute.ends_in(PATH_LIKE) || attribute.says(&SAYS_PATH)) {
+    if attribute.has_word(REMOTE) {
         return None;
+    }
+    if !(is_named_so || is_path || attribute.ends_in(PATH_LIKE) || attribute.says(&SAYS_PATH)) {
+        return (!attribute.has_word(WRITTEN)).then_some((Role::Input, Evidence::Spelling));
     }
     if attribute.has_word(WRITTEN) || (attribute.says(&SAYS_WRITTEN) && !attribute.has_word("source src")) {
         return Some((Role::Output, Evidence::Weak));

@@ -1,6 +1,6 @@
 //! The attributes of well-known providers that hold local paths.
 
-use super::named::Evidence::{self, Always, Exists, ExistsOrDotted, IsFile};
+use super::named::Evidence::{self, Always, Exists, ExistsOrDotted, Glob, IsFile};
 use super::named::Role::{self, Cache, Command, Credential, Input, Output};
 use super::named::Rule;
 
@@ -27,6 +27,8 @@ pub(super) fn of_type(name: &str) -> Option<Vec<Rule>> {
         ],
         "archive_file" => &[("source_dir source_file", Input, Always), ("output_path", Output, Always)],
         "local_file" | "local_sensitive_file" => &[("source", Input, Always), ("filename", Output, Always)],
+        "kubectl_path_documents" | "kubectl_filename_list" => &[("pattern", Input, Glob)],
+        "kubectl_kustomize_documents" => &[("target", Input, ExistsOrDotted)],
         "external" => &[("program", Command, IsFile)],
         "docker_image" | "docker_registry_image" => &[("build.context", Input, Exists)],
         "docker_container" => &[("upload.source", Input, Always)],

@@ -43,6 +43,10 @@ pub(super) enum Evidence {
     Nested,
     /// The attribute seldom holds a local path, so even an existing file is only a hint.
     Weak,
+    /// It is always a glob, which stands for the directory in front of its first wildcard.
+    Glob,
+    /// Nothing says that the attribute holds a path. Only a value that is written like one, or like a glob, is a hint.
+    Spelling,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -95,6 +99,11 @@ impl Rule {
                 Role::Credential => (expand_variables(text, inputs), self.evidence),
                 // After the interpreter and its script come arguments, which may mean anything.
                 Role::Command => (directory.join(text).to_str()?.to_owned(), if index < 2 { Evidence::IsFile } else { Evidence::Weak }),
+                _ if matches!(self.evidence, Evidence::Glob | Evidence::Spelling) => (self.evidence.fixed_part(text)?.to_owned(), self.evidence),
+                // Any attribute that may hold a path may hold a glob.
+                Role::Input if self.evidence != Evidence::Always && text.contains('*') => {
+                    (Evidence::Spelling.fixed_part(text)?.to_owned(), Evidence::Spelling)
+                }
                 _ => (text.to_owned(), self.evidence),
             };
             let path = inputs.places.resolve(&text)?;
@@ -115,7 +124,8 @@ impl Rule {
             }
             (Value::Map(_), Some((step, rest))) => {
                 let inner = value.attribute(step);
-                if !inner.is_null() && !(rest.is_empty() && self.names_destination(step, value)) {
+                let is_destination = || rest.is_empty() && self.names_destination(step, value);
+                if !inner.is_null() && !is_destination() {
                     self.collect(rest, inner, &at.then(PathStep::Attribute(step.clone())), texts);
                 }
             }
@@ -131,18 +141,33 @@ impl Rule {
     }
 }
 
+fn is_dotted(text: &str) -> bool {
+    text.starts_with("./") || text.starts_with("../")
+}
+
 impl Evidence {
+    /// The path, or the directory that a glob searches; `None` if the spelling rules both out.
+    fn fixed_part(self, text: &str) -> Option<&str> {
+        let directory = text.split_once(['*', '?', '[']).map(|(fixed, _)| fixed.rsplit_once('/').map_or("", |(directory, _)| directory));
+        match directory {
+            Some("") => (self == Self::Glob).then_some(if text.starts_with('/') { "/" } else { "." }),
+            Some(directory) => Some(directory),
+            None => (self == Self::Glob || is_dotted(text) && text != "./").then_some(text),
+        }
+    }
+
     fn weigh(self, text: &str, path: &FilePath, inputs: &Inputs) -> Option<Certainty> {
-        let is_dotted = text.starts_with("./") || text.starts_with("../");
+        let is_dotted = is_dotted(text);
         let is_near = || FilePath::new(text).is_relative() || inputs.places.is_in_root_or_home(path);
         match self {
-            Self::Always => Some(Certainty::Sure),
+            Self::Always | Self::Glob => Some(Certainty::Sure),
             Self::ExistsOrDotted if is_dotted => Some(Certainty::Sure),
             _ if !path.exists() => Some(Certainty::Missing),
             Self::ExistsOrDotted | Self::Exists => Some(Certainty::Sure),
             Self::IsFile => path.is_file().then_some(Certainty::Sure),
             Self::Nested if is_near() => Some(Certainty::Sure),
             Self::Nested => path.is_file().then_some(Certainty::Unsure),
+            Self::Spelling => is_near().then_some(Certainty::Unsure),
             Self::Weak => ((path.is_file() || (is_dotted && text != "./")) && is_near()).then_some(Certainty::Unsure),
         }
     }

@@ -83,6 +83,7 @@ fn collect(prefix: &str, attributes: &BTreeMap<Name, Attribute>, objects: &[Valu
         let key = format!("{prefix}{name}");
         match (&attribute.kind, role(&key)) {
             (AttributeKind::Nested(_, inner), _) => collect(&format!("{key}."), inner, &members(objects, name), found),
+            _ if has_word(name, "header headers") => add_headers(&members(objects, name), found),
             (AttributeKind::Type(Type::Bool), _) | (_, None) => {}
             (AttributeKind::Type(_), Some(role)) => {
                 let mut values = Vec::new();
@@ -90,6 +91,16 @@ fn collect(prefix: &str, attributes: &BTreeMap<Name, Attribute>, objects: &[Valu
                 let selector = Selector { role, is_sensitive: attribute.sensitive, values: Vec::new() };
                 found.entry(canonical(&key)).or_insert(selector).values.extend(values);
             }
+        }
+    }
+}
+
+/// A header such as `X-Tenant` or `X-Scope-OrgID` selects a part of the service. Headers are not shown.
+fn add_headers(maps: &[Value], found: &mut BTreeMap<String, Selector>) {
+    for (name, value) in maps.iter().filter_map(Value::as_map).flat_map(|entries| entries.iter()) {
+        let name = canonical(&name.replace('-', "_"));
+        if name.split('_').any(|word| is_among(word, SCOPE) || word == "orgid") && !is_secret_or_transient(&name) {
+            found.insert(format!("header {name}"), Selector { role: Role::Scope, is_sensitive: true, values: Vec::from_iter(text(value)) });
         }
     }
 }
@@ -107,15 +118,17 @@ fn texts(value: &Value, found: &mut Vec<String>) {
     }
 }
 
-/// `ACME_ORG` stands for the attribute `organization`, unless that is set. A variable without an attribute counts under its own name.
+/// A variable stands for the attribute in whose name it ends, unless that is set: `ACME_ORG` and `AC_ME_ORG` for `organization`. One with the
+/// provider's prefix and no such attribute counts under its own name.
 fn add_variables(package: &str, settings: &Settings<'_>, selectors: &mut BTreeMap<String, Selector>) {
     let own = format!("{}_", variable_prefix(package));
     for name in settings.variables.0.keys() {
-        let Some((_, rest)) = name.split_once('_') else { continue };
-        let unprefixed = name.strip_prefix(&own);
-        let key = canonical(unprefixed.unwrap_or(rest));
-        let (Some(role), Some(value)) = (role(&key), settings.variable(&[name])) else { continue };
-        if unprefixed.is_some() || selectors.contains_key(&key) {
+        let unprefixed = name.strip_prefix(&own).map(canonical);
+        let mut endings = name.match_indices('_').filter_map(|(at, _)| name.get(at + 1..)).map(canonical);
+        // What stands in front of the ending may give it another meaning, as in `ACME_PROXY_URL`.
+        let rest = name.split_once('_').and_then(|(_, rest)| role(&canonical(rest)));
+        let Some(key) = unprefixed.or_else(|| endings.find(|ending| selectors.contains_key(ending))) else { continue };
+        if let (Some(role), Some(value)) = (rest.and(role(&key)), settings.variable(&[name])) {
             let selector = selectors.entry(key).or_insert(Selector { role, is_sensitive: false, values: Vec::new() });
             if selector.values.is_empty() {
                 selector.values.push(value);
@@ -140,7 +153,7 @@ fn role(name: &str) -> Option<Role> {
     }
 }
 
-/// One name for the usual abbreviations.
+/// One name for the usual abbreviations, and for a nested attribute and its variable.
 fn canonical(name: &str) -> String {
     let word = |word| match word {
         "addr" => "address",
@@ -149,7 +162,7 @@ fn canonical(name: &str) -> String {
         "uri" => "url",
         other => other,
     };
-    name.to_lowercase().split('_').map(word).collect::<Vec<_>>().join("_")
+    name.to_lowercase().split(['_', '.']).map(word).collect::<Vec<_>>().join("_")
 }
 
 fn is_local(value: &str) -> bool {

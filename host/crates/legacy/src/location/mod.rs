@@ -45,7 +45,7 @@ fn locate(name: &str, schema: &Block, settings: &Settings<'_>) -> Option<Locatio
         "hashicorp/azuread" => clouds::entra(settings),
         "hashicorp/kubernetes" => kubernetes::kubernetes(settings),
         "hashicorp/helm" => kubernetes::helm(settings),
-        "gavinbunney/kubectl" | "alekc/kubectl" => kubernetes::kubectl(settings),
+        "gavinbunney/kubectl" | "alekc/kubectl" | "hashicorp/kubectl" => kubernetes::kubectl(settings),
         "hashicorp/vault" => services::vault(settings),
         "hashicorp/consul" => services::consul(settings),
         "hashicorp/nomad" => services::nomad(settings),

@@ -187,6 +187,15 @@ fn other_providers_are_judged_by_their_names() {
     expect(json!({"api_url": "unix:///home/me/socket"}), "", "[api_url=unix:///home/me/socket]");
     expect(json!({"kubernetes": {"config_path": "ours", "config_context": "one"}}), "", "server=https://a");
 
+    machine.schema.attributes.insert("update".into(), nested("server"));
+    machine.schema.attributes.append(&mut texts("uri headers"));
+    machine.allow = Allow::parse(r#"{"env": ["TH_ING_URI", "TH_ING_PROXY_URI"]}"#).unwrap();
+    let expect = |config, variables, expected: &str| machine.expect("acme/thing", config, variables, expected);
+    expect(json!({"update": {"server": "a"}}), "THING_UPDATE_SERVER=shadowed", "update_server=a");
+    expect(json!({}), "THING_UPDATE_SERVER=a TH_ING_PROXY_URI=p TH_ING_URI=b", "update_server=a url=b");
+    let headers = json!({"headers": {"X-Scope-OrgID": "one", "X-Account-Token": "t", "Accept": "*"}});
+    expect(headers, "", &format!("header x_scope_orgid={}", digest("one")));
+
     machine.schema.attributes.get_mut("project_id").unwrap().sensitive = true;
     machine.expect("acme/thing", json!({"project_id": "p"}), "", &format!("project_id={}", digest("p")));
 }

@@ -68,7 +68,7 @@ fn schema() -> ProviderSchema {
         };
         Block { attributes: names.split(' ').map(|name| (name.into(), attribute(name))).collect(), ..Block::default() }
     };
-    let mut thing = block("name path mount_path filename content source source_dir values_files payload output_file key_file");
+    let mut thing = block("name selector path mount_path filename content source source_dir values_files payload output_file key_file");
     thing.blocks.insert("layer".into(), NestedBlock { nesting: Nesting::List, block: block("config_file"), min_items: 0, max_items: 0 });
     let resources = [("it_thing".to_owned(), ResourceSchema { block: thing, ..ResourceSchema::default() })].into();
     ProviderSchema { provider: block("database credentials token_file sslrootcert"), resources, ..ProviderSchema::default() }

@@ -28,6 +28,8 @@ fn an_input_that_is_not_granted_is_refused_with_the_grant_to_write() {
         ("aws_lambda_function", json!({"filename": home.path("a")}), "a"),
         ("helm_release", json!({"chart": "chart"}), "chart"),
         ("local_file", json!({"filename": "../out/file"}), "../out"),
+        ("kubectl_path_documents", json!({"pattern": "./dir/*.yaml"}), "dir"),
+        ("kubectl_filename_list", json!({"pattern": "dir/**/a?.yaml"}), "dir"),
         ("it_thing", json!({"source": "../outside"}), "../outside"),
         ("it_thing", json!({"source_dir": "dir"}), "dir"),
         ("it_thing", json!({"values_files": ["missing", "a"]}), "a"),
@@ -35,6 +37,19 @@ fn an_input_that_is_not_granted_is_refused_with_the_grant_to_write() {
         ("it_thing", json!({"payload": "a"}), "a"),
     ] {
         asks_for(&home, &of_resource(&home, type_name, &config), path);
+    }
+}
+
+#[test]
+fn a_glob_in_any_attribute_gets_a_warning_if_its_directory_exists() {
+    let home = Home::with("dir/b");
+    let warnings = |config| Vec::from_iter(of_resource(&home, "it_thing", &config).into_iter().map(|(is_error, _)| !is_error));
+    let expected = Vec::from_iter(home.policy("any/it", "", &[]).confines_files().then_some(true));
+    for config in [json!({"selector": "dir/*.json"}), json!({"selector": "./dir"}), json!({"source": "./dir/*"})] {
+        assert_eq!(warnings(config), expected);
+    }
+    for selector in ["*.example.com", "release/*", "dir", "/*"] {
+        assert_eq!(warnings(json!({ "selector": selector })), [false; 0], "{selector}");
     }
 }
 
