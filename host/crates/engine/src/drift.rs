@@ -131,8 +131,9 @@ async fn compare_all(request: &DriftRequest<'_>, services: &Services) -> Result<
         }
     }
     for compared in doubtful {
+        let exists = compared.1.as_ref().is_ok_and(|(_, current)| !current.value.is_null());
         match &compared.0.record {
-            record if confirmed.contains(&record.instance) => note(compared, &mut report, &mut changes),
+            record if confirmed.contains(&record.instance) || request.accept.is_none() && exists => note(compared, &mut report, &mut changes),
             record => report.errors.push(Mismatch::not_found().about(&record.address)),
         }
     }
@@ -143,10 +144,10 @@ async fn compare_all(request: &DriftRequest<'_>, services: &Services) -> Result<
     Ok((report, changes))
 }
 
-/// Whether an object was not found, and its record does not say that this is the right place to look.
+/// Whether an object is missing or different, and its record does not say that this is the right place to look.
 fn is_doubtful(pool: &Pool, (read, compared, _): &Compared) -> bool {
-    let is_missing = compared.as_ref().is_ok_and(|(_, current)| current.value.is_null());
-    is_missing && location::is_missing(&read.record) && pool.site(&read.slot).location().is_some()
+    let differs = compared.as_ref().is_ok_and(|(recorded, current)| read.subject.has_drifted(recorded, &current.value));
+    differs && read.config.is_none() && location::is_missing(&read.record) && pool.site(&read.slot).location().is_some()
 }
 
 /// Everything that is to be read.

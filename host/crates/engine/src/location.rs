@@ -117,9 +117,9 @@ impl Admitted {
 }
 
 impl Mismatch {
-    /// The doubt about a record without a location whose object is missing, like all others of its instance.
+    /// The doubt about a record without a location whose object is missing or different, like all others of its instance.
     pub(crate) fn not_found() -> Self {
-        Self("The state does not say where these objects live, and none of them was found here.".to_owned())
+        Self("The state does not say where these objects live, and none of them was found here as it is recorded.".to_owned())
     }
 
     /// The error for one resource.

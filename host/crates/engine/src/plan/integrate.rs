@@ -207,7 +207,10 @@ impl Integrator<'_> {
     fn note_read(&mut self, visited: &Visited, recorded: Value) {
         let was_unverified = self.node.head.as_ref().is_some_and(record::is_unverified);
         self.touch();
-        if self.was_interrupted || !visited.subject.has_drifted(&recorded, &visited.before) {
+        let has_drifted = visited.subject.has_drifted(&recorded, &visited.before);
+        // Some types are "found" anywhere, only empty. So only an object that is as recorded proves its location.
+        self.node.lacks_location &= has_drifted;
+        if self.was_interrupted || !has_drifted {
             return;
         }
         if !was_unverified {

@@ -24,7 +24,7 @@ pub(crate) struct Node {
     pub(crate) repeatable: bool,
     /// Whether objects of its type change with time alone.
     pub(crate) expires: bool,
-    /// Whether its record does not say where its object lives, although its provider has locations.
+    /// Whether its record does not say where its object lives although its provider has locations, and no read has shown that.
     pub(crate) lacks_location: bool,
     /// Whether `--relocate` has given its record another location, which has yet to be written.
     pub(crate) is_relocated: bool,

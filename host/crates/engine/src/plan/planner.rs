@@ -12,6 +12,7 @@ use pravo_model::{Address, Path, Value};
 use super::decide::Rules;
 use super::dispatch::{Dispatched, Dispatcher};
 use super::draft::Draft;
+use super::graph::Graph;
 use super::imports::{Import, warn_of_duplicates};
 use super::integrate::Integrator;
 use super::jobs::{Finished, Job, JobResult, Jobs};
@@ -29,6 +30,7 @@ use crate::fingerprint::plan_key;
 use crate::functions::Functions;
 use crate::instances::{self, Instances, ProviderInstance, unavailable};
 use crate::location::{DISPLACED, Mismatch};
+use crate::options::Refresh;
 use crate::renewal::{self, Observed};
 use crate::request::PlanRequest;
 use crate::services::Services;
@@ -303,6 +305,11 @@ impl<'a> Planner<'a> {
                 },
             }),
         };
+        if matches!(outcome, Ok(NodeOutcome::Failed)) && options.refresh != Refresh::All && reads_skipped_resource(graph, id) {
+            for error in diagnostics.iter_mut().filter(|error| error.is_error() && error.help.is_empty()) {
+                error.help = "if a resource that it reads has changed outside of pravo, plan with -refresh=all".to_owned();
+            }
+        }
         report.add(diagnostics);
         self.conclude(id, outcome.map(Some));
     }
@@ -355,4 +362,11 @@ impl<'a> Planner<'a> {
         dangling.iter().for_each(|id| self.conclude(*id, Ok(Some(NodeOutcome::Absent))));
         !dangling.is_empty()
     }
+}
+
+/// Whether a node is a data source that depends on a resource of which only the record is known.
+fn reads_skipped_resource(graph: &Graph, id: NodeId) -> bool {
+    let mut dependencies = graph.node(id).dependencies.iter().filter_map(|address| graph.find(address)).map(|other| graph.node(other));
+    graph.node(id).kind == Kind::Data
+        && dependencies.any(|other| other.kind == Kind::Resource && matches!(other.outcome, Some(NodeOutcome::Recorded)))
 }

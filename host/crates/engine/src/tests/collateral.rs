@@ -115,6 +115,7 @@ async fn the_new_object_of_create_before_destroy_is_read_afterwards() {
     let mut bench = Bench::new([("a", thing().with("name", "a").meta(|meta| meta.create_before_destroy = true))]);
     bench.applied().await;
     bench.options.replace = vec![address("a")];
+    assert_eq!(bench.warnings().await, ["a is created before it is destroyed, and keeps its name"]);
     let plan = bench.plan().await.unwrap();
     bench.calls();
     assert!(bench.apply_plan(&plan).await.unwrap().is_complete());

@@ -98,6 +98,19 @@ async fn an_old_record_is_gone_only_if_a_neighbour_is_found() {
 }
 
 #[tokio::test]
+async fn an_old_record_whose_object_differs_does_not_prove_the_location() {
+    let mut bench = located(false).await;
+    let mut world = bench.world.lock().unwrap();
+    world.objects.pop_first();
+    world.objects.values_mut().for_each(|object| *object = super::provider::set(object, "note", "".into()));
+    drop(world);
+    for destroy in [false, true] {
+        bench.options.destroy = destroy;
+        assert_eq!(bench.planned().await, HELD);
+    }
+}
+
+#[tokio::test]
 async fn an_old_record_goes_by_the_last_configuration_of_its_instance() {
     let mut bench = located(false).await;
     bench.configure("$fake", "region", "there");

@@ -5,7 +5,7 @@ use pravo_model::state::Timestamp;
 
 use super::bench::Bench;
 use super::provider::Fault;
-use super::scripted::thing;
+use super::scripted::{look, of, thing};
 use crate::Refresh;
 
 #[tokio::test]
@@ -68,4 +68,12 @@ async fn a_failed_update_that_answers_with_its_plan_is_not_recorded_as_done() {
     // A read does not reveal a password.
     bench.options.refresh = Refresh::Off;
     assert_eq!(bench.planned().await[0], "~ role");
+}
+
+#[tokio::test]
+async fn a_data_source_that_fails_on_a_skipped_resource_suggests_reading_it() {
+    let mut bench = Bench::new([("token", thing()), ("secret", look().with("key", of("token", "id")))]);
+    bench.applied().await;
+    bench.fault("read-data id-1", Fault::Reject);
+    assert!(bench.plan().await.unwrap_err().diagnostics[0].help.ends_with("plan with -refresh=all"));
 }

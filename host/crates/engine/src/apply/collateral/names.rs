@@ -7,12 +7,15 @@ use pravo_model::provider::Providers;
 use pravo_model::specification::Kind;
 use pravo_model::state::{Object, Record};
 use pravo_model::{Address, Value};
-use serde_json::value::RawValue;
+use serde_json::{Map, Value as Json};
 
 use crate::plan::StepTarget;
 
 /// The attributes by which other objects refer to an object, beside those of its type's identity.
 const NAMES: [&str; 3] = ["id", "name", "arn"];
+
+/// The last words of the attributes that count within blocks too.
+const NESTED: [&str; 7] = ["id", "name", "arn", "path", "key", "prefix", "namespace"];
 
 /// Longer strings are contents, not names.
 const LONGEST_NAME: usize = 2048;
@@ -33,7 +36,7 @@ impl<'a> Directory<'a> {
     pub(super) fn add_planned(&mut self, target: &'a StepTarget, providers: &dyn Providers) {
         let attributes = target.after.as_map().into_iter().flatten();
         let strings = attributes.filter_map(|(name, value)| match value {
-            Value::String(text) if text.len() <= LONGEST_NAME => Some((Cow::from(name.as_str()), text.clone())),
+            Value::String(text) if text.len() <= LONGEST_NAME => Some((Cow::from(name.as_str()), text.to_lowercase())),
             _ => None,
         });
         self.add(&target.address, &target.binding.package, &target.type_name, strings, providers);
@@ -53,7 +56,7 @@ impl<'a> Directory<'a> {
             if NAMES.contains(&&*attribute) || identity.iter().any(|name| *name == attribute) {
                 self.names.entry(address).or_default().push((package, normalized(&text).to_owned()));
             }
-            mentioned(&text).for_each(|name| self.mentions.entry((package, name.to_owned())).or_default().push(address));
+            mentioned(&attribute, &text).for_each(|name| self.mentions.entry((package, name.to_owned())).or_default().push(address));
         }
     }
 
@@ -77,26 +80,55 @@ impl Names {
     pub(super) fn are_mentioned_by(&self, record: &Record) -> bool {
         let Some((names, object)) = self.0.get(&record.binding.package).zip(record.object.as_ref()) else { return false };
         let is_of_another = |name: &str| names.get(name).is_some_and(|owners| owners.iter().any(|owner| *owner != record.address));
-        strings(object).any(|(_, text)| mentioned(&text).any(is_of_another))
+        strings(object).into_iter().any(|(attribute, text)| mentioned(&attribute, &text).any(is_of_another))
     }
 }
 
-/// The names that a string may stand for: itself and, as a path, whatever it lies below.
-fn mentioned(text: &str) -> impl Iterator<Item = &str> {
-    let text = normalized(text);
-    text.match_indices('/').filter_map(|(end, _)| text.get(..end)).chain([text]).filter(|name| !name.is_empty())
+/// The names that a string may stand for: itself and, as a path, whatever it lies below. In an id or a path, each segment may be a name.
+fn mentioned<'t>(attribute: &str, text: &'t str) -> impl Iterator<Item = &'t str> + use<'t> {
+    let (text, has_segments) = (normalized(text), attribute == "id" || attribute.ends_with("path"));
+    let parents = text.match_indices('/').filter_map(|(end, _)| text.get(..end));
+    parents.chain([text]).chain(text.split('/').skip(1).filter(move |_| has_segments)).filter(|name| !name.is_empty())
 }
 
 fn normalized(name: &str) -> &str {
     name.trim_start_matches("./").trim_matches('/')
 }
 
-/// The attributes of a stored object that are short strings or numbers. They are read without a schema, which may have changed since.
-fn strings(object: &Object) -> impl Iterator<Item = (Cow<'_, str>, String)> {
-    let attributes: HashMap<Cow<'_, str>, &RawValue> = serde_json::from_slice(&object.attributes).unwrap_or_default();
-    attributes.into_iter().filter(|(_, raw)| raw.get().len() <= LONGEST_NAME).filter_map(|(name, raw)| {
-        let is_numeric_id = name == "id" && raw.get().starts_with(|first: char| first.is_ascii_digit());
-        let text = if is_numeric_id { raw.get().to_owned() } else { serde_json::from_str(raw.get()).ok()? };
-        Some((name, text))
-    })
+/// The short strings of a stored object in lower case, since many services ignore case. It is read without a schema, which may have
+/// changed since. Strings within blocks have the name `block.attribute`.
+fn strings(object: &Object) -> Vec<(Cow<'static, str>, String)> {
+    let attributes: Map<String, Json> = serde_json::from_slice(&object.attributes).unwrap_or_default();
+    let (mut found, mut open) = (Vec::new(), Vec::from_iter(attributes));
+    while let Some((name, value)) = open.pop() {
+        let counts = || !name.contains('.') || name.rsplit(['.', '_']).next().is_some_and(|word| NESTED.contains(&word));
+        match value {
+            Json::String(text) if text.len() <= LONGEST_NAME && counts() => found.push((name.into(), text.to_lowercase())),
+            Json::Number(number) if name == "id" => found.push((name.into(), number.to_string())),
+            Json::Array(elements) => open.extend(elements.into_iter().map(|element| (name.clone(), element))),
+            Json::Object(entries) => open.extend(entries.into_iter().map(|(inner, value)| (format!("{name}.{inner}"), value))),
+            _ => {}
+        }
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn mentions(attributes: &str, name: &str) -> bool {
+        let object = Object { attributes: attributes.into(), schema_version: 0, private: Vec::new(), sensitive: Vec::new() };
+        strings(&object).iter().any(|(attribute, text)| mentioned(attribute, text).any(|found| found == name))
+    }
+
+    #[test]
+    fn a_name_is_found_in_paths_and_blocks_and_in_any_case() {
+        for attributes in [r#"{"mount":"App/"}"#, r#"{"key":[{"path":"app/x"}]}"#, r#"{"path":"/projects/app/items"}"#, r#"{"roles":["app"]}"#] {
+            assert!(mentions(attributes, "app"), "{attributes}");
+        }
+        for attributes in [r#"{"mount":"apple"}"#, r#"{"tags":{"team":"app"}}"#, r#"{"description":"an/app"}"#] {
+            assert!(!mentions(attributes, "app"), "{attributes}");
+        }
+    }
 }

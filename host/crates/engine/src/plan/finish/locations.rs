@@ -114,15 +114,15 @@ fn guard_new_objects(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resu
     Ok(())
 }
 
-/// For a record without a location, "not found" means "deleted" only if another object of its instance is known to be here.
+/// For a record without a location, an object counts as deleted or changed only if another object of its instance is known to be here.
 fn doubt_missing_objects(draft: &mut Draft<'_>, mut confirmed: HashSet<Address>) {
     let mut missing = Vec::new();
     for (id, node) in draft.graph.iter().filter(|(_, node)| node.kind == Kind::Resource) {
         let Some((visited, instance)) = node.visited().zip(node.instance.as_ref()) else { continue };
         let was_read = visited.write != RecordWrite::Keep;
         match (node.lacks_location, visited.before.is_null()) {
-            (true, true) if was_read => missing.push((id, instance)),
-            (lacks_location, false) if visited.import.is_none() && (was_read || !lacks_location) => _ = confirmed.insert(instance.clone()),
+            (true, _) if was_read => missing.push((id, instance)),
+            (false, false) if visited.import.is_none() => _ = confirmed.insert(instance.clone()),
             _ => {}
         }
     }

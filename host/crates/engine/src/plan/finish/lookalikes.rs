@@ -172,3 +172,15 @@ pub(super) fn warning(renames: &[Rename]) -> Option<Diagnostic> {
     let warning = Diagnostic::warning("plan.rename", format!("{new} looks like {old} under a new name")).with_detail(detail.join("\n"));
     Some(warning.with_path(new.to_string()).with_help(format!("to keep the object, add $from: {:?} to {new}", old.as_str())))
 }
+
+/// Warns of each replacement that creates first although the new object has the name of the old one.
+pub(super) fn same_name_warnings(graph: &Graph) -> impl Iterator<Item = Diagnostic> {
+    let keeps_name = |visited: &&Visited| name(visited, &visited.after).is_some_and(|new| Some(new) == name(visited, &visited.before));
+    visited(graph).filter(|visited| visited.action == Action::CreateThenDelete).filter(keeps_name).map(|visited| {
+        let address = visited.subject.address();
+        Diagnostic::warning("plan.same_name", format!("{address} is created before it is destroyed, and keeps its name"))
+            .with_detail("If names are unique, the creation fails, or destroying the old object removes the new one until a further round.")
+            .with_path(address.to_string())
+            .with_help("give the new object another name, or remove create_before_destroy")
+    })
+}

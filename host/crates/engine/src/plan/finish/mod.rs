@@ -69,6 +69,7 @@ pub(super) fn finish(planner: Planner<'_>, mut invocations: Vec<PlannedInvocatio
     let mut renamed = lookalikes::namesakes(&draft.graph);
     renamed.extend(renames.into_iter().filter(|rename| rename.is_certain).map(|rename| (rename.old, rename.new)));
     let steps = order(&renamed).or_else(|_| order(&[])).map_err(Failure::of)?;
+    draft.report.warnings.extend(lookalikes::same_name_warnings(&draft.graph));
     draft.report.summarize();
 
     let (shown, invoked): (Vec<_>, Vec<_>) = invocations.into_iter().map(|invocation| (invocation.shown, invocation.target)).unzip();
