@@ -91,7 +91,10 @@ impl Replay {
                     self.edit_all("advice: remove $import", |resource| resource.import = None);
                     self.point_back();
                 }
-                "configure.rejected" => self.forget_vanished_clusters(),
+                "configure.rejected" => {
+                    self.forget_vanished_clusters();
+                    self.replace_vanished_keys(options);
+                }
                 "plan.address" => options.relocate.clear(),
                 _ => {}
             }

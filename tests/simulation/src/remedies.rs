@@ -7,6 +7,7 @@ use crate::history::Options;
 use crate::inventory::Entry;
 use crate::project::{Aim, Home, Id, Resource, address};
 use crate::replay::Replay;
+use crate::schema::Type;
 
 impl Replay {
     /// Gives new resources the records of removed ones whose objects they are.
@@ -143,6 +144,15 @@ impl Replay {
         for address in lost.map(|entry| entry.address.clone()).collect::<Vec<_>>() {
             self.advise("advice: state rm");
             self.machine.remove_record(address);
+        }
+    }
+
+    /// A run that was killed may have deleted a key and kept its record. Only an apply makes a new one.
+    pub fn replace_vanished_keys(&mut self, options: &mut Options) {
+        let mut keys = self.machine.inventory.entries.iter().filter(|entry| entry.kind == Type::Key).flat_map(|entry| &entry.current);
+        if keys.any(|key| !self.machine.world.lock().cloud.objects.contains_key(key)) {
+            self.advise("advice: apply before destroying");
+            options.destroy = false;
         }
     }
 
