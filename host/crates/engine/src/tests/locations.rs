@@ -100,10 +100,8 @@ async fn an_old_record_is_gone_only_if_a_neighbour_is_found() {
 #[tokio::test]
 async fn an_old_record_whose_object_differs_does_not_prove_the_location() {
     let mut bench = located(false).await;
-    let mut world = bench.world.lock().unwrap();
-    world.objects.pop_first();
-    world.objects.values_mut().for_each(|object| *object = super::provider::set(object, "note", "".into()));
-    drop(world);
+    bench.world.lock().unwrap().objects.pop_first();
+    bench.world.lock().unwrap().objects.values_mut().for_each(|object| *object = super::provider::set(object, "note", "".into()));
     for destroy in [false, true] {
         bench.options.destroy = destroy;
         assert_eq!(bench.planned().await, HELD);
