@@ -3,7 +3,7 @@
 use pravo_model::RefreshAge;
 use pravo_model::plan::Reason;
 use pravo_model::specification::Body;
-use pravo_model::state::{Fingerprint, Head, Intent, Record, Status, Timestamp};
+use pravo_model::state::{Fingerprint, Head, Intent, IntentAction, Record, Status, Timestamp};
 
 use super::recovery::{Recovery, recover};
 use super::report::LONG_UNREAD;
@@ -84,6 +84,11 @@ impl Rules<'_> {
 
         let (record, cause, read) = match recover(&body.address, load()?, intents) {
             Recovery::Intact(record) => (record, cause, due),
+            // Only a read could tell what an interrupted create has left, and an object of another type is not read.
+            Recovery::Unverified(record) if *record.type_name != *body.type_name && intents.iter().any(is_create) => {
+                let head = Head { status: Status::Uncertain, ..record.head };
+                return Ok(self.decide_uncertain(facts, Record { object: None, head, ..record }));
+            }
             Recovery::Unverified(record) => (Some(record), Some(Reason::Configuration), true),
             Recovery::Uncertain(record) => return Ok(self.decide_uncertain(facts, record)),
         };
@@ -126,6 +131,10 @@ impl Rules<'_> {
             Refresh::Aged => expired && (reached || body.meta.refresh.is_some()),
         }
     }
+}
+
+fn is_create(intent: &Intent) -> bool {
+    intent.action == IntentAction::Create
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 
 use super::bench::Bench;
 use super::provider::Fault;
-use super::scripted::{address, of, thing};
+use super::scripted::{address, of, other, thing};
 use crate::tests::bench::counts;
 
 fn two() -> Bench {
@@ -134,4 +134,16 @@ async fn giving_up_a_cut_off_replacement_still_deletes_the_previous_object() {
     bench.options.retry = vec![address("c")];
     assert_eq!(bench.applied().await, "+0 ~0 -1 =0");
     assert_eq!(bench.records(), ["a", "b"]);
+}
+
+#[tokio::test]
+async fn an_interrupted_create_is_not_forgotten_when_its_address_gets_another_type() {
+    let mut bench = Bench::new([("a", thing().with("name", "a"))]);
+    bench.world.lock().unwrap().identity = vec!["name".to_owned()];
+    bench.fault("create a", Fault::Crash);
+    bench.apply().await.unwrap();
+    bench.script.set("a", other().with("name", "b"));
+    assert_eq!(bench.apply().await.unwrap().skipped, [address("a")]);
+    bench.options.retry = vec![address("a")];
+    assert_eq!(bench.applied().await, "+1 ~0 -0 =0");
 }
