@@ -207,7 +207,7 @@ mod tests {
             (yaml, "anything", "serviceAccountAnnotations"),
             (yaml, "anything", "arn:aws:iam::123456789012:role/shop"),
             (yaml, "anything", "true"),
-            ("password: root", "anything", "/root/.cache"),
+            ("password: root", "anything", "/var/root"),
             ("-----BEGIN PRIVATE KEY-----\nMC4CAQAw\nModulus12345\n-----END PRIVATE KEY-----", "anything", "MIIBModulus12345"),
         ];
         for (secret, attribute, text) in cases {
