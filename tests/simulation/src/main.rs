@@ -96,6 +96,14 @@ fn watchdog() -> Sender<u64> {
     sender
 }
 
+/// Each of these deletes something while an interrupted create is in doubt, which few histories do.
+#[test]
+fn rare_histories_violate_no_invariant() {
+    for seed in [64_782, 88_169] {
+        assert!(replay(&generate::history(seed), Storage::Real, false).violation.is_none(), "seed {seed}");
+    }
+}
+
 #[test]
 fn no_history_violates_an_invariant() {
     let seeds = seeds(DEFAULT_SEEDS);

@@ -51,6 +51,10 @@ impl Collateral {
             *stored = stored.union(&target.dependencies);
         }
         collateral.spread(deleted, directory, &edges);
+        // An interrupted create may have left an object whose names are not known, so any other object could be inside it.
+        if resources().any(|record| record.object.is_none() && collateral.affected.contains(&record.address)) {
+            collateral.affected.extend(edges.keys().cloned());
+        }
 
         let unmarked =
             resources().filter(|record| record.object.is_some() && !is_unverified(&record.head) && collateral.affected.contains(&record.address));
