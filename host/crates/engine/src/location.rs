@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pravo_diag::Diagnostic;
 use pravo_model::provider::{ProviderBinding, Providers};
-use pravo_model::state::{Object, Record};
+use pravo_model::state::Record;
 use pravo_model::{Address, Location, Path, Value};
 
 use crate::shape::clear;
@@ -149,13 +149,9 @@ pub(crate) fn split(stored: &[u8]) -> (Option<Location>, &[u8]) {
     marked().unwrap_or((None, stored))
 }
 
-fn objects(record: &Record) -> impl Iterator<Item = &Object> {
-    record.object.iter().chain(record.deposed.iter().map(|deposed| &deposed.object))
-}
-
 /// The locations of a record's objects, deposed ones included.
 pub(crate) fn of_record(record: &Record) -> impl Iterator<Item = Location> {
-    objects(record).filter_map(|object| split(&object.private).0)
+    crate::record::objects(record).filter_map(|object| split(&object.private).0)
 }
 
 /// Whether a record has an object from before locations were stored, or from another program's state.

@@ -76,8 +76,8 @@ impl Collateral {
         }
     }
 
-    pub(super) fn is_empty(&self) -> bool {
-        !self.has_deletions
+    pub(super) fn has_deletions(&self) -> bool {
+        self.has_deletions
     }
 
     /// Whether a record that is written while deletions are still to come has to be read afterwards.

@@ -160,7 +160,7 @@ async fn steps(request: &ApplyRequest<'_>, services: &Arc<Services>, specificati
         };
         applier.applied.errors.extend(committed.err());
     }
-    Ok(AppliedRound { applied: applier.applied, has_marked: !context.collateral.is_empty() })
+    Ok(AppliedRound { applied: applier.applied, has_marked: context.collateral.has_deletions() })
 }
 
 /// What later runs have to know about the state as a whole, as far as it is new.

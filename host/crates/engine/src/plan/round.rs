@@ -23,8 +23,7 @@ pub(crate) struct Round<'a> {
 
 impl Round<'_> {
     pub(super) fn relocates(&self, address: &Address, instance: &Address) -> bool {
-        let is_done = self.remaining.is_some_and(|remaining| !remaining.waiting.contains(address));
-        !is_done && self.relocate.iter().any(|named| named.contains(instance) || named.contains(address))
+        !self.has_planned(address) && self.relocate.iter().any(|named| named.contains(instance) || named.contains(address))
     }
 
     /// Whether an earlier round has dealt with an address.

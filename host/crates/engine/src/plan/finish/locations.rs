@@ -35,8 +35,7 @@ pub(super) fn check(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resul
         by_instance.entry(instance).or_insert_with(|| (Vec::new(), mismatch.clone())).0.push(node.address.clone());
     }
     // New objects would end up in another location than the others, and what data sources found there would change other resources.
-    let is_misled =
-        |node: &Node| node.kind == Kind::Data || node.visited().is_some_and(|visited| visited.action == Action::Create || visited.import.is_some());
+    let is_misled = |node: &Node| node.kind == Kind::Data || is_new(node);
     let new =
         draft.graph.iter().filter(|(_, node)| is_misled(node) && node.instance.as_ref().is_some_and(|instance| by_instance.contains_key(instance)));
     let held: Vec<NodeId> = new.map(|(id, _)| id).chain(displaced.iter().map(|(id, _)| *id)).collect();
@@ -78,13 +77,16 @@ fn compare_skipped_records(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -
     Ok(confirmed)
 }
 
+fn is_new(node: &Node) -> bool {
+    node.visited().is_some_and(|visited| visited.action == Action::Create || visited.import.is_some())
+}
+
 fn has_object(node: &Node) -> bool {
     node.kind == Kind::Resource && node.head.as_ref().is_some_and(|head| head.status != Status::Uncertain)
 }
 
 /// A new object must end up where the recorded objects of its instance are, even if the plan has looked at none of them.
 fn guard_new_objects(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<(), Failure> {
-    let is_new = |node: &Node| node.visited().is_some_and(|visited| visited.action == Action::Create || visited.import.is_some());
     let new: Vec<NodeId> = draft.graph.iter().filter(|(_, node)| is_new(node)).map(|(id, _)| id).collect();
     if new.is_empty() {
         return Ok(());
