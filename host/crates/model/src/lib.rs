@@ -10,6 +10,7 @@ pub mod address;
 pub mod capability;
 pub mod codec;
 pub mod contract;
+#[cfg(feature = "host")]
 pub mod dependencies;
 pub mod json;
 pub mod limits;
@@ -18,24 +19,32 @@ pub mod msgpack;
 pub mod normal;
 pub mod number;
 pub mod path;
+#[cfg(feature = "host")]
 pub mod plan;
+#[cfg(feature = "host")]
 pub mod policy;
 pub mod provider;
+#[cfg(feature = "host")]
 pub mod refresh;
 pub mod reserved;
 pub mod schema;
+#[cfg(feature = "host")]
 pub mod settings;
+#[cfg(feature = "host")]
 pub mod specification;
+#[cfg(feature = "host")]
 pub mod state;
 pub mod text;
 pub mod types;
 pub mod value;
 
 pub use address::{Address, AddressError, Segment};
+#[cfg(feature = "host")]
 pub use dependencies::{Dependencies, Junction, JunctionId};
 pub use location::Location;
 pub use number::Number;
 pub use path::{Path, PathStep};
+#[cfg(feature = "host")]
 pub use refresh::RefreshAge;
 pub use types::Type;
 pub use value::{Entries, Name, Value};

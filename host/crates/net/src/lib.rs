@@ -1,0 +1,1 @@
+//! Outbound HTTP, its policy, and credentials.
