@@ -1,76 +1,66 @@
-//! Plan and apply.
+//! The engine: plan and apply.
 //!
-//! Kept true here: a plan writes nothing, and an apply makes each step durable before the next one that depends on it starts.
-//! What is not reached is sent to no provider, and a provider none of whose resources is reached or due is not started.
-//! Everything is done over the traits of the model: this crate knows no CUE, no WebAssembly, no redb, prints nothing and
-//! touches no file.
+//! A plan writes nothing. An apply makes each step durable before any step that depends on it starts. A resource that is not reached is
+//! never sent to a provider, and a provider is not started unless one of its resources is reached or due.
+//!
+//! The engine works only through the traits of `pravo_model`. It knows nothing about CUE, WebAssembly or redb, prints nothing and opens
+//! no files.
+//!
+//! # Where to look
+//!
+//! Each directory starts with a guide to its modules.
+//!
+//! | Question | Module |
+//! |---|---|
+//! | Why is this change planned, and in which order? What is in a plan file? | `plan` |
+//! | What happens between an intent and its result? When is a plan stale? What is a round? | `apply` |
+//! | How do `drift`, `output`, `query` and `validate` work without a plan? | `inspect` |
+//! | How does `undo` turn old records into a specification? | `undo` |
+//! | How does a Terraform state become records? | [`migrate`] |
+//! | What does a caller pass in, and which events and errors does it get back? | `run` |
+//! | How does the engine get bodies from a specification and answer its questions? | `front_end` |
+//! | When is a provider started, and how are its responses checked? | `providers` |
+//! | What is done to a body before a provider sees it? | `bodies` |
+//! | What does a record hold: fingerprints, locations, expiry? | `records` |
+//! | What stays hidden in plans, states and messages? | `secrets` |
+//! | What exists only to keep the released API working? | `compat` |
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
 #![allow(clippy::result_large_err, reason = "a diagnostic is built once, where a run ends")]
 
-mod adopt;
-mod answers;
 mod apply;
-mod bulk;
-mod calls;
-mod check;
-mod configured;
-mod conversation;
-mod deprecated;
-mod diagnose;
-mod drift;
-mod ephemerals;
-mod evaluate;
-mod failure;
-mod fingerprint;
-mod functions;
-mod ignore;
-mod instances;
-mod interrupt;
-mod ledger;
-mod legacy;
-mod location;
-mod marks;
+mod bodies;
+mod compat;
+mod front_end;
+mod inspect;
 pub mod migrate;
-mod observer;
-mod options;
-mod outline;
-mod output;
 mod plan;
-mod pool;
-mod query;
-mod record;
-mod renewal;
-mod request;
+mod providers;
+mod records;
+mod run;
 mod secrets;
-mod sensitive;
-mod services;
-mod stored_value;
-mod subject;
-mod survey;
 #[cfg(test)]
 mod tests;
 mod undo;
-mod validate;
 
 #[cfg(test)]
 use pravo_model::contract::testing;
 use pravo_model::contract::{compatible, proposed, replacing, shape, validity};
 
-pub use adopt::{Adoption, Foreign, adopt};
 pub use apply::{Applied, ApplyRequest, Reviewer, apply, apply_in_rounds};
-pub use drift::drift;
-pub use evaluate::{bodies, evaluate, instances};
-pub use failure::{Failure, state_diagnostic};
-pub use instances::stored::EXPOSED as EXPOSED_ANNOTATION;
-pub use interrupt::Interrupt;
-pub use observer::{InvocationEvent, Observer, Operation, RunEvent, Silent};
-pub use options::{Departures, PlanOptions, Refresh};
-pub use outline::{Difference, Outline};
-pub use output::output;
+pub use compat::adopt::{Adoption, Foreign, adopt};
+pub use inspect::drift::drift;
+pub use inspect::evaluate::{bodies, evaluate, instances};
+pub use inspect::outline::{Difference, Outline};
+pub use inspect::output::output;
+pub use inspect::query::{Listing, QueryRequest, query};
+pub use inspect::validate::{Validated, validate};
 pub use plan::{PUBLISH, PUBLISHED, Place, Plan, PlanFileError, Provenance, Publication, PublishAction, PublishedChange, Violation};
 pub use plan::{plan, plan_publishing, plan_relocating};
-pub use query::{Listing, QueryRequest, query};
-pub use request::{Conversations, DriftReport, DriftRequest, EvaluateRequest, Known, PlanRequest, Wanted};
+pub use providers::instances::stored::EXPOSED as EXPOSED_ANNOTATION;
+pub use run::failure::{Failure, state_diagnostic};
+pub use run::interrupt::Interrupt;
+pub use run::observer::{InvocationEvent, Observer, Operation, RunEvent, Silent};
+pub use run::options::{Departures, PlanOptions, Refresh};
+pub use run::request::{Conversations, DriftReport, DriftRequest, EvaluateRequest, Known, PlanRequest, Wanted};
 pub use undo::Undo;
-pub use validate::{Validated, validate};

@@ -20,14 +20,14 @@ use pravo_model::{Address, Entries, Value};
 
 use self::remedy::Remedy;
 use self::replay::Replay;
-use crate::configured::Configuring;
-use crate::failure::Failure;
-use crate::observer::Silent;
-use crate::options::Departures;
+use crate::front_end::provider_configs::Configuring;
+use crate::front_end::survey::Found;
 use crate::plan::Plan;
-use crate::request::Conversations;
-use crate::services::Services;
-use crate::survey::Found;
+use crate::providers::services::Services;
+use crate::run::failure::Failure;
+use crate::run::observer::Silent;
+use crate::run::options::Departures;
+use crate::run::request::Conversations;
 
 /// Later than every transaction.
 const NOW: TransactionId = TransactionId(u64::MAX);
@@ -72,7 +72,7 @@ fn living(record: Option<Record>) -> Option<Record> {
 
 /// Whether two records agree in all but their locations, which are nothing to undo.
 fn is_same_object(mut old: Record, mut new: Record) -> bool {
-    [&mut old, &mut new].into_iter().for_each(crate::location::forget);
+    [&mut old, &mut new].into_iter().for_each(crate::records::location::forget);
     old.object == new.object
 }
 

@@ -15,7 +15,7 @@ use pravo_model::state::{Change, Head, Record, StateError, StateView, Status};
 
 use self::names::{Directory, Names};
 use crate::plan::{Content, Edges, dependents};
-use crate::record::{UNVERIFIED, is_unverified};
+use crate::records::record::{UNVERIFIED, is_unverified};
 
 /// What the deletions of one plan may affect.
 #[derive(Default)]

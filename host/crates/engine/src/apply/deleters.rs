@@ -12,13 +12,13 @@ use pravo_model::provider::ProviderBinding;
 use pravo_model::specification::Demand;
 
 use super::request::ApplyRequest;
-use crate::failure::Failure;
-use crate::instances::{self, Instances};
+use crate::front_end::survey::{Found, Survey};
 use crate::plan::{Content, Work};
-use crate::pool::{Pool, Slot};
-use crate::request::Known;
-use crate::services::Services;
-use crate::survey::{Found, Survey};
+use crate::providers::instances::{self, Instances};
+use crate::providers::pool::{Pool, Slot};
+use crate::providers::services::Services;
+use crate::run::failure::Failure;
+use crate::run::request::Known;
 
 pub(super) struct Deleters<'a> {
     content: &'a Content,

@@ -7,14 +7,14 @@ use pravo_model::specification::Demand;
 use pravo_model::{Address, Location};
 
 use super::request::ApplyRequest;
-use crate::diagnose::Failed;
-use crate::failure::Failure;
-use crate::instances::slot_of;
-use crate::location::{DISPLACED, Mismatch};
-use crate::pool::{Pool, Slot};
-use crate::request::Known;
-use crate::services::Services;
-use crate::survey::{Found, Survey};
+use crate::front_end::survey::{Found, Survey};
+use crate::providers::diagnostics::Failed;
+use crate::providers::instances::slot_of;
+use crate::providers::pool::{Pool, Slot};
+use crate::providers::services::Services;
+use crate::records::location::{DISPLACED, Mismatch};
+use crate::run::failure::Failure;
+use crate::run::request::Known;
 
 /// Checks the instances whose configurations read nothing, before anything is changed. The others are checked before each of their steps.
 pub(super) async fn check_constant(request: &ApplyRequest<'_>, services: &Services) -> Result<(), Failure> {

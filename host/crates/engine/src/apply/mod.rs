@@ -30,15 +30,15 @@ use self::run::Applier;
 pub(crate) use self::stale::stale;
 use self::step::StepContext;
 use self::turns::Turns;
-use crate::failure::{Failure, state_diagnostic};
-use crate::instances::{Instances, stored};
-use crate::ledger::Ledger;
-use crate::observer::{Operation, RunEvent};
 use crate::plan::Content;
-use crate::pool::Pool;
-use crate::renewal;
+use crate::providers::instances::{Instances, stored};
+use crate::providers::pool::Pool;
+use crate::providers::services::Services;
+use crate::records::ledger::Ledger;
+use crate::records::renewal;
+use crate::run::failure::{Failure, state_diagnostic};
+use crate::run::observer::{Operation, RunEvent};
 use crate::secrets::REDACTED;
-use crate::services::Services;
 
 /// Applies a plan. Whatever fails of it is in the result. The transaction is finished, unless nothing was written: then there is none.
 ///

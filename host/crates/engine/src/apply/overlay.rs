@@ -9,7 +9,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::state::{Record, StateError, StateStore, StateView};
 
-use crate::failure::state_diagnostic;
+use crate::run::failure::state_diagnostic;
 
 /// How many records are written before a view is let go.
 const FRESH: usize = 64;

@@ -7,8 +7,8 @@ use pravo_model::Address;
 use pravo_model::plan::Action;
 use pravo_model::state::{Change, Head, Status};
 
-use crate::fingerprint::{Fingerprints, plan_key};
 use crate::plan::Content;
+use crate::records::fingerprint::{Fingerprints, plan_key};
 
 pub(super) struct PendingFingerprints {
     heads: HashMap<Address, Head>,

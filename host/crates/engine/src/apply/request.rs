@@ -7,10 +7,10 @@ use pravo_model::Address;
 use pravo_model::provider::Providers;
 use pravo_model::state::{StateStore, StateWriter, TransactionRecord};
 
-use crate::interrupt::Interrupt;
-use crate::observer::Observer;
 use crate::plan::Plan;
-use crate::request::Conversations;
+use crate::run::interrupt::Interrupt;
+use crate::run::observer::Observer;
+use crate::run::request::Conversations;
 
 /// What `apply` needs. The writer is taken (and with it the lock) before the plan is checked, so that nothing changes in between.
 pub struct ApplyRequest<'a> {

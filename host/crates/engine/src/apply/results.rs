@@ -5,8 +5,8 @@ use std::collections::HashMap;
 use pravo_model::specification::{Answer, QuestionId};
 use pravo_model::{Address, Path, Value};
 
-use crate::answers::{self, Answers, UNKNOWN};
-use crate::subject::Subject;
+use crate::front_end::answers::{self, Answers, UNKNOWN};
+use crate::providers::subject::Subject;
 
 /// An object that was created, updated, read or opened.
 pub(super) struct Produced {

@@ -12,13 +12,13 @@ use pravo_model::policy::Policy;
 
 use super::request::{Applied, ApplyRequest};
 use super::{conclude, round};
-use crate::diagnose::some_of;
-use crate::failure::Failure;
-use crate::observer::RunEvent;
-use crate::options::PlanOptions;
 use crate::plan::{Plan, Round, plan_round};
-use crate::record::is_unverified;
-use crate::request::PlanRequest;
+use crate::providers::diagnostics::some_of;
+use crate::records::record::is_unverified;
+use crate::run::failure::Failure;
+use crate::run::observer::RunEvent;
+use crate::run::options::PlanOptions;
+use crate::run::request::PlanRequest;
 
 /// Each layer of providers that are configured from another's resources takes a round, and so does re-creating what was lost.
 const MOST_ROUNDS: usize = 10;

@@ -22,14 +22,14 @@ use super::request::{Applied, ApplyRequest};
 use super::results::{Produced, Results};
 use super::schedule::{Schedule, StepId};
 use super::step::{StepContext, StepResult};
-use crate::answers::{self, Answers};
-use crate::conversation::{Ending, Participant, converse};
-use crate::diagnose::locate;
-use crate::failure::state_diagnostic;
-use crate::fingerprint::Fingerprints;
-use crate::functions::{Call, Functions};
-use crate::instances::{self, Instances, unavailable};
+use crate::front_end::answers::{self, Answers};
+use crate::front_end::conversation::{Ending, Participant, converse};
 use crate::proposed::placeholder;
+use crate::providers::diagnostics::locate;
+use crate::providers::functions::{Call, Functions};
+use crate::providers::instances::{self, Instances, unavailable};
+use crate::records::fingerprint::Fingerprints;
+use crate::run::failure::state_diagnostic;
 
 /// What a job brings back.
 enum FinishedStep {

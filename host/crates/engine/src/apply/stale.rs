@@ -9,7 +9,7 @@ use pravo_model::state::{Record, StateError, StateView};
 use pravo_model::{Address, Dependencies};
 
 use crate::plan::{Basis, Content, abandoned};
-use crate::record;
+use crate::records::record;
 
 const HELP: &str = "make a new plan: what it rests on has changed since it was made";
 

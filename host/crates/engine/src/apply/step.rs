@@ -4,9 +4,9 @@
 //! ended without an answer leaves its intent open: the next run finds out what became of it.
 
 mod call;
+mod create_update;
 mod delete;
 mod invoke;
-mod make;
 mod replan;
 mod verify;
 
@@ -26,14 +26,14 @@ use super::locations;
 use super::results::Produced;
 use super::schedule::StepId;
 use super::turns::{Turn, Turns};
-use crate::diagnose::Failed;
-use crate::failure::state_diagnostic;
-use crate::fingerprint::Fingerprints;
-use crate::observer::{Observer, Operation, RunEvent};
 use crate::plan::{StepTarget, Work};
-use crate::pool::{Pool, Slot};
-use crate::services::Services;
-use crate::subject::Subject;
+use crate::providers::diagnostics::Failed;
+use crate::providers::pool::{Pool, Slot};
+use crate::providers::services::Services;
+use crate::providers::subject::Subject;
+use crate::records::fingerprint::Fingerprints;
+use crate::run::failure::state_diagnostic;
+use crate::run::observer::{Observer, Operation, RunEvent};
 use crate::validity::Problem;
 
 /// How often a long operation says that it still goes on.

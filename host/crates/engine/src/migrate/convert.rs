@@ -7,12 +7,12 @@ use pravo_model::state::{Head, Object, Record, Status, Timestamp, TransactionId}
 use pravo_model::{Path, PathStep, Value};
 
 use super::Objects;
-use crate::calls::Calls;
-use crate::diagnose::Failed;
-use crate::instances::ProviderInstance;
-use crate::pool::Pool;
-use crate::record;
-use crate::subject::Subject;
+use crate::providers::calls::Calls;
+use crate::providers::diagnostics::Failed;
+use crate::providers::instances::ProviderInstance;
+use crate::providers::pool::Pool;
+use crate::providers::subject::Subject;
+use crate::records::record;
 
 /// A record of objects as the other program wrote them.
 pub(super) fn verbatim(known: &ProviderInstance, body: &Body, objects: &Objects) -> Record {

@@ -8,7 +8,7 @@ use pravo_model::state::{Record, StateView, TransactionId};
 
 use super::placement::Placement;
 use super::{Fate, ForeignRecord, refusal};
-use crate::failure::Failure;
+use crate::run::failure::Failure;
 
 pub(super) struct Existing {
     /// For each address with a record or an open intent, its object now and as it was imported: an apply may have replaced it since.

@@ -22,9 +22,9 @@ use pravo_model::state::{Change, Deposed, Object, Record, StateView};
 use self::edges::Edges;
 use self::existing::Existing;
 use self::placement::Placement;
-use crate::failure::Failure;
-use crate::pool::Pool;
-use crate::request::Conversations;
+use crate::providers::pool::Pool;
+use crate::run::failure::Failure;
+use crate::run::request::Conversations;
 
 /// How many records are upgraded at a time.
 const PARALLELISM: usize = 10;

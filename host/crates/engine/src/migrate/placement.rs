@@ -9,11 +9,11 @@ use pravo_model::specification::{Body, Demand};
 use pravo_model::state::{Record, StateView};
 
 use super::{Fate, ForeignRecord, convert, refusal};
-use crate::failure::Failure;
-use crate::instances::{Instances, ProviderInstance};
-use crate::pool::Pool;
-use crate::request::{self, Conversations};
-use crate::survey::{Found, Survey};
+use crate::front_end::survey::{Found, Survey};
+use crate::providers::instances::{Instances, ProviderInstance};
+use crate::providers::pool::Pool;
+use crate::run::failure::Failure;
+use crate::run::request::{self, Conversations};
 
 #[derive(Default)]
 pub(super) struct Placement<'f> {

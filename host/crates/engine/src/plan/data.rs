@@ -15,9 +15,9 @@ use serde::{Deserialize, Serialize};
 use super::provenance::Provenance;
 use super::publication::{Publication, PublishedChange};
 use super::round::Remaining;
-use crate::renewal::Observed;
-use crate::stored_value;
-use crate::subject::Subject;
+use crate::plan::stored_value;
+use crate::providers::subject::Subject;
+use crate::records::renewal::Observed;
 
 /// A violation of a policy.
 #[derive(Clone, Debug, PartialEq)]

@@ -8,9 +8,9 @@ use pravo_model::{Address, RefreshAge};
 use super::recovery::{Recovery, recover};
 use super::report::LONG_UNREAD;
 use super::round::Round;
-use crate::calls::ImportKey;
-use crate::options::{PlanOptions, Refresh};
-use crate::record::is_unverified;
+use crate::providers::calls::ImportKey;
+use crate::records::record::is_unverified;
+use crate::run::options::{PlanOptions, Refresh};
 
 /// What the command line and the settings ask of every decision.
 #[derive(Clone, Copy)]

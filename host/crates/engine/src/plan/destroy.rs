@@ -8,12 +8,12 @@ use super::named::check_relocated;
 use super::planner::Planner;
 use super::prior::Prior;
 use super::surveyed::Surveyed;
-use crate::configured::{Configured, Configuring};
-use crate::failure::Failure;
-use crate::options::Refresh;
-use crate::request::PlanRequest;
+use crate::front_end::provider_configs::{Configured, Configuring};
+use crate::providers::services::Services;
+use crate::run::failure::Failure;
+use crate::run::options::Refresh;
+use crate::run::request::PlanRequest;
 use crate::secrets::ConfiguredSecrets;
-use crate::services::Services;
 
 /// Plans the deletion of everything in the scope.
 pub(super) async fn destroy(

@@ -10,14 +10,14 @@ use pravo_model::state::Record;
 use pravo_model::{Path, Value};
 
 use super::decide::Visit;
-use crate::calls::{Calls, ImportKey, PlanInput, ResourcePlan, Verdict};
-use crate::diagnose::Failed;
-use crate::observer::RunEvent;
-use crate::pool::Slot;
 use crate::proposed::placeholder;
-use crate::services::Services;
+use crate::providers::calls::{Calls, ImportKey, PlanInput, ResourcePlan, Verdict};
+use crate::providers::diagnostics::Failed;
+use crate::providers::pool::Slot;
+use crate::providers::services::Services;
+use crate::providers::subject::Subject;
+use crate::run::observer::RunEvent;
 use crate::shape::without_write_only;
-use crate::subject::Subject;
 
 /// A resource or a data source for its provider.
 pub(super) struct ResourceJob {

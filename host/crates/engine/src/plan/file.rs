@@ -10,7 +10,7 @@ use pravo_model::{Address, Dependencies, Junction, JunctionId, Path, Value};
 use serde::{Deserialize, Serialize};
 
 use super::data::{Content, Plan, Task};
-use crate::stored_value;
+use crate::plan::stored_value;
 
 /// Format 2 has its own first line so that earlier releases, which would skip its checks, refuse it.
 const MAGIC: &[u8] = b"pravo plan 5\n";

@@ -11,9 +11,9 @@ use pravo_model::specification::{Body, InstanceId};
 use super::graph::Graph;
 use super::node::NodeOutcome;
 use super::report::Report;
-use crate::calls::ImportKey;
-use crate::instances::Instances;
-use crate::subject::Subject;
+use crate::providers::calls::ImportKey;
+use crate::providers::instances::Instances;
+use crate::providers::subject::Subject;
 
 /// An `$import` of the specification.
 pub(super) struct Import {

@@ -11,13 +11,14 @@ use super::examine::{Examined, ExaminedDeletion, ResourceJob, Source};
 use super::jobs::JobResult;
 use super::node::{Node, NodeOutcome, RecordWrite, Visited};
 use super::report::Report;
-use crate::calls::{ResourcePlan, Verdict};
-use crate::instances::Instances;
-use crate::options::PlanOptions;
-use crate::pool::Pool;
+use crate::providers::calls::{ResourcePlan, Verdict};
+use crate::providers::instances::Instances;
+use crate::providers::pool::Pool;
+use crate::providers::subject::Subject;
+use crate::records::record;
+use crate::run::options::PlanOptions;
 use crate::secrets::REDACTED;
-use crate::subject::Subject;
-use crate::{marks, record};
+use crate::secrets::marks;
 
 /// Decides one node by the result of its job.
 pub(super) struct Integrator<'a> {

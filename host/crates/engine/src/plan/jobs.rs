@@ -11,14 +11,14 @@ use tokio::task::{JoinError, JoinSet};
 
 use super::examine::{self, Examined, ExaminedDeletion, ResourceJob};
 use super::node::NodeId;
-use crate::calls::Calls;
-use crate::diagnose::Failed;
-use crate::failure::Failure;
-use crate::functions::{self, Call};
-use crate::interrupt::Interrupt;
-use crate::pool::Slot;
-use crate::services::Services;
-use crate::subject::Subject;
+use crate::providers::calls::Calls;
+use crate::providers::diagnostics::Failed;
+use crate::providers::functions::{self, Call};
+use crate::providers::pool::Slot;
+use crate::providers::services::Services;
+use crate::providers::subject::Subject;
+use crate::run::failure::Failure;
+use crate::run::interrupt::Interrupt;
 
 pub(super) enum Job {
     Resource(Box<ResourceJob>),

@@ -34,6 +34,7 @@ mod recovery;
 mod report;
 mod round;
 mod scope;
+mod stored_value;
 mod surveyed;
 mod triggers;
 mod withheld;
@@ -58,13 +59,13 @@ pub(crate) use scope::{Edges, dependents};
 use self::dispatch::invocations::PlannedInvocation;
 use self::planner::{Halt, Planner};
 use self::surveyed::{Surveyed, resolve_aliases};
-use crate::conversation::{Batch, overlap};
-use crate::diagnose::locate;
-use crate::failure::Failure;
-use crate::instances::stored;
-use crate::request::PlanRequest;
+use crate::front_end::conversation::{Batch, overlap};
+use crate::providers::diagnostics::locate;
+use crate::providers::instances::stored;
+use crate::providers::services::Services;
+use crate::run::failure::Failure;
+use crate::run::request::PlanRequest;
 use crate::secrets::ConfiguredSecrets;
-use crate::services::Services;
 
 /// Plans: finds out what is to be done, and writes nothing.
 ///

@@ -11,7 +11,7 @@ use pravo_model::specification::{Body, Group, Move};
 
 use super::draft::Draft;
 use super::node::{Node, NodeId};
-use crate::fingerprint::Fingerprints;
+use crate::records::fingerprint::Fingerprints;
 
 /// What the `$from` fields of a specification have done so far.
 #[derive(Default)]

@@ -9,7 +9,7 @@ use super::draft::Draft;
 use super::graph::Graph;
 use super::round::Round;
 use super::scope::names_nothing;
-use crate::options::{Departures, PlanOptions};
+use crate::run::options::{Departures, PlanOptions};
 
 pub(super) fn check_options(graph: &Graph, options: &PlanOptions, specification: &dyn Specification) -> Vec<Diagnostic> {
     let exists = |name: &Address| graph.find(name).map(|id| graph.node(id)).is_some_and(|node| node.walked || node.head.is_some());

@@ -7,7 +7,7 @@ use pravo_model::specification::{Body, Kind, QuestionId, Trigger};
 use pravo_model::state::{Fingerprint, Head, Record};
 use pravo_model::{Address, Dependencies, Path, Value};
 
-use crate::subject::Subject;
+use crate::providers::subject::Subject;
 
 /// Number of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]

@@ -21,21 +21,21 @@ use super::needed::NeededEphemerals;
 use super::node::{Hold, NodeId, NodeOutcome};
 use super::round::Round;
 use super::scope::Scope;
-use crate::answers::{self, Answers, UNKNOWN};
-use crate::conversation::{Batch, Ending, Participant, converse};
-use crate::deprecated::warnings;
-use crate::diagnose::{DEFERRED, Failed, Reporter};
-use crate::failure::Failure;
-use crate::fingerprint::plan_key;
-use crate::functions::Functions;
-use crate::instances::{self, Instances, ProviderInstance, unavailable};
-use crate::location::{DISPLACED, Mismatch};
-use crate::options::Refresh;
-use crate::renewal::{self, Observed};
-use crate::request::PlanRequest;
+use crate::bodies::deprecations::warnings;
+use crate::front_end::answers::{self, Answers, UNKNOWN};
+use crate::front_end::conversation::{Batch, Ending, Participant, converse};
+use crate::providers::diagnostics::{DEFERRED, Failed, Reporter};
+use crate::providers::functions::Functions;
+use crate::providers::instances::{self, Instances, ProviderInstance, unavailable};
+use crate::providers::services::Services;
+use crate::providers::subject::Subject;
+use crate::records::fingerprint::plan_key;
+use crate::records::location::{DISPLACED, Mismatch};
+use crate::records::renewal::{self, Observed};
+use crate::run::failure::Failure;
+use crate::run::options::Refresh;
+use crate::run::request::PlanRequest;
 use crate::secrets::ConfiguredSecrets;
-use crate::services::Services;
-use crate::subject::Subject;
 
 /// Why a conversation ends without a plan.
 pub(super) enum Halt {

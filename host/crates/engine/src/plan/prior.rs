@@ -8,8 +8,8 @@ use pravo_model::Address;
 use pravo_model::state::{Head, Intent, IntentAction, Record, StateError, StateView, Status, TransactionId};
 
 use super::node::Node;
-use crate::failure::state_diagnostic;
-use crate::record;
+use crate::records::record;
+use crate::run::failure::state_diagnostic;
 
 /// Heads and open intents, read at once, and records, read on demand.
 pub(super) struct Prior<'a> {

@@ -11,8 +11,8 @@ use serde::{Deserialize, Serialize};
 
 use super::publication::PUBLISHED;
 use crate::apply::stale;
-use crate::failure::Failure;
-use crate::fingerprint::digest;
+use crate::records::fingerprint::digest;
+use crate::run::failure::Failure;
 
 /// The annotation that holds [`AppliedPlans`] as JSON.
 const APPLIED: &str = "applied plans";

@@ -7,7 +7,8 @@ use pravo_model::{Name, Path, PathStep, Value};
 use serde::{Deserialize, Serialize};
 
 use super::withheld::{mask, replace};
-use crate::{marks, stored_value};
+use crate::plan::stored_value;
+use crate::secrets::marks;
 
 /// The field of a root with the values that it publishes.
 pub const PUBLISH: &str = "$publish";

@@ -7,10 +7,10 @@ use pravo_model::Address;
 use pravo_model::plan::{Drift, GraphCounts};
 
 use super::node::NodeId;
-use crate::diagnose::some_of;
-use crate::failure::Failure;
-use crate::location::Mismatch;
-use crate::renewal::Observed;
+use crate::providers::diagnostics::some_of;
+use crate::records::location::Mismatch;
+use crate::records::renewal::Observed;
+use crate::run::failure::Failure;
 
 /// The age at which a plan points out that it has not read a record.
 pub(super) const LONG_UNREAD: Duration = Duration::from_secs(7 * 24 * 60 * 60);

@@ -10,7 +10,7 @@ use pravo_model::Address;
 use serde::{Deserialize, Serialize};
 
 use super::scope::Scope;
-use crate::options::{PlanOptions, Refresh};
+use crate::run::options::{PlanOptions, Refresh};
 
 /// What a plan is asked for beyond its [`PlanOptions`].
 #[derive(Clone, Copy, Default)]

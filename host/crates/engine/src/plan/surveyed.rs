@@ -8,11 +8,11 @@ use pravo_model::specification::{Body, Instance, Specification};
 
 use super::prior::Prior;
 use super::scope::{Edges, Scope, Selection, scope};
-use crate::failure::Failure;
-use crate::options::PlanOptions;
-use crate::request::{Known, PlanRequest};
-use crate::services::Services;
-use crate::survey::{Found, Survey};
+use crate::front_end::survey::{Found, Survey};
+use crate::providers::services::Services;
+use crate::run::failure::Failure;
+use crate::run::options::PlanOptions;
+use crate::run::request::{Known, PlanRequest};
 
 /// The provider instances, and the bodies without their attributes.
 #[derive(Default)]

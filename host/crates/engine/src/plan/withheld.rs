@@ -17,10 +17,11 @@ use pravo_model::{Path, PathStep, Value};
 
 use super::data::{Content, EncryptedObjects, Plan, Step, StepTarget, Task, Work};
 use super::publication::Publication;
-use crate::pool::Pool;
+use crate::providers::pool::Pool;
+use crate::providers::subject::Subject;
+use crate::records::record;
+use crate::secrets::marks;
 use crate::secrets::{FRAGMENT, MIN_LENGTH, overlap};
-use crate::subject::Subject;
-use crate::{marks, record};
 
 impl Plan {
     /// Removes the tags whose values may be in such secrets or contain one, and returns their names. The apply has to be given them again.
@@ -57,7 +58,7 @@ impl Plan {
             }
         }
         for address in plan.content.removes.iter().chain(plan.content.moves.iter().map(|(from, _)| from)) {
-            let record = state.record(address).map_err(|error| crate::failure::state_diagnostic(&error))?;
+            let record = state.record(address).map_err(|error| crate::run::failure::state_diagnostic(&error))?;
             types.extend(record.as_ref().and_then(ruled).map(|subject| subject.type_name));
         }
         for change in plan.document.changes.iter_mut().filter(|change| types.contains(change.type_name.as_str())) {

@@ -9,8 +9,8 @@ use pravo_model::specification::{Body, Instance, InstanceId, Output};
 use pravo_model::{Path, PathStep, Value};
 
 use super::{Secrets, overlap};
-use crate::sensitive::sensitive_paths;
-use crate::survey::Found;
+use crate::front_end::survey::Found;
+use crate::secrets::schema_paths::sensitive_paths;
 
 #[derive(Default)]
 pub(crate) struct ConfiguredSecrets {
@@ -32,7 +32,7 @@ impl ConfiguredSecrets {
     pub(crate) fn add_instance(&mut self, providers: &dyn Providers, instance: &Instance) {
         let Instance { id, binding, config, .. } = instance;
         self.schemas.extend(providers.schema(&binding.package).map(|schema| (*id, schema)));
-        let paths = crate::instances::stored::secrets(providers, &binding.package, config, &[]);
+        let paths = crate::providers::instances::stored::secrets(providers, &binding.package, config, &[]);
         paths.iter().filter_map(|path| config.get(path)).for_each(|value| self.all.add(value));
     }
 

@@ -230,7 +230,7 @@ pub(super) fn shown(plan: &Plan) -> Vec<String> {
     }
     lines.extend(plan.blocked.iter().map(|diagnostic| format!("Blocked: {}", diagnostic.summary)));
     let is_unexplained = plan.blocked.is_empty() && !document.held_back.is_empty();
-    lines.extend(is_unexplained.then(|| format!("Held back: {}", crate::diagnose::some_of(&document.held_back))));
+    lines.extend(is_unexplained.then(|| format!("Held back: {}", crate::providers::diagnostics::some_of(&document.held_back))));
     let summary = document.summary;
     if summary != Default::default() {
         lines.push(format!("+{} ~{} -{} ={}", summary.add, summary.change, summary.destroy, summary.import));

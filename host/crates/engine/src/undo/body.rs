@@ -5,9 +5,9 @@ use pravo_model::specification::{Body, Instance, Kind, Meta};
 use pravo_model::state::Record;
 use pravo_model::{Dependencies, Value};
 
-use crate::pool::Pool;
+use crate::providers::pool::Pool;
+use crate::providers::subject::Subject;
 use crate::shape::{Shape, each};
-use crate::subject::Subject;
 
 /// The body and the object; or why there is no such body.
 pub(super) fn of_record(pool: &Pool, instances: &[Instance], old: &Record) -> Result<(Body, Value), String> {

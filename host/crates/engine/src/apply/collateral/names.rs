@@ -10,7 +10,7 @@ use pravo_model::{Address, Value};
 use serde_json::{Map, Value as Json};
 
 use crate::plan::StepTarget;
-use crate::record::objects;
+use crate::records::record::objects;
 
 /// The attributes by which other objects refer to an object, beside those of its type's identity.
 const NAMES: [&str; 3] = ["id", "name", "arn"];

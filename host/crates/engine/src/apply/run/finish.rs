@@ -9,8 +9,8 @@ use tokio::task::JoinError;
 use super::{Applier, FinishedStep};
 use crate::apply::schedule::{StepId, StepState};
 use crate::apply::step::{StepOutcome, StepResult};
-use crate::diagnose::Failed;
-use crate::observer::RunEvent;
+use crate::providers::diagnostics::Failed;
+use crate::run::observer::RunEvent;
 
 /// How long running jobs are still waited for after a second interrupt.
 const LAST_WAIT: Duration = Duration::from_secs(5);

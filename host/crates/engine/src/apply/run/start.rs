@@ -12,8 +12,8 @@ use crate::apply::results::Produced;
 use crate::apply::schedule::{StepId, StepState};
 use crate::apply::step::{self, StepJob};
 use crate::plan::{StepTarget, Work};
-use crate::subject::Subject;
-use crate::{functions, instances};
+use crate::providers::subject::Subject;
+use crate::providers::{functions, instances};
 
 /// Steps under way for each that may call its provider: while the intents and results of some are written, others are prepared.
 const AHEAD: usize = 32;

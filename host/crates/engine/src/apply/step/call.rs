@@ -8,12 +8,12 @@ use pravo_model::provider::{ApplyRequest, Called, CurrentObject, FailureKind};
 use pravo_model::state::Object;
 
 use super::{RunningStep, STILL};
-use crate::calls::Calls;
 use crate::compatible::assert_resource_compatible;
-use crate::diagnose::{Failed, Phase};
-use crate::location::Admitted;
-use crate::observer::{Operation, RunEvent};
-use crate::pool::Running;
+use crate::providers::calls::Calls;
+use crate::providers::diagnostics::{Failed, Phase};
+use crate::providers::pool::Running;
+use crate::records::location::Admitted;
+use crate::run::observer::{Operation, RunEvent};
 use crate::shape::{conforms, known_part, write_only_set};
 use crate::validity::Problem;
 

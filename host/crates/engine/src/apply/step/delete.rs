@@ -7,9 +7,9 @@ use pravo_model::provider::{ApplyRequest, CurrentObject};
 use pravo_model::state::{Change, Deposed, Head, IntentAction, Object, Record, Status};
 
 use super::{RunningStep, StepOutcome};
-use crate::diagnose::{Failed, Phase};
-use crate::observer::Operation;
-use crate::record;
+use crate::providers::diagnostics::{Failed, Phase};
+use crate::records::record;
+use crate::run::observer::Operation;
 
 impl RunningStep<'_> {
     pub(super) async fn delete_current(&mut self) -> Result<StepOutcome, Failed> {

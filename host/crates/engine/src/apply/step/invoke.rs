@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use super::{RunningStep, StepOutcome};
-use crate::diagnose::{Failed, Phase};
-use crate::observer::InvocationEvent;
+use crate::providers::diagnostics::{Failed, Phase};
+use crate::run::observer::InvocationEvent;
 
 impl RunningStep<'_> {
     pub(super) async fn invoke(&mut self) -> Result<StepOutcome, Failed> {

@@ -7,11 +7,11 @@ use pravo_model::Value;
 use pravo_model::specification::{Body, IgnoreChanges};
 
 use super::RunningStep;
-use crate::calls::{Calls, PlanInput, ResourcePlan, Verdict};
 use crate::compatible::assert_resource_compatible;
-use crate::diagnose::Failed;
-use crate::pool::Running;
 use crate::proposed::placeholder;
+use crate::providers::calls::{Calls, PlanInput, ResourcePlan, Verdict};
+use crate::providers::diagnostics::Failed;
+use crate::providers::pool::Running;
 use crate::validity::Problem;
 
 impl<'a> RunningStep<'a> {

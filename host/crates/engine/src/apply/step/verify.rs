@@ -5,11 +5,11 @@ use pravo_model::provider::{ApplyRequest, CurrentObject};
 use pravo_model::state::{Change, Head, Record};
 
 use super::RunningStep;
-use crate::calls::{Calls, PlanInput, Verdict};
-use crate::diagnose::Failed;
-use crate::legacy;
-use crate::observer::Operation;
-use crate::pool::Running;
+use crate::providers::calls::{Calls, PlanInput, Verdict};
+use crate::providers::diagnostics::Failed;
+use crate::providers::old_sdk;
+use crate::providers::pool::Running;
+use crate::run::observer::Operation;
 
 impl RunningStep<'_> {
     /// Records the result of a create or an update. One that deviates from its plan gets its fingerprint only once it is verified.
@@ -22,7 +22,7 @@ impl RunningStep<'_> {
         failed: bool,
         operation: Operation,
     ) -> Result<(), Failed> {
-        let deviates = provider.has_legacy_types(&self.job.subject.type_name) && !legacy::equivalent(&request.planned, &result.value);
+        let deviates = provider.has_legacy_types(&self.job.subject.type_name) && !old_sdk::equivalent(&request.planned, &result.value);
         if deviates {
             base.head.fingerprint = None;
         }

@@ -8,16 +8,16 @@ use pravo_model::specification::Kind;
 use pravo_model::state::{Record, Status};
 
 use super::{Dispatched, Dispatcher};
-use crate::location;
 use crate::plan::draft::Draft;
 use crate::plan::finish::hold;
 use crate::plan::graph::Graph;
 use crate::plan::jobs::Job;
 use crate::plan::node::{Hold, NodeId, NodeOutcome};
 use crate::plan::recovery::{Recovery, recover};
-use crate::pool::Slot;
-use crate::record::is_unverified;
-use crate::subject::Subject;
+use crate::providers::pool::Slot;
+use crate::providers::subject::Subject;
+use crate::records::location;
+use crate::records::record::is_unverified;
 
 impl Dispatcher<'_> {
     /// `due`: the object is read first.

@@ -8,13 +8,13 @@ use pravo_model::plan::{Action, Invocation, Reason};
 use pravo_model::specification::{Specification, Trigger};
 
 use super::Dispatcher;
-use crate::marks;
 use crate::plan::data::StepTarget;
 use crate::plan::draft::Draft;
 use crate::plan::jobs::Job;
 use crate::plan::node::NodeOutcome;
+use crate::providers::subject::Subject;
+use crate::secrets::marks;
 use crate::shape::{clear, without_write_only};
-use crate::subject::Subject;
 
 /// One run of an action: what is shown, and what the apply needs.
 pub(crate) struct PlannedInvocation {

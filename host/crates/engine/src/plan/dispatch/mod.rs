@@ -22,13 +22,14 @@ use super::needed::NeededEphemerals;
 use super::node::{Hold, Node, NodeId, NodeOutcome, Visited};
 use super::scope::Scope;
 use super::triggers::Triggers;
-use crate::calls::ImportKey;
-use crate::instances::{self, Instances, ProviderInstance};
-use crate::options::Refresh;
-use crate::pool::{Pool, Slot};
 use crate::proposed::placeholder;
-use crate::subject::Subject;
-use crate::{location, marks, record};
+use crate::providers::calls::ImportKey;
+use crate::providers::instances::{self, Instances, ProviderInstance};
+use crate::providers::pool::{Pool, Slot};
+use crate::providers::subject::Subject;
+use crate::records::{location, record};
+use crate::run::options::Refresh;
+use crate::secrets::marks;
 
 /// What became of a node; `None` while a job works on it.
 pub(super) type Dispatched = Result<Option<NodeOutcome>, Diagnostic>;

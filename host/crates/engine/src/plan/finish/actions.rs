@@ -4,11 +4,11 @@ use pravo_model::Value;
 use pravo_model::plan::{Action, Reason};
 use pravo_model::state::{Deposed, Record};
 
-use crate::failure::Failure;
 use crate::plan::data::StepTarget;
 use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
 use crate::plan::node::NodeId;
+use crate::run::failure::Failure;
 
 /// The action of a node, or the deletion of one of its deposed objects.
 pub(super) struct PlannedAction {

@@ -6,13 +6,13 @@ use pravo_diag::Diagnostic;
 use pravo_model::state::StateView;
 use pravo_model::{Address, Value};
 
-use crate::diagnose::some_of;
-use crate::failure::Failure;
 use crate::plan::graph::Graph;
 use crate::plan::node::{Node, NodeOutcome, Visited};
 use crate::plan::report::Report;
-use crate::record;
-use crate::subject::Subject;
+use crate::providers::diagnostics::some_of;
+use crate::providers::subject::Subject;
+use crate::records::record;
+use crate::run::failure::Failure;
 
 /// A provider instance and a type.
 type Family = (Address, String);

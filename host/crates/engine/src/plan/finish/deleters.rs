@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use pravo_model::plan::Action;
 
 use super::actions::PlannedAction;
-use crate::failure::Failure;
 use crate::plan::data::DeletionInstances;
 use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
 use crate::plan::needed::NeededEphemerals;
 use crate::plan::node::RecordWrite;
+use crate::run::failure::Failure;
 
 pub(super) fn deletion_instances(
     draft: &mut Draft<'_>,

@@ -8,13 +8,14 @@ use pravo_model::plan::{Action, PlanDocument, Reason, ResourceChange, Summary};
 use pravo_model::specification::Kind;
 
 use super::actions::PlannedAction;
-use crate::failure::Failure;
-use crate::options::{PlanOptions, Refresh};
 use crate::plan::draft::Draft;
 use crate::plan::node::{Node, NodeId, NodeOutcome};
-use crate::pool::Pool;
-use crate::subject::Subject;
-use crate::{marks, record};
+use crate::providers::pool::Pool;
+use crate::providers::subject::Subject;
+use crate::records::record;
+use crate::run::failure::Failure;
+use crate::run::options::{PlanOptions, Refresh};
+use crate::secrets::marks;
 
 pub(super) fn document(draft: &mut Draft<'_>, pool: &Pool, options: &PlanOptions, actions: &[PlannedAction]) -> Result<PlanDocument, Failure> {
     let mut changes: BTreeMap<(Vec<pravo_model::Segment>, Option<String>), ResourceChange> = BTreeMap::new();

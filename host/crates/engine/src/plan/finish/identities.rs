@@ -7,11 +7,11 @@ use pravo_model::plan::Action;
 use pravo_model::state::StateView;
 use pravo_model::{Address, Value};
 
-use crate::failure::Failure;
 use crate::plan::graph::Graph;
 use crate::plan::node::{NodeOutcome, ObjectKey, Visited};
 use crate::plan::report::Report;
-use crate::record;
+use crate::records::record;
+use crate::run::failure::Failure;
 
 /// Applies `exclusive` and `prerequisite` of the schemas, once all nodes are decided.
 pub(super) fn check(graph: &mut Graph, state: &dyn StateView, report: &mut Report) -> Result<(), Failure> {

@@ -12,12 +12,12 @@ use pravo_model::specification::Kind;
 use pravo_model::state::Status;
 
 use super::hold::hold;
-use crate::diagnose::some_of;
-use crate::failure::Failure;
-use crate::location::{self, DISPLACED, Mismatch};
 use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
 use crate::plan::node::{Hold, Node, NodeId, NodeOutcome, RecordWrite};
+use crate::providers::diagnostics::some_of;
+use crate::records::location::{self, DISPLACED, Mismatch};
+use crate::run::failure::Failure;
 
 /// Holds back what must not happen in the wrong location, and warns. Returns the instances concerned.
 pub(super) fn check(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<Vec<Address>, Failure> {

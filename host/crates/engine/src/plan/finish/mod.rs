@@ -32,7 +32,7 @@ use super::moves::Moves;
 use super::node::{NodeId, RecordWrite, Visited};
 use super::planner::Planner;
 use super::round::Remaining;
-use crate::failure::Failure;
+use crate::run::failure::Failure;
 
 pub(super) fn finish(planner: Planner<'_>, mut invocations: Vec<PlannedInvocation>) -> Result<Plan, Failure> {
     let Planner { mut draft, mut dispatcher, answers, moves, key, .. } = planner;
@@ -84,7 +84,7 @@ pub(super) fn finish(planner: Planner<'_>, mut invocations: Vec<PlannedInvocatio
         partial: options.is_limited() && options.import.is_none(),
         adopts_only: options.import.is_some(),
         lock: options.lock.clone(),
-        key: crate::fingerprint::plan_key(&key),
+        key: crate::records::fingerprint::plan_key(&key),
         moves: sorted_moves(&draft, &moves),
         instances: dispatcher.instances.changed(&dispatcher.pool).into_iter().filter(|(address, _)| !displaced.contains(address)).collect(),
         input_files: actions.iter().enumerate().filter_map(|(index, action)| Some((index, action.target.input_files(providers)?))).collect(),

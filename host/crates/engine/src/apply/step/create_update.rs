@@ -1,0 +1,248 @@
+//! Steps that make, change or read an object, and what is recorded of it.
+
+use pravo_diag::Diagnostic;
+use pravo_model::plan::Action;
+use pravo_model::provider::{ApplyRequest, CurrentObject};
+use pravo_model::specification::{Body, IgnoreChanges};
+use pravo_model::state::{Change, Deposed, Head, IntentAction, Object, Record, Status, Timestamp, TransactionId};
+use pravo_model::{Path, Value};
+
+use super::{RunningStep, StepOutcome};
+use crate::apply::results::Produced;
+use crate::bodies::ignore_changes::ignore_changes;
+use crate::plan::Work;
+use crate::providers::calls::{Calls, Verdict};
+use crate::providers::diagnostics::Failed;
+use crate::providers::old_sdk;
+use crate::records::location::Admitted;
+use crate::records::record;
+use crate::run::observer::Operation;
+use crate::secrets::marks;
+use crate::shape::known_part;
+
+impl RunningStep<'_> {
+    /// A record for what is being made, with everything but its object.
+    fn new_record(&self, body: &Body) -> Record {
+        let target = &self.job.target;
+        let deposed = self.job.record.as_ref().map(|record| record.deposed.clone()).unwrap_or_default();
+        Record {
+            address: target.address.clone(),
+            type_name: target.type_name.clone(),
+            head: Head {
+                fingerprint: self.job.fingerprints.map(|fingerprints| fingerprints.exact),
+                read_at: Timestamp::now(),
+                status: Status::Ready,
+                kind: target.kind,
+                has_deposed: !deposed.is_empty(),
+                dependencies: target.dependencies.clone(),
+            },
+            binding: target.binding.clone(),
+            instance: target.instance.clone(),
+            object: None,
+            deposed,
+            create_before_destroy: target.action == Action::CreateThenDelete || body.meta.create_before_destroy,
+            transaction: TransactionId(0),
+        }
+    }
+
+    /// The time of reading for a record that is written now. An update is no read, and a deletion that is still to come may undo the step.
+    fn read_at(&self, record: &Record) -> Timestamp {
+        let job = self.job;
+        let stays_unverified = job.work == Work::Update && job.record.as_ref().is_some_and(|old| record::is_unverified(&old.head));
+        if stays_unverified || job.precedes_deletions && self.context.collateral.affects(record) { record::UNVERIFIED } else { Timestamp::now() }
+    }
+
+    /// The marks of the new object: the planned ones, and those of the old object whose values have stayed.
+    fn marks(&self, object: &Value) -> Vec<Path> {
+        let job = self.job;
+        let retained = match marks::recorded(job.record.as_ref()) {
+            [] => Vec::new(),
+            recorded => marks::retained(recorded, &record::current(&job.subject, job.record.as_ref()), object),
+        };
+        job.body
+            .as_ref()
+            .map(|body| marks::of_object(&job.subject, body, object, &marks::union([&retained, &job.target.sensitive])))
+            .unwrap_or_default()
+    }
+
+    /// What is known of an object that is about to be created, if a read can find it by that.
+    fn identity(&self, planned: &Value, admitted: &Admitted) -> Option<Object> {
+        if !self.job.subject.schema().findable {
+            self.job.subject.identity(planned)?;
+        }
+        let object = CurrentObject { value: known_part(planned), private: admitted.locate(Vec::new()) };
+        record::store(&self.job.subject, &object, &self.marks(planned)).ok()
+    }
+
+    pub(super) async fn create(&mut self) -> Result<StepOutcome, Failed> {
+        let job = self.job;
+        let provider = self.context.pool.get(&job.slot, &mut self.done.diagnostics).await?;
+        // An object is created only in the location for which it was planned.
+        self.admit(&provider, &job.target.private)?;
+        let private: &[u8] = if job.target.action.is_replace() { &job.target.private } else { &[] };
+        let (plan, config) = self.replan(&provider, &Value::Null, private, &IgnoreChanges::None).await?;
+        let Some(body) = job.body.as_deref() else {
+            return Err(Failed);
+        };
+        let admitted = self.admit(&provider, &plan.private)?;
+        let mut base = self.new_record(body);
+        let mut changes = Vec::new();
+        let mut deposed = None;
+        let creates_first = job.target.action == Action::CreateThenDelete;
+        if creates_first && let Some((record, object)) = job.record.as_ref().and_then(|record| Some((record, record.object.clone()?))) {
+            let key = record::deposed_key(&record.address, record);
+            base.deposed.push(Deposed { key: key.clone(), object });
+            base.head.has_deposed = true;
+            let waiting = Record {
+                object: None,
+                deposed: base.deposed.clone(),
+                head: Head { has_deposed: true, fingerprint: None, ..record.head.clone() },
+                ..record.clone()
+            };
+            changes.push(Change::Put(Box::new(waiting.clone())));
+            deposed = Some((key, waiting));
+        }
+        let intended =
+            Record { object: self.identity(&plan.planned, &admitted), head: Head { fingerprint: None, ..base.head.clone() }, ..base.clone() };
+        changes.push(self.open(IntentAction::Create, None, Some(intended)));
+        if !self.begin(changes, self.rollback(creates_first)).await? {
+            return Ok(StepOutcome::NotStarted);
+        }
+        if let Some((key, waiting)) = deposed {
+            self.done.deposed = Some(key);
+            self.done.record = Some(Some(waiting));
+        }
+        let operation = if creates_first { Operation::CreateReplacement } else { Operation::Create };
+        let request = ApplyRequest { prior: Value::Null, planned: plan.planned, config, private: admitted.private.clone() };
+        let called = self.call(&provider, operation, None, &request, &admitted).await;
+        let (object, failed) = self.answer(&provider, called, &request.planned)?;
+        let Some(object) = object else {
+            return self.create_failed(creates_first).await;
+        };
+        // A service that works on its objects by itself may yet complete this one, and fill it with data: it is planned again, not replaced.
+        let is_tainted = failed && job.subject.schema().volatile.is_empty();
+        base.head.status = if is_tainted { Status::Tainted } else { Status::Ready };
+        self.record_applied(&provider, &request, base, object, failed, operation).await.map(|()| StepOutcome::Added)
+    }
+
+    /// A create failed and left nothing: the previous object is the current one again.
+    async fn create_failed(&mut self, creates_first: bool) -> Result<StepOutcome, Failed> {
+        if creates_first && let Some(record) = &self.job.record {
+            self.done.record = Some(Some(record.clone()));
+            self.done.deposed = None;
+        }
+        self.commit(self.rollback(creates_first)).await?;
+        Err(Failed)
+    }
+
+    /// Takes the intent of a create back, and what was deposed for it.
+    fn rollback(&self, creates_first: bool) -> Vec<Change> {
+        let record = self.job.record.iter().filter(|_| creates_first).map(|record| Change::Put(Box::new(record.clone())));
+        std::iter::once(self.close(None)).chain(record).collect()
+    }
+
+    /// Records what was made; a partial result too.
+    pub(super) async fn record_object(&mut self, base: Record, object: CurrentObject, failed: bool, operation: Operation) -> Result<(), Failed> {
+        let job = self.job;
+        let sensitive = self.marks(&object.value);
+        let stored = match record::store(&job.subject, &object, &sensitive) {
+            Ok(stored) => stored,
+            Err(diagnostic) => {
+                self.done.diagnostics.push(diagnostic);
+                return Err(Failed);
+            }
+        };
+        let mut record = Record { object: Some(stored), ..base };
+        if failed {
+            record.head.fingerprint = None;
+        }
+        record.head.read_at = self.read_at(&record);
+        let mut changes = vec![Change::Put(Box::new(record.clone())), self.close(None)];
+        changes.extend(job.taints.iter().filter(|_| !failed).cloned());
+        let subject = job.subject.clone().hiding_value(&object.value, &sensitive);
+        let id = subject.id(&object.value);
+        if let Err(Failed) = self.commit(changes).await {
+            let text =
+                format!("{}: it was done{}, but could not be recorded", self.done.address, id.map(|id| format!(" (id {id})")).unwrap_or_default());
+            self.done.diagnostics.push(
+                Diagnostic::error("state.lost", text)
+                    .with_help("unless its result was kept, adopt the object with $import once the state can be written"),
+            );
+            return Err(Failed);
+        }
+        self.done.record = Some(Some(record));
+        if failed {
+            return Err(Failed);
+        }
+        self.completed(operation, self.done.began, id);
+        self.done.produced = Some(Produced { subject, value: object.value, sensitive });
+        Ok(())
+    }
+
+    pub(super) async fn update(&mut self) -> Result<StepOutcome, Failed> {
+        let job = self.job;
+        let Some((record, object)) = job.record.as_ref().and_then(|record| Some((record, record.object.as_ref()?))) else {
+            self.done.diagnostics.push(Diagnostic::error("apply.record", format!("{}: it has no record to update", self.done.address)));
+            return Err(Failed);
+        };
+        let provider = self.context.pool.get(&job.slot, &mut self.done.diagnostics).await?;
+        let prior = self.prior(&provider, object).await?;
+        let Some(body) = job.body.as_deref() else {
+            return Err(Failed);
+        };
+        let (plan, config) = self.replan(&provider, &prior, &object.private, &body.meta.ignore_changes).await?;
+        let ignored = *ignore_changes(job.subject.shape(), &body.meta.ignore_changes, &prior, &config) != config;
+        let mut base = self.new_record(body);
+        base.head.status = record.head.status;
+        base.head.fingerprint = job.fingerprints.map(|fingerprints| fingerprints.select(ignored));
+        if plan.verdict == Verdict::NoOp {
+            return self.unchanged(base, object, prior).await;
+        }
+        let admitted = self.admit(&provider, &plan.private)?;
+        let opened = self.open(IntentAction::Update, None, None);
+        if !self.begin(vec![opened], vec![self.close(None)]).await? {
+            return Ok(StepOutcome::NotStarted);
+        }
+        let id = job.subject.id(&prior);
+        let request = ApplyRequest { prior, planned: plan.planned, config, private: admitted.private.clone() };
+        let called = self.call(&provider, Operation::Update, id, &request, &admitted).await;
+        let (new, failed) = self.answer(&provider, called, &request.planned)?;
+        let may_echo = failed && (job.subject.is_terraform() || provider.has_legacy_types(&job.subject.type_name));
+        match new.map(
+            |new| if may_echo { CurrentObject { value: old_sdk::without_echo(&request.prior, &request.planned, new.value), ..new } } else { new },
+        ) {
+            Some(new) => self.record_applied(&provider, &request, base, new, failed, Operation::Update).await.map(|()| StepOutcome::Changed),
+            None => {
+                // The record stays, but no longer as if its configuration were applied.
+                let mut record = record.clone();
+                record.head.fingerprint = None;
+                let changes = vec![Change::Put(Box::new(record.clone())), self.close(None)];
+                self.commit(changes).await?;
+                self.done.record = Some(Some(record));
+                Err(Failed)
+            }
+        }
+    }
+
+    /// An update that turned out to change nothing: only what is known of it is recorded.
+    async fn unchanged(&mut self, base: Record, object: &Object, value: Value) -> Result<StepOutcome, Failed> {
+        let sensitive = self.marks(&value);
+        let mut record = Record { object: Some(Object { sensitive: sensitive.clone(), ..object.clone() }), ..base };
+        record.head.read_at = self.read_at(&record);
+        self.commit(vec![Change::Put(Box::new(record.clone()))]).await?;
+        self.done.record = Some(Some(record));
+        self.done.produced = Some(Produced { subject: self.job.subject.clone(), value, sensitive });
+        Ok(StepOutcome::Unchanged)
+    }
+
+    pub(super) async fn read_data(&mut self) -> Result<StepOutcome, Failed> {
+        let job = self.job;
+        let provider = self.context.pool.get(&job.slot, &mut self.done.diagnostics).await?;
+        let body = self.body()?;
+        let base = Record { deposed: Vec::new(), ..self.new_record(body) };
+        self.started(Operation::Read, None);
+        let value = Calls { provider: &provider, subject: &job.subject, diagnostics: &mut self.done.diagnostics }.read_data(&body.config).await?;
+        let object = CurrentObject { value, private: Vec::new() };
+        self.record_object(base, object, false, Operation::Read).await.map(|()| StepOutcome::Read)
+    }
+}

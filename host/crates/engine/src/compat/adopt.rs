@@ -1,0 +1,73 @@
+//! The strict form of a [migration](crate::migrate): single objects at fixed addresses, and one that is refused fails them all.
+
+use std::sync::Arc;
+
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_model::Address;
+use pravo_model::provider::Providers;
+use pravo_model::specification::Kind;
+use pravo_model::state::{Change, Object, StateView};
+
+use crate::migrate::{Fate, ForeignRecord, Migration, Objects, migrate};
+use crate::run::failure::Failure;
+use crate::run::request::Conversations;
+
+/// An object that another program remembers.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Foreign {
+    /// How it is called there.
+    pub name: String,
+    /// Where it stands in the specification.
+    pub address: Address,
+    /// Type in the provider's schema.
+    pub type_name: String,
+    /// The object, of any version of the schema.
+    pub object: Object,
+    /// Whether it is to be replaced.
+    pub tainted: bool,
+}
+
+/// What is taken over.
+#[derive(Clone, Debug, Default)]
+pub struct Adoption {
+    /// The records, and the configurations of their providers: to be written together.
+    pub changes: Vec<Change>,
+    /// Where each object went.
+    pub adopted: Vec<(Foreign, Address)>,
+    /// What the specification has no resource for.
+    pub left: Vec<Foreign>,
+    /// Warnings of providers.
+    pub warnings: Vec<Diagnostic>,
+    /// The sources that they point into.
+    pub sources: SourceMap,
+}
+
+/// Makes records of objects, brought to the schemas of today by their providers. Writes nothing.
+///
+/// # Errors
+/// Where the specification is wrong, an address has a record already, or a provider refuses an object.
+pub async fn adopt(
+    conversations: &dyn Conversations,
+    providers: Arc<dyn Providers>,
+    state: &dyn StateView,
+    objects: Vec<Foreign>,
+) -> Result<Adoption, Failure> {
+    let records: Vec<ForeignRecord> = objects.iter().cloned().map(record).collect();
+    let Migration { changes, fates, diagnostics, sources } = migrate(conversations, providers, state, &records).await?;
+    let mut adoption = Adoption { changes, warnings: diagnostics, sources, ..Adoption::default() };
+    let mut errors = Vec::new();
+    for (foreign, fate) in objects.into_iter().zip(fates) {
+        match fate {
+            Fate::Imported(address) => adoption.adopted.push((foreign, address)),
+            Fate::Unplaced => adoption.left.push(foreign),
+            Fate::Present(address) => errors.push(Diagnostic::error("state.address", format!("{address} has a record already: {}", foreign.name))),
+            Fate::Refused(why) => errors.push(why),
+        }
+    }
+    if errors.is_empty() { Ok(adoption) } else { Err(Failure::new(errors, adoption.sources)) }
+}
+
+fn record(Foreign { name, address, type_name, object, tainted }: Foreign) -> ForeignRecord {
+    let objects = Ok(Objects { current: Some(object), tainted, ..Objects::default() });
+    ForeignRecord { block: name.clone(), name, places: vec![address], kind: Kind::Resource, type_name, objects }
+}

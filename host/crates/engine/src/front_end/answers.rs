@@ -1,0 +1,98 @@
+//! Answers to a specification's questions: from objects, from records and from function calls.
+
+use pravo_diag::Diagnostic;
+use pravo_model::specification::{Answer, Kind, Question, QuestionId, QuestionKind};
+use pravo_model::state::Record;
+use pravo_model::{Address, Path, Value};
+
+use crate::providers::functions::{Call, Functions};
+use crate::providers::pool::Pool;
+use crate::providers::subject::Subject;
+use crate::records::record;
+use crate::secrets::Secrets;
+use crate::secrets::marks;
+
+/// The answer about something that has no object yet.
+pub(crate) const UNKNOWN: Answer = Answer::Unknown { sensitive: false, ephemeral: false };
+
+/// The answers that the specification has not been given yet, and the function calls that will yield more.
+pub(crate) struct Answers {
+    ready: Vec<(QuestionId, Answer)>,
+    pub(crate) functions: Functions,
+    calls: Vec<Call>,
+    /// The secrets among all answers so far. Arguments carry no marks, so these are what a function's messages are checked against.
+    secrets: Secrets,
+}
+
+impl Answers {
+    pub(crate) fn new(functions: Functions) -> Self {
+        Self { ready: Vec::new(), functions, calls: Vec::new(), secrets: Secrets::default() }
+    }
+
+    /// Takes over a question about a function call; returns one about an attribute, with its owner and path.
+    pub(crate) fn route(&mut self, question: Question) -> Option<(QuestionId, Address, Path)> {
+        match question.kind {
+            QuestionKind::Attribute { owner, path } => Some((question.id, owner, path)),
+            QuestionKind::Call { binding, function, arguments, at } => {
+                self.calls.extend(self.functions.ask(question.id, Call { binding, function, arguments, at }, &mut self.ready));
+                None
+            }
+        }
+    }
+
+    pub(crate) fn push(&mut self, question: QuestionId, answer: Answer) {
+        if let Answer::Known { value, sensitive: true, .. } | Answer::Known { value, ephemeral: true, .. } = &answer {
+            self.secrets.add(value);
+        }
+        self.ready.push((question, answer));
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.ready.is_empty()
+    }
+
+    pub(crate) fn take(&mut self) -> Vec<(QuestionId, Answer)> {
+        std::mem::take(&mut self.ready)
+    }
+
+    /// The calls that are to be made now.
+    pub(crate) fn take_calls(&mut self) -> Vec<Call> {
+        std::mem::take(&mut self.calls)
+    }
+
+    /// Answers the questions that waited for a call, and makes its diagnostics safe to show.
+    pub(crate) fn finish_call(&mut self, call: &Call, result: Option<Value>, diagnostics: &mut Vec<Diagnostic>) {
+        for diagnostic in diagnostics.iter_mut() {
+            diagnostic.summary = self.secrets.redact(&diagnostic.summary);
+            diagnostic.detail = self.secrets.redact(&diagnostic.detail);
+        }
+        let (answers, contradiction) = self.functions.done(call, result);
+        self.ready.extend(answers);
+        diagnostics.extend(contradiction);
+    }
+}
+
+/// A part of an object that was planned, made, read or opened.
+pub(crate) fn from_object(subject: &Subject, object: &Value, sensitive: &[Path], path: &Path) -> Answer {
+    let sensitive = [sensitive, &subject.schema().sensitive_by_rule(object)].concat();
+    marked(subject, object.get(path).cloned().unwrap_or_default(), &sensitive, path)
+}
+
+/// A part of a recorded object. Only that attribute is decoded, unless its marks depend on others.
+pub(crate) fn from_record(pool: &Pool, record: &Record, path: &Path) -> Result<Answer, Diagnostic> {
+    let subject = Subject::of_record(pool, record)?;
+    Ok(match &record.object {
+        Some(object) if !subject.schema().sensitive_rules.is_empty() => from_object(&subject, &subject.restore(object), &object.sensitive, path),
+        Some(object) => marked(&subject, record::attribute(&subject, object, path), &object.sensitive, path),
+        None => marked(&subject, Value::Unknown, &[], path),
+    })
+}
+
+fn marked(subject: &Subject, value: Value, sensitive: &[Path], path: &Path) -> Answer {
+    let sensitive = subject.is_sensitive(path) || marks::touch(sensitive, path);
+    let ephemeral = subject.kind == Kind::Ephemeral;
+    match value {
+        Value::Unknown => Answer::Unknown { sensitive, ephemeral },
+        value => Answer::Known { value, sensitive, ephemeral },
+    }
+}

@@ -1,0 +1,94 @@
+//! Provider configurations with current credentials, for commands that do not plan the specification: `destroy`, `drift` and `undo`.
+//!
+//! Resources are answered from their records. The data sources and ephemerals that a configuration needs are read again, since a
+//! recorded token may have expired. Which ones those are is known only after a first survey, so there may be a second one.
+
+use std::collections::{HashMap, HashSet};
+
+use pravo_diag::{Diagnostic, Severity};
+use pravo_model::specification::{Demand, Kind, Specification};
+use pravo_model::state::StateView;
+use pravo_model::{Address, Dependencies};
+
+use crate::front_end::survey::{Found, Survey};
+use crate::providers::services::Services;
+use crate::run::failure::Failure;
+use crate::run::request::{Conversations, Known};
+
+/// A survey that configures providers. Whoever runs it closes the ephemerals of `services`.
+pub(crate) struct Configuring<'a> {
+    pub(crate) conversations: &'a dyn Conversations,
+    pub(crate) state: &'a dyn StateView,
+    pub(crate) services: &'a Services,
+    pub(crate) demand: Demand,
+    /// `false` if recorded data sources have to do, as with `-refresh=false`.
+    pub(crate) reads_data: bool,
+}
+
+/// What such a survey found.
+pub(crate) struct Configured<T> {
+    pub(crate) found: T,
+    /// The data sources and ephemerals that were fetched for the configurations.
+    pub(crate) inputs: HashSet<Address>,
+    /// Why some of them could not be fetched. That is an error only for work that needs their provider.
+    pub(crate) warnings: Vec<Diagnostic>,
+}
+
+impl Configuring<'_> {
+    /// `specification` is a fresh conversation, and is replaced if a second one is needed.
+    pub(crate) async fn run<T: Default + Send>(
+        self,
+        specification: &mut Box<dyn Specification>,
+        collect: impl Fn(&mut T, Found) + Sync,
+    ) -> Result<Configured<T>, Failure> {
+        let survey = || Survey::new(self.state, &self.services.pool, Known::Records);
+        let (mut found, mut needs) = (T::default(), Needs::default());
+        specification.demand(self.demand.clone());
+        let note = |item| {
+            needs.note(&item, self.reads_data);
+            collect(&mut found, item);
+        };
+        survey().run(specification.as_mut(), note).await?;
+        let inputs = needs.inputs();
+        if inputs.is_empty() {
+            return Ok(Configured { found, inputs, warnings: Vec::new() });
+        }
+
+        let (mut found, mut errors) = (T::default(), Vec::new());
+        *specification = self.conversations.begin()?;
+        specification.demand(self.demand.clone());
+        survey().fetching(self.services, &inputs, &mut errors).run(specification.as_mut(), |item| collect(&mut found, item)).await?;
+        let warnings = errors.into_iter().map(|error| Diagnostic { severity: Severity::Warning, ..error }).collect();
+        Ok(Configured { found, inputs, warnings })
+    }
+}
+
+/// What provider configurations read, and what that reads in turn.
+#[derive(Default)]
+struct Needs {
+    instances: Vec<Dependencies>,
+    fetchable: HashMap<Address, Dependencies>,
+}
+
+impl Needs {
+    fn note(&mut self, found: &Found, reads_data: bool) {
+        match found {
+            Found::Instance(instance) => self.instances.push(instance.dependencies.clone()),
+            Found::Body(body) if body.kind == Kind::Ephemeral || reads_data && body.kind == Kind::Data => {
+                self.fetchable.insert(body.address.clone(), body.references.clone());
+            }
+            Found::Body(_) => {}
+        }
+    }
+
+    fn inputs(mut self) -> HashSet<Address> {
+        let (mut inputs, mut junctions) = (HashSet::new(), HashSet::new());
+        while let Some(dependencies) = self.instances.pop() {
+            for (address, references) in dependencies.unseen(&mut junctions).into_iter().filter_map(|address| self.fetchable.remove_entry(address)) {
+                inputs.insert(address);
+                self.instances.push(references);
+            }
+        }
+        inputs
+    }
+}

@@ -1,0 +1,259 @@
+//! A conversation without a plan: answers come from the records, or nothing is known.
+//!
+//! It serves `output`, `validate`, `drift`, `destroy` and the scope of `--target`. Providers are started only for function calls and, on
+//! request, for data sources without a record or for the data sources and ephemerals that providers are configured from.
+
+use std::collections::{HashMap, HashSet};
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use pravo_diag::Diagnostic;
+use pravo_model::specification::{Answer, Body, Event, Instance, InstanceId, Kind, QuestionId, Specification};
+use pravo_model::state::{Record, StateView};
+use pravo_model::{Address, Path, Value};
+
+use crate::front_end::answers::{self, Answers};
+use crate::front_end::conversation::{Ending, Participant, converse};
+use crate::providers::diagnostics::{DEFERRED, Failed};
+use crate::providers::functions::{self, Functions};
+use crate::providers::pool::Pool;
+use crate::providers::services::Services;
+use crate::providers::subject::Subject;
+use crate::run::failure::{Failure, state_diagnostic};
+use crate::run::request::Known;
+
+/// What a survey hands on as it is found.
+pub(crate) enum Found {
+    Instance(Instance),
+    Body(Box<Body>),
+}
+
+/// A survey in progress.
+pub(crate) struct Survey<'a> {
+    state: &'a dyn StateView,
+    pool: &'a Pool,
+    known: Known,
+    assumed: Option<&'a HashMap<Address, Record>>,
+    instances: HashMap<InstanceId, Instance>,
+    ephemerals: HashSet<Address>,
+    /// Bodies that are fetched once a question about them comes.
+    bodies: HashMap<Address, Body>,
+    fetcher: Option<Fetcher<'a>>,
+    waiting: Vec<(QuestionId, Address, Path)>,
+    answers: Answers,
+    errors: Vec<Diagnostic>,
+}
+
+/// Reads data sources and opens ephemerals.
+struct Fetcher<'a> {
+    services: &'a Services,
+    /// What is fetched even if it has a record, and where the errors of that go. Without it, data sources without a record are fetched.
+    wanted: Option<(&'a HashSet<Address>, &'a mut Vec<Diagnostic>)>,
+}
+
+impl<'a> Survey<'a> {
+    pub(crate) fn new(state: &'a dyn StateView, pool: &'a Pool, known: Known) -> Self {
+        Self {
+            state,
+            pool,
+            known,
+            assumed: None,
+            instances: HashMap::new(),
+            ephemerals: HashSet::new(),
+            bodies: HashMap::new(),
+            fetcher: None,
+            waiting: Vec::new(),
+            answers: Answers::new(Functions::new(state.key(), &[])),
+            errors: Vec::new(),
+        }
+    }
+
+    /// Also answers from records that the state does not have yet.
+    #[must_use]
+    pub(crate) fn assuming(self, records: &'a HashMap<Address, Record>) -> Self {
+        Self { assumed: Some(records), ..self }
+    }
+
+    /// Also reads data sources that have no record and whose values are asked for: the existence of a resource may depend on them.
+    #[must_use]
+    pub(crate) fn reading(self, services: &'a Services) -> Self {
+        Self { fetcher: Some(Fetcher { services, wanted: None }), ..self }
+    }
+
+    /// Also fetches these data sources and ephemerals. A failure goes to `errors`, and leaves unknown what depends on it. The caller
+    /// closes the ephemerals.
+    #[must_use]
+    pub(crate) fn fetching(self, services: &'a Services, wanted: &'a HashSet<Address>, errors: &'a mut Vec<Diagnostic>) -> Self {
+        Self { fetcher: Some(Fetcher { services, wanted: Some((wanted, errors)) }), ..self }
+    }
+
+    /// Runs a conversation to its end; returns the bodies of the actions.
+    pub(crate) async fn run(self, specification: &mut dyn Specification, found: impl FnMut(Found) + Send) -> Result<Vec<Body>, Failure> {
+        specification.makes_nothing();
+        let mut surveyor = Surveyor { survey: self, found, actions: Vec::new() };
+        let Ok(ending) = converse(specification, &mut surveyor, None).await;
+        let mut errors = surveyor.survey.errors;
+        if let Ending::Invalid(invalid) = ending {
+            errors.extend(invalid);
+        }
+        if errors.is_empty() { Ok(surveyor.actions) } else { Err(Failure::new(errors, specification.sources().clone())) }
+    }
+
+    fn event(&mut self, event: Event, found: &mut impl FnMut(Found)) {
+        match event {
+            Event::Instance(instance) => {
+                self.instances.insert(instance.id, (*instance).clone());
+                found(Found::Instance(*instance));
+            }
+            Event::Group(_) => {}
+            Event::Body(body) => {
+                if body.kind == Kind::Ephemeral {
+                    self.ephemerals.insert(body.address.clone());
+                }
+                if self.fetcher.as_ref().is_some_and(|fetcher| fetcher.is_wanted(&body)) {
+                    self.bodies.insert(body.address.clone(), (*body).clone());
+                }
+                found(Found::Body(body));
+            }
+            Event::Question(question) => {
+                let Some((question, owner, path)) = self.answers.route(question) else { return };
+                match self.recorded(&owner, &path) {
+                    Some(answer) => self.answers.push(question, answer),
+                    None => self.waiting.push((question, owner, path)),
+                }
+            }
+        }
+    }
+
+    fn recorded(&mut self, owner: &Address, path: &Path) -> Option<Answer> {
+        let is_fetched = self.fetcher.as_ref().and_then(|fetcher| fetcher.wanted.as_ref()).is_some_and(|(wanted, _)| wanted.contains(owner));
+        if self.known == Known::Nothing || is_fetched {
+            return None;
+        }
+        let record = match self.state.record(owner) {
+            Ok(record) => record.or_else(|| self.assumed?.get(owner).cloned())?,
+            Err(error) => {
+                self.errors.push(state_diagnostic(&error));
+                return Some(Answer::Failed);
+            }
+        };
+        match answers::from_record(self.pool, &record, path) {
+            Ok(answer) => Some(answer),
+            Err(diagnostic) => {
+                self.errors.push(diagnostic);
+                Some(Answer::Failed)
+            }
+        }
+    }
+
+    /// Opens or reads what questions wait for, as far as its inputs are known.
+    async fn fetch_waiting(&mut self) {
+        let Some(fetcher) = &self.fetcher else { return };
+        let (mut left, mut errors) = (Vec::new(), Vec::new());
+        for (question, owner, path) in std::mem::take(&mut self.waiting) {
+            let Some((body, instance)) = self.bodies.get(&owner).and_then(|body| Some((body, self.ready_instance(body)?))) else {
+                left.push((question, owner, path));
+                continue;
+            };
+            let mut diagnostics = Vec::new();
+            let answer = match fetcher.fetch(body, instance, &mut diagnostics).await {
+                Ok((subject, value)) => answers::from_object(&subject, &value, &body.sensitive, &path),
+                Err(Failed) if fetcher.wanted.is_some() => Answer::Unknown { sensitive: false, ephemeral: body.kind == Kind::Ephemeral },
+                Err(Failed) => Answer::Failed,
+            };
+            self.answers.push(question, answer);
+            errors.extend(diagnostics.into_iter().filter(|diagnostic| diagnostic.is_error() && diagnostic.code != DEFERRED));
+        }
+        match self.fetcher.as_mut().and_then(|fetcher| fetcher.wanted.as_mut()) {
+            Some((_, tolerated)) => tolerated.extend(errors),
+            None => self.errors.extend(errors),
+        }
+        self.waiting = left;
+    }
+
+    /// The provider instance of a body that can be fetched now. One that depends on a resource without an object cannot.
+    fn ready_instance(&self, body: &Body) -> Option<&Instance> {
+        let instance = self.instances.get(&body.instance)?;
+        let is_made = |address: &Address| self.state.record(address).ok().flatten().is_some_and(|record| record.object.is_some());
+        // Other data sources count as available: they are fetched too.
+        let is_there = |address: &Address| self.bodies.contains_key(address) || self.ephemerals.contains(address) || is_made(address);
+        let mut dependencies = body.references.iter().chain(body.depends_on.iter()).chain(instance.dependencies.iter());
+        let is_known = body.config.is_wholly_known() && instance.config.is_wholly_known();
+        (is_known && (body.kind == Kind::Ephemeral || dependencies.all(is_there))).then_some(instance)
+    }
+
+    /// What has no record is unknown, once nothing else can be found out: by then it is known whether it is ephemeral.
+    fn give_up_waiting(&mut self) {
+        for (question, owner, _) in std::mem::take(&mut self.waiting) {
+            let ephemeral = self.ephemerals.contains(&owner);
+            self.answers.push(question, Answer::Unknown { sensitive: false, ephemeral });
+        }
+    }
+
+    async fn call_functions(&mut self) {
+        for call in self.answers.take_calls() {
+            let mut diagnostics = Vec::new();
+            let result = functions::call(self.pool, &call, &mut diagnostics).await;
+            self.answers.finish_call(&call, result, &mut diagnostics);
+            self.errors.extend(diagnostics.into_iter().filter(Diagnostic::is_error));
+        }
+    }
+}
+
+impl Fetcher<'_> {
+    fn is_wanted(&self, body: &Body) -> bool {
+        match &self.wanted {
+            Some((wanted, _)) => body.kind != Kind::Resource && wanted.contains(&body.address),
+            None => body.kind == Kind::Data,
+        }
+    }
+
+    async fn fetch(&self, body: &Body, instance: &Instance, diagnostics: &mut Vec<Diagnostic>) -> Result<(Subject, Value), Failed> {
+        let pool = &self.services.pool;
+        let binding = Arc::new(instance.binding.clone());
+        let subject = Subject::new(pool, &binding, body.kind, &body.type_name, &body.address).map_err(|diagnostic| {
+            diagnostics.push(diagnostic);
+            Failed
+        })?;
+        let subject = subject.hiding(body);
+        let slot = crate::providers::instances::slot_of(pool, instance);
+        let value = match body.kind {
+            Kind::Ephemeral => self.services.ephemerals.open(pool, &slot, &subject, &body.config, diagnostics).await?,
+            _ => self.services.read_data(&subject, &slot, &body.config, diagnostics).await?,
+        };
+        Ok((subject, value))
+    }
+}
+
+/// A survey with the caller's callback.
+struct Surveyor<'a, F> {
+    survey: Survey<'a>,
+    found: F,
+    actions: Vec<Body>,
+}
+
+impl<F: FnMut(Found) + Send> Participant for Surveyor<'_, F> {
+    type Error = Infallible;
+
+    fn receive(&mut self, events: Vec<Event>, actions: Vec<Body>) -> Result<(), Infallible> {
+        events.into_iter().for_each(|event| self.survey.event(event, &mut self.found));
+        self.actions.extend(actions);
+        Ok(())
+    }
+
+    fn take_answers(&mut self) -> Vec<(QuestionId, Answer)> {
+        self.survey.answers.take()
+    }
+
+    async fn wait(&mut self, _done: bool) -> Result<bool, Infallible> {
+        let survey = &mut self.survey;
+        survey.call_functions().await;
+        if survey.answers.is_empty() {
+            survey.fetch_waiting().await;
+        }
+        if survey.answers.is_empty() {
+            survey.give_up_waiting();
+        }
+        Ok(!survey.answers.is_empty())
+    }
+}

@@ -1,0 +1,258 @@
+//! What differs between the records and the infrastructure.
+//!
+//! Kept true here: nothing is changed but, where it is accepted, what is recorded. A record that is accepted loses its
+//! fingerprint, so that the next plan compares it with its configuration.
+
+use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
+
+use pravo_diag::Diagnostic;
+
+use pravo_model::provider::CurrentObject;
+use pravo_model::specification::{Body, Demand, Kind};
+use pravo_model::state::{Change, Record, Timestamp, TransactionRecord};
+use pravo_model::{Address, Value};
+use tokio::task::JoinSet;
+
+use crate::front_end::provider_configs::{Configured, Configuring};
+use crate::front_end::survey::Found;
+use crate::providers::calls::Calls;
+use crate::providers::diagnostics::Failed;
+use crate::providers::instances::{self, Instances, stored};
+use crate::providers::pool::{Pool, Slot};
+use crate::providers::services::Services;
+use crate::providers::subject::Subject;
+use crate::records::location::{self, Mismatch};
+use crate::records::record;
+use crate::run::failure::{Failure, drop_repetitions};
+use crate::run::observer::{Observer, RunEvent};
+use crate::run::request::{DriftReport, DriftRequest};
+use crate::secrets::marks;
+
+/// One record that is read.
+struct ReadJob {
+    subject: Subject,
+    slot: Arc<Slot>,
+    record: Record,
+    /// The configured body, for a data source.
+    config: Option<Value>,
+}
+
+/// What a read found: the recorded object and the present one.
+type Compared = (ReadJob, Result<(Value, CurrentObject), Failed>, Vec<Diagnostic>);
+
+/// Reads every record and compares.
+///
+/// # Errors
+/// If the specification or the state cannot be read, or the run is interrupted. No transaction is written then.
+pub async fn drift(request: DriftRequest<'_>) -> Result<DriftReport, Failure> {
+    let begun = Timestamp::now();
+    let (mut report, changes) = compare(&request).await?;
+    if let Some(writer) = &request.accept {
+        if !changes.is_empty() {
+            writer.commit(changes).await?;
+        }
+        finish(&request, begun, &mut report).await?;
+    }
+    Ok(report)
+}
+
+async fn finish(request: &DriftRequest<'_>, begun: Timestamp, report: &mut DriftReport) -> Result<(), Failure> {
+    let Some(writer) = &request.accept else {
+        return Ok(());
+    };
+    let transaction = TransactionRecord {
+        id: writer.transaction().0,
+        command: request.command.clone(),
+        begun: begun.0,
+        ended: Some(Timestamp::now().0),
+        ..TransactionRecord::default()
+    };
+    writer.finish(transaction.clone()).await?;
+    report.transaction = Some(transaction);
+    Ok(())
+}
+
+async fn compare(request: &DriftRequest<'_>) -> Result<(DriftReport, Vec<Change>), Failure> {
+    request.providers.set_project(request.state.project_id());
+    let services = Services::new(&request.providers, &request.observer);
+    let compared = compare_all(request, &services).await;
+    let warnings = services.ephemerals.close().await;
+    let (mut report, changes) = compared?;
+    report.warnings.extend(warnings);
+    Ok((report, changes))
+}
+
+async fn compare_all(request: &DriftRequest<'_>, services: &Services) -> Result<(DriftReport, Vec<Change>), Failure> {
+    let pool = &services.pool;
+    let mut specification = request.conversations.begin()?;
+    let configuring = Configuring { conversations: request.conversations, state: request.state, services, demand: Demand::Nothing, reads_data: true };
+    let collect = |(instances, bodies): &mut (Vec<_>, HashMap<Address, Body>), found| match found {
+        Found::Instance(instance) => instances.push(instance),
+        Found::Body(body) if body.kind == Kind::Data || !body.sensitive.is_empty() => _ = bodies.insert(body.address.clone(), *body),
+        Found::Body(_) => {}
+    };
+    let Configured { found: (current, bodies), warnings, .. } = configuring.run(&mut specification, collect).await?;
+    let mut instances = Instances::new(request.state)?;
+    current.into_iter().for_each(|instance| instances.add(instance, None));
+    let parallelism = specification.settings().parallelism.max(1);
+    let mut report = DriftReport { sources: specification.sources().clone(), warnings, ..DriftReport::default() };
+    let (mut changes, mut doubtful, mut confirmed) = (Vec::new(), Vec::new(), HashSet::new());
+    let mut waiting = reads(request, pool, &instances, &bodies, &mut report)?.into_iter().peekable();
+    let mut reads: JoinSet<Compared> = JoinSet::new();
+    loop {
+        while let Some(read) = waiting.next_if(|read| reads.len() < read.subject.concurrency(parallelism)) {
+            reads.spawn(run(Arc::clone(pool), Arc::clone(&request.observer), read));
+        }
+        let interrupt = request.interrupt.clone();
+        let compared = tokio::select! {
+            compared = reads.join_next() => compared,
+            () = interrupt.reached(1) => {
+                pool.stop().await;
+                return Err(Failure::interrupted());
+            }
+        };
+        match compared {
+            None => break,
+            Some(Err(error)) => report.errors.push(Diagnostic::error("engine.job", format!("an internal error ended a read: {error}"))),
+            Some(Ok(compared)) if is_doubtful(pool, &compared) => doubtful.push(compared),
+            Some(Ok(compared)) => {
+                confirmed.extend((compared.1.is_ok() && compared.0.config.is_none()).then(|| compared.0.record.instance.clone()));
+                note(compared, &mut report, &mut changes);
+            }
+        }
+    }
+    for compared in doubtful {
+        let exists = compared.1.as_ref().is_ok_and(|(_, current)| !current.value.is_null());
+        match &compared.0.record {
+            record if confirmed.contains(&record.instance) || request.accept.is_none() && exists => note(compared, &mut report, &mut changes),
+            record => report.errors.push(Mismatch::not_found().about(&record.address)),
+        }
+    }
+    report.warnings.extend(stored::exposure_warning(&stored::exposed(pool.providers(), request.state)?));
+    // An instance that cannot be configured fails all of its reads alike.
+    drop_repetitions(&mut report.errors);
+    report.drift.sort_by_cached_key(|drift| drift.address.segments());
+    Ok((report, changes))
+}
+
+/// Whether an object is missing or different, and its record does not say that this is the right place to look.
+fn is_doubtful(pool: &Pool, (read, compared, _): &Compared) -> bool {
+    let differs = compared.as_ref().is_ok_and(|(recorded, current)| read.subject.has_drifted(recorded, &current.value));
+    differs && read.config.is_none() && location::is_missing(&read.record) && pool.site(&read.slot).location().is_some()
+}
+
+/// Everything that is to be read.
+fn reads(
+    request: &DriftRequest<'_>,
+    pool: &Pool,
+    instances: &Instances,
+    bodies: &HashMap<Address, Body>,
+    report: &mut DriftReport,
+) -> Result<Vec<ReadJob>, Failure> {
+    let mut reads = Vec::new();
+    for mut record in request.state.records()?.into_iter().filter(|record| record.object.is_some()) {
+        let kind = record.head.kind;
+        let body = bodies.get(&record.address);
+        if let (Some(body), Some(object)) = (body, &mut record.object) {
+            object.sensitive = marks::union([&object.sensitive, &body.sensitive]);
+        }
+        let body = body.filter(|body| body.kind == Kind::Data);
+        // A data source that left the specification, or whose configuration is not known, has nothing to be read by.
+        if kind == Kind::Data && body.is_none_or(|body| !body.config.is_wholly_known()) {
+            continue;
+        }
+        let mut subject = match Subject::of_record(pool, &record) {
+            Ok(subject) => subject.hiding_record(Some(&record)),
+            Err(diagnostic) => {
+                report.errors.push(diagnostic);
+                continue;
+            }
+        };
+        if let Some(provider) = instances.at(&record.instance) {
+            provider.hide_secrets(pool, &mut subject);
+        }
+        let known = body.and_then(|body| instances.get(body.instance)).filter(|known| known.instance.config.is_wholly_known());
+        let slot = match known {
+            Some(known) => Some(instances::slot(pool, known)),
+            None => instances.slot_for_record(pool, &record.instance, &record.binding),
+        };
+        match slot {
+            Some(slot) => reads.push(ReadJob { subject, slot, config: body.map(|body| body.config.clone()), record }),
+            None => {
+                let text = format!("{}: the configuration of its provider instance {} is not known", record.address, record.instance);
+                report.errors.push(Diagnostic::error("provider.instance", text));
+            }
+        }
+    }
+    Ok(reads)
+}
+
+async fn run(pool: Arc<Pool>, observer: Arc<dyn Observer>, read: ReadJob) -> Compared {
+    let mut diagnostics = Vec::new();
+    let compared = current(&pool, &*observer, &read, &mut diagnostics).await;
+    (read, compared, diagnostics)
+}
+
+async fn current(pool: &Pool, observer: &dyn Observer, read: &ReadJob, diagnostics: &mut Vec<Diagnostic>) -> Result<(Value, CurrentObject), Failed> {
+    let subject = &read.subject;
+    let object = read.record.object.as_ref().ok_or(Failed)?;
+    pool.check_location(&read.slot, &read.record, diagnostics).await?;
+    let provider = pool.get(&read.slot, diagnostics).await?;
+    let mut calls = Calls { provider: &provider, subject, diagnostics };
+    if let Some(config) = &read.config {
+        observer.event(RunEvent::Reading { address: subject.address().clone() });
+        let value = calls.read_data(config).await?;
+        return Ok((subject.restore(object), CurrentObject { value, private: Vec::new() }));
+    }
+    let recorded = calls.upgrade(object).await?;
+    observer.event(RunEvent::Refreshing { address: subject.address().clone(), id: subject.id(&recorded) });
+    let current = calls.read(CurrentObject { value: recorded.clone(), private: object.private.clone() }).await?;
+    Ok((recorded, current))
+}
+
+fn note(compared: Compared, report: &mut DriftReport, changes: &mut Vec<Change>) {
+    let (ReadJob { subject, record, .. }, compared, diagnostics) = compared;
+    let (errors, warnings): (Vec<_>, Vec<_>) = diagnostics.into_iter().partition(Diagnostic::is_error);
+    report.errors.extend(errors);
+    report.warnings.extend(warnings);
+    let Ok((recorded, current)) = compared else {
+        return;
+    };
+    report.read += 1;
+    if !subject.has_drifted(&recorded, &current.value) {
+        let mut head = record.head.clone();
+        head.read_at = Timestamp::now();
+        // Volatile attributes may have changed, or the record may have learned its location.
+        let is_located = location::is_missing(&record) && location::split(&current.private).0.is_some();
+        let is_news = is_located || !subject.schema().volatile.is_empty() && recorded != current.value;
+        match is_news.then(|| record::store(&subject, &current, marks::recorded(Some(&record)))) {
+            Some(Ok(object)) => changes.push(Change::Put(Box::new(Record { object: Some(object), head, ..record }))),
+            Some(Err(diagnostic)) => report.errors.push(diagnostic),
+            None => changes.push(Change::Head(record.address.clone(), Box::new(head))),
+        }
+        return;
+    }
+    let sensitive = marks::of_drift(&subject, &record, &recorded, &current.value);
+    match accepted(&subject, &record, &current, &sensitive) {
+        Ok(change) => changes.push(change),
+        Err(diagnostic) => report.errors.push(diagnostic),
+    }
+    report.drift.push(subject.drift(recorded, current.value, &sensitive));
+}
+
+/// The record as it is once the drift is accepted.
+fn accepted(subject: &Subject, record: &Record, current: &CurrentObject, sensitive: &[pravo_model::Path]) -> Result<Change, Diagnostic> {
+    let mut new = record.clone();
+    new.head.fingerprint = None;
+    new.head.read_at = Timestamp::now();
+    if current.value.is_null() {
+        if record.deposed.is_empty() {
+            return Ok(Change::Remove(record.address.clone()));
+        }
+        new.object = None;
+    } else {
+        new.object = Some(record::store(subject, current, sensitive)?);
+    }
+    Ok(Change::Put(Box::new(new)))
+}

@@ -1,0 +1,144 @@
+//! Compares two evaluations of one specification, to tell whether a tag supplies nothing but credentials.
+//!
+//! Unknown values compare as equal whatever went into them. So the caller marks the tag as ephemeral in the second evaluation: the mark
+//! shows where it goes, and the specification refuses it in every attribute that is stored.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+
+use pravo_diag::{FileId, Span};
+use pravo_model::provider::Providers;
+use pravo_model::specification::{Body, Instance, InstanceId, Output};
+use pravo_model::{Address, Path, PathStep, Value};
+
+use crate::front_end::survey::Found;
+use crate::inspect::evaluate::evaluate_with;
+use crate::plan::{PUBLISH, Plan};
+use crate::providers::pool::Pool;
+use crate::run::failure::Failure;
+use crate::run::request::{EvaluateRequest, Wanted};
+
+/// Attributes that say who logs in to a server.
+const USERS: [&str; 2] = ["user", "username"];
+
+/// Attributes and blocks that choose a login. It may belong to another account, so they count only if the provider has a location.
+const LOGINS: [&str; 4] = ["assume_role", "auth_login", "client_id", "profile"];
+
+/// All that an evaluation gives to an apply.
+pub struct Outline {
+    instances: BTreeMap<Address, Instance>,
+    /// With the address of each one's provider instance.
+    bodies: BTreeMap<Address, (Option<Address>, Body)>,
+    published: Option<Output>,
+}
+
+/// How two outlines differ.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Difference {
+    /// Not at all.
+    None,
+    /// Only in the credentials of providers.
+    Credentials,
+    /// In something else, at this path.
+    At(String),
+}
+
+impl Outline {
+    /// Evaluates a specification. It includes the published values if the request wants anything.
+    ///
+    /// # Errors
+    /// Whatever is wrong with the specification.
+    pub async fn of(request: EvaluateRequest<'_>) -> Result<Self, Failure> {
+        let (mut instances, mut bodies) = (HashMap::new(), Vec::new());
+        let keep = |found| match found {
+            Found::Instance(instance) => _ = instances.insert(instance.id, instance),
+            Found::Body(body) => bodies.push(*body),
+        };
+        let (mut specification, actions) = evaluate_with(&request, &Pool::new(request.providers.clone()), keep).await?;
+        let published = (request.wanted != Wanted::Nothing).then(|| specification.output(Some(PUBLISH))).transpose();
+        let entry = |body: Body| (body.address.clone(), (instances.get(&body.instance).map(|instance| instance.address.clone()), comparable(body)));
+        Ok(Self {
+            published: published.map_err(|diagnostics| Failure::new(diagnostics, specification.sources().clone()))?,
+            bodies: bodies.into_iter().chain(actions).map(entry).collect(),
+            instances: instances.into_values().map(|instance| (instance.address.clone(), instance)).collect(),
+        })
+    }
+
+    /// How another outline differs from this one, from which `plan` was made.
+    pub fn compare(&self, other: &Self, plan: &Plan, providers: &dyn Providers) -> Difference {
+        if let Some(address) = self.bodies.keys().chain(other.bodies.keys()).find(|address| self.bodies.get(address) != other.bodies.get(address)) {
+            return Difference::At(address.to_string());
+        }
+        if self.published != other.published {
+            return Difference::At(PUBLISH.to_owned());
+        }
+        let mut difference = Difference::None;
+        for address in self.instances.keys().chain(other.instances.keys()).collect::<BTreeSet<_>>() {
+            let (Some(planned), Some(now)) = (self.instances.get(address), other.instances.get(address)) else {
+                return Difference::At(address.to_string());
+            };
+            match compare_instances(planned, now, plan, providers) {
+                Difference::None => {}
+                Difference::Credentials => difference = Difference::Credentials,
+                elsewhere => return elsewhere,
+            }
+        }
+        difference
+    }
+}
+
+/// A body without what differs from one evaluation to the next.
+fn comparable(mut body: Body) -> Body {
+    let nowhere = Span { file: FileId(0), start: 0, end: 0 };
+    body.meta.from.iter_mut().for_each(|moved| moved.span = nowhere);
+    Body { instance: InstanceId(0), span: nowhere, ..body }
+}
+
+fn compare_instances(planned: &Instance, now: &Instance, plan: &Plan, providers: &dyn Providers) -> Difference {
+    let (address, binding) = (&planned.address, &planned.binding);
+    if *binding != now.binding {
+        return Difference::At(address.to_string());
+    }
+    let mut reached: Vec<Path> = now.ephemeral.iter().filter(|path| !planned.ephemeral.contains(path)).cloned().collect();
+    differences(&planned.config, &now.config, Path::root(), &mut reached);
+    if reached.is_empty() {
+        return Difference::None;
+    }
+
+    let (then, here) = (providers.location(binding, &planned.config), providers.location(binding, &now.config));
+    let credentials = [&planned.config, &now.config].map(|config| providers.credentials_in(&binding.package, config)).concat();
+    let is_credential = |path: &Path| {
+        let mut names = path.steps().iter().filter_map(|step| if let PathStep::Attribute(name) = step { Some(name.as_str()) } else { None });
+        credentials.iter().any(|credential| credential.contains(path))
+            || names.clone().next().is_some_and(|first| here.is_some() && LOGINS.iter().any(|login| first.starts_with(login)))
+            || names.next_back().is_some_and(|last| USERS.contains(&last))
+    };
+    if let Some(path) = reached.iter().find(|path| !is_credential(path)) {
+        return Difference::At(format!("{address}.{path}"));
+    }
+
+    // The apply compares the account if the plan has one.
+    let has_account = plan.content.locations.get(address).is_some_and(|location| location.account.is_some());
+    let is_used = plan.content.targets.iter().any(|target| target.instance == *address);
+    let (then, here) = (then.unwrap_or_default(), here.unwrap_or_default());
+    if then.address != here.address || then.login != here.login && is_used && !has_account {
+        return Difference::At(format!("the location of {address}"));
+    }
+    Difference::Credentials
+}
+
+/// Adds the paths at which two configurations differ. An attribute that only one of them sets differs as a whole.
+fn differences(one: &Value, other: &Value, path: Path, found: &mut Vec<Path>) {
+    match (one, other) {
+        _ if one == other => {}
+        (Value::Map(left), Value::Map(right)) => {
+            for name in left.keys().chain(right.keys()).collect::<BTreeSet<_>>() {
+                differences(one.attribute(name), other.attribute(name), path.then(PathStep::Attribute(name.clone())), found);
+            }
+        }
+        (Value::List(left), Value::List(right)) if left.len() == right.len() => {
+            (0..).zip(left.iter().zip(right)).for_each(|(index, (left, right))| differences(left, right, path.then(PathStep::Index(index)), found));
+        }
+        _ => found.push(path),
+    }
+}

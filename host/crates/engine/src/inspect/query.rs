@@ -1,0 +1,146 @@
+//! Lists the objects of a type that exist, whether the state knows them or not. Writes nothing.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use pravo_diag::Diagnostic;
+use pravo_model::provider::{ListRequest, ListedObject, Private, Providers};
+use pravo_model::schema::ProviderSchema;
+use pravo_model::specification::{Demand, Instance, Kind};
+use pravo_model::state::{Record, StateError, StateView};
+use pravo_model::{Address, Value, json};
+
+use crate::bodies::schema_check::check_config;
+use crate::front_end::provider_configs::{Configured, Configuring};
+use crate::front_end::survey::Found;
+use crate::providers::diagnostics::{Failed, Phase};
+use crate::providers::pool::Pool;
+use crate::providers::services::Services;
+use crate::run::failure::Failure;
+use crate::run::observer::Silent;
+use crate::run::request::Conversations;
+
+/// What is to be listed.
+pub struct QueryRequest<'a> {
+    /// The specification, for its provider instances.
+    pub conversations: &'a dyn Conversations,
+    /// The providers.
+    pub providers: Arc<dyn Providers>,
+    /// The state.
+    pub state: &'a dyn StateView,
+    /// The resource type.
+    pub type_name: &'a str,
+    /// The provider instance to ask; needed where several have the type.
+    pub instance: Option<&'a Address>,
+    /// Filter and limit. Included objects come as their configuration where the provider derives one.
+    pub list: ListRequest,
+}
+
+/// What a provider listed.
+#[derive(Debug)]
+pub struct Listing {
+    /// The instance that was asked.
+    pub instance: Address,
+    /// A schema that has the type.
+    pub schema: Arc<ProviderSchema>,
+    /// The objects, each with the address of its record if it has one.
+    pub objects: Vec<(ListedObject, Option<Address>)>,
+    /// Warnings of the provider.
+    pub warnings: Vec<Diagnostic>,
+}
+
+/// Lists objects.
+///
+/// # Errors
+/// Where the specification is wrong, no single instance can list the type, or the provider refuses.
+pub async fn query(request: QueryRequest<'_>) -> Result<Listing, Failure> {
+    let services = Services::new(&request.providers, &(Arc::new(Silent) as _));
+    let listing = run(&request, &services).await;
+    let warnings = services.ephemerals.close().await;
+    listing.map(|listing| Listing { warnings: [listing.warnings, warnings].concat(), ..listing })
+}
+
+async fn run(request: &QueryRequest<'_>, services: &Services) -> Result<Listing, Failure> {
+    let mut specification = request.conversations.begin()?;
+    let configuring = Configuring { conversations: request.conversations, state: request.state, services, demand: Demand::Nothing, reads_data: true };
+    let collect = |instances: &mut Vec<_>, found| instances.extend(if let Found::Instance(instance) = found { Some(instance) } else { None });
+    let Configured { found: instances, warnings: mut diagnostics, .. } = configuring.run(&mut specification, collect).await?;
+    let failure = |diagnostics| Failure::new(diagnostics, specification.sources().clone());
+    let (instance, schema) = choose(request, instances).map_err(|error| failure([&[error], diagnostics.as_slice()].concat()))?;
+    let Ok(objects) = list(request, &services.pool, &instance, &schema, &mut diagnostics).await else { return Err(failure(diagnostics)) };
+    let managed = managed(request, &instance, &schema)?;
+    let objects = objects.into_iter().map(|object| {
+        let address = managed.get(&object.identity).cloned();
+        (object, address)
+    });
+    Ok(Listing { instance: instance.address, schema, objects: objects.collect(), warnings: diagnostics })
+}
+
+/// The one instance that can list the type.
+fn choose(request: &QueryRequest<'_>, instances: Vec<Instance>) -> Result<(Instance, Arc<ProviderSchema>), Diagnostic> {
+    let type_name = request.type_name;
+    let refuse = |summary: String, help: &str| Err(Diagnostic::error("query.instance", summary).with_help(help));
+    let mut found = Vec::new();
+    for instance in instances.into_iter().filter(|instance| request.instance.is_none_or(|address| *address == instance.address)) {
+        let schema = request.providers.schema(&instance.binding.package).map_err(crate::providers::instances::unavailable)?;
+        found.extend(schema.get(Kind::Resource, type_name).is_some().then_some((instance, schema)));
+    }
+    if found.len() > 1 {
+        let names: Vec<&str> = found.iter().map(|(instance, _)| instance.address.as_str()).collect();
+        return refuse(format!("several provider instances have {type_name}: {}", names.join(", ")), "choose one with --provider");
+    }
+    let Some((instance, schema)) = found.pop() else {
+        let at = request.instance.map(|address| format!(" at {address}")).unwrap_or_default();
+        return refuse(format!("no provider instance{at} has the resource type {type_name}"), "pravo provider docs PACKAGE names the types");
+    };
+    if !schema.lists.contains_key(type_name) {
+        let help = "a newer version of the provider may; $import adopts an object whose id you know";
+        return refuse(format!("{} {} cannot list {type_name}", instance.binding.package, schema.version), help);
+    }
+    if !instance.config.is_wholly_known() {
+        return refuse(format!("the configuration of {} is not known yet", instance.address), "apply what it reads first");
+    }
+    Ok((instance, schema))
+}
+
+async fn list(
+    request: &QueryRequest<'_>,
+    pool: &Pool,
+    instance: &Instance,
+    schema: &ProviderSchema,
+    diagnostics: &mut Vec<Diagnostic>,
+) -> Result<Vec<ListedObject>, Failed> {
+    let (type_name, package) = (request.type_name, &instance.binding.package);
+    let problems = schema.lists.get(type_name).map(|filter| check_config((&filter.block).into(), &request.list.config)).unwrap_or_default();
+    if !problems.is_empty() {
+        diagnostics
+            .extend(problems.iter().map(|problem| Diagnostic::error("query.filter", format!("the filter of {type_name}: {}", problem.message))));
+        return Err(Failed);
+    }
+    let slot = crate::providers::instances::slot_of(pool, instance);
+    let provider = pool.get(&slot, diagnostics).await?;
+    let mut objects = slot.reporter.required(package, Phase::Read, "listed", provider.list(type_name, &request.list).await, diagnostics)?;
+    for object in objects.iter_mut().filter(|object| !object.value.is_null()) {
+        if let Some(config) = slot.reporter.optional(Phase::Read, provider.generate_config(type_name, &object.value).await, diagnostics)?.flatten() {
+            object.value = config;
+        }
+    }
+    Ok(objects)
+}
+
+/// The addresses of the type's records, by their identities.
+fn managed(request: &QueryRequest<'_>, instance: &Instance, schema: &ProviderSchema) -> Result<HashMap<Value, Address>, StateError> {
+    let identity = schema.get(Kind::Resource, request.type_name).and_then(|resource| resource.identity_schema.as_ref());
+    let Some(kind) = identity.map(|identity| identity.block.value_type()) else { return Ok(HashMap::new()) };
+    let entry = |record: Record| {
+        Some((
+            json::decode_bytes(&Private::decode(crate::records::location::split(&record.object?.private).1).identity?.json, &kind).ok()?,
+            record.address,
+        ))
+    };
+    let records = request.state.records()?.into_iter();
+    Ok(records
+        .filter(|record| record.type_name == request.type_name && record.binding.package == instance.binding.package)
+        .filter_map(entry)
+        .collect())
+}

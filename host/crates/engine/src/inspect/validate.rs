@@ -1,0 +1,88 @@
+//! Validation by the providers themselves. They are started but not configured, so no credentials are needed.
+
+use futures::{StreamExt, stream};
+use pravo_diag::Diagnostic;
+use pravo_model::Value;
+use pravo_model::provider::Subject as Checked;
+use pravo_model::specification::{Body, Instance, Specification};
+
+use crate::front_end::survey::Found;
+use crate::inspect::evaluate::evaluate_with;
+use crate::providers::calls::Calls;
+use crate::providers::diagnostics::{Failed, Phase, locate};
+use crate::providers::instances::{self, Instances, ProviderInstance};
+use crate::providers::pool::Pool;
+use crate::providers::subject::Subject;
+use crate::run::failure::Failure;
+use crate::run::request::EvaluateRequest;
+use crate::shape::Shape;
+
+/// A specification that its providers accept.
+#[non_exhaustive]
+pub struct Validated {
+    /// The evaluated specification.
+    pub specification: Box<dyn Specification>,
+    /// The providers' warnings.
+    pub warnings: Vec<Diagnostic>,
+}
+
+/// Evaluates a specification and lets the providers check their configurations and every resource and action.
+///
+/// # Errors
+/// Whatever is wrong with the specification, or is rejected by a provider.
+pub async fn validate(request: EvaluateRequest<'_>) -> Result<Validated, Failure> {
+    let pool = Pool::new(request.providers.clone());
+    let (mut instances, mut ids, mut bodies) = (Instances::default(), Vec::new(), Vec::new());
+    let (specification, actions) = evaluate_with(&request, &pool, |found| match found {
+        Found::Instance(instance) => {
+            ids.push(instance.id);
+            instances.add(instance, None);
+        }
+        Found::Body(body) => bodies.push((*body, false)),
+    })
+    .await?;
+
+    let mut diagnostics = specification.incomplete_resources();
+    for provider in ids.into_iter().filter_map(|id| instances.get(id)) {
+        let _ = check_instance(&pool, provider, &mut diagnostics).await;
+    }
+    bodies.extend(actions.into_iter().map(|action| (action, true)));
+    bodies.retain(|(body, _)| !body.config.is_unknown());
+    bodies.sort_by(|(left, _), (right, _)| left.address.cmp(&right.address));
+    let checks = bodies.iter().filter_map(|(body, is_action)| Some(check_body(&pool, instances.get(body.instance)?, body, *is_action)));
+    diagnostics.extend(stream::iter(checks).buffered(specification.settings().parallelism.max(1)).concat().await);
+
+    locate(&mut diagnostics, specification.as_ref());
+    if diagnostics.iter().any(Diagnostic::is_error) {
+        return Err(Failure::new(diagnostics, specification.sources().clone()));
+    }
+    Ok(Validated { specification, warnings: diagnostics })
+}
+
+async fn check_instance(pool: &Pool, provider: &ProviderInstance, diagnostics: &mut Vec<Diagnostic>) -> Result<(), Failed> {
+    let Instance { binding, config, address, .. } = &provider.instance;
+    // An instance that sets nothing takes it all from the environment of a real run.
+    if *config == Value::object::<&str>([]) {
+        return Ok(());
+    }
+    let started = pool.get(&pool.slot(binding, None, address, &[]), diagnostics).await?;
+    let called = match pool.providers().schema(&binding.package) {
+        Ok(schema) => started.validate(Checked::Provider, &Shape::from(&schema.provider).complete(config)).await,
+        Err(failure) => Err(failure),
+    };
+    instances::slot(pool, provider).reporter.optional(Phase::Validate, called, diagnostics).map(drop)
+}
+
+async fn check_body(pool: &Pool, provider: &ProviderInstance, body: &Body, is_action: bool) -> Vec<Diagnostic> {
+    let subject = if is_action { Subject::of_action(pool, &provider.binding, body) } else { provider.subject(pool, body) };
+    let subject = match subject {
+        Ok(subject) => subject,
+        Err(error) => return vec![error],
+    };
+    let mut diagnostics = Vec::new();
+    if let Ok(started) = pool.get(&pool.slot(&provider.binding, None, &provider.instance.address, &[]), &mut diagnostics).await {
+        let mut calls = Calls { provider: &started, subject: &subject, diagnostics: &mut diagnostics };
+        let _ = if is_action { calls.validate_action(&body.config).await } else { calls.validate(&body.config).await.map(drop) };
+    }
+    diagnostics
+}

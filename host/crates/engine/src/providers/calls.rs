@@ -1,0 +1,321 @@
+//! The calls of a provider with the checks that belong to them: the same for a plan and for the apply that repeats it.
+
+use pravo_diag::Diagnostic;
+use pravo_model::provider::{Called, CurrentObject, MoveRequest, PlanRequest, PlannedObject, Reply, StoredObject, Subject as Checked};
+use pravo_model::specification::{IgnoreChanges, Meta};
+use pravo_model::state::{Object, Record};
+use pravo_model::{Path, Value};
+
+use crate::bodies::ignore_changes::ignore_changes;
+use crate::bodies::schema_check::check_config;
+use crate::proposed::proposed_new;
+use crate::providers::diagnostics::{Failed, Phase};
+use crate::providers::pool::Running;
+use crate::providers::subject::Subject;
+use crate::records::fingerprint::digest;
+use crate::records::location::{self, Admitted};
+use crate::replacing::requires_replace;
+use crate::shape::{Shape, brief, conforms, write_only_set};
+use crate::validity::{Problem, assert_plan_valid};
+
+/// A provider and what is asked of it; diagnostics gather in it.
+pub(crate) struct Calls<'a> {
+    pub(crate) provider: &'a Running,
+    pub(crate) subject: &'a Subject,
+    pub(crate) diagnostics: &'a mut Vec<Diagnostic>,
+}
+
+/// What an existing object is found by.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum ImportKey {
+    Id(String),
+    Identity(Value),
+}
+
+impl ImportKey {
+    pub(crate) fn of(meta: &Meta) -> Option<Self> {
+        meta.import.clone().map(Self::Id).or_else(|| meta.import_identity.clone().map(Self::Identity))
+    }
+
+    /// The id, or the identity as `name=value,…`.
+    pub(crate) fn text(&self) -> String {
+        match self {
+            Self::Id(id) => id.clone(),
+            Self::Identity(identity) => {
+                let parts = identity.as_map().into_iter().flatten();
+                parts
+                    .map(|(name, value)| format!("{name}={}", value.as_str().map_or_else(|| brief(value), str::to_owned)))
+                    .collect::<Vec<_>>()
+                    .join(",")
+            }
+        }
+    }
+}
+
+/// What the plan of one resource is made from.
+pub(crate) struct PlanInput<'a> {
+    pub(crate) prior: &'a Value,
+    pub(crate) private: &'a [u8],
+    /// The complete configured body.
+    pub(crate) config: &'a Value,
+    pub(crate) ignore: &'a IgnoreChanges,
+    /// A replacement is asked for, whatever the provider says.
+    pub(crate) replace: bool,
+    /// The object is left over from a failed create: it is planned as if there were none.
+    pub(crate) tainted: bool,
+}
+
+impl PlanInput<'_> {
+    /// Whether `ignore_changes` hides a difference between the body and the object.
+    pub(crate) fn ignores_something(&self, shape: Shape<'_>) -> bool {
+        *self.ignore != IgnoreChanges::None && *ignore_changes(shape, self.ignore, self.prior, self.config) != *self.config
+    }
+
+    /// A keyed hash of all that decides what a provider plans, to tell whether it is asked the same again. `None` where that cannot be told: of
+    /// unknown and write-only values nothing is kept.
+    pub(crate) fn digest(&self, key: &[u8; 32], shape: Shape<'_>) -> Option<[u8; 16]> {
+        let is_told = self.config.is_wholly_known() && write_only_set(shape, self.config).is_none();
+        is_told.then(|| digest(key, &[self.private], [self.prior, self.config]))
+    }
+}
+
+/// What a plan of one resource comes to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Verdict {
+    NoOp,
+    Create,
+    Update,
+    Replace,
+}
+
+/// A planned resource.
+#[derive(Debug)]
+pub(crate) struct ResourcePlan {
+    pub(crate) verdict: Verdict,
+    pub(crate) planned: Value,
+    pub(crate) private: Vec<u8>,
+    pub(crate) replace_paths: Vec<Path>,
+}
+
+impl Calls<'_> {
+    fn bug(&mut self, what: &str, problems: &[Problem]) -> Failed {
+        self.diagnostics.push(self.subject.reporter.bug(self.subject.package(), what, problems));
+        Failed
+    }
+
+    /// Checks that an object with these stored private bytes lives where the provider points.
+    pub(crate) fn admit(&mut self, stored: &[u8]) -> Result<Admitted, Failed> {
+        self.provider.site.admit(stored).map_err(|mismatch| {
+            self.diagnostics.push(mismatch.about(self.subject.address()));
+            Failed
+        })
+    }
+
+    /// The result of a call that must have one, unless the provider defers it.
+    pub(crate) fn result<T>(&mut self, phase: Phase, what: &str, called: Called<T>) -> Result<T, Failed> {
+        if let Some(reason) = called.as_ref().ok().and_then(Reply::deferral).filter(|_| self.provider.may_defer()) {
+            self.diagnostics.push(self.subject.reporter.deferred(reason));
+            return Err(Failed);
+        }
+        self.subject.reporter.required(self.subject.package(), phase, what, called, self.diagnostics)
+    }
+
+    /// Converts the object of a record of another type.
+    pub(crate) async fn convert(&mut self, record: &Record, object: &Object) -> Result<CurrentObject, Failed> {
+        let stored = StoredObject { type_name: record.type_name.clone(), version: object.schema_version, json: object.attributes.clone() };
+        // Providers name the parts of a location differently.
+        let admitted = self.admit(if record.binding.package == self.subject.package() { &object.private } else { &[] })?;
+        let source = MoveRequest { package: record.binding.package.clone(), stored, private: location::split(&object.private).1.to_vec() };
+        let called = self.provider.move_state(&self.subject.type_name, &source).await;
+        let moved = self.result(Phase::Move, "converted a record", called)?;
+        if moved.value.is_null() {
+            return Err(self.bug("the provider converted a record to null", &[]));
+        }
+        self.check_known(&moved.value, "converted a record to an object that breaks its schema")?;
+        Ok(CurrentObject { private: admitted.locate(moved.private), ..moved })
+    }
+
+    pub(crate) async fn validate_action(&mut self, config: &Value) -> Result<(), Failed> {
+        let called = self.provider.validate_action(&self.subject.type_name, &self.subject.shape().complete(config)).await;
+        self.subject.reporter.optional(Phase::Action, called, self.diagnostics).map(drop)
+    }
+
+    /// Validates and plans an action.
+    pub(crate) async fn plan_action(&mut self, config: &Value) -> Result<(), Failed> {
+        let called = self.provider.plan_action(&self.subject.type_name, &self.subject.shape().complete(config)).await;
+        self.result(Phase::Action, "planned an action", called)
+    }
+
+    /// A stored object in the form of the current schema.
+    pub(crate) async fn upgrade(&mut self, object: &Object) -> Result<Value, Failed> {
+        let current = self.subject.schema().version;
+        if object.schema_version > current {
+            let address = self.subject.address();
+            let text = format!(
+                "{address}: the record was written by a newer version of the provider (schema {}, this one knows up to {current})",
+                object.schema_version
+            );
+            self.diagnostics
+                .push(Diagnostic::error("provider.older", text).with_help("use the newer version of the provider: see $version and pravo init"));
+            return Err(Failed);
+        }
+        let stored = StoredObject { type_name: self.subject.type_name.to_string(), version: object.schema_version, json: object.attributes.clone() };
+        let called = self.provider.upgrade(&stored).await;
+        let value = self.result(Phase::Upgrade, "upgraded a record", called)?;
+        self.check_known(&value, "upgraded a record to an object that breaks its schema")?;
+        Ok(value)
+    }
+
+    fn check_known(&mut self, value: &Value, what: &str) -> Result<(), Failed> {
+        let mut problems = Vec::new();
+        if !conforms(value, self.subject.value_type()) {
+            problems.push(Problem::new(&Path::root(), "it does not have the type of its schema"));
+        }
+        if !value.is_wholly_known() {
+            problems.push(Problem::new(&Path::root(), "it holds unknowns"));
+        }
+        if let Some(name) = write_only_set(self.subject.shape(), value) {
+            problems.push(Problem::new(&Path::attribute(name), "a write-only attribute must be null"));
+        }
+        if problems.is_empty() { Ok(()) } else { Err(self.bug(&format!("the provider {what}"), &problems)) }
+    }
+
+    /// The object as it is now; null where it is gone.
+    pub(crate) async fn read(&mut self, object: CurrentObject) -> Result<CurrentObject, Failed> {
+        let admitted = self.admit(&object.private)?;
+        let object = CurrentObject { private: admitted.private.clone(), ..object };
+        let called = self.provider.read(&self.subject.type_name, std::slice::from_ref(&object)).await;
+        let called = called.map(only);
+        let read = self.result(Phase::Read, "read an object", called)?;
+        self.check_known(&read.value, "read an object that breaks its schema")?;
+        Ok(CurrentObject { private: admitted.locate(read.private), ..read })
+    }
+
+    /// Finds an existing object and reads it.
+    pub(crate) async fn import(&mut self, key: &ImportKey) -> Result<CurrentObject, Failed> {
+        let (by, called) = match key {
+            ImportKey::Id(id) => ("id", self.provider.import(&self.subject.type_name, id).await),
+            ImportKey::Identity(identity) => ("identity", self.provider.import_identity(&self.subject.type_name, identity).await),
+        };
+        let found = self.result(Phase::Import, "imported an object", called)?;
+        let found = CurrentObject { private: self.admit(&[])?.locate(found.private), ..found };
+        let read = if found.value.is_null() { found } else { self.read(found).await? };
+        if read.value.is_null() {
+            let address = self.subject.address();
+            let text = format!("{address}: there is no object with the {by} {:?} to import", key.text());
+            self.diagnostics.push(
+                Diagnostic::error("import.absent", text)
+                    .with_detail("pravo cannot import non-existent remote objects.")
+                    .with_path(format!("{address}.$import"))
+                    .with_help("correct $import, or remove it to create the object"),
+            );
+            return Err(Failed);
+        }
+        Ok(read)
+    }
+
+    /// Checks a configured body, first here, then by the provider; gives the complete one.
+    pub(crate) async fn validate(&mut self, config: &Value) -> Result<Value, Failed> {
+        let problems = check_config(self.subject.shape(), config);
+        if !problems.is_empty() {
+            self.diagnostics.extend(problems.iter().map(|problem| self.subject.reporter.misconfigured(problem)));
+            return Err(Failed);
+        }
+        let complete = self.subject.shape().complete(config);
+        let checked = Checked::Body(self.subject.kind, &self.subject.type_name);
+        let called = self.provider.validate(checked, &complete).await;
+        self.subject.reporter.optional(Phase::Validate, called, self.diagnostics)?;
+        Ok(complete)
+    }
+
+    /// Plans a resource.
+    pub(crate) async fn plan(&mut self, input: &PlanInput<'_>) -> Result<ResourcePlan, Failed> {
+        let shape = self.subject.shape();
+        // A type with forecasts tries the update at its service, whose refusal may be the very reason for `--replace`.
+        let skips_update = input.replace && !input.prior.is_null() && !self.subject.schema().volatile.is_empty();
+        if input.tainted || skips_update {
+            let planned = self.plan_once(&Value::Null, input.config, if skips_update { input.private } else { &[] }).await?;
+            return Ok(ResourcePlan { verdict: Verdict::Replace, planned: planned.planned, private: planned.private, replace_paths: Vec::new() });
+        }
+        let config = ignore_changes(shape, input.ignore, input.prior, input.config);
+        let mut first = self.plan_once(input.prior, &config, input.private).await?;
+        if self.provider.has_legacy_types(&self.subject.type_name) {
+            // The old SDK fills in defaults, also of ignored attributes.
+            first.planned = match input.ignore {
+                IgnoreChanges::All if !input.prior.is_null() => input.prior.clone(),
+                ignore => ignore_changes(shape, ignore, input.prior, &first.planned).into_owned(),
+            };
+        } else {
+            let problems = assert_plan_valid(shape, input.prior, &config, &first.planned);
+            if !problems.is_empty() {
+                return Err(self.bug("the provider planned something that contradicts the configuration", &problems));
+            }
+        }
+        let replace_paths = requires_replace(shape, input.prior, &first.planned, &first.requires_replace)
+            .map_err(|path| self.bug("the provider named an attribute that does not exist", &[Problem::new(&path, "it forces a replacement")]))?;
+        let verdict = match input.prior {
+            Value::Null => Verdict::Create,
+            _ if input.replace || !replace_paths.is_empty() => Verdict::Replace,
+            prior if first.planned == *prior => Verdict::NoOp,
+            _ => Verdict::Update,
+        };
+        if verdict != Verdict::Replace {
+            return Ok(ResourcePlan { verdict, planned: first.planned, private: first.private, replace_paths });
+        }
+        // The second pass plans the new object: nothing is carried over from the old one, and nothing is ignored.
+        let second = self.plan_once(&Value::Null, input.config, &first.private).await?;
+        Ok(ResourcePlan { verdict, planned: second.planned, private: second.private, replace_paths })
+    }
+
+    async fn plan_once(&mut self, prior: &Value, config: &Value, private: &[u8]) -> Result<PlannedObject, Failed> {
+        let shape = self.subject.shape();
+        let request =
+            PlanRequest { prior: prior.clone(), config: config.clone(), proposed: proposed_new(shape, prior, config), private: private.to_vec() };
+        let planned = self.planned(request).await?;
+        let mut problems = Vec::new();
+        if planned.planned.is_null() || !conforms(&planned.planned, self.subject.value_type()) {
+            problems.push(Problem::new(&Path::root(), "it does not have the type of its schema"));
+        }
+        if let Some(name) = write_only_set(shape, &planned.planned) {
+            problems.push(Problem::new(&Path::attribute(name), "a write-only attribute must be null in a plan"));
+        }
+        if problems.is_empty() { Ok(planned) } else { Err(self.bug("the provider planned an object that breaks its schema", &problems)) }
+    }
+
+    async fn planned(&mut self, request: PlanRequest) -> Result<PlannedObject, Failed> {
+        let admitted = self.admit(&request.private)?;
+        let request = PlanRequest { private: admitted.private.clone(), ..request };
+        let called = self.provider.plan(&self.subject.type_name, std::slice::from_ref(&request)).await;
+        let called = called.map(only);
+        let planned = self.result(Phase::Plan, "planned an object", called)?;
+        Ok(PlannedObject { private: admitted.locate(planned.private), ..planned })
+    }
+
+    /// Asks whether an object may be deleted, where the type wants to be asked; gives the private bytes for the delete.
+    pub(crate) async fn plan_destroy(&mut self, prior: &Value, private: &[u8]) -> Result<Vec<u8>, Failed> {
+        let request = PlanRequest { prior: prior.clone(), config: Value::Null, proposed: Value::Null, private: private.to_vec() };
+        let planned = self.planned(request).await?;
+        if !planned.planned.is_null() {
+            return Err(self.bug("the provider planned an object where it was asked to plan a deletion", &[]));
+        }
+        Ok(planned.private)
+    }
+
+    /// Reads a data source.
+    pub(crate) async fn read_data(&mut self, config: &Value) -> Result<Value, Failed> {
+        let complete = self.validate(config).await?;
+        let called = self.provider.read_data(&self.subject.type_name, &complete).await;
+        let value = self.result(Phase::Read, "read a data source", called)?;
+        if value.is_null() {
+            return Err(self.bug("the provider read a data source as null", &[]));
+        }
+        self.check_known(&value, "read a data source that breaks its schema")?;
+        Ok(value)
+    }
+}
+
+/// The one reply to one request; none where the provider gave another number of them.
+fn only<T>(mut replies: Vec<Reply<T>>) -> Reply<T> {
+    let reply = replies.pop();
+    reply.filter(|_| replies.is_empty()).unwrap_or(Reply { value: None, diagnostics: Vec::new() })
+}

@@ -1,0 +1,207 @@
+//! What providers say, as diagnostics.
+
+use pravo_diag::{Diagnostic, Label};
+use pravo_model::provider::{Called, FailureKind, ProviderDiagnostic, ProviderFailure};
+use pravo_model::specification::Specification;
+use pravo_model::{Address, Path, Value};
+
+use crate::secrets::Secrets;
+use crate::secrets::marks;
+use crate::validity::Problem;
+
+/// The code of the error for a deferred answer. A plan holds the address back instead of failing.
+pub(crate) const DEFERRED: &str = "provider.deferred";
+
+/// Makes the diagnostics about one address, without its secrets. They name a path, and [`locate`] finds its position.
+#[derive(Clone)]
+pub(crate) struct Reporter {
+    pub(crate) address: Address,
+    secrets: Secrets,
+    sensitive: Vec<Path>,
+}
+
+/// What a provider is asked to do: the first part of the codes of its diagnostics.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Phase {
+    Configure,
+    Validate,
+    Upgrade,
+    Read,
+    Import,
+    Plan,
+    Apply,
+    Ephemeral,
+    Move,
+    Action,
+}
+
+impl Phase {
+    fn name(self) -> &'static str {
+        match self {
+            Phase::Configure => "configure",
+            Phase::Validate => "validate",
+            Phase::Upgrade => "upgrade",
+            Phase::Read => "read",
+            Phase::Import => "import",
+            Phase::Plan => "plan",
+            Phase::Apply => "apply",
+            Phase::Ephemeral => "ephemeral",
+            Phase::Move => "move",
+            Phase::Action => "action",
+        }
+    }
+}
+
+/// Something failed, and the reason is in the diagnostics that were handed along.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Failed;
+
+/// Lets diagnostics that name a path, and no place, point at where the specification has it.
+pub(crate) fn locate(diagnostics: &mut [Diagnostic], specification: &dyn Specification) {
+    for diagnostic in diagnostics.iter_mut().filter(|diagnostic| diagnostic.labels.is_empty() && !diagnostic.path.is_empty()) {
+        if let Some(written) = specification.written_path(&diagnostic.path) {
+            diagnostic.path = written;
+        }
+        let place = specification.locate(&diagnostic.path).map(|span| Label { span, message: String::new() });
+        diagnostic.labels.extend(place);
+    }
+}
+
+/// `a, b and 3 more`.
+pub(crate) fn some_of(addresses: &[Address]) -> String {
+    const MOST_NAMED: usize = 5;
+    let named = Vec::from_iter(addresses.iter().take(MOST_NAMED).map(Address::as_str)).join(", ");
+    if addresses.len() > MOST_NAMED { format!("{named} and {} more", addresses.len() - MOST_NAMED) } else { named }
+}
+
+impl Reporter {
+    pub(crate) fn new(address: &Address) -> Self {
+        Self { address: address.clone(), secrets: Secrets::default(), sensitive: Vec::new() }
+    }
+
+    /// Keeps parts of a value out of all messages.
+    pub(crate) fn hide(&mut self, value: &Value, sensitive: &[Path]) {
+        sensitive.iter().filter_map(|path| value.get(path)).for_each(|secret| self.secrets.add(secret));
+        self.sensitive.extend_from_slice(sensitive);
+    }
+
+    /// The secrets that it keeps out of messages.
+    pub(crate) fn secrets(&self) -> &Secrets {
+        &self.secrets
+    }
+
+    /// Whether showing an object's id would reveal a secret.
+    pub(crate) fn is_secret_id(&self, id: &str) -> bool {
+        marks::touch(&self.sensitive, &Path::attribute("id")) || self.secrets.occur_in(id)
+    }
+
+    /// A provider's text without the secrets.
+    pub(crate) fn redact(&self, text: &str) -> String {
+        self.secrets.redact(text)
+    }
+
+    /// A provider that cannot answer before other changes are applied.
+    pub(crate) fn deferred(&self, reason: &str) -> Diagnostic {
+        let diagnostic = Diagnostic::error(DEFERRED, format!("{} is deferred by its provider", self.address)).with_detail(self.redact(reason));
+        self.locate(diagnostic.with_help("pravo apply plans it again once the other changes are applied"), &Path::root())
+    }
+
+    /// The CUE path of a part.
+    fn path(&self, path: &Path) -> String {
+        match path.steps().first() {
+            None => self.address.to_string(),
+            Some(pravo_model::PathStep::Attribute(_) | pravo_model::PathStep::Key(_)) => format!("{}.{path}", self.address),
+            Some(_) => format!("{}{path}", self.address),
+        }
+    }
+
+    fn locate(&self, diagnostic: Diagnostic, path: &Path) -> Diagnostic {
+        diagnostic.with_path(self.path(path))
+    }
+
+    /// A diagnostic of the provider.
+    pub(crate) fn convert(&self, phase: Phase, reported: ProviderDiagnostic) -> Diagnostic {
+        let summary = if reported.summary.is_empty() { "the provider gave no reason".to_owned() } else { self.redact(&reported.summary) };
+        let diagnostic = if reported.error {
+            Diagnostic::error(format!("{}.rejected", phase.name()), summary)
+        } else {
+            Diagnostic::warning(format!("{}.warning", phase.name()), summary)
+        };
+        let about_import = phase == Phase::Import && reported.path.steps().is_empty();
+        let path = if about_import { Path::attribute("$import") } else { reported.path };
+        self.locate(diagnostic.with_detail(self.redact(&reported.detail)), &path)
+    }
+
+    /// A call that failed.
+    pub(crate) fn failed(&self, failure: &ProviderFailure) -> Diagnostic {
+        let code = match failure.kind {
+            FailureKind::Unavailable => "provider.unavailable",
+            FailureKind::Crashed => "provider.crashed",
+            FailureKind::TimedOut => "provider.timed_out",
+            FailureKind::Limit => "provider.limit",
+            FailureKind::Invalid => "provider.invalid",
+            _ => "provider.cancelled",
+        };
+        let diagnostic =
+            Diagnostic::error(code, format!("{}: {}", self.address, self.redact(&failure.message))).with_detail(self.redact(&failure.detail));
+        self.locate(diagnostic, &Path::root())
+    }
+
+    /// Something configured that should no longer be used.
+    pub(crate) fn deprecated(&self, path: &Path, what: &str, reason: &str) -> Diagnostic {
+        self.locate(Diagnostic::warning("plan.deprecated", format!("{}: {what}", self.address)).with_detail(reason), path)
+    }
+
+    /// What is wrong with a configured body.
+    pub(crate) fn misconfigured(&self, problem: &Problem) -> Diagnostic {
+        self.locate(Diagnostic::error("validate.invalid", format!("{}: {}", self.address, problem.message)), &problem.path)
+    }
+
+    /// A provider that broke the protocol.
+    pub(crate) fn bug(&self, package: &str, what: &str, problems: &[Problem]) -> Diagnostic {
+        let line = |Problem { path, message }: &Problem| match path.steps() {
+            [] => self.redact(message),
+            _ if marks::touch(&self.sensitive, path) => format!("{path}: (the details would show a sensitive value)"),
+            _ => format!("{path}: {}", self.redact(message)),
+        };
+        let lines: Vec<String> = problems.iter().map(line).collect();
+        let path = problems.first().map_or_else(Path::root, |problem| problem.path.clone());
+        let diagnostic = Diagnostic::error("provider.contradiction", format!("{}: {what}", self.address))
+            .with_detail(lines.join("\n"))
+            .with_help(format!("this is a bug of the provider {package}; report it to its authors"));
+        self.locate(diagnostic, &path)
+    }
+
+    /// The value of a reply, its diagnostics handed along; the failure where there is an error.
+    pub(crate) fn optional<T>(&self, phase: Phase, called: Called<T>, diagnostics: &mut Vec<Diagnostic>) -> Result<Option<T>, Failed> {
+        match called {
+            Err(failure) => {
+                diagnostics.push(self.failed(&failure));
+                Err(Failed)
+            }
+            Ok(reply) => {
+                let failed = reply.has_errors();
+                diagnostics.extend(reply.diagnostics.into_iter().map(|reported| self.convert(phase, reported)));
+                if failed { Err(Failed) } else { Ok(reply.value) }
+            }
+        }
+    }
+
+    /// The value of a reply that must have one.
+    pub(crate) fn required<T>(
+        &self,
+        package: &str,
+        phase: Phase,
+        what: &str,
+        called: Called<T>,
+        diagnostics: &mut Vec<Diagnostic>,
+    ) -> Result<T, Failed> {
+        match self.optional(phase, called, diagnostics)? {
+            Some(value) => Ok(value),
+            None => {
+                diagnostics.push(self.bug(package, &format!("the provider {what} without a result"), &[]));
+                Err(Failed)
+            }
+        }
+    }
+}

@@ -1,0 +1,128 @@
+//! Ephemerals that are open: renewed while they are in use, closed at the end whatever happens.
+//!
+//! Kept true here: an ephemeral with one configuration is opened once, and everything that was opened is closed.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use pravo_diag::Diagnostic;
+use pravo_model::Value;
+use pravo_model::provider::OpenedEphemeral;
+use tokio::sync::Mutex;
+use tokio::task::JoinHandle;
+
+use crate::providers::calls::Calls;
+use crate::providers::diagnostics::{Failed, Phase};
+use crate::providers::pool::{Pool, Running, Slot};
+use crate::providers::subject::Subject;
+use crate::shape::conforms;
+use crate::validity::{Problem, assert_plan_valid};
+
+/// How long closing may take.
+const CLOSE_WITHIN: Duration = Duration::from_secs(10);
+
+/// The shortest time between renewals, for a provider that names a moment in the past.
+const MIN_RENEWAL: Duration = Duration::from_millis(5);
+
+/// What renewals change.
+struct Lease {
+    private: Vec<u8>,
+    /// Reported when the ephemeral is closed.
+    diagnostics: Vec<Diagnostic>,
+}
+
+struct Opened {
+    config: Value,
+    value: Value,
+    subject: Subject,
+    provider: Arc<Running>,
+    lease: Arc<Mutex<Lease>>,
+    renewal: Option<JoinHandle<()>>,
+}
+
+/// Everything that is open in a run.
+#[derive(Default)]
+pub(crate) struct Ephemerals {
+    opened: Mutex<Vec<Opened>>,
+}
+
+impl Ephemerals {
+    /// The value of an ephemeral, opened now where it is not open yet.
+    pub(crate) async fn open(
+        &self,
+        pool: &Pool,
+        slot: &Slot,
+        subject: &Subject,
+        config: &Value,
+        diagnostics: &mut Vec<Diagnostic>,
+    ) -> Result<Value, Failed> {
+        if let Some(open) = self.opened.lock().await.iter().find(|open| open.subject.address() == subject.address() && open.config == *config) {
+            return Ok(open.value.clone());
+        }
+        let provider = pool.get(slot, diagnostics).await?;
+        let mut calls = Calls { provider: &provider, subject, diagnostics };
+        let complete = calls.validate(config).await?;
+        let called = provider.open(&subject.type_name, &complete).await;
+        let open = calls.result(Phase::Ephemeral, "opened an ephemeral", called)?;
+        let subject = subject.clone().hiding_value(&open.value, &[pravo_model::Path::root()]);
+        let lease = Arc::new(Mutex::new(Lease { private: open.private.clone(), diagnostics: Vec::new() }));
+        let renewal = open.renew_after.map(|after| tokio::spawn(renew(Arc::clone(&provider), subject.clone(), Arc::clone(&lease), after)));
+        let checked = check(&subject, &complete, &open, diagnostics);
+        self.opened.lock().await.push(Opened { config: config.clone(), value: open.value.clone(), subject, provider, lease, renewal });
+        checked.map(|()| open.value)
+    }
+
+    /// Closes everything; what fails is a warning, since nothing depends on it any more.
+    pub(crate) async fn close(&self) -> Vec<Diagnostic> {
+        let mut warnings = Vec::new();
+        let opened = std::mem::take(&mut *self.opened.lock().await);
+        // Last first: one may be the credential that another was opened with.
+        for opened in opened.into_iter().rev() {
+            close(opened, &mut warnings).await;
+        }
+        warnings
+    }
+}
+
+fn check(subject: &Subject, config: &Value, open: &OpenedEphemeral, diagnostics: &mut Vec<Diagnostic>) -> Result<(), Failed> {
+    let mut problems = assert_plan_valid(subject.shape(), &Value::Null, config, &open.value);
+    if !open.value.is_wholly_known() || !conforms(&open.value, subject.value_type()) {
+        problems.push(Problem::new(&pravo_model::Path::root(), "it is not wholly known, or not of the type of its schema"));
+    }
+    if problems.is_empty() {
+        return Ok(());
+    }
+    diagnostics.push(subject.reporter.bug(subject.package(), "the provider opened an ephemeral that contradicts its configuration", &problems));
+    Err(Failed)
+}
+
+/// Renews an ephemeral until its provider names no further time, or fails.
+async fn renew(provider: Arc<Running>, subject: Subject, lease: Arc<Mutex<Lease>>, first: u64) {
+    let mut next = Some(first);
+    while let Some(after) = next.take() {
+        tokio::time::sleep(Duration::from_millis(after).max(MIN_RENEWAL)).await;
+        let mut lease = lease.lock().await;
+        let called = provider.renew(&subject.type_name, &lease.private).await;
+        if let Ok(Some(renewed)) = subject.reporter.optional(Phase::Ephemeral, called, &mut lease.diagnostics) {
+            lease.private = renewed.private;
+            next = renewed.renew_after;
+        }
+    }
+}
+
+async fn close(opened: Opened, diagnostics: &mut Vec<Diagnostic>) {
+    if let Some(renewal) = opened.renewal {
+        renewal.abort();
+    }
+    let mut lease = opened.lease.lock().await;
+    let reporter = &opened.subject.reporter;
+    let mut reported = std::mem::take(&mut lease.diagnostics);
+    match tokio::time::timeout(CLOSE_WITHIN, opened.provider.close(&opened.subject.type_name, &lease.private)).await {
+        Ok(called) => {
+            let _ = reporter.optional(Phase::Ephemeral, called, &mut reported);
+        }
+        Err(_) => reported
+            .push(Diagnostic::error("ephemeral.close", format!("{}: it was not closed within {} s", reporter.address, CLOSE_WITHIN.as_secs()))),
+    }
+    diagnostics.extend(reported.into_iter().map(|diagnostic| Diagnostic { severity: pravo_diag::Severity::Warning, ..diagnostic }));
+}

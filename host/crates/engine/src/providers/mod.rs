@@ -1,0 +1,25 @@
+//! Talking to providers.
+//!
+//! | Question | Module |
+//! |---|---|
+//! | Which provider instances exist, and which configuration does a deletion use? | `instances` |
+//! | When is a provider started and configured? | `pool` |
+//! | What does the schema say about one resource? | `subject` |
+//! | Which calls are made about one resource, and how are the responses checked? | `calls` |
+//! | When do several reads or plans share one call? | `batching` |
+//! | How are provider functions called and cached? | `functions` |
+//! | When are ephemerals opened, renewed and closed? | `ephemerals` |
+//! | What do the conversations of one run share? | `services` |
+//! | How do a provider's messages become diagnostics? | `diagnostics` |
+//! | Which quirks of Terraform's old SDK are tolerated? | `old_sdk` |
+
+pub(crate) mod batching;
+pub(crate) mod calls;
+pub(crate) mod diagnostics;
+pub(crate) mod ephemerals;
+pub(crate) mod functions;
+pub(crate) mod instances;
+pub(crate) mod old_sdk;
+pub(crate) mod pool;
+pub(crate) mod services;
+pub(crate) mod subject;

@@ -1,0 +1,265 @@
+//! Providers that are started: each once per distinct package, grants and configuration, when it is first needed.
+
+use std::collections::HashMap;
+use std::ops::Deref;
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+
+use pravo_diag::Diagnostic;
+use pravo_model::provider::{Provider, ProviderBinding, Providers, Subject};
+use pravo_model::schema::{Block, ProviderSchema};
+use pravo_model::specification::Kind;
+use pravo_model::state::Record;
+use pravo_model::{Address, Location, Path, Type, Value};
+use tokio::sync::OnceCell;
+
+use crate::bodies::deprecations::deprecates;
+use crate::bodies::schema_check::check_config;
+use crate::providers::batching::Bulk;
+use crate::providers::diagnostics::{Failed, Phase, Reporter};
+use crate::records::location::{self, Site};
+use crate::records::renewal::Renewal;
+use crate::secrets::schema_paths::{holds_secrets, sensitive_paths};
+use crate::shape::Shape;
+
+/// What a provider is found by: its package and grants, and its complete configuration.
+type Key = (ProviderBinding, Option<Value>);
+type Started = Result<Arc<Running>, Vec<Diagnostic>>;
+
+/// A provider that has started, and where it points.
+pub(crate) struct Running {
+    provider: Arc<dyn Provider>,
+    pub(crate) site: Site,
+}
+
+impl Deref for Running {
+    type Target = dyn Provider;
+
+    fn deref(&self) -> &Self::Target {
+        &*self.provider
+    }
+}
+
+/// A provider with one configuration, started or not.
+pub(crate) struct Slot {
+    pub(crate) reporter: Reporter,
+    binding: ProviderBinding,
+    /// What is set; `None` where it is not configured, for functions.
+    config: Option<Value>,
+    /// The sensitive and ephemeral parts of the configuration.
+    hidden: Vec<Path>,
+    site: OnceLock<Site>,
+    started: OnceCell<Started>,
+}
+
+impl Slot {
+    pub(crate) fn package(&self) -> &str {
+        &self.binding.package
+    }
+
+    /// The provider, if it has started.
+    pub(crate) fn running(&self) -> Option<Arc<Running>> {
+        self.started.get()?.as_ref().ok().cloned()
+    }
+}
+
+/// All providers of a run.
+pub(crate) struct Pool {
+    providers: Arc<dyn Providers>,
+    slots: Mutex<HashMap<Key, Arc<Slot>>>,
+    types: Mutex<Types>,
+}
+
+/// The types of bodies, each derived from its schema once.
+type Types = HashMap<(SchemaId, Kind, Arc<str>), Arc<BodyType>>;
+
+/// What follows from the schema of a type.
+pub(crate) struct BodyType {
+    /// The type of its objects.
+    pub(crate) value: Type,
+    /// Whether the type, or something in it, is deprecated.
+    pub(crate) deprecates: bool,
+    /// Whether something in it is sensitive or write-only.
+    pub(crate) has_secrets: bool,
+    pub(crate) renewal: Renewal,
+}
+
+impl BodyType {
+    pub(crate) fn new(block: &Block) -> Self {
+        Self { value: block.value_type(), deprecates: deprecates(block), has_secrets: holds_secrets(block.into(), true), renewal: Renewal::of(block) }
+    }
+}
+
+/// A schema by where it lies: it is loaded once, and held as long as the pool.
+#[derive(Clone)]
+struct SchemaId(Arc<ProviderSchema>);
+
+impl PartialEq for SchemaId {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+    }
+}
+
+impl Eq for SchemaId {}
+
+impl std::hash::Hash for SchemaId {
+    fn hash<H: std::hash::Hasher>(&self, state: &mut H) {
+        Arc::as_ptr(&self.0).hash(state);
+    }
+}
+
+impl Pool {
+    pub(crate) fn new(providers: Arc<dyn Providers>) -> Arc<Self> {
+        Arc::new(Self { providers, slots: Mutex::default(), types: Mutex::default() })
+    }
+
+    /// Schemas and hashes.
+    pub(crate) fn providers(&self) -> &dyn Providers {
+        &*self.providers
+    }
+
+    /// What follows from the schema of a type, found once; `None` where the schema does not have it.
+    pub(crate) fn body_type(&self, schema: &Arc<ProviderSchema>, kind: Kind, type_name: &Arc<str>) -> Option<Arc<BodyType>> {
+        let key = (SchemaId(Arc::clone(schema)), kind, Arc::clone(type_name));
+        let mut types = self.types.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(found) = types.get(&key) {
+            return Some(Arc::clone(found));
+        }
+        let block = &schema.get(kind, type_name)?.block;
+        let made = Arc::new(BodyType::new(block));
+        types.insert(key, Arc::clone(&made));
+        Some(made)
+    }
+
+    /// The slot of a configuration; nothing is started yet.
+    pub(crate) fn slot(&self, binding: &ProviderBinding, config: Option<Value>, address: &Address, sensitive: &[Path]) -> Arc<Slot> {
+        // Configurations that differ in what is written as null or left out are equal.
+        let complete = |config: &Value| match self.providers.schema(&binding.package) {
+            Ok(schema) => Shape::from(&schema.provider).complete(config),
+            Err(_) => config.clone(),
+        };
+        let key = (binding.clone(), config.as_ref().map(complete));
+        let mut slots = self.slots.lock().unwrap_or_else(PoisonError::into_inner);
+        let slot = slots.entry(key).or_insert_with(|| {
+            let mut reporter = Reporter::new(address);
+            if let (Some(config), Ok(schema)) = (&config, self.providers.schema(&binding.package)) {
+                reporter.hide(config, &[sensitive, &sensitive_paths((&schema.provider).into(), config)].concat());
+            }
+            Arc::new(Slot { reporter, binding: binding.clone(), config, hidden: sensitive.to_vec(), site: OnceLock::new(), started: OnceCell::new() })
+        });
+        Arc::clone(slot)
+    }
+
+    /// Where the provider of a slot points, as far as that is known without starting it.
+    pub(crate) fn site<'s>(&self, slot: &'s Slot) -> &'s Site {
+        slot.site
+            .get_or_init(|| slot.config.as_ref().map(|config| Site::new(&*self.providers, &slot.binding, config, &slot.hidden)).unwrap_or_default())
+    }
+
+    /// Checks that the objects of a record live where a provider points. The provider is started only if its account has to be compared.
+    pub(crate) async fn check_location(&self, slot: &Slot, record: &Record, diagnostics: &mut Vec<Diagnostic>) -> Result<(), Failed> {
+        for recorded in location::of_record(record) {
+            if let Some(mismatch) = self.mismatch(slot, &recorded, diagnostics).await? {
+                diagnostics.push(mismatch.about(&record.address));
+                return Err(Failed);
+            }
+        }
+        Ok(())
+    }
+
+    /// How a provider points elsewhere than a location, if it does.
+    pub(crate) async fn mismatch(
+        &self,
+        slot: &Slot,
+        location: &Location,
+        diagnostics: &mut Vec<Diagnostic>,
+    ) -> Result<Option<location::Mismatch>, Failed> {
+        let mut checked = self.site(slot).check(location);
+        if checked.is_ok() && location.account.is_some() {
+            checked = self.get(slot, diagnostics).await?.site.check(location);
+        }
+        Ok(checked.err())
+    }
+
+    /// The provider of a slot, started and configured.
+    pub(crate) async fn get(&self, slot: &Slot, diagnostics: &mut Vec<Diagnostic>) -> Result<Arc<Running>, Failed> {
+        let started = slot.started.get_or_init(|| self.start(slot, diagnostics)).await;
+        started.as_ref().map(Arc::clone).map_err(|errors| {
+            diagnostics.extend(errors.iter().cloned());
+            Failed
+        })
+    }
+
+    /// A provider for function calls, which need no configuration: any that is started, else one of its own.
+    pub(crate) async fn for_functions(&self, binding: &ProviderBinding, diagnostics: &mut Vec<Diagnostic>) -> Result<Arc<Running>, Failed> {
+        let started = {
+            let slots = self.slots.lock().unwrap_or_else(PoisonError::into_inner);
+            slots.values().filter(|slot| slot.binding == *binding).find_map(|slot| slot.running())
+        };
+        if let Some(provider) = started {
+            return Ok(provider);
+        }
+        let Ok(address) = "$functions".parse::<Address>() else {
+            return Err(Failed);
+        };
+        let slot = self.slot(binding, None, &address, &[]);
+        self.get(&slot, diagnostics).await
+    }
+
+    async fn start(&self, slot: &Slot, warnings: &mut Vec<Diagnostic>) -> Started {
+        let mut diagnostics = Vec::new();
+        match self.start_configured(slot, &mut diagnostics).await {
+            Ok(provider) => {
+                warnings.extend(diagnostics);
+                Ok(provider)
+            }
+            Err(Failed) => Err(diagnostics),
+        }
+    }
+
+    async fn start_configured(&self, slot: &Slot, diagnostics: &mut Vec<Diagnostic>) -> Result<Arc<Running>, Failed> {
+        let reporter = &slot.reporter;
+        let failed = |failure, diagnostics: &mut Vec<Diagnostic>| {
+            diagnostics.push(reporter.failed(&failure));
+            Failed
+        };
+        tracing::debug!(package = %slot.binding.package, configured = slot.config.is_some(), "starting a provider");
+        let schema = self.providers.schema(&slot.binding.package).map_err(|failure| failed(failure, diagnostics))?;
+        let provider = self.providers.start(&slot.binding).await.map_err(|failure| failed(failure, diagnostics))?;
+        let running = |site| Arc::new(Running { provider: Bulk::wrap(Arc::clone(&provider), &schema), site });
+        let Some(config) = &slot.config else {
+            return Ok(running(Site::default()));
+        };
+        let shape = Shape::from(&schema.provider);
+        let problems = check_config(shape, config);
+        if !problems.is_empty() {
+            diagnostics.extend(problems.iter().map(|problem| reporter.misconfigured(problem)));
+            return Err(Failed);
+        }
+        let config = shape.complete(config);
+        reporter.optional(Phase::Configure, provider.validate(Subject::Provider, &config).await, diagnostics)?;
+        reporter.optional(Phase::Configure, provider.configure(&config).await, diagnostics)?;
+        let site = self.site(slot);
+        if site.location().is_none() {
+            return Ok(running(Site::default()));
+        }
+        // A failed probe matters only to records that have an account.
+        let mut errors = Vec::new();
+        let account = reporter.optional(Phase::Configure, provider.account().await, &mut errors).map(Option::flatten);
+        let reason = || errors.iter().find(|error| error.is_error()).map(|error| error.summary.clone()).unwrap_or_default();
+        Ok(running(site.with_account(account.map_err(|Failed| reason()))))
+    }
+
+    /// Whether any provider has started.
+    pub(crate) fn has_started(&self) -> bool {
+        self.slots.lock().unwrap_or_else(PoisonError::into_inner).values().any(|slot| slot.running().is_some())
+    }
+
+    /// Asks every started provider to end what it does soon.
+    pub(crate) async fn stop(&self) {
+        let started: Vec<Arc<Running>> = {
+            let slots = self.slots.lock().unwrap_or_else(PoisonError::into_inner);
+            slots.values().filter_map(|slot| slot.running()).collect()
+        };
+        futures::future::join_all(started.iter().map(|provider| provider.stop())).await;
+    }
+}

@@ -1,0 +1,54 @@
+//! What all conversations of one plan or drift check share.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use pravo_diag::Diagnostic;
+use pravo_model::provider::{CurrentObject, Providers};
+use pravo_model::{Address, Value};
+
+use crate::providers::calls::Calls;
+use crate::providers::diagnostics::Failed;
+use crate::providers::ephemerals::Ephemerals;
+use crate::providers::pool::{Pool, Slot};
+use crate::providers::subject::Subject;
+use crate::run::observer::{Observer, RunEvent};
+
+/// Providers, open ephemerals and finished reads. A conversation that starts over reads nothing twice.
+pub(crate) struct Services {
+    pub(crate) pool: Arc<Pool>,
+    pub(crate) observer: Arc<dyn Observer>,
+    pub(crate) ephemerals: Ephemerals,
+    reads: Mutex<HashMap<Address, CurrentObject>>,
+}
+
+impl Services {
+    pub(crate) fn new(providers: &Arc<dyn Providers>, observer: &Arc<dyn Observer>) -> Arc<Self> {
+        Arc::new(Self {
+            pool: Pool::new(Arc::clone(providers)),
+            observer: Arc::clone(observer),
+            ephemerals: Ephemerals::default(),
+            reads: Mutex::default(),
+        })
+    }
+
+    pub(crate) fn cached_read(&self, address: &Address) -> Option<CurrentObject> {
+        self.reads.lock().unwrap_or_else(PoisonError::into_inner).get(address).cloned()
+    }
+
+    pub(crate) fn cache_read(&self, address: &Address, object: CurrentObject) {
+        self.reads.lock().unwrap_or_else(PoisonError::into_inner).insert(address.clone(), object);
+    }
+
+    /// Reads a data source, unless this run has read it.
+    pub(crate) async fn read_data(&self, subject: &Subject, slot: &Slot, config: &Value, diagnostics: &mut Vec<Diagnostic>) -> Result<Value, Failed> {
+        if let Some(cached) = self.cached_read(subject.address()) {
+            return Ok(cached.value);
+        }
+        let provider = self.pool.get(slot, diagnostics).await?;
+        self.observer.event(RunEvent::Reading { address: subject.address().clone() });
+        let value = Calls { provider: &provider, subject, diagnostics }.read_data(config).await?;
+        self.cache_read(subject.address(), CurrentObject { value: value.clone(), private: Vec::new() });
+        Ok(value)
+    }
+}

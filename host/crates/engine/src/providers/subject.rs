@@ -1,0 +1,238 @@
+//! One resource, data source or ephemeral with its schema: what every call about it needs.
+
+use std::collections::HashMap;
+use std::path::{Component, PathBuf};
+use std::sync::Arc;
+
+use pravo_diag::Diagnostic;
+use pravo_model::plan::Drift;
+use pravo_model::provider::ProviderBinding;
+use pravo_model::schema::{AttributeKind, ProviderSchema, ResourceSchema};
+use pravo_model::specification::{Body, Kind};
+use pravo_model::state::{Object, Record};
+use pravo_model::{Address, Path, PathStep, Type, Value, json};
+use serde_json::value::RawValue;
+
+use crate::providers::diagnostics::Reporter;
+use crate::providers::pool::{BodyType, Pool};
+use crate::secrets::marks;
+use crate::secrets::schema_paths::{holds_secrets, sensitive_paths};
+use crate::shape::Shape;
+
+/// A walked struct, or a record, with its type.
+#[derive(Clone)]
+pub(crate) struct Subject {
+    pub(crate) reporter: Reporter,
+    pub(crate) kind: Kind,
+    pub(crate) type_name: Arc<str>,
+    pub(crate) binding: Arc<ProviderBinding>,
+    schema: Arc<ProviderSchema>,
+    body_type: Arc<BodyType>,
+    is_action: bool,
+}
+
+impl Subject {
+    /// Looks the type up.
+    ///
+    /// # Errors
+    /// Where the provider or the type is unknown.
+    pub(crate) fn new(pool: &Pool, binding: &Arc<ProviderBinding>, kind: Kind, type_name: &Arc<str>, address: &Address) -> Result<Self, Diagnostic> {
+        let reporter = Reporter::new(address);
+        let schema = pool.providers().schema(&binding.package).map_err(|failure| reporter.failed(&failure))?;
+        let Some(body_type) = pool.body_type(&schema, kind, type_name) else {
+            let text = format!("{address}: the provider {} has no type {type_name}", binding.package);
+            return Err(Diagnostic::error("provider.type", text)
+                .with_path(address.to_string())
+                .with_help("remove the record with pravo state rm, or use a version of the provider that has the type"));
+        };
+        Ok(Self { reporter, kind, type_name: Arc::clone(type_name), binding: Arc::clone(binding), schema, body_type, is_action: false })
+    }
+
+    /// The type that a record was written as.
+    pub(crate) fn of_record(pool: &Pool, record: &Record) -> Result<Self, Diagnostic> {
+        Self::new(pool, &Arc::new(record.binding.clone()), record.head.kind, &record.type_name.as_str().into(), &record.address)
+    }
+
+    /// An action, with the secrets of its body hidden.
+    pub(crate) fn of_action(pool: &Pool, binding: &Arc<ProviderBinding>, body: &Body) -> Result<Self, Diagnostic> {
+        let reporter = Reporter::new(&body.address);
+        let schema = pool.providers().schema(&binding.package).map_err(|failure| reporter.failed(&failure))?;
+        let Some(action) = schema.actions.get(&*body.type_name) else {
+            return Err(Diagnostic::error("provider.type", format!("{}: the provider has no action {}", body.address, body.type_name)));
+        };
+        let (type_name, body_type) = (Arc::clone(&body.type_name), Arc::new(BodyType::new(&action.block)));
+        Ok(Self { reporter, kind: body.kind, type_name, binding: Arc::clone(binding), schema, body_type, is_action: true }.hiding(body))
+    }
+
+    /// Keeps the secrets of a body out of all messages.
+    pub(crate) fn hiding(self, body: &Body) -> Self {
+        self.hiding_value(&body.config, &marks::union([&body.sensitive, &body.ephemeral]))
+    }
+
+    /// Keeps the secrets of a record's objects out of all messages.
+    pub(crate) fn hiding_record(mut self, record: Option<&Record>) -> Self {
+        let objects = record.into_iter().flat_map(crate::records::record::objects);
+        for object in objects {
+            if self.has_secrets() || !object.sensitive.is_empty() {
+                let value = self.restore(object);
+                self = self.hiding_value(&value, &object.sensitive);
+            }
+        }
+        self
+    }
+
+    /// Keeps the marked parts of a value, and those that the schema marks, out of all messages.
+    pub(crate) fn hiding_value(mut self, value: &Value, marks: &[Path]) -> Self {
+        self.reporter.hide(value, &marks::union([marks, &self.sensitive(value)]));
+        self
+    }
+
+    /// Whether the schema marks anything in the type as sensitive or write-only.
+    pub(crate) fn has_secrets(&self) -> bool {
+        self.body_type.has_secrets || !self.schema().sensitive_rules.is_empty()
+    }
+
+    /// Whether the provider converts records of other types.
+    pub(crate) fn converts_records(&self) -> bool {
+        self.schema.terraform.as_ref().is_some_and(|features| features.moves)
+    }
+
+    /// Whether the provider may warn of, or refuse, the deletion within a replacement. Terraform's providers do not expect that call.
+    pub(crate) fn plans_destroy_in_replacement(&self) -> bool {
+        self.schema().plans_destroy && !self.schema.is_terraform()
+    }
+
+    /// The attributes that identify the real object, if the type names any and they are known. Paths are normalised.
+    pub(crate) fn identity(&self, object: &Value) -> Option<Vec<Value>> {
+        let part = |name: &String| match object.attribute(name) {
+            Value::String(path) if self.schema().is_path(name) => {
+                let components = std::path::Path::new(path).components().filter(|component| *component != Component::CurDir);
+                Value::string(components.collect::<PathBuf>().to_string_lossy())
+            }
+            other => other.clone(),
+        };
+        let identity: Vec<Value> = self.schema().identity.iter().map(part).collect();
+        (identity.iter().all(|part| part.is_wholly_known()) && identity.iter().any(|part| !part.is_null())).then_some(identity)
+    }
+
+    /// Whether two values are known to describe one real object.
+    pub(crate) fn is_same_object(&self, left: &Value, right: &Value) -> bool {
+        self.identity(left).is_some_and(|left| Some(left) == self.identity(right))
+    }
+
+    /// Decodes a stored object without its provider. Attributes that no longer fit the schema are null.
+    pub(crate) fn restore(&self, object: &Object) -> Value {
+        let Type::Object(kinds) = self.value_type() else { return Value::Null };
+        let stored: HashMap<String, &RawValue> = serde_json::from_slice(&object.attributes).unwrap_or_default();
+        let decode = |name: &str, kind| json::decode_bytes(stored.get(name)?.get().as_bytes(), kind).ok();
+        Value::Map(kinds.iter().map(|(name, kind)| (name.clone(), decode(name, kind).unwrap_or_default())).collect())
+    }
+
+    /// The difference between a record and its object. A path is hidden if it is sensitive on either side.
+    pub(crate) fn drift(&self, before: Value, after: Value, marks: &[Path]) -> Drift {
+        let sensitive = marks::union([marks, &self.sensitive(&before), &self.sensitive(&after)]);
+        Drift { address: self.address().clone(), kind: self.kind, type_name: self.type_name.to_string(), before, after, sensitive }
+    }
+
+    pub(crate) fn address(&self) -> &Address {
+        &self.reporter.address
+    }
+
+    /// The provider package, for messages.
+    pub(crate) fn package(&self) -> &str {
+        &self.binding.package
+    }
+
+    /// The schema of the type.
+    pub(crate) fn schema(&self) -> &ResourceSchema {
+        static NONE: std::sync::LazyLock<ResourceSchema> = std::sync::LazyLock::new(ResourceSchema::default);
+        // `new` has looked: the default is never reached.
+        let schema = if self.is_action { self.schema.actions.get(&*self.type_name) } else { self.schema.get(self.kind, &self.type_name) };
+        schema.unwrap_or(&NONE)
+    }
+
+    /// The attributes and blocks of the type.
+    pub(crate) fn shape(&self) -> Shape<'_> {
+        Shape::from(&self.schema().block)
+    }
+
+    /// The type of its objects.
+    pub(crate) fn value_type(&self) -> &Type {
+        &self.body_type.value
+    }
+
+    /// Whether the type, or something in it, is deprecated, and the warning is left to pravo. Terraform's providers give their own.
+    pub(crate) fn deprecates(&self) -> bool {
+        self.body_type.deprecates && !self.is_terraform()
+    }
+
+    /// Whether an object differs from its record in a way that is worth reporting.
+    pub(crate) fn has_drifted(&self, recorded: &Value, current: &Value) -> bool {
+        match (recorded.as_map(), &self.schema().volatile[..]) {
+            _ if self.schema.is_terraform() => !crate::providers::old_sdk::equivalent(recorded, current),
+            (Some(attributes), volatile @ [_, ..]) if !current.is_null() => {
+                attributes.iter().any(|(name, value)| !volatile.contains(name) && value != current.attribute(name))
+            }
+            _ => recorded != current,
+        }
+    }
+
+    /// How many reads and plans of this type may be under way: those of a bulk type share their calls.
+    pub(crate) fn concurrency(&self, parallelism: usize) -> usize {
+        if self.schema().bulk { parallelism.saturating_mul(crate::providers::batching::PER_CALL) } else { parallelism }
+    }
+
+    pub(crate) fn is_terraform(&self) -> bool {
+        self.schema.is_terraform()
+    }
+
+    /// Whether an object with this configuration comes due with time alone, according to the schema.
+    pub(crate) fn expires(&self, config: &Value) -> bool {
+        self.schema().expires || self.is_terraform() && self.body_type.renewal.applies(config)
+    }
+
+    /// Whether a read makes a plan necessary. Only the provider knows whether null against empty matters to it.
+    pub(crate) fn needs_plan(&self, recorded: &Value, current: &Value) -> bool {
+        if self.schema.is_terraform() { recorded != current } else { self.has_drifted(recorded, current) }
+    }
+
+    /// The id of an object, where it has one that may be shown.
+    pub(crate) fn id(&self, value: &Value) -> Option<String> {
+        if self.shape().attribute("id").is_none_or(|attribute| attribute.sensitive) {
+            return None;
+        }
+        let id = match value.attribute("id") {
+            Value::String(text) => Some(text.clone()),
+            Value::Number(number) => Some(number.to_string()),
+            _ => None,
+        };
+        id.filter(|id| !self.reporter.is_secret_id(id))
+    }
+
+    /// Paths of an object that the schema marks as sensitive.
+    pub(crate) fn sensitive(&self, value: &Value) -> Vec<Path> {
+        if self.has_secrets() { [sensitive_paths(self.shape(), value), self.schema().sensitive_by_rule(value)].concat() } else { Vec::new() }
+    }
+
+    /// Whether the schema marks the attribute at a path, or one above it, as sensitive; also where something below is.
+    pub(crate) fn is_sensitive(&self, path: &Path) -> bool {
+        let mut shape = Some(self.shape());
+        for step in path.steps() {
+            let (PathStep::Attribute(name) | PathStep::Key(name), Some(current)) = (step, shape) else {
+                continue;
+            };
+            if let Some(attribute) = current.attribute(name) {
+                if attribute.sensitive {
+                    return true;
+                }
+                shape = match &attribute.kind {
+                    AttributeKind::Nested(_, attributes) => Some(attributes.into()),
+                    AttributeKind::Type(_) => None,
+                };
+            } else if let Some(nested) = current.block(name) {
+                shape = Some((&nested.block).into());
+            }
+        }
+        shape.is_some_and(|shape| !path.steps().is_empty() && holds_secrets(shape, false))
+    }
+}

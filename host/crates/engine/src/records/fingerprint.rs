@@ -1,0 +1,351 @@
+//! The fingerprint of a configured body: what a plan compares instead of asking a provider.
+//!
+//! Kept true here: equal bodies of one type have equal fingerprints where their provider instance is the same and configured the same,
+//! whatever was written as null or left out; meta fields, write-only and ephemeral values are in no fingerprint; a body with unknowns
+//! has none. The hash is keyed with the state's own key, so that a fingerprint tells nothing about a secret.
+
+use pravo_model::schema::{AttributeKind, Nesting};
+use pravo_model::specification::{IgnoreChanges, Kind};
+use pravo_model::state::Fingerprint;
+use pravo_model::{Entries, Path, Type, Value};
+
+use crate::secrets::marks;
+use crate::shape::{Shape, clear};
+
+/// What a fingerprint is made of.
+pub(crate) struct Input<'a> {
+    pub(crate) kind: Kind,
+    pub(crate) type_name: &'a str,
+    /// What `provider` made of its provider.
+    pub(crate) provider: &'a [u8],
+    /// Address of the provider instance: what it makes and finds may differ from what another instance of the provider does.
+    pub(crate) instance: &'a str,
+    pub(crate) shape: Shape<'a>,
+    pub(crate) config: &'a Value,
+    pub(crate) ephemeral: &'a [Path],
+    /// A value that becomes sensitive is a change: its record needs the mark.
+    pub(crate) sensitive: &'a [Path],
+    /// A hash of the local files that the provider reads for it.
+    pub(crate) files: Option<[u8; 32]>,
+}
+
+/// The fingerprint; `None` where the body holds unknowns.
+pub(crate) fn fingerprint(key: &[u8; 32], input: &Input<'_>) -> Option<Fingerprint> {
+    let buffer = &mut Vec::with_capacity(1024);
+    let mut writer = Writer { buffer };
+    writer.text(match input.kind {
+        Kind::Resource => "resource",
+        Kind::Data => "data",
+        Kind::Ephemeral => "ephemeral",
+    });
+    writer.text(input.type_name);
+    writer.bytes(input.provider);
+    writer.text(input.instance);
+    writer.lasting(input.shape, input.config, input.ephemeral)?;
+    for mark in input.sensitive.iter().filter(|mark| !marks::touch(input.ephemeral, mark)) {
+        writer.text(&mark.to_string());
+    }
+    input.files.iter().for_each(|files| writer.bytes(files));
+    Some(Fingerprint(short_hash(key, buffer)))
+}
+
+/// The two fingerprints that the record of a body may have.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Fingerprints {
+    /// The object is as configured.
+    pub(crate) exact: Fingerprint,
+    /// The object differs in what `ignore_changes` names. This one stops matching when that list changes.
+    pub(crate) ignoring: Fingerprint,
+}
+
+impl Fingerprints {
+    pub(crate) fn new(key: &[u8; 32], exact: Fingerprint, ignore: &IgnoreChanges) -> Self {
+        let names = match ignore {
+            IgnoreChanges::None => return Self { exact, ignoring: exact },
+            IgnoreChanges::All => "*".to_owned(),
+            IgnoreChanges::Names(names) => names.join("\n"),
+        };
+        Self { exact, ignoring: Fingerprint(digest(key, &[&exact.0, names.as_bytes()], [])) }
+    }
+
+    /// The one to record, by whether a difference was ignored.
+    pub(crate) fn select(self, ignored: bool) -> Fingerprint {
+        if ignored { self.ignoring } else { self.exact }
+    }
+}
+
+/// What fingerprints hold of a provider: the hash of its code, and one of what the instance is configured with, since another region is
+/// another place. It is made once for all that is made through the instance. `None` where the configuration holds unknowns.
+pub(crate) fn provider(key: &[u8; 32], code: &str, shape: Shape<'_>, config: &Value, ephemeral: &[Path]) -> Option<Vec<u8>> {
+    let mut buffer = Vec::new();
+    Writer { buffer: &mut buffer }.lasting(shape, config, ephemeral)?;
+    let mut provider = code.as_bytes().to_vec();
+    if buffer != NOTHING_SET {
+        provider.extend(short_hash(key, &buffer));
+    }
+    Some(provider)
+}
+
+/// An object without attributes.
+const NOTHING_SET: &[u8] = b"{}";
+
+fn short_hash(key: &[u8; 32], bytes: &[u8]) -> [u8; 16] {
+    let mut short = [0; 16];
+    short.iter_mut().zip(blake3::keyed_hash(key, bytes).as_bytes()).for_each(|(to, from)| *to = *from);
+    short
+}
+
+/// A key of a plan's own, which tells nothing about the state's: a plan of a state that does not exist yet is made with another
+/// key than the state will have.
+pub(crate) fn plan_key(key: &[u8; 32]) -> [u8; 32] {
+    blake3::derive_key("pravo plan", key)
+}
+
+/// A keyed hash of any value that may hold unknowns, for telling values apart without storing them.
+pub(crate) fn digest<'v>(key: &[u8; 32], parts: &[&[u8]], values: impl IntoIterator<Item = &'v Value>) -> [u8; 16] {
+    let mut buffer = Vec::new();
+    let mut writer = Writer { buffer: &mut buffer };
+    parts.iter().for_each(|part| writer.bytes(part));
+    values.into_iter().for_each(|value| writer.any(value));
+    short_hash(key, &buffer)
+}
+
+/// Writes values unambiguously: a tag, a length, the contents.
+struct Writer<'b> {
+    buffer: &'b mut Vec<u8>,
+}
+
+impl Writer<'_> {
+    fn tag(&mut self, tag: u8, length: usize) {
+        self.buffer.push(tag);
+        self.buffer.extend_from_slice(&(length as u64).to_le_bytes());
+    }
+
+    fn text(&mut self, text: &str) {
+        self.bytes(text.as_bytes());
+    }
+
+    fn bytes(&mut self, bytes: &[u8]) {
+        self.tag(b's', bytes.len());
+        self.buffer.extend_from_slice(bytes);
+    }
+
+    /// An object of a schema without its ephemeral values.
+    fn lasting(&mut self, shape: Shape<'_>, value: &Value, ephemeral: &[Path]) -> Option<()> {
+        if ephemeral.is_empty() {
+            return self.object(shape, value);
+        }
+        let mut value = value.clone();
+        ephemeral.iter().for_each(|path| clear(&mut value, path.steps()));
+        self.object(shape, &value)
+    }
+
+    /// An object of a schema: nulls are left out, since null means not set.
+    fn object(&mut self, shape: Shape<'_>, value: &Value) -> Option<()> {
+        let entries = match value {
+            Value::Unknown => return None,
+            Value::Map(entries) => entries,
+            value => return self.known(value),
+        };
+        self.buffer.push(b'{');
+        for (name, value) in entries.iter().filter(|(_, value)| !value.is_null()) {
+            if let Some(attribute) = shape.attribute(name) {
+                if attribute.write_only {
+                    continue;
+                }
+                self.text(name);
+                match &attribute.kind {
+                    AttributeKind::Nested(nesting, attributes) => self.nested(*nesting, attributes.into(), value)?,
+                    AttributeKind::Type(kind) => self.typed(kind, value)?,
+                }
+            } else if let Some(nested) = shape.block(name) {
+                if is_empty(value) {
+                    continue;
+                }
+                self.text(name);
+                self.nested(nested.nesting, (&nested.block).into(), value)?;
+            } else {
+                self.text(name);
+                self.known(value)?;
+            }
+        }
+        self.buffer.push(b'}');
+        Some(())
+    }
+
+    fn nested(&mut self, nesting: Nesting, shape: Shape<'_>, value: &Value) -> Option<()> {
+        match (nesting, value) {
+            (Nesting::Single | Nesting::Group, value) => self.object(shape, value),
+            (Nesting::List | Nesting::Set, Value::List(elements)) => {
+                self.tag(b'[', elements.len());
+                elements.iter().try_for_each(|element| self.object(shape, element))
+            }
+            (Nesting::Map, Value::Map(entries)) => {
+                self.tag(b'<', entries.len());
+                entries.iter().try_for_each(|(key, element)| {
+                    self.text(key);
+                    self.object(shape, element)
+                })
+            }
+            (_, value) => self.known(value),
+        }
+    }
+
+    /// A value of a type: in objects nulls are left out too, in maps they are elements.
+    fn typed(&mut self, kind: &Type, value: &Value) -> Option<()> {
+        match (kind, value) {
+            (Type::Object(kinds), Value::Map(entries)) => {
+                self.buffer.push(b'{');
+                for (name, value) in entries.iter().filter(|(_, value)| !value.is_null()) {
+                    self.text(name);
+                    self.typed(kinds.get(name).unwrap_or(&Type::Dynamic), value)?;
+                }
+                self.buffer.push(b'}');
+                Some(())
+            }
+            (Type::List(kind) | Type::Set(kind), Value::List(elements)) => {
+                self.tag(b'[', elements.len());
+                elements.iter().try_for_each(|element| self.typed(kind, element))
+            }
+            (Type::Map(kind), Value::Map(entries)) => self.map(entries, |writer, value| writer.typed(kind, value)),
+            (_, value) => self.known(value),
+        }
+    }
+
+    fn map(&mut self, entries: &Entries, mut element: impl FnMut(&mut Self, &Value) -> Option<()>) -> Option<()> {
+        self.tag(b'<', entries.len());
+        entries.iter().try_for_each(|(key, value)| {
+            self.text(key);
+            element(self, value)
+        })
+    }
+
+    fn known(&mut self, value: &Value) -> Option<()> {
+        if !value.is_wholly_known() {
+            return None;
+        }
+        self.any(value);
+        Some(())
+    }
+
+    fn any(&mut self, value: &Value) {
+        match value {
+            Value::Null => self.buffer.push(b'n'),
+            Value::Unknown => self.buffer.push(b'u'),
+            Value::Bool(truth) => self.buffer.extend_from_slice(&[b'b', u8::from(*truth)]),
+            Value::Number(number) => match number.as_i64() {
+                Some(integer) => {
+                    self.buffer.push(b'i');
+                    self.buffer.extend_from_slice(&integer.to_le_bytes());
+                }
+                None => {
+                    self.buffer.push(b'd');
+                    self.text(&number.to_string());
+                }
+            },
+            Value::String(text) => self.text(text),
+            Value::List(elements) => {
+                self.tag(b'[', elements.len());
+                elements.iter().for_each(|element| self.any(element));
+            }
+            Value::Map(entries) => {
+                self.tag(b'<', entries.len());
+                for (key, value) in entries {
+                    self.text(key);
+                    self.any(value);
+                }
+            }
+        }
+    }
+}
+
+fn is_empty(value: &Value) -> bool {
+    match value {
+        Value::List(elements) => elements.is_empty(),
+        Value::Map(_) | Value::Unknown | Value::Bool(_) | Value::Number(_) | Value::String(_) => false,
+        Value::Null => true,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::{block, nested, object, optional, schema, write_only};
+
+    fn of(config: Value, ephemeral: &[Path]) -> Option<Fingerprint> {
+        let mut sample = schema([
+            ("a", optional(Type::String)),
+            ("b", optional(Type::Map(Box::new(Type::String)))),
+            ("w", write_only(Type::String)),
+            ("o", optional(Type::Object([("k".into(), Type::Bool)].into()))),
+        ]);
+        sample.attributes.insert("n".into(), nested(Nesting::Single, [("p", optional(Type::String)), ("w", write_only(Type::String))]));
+        sample.blocks.insert("disk".into(), block(Nesting::List, schema([("size", optional(Type::Number))])));
+        let shape = Shape::from(&sample);
+        let input = Input {
+            kind: Kind::Resource,
+            type_name: "t",
+            provider: b"h",
+            instance: "$i",
+            shape,
+            config: &config,
+            ephemeral,
+            sensitive: &[],
+            files: None,
+        };
+        fingerprint(&[7; 32], &input)
+    }
+
+    #[test]
+    fn what_is_not_set_does_not_count() {
+        let plain = of(object([("a", "1".into())]), &[]);
+        assert!(plain.is_some());
+        for same in [
+            object([("a", "1".into()), ("b", Value::Null)]),
+            object([("a", "1".into()), ("w", "secret".into())]),
+            object([("a", "1".into()), ("w", Value::Unknown)]),
+            object([("a", "1".into()), ("disk", Value::List(vec![]))]),
+        ] {
+            assert_eq!(of(same.clone(), &[]), plain, "{same:?}");
+        }
+        let inner = |extra: Value| of(object([("n", object([("p", "x".into()), ("w", extra)]))]), &[]);
+        assert_eq!(inner("1".into()), inner("2".into()));
+        let with_object = |k: Value| of(object([("o", object([("k", k)]))]), &[]);
+        assert_eq!(with_object(Value::Null), of(object([("o", object::<&str>([]))]), &[]));
+    }
+
+    #[test]
+    fn what_is_set_counts() {
+        let bodies = [
+            object::<&str>([]),
+            object([("a", "1".into())]),
+            object([("a", "2".into())]),
+            object([("b", object([("a", "1".into())]))]),
+            object([("b", object([("a", Value::Null)]))]),
+            object([("b", object::<&str>([]))]),
+            object([("disk", Value::List(vec![object::<&str>([])]))]),
+        ];
+        let all: std::collections::HashSet<_> = bodies.iter().map(|body| of(body.clone(), &[]).unwrap()).collect();
+        assert_eq!(all.len(), bodies.len());
+    }
+
+    #[test]
+    fn a_provider_is_told_by_its_code_and_by_what_is_set() {
+        let sample = schema([("region", optional(Type::String)), ("token", optional(Type::String))]);
+        let token = [Path::attribute("token")];
+        let of = |config: Value| provider(&[7; 32], "code", (&sample).into(), &config, &token);
+        assert_eq!(of(object([("region", Value::Null)])).as_deref(), Some(b"code".as_slice()), "nothing is set");
+        let here = of(object([("region", "here".into())]));
+        assert!(here.is_some() && here != of(object([("region", "there".into())])));
+        assert_eq!(of(object([("region", "here".into()), ("token", "secret".into())])), here);
+        assert_eq!(of(object([("region", Value::Unknown)])), None);
+    }
+
+    #[test]
+    fn unknowns_have_no_fingerprint_and_ephemerals_are_in_none() {
+        assert_eq!(of(object([("a", Value::Unknown)]), &[]), None);
+        let path = [Path::attribute("a")];
+        assert_eq!(of(object([("a", Value::Unknown)]), &path), of(object([("a", "x".into())]), &path));
+        assert_eq!(of(object([("a", "x".into())]), &path), of(object::<&str>([]), &[]));
+    }
+}

@@ -1,0 +1,244 @@
+//! Every object is stored with the location in which it was created or last read, and is never handed to a provider that points elsewhere.
+//!
+//! The location is kept in front of the provider's private bytes. These already travel with an object through reads, plans, intents,
+//! replacements and moves between states, so no other part has to know about it. [`Site::admit`] is the only way to get the provider's
+//! own bytes back for a call.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use pravo_diag::Diagnostic;
+use pravo_model::provider::{ProviderBinding, Providers};
+use pravo_model::state::Record;
+use pravo_model::{Address, Location, Path, Value};
+
+use crate::shape::clear;
+
+/// The code of the error for an object in another location. A plan holds the resource back instead of failing.
+pub(crate) const DISPLACED: &str = "plan.location";
+
+/// Starts private bytes that have a location. It is followed by one line of JSON, and then by the provider's own bytes.
+const MARK: &[u8] = b"\0pravo location 1\0";
+
+/// Starts a setting that is stored as a hash, because it comes from a sensitive or ephemeral value.
+const CONCEALED: &str = "(sensitive value) ";
+
+/// Where a provider with one configuration points.
+#[derive(Clone, Default)]
+pub(crate) struct Site {
+    /// `None` if the provider's objects do not live in a service.
+    location: Option<Location>,
+    probe: Probe,
+}
+
+/// Whether the provider has been asked for its account.
+#[derive(Clone, Default)]
+enum Probe {
+    #[default]
+    NotYet,
+    Answered,
+    Failed(String),
+}
+
+/// An object that may be handed to a provider.
+pub(crate) struct Admitted {
+    /// The provider's own private bytes.
+    pub(crate) private: Vec<u8>,
+    location: Option<Location>,
+}
+
+/// How a recorded location differs from the current one, a line for each setting.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Mismatch(pub(crate) String);
+
+impl Site {
+    /// What can be told without starting the provider. Settings that depend on the `hidden` parts of the configuration are concealed.
+    pub(crate) fn new(providers: &dyn Providers, binding: &ProviderBinding, config: &Value, hidden: &[Path]) -> Self {
+        let mut location = providers.location(binding, config);
+        if let Some(location) = location.as_mut().filter(|_| !hidden.is_empty()) {
+            let mut public = config.clone();
+            hidden.iter().for_each(|path| clear(&mut public, path.steps()));
+            let public = providers.location(binding, &public).unwrap_or_default();
+            for (settings, public) in [(&mut location.address, &public.address), (&mut location.login, &public.login)] {
+                settings.iter_mut().filter(|(name, value)| public.get(*name) != Some(value)).for_each(|(_, value)| *value = conceal(value));
+            }
+        }
+        Self { location, probe: Probe::NotYet }
+    }
+
+    /// The site with the running provider's answer about its account.
+    pub(crate) fn with_account(&self, account: Result<Option<String>, String>) -> Self {
+        let mut location = self.location.clone();
+        let probe = match (account, &mut location) {
+            (Err(reason), _) => Probe::Failed(reason),
+            (Ok(account), Some(location)) => {
+                location.account = account;
+                Probe::Answered
+            }
+            (Ok(_), None) => Probe::Answered,
+        };
+        Self { location, probe }
+    }
+
+    pub(crate) fn location(&self) -> Option<&Location> {
+        self.location.as_ref()
+    }
+
+    /// Compares a recorded location with this one, as far as this one is known yet.
+    pub(crate) fn check(&self, recorded: &Location) -> Result<(), Mismatch> {
+        let Some(current) = &self.location else { return Ok(()) };
+        let mut lines = differences(&recorded.address, &current.address);
+        match (&recorded.account, &current.account, &self.probe) {
+            (Some(then), Some(now), _) => lines.extend((then != now).then(|| format!("account: {then:?} -> {now:?}"))),
+            (Some(then), None, Probe::Failed(reason)) => lines.push(format!("account: {then:?} -> cannot be determined ({reason})")),
+            (Some(_), None, Probe::NotYet) => {}
+            _ => lines.extend(differences(&recorded.login, &current.login)),
+        }
+        if lines.is_empty() { Ok(()) } else { Err(Mismatch(lines.join("\n"))) }
+    }
+
+    /// Checks that an object with these stored private bytes lives here. One without a location is admitted anywhere.
+    pub(crate) fn admit(&self, stored: &[u8]) -> Result<Admitted, Mismatch> {
+        let (recorded, private) = split(stored);
+        let mut location = self.location.clone();
+        if let (Some(recorded), Some(location)) = (recorded, &mut location) {
+            self.check(&recorded)?;
+            // A user who may not ask for the account does not erase it for the others.
+            location.account = location.account.take().or(recorded.account);
+        }
+        Ok(Admitted { private: private.to_vec(), location })
+    }
+}
+
+impl Admitted {
+    /// The bytes to store for an object with which the provider has answered.
+    pub(crate) fn locate(&self, private: Vec<u8>) -> Vec<u8> {
+        join(self.location.as_ref(), private)
+    }
+}
+
+impl Mismatch {
+    /// The doubt about a record without a location whose object is missing or different, like all others of its instance.
+    pub(crate) fn not_found() -> Self {
+        Self("The state does not say where these objects live, and none of them was found here as it is recorded.".to_owned())
+    }
+
+    /// The error for one resource.
+    pub(crate) fn about(self, address: &Address) -> Diagnostic {
+        Diagnostic::error(DISPLACED, format!("{address} belongs to another location than its provider points to now"))
+            .with_detail(self.0)
+            .with_path(address.to_string())
+            .with_help("point the provider back, or run pravo plan to see how to confirm the new location")
+    }
+}
+
+fn join(location: Option<&Location>, private: Vec<u8>) -> Vec<u8> {
+    // A provider's own bytes must not pass for a location.
+    if location.is_none() && !private.starts_with(MARK) {
+        return private;
+    }
+    [MARK, &serde_json::to_vec(&location).unwrap_or_default(), b"\n", &private].concat()
+}
+
+/// The location in stored private bytes, and the provider's own bytes.
+pub(crate) fn split(stored: &[u8]) -> (Option<Location>, &[u8]) {
+    let marked = || {
+        let rest = stored.strip_prefix(MARK)?;
+        let (json, private) = rest.split_at_checked(rest.iter().position(|byte| *byte == b'\n')? + 1)?;
+        Some((serde_json::from_slice(json).ok()?, private))
+    };
+    marked().unwrap_or((None, stored))
+}
+
+/// The locations of a record's objects, deposed ones included.
+pub(crate) fn of_record(record: &Record) -> impl Iterator<Item = Location> {
+    crate::records::record::objects(record).filter_map(|object| split(&object.private).0)
+}
+
+/// Whether a record has an object from before locations were stored, or from another program's state.
+pub(crate) fn is_missing(record: &Record) -> bool {
+    record.object.as_ref().is_some_and(|object| split(&object.private).0.is_none())
+}
+
+/// Removes the locations from a record, so that its objects are admitted anywhere.
+pub(crate) fn forget(record: &mut Record) {
+    relocate(record, &Site::default());
+}
+
+/// Gives the objects of a record the location of a site. They learn the account when they are read next.
+pub(crate) fn relocate(record: &mut Record, site: &Site) {
+    for object in record.object.iter_mut().chain(record.deposed.iter_mut().map(|deposed| &mut deposed.object)) {
+        object.private = join(site.location(), split(&object.private).1.to_vec());
+    }
+}
+
+fn conceal(value: &str) -> String {
+    format!("{CONCEALED}{:.16}", blake3::Hash::from(blake3::derive_key("pravo location", value.as_bytes())).to_hex())
+}
+
+fn differences(recorded: &BTreeMap<String, String>, current: &BTreeMap<String, String>) -> Vec<String> {
+    let difference = |name: &String| match (recorded.get(name), current.get(name)) {
+        (Some(then), Some(now)) if then == now || conceal(then) == *now || *then == conceal(now) => None,
+        (then, now) => Some(format!("{name}: {} -> {}", shown(then), shown(now))),
+    };
+    recorded.keys().chain(current.keys()).collect::<BTreeSet<_>>().into_iter().filter_map(difference).collect()
+}
+
+fn shown(setting: Option<&String>) -> String {
+    match setting {
+        None => "not set".to_owned(),
+        Some(value) if value.starts_with(CONCEALED) => CONCEALED.trim_end().to_owned(),
+        Some(value) => format!("{value:?}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn site(region: &str, profile: &str) -> Site {
+        let mut location = Location::default();
+        location.address.insert("region".into(), region.into());
+        location.login.insert("profile".into(), profile.into());
+        Site { location: Some(location), probe: Probe::NotYet }
+    }
+
+    fn stored(site: &Site) -> Vec<u8> {
+        site.admit(&[]).unwrap().locate(b"own\nbytes".to_vec())
+    }
+
+    fn verdict(then: &Site, now: &Site) -> String {
+        now.admit(&stored(then)).map_or_else(|mismatch| mismatch.0, |admitted| String::from_utf8(admitted.private).unwrap())
+    }
+
+    #[test]
+    fn the_account_decides_if_it_is_known_and_the_login_otherwise() {
+        let at = |profile, account: Option<&str>| site("a", profile).with_account(Ok(account.map(str::to_owned)));
+        assert_eq!(verdict(&at("me", Some("1")), &at("you", Some("1"))), "own\nbytes");
+        assert_eq!(verdict(&at("me", Some("1")), &at("me", Some("2"))), r#"account: "1" -> "2""#);
+        assert_eq!(verdict(&at("me", None), &at("you", Some("1"))), r#"profile: "me" -> "you""#);
+        assert_eq!(verdict(&at("me", Some("1")), &at("you", None)), r#"profile: "me" -> "you""#);
+        assert_eq!(verdict(&at("me", Some("1")), &site("b", "me")), r#"region: "a" -> "b""#);
+        let failed = site("a", "me").with_account(Err("timeout".into()));
+        assert_eq!(verdict(&at("me", Some("1")), &failed), r#"account: "1" -> cannot be determined (timeout)"#);
+    }
+
+    #[test]
+    fn format_1_is_read_and_written() {
+        let (fixture, site) = (include_bytes!("../../../../../tests/fixtures/format-1.location"), site("a", "me").with_account(Ok(Some("1".into()))));
+        assert_eq!(split(fixture), (site.location.clone(), b"own\nbytes".as_slice()));
+        assert_eq!(stored(&site), fixture);
+    }
+
+    #[test]
+    fn a_concealed_setting_equals_its_plain_form() {
+        assert_eq!(verdict(&site(&conceal("a"), "me"), &site("a", "me")), "own\nbytes");
+        assert_eq!(verdict(&site(&conceal("a"), "me"), &site("b", "me")), r#"region: (sensitive value) -> "b""#);
+    }
+
+    #[test]
+    fn a_provider_cannot_forge_a_location() {
+        let forged = stored(&site("elsewhere", "me"));
+        let kept = Site::default().admit(&[]).unwrap().locate(forged.clone());
+        assert_eq!(split(&kept), (None, forged.as_slice()));
+    }
+}

@@ -1,0 +1,15 @@
+//! What the caller passes to a run, and what it gets back.
+//!
+//! | Question | Module |
+//! |---|---|
+//! | What do `plan`, `drift` and `evaluate` need? | `request` |
+//! | Which command-line options affect a plan? | `options` |
+//! | Which events does a run report? | `observer` |
+//! | How does Ctrl-C reach a run? | `interrupt` |
+//! | How does a run fail as a whole? | `failure` |
+
+pub(crate) mod failure;
+pub(crate) mod interrupt;
+pub(crate) mod observer;
+pub(crate) mod options;
+pub(crate) mod request;
