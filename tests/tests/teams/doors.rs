@@ -73,9 +73,9 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
     (
         "It is a login or the operator's configuration, which `approval/logins.rs` checks before.",
         &[
+            ("crates/net/src/aws/files.rs", 1),
             ("crates/registry/src/user.rs", 1),
             ("crates/state/src/remote/aws/fetch.rs", 5),
-            ("crates/state/src/remote/aws/files.rs", 1),
             ("crates/state/src/remote/azure.rs", 1),
             ("crates/state/src/remote/google/library.rs", 2),
             ("crates/state/src/remote/transport.rs", 1),

@@ -3,4 +3,6 @@
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
 
 #[doc(hidden)]
+pub mod aws;
+#[doc(hidden)]
 pub mod command;

@@ -2,7 +2,6 @@
 
 mod config;
 mod fetch;
-mod files;
 mod source;
 
 use std::sync::Arc;

@@ -1,8 +1,8 @@
 //! The selected profile, the region and the endpoints. Settings come before variables, and variables before the profile.
 
 use pravo_model::settings::Bucket;
+use pravo_net::aws::{Files, PROFILE_VARIABLES, Profile, Section};
 
-use super::files::{Files, Profile, Section};
 use crate::remote::names::{endpoint, label};
 use crate::remote::variables::{first, is_true, value};
 
@@ -25,8 +25,8 @@ pub(super) struct Config {
 
 impl Config {
     pub(super) fn read(bucket: &Bucket) -> Result<Self, String> {
-        let files = Files::read()?;
-        let chosen = bucket.profile.clone().map(|name| ("$settings.state", name)).or_else(|| first(&["AWS_PROFILE", "AWS_DEFAULT_PROFILE"]));
+        let files = Files::read(&pravo_files::Environment::of_process())?;
+        let chosen = bucket.profile.clone().map(|name| ("$settings.state", name)).or_else(|| first(&PROFILE_VARIABLES));
         let profile = match chosen {
             Some((by, name)) => {
                 files.profile(&name)?.ok_or_else(|| format!("AWS's configuration files have no profile {name:?}, which {by} names"))?

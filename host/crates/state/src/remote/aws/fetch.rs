@@ -21,7 +21,7 @@ use aws_smithy_types::body::SdkBody;
 use aws_smithy_types::retry::RetryConfig;
 use http::Request;
 use object_store::aws::AwsCredential;
-use serde::Deserialize;
+use pravo_net::aws::Keys;
 
 use super::config::Config;
 use super::source::{Role, SingleSignOn, Source};
@@ -164,31 +164,17 @@ async fn instance(endpoint: &str, allows_version_1: bool) -> Result<Credentials,
         session.iter().fold(request, |request, token| request.header("x-aws-ec2-metadata-token", token))
     };
     let role = client.text(get(""), String::new()).await?;
-    Ok(client.json::<JsonKeys>(get(&role), String::new()).await?.into())
+    client.json(get(&role), String::new()).await.map(from_json)
 }
 
-/// What a credential process prints, and what the metadata service answers.
-#[derive(Deserialize)]
-#[serde(rename_all = "PascalCase")]
-struct JsonKeys {
-    access_key_id: String,
-    secret_access_key: String,
-    session_token: Option<String>,
-    token: Option<String>,
-    expiration: Option<String>,
-}
-
-impl From<JsonKeys> for Credentials {
-    fn from(keys: JsonKeys) -> Self {
-        let token = keys.session_token.or(keys.token).filter(|token| !token.is_empty());
-        Self::new(keys.access_key_id, keys.secret_access_key, token, keys.expiration.as_deref().map(parse_time), "JSON")
-    }
+fn from_json(keys: Keys) -> Credentials {
+    Credentials::new(keys.access_key_id, keys.secret_access_key, keys.session_token, keys.expiration.as_deref().map(parse_time), "JSON")
 }
 
 async fn printed(program: &str, arguments: &[&str]) -> Result<Credentials, Failure> {
     let mut command = Command::new(program);
     command.args(arguments);
-    Ok(run::<JsonKeys>(command).await?.into())
+    run(command).await.map(from_json)
 }
 
 fn http_client(client: &LoginClient) -> SharedHttpClient {

@@ -2,9 +2,9 @@
 //! one would be another identity.
 
 use aws_credential_types::Credentials;
+use pravo_net::aws::{Files, Profile, Section};
 
 use super::config::Config;
-use super::files::{Files, Profile, Section};
 use crate::remote::names::{endpoint, label};
 use crate::remote::variables::{check_credential, credential, first, flag, value};
 

@@ -1,29 +1,34 @@
-//! AWS's shared configuration and credentials files, read by the rules of the AWS CLI.
+//! AWS's shared config and credentials files, read by the rules of the AWS CLI.
 //!
-//! The parser of `aws-config` has other rules. It refuses indented keys and comments, skips profiles with a blank in their name, and
-//! merges the two files, although keys rank differently in each. With it, some files would give another identity than the CLI's.
+//! The parser in `aws-config` has different rules. It rejects indented keys and comments, skips profiles with a space in their name, and
+//! merges the two files, although keys have a different precedence in each. For some files it would select the wrong identity.
 
 use std::collections::HashMap;
 use std::io::ErrorKind;
 
-use crate::remote::variables::{expand_home, value};
-use crate::system::MAX_SECRET;
+use pravo_files::Environment;
 
-/// The settings of a section. One that is indented below an empty one, `s3 =`, is called `s3.endpoint_url`.
+use super::syntax::Line;
+use super::{CONFIG_FILE, CREDENTIALS_FILE};
+
+const MAX_FILE_SIZE: u64 = 1 << 20;
+
+/// The settings of a section. A key that is indented under an empty one, such as `s3 =`, is called `s3.endpoint_url`.
 #[derive(Clone, Default)]
-pub(super) struct Section {
+pub struct Section {
     settings: HashMap<String, String>,
-    /// Why it is ambiguous. That matters only if it is used.
+    /// Why the section is ambiguous. This is an error only if the section is used.
     conflict: Option<String>,
 }
 
 impl Section {
-    pub(super) fn get(&self, key: &str) -> Option<String> {
+    /// The value of a key, unless it is empty.
+    pub fn get(&self, key: &str) -> Option<String> {
         self.settings.get(key).filter(|value| !value.is_empty()).cloned()
     }
 
-    /// Whether the key is there, even without a value.
-    pub(super) fn has(&self, key: &str) -> bool {
+    /// Whether the key is present, even without a value.
+    pub fn has(&self, key: &str) -> bool {
         self.settings.contains_key(key)
     }
 
@@ -33,39 +38,53 @@ impl Section {
     }
 }
 
-pub(super) struct Profile {
-    pub(super) name: String,
-    pub(super) config: Section,
-    pub(super) credentials: Section,
-    /// Both together. The credentials file wins.
-    pub(super) all: Section,
+/// A named profile.
+#[non_exhaustive]
+pub struct Profile {
+    /// The name, without the word `profile`.
+    pub name: String,
+    /// Its settings in the config file.
+    pub config: Section,
+    /// Its settings in the credentials file.
+    pub credentials: Section,
+    /// The settings of both files. The credentials file takes precedence.
+    pub all: Section,
 }
 
 impl Profile {
-    pub(super) fn empty(name: &str) -> Self {
+    /// A profile without settings.
+    pub fn empty(name: &str) -> Self {
         Self { name: name.to_owned(), config: Section::default(), credentials: Section::default(), all: Section::default() }
     }
 }
 
-pub(super) struct Files {
+/// The config file and the credentials file.
+pub struct Files {
     config: File,
     credentials: File,
 }
 
 impl Files {
-    pub(super) fn read() -> Result<Self, String> {
-        let (config, credentials) = (("AWS_CONFIG_FILE", "~/.aws/config"), ("AWS_SHARED_CREDENTIALS_FILE", "~/.aws/credentials"));
-        Ok(Self { config: File::read(config)?, credentials: File::read(credentials)? })
+    /// Reads both files. A missing file is treated as empty.
+    ///
+    /// # Errors
+    /// Fails if a file is unreadable or malformed.
+    pub fn read(environment: &Environment) -> Result<Self, String> {
+        Ok(Self { config: File::read(CONFIG_FILE, environment)?, credentials: File::read(CREDENTIALS_FILE, environment)? })
     }
 
-    pub(super) fn profile(&self, name: &str) -> Result<Option<Profile>, String> {
+    /// Looks up a profile.
+    ///
+    /// # Errors
+    /// Fails if the profile sets a key to two different values.
+    pub fn profile(&self, name: &str) -> Result<Option<Profile>, String> {
         let prefixed = format!("profile {name}");
         let unprefixed_default = if name == "default" { self.config.section(name)? } else { None };
         let mut found = (self.config.section(&prefixed)?, self.credentials.section(name)?);
         if let Some(default) = unprefixed_default {
             found.0 = Some(found.0.map_or(default.clone(), |prefixed| default.overlaid(&prefixed)));
         }
-        // The CLI would find no such profile, so a header in the other file's form cannot mean another identity.
+        // The CLI would find no such profile, so accepting a header in the other file's style cannot select a different identity.
         if let (None, None) = found {
             found = (self.config.section(name)?, self.credentials.section(&prefixed)?);
         }
@@ -74,8 +93,11 @@ impl Files {
         Ok(exists.then(|| Profile { name: name.to_owned(), all: config.clone().overlaid(&credentials), config, credentials }))
     }
 
-    /// The section such as `[sso-session NAME]` that a profile refers to.
-    pub(super) fn referenced(&self, profile: &Profile, key: &str, kind: &str) -> Result<Option<Section>, String> {
+    /// The section, such as `[sso-session NAME]`, that a key of the profile refers to.
+    ///
+    /// # Errors
+    /// Fails if that section is missing or ambiguous.
+    pub fn referenced(&self, profile: &Profile, key: &str, kind: &str) -> Result<Option<Section>, String> {
         let Some(name) = profile.all.get(key) else { return Ok(None) };
         let missing = || format!("the profile {:?} refers to [{kind} {name}], which is not in AWS's configuration file", profile.name);
         self.config.section(&format!("{kind} {name}"))?.ok_or_else(missing).map(Some)
@@ -86,30 +108,26 @@ impl Files {
 struct File(HashMap<String, Section>);
 
 impl File {
-    fn read((variable, usual): (&str, &str)) -> Result<Self, String> {
-        let path = expand_home(value(&[variable]).as_deref().unwrap_or(usual));
-        match pravo_files::read_text(&path, MAX_SECRET) {
+    fn read((variable, default): (&str, &str), environment: &Environment) -> Result<Self, String> {
+        let path = environment.expand_home(environment.text(variable).map(str::trim).filter(|path| !path.is_empty()).unwrap_or(default));
+        match pravo_files::read_text(&environment.working_directory().join(&path), MAX_FILE_SIZE) {
             Ok(text) => Self::parse(&text, &path.display().to_string()),
             Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory | ErrorKind::IsADirectory) => Ok(Self::default()),
             Err(error) => Err(format!("{}: {error}", path.display())),
         }
     }
 
-    /// Errors name the line and never quote it.
+    /// Errors give the line number but never quote the line, which may contain a secret.
     fn parse(text: &str, path: &str) -> Result<Self, String> {
         let mut sections: HashMap<String, Section> = HashMap::new();
         let mut title = None;
         // The last key and its indentation. Lines that are indented further belong to it.
         let mut parent: Option<(String, usize)> = None;
-        for (raw, number) in text.replace("\r\n", "\n").split(['\n', '\r']).zip(1_usize..) {
-            let line = raw.trim();
-            if line.is_empty() || line.starts_with(['#', ';']) {
-                continue;
-            }
-            let indentation = raw.len() - raw.trim_start().len();
+        for line in Line::all(text.replace("\r\n", "\n").split(['\n', '\r'])) {
+            let Line { number, indentation, .. } = line;
             parent = parent.filter(|(_, outer)| indentation > *outer);
             if parent.is_none()
-                && let Some((header, _)) = line.strip_prefix('[').and_then(|rest| rest.split_once(']'))
+                && let Some(header) = line.header()
             {
                 let header = header.replace(['"', '\''], "").split_whitespace().collect::<Vec<_>>().join(" ");
                 sections.entry(header.clone()).or_default();
@@ -119,18 +137,18 @@ impl File {
             let section = title.as_ref().and_then(|title| sections.get_mut(title));
             let section = section.ok_or_else(|| format!("{path}:{number}: a section such as [default] must come first"))?;
             if let Some(continued) = parent.as_ref().and_then(|(key, _)| section.settings.get_mut(key)).filter(|value| !value.is_empty()) {
-                continued.extend(["\n", line]);
+                continued.extend(["\n", line.text]);
                 continue;
             }
-            let (key, value) = line.split_once(['=', ':']).ok_or_else(|| format!("{path}:{number}: this is neither [section] nor key = value"))?;
-            let mut key = key.trim().to_lowercase();
+            let (key, value) = line.setting().ok_or_else(|| format!("{path}:{number}: expected [section] or key = value"))?;
+            let mut key = key.to_lowercase();
             let value = if key == "credential_process" { value.trim() } else { without_comment(value) };
             match &parent {
                 Some((outer, _)) => key = format!("{outer}.{key}"),
                 None => parent = Some((key.clone(), indentation)),
             }
             if section.settings.insert(key, value.to_owned()).is_some_and(|earlier| earlier != value) {
-                section.conflict = Some(format!("{path}:{number}: this section already has another value for this key"));
+                section.conflict = Some(format!("{path}:{number}: this key is already set to a different value in this section"));
             }
         }
         Ok(Self(sections))
@@ -143,7 +161,7 @@ impl File {
     }
 }
 
-/// The CLI would take the comment for a part of the value and fail. AWS's SDKs drop it.
+/// The CLI would treat a trailing comment as part of the value and fail. AWS's SDKs drop it.
 fn without_comment(value: &str) -> &str {
     let start = [" #", " ;", "\t#", "\t;"].iter().filter_map(|mark| value.find(mark)).min();
     start.and_then(|start| value.get(..start)).unwrap_or(value).trim()
@@ -194,8 +212,8 @@ mod tests {
     fn errors_name_the_line_without_quoting_it() {
         for (credentials, error) in [
             ("key = secret", "credentials:1: a section such as [default] must come first"),
-            ("[a]\r\nsecret", "credentials:2: this is neither [section] nor key = value"),
-            ("[a]\nkey = one\n[a]\nkey = two", "credentials:4: this section already has another value for this key"),
+            ("[a]\r\nsecret", "credentials:2: expected [section] or key = value"),
+            ("[a]\nkey = one\n[a]\nkey = two", "credentials:4: this key is already set to a different value in this section"),
         ] {
             assert_eq!(profile("", credentials, "a").unwrap_err(), error);
         }
