@@ -6,3 +6,10 @@
 pub mod aws;
 #[doc(hidden)]
 pub mod command;
+#[doc(hidden)]
+pub mod download;
+#[doc(hidden)]
+pub mod system;
+
+/// The default `User-Agent`.
+const USER_AGENT: http::HeaderValue = http::HeaderValue::from_static(concat!("pravo/", env!("CARGO_PKG_VERSION")));

@@ -28,6 +28,10 @@ impl Machine {
         self
     }
 
+    pub(super) fn environment(&self) -> pravo_files::Environment {
+        self.variables.iter().collect()
+    }
+
     pub(super) fn text(&self, name: &str) -> Option<&str> {
         self.variables.get(name)?.to_str()
     }

@@ -2,7 +2,6 @@
 
 mod filesystem;
 mod http;
-mod netrc;
 mod network_mirror;
 mod registry;
 mod signature;

@@ -1,30 +1,31 @@
-//! Logins in `~/.netrc`, which Terraform sends with the downloads of archives.
+//! Logins in `~/.netrc`, or in the file that `NETRC` names.
 
 use std::io::ErrorKind;
-use std::path::Path;
 
+use pravo_files::Environment;
 use url::Url;
 
-use crate::binary::error::{BinaryError, Result};
+use super::Error;
 
-/// The largest file that is read.
 const MAX_BYTES: u64 = 1 << 20;
 
 #[derive(Clone, Default)]
 pub(super) struct Entry {
     /// `None` for the entry `default`.
     machine: Option<String>,
-    pub login: String,
-    pub password: String,
+    pub(super) login: String,
+    pub(super) password: String,
 }
 
-/// The login for a URL. As in Terraform, a file that is missing or belongs to somebody else has none.
-pub(super) fn find(path: &Path, url: &Url) -> Result<Option<Entry>> {
+/// The login for a URL. As in Terraform, a file that is missing or belongs to another user is ignored.
+pub(super) fn find(url: &Url, environment: &Environment) -> Result<Option<Entry>, Error> {
     use ErrorKind::{IsADirectory, NotADirectory, NotFound, PermissionDenied};
-    match pravo_files::read_text(path, MAX_BYTES) {
+    let in_home = || environment.path("HOME").filter(|home| home.is_absolute()).map(|home| home.join(".netrc"));
+    let Some(path) = environment.path("NETRC").map(ToOwned::to_owned).or_else(in_home) else { return Ok(None) };
+    match pravo_files::read_text(&path, MAX_BYTES) {
         Ok(text) => Ok(select(&parse(&text), url).cloned()),
         Err(error) if matches!(error.kind(), NotFound | PermissionDenied | IsADirectory | NotADirectory) => Ok(None),
-        Err(error) => Err(BinaryError::system("read", path)(error)),
+        Err(error) => Err(Error::File { doing: "read", path, error }),
     }
 }
 
@@ -35,7 +36,7 @@ fn select<'e>(entries: &'e [Entry], url: &Url) -> Option<&'e Entry> {
     [Some(with_port.as_str()), Some(host), None].into_iter().find_map(|name| entries.iter().find(|entry| entry.machine.as_deref() == name))
 }
 
-/// Other programs share the file, so keywords that are not known here are skipped.
+/// Other programs share the file, so unknown keywords are skipped.
 fn parse(text: &str) -> Vec<Entry> {
     let mut entries: Vec<Entry> = Vec::new();
     // The keyword whose value comes next, which may be on another line.

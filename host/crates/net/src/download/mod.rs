@@ -1,0 +1,287 @@
+//! A blocking client for downloads from registries and mirrors, with limits on size and time, and retries.
+//!
+//! Credentials are sent only to the origin that they were given for, and a redirect never leads from HTTPS to plain HTTP.
+//!
+//! `SSL_CERT_FILE` adds to the certificate authorities of the system. reqwest finds those itself, and in doing so reads
+//! `SSL_CERT_FILE` and `SSL_CERT_DIR` from the process's own environment.
+
+mod netrc;
+
+use std::cell::OnceCell;
+use std::error::Error as StdError;
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use http::StatusCode;
+use http::header::{HeaderMap, LINK, LOCATION, RETRY_AFTER};
+use pravo_files::Environment;
+use pravo_model::text::one_line;
+use reqwest::blocking::{self, ClientBuilder, RequestBuilder, Response};
+use reqwest::{Certificate, redirect};
+use url::Url;
+
+use crate::{USER_AGENT, system};
+
+const MAX_CERTIFICATE_BUNDLE: u64 = 16 << 20;
+const MAX_REDIRECTS: usize = 5;
+/// The longest pause before a retry.
+const MAX_PAUSE: Duration = Duration::from_secs(30);
+
+/// How a request authenticates. A user name and password in the URL are always sent.
+#[derive(Clone, Copy)]
+#[non_exhaustive]
+pub enum Login<'t> {
+    /// Nothing else is sent.
+    Anonymous,
+    /// A bearer token. The URL must be HTTPS.
+    Token(&'t str),
+    /// The host's entry in `.netrc`, if the URL is HTTPS and has no login of its own.
+    Netrc,
+}
+
+/// Why a download failed. No message contains the URL, which may have secrets in it. Messages may quote the server.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum Error {
+    /// The server answered 401 or 403.
+    #[error("the server answered {status}")]
+    Refused {
+        /// The status of the response.
+        status: StatusCode,
+        /// Whether the request had credentials of any kind.
+        had_login: bool,
+    },
+    /// The server answered with another status than 200.
+    #[error("the server answered {0}")]
+    Status(StatusCode),
+    /// The last attempt exceeded the timeout.
+    #[error("timed out after {} s", .0.as_secs())]
+    TimedOut(Duration),
+    /// A local file could not be used.
+    #[error("cannot {doing} {}: {}", path.display(), pravo_diag::reason(error))]
+    File {
+        /// A verb such as "read".
+        doing: &'static str,
+        /// The file or directory.
+        path: PathBuf,
+        /// What the operating system reported.
+        error: io::Error,
+    },
+    /// Any other failure.
+    #[error("{0}")]
+    Other(String),
+}
+
+/// A successful response.
+#[non_exhaustive]
+pub struct Document {
+    /// The URL after redirects.
+    pub url: Url,
+    /// The response headers.
+    pub headers: HeaderMap,
+    /// The decoded body.
+    pub body: Vec<u8>,
+}
+
+impl Document {
+    /// The target of `Link: <…>; rel="next"`.
+    pub fn next_link(&self) -> Option<String> {
+        let links = self.headers.get_all(LINK).into_iter().filter_map(|value| value.to_str().ok()).flat_map(|value| value.split('<'));
+        let is_next = |parameters: &str| parameters.split([';', ',']).any(|parameter| matches!(parameter.trim(), "rel=next" | "rel=\"next\""));
+        links.filter_map(|link| link.split_once('>')).find(|(_, parameters)| is_next(parameters)).map(|(target, _)| target.to_owned())
+    }
+}
+
+/// Why one attempt failed.
+enum Failed {
+    /// Another attempt may succeed. The server may have asked for a pause.
+    Transient {
+        error: Error,
+        pause: Option<Duration>,
+    },
+    Final(Error),
+}
+
+/// The credentials that a [`Login`] stands for.
+enum Authorization<'t> {
+    None,
+    Bearer(&'t str),
+    Basic(netrc::Entry),
+}
+
+impl Authorization<'_> {
+    fn add_to(&self, request: RequestBuilder) -> RequestBuilder {
+        match self {
+            Self::None => request,
+            Self::Bearer(token) => request.bearer_auth(token),
+            Self::Basic(entry) => request.basic_auth(&entry.login, Some(&entry.password)),
+        }
+    }
+}
+
+/// Downloads documents and files. It must not be used on a thread of an async runtime.
+pub struct Client {
+    environment: Environment,
+    timeout: Duration,
+    retries: u32,
+    /// Built for the first request, because loading the system's certificates takes time.
+    inner: OnceCell<Result<blocking::Client, String>>,
+}
+
+impl Client {
+    /// `timeout` limits how long a document may take, and how long a download may stall. After a network error, a server error or
+    /// status 429, a request is repeated up to `retries` times.
+    pub fn new(timeout: Duration, retries: u32, environment: &Environment) -> Self {
+        Self { environment: environment.clone(), timeout, retries, inner: OnceCell::new() }
+    }
+
+    /// Reads a document into memory.
+    ///
+    /// # Errors
+    /// If the response does not have status 200, or is larger than `max_bytes`.
+    pub fn get(&self, url: &Url, login: Login<'_>, max_bytes: u64) -> Result<Document, Error> {
+        let authorization = self.authorization(url, login)?;
+        self.retrying(url, |client| {
+            let response = self.send(url, &authorization, |url| client.get(url).timeout(self.timeout))?;
+            let mut document = Document { url: response.url().clone(), headers: response.headers().clone(), body: Vec::new() };
+            self.receive(response, max_bytes, &mut document.body).map(|()| document)
+        })
+    }
+
+    /// Downloads into an unnamed temporary file in a directory.
+    ///
+    /// # Errors
+    /// As for [`Client::get`], and if the file cannot be created.
+    pub fn download(&self, url: &Url, login: Login<'_>, max_bytes: u64, directory: &Path) -> Result<File, Error> {
+        let authorization = self.authorization(url, login)?;
+        self.retrying(url, |client| {
+            let unwritable = |error| Failed::Final(Error::File { doing: "write to", path: directory.to_owned(), error });
+            let mut file = tempfile::tempfile_in(directory).map_err(unwritable)?;
+            let response = self.send(url, &authorization, |url| client.get(url))?;
+            self.receive(response, max_bytes, &mut file).map(|()| file)
+        })
+    }
+
+    fn authorization<'t>(&self, url: &Url, login: Login<'t>) -> Result<Authorization<'t>, Error> {
+        match login {
+            Login::Token(token) if is_https(url) => Ok(Authorization::Bearer(token)),
+            Login::Token(_) => Err(Error::Other("a token is sent only over HTTPS".to_owned())),
+            Login::Netrc if is_https(url) && !has_login(url) => {
+                Ok(netrc::find(url, &self.environment)?.map_or(Authorization::None, Authorization::Basic))
+            }
+            Login::Netrc | Login::Anonymous => Ok(Authorization::None),
+        }
+    }
+
+    fn retrying<T>(&self, url: &Url, attempt: impl Fn(&blocking::Client) -> Result<T, Failed>) -> Result<T, Error> {
+        let client = self.inner.get_or_init(|| self.build()).as_ref().map_err(|reason| Error::Other(reason.clone()))?;
+        let mut backoffs = (0..self.retries).map(|retry| Duration::from_millis(250 << retry.min(8)));
+        loop {
+            tracing::debug!(url = redacted(url), "GET");
+            match attempt(client) {
+                Ok(value) => return Ok(value),
+                Err(Failed::Final(error)) => return Err(error),
+                Err(Failed::Transient { error, pause }) => {
+                    let backoff = backoffs.next().ok_or(error)?;
+                    std::thread::sleep(pause.unwrap_or(backoff).min(MAX_PAUSE));
+                }
+            }
+        }
+    }
+
+    fn build(&self) -> Result<blocking::Client, String> {
+        let builder = ClientBuilder::new().user_agent(USER_AGENT).redirect(redirect::Policy::none()).timeout(self.timeout).no_proxy();
+        let proxies = system::proxies(&self.environment).map_err(|error| format!("cannot use the proxy: {}", root_cause(&error.without_url())))?;
+        let mut builder = proxies.into_iter().fold(builder, ClientBuilder::proxy);
+        if let Some(path) = self.environment.path("SSL_CERT_FILE") {
+            let unreadable = |error: &(dyn StdError + 'static)| format!("SSL_CERT_FILE {}: {}", path.display(), root_cause(error));
+            let bundle = pravo_files::read_text(path, MAX_CERTIFICATE_BUNDLE).map_err(|error| unreadable(&error))?;
+            builder = builder.tls_certs_merge(Certificate::from_pem_bundle(bundle.as_bytes()).map_err(|error| unreadable(&error))?);
+        }
+        builder.build().map_err(|error| root_cause(&error))
+    }
+
+    /// Follows redirects, and drops the credentials for good once a redirect leaves the origin. reqwest would send them again if the
+    /// other origin redirects to itself.
+    fn send(&self, url: &Url, authorization: &Authorization<'_>, request: impl Fn(Url) -> RequestBuilder) -> Result<Response, Failed> {
+        let failed = |reason: &str| Failed::Final(Error::Other(reason.to_owned()));
+        let (mut next, mut is_at_origin) = (url.clone(), true);
+        for _ in 0..=MAX_REDIRECTS {
+            is_at_origin &= next.origin() == url.origin();
+            let request = if is_at_origin { authorization.add_to(request(with_login_of(url, next))) } else { request(next) };
+            let response = request.send().map_err(|error| self.interrupted(&error.without_url()))?;
+            let Some(target) = redirect_target(&response) else {
+                return successful(response, has_login(url) || !matches!(authorization, Authorization::None));
+            };
+            if is_https(response.url()) && !is_https(&target) {
+                return Err(failed("it redirects from https to another scheme"));
+            }
+            next = target;
+        }
+        Err(failed("too many redirects"))
+    }
+
+    fn receive(&self, response: Response, max_bytes: u64, into: &mut impl io::Write) -> Result<(), Failed> {
+        let announced = response.content_length().unwrap_or(0);
+        let mut body = response.take(max_bytes.saturating_add(1));
+        if announced > max_bytes || io::copy(&mut body, into).map_err(|error| self.interrupted(&error))? > max_bytes {
+            return Err(Failed::Final(Error::Other(format!("the answer is larger than {} MiB", max_bytes >> 20))));
+        }
+        Ok(())
+    }
+
+    fn interrupted(&self, error: &(dyn StdError + 'static)) -> Failed {
+        let wrapped = error.downcast_ref().and_then(io::Error::get_ref).and_then(|inner| inner.downcast_ref());
+        let is_timeout = error.downcast_ref().or(wrapped).is_some_and(reqwest::Error::is_timeout);
+        Failed::Transient { error: if is_timeout { Error::TimedOut(self.timeout) } else { Error::Other(root_cause(error)) }, pause: None }
+    }
+}
+
+fn redirect_target(response: &Response) -> Option<Url> {
+    let location = response.headers().get(LOCATION).filter(|_| matches!(response.status().as_u16(), 301..=303 | 307 | 308))?;
+    response.url().join(str::from_utf8(location.as_bytes()).ok()?).ok()
+}
+
+fn successful(response: Response, had_login: bool) -> Result<Response, Failed> {
+    match response.status() {
+        StatusCode::OK => Ok(response),
+        status @ (StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN) => Err(Failed::Final(Error::Refused { status, had_login })),
+        status if status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS => {
+            let pause = response.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok()).map(Duration::from_secs);
+            Err(Failed::Transient { error: Error::Status(status), pause })
+        }
+        status => Err(Failed::Final(Error::Status(status))),
+    }
+}
+
+/// Whether the scheme of a URL is `https`.
+pub fn is_https(url: &Url) -> bool {
+    url.scheme() == "https"
+}
+
+/// Whether a URL contains a user name or a password.
+pub fn has_login(url: &Url) -> bool {
+    !url.username().is_empty() || url.password().is_some()
+}
+
+/// Copies the login of `other` into `url`, if both have the same origin and `url` has no login of its own.
+pub fn with_login_of(other: &Url, url: Url) -> Url {
+    if url.origin() != other.origin() || has_login(&url) {
+        return url;
+    }
+    let mut with_login = other.clone();
+    with_login.set_path(url.path());
+    with_login.set_query(url.query());
+    with_login
+}
+
+/// A URL for messages: shortened, and without its user name, password and query, which may be secret.
+pub fn redacted(url: &Url) -> String {
+    one_line(&format!("{}{}", url.origin().ascii_serialization(), url.path()), 500)
+}
+
+fn root_cause(error: &(dyn StdError + 'static)) -> String {
+    error.source().map_or_else(|| error.to_string(), root_cause)
+}
