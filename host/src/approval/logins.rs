@@ -81,7 +81,8 @@ impl Guard {
         match &state.location {
             Location::File(_) => Ok(()),
             Location::Postgres { url, .. } => {
-                pravo_state::postgres_files(url.as_deref()).iter().try_for_each(|file| self.check_unchanged(&self.origin.join(file)))
+                let environment = pravo_files::Environment::of_process().with_working_directory(&self.origin);
+                pravo_state::postgres_files(url.as_deref(), &environment).iter().try_for_each(|file| self.check_unchanged(file))
             }
             Location::S3(_) | Location::Gcs(_) | Location::Azure(_) => {
                 self.check_programs()?;

@@ -89,7 +89,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
     (
         "It is a file or a key of a state that `check_settings` and `admit_state` have accepted.",
         &[
-            ("crates/state/src/beside.rs", 2),
+            ("crates/state/src/sidecar.rs", 2),
             ("crates/state/src/calls.rs", 3),
             ("crates/state/src/crypto/keys.rs", 2),
             ("crates/state/src/header.rs", 1),

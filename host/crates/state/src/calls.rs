@@ -15,7 +15,7 @@ use pravo_model::Address;
 use pravo_model::state::Intent;
 use serde::{Deserialize, Serialize};
 
-use crate::beside;
+use crate::sidecar;
 
 /// What the file begins with.
 const BEGINNING: &str = "{\"transaction\":";
@@ -40,7 +40,7 @@ impl Calls {
     /// Begins the notes of a transaction, under the lock, in place of those of the last run.
     pub(crate) fn begin(state: &Path, transaction: u64) -> io::Result<Self> {
         let path = path(state);
-        beside::check_own(&path, BEGINNING)?;
+        sidecar::check_own(&path, BEGINNING)?;
         let file = match boot() {
             Some(boot) => Some(create(&path, &Head { transaction, boot })?),
             None => None,
@@ -70,15 +70,15 @@ impl Calls {
 /// Removes notes that have been acted on.
 pub(crate) fn remove(state: &Path) {
     let path = path(state);
-    let _ = beside::check_own(&path, BEGINNING).and_then(|()| fs::remove_file(&path));
+    let _ = sidecar::check_own(&path, BEGINNING).and_then(|()| fs::remove_file(&path));
 }
 
 fn path(state: &Path) -> PathBuf {
-    beside::path(state, ".calls")
+    sidecar::path(state, ".calls")
 }
 
 fn create(path: &Path, head: &Head) -> io::Result<File> {
-    let mut file = beside::private().truncate(true).open(path)?;
+    let mut file = sidecar::private().truncate(true).open(path)?;
     // Says that the notes may still grow. Where there are no locks, `of_ended_run` gets none either.
     let _ = file.try_lock();
     file.write_all(&line(head)?)?;
@@ -99,12 +99,12 @@ fn boot() -> Option<String> {
 }
 
 /// What the last run noted.
-pub(crate) struct Noted {
+pub(crate) struct CallNotes {
     transaction: u64,
     called: HashSet<Address>,
 }
 
-impl Noted {
+impl CallNotes {
     /// The notes beside a state; `None` where there are none that can be relied on.
     pub(crate) fn read(state: &Path) -> Option<Self> {
         let text = fs::read_to_string(path(state)).ok()?;

@@ -45,7 +45,7 @@ impl Tables<'_> {
 
     fn stored_head(&self, address: &Address) -> Result<Option<Head>, Failure> {
         let Some(bytes) = self.heads.get(address.as_str())? else { return Ok(None) };
-        encode::head(address.as_str(), bytes.value(), &DecodeContext::new(&|id| self.behind(id)))
+        encode::head(address.as_str(), bytes.value(), &DecodeContext::new(&|id| self.resolve_junction(id)))
             .map(Some)
             .map_err(Failure::broken("the head", address.as_str()))
     }
@@ -169,7 +169,7 @@ impl Tables<'_> {
         for entry in self.history.range((address.as_str(), 0)..=(address.as_str(), u64::MAX))? {
             let (key, bytes) = entry?;
             let body = || Some(self.records.get(address.as_str()).ok()??.value().to_vec());
-            let entry = encode::entry(address.clone(), bytes.value(), &DecodeContext::new(&|id| self.behind(id)));
+            let entry = encode::entry(address.clone(), bytes.value(), &DecodeContext::new(&|id| self.resolve_junction(id)));
             let record = entry.and_then(|entry| entry.record(address.clone(), body));
             entries.push((key.value().1, record.map_err(Failure::broken("the history", address.as_str()))?));
         }
@@ -208,7 +208,7 @@ impl Tables<'_> {
             let (key, bytes) = entry?;
             let (address, deposed) = key.value();
             let address = encode::address(address).map_err(Failure::broken("an intent", address))?;
-            let intent = encode::intent(address.clone(), bytes.value(), &DecodeContext::new(&|id| self.behind(id)))
+            let intent = encode::intent(address.clone(), bytes.value(), &DecodeContext::new(&|id| self.resolve_junction(id)))
                 .map_err(Failure::broken("the intent", address.as_str()))?;
             intents.push((deposed.to_owned(), intent));
         }
@@ -251,7 +251,7 @@ impl Tables<'_> {
         let mut changed: Vec<(String, InstanceRecord)> = Vec::new();
         for entry in self.instances.iter()? {
             let (key, bytes) = entry?;
-            let instance = encode::instance(bytes.value(), &DecodeContext::new(&|id| self.behind(id)));
+            let instance = encode::instance(bytes.value(), &DecodeContext::new(&|id| self.resolve_junction(id)));
             let instance = instance.map_err(Failure::broken("the provider instance", key.value()))?;
             let dependencies = renamed.all(&instance.dependencies);
             if dependencies != instance.dependencies {

@@ -27,12 +27,12 @@ pub(crate) struct DecodeContext<'a> {
     /// Texts that stand for addresses already made, so that 100,000 heads share what they name.
     pub(crate) addresses: HashMap<&'a str, Address>,
     /// Finds what stands behind a junction.
-    behind: &'a dyn Fn(JunctionId) -> Option<Dependencies>,
+    resolve_junction: &'a dyn Fn(JunctionId) -> Option<Dependencies>,
 }
 
 impl<'a> DecodeContext<'a> {
-    pub(crate) fn new(behind: &'a dyn Fn(JunctionId) -> Option<Dependencies>) -> Self {
-        Self { addresses: HashMap::new(), behind }
+    pub(crate) fn new(resolve_junction: &'a dyn Fn(JunctionId) -> Option<Dependencies>) -> Self {
+        Self { addresses: HashMap::new(), resolve_junction }
     }
 }
 
@@ -57,7 +57,7 @@ fn write_junction(encoder: &mut Encoder, dependencies: &Dependencies) {
 
 fn read_junction(decoder: &mut Decoder<'_>, context: &DecodeContext<'_>) -> Result<Dependencies, Broken> {
     let id = decoder.raw(16)?.try_into().map_err(|_| Broken("a junction is cut off"))?;
-    (context.behind)(JunctionId(id)).ok_or(Broken("a junction that it leads to cannot be read"))
+    (context.resolve_junction)(JunctionId(id)).ok_or(Broken("a junction that it leads to cannot be read"))
 }
 
 /// The addresses that stand on their own; none behind a junction.

@@ -5,13 +5,13 @@ use std::path::PathBuf;
 use pravo_model::state::{StateError, StateLock, StateWriter};
 use redb::{Database, ReadableDatabase as _, ReadableTable as _};
 
-use crate::calls::{Calls, Noted};
+use crate::calls::{CallNotes, Calls};
 use crate::commit::Commit;
 use crate::error::system;
-use crate::guard::guarded;
 use crate::junctions::Junctions;
 use crate::lock::Lock;
 use crate::open::{self, transact};
+use crate::panics::catch_panics;
 use crate::tables::{TRANSACTIONS, Tables};
 use crate::writer::{Sink, Start, Writer};
 
@@ -31,8 +31,8 @@ impl StateLock for Held {
 
 /// Begins a transaction on an open database.
 fn begin(database: Database, mut lock: Lock, path: PathBuf) -> Result<Writer, StateError> {
-    let last = guarded(|| {
-        if let Some(noted) = Noted::read(&path) {
+    let last = catch_panics(|| {
+        if let Some(noted) = CallNotes::read(&path) {
             transact(&database, |to| Tables::open(to, &Junctions::default())?.retain_intents(|intent| noted.may_be_called(intent)))?;
         }
         Ok(database.begin_read()?.open_table(TRANSACTIONS)?.last()?.map_or(0, |(id, _)| id.value()))
@@ -55,14 +55,14 @@ struct File {
 impl Sink for File {
     fn commit(&mut self, commit: Commit) -> Result<(), StateError> {
         let Some(database) = &self.database else { return Ok(()) };
-        guarded(|| transact(database, |to| commit.apply(to, &mut self.junctions))).map_err(|failure| failure.about(&self.path))
+        catch_panics(|| transact(database, |to| commit.apply(to, &mut self.junctions))).map_err(|failure| failure.about(&self.path))
     }
 }
 
 impl Drop for File {
     fn drop(&mut self) {
         // Everything acknowledged is durable already; a file that was not closed is repaired when it is opened.
-        let _ = self.database.take().map(|database| guarded(|| Ok(database.close()?)));
+        let _ = self.database.take().map(|database| catch_panics(|| Ok(database.close()?)));
     }
 }
 
@@ -119,7 +119,7 @@ mod tests {
         transact(&database, |to| initialise(to, [0; 32])).unwrap();
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("the.state");
-        let writer = begin(database, Lock::take(&path, "test").unwrap(), path.clone()).unwrap();
+        let writer = begin(database, Lock::take(&path, "test", &Default::default()).unwrap(), path.clone()).unwrap();
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
         let errors: Vec<StateError> = (0..1000).filter_map(|i| runtime.block_on(writer.commit(vec![instance(i)])).err()).collect();
         assert!(errors.len() > 500 && writer.commits() > 10, "{} errors, {} commits", errors.len(), writer.commits());

@@ -3,12 +3,12 @@
 use std::fmt;
 use std::time::SystemTime;
 
+use pravo_files::Environment;
 use pravo_model::state::{Origin, StateError};
 use serde::{Deserialize, Serialize};
 
 use crate::crypto::random_id;
 use crate::error::printable;
-use crate::system::variable;
 
 /// A run that holds the lock of a state.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -34,19 +34,21 @@ fn is_zero(number: &u64) -> bool {
 
 impl Holder {
     /// This process, as a new run.
-    pub(crate) fn this(command: &str) -> Result<Self, StateError> {
+    pub(crate) fn new(command: &str, environment: &Environment) -> Result<Self, StateError> {
+        let variable = |name: &str| environment.text(name).map(str::to_owned);
         let user = ["GITHUB_ACTOR", "GITLAB_USER_LOGIN", "USER", "LOGNAME"].into_iter().find_map(variable);
         let mut origin = Origin::default();
         origin.run = random_id()?;
         origin.user = printable(&user.unwrap_or_else(|| format!("uid {}", rustix::process::getuid().as_raw())));
         origin.host = printable(&rustix::system::uname().nodename().to_string_lossy());
-        origin.job = variable("CI_JOB_URL").or_else(github_job).as_deref().map(printable);
+        origin.job = variable("CI_JOB_URL").or_else(|| github_job(environment)).as_deref().map(printable);
         let time = humantime::format_rfc3339_seconds(SystemTime::now().max(SystemTime::UNIX_EPOCH)).to_string();
         Ok(Self { origin, process: std::process::id(), command: printable(command), time, transaction: 0 })
     }
 }
 
-fn github_job() -> Option<String> {
+fn github_job(environment: &Environment) -> Option<String> {
+    let variable = |name| environment.text(name);
     Some(format!("{}/{}/actions/runs/{}", variable("GITHUB_SERVER_URL")?, variable("GITHUB_REPOSITORY")?, variable("GITHUB_RUN_ID")?))
 }
 

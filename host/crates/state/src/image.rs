@@ -4,8 +4,8 @@ use redb::{Key, ReadTransaction, ReadableDatabase as _, ReadableTable as _, Tabl
 
 use crate::codec::{Broken, Decoder, Encoder};
 use crate::error::Failure;
-use crate::guard::guarded;
 use crate::open;
+use crate::panics::catch_panics;
 use crate::tables::{self, optional};
 
 const CURRENT: [&dyn Rows; 10] = [
@@ -64,7 +64,7 @@ impl Image {
 
     /// The image after a change of its tables, with the result of that change.
     pub(crate) fn edited<T>(self, edit: impl FnOnce(&WriteTransaction) -> Result<T, Failure>) -> Result<(Self, T), Failure> {
-        guarded(|| {
+        catch_panics(|| {
             let database = open::in_memory([0; 32])?;
             let transaction = database.begin_write()?;
             self.restore(&transaction)?;

@@ -59,7 +59,7 @@ pub(crate) fn is_junction(text: &str) -> bool {
 
 impl Tables<'_> {
     /// What stands behind a junction.
-    pub(crate) fn behind(&self, id: JunctionId) -> Option<Dependencies> {
+    pub(crate) fn resolve_junction(&self, id: JunctionId) -> Option<Dependencies> {
         self.known.find(&self.junctions, id)
     }
 

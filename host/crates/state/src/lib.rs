@@ -10,18 +10,18 @@
 
 use std::path::{Path, PathBuf};
 
+use pravo_files::Environment;
 use pravo_model::state::{StateError, StateLock, StateStore, StateView};
 
-mod beside;
 mod calls;
 mod change;
 mod codec;
 mod commit;
+mod compat;
 mod crypto;
 mod encode;
 mod error;
 mod file;
-mod guard;
 mod header;
 mod history;
 mod holder;
@@ -32,7 +32,9 @@ mod log;
 mod open;
 mod operator;
 mod pack;
+mod panics;
 mod remote;
+mod sidecar;
 mod state;
 mod system;
 mod tables;
@@ -64,6 +66,8 @@ pub struct RedbStore {
     target: PathBuf,
     /// The key that the file gets should this make it; the view of an empty state answers it too.
     new_key: [u8; 32],
+    /// Identifies the holder of the lock.
+    environment: Environment,
 }
 
 impl RedbStore {
@@ -71,10 +75,11 @@ impl RedbStore {
     ///
     /// # Errors
     /// Where the system has no randomness, or links lead in a circle.
-    pub fn new(path: impl Into<PathBuf>) -> Result<Self, StateError> {
+    #[doc(hidden)]
+    pub fn new_in(path: impl Into<PathBuf>, environment: &Environment) -> Result<Self, StateError> {
         let path = path.into();
         let target = pravo_files::follow_links(&path).map_err(|error| error::system("find", &path, &error))?;
-        Ok(Self { path, target, new_key: crypto::random()? })
+        Ok(Self { path, target, new_key: crypto::random()?, environment: environment.clone() })
     }
 
     /// The file.
@@ -89,6 +94,7 @@ impl StateStore for RedbStore {
     }
 
     fn lock(&self, command: &str) -> Result<Box<dyn StateLock>, StateError> {
-        Ok(Box::new(file::Held { lock: lock::Lock::take(&self.target, command)?, path: self.target.clone(), new_key: self.new_key }))
+        let lock = lock::Lock::take(&self.target, command, &self.environment)?;
+        Ok(Box::new(file::Held { lock, path: self.target.clone(), new_key: self.new_key }))
     }
 }

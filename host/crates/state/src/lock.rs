@@ -8,16 +8,17 @@ use std::io::{Read as _, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use pravo_files::Environment;
 use pravo_model::state::{StateError, StateErrorKind};
 
-use crate::beside;
 use crate::error::{no_locks, system};
 use crate::holder::Holder;
+use crate::sidecar;
 
 /// How long a writer waits for another one.
-const PATIENCE: Duration = Duration::from_millis(300);
+const WAIT_FOR_WRITER: Duration = Duration::from_millis(300);
 /// How long it waits for readers that copy a state that was cut off.
-const PATIENCE_WITH_READERS: Duration = Duration::from_secs(30);
+const WAIT_FOR_READERS: Duration = Duration::from_secs(30);
 /// The largest lock file that is read.
 const MAX_BYTES: u64 = 4096;
 
@@ -31,27 +32,27 @@ pub(crate) struct Lock {
 
 /// Where the lock file of a state is.
 pub(crate) fn path(state: &Path) -> PathBuf {
-    beside::path(state, ".lock")
+    sidecar::path(state, ".lock")
 }
 
 impl Lock {
     /// Takes the lock of a state, and repairs the file if its last writer was killed.
-    pub(crate) fn take(state: &Path, command: &str) -> Result<Self, StateError> {
+    pub(crate) fn take(state: &Path, command: &str, environment: &Environment) -> Result<Self, StateError> {
         let path = path(state);
         let begun = Instant::now();
         loop {
-            let mut file = beside::private().read(true).truncate(false).open(&path).map_err(|error| system("lock", state, &error))?;
+            let mut file = sidecar::private().read(true).truncate(false).open(&path).map_err(|error| system("lock", state, &error))?;
             match file.try_lock() {
                 // The holder before removed the file while this waited for it: take the new one.
                 Ok(()) if !is_at(&file, &path) => {}
                 Ok(()) => {
-                    beside::check_own(&path, "{\"").map_err(|error| system("lock", state, &error))?;
+                    sidecar::check_own(&path, "{\"").map_err(|error| system("lock", state, &error))?;
                     // Held before its name is written: where that fails, the file goes as well.
-                    let mut held = Self { file, path, holder: Holder::this(command)? };
+                    let mut held = Self { file, path, holder: Holder::new(command, environment)? };
                     write_holder(&mut held.file, &held.holder).map_err(|error| system("lock", state, &error))?;
                     return crate::open::repair(state).map(|()| held);
                 }
-                Err(TryLockError::WouldBlock) if begun.elapsed() < PATIENCE || begun.elapsed() < PATIENCE_WITH_READERS && is_read(&path) => {
+                Err(TryLockError::WouldBlock) if begun.elapsed() < WAIT_FOR_WRITER || begun.elapsed() < WAIT_FOR_READERS && is_read(&path) => {
                     std::thread::sleep(Duration::from_millis(20));
                 }
                 Err(TryLockError::WouldBlock) => return Err(refused(state, &mut file)),

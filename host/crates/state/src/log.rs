@@ -35,6 +35,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use pravo_files::Environment;
 use pravo_model::state::{Intent, StateError, StateErrorKind, StateView as _};
 
 pub(crate) use self::cache::remove_cache;
@@ -42,9 +43,9 @@ pub(crate) use self::entry::Tip;
 use self::lease::Leases;
 use self::manifest::Manifest;
 use self::replica::Replica;
-pub(crate) use self::session::{Guard, Session};
+pub(crate) use self::session::{HeldLock, Session};
 pub(crate) use self::traces::has_cache;
-use crate::calls::Noted;
+use crate::calls::CallNotes;
 use crate::crypto::{Keys, Seal, random};
 use crate::error::Failure;
 use crate::operator::Operator;
@@ -62,9 +63,10 @@ pub(crate) enum Locking {
 
 /// What all stores of a command share.
 #[derive(Clone)]
-pub(crate) struct Surroundings {
+pub(crate) struct Context {
     /// The root directory.
     pub(crate) root: PathBuf,
+    pub(crate) environment: Environment,
     pub(crate) keys: Arc<Keys>,
     pub(crate) operator: Arc<dyn Operator>,
 }
@@ -72,7 +74,7 @@ pub(crate) struct Surroundings {
 pub(crate) struct Log {
     client: Client,
     pub(crate) locking: Locking,
-    around: Surroundings,
+    context: Context,
     /// Whether a log without encryption is opened although there are keys: only to encrypt it.
     accepts_plain: bool,
     /// The fingerprint key that the state gets if this process makes it.
@@ -91,18 +93,18 @@ struct Cached {
 }
 
 impl Log {
-    pub(crate) fn remote(client: Client, term: Duration, around: Surroundings) -> Result<Arc<Self>, StateError> {
+    pub(crate) fn remote(client: Client, term: Duration, context: Context) -> Result<Arc<Self>, StateError> {
         let locking = Locking::Lease(Arc::new(Leases::new(client.clone(), term)));
-        Self::new(client, locking, around, false)
+        Self::new(client, locking, context, false)
     }
 
-    pub(crate) fn in_file(path: &Path, around: Surroundings) -> Result<Arc<Self>, StateError> {
+    pub(crate) fn in_file(path: &Path, context: Context) -> Result<Arc<Self>, StateError> {
         let file = Arc::new(FileObjects::new(path));
-        Self::new(Client::new(file.clone(), &path.to_string_lossy(), Duration::MAX), Locking::File(file), around, false)
+        Self::new(Client::new(file.clone(), &path.to_string_lossy(), Duration::MAX), Locking::File(file), context, false)
     }
 
-    fn new(client: Client, locking: Locking, around: Surroundings, accepts_plain: bool) -> Result<Arc<Self>, StateError> {
-        Ok(Arc::new(Self { client, locking, around, accepts_plain, new_key: random()?, known: Mutex::default(), warned: Mutex::default() }))
+    fn new(client: Client, locking: Locking, context: Context, accepts_plain: bool) -> Result<Arc<Self>, StateError> {
+        Ok(Arc::new(Self { client, locking, context, accepts_plain, new_key: random()?, known: Mutex::default(), warned: Mutex::default() }))
     }
 
     /// The state as it is now.
@@ -168,7 +170,7 @@ impl Log {
             let Some(origin) = view.origin(transaction)? else { continue };
             if alive.as_ref() == Some(&origin.run) {
                 intents.retain(|intent| intent.transaction != transaction);
-            } else if let Some(noted) = Noted::of_ended_run(&self.notes(&origin.run)) {
+            } else if let Some(noted) = CallNotes::of_ended_run(&self.notes(&origin.run)) {
                 intents.retain(|intent| noted.may_be_called(intent));
             }
         }
@@ -181,7 +183,7 @@ impl Log {
     }
 
     fn local_directory(&self) -> PathBuf {
-        local_directory(&self.around.root)
+        local_directory(&self.context.root)
     }
 
     /// What the notes of a run's calls are named after.
@@ -193,8 +195,8 @@ impl Log {
         Path::new(&*self.client.state)
     }
 
-    fn guarded<T>(&self, run: impl FnOnce() -> Result<T, Failure>) -> Result<T, StateError> {
-        crate::guard::guarded(run).map_err(|failure| failure.about(self.name()))
+    fn catch_panics<T>(&self, run: impl FnOnce() -> Result<T, Failure>) -> Result<T, StateError> {
+        crate::panics::catch_panics(run).map_err(|failure| failure.about(self.name()))
     }
 
     fn damaged(&self, reason: impl std::fmt::Display) -> StateError {

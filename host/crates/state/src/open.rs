@@ -14,12 +14,12 @@ use redb::{
     Builder, ConcurrencyMode, Database, DatabaseError, ReadOnlyDatabase, ReadableDatabase as _, StorageBackend, TableError, WriteTransaction,
 };
 
-use crate::beside;
 use crate::error::{Failure, system};
-use crate::guard::guarded;
 use crate::header::is_there;
 use crate::junctions::Junctions;
 use crate::lock;
+use crate::panics::catch_panics;
+use crate::sidecar;
 use crate::tables::{META, OBJECTS, TRANSACTIONS, Tables, optional};
 use crate::upgrade::{FORMAT, Header, PRUNED_FORMAT, STEPS, upgrade, write_header};
 
@@ -28,7 +28,7 @@ const WRITER_CACHE_BYTES: usize = 64 << 20;
 /// The same for readers, which go through the tables in order: what they have read is rarely read again.
 const READER_CACHE_BYTES: usize = 8 << 20;
 /// How long a reader waits while writers come and go.
-const PATIENCE: Duration = Duration::from_secs(5);
+const WAIT_FOR_WRITER: Duration = Duration::from_secs(5);
 
 /// A file that is open for reading.
 pub(crate) enum Readable {
@@ -55,13 +55,13 @@ fn builder(cache_bytes: usize) -> Builder {
 
 /// Opens a state for reading; `None` where there is no file.
 pub(crate) fn read(path: &Path) -> Result<Option<Readable>, StateError> {
-    read_any(path)?.map(|opened| guarded(|| check_readable(opened, path)).map_err(|failure| failure.about(path))).transpose()
+    read_any(path)?.map(|opened| catch_panics(|| check_readable(opened, path)).map_err(|failure| failure.about(path))).transpose()
 }
 
 /// Whether there is a file, and it is not encrypted.
 pub(crate) fn is_plain(path: &Path) -> Result<bool, StateError> {
     let Some(opened) = read_any(path)? else { return Ok(false) };
-    guarded(|| Ok(optional(opened.begin()?.open_table(OBJECTS))?.is_none())).map_err(|failure| failure.about(path))
+    catch_panics(|| Ok(optional(opened.begin()?.open_table(OBJECTS))?.is_none())).map_err(|failure| failure.about(path))
 }
 
 /// Opens a redb file for reading, whatever its tables are.
@@ -69,13 +69,13 @@ pub(crate) fn read_any(path: &Path) -> Result<Option<Readable>, StateError> {
     if !is_there(path)? {
         return Ok(None);
     }
-    let until = Instant::now() + PATIENCE;
+    let until = Instant::now() + WAIT_FOR_WRITER;
     let opened = loop {
-        match guarded(|| Ok(builder(READER_CACHE_BYTES).open_read_only(path)?)) {
+        match catch_panics(|| Ok(builder(READER_CACHE_BYTES).open_read_only(path)?)) {
             Ok(database) => break Readable::File(database),
             // Its writer was killed, or an upgrade or repair is under way.
             Err(Failure::Redb(redb::Error::RepairAborted)) => match lock::pause_writers(path) {
-                Some(_paused) => break guarded(|| copy(path)).map_err(|failure| failure.about(path))?,
+                Some(_paused) => break catch_panics(|| copy(path)).map_err(|failure| failure.about(path))?,
                 None if Instant::now() < until => std::thread::sleep(Duration::from_millis(20)),
                 None => return Err(Failure::Redb(redb::Error::DatabaseAlreadyOpen).about(path)),
             },
@@ -132,10 +132,10 @@ pub(crate) fn repair(path: &Path) -> Result<(), StateError> {
     if !is_there(path)? {
         return Ok(());
     }
-    match guarded(|| Ok(builder(READER_CACHE_BYTES).open_read_only(path)?)) {
+    match catch_panics(|| Ok(builder(READER_CACHE_BYTES).open_read_only(path)?)) {
         Ok(_) => Ok(()),
         Err(Failure::Redb(redb::Error::RepairAborted)) => {
-            guarded(|| Ok(builder(WRITER_CACHE_BYTES).open(path)?.close()?)).map_err(|failure| failure.about(path))
+            catch_panics(|| Ok(builder(WRITER_CACHE_BYTES).open(path)?.close()?)).map_err(|failure| failure.about(path))
         }
         Err(failure) => Err(failure.about(path)),
     }
@@ -144,7 +144,7 @@ pub(crate) fn repair(path: &Path) -> Result<(), StateError> {
 /// Opens a state for writing, under the lock; makes it, with the given key, where there is no file.
 pub(crate) fn write(path: &Path, new_key: [u8; 32]) -> Result<Database, StateError> {
     let database = write_any(path, |transaction| initialise(transaction, new_key))?;
-    guarded(move || prepare(&database).map(|()| database)).map_err(|failure| failure.about(path))
+    catch_panics(move || prepare(&database).map(|()| database)).map_err(|failure| failure.about(path))
 }
 
 /// Opens a redb file for writing, under the lock; where there is none, it is made and filled first.
@@ -152,7 +152,7 @@ pub(crate) fn write_any(path: &Path, fill: impl FnOnce(&WriteTransaction) -> Res
     if !is_there(path)? {
         create(path, fill)?;
     }
-    guarded(|| Ok(builder(WRITER_CACHE_BYTES).open(path)?)).map_err(|failure| failure.about(path))
+    catch_panics(|| Ok(builder(WRITER_CACHE_BYTES).open(path)?)).map_err(|failure| failure.about(path))
 }
 
 /// Checks whose file it is and upgrades it where it is older.
@@ -194,8 +194,8 @@ pub(crate) fn in_memory(key: [u8; 32]) -> Result<Database, Failure> {
 /// Makes a redb file in place of whatever has its name.
 pub(crate) fn create(path: &Path, fill: impl FnOnce(&WriteTransaction) -> Result<(), Failure>) -> Result<(), StateError> {
     replace_with(path, |new| {
-        let made = guarded(|| {
-            let file = beside::private().read(true).truncate(true).open(new).map_err(redb::Error::Io)?;
+        let made = catch_panics(|| {
+            let file = sidecar::private().read(true).truncate(true).open(new).map_err(redb::Error::Io)?;
             let database = builder(WRITER_CACHE_BYTES).create_with_backend(FileBackend::new(file)?)?;
             transact(&database, fill)?;
             Ok(database.close()?)
@@ -209,7 +209,7 @@ pub(crate) fn create(path: &Path, fill: impl FnOnce(&WriteTransaction) -> Result
 
 /// Lets a file be made beside a state, and renames it when it is complete.
 pub(crate) fn replace_with(path: &Path, make: impl FnOnce(&Path) -> Result<(), StateError>) -> Result<(), StateError> {
-    let (new, failed) = (beside::path(path, ".pravo-new"), |error| system("make", path, &error));
+    let (new, failed) = (sidecar::path(path, ".pravo-new"), |error| system("make", path, &error));
     // A run that was cut off may have left one. No user would choose this name, unlike `.new`.
     let _ = fs::remove_file(&new);
     make(&new).and_then(|()| fs::rename(&new, path).map_err(failed)).inspect_err(|_| _ = fs::remove_file(&new))?;

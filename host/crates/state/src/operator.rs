@@ -14,12 +14,14 @@ pub trait Operator: Send + Sync {
     /// The state is locked. Returns `true`, after a pause, to try again.
     fn wait(&self, refusal: &StateError) -> bool;
     /// Something is wrong with the state, although it can be used. Every run says so once.
+    #[doc(hidden)]
     fn warn(&self, _warning: Warning) {}
 }
 
 /// A lasting problem of a state.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
+#[doc(hidden)]
 pub struct Warning {
     /// The code of its diagnostic.
     pub code: &'static str,

@@ -10,27 +10,43 @@ mod http;
 mod login;
 mod names;
 mod postgres;
+mod process;
 mod refusal;
 mod terraform;
 mod transport;
 mod variables;
 mod verifier;
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
 pub(crate) use object_store::UpdateVersion as Version;
 
-pub(crate) use aws::{s3, s3_endpoint};
+pub(crate) use aws::s3;
 pub(crate) use azure::azure;
 pub(crate) use client::{Client, Put};
 pub(crate) use file::FileObjects;
 pub(crate) use google::gcs;
-pub(crate) use postgres::Postgres;
+pub(crate) use postgres::postgres;
 pub use postgres::postgres_files;
 
 /// The largest object that is read or written.
 const MAX_OBJECT: usize = 512 << 20;
+
+/// A remote store, set up from settings and an environment. No request has been sent to it yet.
+pub(crate) struct Store {
+    /// The server or account, without credentials, unless it is the default one. Plans store this string, so it must stay stable.
+    pub(crate) server: Option<String>,
+    /// The store, or why it cannot be used.
+    pub(crate) objects: Result<Arc<dyn Objects>, String>,
+}
+
+impl Store {
+    fn unusable(reason: String) -> Self {
+        Self { server: None, objects: Err(reason) }
+    }
+}
 
 /// A store. Each call is one attempt; [`Client`] repeats it. What `put` acknowledges is durable and seen by every later call.
 #[async_trait]

@@ -4,10 +4,11 @@ mod arrival;
 mod backup;
 mod exclusive;
 mod frozen;
-mod place;
 mod prune;
 mod recover;
 mod relocate;
+#[cfg(test)]
+pub(crate) mod tests;
 mod traces;
 mod transfer;
 
@@ -16,6 +17,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use pravo_files::Environment;
 use pravo_model::settings::{Bucket, Location, StateSettings};
 use pravo_model::state::{StateError, StateErrorKind, StateLock, StateStore, StateView};
 
@@ -28,18 +30,18 @@ pub use self::traces::Trace;
 use crate::crypto::Keys;
 use crate::error::state_error;
 use crate::log::lease::Leases;
-use crate::log::{Locking, Log, Session, Surroundings};
-use crate::remote::{self, Client, Fault, Postgres, Unusable};
+use crate::log::{Context, Locking, Log, Session};
+use crate::remote::{self, Client, Fault, Store, Unusable};
 use crate::view::View;
 use crate::{Holder, LockStatus, Operator, RedbStore, lock, view};
 
 /// The state that settings name.
 pub struct State {
     name: String,
-    /// `None` if the name says it all.
-    place: Option<String>,
+    /// The server or account of a remote state, unless it is the default one.
+    server: Option<String>,
     backend: Backend,
-    around: Surroundings,
+    context: Context,
 }
 
 enum Backend {
@@ -60,37 +62,50 @@ impl fmt::Display for State {
 }
 
 impl State {
-    /// Nothing is read or asked yet. Paths in the settings start at `root`.
+    /// Prepares access to a state. No request is sent yet. Paths in the settings are relative to `root`.
+    ///
+    /// Logins, keys and the lock holder's identity come from `environment`. Login programs run in its working directory, so for
+    /// unreviewed code that directory must be outside the checkout.
     ///
     /// # Errors
-    /// Where the system has no randomness, or links lead in a circle.
-    pub fn new(settings: &StateSettings, root: &Path, operator: Arc<dyn Operator>) -> Result<Self, StateError> {
-        let around = Surroundings { root: root.to_owned(), keys: Arc::new(Keys::new(&settings.keys, root)), operator };
+    /// Fails if the system has no source of randomness, or symbolic links form a loop.
+    #[doc(hidden)]
+    pub fn new_in(settings: &StateSettings, root: &Path, operator: Arc<dyn Operator>, environment: &Environment) -> Result<Self, StateError> {
+        let keys = Arc::new(Keys::new(&settings.keys, root, environment));
+        let context = Context { root: root.to_owned(), environment: environment.clone(), keys, operator };
         let url = |scheme: &str, bucket: &Bucket| format!("{scheme}://{}/{}", bucket.name, bucket.key.trim_matches('/'));
-        let (name, objects) = match &settings.location {
-            Location::File(path) => return Self::in_file(RedbStore::new(root.join(path))?, around),
-            Location::S3(bucket) => (url("s3", bucket), remote::s3(bucket)),
-            Location::Gcs(bucket) => (url("gs", bucket), remote::gcs(bucket)),
-            Location::Azure(bucket) => (url("az", bucket), remote::azure(bucket)),
-            Location::Postgres { url, name } => (format!("postgres:{name}"), Postgres::open(url.as_deref(), settings.schema.as_deref(), name)),
+        let (name, Store { server, objects }) = match &settings.location {
+            Location::File(path) => return Self::in_file(RedbStore::new_in(root.join(path), environment)?, context),
+            Location::S3(bucket) => (url("s3", bucket), remote::s3(bucket, environment)),
+            Location::Gcs(bucket) => (url("gs", bucket), remote::gcs(bucket, environment)),
+            Location::Azure(bucket) => (url("az", bucket), remote::azure(bucket, environment)),
+            Location::Postgres { url, name } => {
+                (format!("postgres:{name}"), remote::postgres(url.as_deref(), settings.schema.as_deref(), name, environment))
+            }
         };
         let objects = objects.unwrap_or_else(|why| Arc::new(Unusable(Fault::Described(refused(format!("cannot open the state {name}: {why}"), "")))));
-        Ok(Self { place: place::of(settings, &name), ..Self::remote(Client::new(objects, &name, settings.timeout), settings.lease, around)? })
+        Ok(Self { server, ..Self::remote(Client::new(objects, &name, settings.timeout), settings.lease, context)? })
     }
 
-    pub(crate) fn remote(client: Client, lease: Duration, around: Surroundings) -> Result<Self, StateError> {
-        Ok(Self { name: client.state.to_string(), place: None, backend: Backend::Log(Log::remote(client, lease, around.clone())?), around })
+    pub(crate) fn remote(client: Client, lease: Duration, context: Context) -> Result<Self, StateError> {
+        Ok(Self { name: client.state.to_string(), server: None, backend: Backend::Log(Log::remote(client, lease, context.clone())?), context })
     }
 
-    fn in_file(file: RedbStore, around: Surroundings) -> Result<Self, StateError> {
+    fn in_file(file: RedbStore, context: Context) -> Result<Self, StateError> {
         let name = file.target.display().to_string();
-        let backend = if around.keys.is_empty() { Backend::Tables(file) } else { Backend::Log(Log::in_file(&file.target, around.clone())?) };
-        Ok(Self { name, place: None, backend, around })
+        let backend = if context.keys.is_empty() { Backend::Tables(file) } else { Backend::Log(Log::in_file(&file.target, context.clone())?) };
+        Ok(Self { name, server: None, backend, context })
+    }
+
+    /// The state's full location: its absolute path, or its name together with the server or account. It contains no credentials.
+    #[doc(hidden)]
+    pub fn place(&self) -> String {
+        self.server.as_ref().map_or_else(|| self.name.clone(), |server| format!("{} at {server}", self.name))
     }
 
     /// Its keys, which also encrypt saved plans.
     pub fn keys(&self) -> &Keys {
-        &self.around.keys
+        &self.context.keys
     }
 
     /// Who has taken the lock.
@@ -130,6 +145,7 @@ impl State {
 
     /// For the state of another root: its settings may name only one of its keys, and its problems are reported by its own runs.
     #[must_use]
+    #[doc(hidden)]
     pub fn without_warnings(self) -> Self {
         if let Backend::Log(log) = &self.backend {
             log.silence();
@@ -170,17 +186,17 @@ impl State {
 
     /// The lock, also of a frozen state.
     fn any_lock(&self, command: &str) -> Result<Box<dyn StateLock>, StateError> {
-        self.patiently(|| match &self.backend {
+        self.retry_while_locked(|| match &self.backend {
             Backend::Tables(file) => file.lock(command),
             Backend::Log(log) => Ok(Box::new(Session::lock(log, command)?)),
         })
     }
 
     /// Tries to take a lock for as long as the operator wants.
-    fn patiently<T>(&self, take: impl Fn() -> Result<T, StateError>) -> Result<T, StateError> {
+    fn retry_while_locked<T>(&self, take: impl Fn() -> Result<T, StateError>) -> Result<T, StateError> {
         loop {
             match take() {
-                Err(refusal) if refusal.kind == StateErrorKind::Locked && self.around.operator.wait(&refusal) => {}
+                Err(refusal) if refusal.kind == StateErrorKind::Locked && self.context.operator.wait(&refusal) => {}
                 taken => return taken,
             }
         }

@@ -8,16 +8,16 @@ use pravo_model::state::{Head, HistoryEntry, InstanceRecord, Intent, Origin, Rec
 use pravo_model::{Address, Dependencies, JunctionId};
 use redb::{ReadOnlyTable, ReadTransaction, ReadableTable as _, ReadableTableMetadata as _};
 
-use crate::calls::Noted;
+use crate::calls::CallNotes;
 use crate::encode::{self, DecodeContext};
 use crate::error::Failure;
-use crate::guard::guarded;
 use crate::history;
 use crate::image::{Extent, Image};
 use crate::junctions::Junctions;
 use crate::lock;
 use crate::log::{Log, Tip};
 use crate::open::{self, Readable};
+use crate::panics::catch_panics;
 use crate::tables::{
     ANNOTATIONS, DEPENDENTS, HEADS, HISTORY, INSTANCES, INTENTS, JUNCTIONS, META, MOVES, ORIGINS, RECORDS, TRANSACTIONS, WRITTEN, dependents,
     optional,
@@ -70,7 +70,7 @@ pub(crate) fn empty(path: &Path, key: [u8; 32]) -> Result<View, StateError> {
 }
 
 pub(crate) fn of_image(image: &Image, path: &Path) -> Result<View, StateError> {
-    let database = guarded(|| {
+    let database = catch_panics(|| {
         let database = open::in_memory([0; 32])?;
         open::transact(&database, |to| image.restore(to)).map(|()| database)
     });
@@ -79,7 +79,7 @@ pub(crate) fn of_image(image: &Image, path: &Path) -> Result<View, StateError> {
 
 impl View {
     pub(crate) fn new(opened: Readable, path: &Path, source: Source) -> Result<Self, StateError> {
-        let view = guarded(|| {
+        let view = catch_panics(|| {
             let transaction = opened.begin()?;
             let key = Header::read(&transaction.open_table(META)?, PRUNED_FORMAT)?.key;
             let (heads, records) = (transaction.open_table(HEADS)?, transaction.open_table(RECORDS)?);
@@ -97,12 +97,12 @@ impl View {
     fn with_history<T>(&self, read: impl FnOnce(&Self) -> Result<T, Failure>) -> Result<T, StateError> {
         let view = match &self.source {
             Source::Log { log, tip, past, .. } => {
-                let current = || self.guarded(|| Image::of(&self.transaction, Extent::Current));
+                let current = || self.catch_panics(|| Image::of(&self.transaction, Extent::Current));
                 past.get_or_init(|| log.past(*tip, current).map(Box::new)).as_deref().map_err(StateError::clone)?
             }
             Source::File | Source::Whole => self,
         };
-        self.guarded(|| read(view))
+        self.catch_panics(|| read(view))
     }
 
     /// Whether the transactions after `after` up to `until` are in the history. It is an error if only some of them are.
@@ -114,11 +114,11 @@ impl View {
         }
     }
 
-    fn guarded<T>(&self, run: impl FnOnce() -> Result<T, Failure>) -> Result<T, StateError> {
-        guarded(run).map_err(|failure| failure.about(&self.path))
+    fn catch_panics<T>(&self, run: impl FnOnce() -> Result<T, Failure>) -> Result<T, StateError> {
+        catch_panics(run).map_err(|failure| failure.about(&self.path))
     }
 
-    fn behind(&self, id: JunctionId) -> Option<Dependencies> {
+    fn resolve_junction(&self, id: JunctionId) -> Option<Dependencies> {
         self.known.find(self.junctions.as_ref()?, id)
     }
 
@@ -128,8 +128,8 @@ impl View {
         for entry in table.iter()? {
             addresses.push(address("the head", entry?.0.value())?);
         }
-        let behind = |id| self.behind(id);
-        let mut known = DecodeContext::new(&behind);
+        let resolve_junction = |id| self.resolve_junction(id);
+        let mut known = DecodeContext::new(&resolve_junction);
         known.addresses = addresses.iter().map(|address| (address.as_str(), address.clone())).collect();
         let mut heads = Vec::with_capacity(addresses.len());
         // The pages are in memory by now: a second walk is cheaper than copies.
@@ -142,7 +142,7 @@ impl View {
 
     fn read_head(&self, address: &Address) -> Result<Option<Head>, Failure> {
         let Some(bytes) = self.heads.get(address.as_str())? else { return Ok(None) };
-        let head = encode::head(address.as_str(), bytes.value(), &DecodeContext::new(&|id| self.behind(id)));
+        let head = encode::head(address.as_str(), bytes.value(), &DecodeContext::new(&|id| self.resolve_junction(id)));
         head.map(Some).map_err(Failure::broken("the head", address.as_str()))
     }
 
@@ -159,7 +159,7 @@ impl View {
 
     fn read_entry(&self, address: &Address, bytes: &[u8]) -> Result<Option<Record>, Failure> {
         let body = || Some(self.records.get(address.as_str()).ok()??.value().to_vec());
-        let entry = encode::entry(address.clone(), bytes, &DecodeContext::new(&|id| self.behind(id)));
+        let entry = encode::entry(address.clone(), bytes, &DecodeContext::new(&|id| self.resolve_junction(id)));
         entry.and_then(|entry| entry.record(address.clone(), body)).map_err(Failure::broken("the history", address.as_str()))
     }
 
@@ -234,7 +234,7 @@ impl StateView for View {
     }
 
     fn last_transaction(&self) -> Result<Option<TransactionRecord>, StateError> {
-        self.guarded(|| {
+        self.catch_panics(|| {
             let table = self.transaction.open_table(TRANSACTIONS)?;
             let last = table.last()?;
             last.map(|(id, bytes)| encode::transaction(id.value(), bytes.value()).map_err(Failure::broken("the transaction", id.value().to_string())))
@@ -243,23 +243,23 @@ impl StateView for View {
     }
 
     fn heads(&self) -> Result<Vec<(Address, Head)>, StateError> {
-        self.guarded(|| self.read_heads())
+        self.catch_panics(|| self.read_heads())
     }
 
     fn record(&self, address: &Address) -> Result<Option<Record>, StateError> {
-        self.guarded(|| self.read_record(address))
+        self.catch_panics(|| self.read_record(address))
     }
 
     fn record_of(&self, address: &Address, head: &Head) -> Result<Option<Record>, StateError> {
-        self.guarded(|| self.read_rest(address, head.clone()).map(Some))
+        self.catch_panics(|| self.read_rest(address, head.clone()).map(Some))
     }
 
     fn records(&self) -> Result<Vec<Record>, StateError> {
-        self.guarded(|| self.read_records())
+        self.catch_panics(|| self.read_records())
     }
 
     fn dependents(&self, addresses: &[Address]) -> Result<Vec<(Address, Dependencies)>, StateError> {
-        self.guarded(|| {
+        self.catch_panics(|| {
             let addresses: Vec<&str> = addresses.iter().map(Address::as_str).collect();
             let mut found = Vec::new();
             for text in dependents(&self.transaction.open_table(DEPENDENTS)?, &addresses)? {
@@ -273,13 +273,13 @@ impl StateView for View {
     }
 
     fn intents(&self) -> Result<Vec<Intent>, StateError> {
-        self.guarded(|| {
+        self.catch_panics(|| {
             let mut intents = Vec::new();
             for entry in self.transaction.open_table(INTENTS)?.iter()? {
                 let (key, bytes) = entry?;
                 let (text, _) = key.value();
                 intents.push(
-                    encode::intent(address("the intent", text)?, bytes.value(), &DecodeContext::new(&|id| self.behind(id)))
+                    encode::intent(address("the intent", text)?, bytes.value(), &DecodeContext::new(&|id| self.resolve_junction(id)))
                         .map_err(Failure::broken("the intent", text))?,
                 );
             }
@@ -303,18 +303,18 @@ impl StateView for View {
                 intents.retain(|intent| now.contains(intent));
             }
         }
-        if let Some(noted) = Noted::read(&self.path) {
+        if let Some(noted) = CallNotes::read(&self.path) {
             intents.retain(|intent| noted.may_be_called(intent));
         }
         Ok(intents)
     }
 
     fn instances(&self) -> Result<Vec<(Address, InstanceRecord)>, StateError> {
-        self.guarded(|| {
+        self.catch_panics(|| {
             let mut instances = Vec::new();
             for entry in self.transaction.open_table(INSTANCES)?.iter()? {
                 let (key, bytes) = entry?;
-                let instance = encode::instance(bytes.value(), &DecodeContext::new(&|id| self.behind(id)))
+                let instance = encode::instance(bytes.value(), &DecodeContext::new(&|id| self.resolve_junction(id)))
                     .map_err(Failure::broken("the provider instance", key.value()))?;
                 instances.push((address("the provider instance", key.value())?, instance));
             }
@@ -323,7 +323,7 @@ impl StateView for View {
     }
 
     fn transactions(&self) -> Result<Vec<TransactionRecord>, StateError> {
-        self.guarded(|| {
+        self.catch_panics(|| {
             let mut transactions = Vec::new();
             for entry in self.transaction.open_table(TRANSACTIONS)?.iter()? {
                 let (id, bytes) = entry?;
@@ -356,7 +356,7 @@ impl StateView for View {
     }
 
     fn origin(&self, transaction: TransactionId) -> Result<Option<Origin>, StateError> {
-        self.guarded(|| {
+        self.catch_panics(|| {
             let Some(table) = optional(self.transaction.open_table(ORIGINS))? else { return Ok(None) };
             let origin = table.get(transaction.0)?.map(|bytes| encode::origin(bytes.value()));
             origin.transpose().map_err(Failure::broken("the transaction", transaction.to_string()))
@@ -364,7 +364,7 @@ impl StateView for View {
     }
 
     fn annotation(&self, name: &str) -> Result<Option<Vec<u8>>, StateError> {
-        self.guarded(|| {
+        self.catch_panics(|| {
             let Some(table) = optional(self.transaction.open_table(ANNOTATIONS))? else { return Ok(None) };
             Ok(table.get(name)?.map(|bytes| bytes.value().to_vec()))
         })

@@ -2,18 +2,19 @@
 
 use std::io;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::sync::{Mutex, OnceLock};
 
+use pravo_files::Environment;
 use pravo_model::settings::KeySource;
 use pravo_model::state::{StateError, StateErrorKind};
+use pravo_net::command::SecretCommand;
 use zeroize::Zeroizing;
 
 use super::{Keyring, Seal, Seals};
 use crate::codec::{Decoder, Encoder};
 use crate::encode::json_bytes;
 use crate::error::{no_keys, state_error};
-use crate::system::{MAX_SECRET, locked, output, variable};
+use crate::system::{MAX_SECRET, locked};
 
 /// What an encrypted file begins with; its keyring and its contents follow.
 const MAGIC: &str = "pravo encrypted 1\n";
@@ -24,14 +25,16 @@ type Secret = Zeroizing<Vec<u8>>;
 /// The keys that settings name. Each is fetched only when it is needed, and then once, unless something new is encrypted with it.
 pub struct Keys {
     root: PathBuf,
+    environment: Environment,
     sources: Vec<(KeySource, OnceLock<Result<Secret, String>>)>,
     /// Secrets as they were stretched for a keyring, by the index of their source.
     stretched: Mutex<Vec<(Keyring, usize, Seal)>>,
 }
 
 impl Keys {
-    pub(crate) fn new(sources: &[KeySource], root: &Path) -> Self {
-        Self { root: root.to_owned(), sources: sources.iter().map(|source| (source.clone(), OnceLock::new())).collect(), stretched: Mutex::default() }
+    pub(crate) fn new(sources: &[KeySource], root: &Path, environment: &Environment) -> Self {
+        let sources = sources.iter().map(|source| (source.clone(), OnceLock::new())).collect();
+        Self { root: root.to_owned(), environment: environment.clone(), sources, stretched: Mutex::default() }
     }
 
     /// Whether no encryption is asked for.
@@ -45,7 +48,8 @@ impl Keys {
     }
 
     fn secret<'s>(&self, source: &KeySource, secret: &'s OnceLock<Result<Secret, String>>) -> Result<&'s [u8], &'s str> {
-        let secret = secret.get_or_init(|| fetch(source, &self.root).map_err(|error| format!("{} cannot be used: {error}", describe(source))));
+        let secret = secret
+            .get_or_init(|| fetch(source, &self.root, &self.environment).map_err(|error| format!("{} cannot be used: {error}", describe(source))));
         secret.as_ref().map(|secret| secret.as_slice()).map_err(String::as_str)
     }
 
@@ -91,7 +95,7 @@ impl Keys {
 
     /// Runs the command of a key again. What is encrypted with an output that never comes back is lost.
     fn repeatable<'s>(&self, source: &KeySource, secret: &'s [u8]) -> Result<&'s [u8], StateError> {
-        if !matches!(source, KeySource::Command(_)) || fetch(source, &self.root).is_ok_and(|again| *again == secret) {
+        if !matches!(source, KeySource::Command(_)) || fetch(source, &self.root, &self.environment).is_ok_and(|again| *again == secret) {
             return Ok(secret);
         }
         let message = format!("{} cannot be used as a key: a second run did not give the same", describe(source));
@@ -160,13 +164,14 @@ fn describe(source: &KeySource) -> String {
     }
 }
 
-fn fetch(source: &KeySource, root: &Path) -> io::Result<Secret> {
+fn fetch(source: &KeySource, root: &Path, environment: &Environment) -> io::Result<Secret> {
     let bytes = match source {
-        KeySource::Passphrase(name) => Zeroizing::new(variable(name).ok_or_else(|| io::Error::other("the variable is not set"))?.into_bytes()),
+        KeySource::Passphrase(name) => Zeroizing::new(environment.text(name).ok_or_else(|| io::Error::other("the variable is not set"))?.into()),
         KeySource::File(path) => Zeroizing::new(pravo_files::read_bytes(&root.join(path), MAX_SECRET)?),
         KeySource::Command(words) => {
             let (program, arguments) = words.split_first().ok_or_else(|| io::Error::other("it names no program"))?;
-            output(Command::new(program).args(arguments).current_dir(root))?
+            // There is no time limit, because the command may be waiting for a passphrase or a hardware token.
+            SecretCommand::new(program, environment).args(arguments).current_dir(root).blocking_output(MAX_SECRET)?
         }
     };
     // A text is the same key in any encoding and with any line end. Other bytes count as they are.
@@ -184,7 +189,8 @@ mod tests {
 
     #[test]
     fn nothing_is_encrypted_with_a_key_that_changes_from_run_to_run() {
-        let keys = |script: &str| Keys::new(&[KeySource::Command(["sh", "-c", script].map(str::to_owned).into())], Path::new("."));
+        let environment = Environment::from_iter([("PATH", "/usr/bin:/bin")]);
+        let keys = |script: &str| Keys::new(&[KeySource::Command(["sh", "-c", script].map(str::to_owned).into())], Path::new("."), &environment);
         let seals = Seals::from(Seal::new_key().unwrap());
         assert!(keys("echo plum-lantern-orbit-saddle").keyring(&seals).is_ok());
         let changing = keys("echo request $$; echo plum-lantern-orbit-saddle");

@@ -45,8 +45,8 @@ pub(crate) fn read_commit(decoder: &mut Decoder<'_>) -> Result<Commit, Broken> {
             junctions.insert(junction.id(), joined.clone());
         }
     }
-    let behind = |id| junctions.get(&id).cloned();
-    let context = DecodeContext::new(&behind);
+    let resolve_junction = |id| junctions.get(&id).cloned();
+    let context = DecodeContext::new(&resolve_junction);
     let transaction = decoder.number()?;
     Ok(Commit {
         transaction,

@@ -13,20 +13,20 @@ use crate::codec::{Broken, Decoder, Encoder};
 pub(crate) enum Entry {
     Removed,
     /// The record as it was, but for its body: that is still the record's.
-    Standing(Head),
+    HeadOnly(Head),
     Record(Box<Record>),
 }
 
 const REMOVED: u8 = 0;
 /// As it was written before bodies were packed.
 const PLAIN: u8 = 1;
-const STANDING: u8 = 2;
+const HEAD_ONLY: u8 = 2;
 const WHOLE: u8 = 3;
 
 /// An entry for a record that has just been written, or removed.
 pub(crate) fn entry_bytes(record: Option<&Record>) -> Vec<u8> {
     let mut encoder = Encoder::default();
-    encoder.byte(if record.is_some() { STANDING } else { REMOVED });
+    encoder.byte(if record.is_some() { HEAD_ONLY } else { REMOVED });
     if let Some(record) = record {
         write_head(&mut encoder, record.address.as_str(), &record.head);
     }
@@ -36,7 +36,7 @@ pub(crate) fn entry_bytes(record: Option<&Record>) -> Vec<u8> {
 /// The same with the body of the record in it, which is about to go; `None` where it needs none.
 pub(crate) fn whole_entry(entry: &[u8], body: &[u8]) -> Option<Vec<u8>> {
     match entry.split_first() {
-        Some((&STANDING, head)) => Some([&[WHOLE], head, body].concat()),
+        Some((&HEAD_ONLY, head)) => Some([&[WHOLE], head, body].concat()),
         _ => None,
     }
 }
@@ -57,7 +57,7 @@ pub(crate) fn entry(address: Address, bytes: &[u8], context: &DecodeContext<'_>)
     let entry = match kind {
         REMOVED => Entry::Removed,
         PLAIN => Entry::Record(Box::new(read_record(&mut decoder, address, context)?)),
-        STANDING => Entry::Standing(read_head(&mut decoder, address.as_str(), context)?),
+        HEAD_ONLY => Entry::HeadOnly(read_head(&mut decoder, address.as_str(), context)?),
         WHOLE => {
             let head = read_head(&mut decoder, address.as_str(), context)?;
             return body(address, head, decoder.rest()).map(|record| Entry::Record(Box::new(record)));
@@ -73,7 +73,7 @@ impl Entry {
         match self {
             Entry::Removed => Ok(None),
             Entry::Record(record) => Ok(Some(*record)),
-            Entry::Standing(head) => super::body(address, head, &body().ok_or(Broken("it has no body"))?).map(Some),
+            Entry::HeadOnly(head) => super::body(address, head, &body().ok_or(Broken("it has no body"))?).map(Some),
         }
     }
 }

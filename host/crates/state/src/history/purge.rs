@@ -27,6 +27,7 @@ pub(crate) struct Purged {
 }
 
 /// Whether a purge has removed a value from this version of a record, which therefore cannot be restored.
+#[doc(hidden)]
 pub fn is_purged(record: &Record) -> bool {
     objects(record).flat_map(|object| [&object.attributes, &object.private]).any(|bytes| memchr::memmem::find(bytes, PURGED.as_bytes()).is_some())
 }
@@ -88,7 +89,7 @@ impl Purged {
         for row in tables.instances.iter()? {
             let (key, bytes) = row?;
             let broken = || Failure::broken("the provider instance", key.value());
-            let instance = encode::instance(bytes.value(), &DecodeContext::new(&|id| tables.behind(id))).map_err(broken())?;
+            let instance = encode::instance(bytes.value(), &DecodeContext::new(&|id| tables.resolve_junction(id))).map_err(broken())?;
 
             if secret.is_in(instance.config) || secret.is_in(bytes.value()) || secret.is_in(key.value()) {
                 holders.push(encode::address(key.value()).map_err(broken())?);

@@ -16,6 +16,7 @@ const MIN_ENCODED_LENGTH: usize = 8;
 const MAX_NESTING: usize = 8;
 
 /// A secret to purge.
+#[doc(hidden)]
 pub struct Secret {
     forms: Vec<Finder<'static>>,
 }

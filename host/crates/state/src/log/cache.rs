@@ -10,8 +10,8 @@ use std::path::{Path, PathBuf};
 use super::entry::{SNAPSHOTS, entry_number, is_snapshot_name};
 use super::manifest::Manifest;
 use super::{Locking, Log, file_name, local_directory};
-use crate::beside;
 use crate::encode::json_bytes;
+use crate::sidecar;
 
 /// What earlier releases called the copy of the snapshot.
 const SNAPSHOT: &str = "snapshot";
@@ -27,7 +27,7 @@ impl Cache {
         if manifest.first > 1 {
             generation.extend(manifest.first.to_le_bytes());
         }
-        let of_state = directory_of(&log.around.root, &manifest.id);
+        let of_state = directory_of(&log.context.root, &manifest.id);
         let directory = of_state.join(file_name(&generation));
         generations(&of_state).filter(|other| *other != directory).for_each(|outdated| remove_copies(&outdated));
         Self(matches!(log.locking, Locking::Lease(_)).then_some(directory))
@@ -46,7 +46,7 @@ impl Cache {
         if let Some((directory, path)) = self.0.as_ref().zip(self.path(name)) {
             // A link in the place of a copy is replaced, not followed.
             let _ = fs::remove_file(&path);
-            let _ = fs::create_dir_all(directory).and_then(|()| beside::private().create_new(true).open(path)?.write_all(bytes));
+            let _ = fs::create_dir_all(directory).and_then(|()| sidecar::private().create_new(true).open(path)?.write_all(bytes));
         }
     }
 

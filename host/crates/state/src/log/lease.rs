@@ -54,10 +54,10 @@ impl Leases {
     }
 
     pub(crate) fn status(&self) -> Result<Option<LockStatus>, StateError> {
-        self.judge(self.client.get(LEASE)?.as_ref())
+        self.status_of(self.client.get(LEASE)?.as_ref())
     }
 
-    fn judge(&self, object: Option<&Object>) -> Result<Option<LockStatus>, StateError> {
+    fn status_of(&self, object: Option<&Object>) -> Result<Option<LockStatus>, StateError> {
         let Some(object) = object else { return Ok(None) };
         let stored: Stored = serde_json::from_slice(&object.bytes).map_err(|_| {
             let help = "Check $settings.state. If it is right, move the object named lease away: pravo overwrites only what it wrote.";
@@ -76,17 +76,17 @@ impl Leases {
     /// Takes the lease, and tells whose lapsed one it was.
     pub(super) fn take(self: &Arc<Self>, holder: &Holder) -> Result<(Lease, Option<Holder>), StateError> {
         let found = self.client.get(LEASE)?;
-        let before = self.judge(found.as_ref())?;
+        let before = self.status_of(found.as_ref())?;
         if before.as_ref().is_some_and(|status| !status.lapsed) {
             return Err(self.refusal(before));
         }
         let (sent, bytes) = (uptime(), self.bytes(Some(holder))?);
         let version = match self.client.put(LEASE, bytes.clone(), found.map(|found| found.version))? {
             Put::Written(version) => version,
-            Put::Conflict(winner) => return Err(self.refusal(self.judge(winner.as_ref())?)),
+            Put::Conflict(winner) => return Err(self.refusal(self.status_of(winner.as_ref())?)),
         };
         let validity = Validity { state: self.client.state.clone(), until: Arc::new(Mutex::new(Some(sent + self.term))) };
-        let lease = Keeper { leases: self.clone(), holder: holder.clone(), version, validity }.start()?;
+        let lease = Renewer { leases: self.clone(), holder: holder.clone(), version, validity }.start()?;
         self.probe(&bytes)?;
         Ok((lease, before.map(|status| status.holder)))
     }
@@ -113,7 +113,7 @@ impl Leases {
     /// Ends the lease of whoever holds it now.
     pub(crate) fn revoke(&self) -> Result<Option<Holder>, StateError> {
         let Some(found) = self.client.get(LEASE)? else { return Ok(None) };
-        let holder = self.judge(Some(&found))?.map(|status| status.holder);
+        let holder = self.status_of(Some(&found))?.map(|status| status.holder);
         match self.rewrite(holder.as_ref().map_or("", |holder| &holder.origin.run), found.version, None)? {
             Some(_) => Ok(holder),
             None => self.status()?.map_or(Ok(None), |next| Err(self.refusal(Some(next)))),
@@ -126,7 +126,7 @@ impl Leases {
             match self.client.put(LEASE, self.bytes(holder)?, Some(version))? {
                 Put::Written(version) => return Ok(Some(version)),
                 // A renewal came in between, or one that was given up has arrived after all.
-                Put::Conflict(Some(found)) if self.judge(Some(&found))?.is_some_and(|status| status.holder.origin.run == run) => {
+                Put::Conflict(Some(found)) if self.status_of(Some(&found))?.is_some_and(|status| status.holder.origin.run == run) => {
                     version = found.version
                 }
                 Put::Conflict(_) => break,
@@ -158,12 +158,12 @@ impl Validity {
 /// The held lease. Dropping it releases it.
 pub(crate) struct Lease {
     pub(super) validity: Validity,
-    keeper: Option<(Sender<()>, JoinHandle<()>)>,
+    renewer: Option<(Sender<()>, JoinHandle<()>)>,
 }
 
 impl Drop for Lease {
     fn drop(&mut self) {
-        if let Some((stop, thread)) = self.keeper.take() {
+        if let Some((stop, thread)) = self.renewer.take() {
             drop(stop);
             let _ = thread.join();
         }
@@ -171,19 +171,19 @@ impl Drop for Lease {
 }
 
 /// The thread that renews a lease.
-struct Keeper {
+struct Renewer {
     leases: Arc<Leases>,
     holder: Holder,
     version: Version,
     validity: Validity,
 }
 
-impl Keeper {
+impl Renewer {
     fn start(self) -> Result<Lease, StateError> {
         let (validity, (stop, stopped)) = (self.validity.clone(), mpsc::channel());
         let thread = std::thread::Builder::new().name("pravo-lease".to_owned()).spawn(move || self.run(&stopped));
         let thread = thread.map_err(|error| system("lock", (*validity.state).as_ref(), &error))?;
-        Ok(Lease { validity, keeper: Some((stop, thread)) })
+        Ok(Lease { validity, renewer: Some((stop, thread)) })
     }
 
     fn run(mut self, stopped: &mpsc::Receiver<()>) {

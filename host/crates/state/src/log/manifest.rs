@@ -111,7 +111,7 @@ impl Manifest {
 
     /// Where keys are given, a log without encryption is refused: anybody with access to the store could have put it there.
     pub(super) fn seals(&self, log: &Log) -> Result<Seals, StateError> {
-        let keys = &log.around.keys;
+        let keys = &log.context.keys;
         match &self.keyring {
             Some(keyring) => keys.unlock(keyring, &format!("the state {}", log.client.state)),
             None if keys.is_empty() || log.accepts_plain => Ok(Seal::Checksum.into()),

@@ -30,7 +30,7 @@ impl Log {
             let message = format!("the history of the state {} was rewritten while this command ran", self.client.state);
             return Err(state_error(StateErrorKind::System, message, "Run it again."));
         }
-        let (transaction, mut junctions) = (self.guarded(|| Ok(replica.database.begin_write()?))?, Junctions::default());
+        let (transaction, mut junctions) = (self.catch_panics(|| Ok(replica.database.begin_write()?))?, Junctions::default());
         let first = replica.manifest.first;
         // The last missing entry, and the commits after it.
         let (mut tip, mut gap) = (replica.tip, None);
@@ -47,7 +47,7 @@ impl Log {
             gap.take_if(|_| commit.image.is_some());
             match &mut gap {
                 Some((_, commits)) => commits.push(commit),
-                None => self.guarded(|| commit.apply(&transaction, &mut junctions))?,
+                None => self.catch_panics(|| commit.apply(&transaction, &mut junctions))?,
             }
         }
         if tip.number < end.number {
@@ -55,10 +55,10 @@ impl Log {
         } else if tip != end {
             return Err(self.damaged(format!("{} is not the entry that was read before", entry_name(end.number))));
         }
-        self.guarded(|| Ok(transaction.commit()?))?;
+        self.catch_panics(|| Ok(transaction.commit()?))?;
         let Some((missing, commits)) = gap else { return replica.view(self, Source::Whole) };
         let current = current()?;
-        let (database, start) = self.guarded(|| salvage(&current, commits))?;
+        let (database, start) = self.catch_panics(|| salvage(&current, commits))?;
         if start > 0 {
             let message =
                 format!("the state {} has lost {}: its history is known only after transaction {start}", self.client.state, entry_name(missing));

@@ -15,7 +15,7 @@ use crate::remote::Version;
 impl Log {
     /// The same log, opened even if it is not encrypted yet.
     pub(crate) fn accepting_plain(&self) -> Result<Arc<Self>, StateError> {
-        Self::new(self.client.clone(), self.locking.clone(), self.around.clone(), true)
+        Self::new(self.client.clone(), self.locking.clone(), self.context.clone(), true)
     }
 
     pub(crate) fn rekey(self: &Arc<Self>, command: &str, seal: Seal) -> Result<(), StateError> {
@@ -46,7 +46,7 @@ impl Session {
     }
 
     fn use_seals(&mut self, seals: Seals) -> Result<(), StateError> {
-        let keyring = self.log.around.keys.keyring(&seals)?;
+        let keyring = self.log.context.keys.keyring(&seals)?;
         self.update_manifest(|manifest| manifest.keyring = keyring)?;
         self.replica.seals = seals;
         Ok(())

@@ -58,7 +58,7 @@ impl Replica {
     fn of(log: &Log, manifest: Manifest) -> Result<Self, StateError> {
         // A cache from before the state was encrypted goes even if no key is at hand.
         let cache = Cache::open(log, &manifest);
-        let (seals, database) = (manifest.seals(log)?, Arc::new(log.guarded(|| open::in_memory(log.new_key))?));
+        let (seals, database) = (manifest.seals(log)?, Arc::new(log.catch_panics(|| open::in_memory(log.new_key))?));
         Ok(Self { database, tip: Tip::at(manifest.first - 1), manifest, seals, cache, snapshot_cost: 0, entries_cost: 0 })
     }
 
@@ -79,7 +79,7 @@ impl Replica {
         let Some(name) = self.manifest.snapshot.clone() else { return Ok(()) };
         let Some(bytes) = self.fetch_one(log, &name)? else { return Ok(()) };
         let (tip, image) = Tip::read_snapshot(&bytes).map_err(|broken| log.damaged(format!("{name:?}: {broken}")))?;
-        log.guarded(|| open::transact(&self.database, |transaction| image.restore(transaction)))?;
+        log.catch_panics(|| open::transact(&self.database, |transaction| image.restore(transaction)))?;
         (self.tip, self.snapshot_cost) = (tip, bytes.len());
         Ok(())
     }
@@ -90,7 +90,7 @@ impl Replica {
         if last > 0 && self.manifest.version.is_none() {
             return Err(log.damaged("it has entries, but its manifest is missing"));
         }
-        let (transaction, mut junctions) = (log.guarded(|| Ok(self.database.begin_write()?))?, Junctions::default());
+        let (transaction, mut junctions) = (log.catch_panics(|| Ok(self.database.begin_write()?))?, Junctions::default());
         let before = self.clone();
         for entry in Walk::new(log, &before, self.tip.number + 1..=last) {
             let (number, entry) = entry?;
@@ -101,13 +101,13 @@ impl Replica {
                 self.tip = Tip::before(number, &entry);
             }
             let commit = self.commit_after(log, self.tip, &entry)?;
-            log.guarded(|| commit.apply(&transaction, &mut junctions))?;
+            log.catch_panics(|| commit.apply(&transaction, &mut junctions))?;
             self.advance(&entry);
         }
         if self.tip.number < last {
             return Err(log.damaged(format!("{} is missing", entry_name(self.tip.number + 1))));
         }
-        log.guarded(|| Ok(transaction.commit()?))
+        log.catch_panics(|| Ok(transaction.commit()?))
     }
 
     /// Decodes the entry that follows `tip`.

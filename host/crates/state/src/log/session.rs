@@ -13,7 +13,7 @@ use super::replica::Replica;
 use super::rewrite::TOMBSTONE;
 use super::unrecorded::{self, Unrecorded};
 use super::{Locking, Log};
-use crate::calls::{self, Calls, Noted};
+use crate::calls::{self, CallNotes, Calls};
 use crate::commit::Commit;
 use crate::error::{state_error, system};
 use crate::holder::Holder;
@@ -27,7 +27,7 @@ use crate::system::locked;
 use crate::writer::{Sink, Start, Writer};
 
 /// What keeps other writers out.
-pub(crate) enum Guard {
+pub(crate) enum HeldLock {
     Lease(Lease),
     /// `None` for a file that nobody else knows yet.
     File {
@@ -40,7 +40,7 @@ pub(crate) struct Session {
     pub(crate) holder: Holder,
     pub(super) replica: Replica,
     junctions: Junctions,
-    guard: Guard,
+    lock: HeldLock,
 }
 
 impl Session {
@@ -48,32 +48,32 @@ impl Session {
     pub(crate) fn lock(log: &Arc<Log>, command: &str) -> Result<Self, StateError> {
         // A state that cannot be read is refused before anything is written, even a lease.
         log.current(&mut locked(&log.known))?;
-        let (guard, holder, lapsed) = match &log.locking {
+        let (lock, holder, lapsed) = match &log.locking {
             Locking::Lease(leases) => {
-                let holder = Holder::this(command)?;
+                let holder = Holder::new(command, &log.context.environment)?;
                 let (lease, lapsed) = leases.take(&holder)?;
-                (Guard::Lease(lease), holder, lapsed)
+                (HeldLock::Lease(lease), holder, lapsed)
             }
             Locking::File(file) => {
-                let lock = Lock::take(&file.path, command)?;
+                let lock = Lock::take(&file.path, command, &log.context.environment)?;
                 let holder = lock.holder.clone();
-                (Guard::File { _lock: Some(lock) }, holder, None)
+                (HeldLock::File { _lock: Some(lock) }, holder, None)
             }
         };
-        let mut session = Self::new(log, holder, guard)?;
+        let mut session = Self::new(log, holder, lock)?;
         if !session.replica.is_empty() {
             session.claim()?;
             session.recover()?;
         }
         if let Some(from) = lapsed {
-            log.around.operator.notice(Notice::TookOver { from, open: log.view()?.intents()? });
+            log.context.operator.notice(Notice::TookOver { from, open: log.view()?.intents()? });
         }
         Ok(session)
     }
 
-    pub(crate) fn new(log: &Arc<Log>, holder: Holder, guard: Guard) -> Result<Self, StateError> {
+    pub(crate) fn new(log: &Arc<Log>, holder: Holder, lock: HeldLock) -> Result<Self, StateError> {
         let replica = log.current(&mut locked(&log.known))?.clone();
-        Ok(Self { log: log.clone(), holder, replica, junctions: Junctions::default(), guard })
+        Ok(Self { log: log.clone(), holder, replica, junctions: Junctions::default(), lock })
     }
 
     /// The claim also closes the intents that a killed run of this machine never called a provider for.
@@ -85,7 +85,7 @@ impl Session {
         for of_run in intents.chunk_by(|one, other| one.transaction == other.transaction) {
             let Some(origin) = of_run.first().map_or(Ok(None), |intent| view.origin(intent.transaction))? else { continue };
             let notes = self.log.notes(&origin.run);
-            if let Some(noted) = Noted::of_ended_run(&notes) {
+            if let Some(noted) = CallNotes::of_ended_run(&notes) {
                 changes.extend(uncalled(of_run, &noted));
                 spent.push(notes);
             }
@@ -98,7 +98,7 @@ impl Session {
     fn recover(&mut self) -> Result<(), StateError> {
         let log = self.log.clone();
         let view = log.view()?;
-        let files = Unrecorded::all(&log.around, log.id(), &view)?;
+        let files = Unrecorded::all(&log.context, log.id(), &view)?;
         unrecorded::recover(&files, &view, |commit, record| self.append(Commit { record: Some((record, self.holder.origin.clone())), ..commit }))
     }
 
@@ -109,7 +109,7 @@ impl Session {
     }
 
     fn create_manifest(&mut self) -> Result<(), StateError> {
-        let keyring = self.log.around.keys.keyring(&self.replica.seals)?;
+        let keyring = self.log.context.keys.keyring(&self.replica.seals)?;
         self.update_manifest(|manifest| manifest.keyring = keyring)
     }
 
@@ -126,13 +126,13 @@ impl Session {
         }
         let log = self.log.clone();
         let entry = self.replica.tip.entry(&self.holder.origin.run, &commit);
-        let transaction = log.guarded(|| {
+        let transaction = log.catch_panics(|| {
             let transaction = self.replica.database.begin_write()?;
             commit.apply(&transaction, &mut self.junctions).map(|()| transaction)
         })?;
         self.store_entry(&entry)?;
         let mut known = locked(&log.known);
-        log.guarded(|| Ok(transaction.commit()?))?;
+        log.catch_panics(|| Ok(transaction.commit()?))?;
         self.replica.advance(&entry);
         known.replica = Some(self.replica.clone());
         known.claimed_by = Some(self.holder.origin.run.clone());
@@ -205,7 +205,7 @@ impl Session {
     }
 
     pub(super) fn image(&self) -> Result<Image, StateError> {
-        self.log.guarded(|| Image::of(&self.replica.database.begin_read()?, Extent::Current))
+        self.log.catch_panics(|| Image::of(&self.replica.database.begin_read()?, Extent::Current))
     }
 
     fn next_transaction(&self) -> Result<u64, StateError> {
@@ -213,11 +213,11 @@ impl Session {
     }
 
     fn validity(&self) -> Option<Validity> {
-        if let Guard::Lease(lease) = &self.guard { Some(lease.validity.clone()) } else { None }
+        if let HeldLock::Lease(lease) = &self.lock { Some(lease.validity.clone()) } else { None }
     }
 }
 
-fn uncalled(intents: &[Intent], noted: &Noted) -> impl Iterator<Item = Change> {
+fn uncalled(intents: &[Intent], noted: &CallNotes) -> impl Iterator<Item = Change> {
     intents.iter().filter(|intent| !noted.may_be_called(intent)).map(|intent| Change::Close(intent.address.clone(), intent.deposed.clone()))
 }
 
@@ -259,7 +259,7 @@ impl Sink for Session {
     fn finish(&mut self, mut commit: Commit) -> Result<(), StateError> {
         // Calls that the lease did not allow any more have left their intents open.
         if self.validity().is_some_and(|lease| lease.check().is_err())
-            && let Some(noted) = Noted::read(&self.log.notes(&self.holder.origin.run))
+            && let Some(noted) = CallNotes::read(&self.log.notes(&self.holder.origin.run))
         {
             commit.changes.extend(uncalled(&self.log.view()?.intents()?, &noted));
         }

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use pravo_model::Address;
 use pravo_model::state::{Change, Intent, Record, StateError, StateErrorKind, StateView, Status, Timestamp, TransactionRecord};
 
-use super::{Session, Surroundings, file_name};
+use super::{Context, Session, file_name};
 use crate::codec::{Decoder, Encoder};
 use crate::commit::{Commit, FROZEN};
 use crate::encode::{read_commit, write_commit};
@@ -26,20 +26,20 @@ const MAX_BYTES: u64 = 1 << 30;
 
 /// The file. It holds one commit for each result.
 pub(crate) struct Unrecorded<'a> {
-    around: &'a Surroundings,
+    context: &'a Context,
     path: PathBuf,
 }
 
 impl<'a> Unrecorded<'a> {
     /// The files of a state whose present log, if it has one, has the id `log`. They need not exist.
-    pub(crate) fn all(around: &'a Surroundings, log: Option<String>, view: &View) -> Result<Vec<Self>, StateError> {
+    pub(crate) fn all(context: &'a Context, log: Option<String>, view: &View) -> Result<Vec<Self>, StateError> {
         let mut logs = earlier_logs(view)?;
         logs.extend(log);
-        Ok(logs.iter().map(|log| Self::new(around, log)).collect())
+        Ok(logs.iter().map(|log| Self::new(context, log)).collect())
     }
 
-    fn new(around: &'a Surroundings, log: &str) -> Self {
-        Self { around, path: around.root.join(format!("{PREFIX}{}", file_name(log.as_bytes()))) }
+    fn new(context: &'a Context, log: &str) -> Self {
+        Self { context, path: context.root.join(format!("{PREFIX}{}", file_name(log.as_bytes()))) }
     }
 
     pub(crate) fn has_name(&self, name: &str) -> bool {
@@ -56,7 +56,7 @@ impl<'a> Unrecorded<'a> {
             bytes => bytes.map_err(|error| system("read", &self.path, &error))?,
         };
         let shown = self.path.to_string_lossy();
-        let bytes = self.around.keys.decrypt(bytes, &shown)?;
+        let bytes = self.context.keys.decrypt(bytes, &shown)?;
         let results = bytes.strip_prefix(MAGIC).and_then(|bytes| Decoder::new(bytes).list(read_commit).ok());
         results.ok_or_else(|| state_error(StateErrorKind::Damaged, format!("{shown} is damaged"), "Move it away; the state itself is whole."))
     }
@@ -68,7 +68,7 @@ impl<'a> Unrecorded<'a> {
         let written = match results {
             [] if !self.path.exists() => Ok(()),
             [] => std::fs::remove_file(&self.path),
-            _ => pravo_files::replace_private(&self.path, &self.around.keys.encrypt(encoder.finish())?),
+            _ => pravo_files::replace_private(&self.path, &self.context.keys.encrypt(encoder.finish())?),
         };
         written.map_err(|error| system("write", &self.path, &error))
     }
@@ -111,9 +111,9 @@ pub(super) fn keep(session: &Session, commit: Commit) {
     if results.is_empty() {
         return;
     }
-    let (file, addresses) = (Unrecorded::new(&session.log.around, &session.replica.manifest.id), addresses(&results));
+    let (file, addresses) = (Unrecorded::new(&session.log.context, &session.replica.manifest.id), addresses(&results));
     let kept = file.read().and_then(|earlier| file.write(&[earlier, results].concat()));
-    session.log.around.operator.notice(Notice::NotRecorded { addresses, kept: kept.map(|()| file.path) });
+    session.log.context.operator.notice(Notice::NotRecorded { addresses, kept: kept.map(|()| file.path) });
 }
 
 /// Records the kept results that the state waits for, in a transaction of their own, which `write` makes durable.
@@ -122,7 +122,7 @@ pub(crate) fn recover(
     view: &View,
     write: impl FnOnce(Commit, TransactionRecord) -> Result<(), StateError>,
 ) -> Result<(), StateError> {
-    let Some(operator) = files.first().map(|file| &file.around.operator) else { return Ok(()) };
+    let Some(operator) = files.first().map(|file| &file.context.operator) else { return Ok(()) };
     if view.annotation(FROZEN)?.is_some() {
         return Ok(());
     }

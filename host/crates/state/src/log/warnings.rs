@@ -15,7 +15,7 @@ impl Log {
     /// Gives a warning once.
     pub(super) fn warn(&self, warning: Warning) {
         if locked(&self.warned).insert(warning.code) {
-            self.around.operator.warn(warning);
+            self.context.operator.warn(warning);
         }
     }
 
@@ -38,7 +38,7 @@ impl Log {
         }
         if let Some(keyring) = &replica.manifest.keyring
             && !locked(&self.warned).contains(REMOVED_KEY)
-            && self.around.keys.is_opened_by_others(keyring)?
+            && self.context.keys.is_opened_by_others(keyring)?
         {
             let help = "pravo state rekey encrypts it for the keys in $settings.state only.";
             warn(REMOVED_KEY, "can still be opened with a key that its settings do not name", help);

@@ -9,25 +9,32 @@ use std::sync::Arc;
 use http::{HeaderMap, HeaderName, HeaderValue};
 use object_store::ClientOptions;
 use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey};
+use pravo_files::Environment;
 use pravo_model::settings::Bucket;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 
 use self::config::Config;
 use self::fetch::AwsLogin;
-use self::source::Source;
+use self::source::AwsSource;
 use super::bucket::{Prefix, no_retries};
 use super::http::Connector;
 use super::login::{self, LoginClient};
-use super::names::{endpoint, label};
+use super::names::{endpoint, label, without_credentials};
 use super::transport::Network;
-use super::{Objects, variables};
+use super::variables::{Variables as _, is_true};
+use super::{Objects, Store};
 
-pub(crate) fn s3(bucket: &Bucket) -> Result<Arc<dyn Objects>, String> {
-    let config = Config::read(bucket)?;
+pub(crate) fn s3(bucket: &Bucket, environment: &Environment) -> Store {
+    let config = Config::read(bucket, environment);
+    let endpoint = bucket.endpoint.clone().or_else(|| config.as_ref().ok()?.s3_endpoint(bucket).ok()?);
+    Store { server: endpoint.as_deref().map(without_credentials), objects: config.and_then(|config| open(bucket, config)) }
+}
+
+fn open(bucket: &Bucket, config: Config) -> Result<Arc<dyn Objects>, String> {
     let network = network(&config)?;
-    let mut builder = encrypting(bucket)?.with_bucket_name(label("bucket", &bucket.name)?).with_region(&config.region);
-    let is_set = |builder: &AmazonS3Builder, key| builder.get_config_value(&key).is_some_and(|value| variables::is_true(&value));
+    let mut builder = encrypting(bucket, &config.environment)?.with_bucket_name(label("bucket", &bucket.name)?).with_region(&config.region);
+    let is_set = |builder: &AmazonS3Builder, key| builder.get_config_value(&key).is_some_and(|value| is_true(&value));
     let own_endpoint = config.s3_endpoint(bucket)?;
     if let Some(url) = &own_endpoint {
         builder = builder.with_endpoint(url);
@@ -37,7 +44,7 @@ pub(crate) fn s3(bucket: &Bucket) -> Result<Arc<dyn Objects>, String> {
         let url = if is_in_host { format!("https://{}.{}", bucket.name, config.s3_host()) } else { format!("https://{}", config.s3_host()) };
         builder = builder.with_endpoint(endpoint(&url)?).with_virtual_hosted_style_request(is_in_host);
     }
-    let source = Source::choose(&config, bucket.profile.is_some())?;
+    let source = AwsSource::choose(&config, bucket.profile.is_some())?;
     let builder = builder.with_credentials(login::provider(AwsLogin { config, source, client: LoginClient::new(&network) }));
     let builder = builder.with_disable_bulk_delete(true).with_retry(no_retries()).with_http_connector(Connector::new(&network));
     // Under Object Lock, an upload needs a checksum. Some stores other than AWS refuse the headers, so they get them only once they ask.
@@ -54,15 +61,10 @@ fn with_checksums(builder: AmazonS3Builder, algorithm: &str) -> Result<AmazonS3B
     Ok(builder.with_config(AmazonS3ConfigKey::Checksum, algorithm).with_client_options(ClientOptions::new().with_default_headers(headers)))
 }
 
-/// The server of a bucket that is not at AWS itself.
-pub(crate) fn s3_endpoint(bucket: &Bucket) -> Option<String> {
-    bucket.endpoint.clone().or_else(|| Config::read(bucket).ok()?.s3_endpoint(bucket).ok()?)
-}
-
 /// A builder with the variables that `object_store` knows, and with the encryption that uploads ask for.
-fn encrypting(bucket: &Bucket) -> Result<AmazonS3Builder, String> {
+fn encrypting(bucket: &Bucket, environment: &Environment) -> Result<AmazonS3Builder, String> {
     let encryption = bucket.server_side_encryption.as_deref().or(bucket.kms_key_id.as_ref().map(|_| "aws:kms"));
-    let mut config = variables::config("AWS_");
+    let mut config = environment.config("AWS_");
     config.retain(|(key, _)| !matches!(key, AmazonS3ConfigKey::Endpoint | AmazonS3ConfigKey::S3Endpoint));
     if encryption.is_some() {
         config.retain(|(key, _)| !matches!(key, AmazonS3ConfigKey::Encryption(_)));
@@ -76,10 +78,11 @@ fn encrypting(bucket: &Bucket) -> Result<AmazonS3Builder, String> {
 }
 
 fn network(config: &Config) -> Result<Network, String> {
-    let network = Network::from_variables("AWS_");
+    let environment = &config.environment;
+    let network = Network::new("AWS_", environment);
     let in_profile = || Some(("ca_bundle", config.profile.all.get("ca_bundle")?));
-    let Some((setting, path)) = variables::first(&["AWS_CA_BUNDLE"]).or_else(in_profile) else { return Ok(network) };
-    let authorities: Vec<_> = CertificateDer::pem_slice_iter(variables::read_named(setting, &path)?.as_bytes()).flatten().collect();
+    let Some((setting, path)) = environment.first(&["AWS_CA_BUNDLE"]).or_else(in_profile) else { return Ok(network) };
+    let authorities: Vec<_> = CertificateDer::pem_slice_iter(environment.read_named(setting, &path)?.as_bytes()).flatten().collect();
     if authorities.is_empty() {
         return Err(format!("{path}, which {setting} names, holds no certificate in PEM"));
     }

@@ -2,51 +2,75 @@
 
 mod entra;
 
-use std::process::Command;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, SystemTime};
 
 use async_trait::async_trait;
 use object_store::azure::{AzureAccessKey, AzureConfigKey, AzureCredential, AzureCredentialProvider, MicrosoftAzureBuilder};
+use pravo_files::Environment;
 use pravo_model::settings::Bucket;
+use pravo_net::command::SecretCommand;
 use serde::Deserialize;
 
 use self::entra::Federated;
 use super::bucket::{Prefix, no_retries};
 use super::http::Connector;
-use super::login::{self, Failure, Issued, Login, LoginClient, LoginConnector};
-use super::names::{endpoint, label};
+use super::login::{self, Issued, Login, LoginClient, LoginConnector, LoginError};
+use super::names::{endpoint, label, without_credentials};
 use super::transport::Network;
-use super::variables::{self, check_credential, first, flag, read_named, value};
-use super::{Fault, Objects, root_cause};
+use super::variables::{Variables as _, check_credential, is_true};
+use super::{Fault, Objects, Store, process, root_cause};
 
 const LOG_IN: &str = "Log in with az login, or set the variables of a service principal or of an access key.";
 const SCOPE: &str = "https://storage.azure.com/.default";
 
-pub(crate) fn azure(bucket: &Bucket) -> Result<Arc<dyn Objects>, String> {
-    let network = Network::from_variables("AZURE_");
-    let config = Config(variables::config("AZURE_").into_iter().fold(MicrosoftAzureBuilder::new(), |all, (key, value)| all.with_config(key, value)));
+pub(crate) fn azure(bucket: &Bucket, environment: &Environment) -> Store {
+    let config = Config(environment.config("AZURE_").into_iter().fold(MicrosoftAzureBuilder::new(), |all, (key, value)| all.with_config(key, value)));
+    let target = Target::new(bucket, &config, environment);
+    let server = target.endpoint.as_deref().map(without_credentials).or_else(|| target.account.clone());
+    Store { server, objects: open(bucket, config, target, environment) }
+}
+
+fn open(bucket: &Bucket, config: Config, target: Target, environment: &Environment) -> Result<Arc<dyn Objects>, String> {
     if let Some(token) = config.get(AzureConfigKey::Token) {
         check_credential("AZURE_STORAGE_TOKEN", &token)?;
     }
-    let account = bucket.account.clone().or_else(|| config.get(AzureConfigKey::AccountName));
-    let account = if config.is_on(AzureConfigKey::UseEmulator) {
-        account
-    } else {
-        let account = account.or_else(|| value(&["AZURE_STORAGE_ACCOUNT"]));
-        Some(account.ok_or("it has no storage account: set account in $settings.state.azure")?)
-    };
+    if config.is_on(AzureConfigKey::UseEmulator) {
+        process::check_variables(environment, &["AZURITE_BLOB_STORAGE_URL"])?;
+    } else if target.account.is_none() {
+        return Err("it has no storage account: set account in $settings.state.azure".to_owned());
+    }
+    let cloud = target.cloud?;
     let mut builder = config.0.clone().with_container_name(&bucket.name);
-    let cloud = if config.names_login() { PUBLIC } else { Cloud::from_variable()? };
-    if let Some(account) = &account {
+    if let Some(account) = &target.account {
         builder = builder.with_account(label("account", account)?);
     }
-    let in_cloud = account.filter(|_| cloud != PUBLIC).map(|account| format!("https://{account}.blob.{}", cloud.storage));
-    if let Some(url) = bucket.endpoint.clone().or_else(|| config.get(AzureConfigKey::Endpoint)).or(in_cloud) {
-        builder = builder.with_endpoint(endpoint(&url)?.to_owned());
+    if let Some(url) = &target.endpoint {
+        builder = builder.with_endpoint(endpoint(url)?.to_owned());
     }
-    let builder = builder.with_credentials(login::provider(Source::choose(config, cloud, &network)?));
+    let network = Network::new("AZURE_", environment);
+    let login = AzureLogin { source: AzureSource::choose(config, cloud, &network)?, environment: environment.clone() };
+    let builder = builder.with_credentials(login::provider(login));
     Ok(Arc::new(Prefix::new(bucket, builder.with_retry(no_retries()).with_http_connector(Connector::new(&network)).build())?))
+}
+
+/// Where the container is.
+struct Target {
+    account: Option<String>,
+    cloud: Result<Cloud, String>,
+    /// `None` for the account's default endpoint in the public cloud.
+    endpoint: Option<String>,
+}
+
+impl Target {
+    fn new(bucket: &Bucket, config: &Config, environment: &Environment) -> Self {
+        let of_cli = || environment.value(&["AZURE_STORAGE_ACCOUNT"]).filter(|_| !config.is_on(AzureConfigKey::UseEmulator));
+        let account = bucket.account.clone().or_else(|| config.get(AzureConfigKey::AccountName)).or_else(of_cli);
+        let cloud = if config.names_login() { Ok(PUBLIC) } else { Cloud::from_variable(environment) };
+        let other_cloud = cloud.as_ref().ok().filter(|cloud| **cloud != PUBLIC);
+        let in_cloud = account.as_ref().zip(other_cloud).map(|(account, cloud)| format!("https://{account}.blob.{}", cloud.storage));
+        Self { endpoint: bucket.endpoint.clone().or_else(|| config.get(AzureConfigKey::Endpoint)).or(in_cloud), account, cloud }
+    }
 }
 
 /// The domains of one of Azure's clouds.
@@ -59,8 +83,8 @@ struct Cloud {
 const PUBLIC: Cloud = Cloud { login: "login.microsoftonline.com", storage: "core.windows.net" };
 
 impl Cloud {
-    fn from_variable() -> Result<Self, String> {
-        match value(&["ARM_ENVIRONMENT"]).map(|name| name.to_lowercase()).as_deref() {
+    fn from_variable(environment: &Environment) -> Result<Self, String> {
+        match environment.value(&["ARM_ENVIRONMENT"]).map(|name| name.to_lowercase()).as_deref() {
             None | Some("public" | "global") => Ok(PUBLIC),
             Some("usgovernment" | "usgovernmentl4" | "usgovernmentl5" | "dod") => {
                 Ok(Self { login: "login.microsoftonline.us", storage: "core.usgovcloudapi.net" })
@@ -81,7 +105,7 @@ impl Config {
     }
 
     fn is_on(&self, key: AzureConfigKey) -> bool {
-        self.get(key).is_some_and(|value| variables::is_true(&value))
+        self.get(key).is_some_and(|value| is_true(&value))
     }
 
     fn with(self, key: AzureConfigKey, value: Option<String>) -> Self {
@@ -112,8 +136,20 @@ impl Config {
         if self.get(AzureConfigKey::AccessKey).is_some_and(|key| AzureAccessKey::try_new(&key).is_err()) {
             return Err("the storage account's access key is not in base64, or has a line break in it".to_owned());
         }
-        let builder = self.with(AzureConfigKey::MsiEndpoint, value(&["IDENTITY_ENDPOINT"])).0.with_account("unused").with_container_name("unused");
-        let store = builder.with_client_options(network.options.clone()).with_retry(no_retries()).with_http_connector(LoginConnector).build();
+        let environment = &network.environment;
+        if self.credential_type().map_or(!self.has_credentials(), |kind| kind == "managed_identity") {
+            // `object_store` takes the secret of a managed identity from the process.
+            process::check_variables(environment, &["IDENTITY_HEADER"])?;
+        }
+        let token_file = self.get(AzureConfigKey::FederatedTokenFile).map(|path| environment.working_directory().join(path));
+        let config = self.with(AzureConfigKey::FederatedTokenFile, token_file.map(|path| path.to_string_lossy().into_owned()));
+        let builder = config
+            .with(AzureConfigKey::MsiEndpoint, environment.value(&["IDENTITY_ENDPOINT"]))
+            .0
+            .with_account("unused")
+            .with_container_name("unused");
+        let builder = builder.with_client_options(network.options.clone()).with_retry(no_retries());
+        let store = builder.with_http_connector(LoginConnector(environment.clone())).build();
         Ok(store.map_err(|error| root_cause(&error))?.credentials().clone())
     }
 
@@ -122,7 +158,12 @@ impl Config {
     }
 }
 
-enum Source {
+struct AzureLogin {
+    source: AzureSource,
+    environment: Environment,
+}
+
+enum AzureSource {
     Library(AzureCredentialProvider),
     Federated(Federated),
     /// With the tenant, unless it is the current one.
@@ -135,8 +176,9 @@ enum Source {
     },
 }
 
-impl Source {
+impl AzureSource {
     fn choose(config: Config, cloud: Cloud, network: &Network) -> Result<Self, String> {
+        let environment = &network.environment;
         if config.names_login() {
             let uses_cli =
                 config.credential_type().map_or(config.is_on(AzureConfigKey::UseAzureCli) && !config.has_credentials(), |kind| kind == "azure_cli");
@@ -145,51 +187,53 @@ impl Source {
         if let Some(source) = Self::of_terraform(&config, cloud, network)? {
             return Ok(source);
         }
-        if let Some(key) = value(&["AZURE_STORAGE_KEY"]) {
+        if let Some(key) = environment.value(&["AZURE_STORAGE_KEY"]) {
             return config.with(AzureConfigKey::AccessKey, Some(key)).provider(network).map(Self::Library);
         }
-        if let Some((name, _)) = first(&["AZURE_CLIENT_SECRET", "AZURE_FEDERATED_TOKEN_FILE"]) {
+        if let Some((name, _)) = environment.first(&["AZURE_CLIENT_SECRET", "AZURE_FEDERATED_TOKEN_FILE"]) {
             return Err(format!("{name} is set, but AZURE_CLIENT_ID or AZURE_TENANT_ID is not"));
         }
-        Ok(match flag("ARM_USE_CLI") {
-            Some(true) => Self::Cli(terraform_tenant()),
+        Ok(match environment.flag("ARM_USE_CLI") {
+            Some(true) => Self::Cli(terraform_tenant(environment)),
             choice => Self::Default { identity: config.managed_identity(network)?, may_use_cli: choice.is_none(), uses_cli: OnceLock::new() },
         })
     }
 
     /// In the order of Terraform's backend.
     fn of_terraform(config: &Config, cloud: Cloud, network: &Network) -> Result<Option<Self>, String> {
+        let environment = &network.environment;
         for (name, key) in [("ARM_ACCESS_KEY", AzureConfigKey::AccessKey), ("ARM_SAS_TOKEN", AzureConfigKey::SasKey)] {
-            if let Some(secret) = value(&[name]) {
+            if let Some(secret) = environment.value(&[name]) {
                 return Ok(Some(Self::Library(Config(MicrosoftAzureBuilder::new()).with(key, Some(secret)).provider(network)?)));
             }
         }
-        if let Some((name, _)) = first(&["ARM_CLIENT_CERTIFICATE", "ARM_CLIENT_CERTIFICATE_PATH"]) {
+        if let Some((name, _)) = environment.first(&["ARM_CLIENT_CERTIFICATE", "ARM_CLIENT_CERTIFICATE_PATH"]) {
             return Err(format!("{name} is set, and pravo cannot log in with a certificate: run az login with it, and set AZURE_USE_AZURE_CLI=true"));
         }
-        let client_id = value_or_file("ARM_CLIENT_ID")?.or_else(|| config.get(AzureConfigKey::ClientId));
+        let client_id = value_or_file("ARM_CLIENT_ID", environment)?.or_else(|| config.get(AzureConfigKey::ClientId));
         let authority = config.get(AzureConfigKey::AuthorityHost).unwrap_or_else(|| format!("https://{}", cloud.login));
         let principal = |by: &str| {
-            let found = client_id.clone().zip(terraform_tenant().or_else(|| config.get(AzureConfigKey::AuthorityId)));
+            let found = client_id.clone().zip(terraform_tenant(environment).or_else(|| config.get(AzureConfigKey::AuthorityId)));
             found.ok_or_else(|| format!("{by} is set, but ARM_CLIENT_ID or ARM_TENANT_ID is not"))
         };
-        if let Some(secret) = value_or_file("ARM_CLIENT_SECRET")? {
+        if let Some(secret) = value_or_file("ARM_CLIENT_SECRET", environment)? {
             let (client_id, tenant) = principal("ARM_CLIENT_SECRET")?;
             let builder = MicrosoftAzureBuilder::new().with_client_secret_authorization(client_id, secret, tenant);
             return Ok(Some(Self::Library(Config(builder.with_authority_host(endpoint(&authority)?)).provider(network)?)));
         }
-        if let Some(by) = ["ARM_USE_OIDC", "ARM_USE_AKS_WORKLOAD_IDENTITY"].into_iter().find(|name| flag(name) == Some(true))
-            && let Some(assertion) = entra::Assertion::from_variables()?
+        if let Some(by) = ["ARM_USE_OIDC", "ARM_USE_AKS_WORKLOAD_IDENTITY"].into_iter().find(|name| environment.flag(name) == Some(true))
+            && let Some(assertion) = entra::Assertion::from_variables(environment)?
         {
             let (client_id, tenant) = principal(by)?;
             let token_url = format!("{}/{}/oauth2/v2.0/token", endpoint(&authority)?, label("tenant", &tenant)?);
             return Ok(Some(Self::Federated(Federated { token_url, client_id, assertion, client: LoginClient::new(network) })));
         }
-        if flag("ARM_USE_MSI") == Some(true) {
-            let config = config.clone().with(AzureConfigKey::ClientId, client_id).with(AzureConfigKey::MsiEndpoint, value(&["ARM_MSI_ENDPOINT"]));
+        if environment.flag("ARM_USE_MSI") == Some(true) {
+            let config =
+                config.clone().with(AzureConfigKey::ClientId, client_id).with(AzureConfigKey::MsiEndpoint, environment.value(&["ARM_MSI_ENDPOINT"]));
             return Ok(Some(Self::Library(config.managed_identity(network)?)));
         }
-        if flag("ARM_USE_OIDC") == Some(true) {
+        if environment.flag("ARM_USE_OIDC") == Some(true) {
             return Err("ARM_USE_OIDC is set, but there is no token: GitHub Actions needs the permission id-token: write, \
                 and Azure Pipelines needs SYSTEM_ACCESSTOKEN in the step's env"
                 .to_owned());
@@ -198,43 +242,46 @@ impl Source {
     }
 }
 
-fn terraform_tenant() -> Option<String> {
-    value(&["ARM_TENANT_ID"])
+fn terraform_tenant(environment: &Environment) -> Option<String> {
+    environment.value(&["ARM_TENANT_ID"])
 }
 
 /// A variable such as `ARM_CLIENT_ID`, or the contents of the file in `ARM_CLIENT_ID_FILE_PATH`.
-fn value_or_file(name: &str) -> Result<Option<String>, String> {
+fn value_or_file(name: &str, environment: &Environment) -> Result<Option<String>, String> {
     let file = format!("{name}_FILE_PATH");
-    match (value(&[name]), value(&[&file]).map(|path| read_named(&file, &path)).transpose()?) {
+    match (environment.value(&[name]), environment.value(&[&file]).map(|path| environment.read_named(&file, &path)).transpose()?) {
         (Some(one), Some(other)) if one != other => Err(format!("{name} differs from the file that {file} names")),
         (one, other) => Ok(one.or(other)),
     }
 }
 
 #[async_trait]
-impl Login for Source {
+impl Login for AzureLogin {
     type Credential = AzureCredential;
 
     async fn fetch(&self) -> Result<Issued<AzureCredential>, Fault> {
-        let of_cli = |failure: Failure| failure.explain("az account get-access-token gave no credentials", LOG_IN);
-        match self {
-            Self::Library(provider) => {
+        let of_cli = |failure: LoginError| failure.explain("az account get-access-token gave no credentials", LOG_IN);
+        let environment = &self.environment;
+        match &self.source {
+            AzureSource::Library(provider) => {
                 from_library(provider).await.map_err(|failure| failure.explain("cannot log in to Azure", "Check the credentials, or replace them."))
             }
-            Self::Federated(federated) => federated.fetch().await,
-            Self::Cli(tenant) => from_cli(tenant.clone()).await.map_err(of_cli),
-            Self::Default { uses_cli, .. } if uses_cli.get() == Some(&true) => from_cli(terraform_tenant()).await.map_err(of_cli),
-            Self::Default { identity, may_use_cli, uses_cli } => match from_library(identity).await {
+            AzureSource::Federated(federated) => federated.fetch(environment).await,
+            AzureSource::Cli(tenant) => from_cli(tenant.clone(), environment).await.map_err(of_cli),
+            AzureSource::Default { uses_cli, .. } if uses_cli.get() == Some(&true) => {
+                from_cli(terraform_tenant(environment), environment).await.map_err(of_cli)
+            }
+            AzureSource::Default { identity, may_use_cli, uses_cli } => match from_library(identity).await {
                 Ok(issued) => {
                     uses_cli.get_or_init(|| false);
                     Ok(issued)
                 }
                 Err(failure) if uses_cli.get().is_some() => Err(failure.explain("cannot renew the managed identity's credentials", LOG_IN)),
-                Err(failure) if !may_use_cli || matches!(failure, Failure::Busy(_)) => Err(failure.no_credentials(LOG_IN)),
+                Err(failure) if !may_use_cli || matches!(failure, LoginError::Busy(_)) => Err(failure.no_credentials(LOG_IN)),
                 Err(failure) => {
-                    let issued = from_cli(terraform_tenant())
+                    let issued = from_cli(terraform_tenant(environment), environment)
                         .await
-                        .map_err(|of_cli| Failure::Refused(format!("{failure}; az: {of_cli}")).no_credentials(LOG_IN))?;
+                        .map_err(|of_cli| LoginError::Refused(format!("{failure}; az: {of_cli}")).no_credentials(LOG_IN))?;
                     uses_cli.get_or_init(|| true);
                     Ok(issued)
                 }
@@ -243,8 +290,8 @@ impl Login for Source {
     }
 }
 
-async fn from_library(provider: &AzureCredentialProvider) -> Result<Issued<AzureCredential>, Failure> {
-    let credential = provider.get_credential().await.map_err(Failure::of)?;
+async fn from_library(provider: &AzureCredentialProvider) -> Result<Issued<AzureCredential>, LoginError> {
+    let credential = provider.get_credential().await.map_err(LoginError::of)?;
     if let AzureCredential::BearerToken(token) = &*credential {
         check_credential("the access token", token)?;
     }
@@ -252,7 +299,7 @@ async fn from_library(provider: &AzureCredentialProvider) -> Result<Issued<Azure
 }
 
 /// `object_store` would run the program on the thread that renews the lease.
-async fn from_cli(tenant: Option<String>) -> Result<Issued<AzureCredential>, Failure> {
+async fn from_cli(tenant: Option<String>, environment: &Environment) -> Result<Issued<AzureCredential>, LoginError> {
     #[derive(Deserialize)]
     struct Printed {
         #[serde(rename = "accessToken")]
@@ -261,10 +308,9 @@ async fn from_cli(tenant: Option<String>) -> Result<Issued<AzureCredential>, Fai
         expires_on: Option<u32>,
     }
 
-    let mut command = Command::new("az");
-    command.args(["account", "get-access-token", "--output", "json", "--scope", SCOPE]);
+    let mut command = SecretCommand::new("az", environment).args(["account", "get-access-token", "--output", "json", "--scope", SCOPE]);
     if let Some(tenant) = tenant {
-        command.args(["--tenant", &tenant]);
+        command = command.args(["--tenant", &tenant]);
     }
     let printed: Printed = login::run(command).await?;
     check_credential("the access token", &printed.access_token)?;

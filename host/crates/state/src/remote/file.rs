@@ -10,8 +10,8 @@ use redb::{Database, ReadOnlyTable, ReadableDatabase as _, Table};
 
 use super::{Fault, Object, Objects, Version, tagged};
 use crate::error::{Failure, not_encrypted};
-use crate::guard::guarded;
 use crate::open::{self, Readable};
+use crate::panics::catch_panics;
 use crate::system::locked;
 use crate::tables::{OBJECTS, optional};
 use crate::upgrade::write_encrypted_header;
@@ -46,7 +46,7 @@ impl FileObjects {
         if handles.writer.is_none() && handles.reader.is_none() {
             handles.reader = open::read_any(&self.path)?;
         }
-        let found = guarded(|| {
+        let found = catch_panics(|| {
             let transaction = match (&handles.writer, &handles.reader) {
                 (Some(database), _) => database.begin_read()?,
                 (None, Some(readable)) => readable.begin()?,
@@ -64,7 +64,7 @@ impl FileObjects {
             Some(database) => database,
             closed => closed.insert(open::write_any(&self.path, write_encrypted_header)?),
         };
-        guarded(|| open::transact(database, |transaction| write(transaction.open_table(OBJECTS)?))).map_err(|failure| failure.about(&self.path))
+        catch_panics(|| open::transact(database, |transaction| write(transaction.open_table(OBJECTS)?))).map_err(|failure| failure.about(&self.path))
     }
 }
 

@@ -4,13 +4,13 @@ mod federation;
 mod impersonation;
 mod library;
 
-use std::path::Path;
 use std::sync::Arc;
 
 use async_trait::async_trait;
 use http::Request;
 use object_store::StaticCredentialProvider;
 use object_store::gcp::{GcpCredential, GcpCredentialProvider, GoogleCloudStorageBuilder, GoogleConfigKey};
+use pravo_files::Environment;
 use pravo_model::settings::Bucket;
 use serde_json::Value;
 
@@ -20,86 +20,101 @@ use self::library::Library;
 use super::bucket::{Prefix, no_retries};
 use super::http::Connector;
 use super::login::{self, Issued, Login, LoginClient, LoginConnector, OAuthToken, without_quotes};
-use super::names::endpoint;
+use super::names::{endpoint, without_credentials};
 use super::transport::Network;
-use super::variables::{self, first, read_named, value};
-use super::{Fault, Objects, root_cause};
+use super::variables::Variables as _;
+use super::{Fault, Objects, Store, root_cause};
 
 const LOG_IN: &str = "Log in with gcloud auth application-default login, or set GOOGLE_APPLICATION_CREDENTIALS.";
 const SCOPE: &str = "https://www.googleapis.com/auth/cloud-platform";
 
-pub(crate) fn gcs(bucket: &Bucket) -> Result<Arc<dyn Objects>, String> {
-    let network = Network::from_variables("GOOGLE_");
+pub(crate) fn gcs(bucket: &Bucket, environment: &Environment) -> Store {
+    let source = GoogleSource::choose(environment);
+    let url = bucket.endpoint.clone().or_else(|| environment.value(&["GOOGLE_BASE_URL"])).or_else(|| source.as_ref().ok()?.base_url());
+    Store { server: url.as_deref().map(without_credentials), objects: source.and_then(|source| open(bucket, url, source, environment)) }
+}
+
+fn open(bucket: &Bucket, url: Option<String>, source: GoogleSource, environment: &Environment) -> Result<Arc<dyn Objects>, String> {
+    let network = Network::new("GOOGLE_", environment);
     let client = LoginClient::new(&network);
-    let (mut credentials, emulator) = match Source::choose()? {
-        Source::Token(token) => (Arc::new(StaticCredentialProvider::new(bearer(token))) as GcpCredentialProvider, None),
-        Source::File(File { origin, json }) => (provider(&origin, &json, &client)?, text(&json, "gcs_base_url")),
-        Source::Metadata => (login::provider(Metadata), None),
+    let mut credentials: GcpCredentialProvider = match source {
+        GoogleSource::Token(token) => Arc::new(StaticCredentialProvider::new(bearer(token))),
+        GoogleSource::File(CredentialsFile { origin, json }) => provider(&origin, &json, &client, environment)?,
+        GoogleSource::Metadata => login::provider(Metadata::new(environment)),
     };
-    if let Some((name, account)) = first(&["GOOGLE_BACKEND_IMPERSONATE_SERVICE_ACCOUNT", "GOOGLE_IMPERSONATE_SERVICE_ACCOUNT"]) {
+    if let Some((name, account)) = environment.first(&["GOOGLE_BACKEND_IMPERSONATE_SERVICE_ACCOUNT", "GOOGLE_IMPERSONATE_SERVICE_ACCOUNT"]) {
         let url = impersonation::url_of(&account).ok_or_else(|| format!("{name} is not the address of a service account"))?;
         credentials = login::provider(Impersonation { url, delegates: Vec::new(), source: credentials, client });
     }
     let mut builder = GoogleCloudStorageBuilder::new().with_bucket_name(&bucket.name).with_credentials(credentials);
-    if let Some(url) = bucket.endpoint.clone().or_else(|| value(&["GOOGLE_BASE_URL"])).or(emulator) {
+    if let Some(url) = url {
         builder = builder.with_base_url(endpoint(&url)?);
     }
-    if let Some(skip) = value(&["GOOGLE_SKIP_SIGNATURE"]) {
+    if let Some(skip) = environment.value(&["GOOGLE_SKIP_SIGNATURE"]) {
         builder = builder.with_config(GoogleConfigKey::SkipSignature, skip);
     }
     Ok(Arc::new(Prefix::new(bucket, builder.with_retry(no_retries()).with_http_connector(Connector::new(&network)).build())?))
 }
 
-enum Source {
+enum GoogleSource {
     Token(String),
-    File(File),
+    File(CredentialsFile),
     Metadata,
 }
 
-impl Source {
-    fn choose() -> Result<Self, String> {
-        let file = |(name, value): (&str, String)| File::read(name, &value).map(Self::File);
-        if let Some(token) = variables::credential(&["GOOGLE_BEARER_TOKEN"])? {
+impl GoogleSource {
+    /// The endpoint of an emulator, which a credentials file can name.
+    fn base_url(&self) -> Option<String> {
+        if let Self::File(file) = self { text(&file.json, "gcs_base_url") } else { None }
+    }
+
+    fn choose(environment: &Environment) -> Result<Self, String> {
+        let file = |(name, value): (&str, String)| CredentialsFile::read(name, &value, environment).map(Self::File);
+        if let Some(token) = environment.credential(&["GOOGLE_BEARER_TOKEN"])? {
             return Ok(Self::Token(token));
         }
+        let in_working_directory = |path: &str| environment.working_directory().join(path);
         // Pipelines also keep an account's address under this name.
-        let is_address = |value: &str| value.contains('@') && !value.starts_with('{') && !Path::new(value).exists();
-        let account = first(&["GOOGLE_SERVICE_ACCOUNT"]).filter(|(_, value)| !is_address(value));
-        if let Some(key) = first(&["GOOGLE_SERVICE_ACCOUNT_KEY", "GOOGLE_SERVICE_ACCOUNT_PATH"]).or(account) {
+        let is_address = |value: &str| value.contains('@') && !value.starts_with('{') && !in_working_directory(value).exists();
+        let account = environment.first(&["GOOGLE_SERVICE_ACCOUNT"]).filter(|(_, value)| !is_address(value));
+        if let Some(key) = environment.first(&["GOOGLE_SERVICE_ACCOUNT_KEY", "GOOGLE_SERVICE_ACCOUNT_PATH"]).or(account) {
             return file(key);
         }
-        if let Some(token) = variables::credential(&["GOOGLE_OAUTH_ACCESS_TOKEN"])? {
+        if let Some(token) = environment.credential(&["GOOGLE_OAUTH_ACCESS_TOKEN"])? {
             return Ok(Self::Token(token));
         }
-        if let Some(named) = first(&["GOOGLE_BACKEND_CREDENTIALS", "GOOGLE_CREDENTIALS", "GOOGLE_APPLICATION_CREDENTIALS"]) {
+        if let Some(named) = environment.first(&["GOOGLE_BACKEND_CREDENTIALS", "GOOGLE_CREDENTIALS", "GOOGLE_APPLICATION_CREDENTIALS"]) {
             return file(named);
         }
-        let directories = value(&["CLOUDSDK_CONFIG"]).into_iter().chain(["~/.config/gcloud".to_owned()]);
-        let mut defaults = directories.map(|directory| variables::expand_home(&directory).join("application_default_credentials.json"));
-        if let Some(default) = defaults.find(|path| path.exists()) {
+        let directories = environment.value(&["CLOUDSDK_CONFIG"]).into_iter().chain(["~/.config/gcloud".to_owned()]);
+        let mut defaults = directories.map(|directory| environment.expand_home(&directory).join("application_default_credentials.json"));
+        if let Some(default) = defaults.find(|path| environment.working_directory().join(path).exists()) {
             return file(("gcloud", default.to_string_lossy().into_owned()));
         }
         // Google's tools do not read this variable, but `object_store` does.
-        let key = value(&["SERVICE_ACCOUNT"]).filter(|path| Path::new(path).is_file()).and_then(|path| File::read("SERVICE_ACCOUNT", &path).ok());
+        let key = environment
+            .value(&["SERVICE_ACCOUNT"])
+            .filter(|path| in_working_directory(path).is_file())
+            .and_then(|path| CredentialsFile::read("SERVICE_ACCOUNT", &path, environment).ok());
         Ok(key.filter(|key| key.json.get("private_key").is_some()).map_or(Self::Metadata, Self::File))
     }
 }
 
 /// A credentials file.
-struct File {
+struct CredentialsFile {
     /// What messages call it.
     origin: String,
     json: Value,
 }
 
-impl File {
+impl CredentialsFile {
     /// The value is the file's path or its contents.
-    fn read(setting: &str, value: &str) -> Result<Self, String> {
+    fn read(setting: &str, value: &str, environment: &Environment) -> Result<Self, String> {
         let contents = value.trim_start_matches('\u{feff}');
         let (origin, text) = if contents.starts_with('{') {
             (format!("the credentials in {setting}"), contents.to_owned())
         } else {
-            (format!("the credentials in {value} (from {setting})"), read_named(setting, value)?)
+            (format!("the credentials in {value} (from {setting})"), environment.read_named(setting, value)?)
         };
         let json = serde_json::from_str(&text).map_err(|error| format!("{origin} are not JSON: {}", without_quotes(&error.to_string())))?;
         Ok(Self { origin, json })
@@ -107,17 +122,17 @@ impl File {
 }
 
 /// The login that a credentials file describes.
-fn provider(origin: &str, json: &Value, client: &LoginClient) -> Result<GcpCredentialProvider, String> {
+fn provider(origin: &str, json: &Value, client: &LoginClient, environment: &Environment) -> Result<GcpCredentialProvider, String> {
     let impersonated = text(json, "service_account_impersonation_url");
     let source = match text(json, "type").as_deref() {
-        None | Some("service_account") => return service_account(origin, json),
+        None | Some("service_account") => return service_account(origin, json, environment),
         Some("impersonated_service_account") => match json.get("source_credentials").filter(|_| impersonated.is_some()) {
-            Some(source) => provider(origin, source, client)?,
+            Some(source) => provider(origin, source, client, environment)?,
             None => return Err(format!("{origin} lack source_credentials or service_account_impersonation_url")),
         },
-        Some(_) => match Federation::new(origin, json, client) {
+        Some(_) => match Federation::new(origin, json, client, environment) {
             Some(federation) => login::provider(federation),
-            None => login::provider(Library::new(origin, json)),
+            None => login::provider(Library::new(origin, json, environment)?),
         },
     };
     let Some(url) = impersonated else { return Ok(source) };
@@ -126,9 +141,9 @@ fn provider(origin: &str, json: &Value, client: &LoginClient) -> Result<GcpCrede
 }
 
 /// `object_store` signs the account's tokens, without any request.
-fn service_account(origin: &str, json: &Value) -> Result<GcpCredentialProvider, String> {
+fn service_account(origin: &str, json: &Value, environment: &Environment) -> Result<GcpCredentialProvider, String> {
     let builder = GoogleCloudStorageBuilder::new().with_bucket_name("unused").with_service_account_key(json.to_string());
-    let store = builder.with_http_connector(LoginConnector).build();
+    let store = builder.with_http_connector(LoginConnector(environment.clone())).build();
     let store = store.map_err(|error| format!("{origin} hold no valid key of a service account: {}", without_quotes(&root_cause(&error))))?;
     Ok(store.credentials().clone())
 }
@@ -142,15 +157,23 @@ fn bearer(bearer: String) -> GcpCredential {
 }
 
 /// The machine's service account. The library's client has no time limit, and most machines have no such service.
-struct Metadata;
+struct Metadata {
+    host: String,
+}
+
+impl Metadata {
+    fn new(environment: &Environment) -> Self {
+        let host = environment.value(&["GCE_METADATA_HOST", "GCE_METADATA_ROOT", "GCE_METADATA_IP"]);
+        Self { host: host.unwrap_or_else(|| "169.254.169.254".to_owned()) }
+    }
+}
 
 #[async_trait]
 impl Login for Metadata {
     type Credential = GcpCredential;
 
     async fn fetch(&self) -> Result<Issued<GcpCredential>, Fault> {
-        let host = value(&["GCE_METADATA_HOST", "GCE_METADATA_ROOT", "GCE_METADATA_IP"]).unwrap_or_else(|| "169.254.169.254".to_owned());
-        let request = Request::get(format!("http://{host}/computeMetadata/v1/instance/service-accounts/default/token"));
+        let request = Request::get(format!("http://{}/computeMetadata/v1/instance/service-accounts/default/token", self.host));
         let request = request.header("Metadata-Flavor", "Google");
         let issued = async { LoginClient::for_metadata()?.json::<OAuthToken>(request, String::new()).await?.issue(bearer) };
         issued.await.map_err(|failure| failure.no_credentials(LOG_IN))

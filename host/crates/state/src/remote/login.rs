@@ -4,7 +4,6 @@ mod cache;
 
 use std::error::Error;
 use std::io::ErrorKind;
-use std::process::Command;
 use std::time::{Duration, SystemTime};
 
 use async_trait::async_trait;
@@ -12,6 +11,8 @@ use aws_smithy_types::date_time::{DateTime, Format};
 use http_body_util::{BodyExt as _, Limited};
 use object_store::ClientOptions;
 use object_store::client::{HttpClient, HttpConnector, HttpError, HttpRequest, HttpResponse, HttpService};
+use pravo_files::Environment;
+use pravo_net::command::SecretCommand;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
@@ -21,7 +22,7 @@ use super::refusal::Refusal;
 use super::transport::{Network, Transport, UNKNOWN_AUTHORITY, failed, is_certificate_error};
 use super::variables::check_credential;
 use super::{Fault, causes, root_cause};
-use crate::system::{MAX_SECRET, output};
+use crate::system::MAX_SECRET;
 
 /// The time for one request. It is below the default of `$settings.state.timeout`, so that a silent login service is named as such.
 pub(super) const TIME_LIMIT: Duration = Duration::from_secs(20);
@@ -31,7 +32,7 @@ const METADATA_TIME_LIMIT: Duration = Duration::from_secs(5);
 
 /// A failed step of a login.
 #[derive(Clone, Debug, thiserror::Error)]
-pub(super) enum Failure {
+pub(super) enum LoginError {
     /// Trying again would not help.
     #[error("{0}")]
     Refused(String),
@@ -42,19 +43,19 @@ pub(super) enum Failure {
     Unreachable(String),
 }
 
-impl From<String> for Failure {
+impl From<String> for LoginError {
     fn from(reason: String) -> Self {
         Self::Refused(reason)
     }
 }
 
-impl From<Refusal> for Failure {
+impl From<Refusal> for LoginError {
     fn from(refusal: Refusal) -> Self {
         if refusal.is_transient() { Self::Busy(refusal.to_string()) } else { Self::Refused(refusal.to_string()) }
     }
 }
 
-impl Failure {
+impl LoginError {
     /// The failure inside a library's error.
     pub(super) fn of(error: impl Error + 'static) -> Self {
         causes(&error).find_map(|cause| cause.downcast_ref()).cloned().unwrap_or_else(|| Self::Refused(without_quotes(&root_cause(&error))))
@@ -82,7 +83,7 @@ pub(super) fn without_quotes(message: &str) -> String {
     message.split('"').next().unwrap_or_default().trim_end().to_owned()
 }
 
-/// An HTTP client for login services. Their answers are bounded, and any but a success is a [`Failure`].
+/// An HTTP client for login services. Their answers are bounded, and any but a success is a [`LoginError`].
 #[derive(Clone, Debug)]
 pub(super) struct LoginClient(HttpClient);
 
@@ -92,42 +93,42 @@ impl LoginClient {
     }
 
     /// For this machine's metadata service, which no proxy can reach.
-    pub(super) fn for_metadata() -> Result<Self, Failure> {
+    pub(super) fn for_metadata() -> Result<Self, LoginError> {
         let builder = reqwest::Client::builder().no_proxy().tls_certs_only([]).redirect(reqwest::redirect::Policy::none());
-        let client = builder.connect_timeout(METADATA_CONNECT_LIMIT).timeout(METADATA_TIME_LIMIT).build().map_err(Failure::of)?;
+        let client = builder.connect_timeout(METADATA_CONNECT_LIMIT).timeout(METADATA_TIME_LIMIT).build().map_err(LoginError::of)?;
         Ok(Self(HttpClient::new(client)))
     }
 
-    pub(super) async fn send(&self, request: http::Request<Vec<u8>>) -> Result<http::Response<Vec<u8>>, Failure> {
+    pub(super) async fn send(&self, request: http::Request<Vec<u8>>) -> Result<http::Response<Vec<u8>>, LoginError> {
         self.exchange(request.map(Into::into)).await
     }
 
     /// The trimmed answer.
-    pub(super) async fn text(&self, request: http::request::Builder, body: String) -> Result<String, Failure> {
+    pub(super) async fn text(&self, request: http::request::Builder, body: String) -> Result<String, LoginError> {
         let request = request.body(body.into()).map_err(|error| format!("the request is not valid: {error}"))?;
         Ok(String::from_utf8_lossy(self.exchange(request).await?.body()).trim().to_owned())
     }
 
-    pub(super) async fn json<T: DeserializeOwned>(&self, request: http::request::Builder, body: String) -> Result<T, Failure> {
+    pub(super) async fn json<T: DeserializeOwned>(&self, request: http::request::Builder, body: String) -> Result<T, LoginError> {
         parse(self.text(request, body).await?.as_bytes())
     }
 
     /// Posts a form to a token endpoint.
-    pub(super) async fn oauth(&self, url: &str, form: &[(&str, &str)]) -> Result<OAuthToken, Failure> {
+    pub(super) async fn oauth(&self, url: &str, form: &[(&str, &str)]) -> Result<OAuthToken, LoginError> {
         let body = url::form_urlencoded::Serializer::new(String::new()).extend_pairs(form).finish();
         self.json(http::Request::post(url).header("Content-Type", "application/x-www-form-urlencoded"), body).await
     }
 
-    async fn exchange(&self, request: HttpRequest) -> Result<http::Response<Vec<u8>>, Failure> {
+    async fn exchange(&self, request: HttpRequest) -> Result<http::Response<Vec<u8>>, LoginError> {
         let url = url::Url::parse(&request.uri().to_string()).map_err(|_| "the address of the login service is not a URL".to_owned())?;
         let server = url.origin().ascii_serialization();
-        let unreachable = |error: &(dyn Error + 'static)| Failure::Unreachable(format!("{server}: {}", root_cause(error)));
+        let unreachable = |error: &(dyn Error + 'static)| LoginError::Unreachable(format!("{server}: {}", root_cause(error)));
         let answer = async {
             let (parts, body) = self.0.execute(request).await.map_err(|error| unreachable(&error))?.into_parts();
-            Ok::<_, Failure>((parts, Limited::new(body, MAX_SECRET as usize).collect().await.map_err(|error| unreachable(&*error))?.to_bytes()))
+            Ok::<_, LoginError>((parts, Limited::new(body, MAX_SECRET as usize).collect().await.map_err(|error| unreachable(&*error))?.to_bytes()))
         };
         let (parts, body) =
-            tokio::time::timeout(TIME_LIMIT, answer).await.map_err(|_| Failure::Unreachable(format!("{server} did not answer")))??;
+            tokio::time::timeout(TIME_LIMIT, answer).await.map_err(|_| LoginError::Unreachable(format!("{server} did not answer")))??;
         if !parts.status.is_success() {
             return Err(Refusal::new(parts.status, &parts.headers, &body).into());
         }
@@ -144,21 +145,21 @@ impl HttpService for LoginClient {
 
 /// Gives a [`LoginClient`] to the logins that `object_store` implements.
 #[derive(Debug)]
-pub(super) struct LoginConnector;
+pub(super) struct LoginConnector(pub(super) Environment);
 
 impl HttpConnector for LoginConnector {
     fn connect(&self, options: &ClientOptions) -> object_store::Result<HttpClient> {
-        Ok(HttpClient::new(LoginClient::new(&Network { options: options.clone(), authorities: Vec::new() })))
+        Ok(HttpClient::new(LoginClient::new(&Network { options: options.clone(), authorities: Vec::new(), environment: self.0.clone() })))
     }
 }
 
 /// The JSON that a program prints.
-pub(super) async fn run<T: DeserializeOwned>(mut command: Command) -> Result<T, Failure> {
-    let printed = tokio::task::spawn_blocking(move || output(&mut command)).await.map_err(Failure::of)?;
+pub(super) async fn run<T: DeserializeOwned>(command: SecretCommand) -> Result<T, LoginError> {
+    let printed = command.output(MAX_SECRET).await;
     parse(&printed.map_err(|error| if error.kind() == ErrorKind::NotFound { "the program is not installed".to_owned() } else { error.to_string() })?)
 }
 
-fn parse<T: DeserializeOwned>(answer: &[u8]) -> Result<T, Failure> {
+fn parse<T: DeserializeOwned>(answer: &[u8]) -> Result<T, LoginError> {
     let answer = answer.strip_prefix("\u{feff}".as_bytes()).unwrap_or(answer);
     Ok(serde_json::from_slice(answer).map_err(|error| format!("its answer holds no credentials ({})", without_quotes(&error.to_string())))?)
 }
@@ -177,7 +178,7 @@ pub(super) struct OAuthToken {
 }
 
 impl OAuthToken {
-    pub(super) fn issue<T>(self, credential: impl FnOnce(String) -> T) -> Result<Issued<T>, Failure> {
+    pub(super) fn issue<T>(self, credential: impl FnOnce(String) -> T) -> Result<Issued<T>, LoginError> {
         check_credential("the access token", &self.access_token)?;
         Ok(Issued::until(credential(self.access_token), Some(SystemTime::now() + Duration::from_secs(self.expires_in.into()))))
     }

@@ -11,3 +11,9 @@ pub(super) fn label<'t>(what: &str, text: &'t str) -> Result<&'t str, String> {
     let is_plain = text.chars().all(|c| c.is_ascii_alphanumeric() || "-._:".contains(c));
     if is_plain { Ok(text) } else { Err(format!("the {what} {text:?} may only have letters, digits, dots and dashes")) }
 }
+
+/// An endpoint in a form that is safe to store and show.
+pub(super) fn without_credentials(endpoint: &str) -> String {
+    let Ok(url) = url::Url::parse(endpoint.trim()) else { return "an invalid endpoint".to_owned() };
+    format!("{}{}", url.origin().ascii_serialization(), url.path().trim_end_matches('/'))
+}

@@ -13,6 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use pravo_files::Environment;
 use tokio::sync::Mutex;
 use tokio_postgres::error::SqlState;
 use tokio_postgres::types::{ToSql, Type};
@@ -21,7 +22,7 @@ use tokio_postgres::{Client, Error, Row};
 use self::connect::Connector;
 use self::parameters::Parameters;
 use self::table::{Search, Table};
-use super::{Fault, Object, Objects, Version, root_cause, tagged};
+use super::{Fault, Object, Objects, Store, Version, root_cause, tagged};
 
 /// Part of every write: what is acknowledged must be on disk, whatever the server's default. It lasts until the write's commit.
 const DURABLY: &str = "CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', 'on', true) END";
@@ -31,7 +32,7 @@ const POOLER_DENIALS: [&str; 3] = ["authentication failed", "no such user", "log
 
 type Parameter<'a> = (&'a (dyn ToSql + Sync), Type);
 
-pub(crate) struct Postgres {
+struct Postgres {
     connector: Connector,
     schema: Option<String>,
     state: String,
@@ -53,19 +54,25 @@ enum IfAbsent {
     CreateTable,
 }
 
-impl Postgres {
-    pub(crate) fn open(url: Option<&str>, schema: Option<&str>, state: &str) -> Result<Arc<dyn Objects>, String> {
-        schema.map_or(Ok(()), table::check_schema)?;
-        let connector = Connector::new(Parameters::resolve(url.unwrap_or_default())?)?;
-        Ok(Arc::new(Self { connector, schema: schema.map(str::to_owned), state: state.to_owned(), session: Mutex::default() }))
+pub(crate) fn postgres(url: Option<&str>, schema: Option<&str>, state: &str, environment: &Environment) -> Store {
+    match Parameters::resolve(url.unwrap_or_default(), environment) {
+        Ok(parameters) => Store { server: describe(&parameters, schema), objects: Postgres::open(parameters, schema, state) },
+        Err(reason) => Store::unusable(reason),
     }
+}
 
-    /// The servers, the database and the schema that a URL and the environment lead to.
-    pub(crate) fn database(url: Option<&str>, schema: Option<&str>) -> Option<String> {
-        let parameters = Parameters::resolve(url.unwrap_or_default()).ok()?;
-        let servers: Vec<String> = parameters.servers().ok()?.iter().map(ToString::to_string).collect();
-        let schema = schema.map(|schema| format!(", schema {schema}")).unwrap_or_default();
-        Some(format!("{}/{}{schema}", servers.join(","), parameters.database()))
+/// The servers, the database and the schema.
+fn describe(parameters: &Parameters, schema: Option<&str>) -> Option<String> {
+    let servers: Vec<String> = parameters.servers().ok()?.iter().map(ToString::to_string).collect();
+    let schema = schema.map(|schema| format!(", schema {schema}")).unwrap_or_default();
+    Some(format!("{}/{}{schema}", servers.join(","), parameters.database()))
+}
+
+impl Postgres {
+    fn open(parameters: Parameters, schema: Option<&str>, state: &str) -> Result<Arc<dyn Objects>, String> {
+        schema.map_or(Ok(()), table::check_schema)?;
+        let connector = Connector::new(parameters)?;
+        Ok(Arc::new(Self { connector, schema: schema.map(str::to_owned), state: state.to_owned(), session: Mutex::default() }))
     }
 
     /// Runs a statement about a name.
@@ -93,9 +100,14 @@ impl Postgres {
 }
 
 /// The certificate, key and password files that a PostgreSQL connection string names, directly or through a service or variables.
-pub fn postgres_files(url: Option<&str>) -> Vec<PathBuf> {
-    let Ok(parameters) = Parameters::resolve(url.unwrap_or_default()) else { return Vec::new() };
-    ["sslrootcert", "sslcert", "sslkey", "passfile"].into_iter().filter_map(|key| parameters.get(key)).map(PathBuf::from).collect()
+#[doc(hidden)]
+pub fn postgres_files(url: Option<&str>, environment: &Environment) -> Vec<PathBuf> {
+    let Ok(parameters) = Parameters::resolve(url.unwrap_or_default(), environment) else { return Vec::new() };
+    ["sslrootcert", "sslcert", "sslkey", "passfile"]
+        .into_iter()
+        .filter_map(|key| parameters.get(key))
+        .map(|path| environment.working_directory().join(path))
+        .collect()
 }
 
 impl From<Error> for Fault {

@@ -7,13 +7,15 @@ use std::time::Duration;
 use async_trait::async_trait;
 use object_store::client::{HttpClient, HttpConnector as _, HttpError, HttpErrorKind, HttpRequest, HttpResponse, HttpService, ReqwestConnector};
 use object_store::{ClientConfigKey, ClientOptions};
+use pravo_files::Environment;
 use rustls::ClientConfig;
 use rustls::crypto::aws_lc_rs;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 
+use super::variables::{Variables as _, is_true};
 use super::verifier::{Check, Verifier};
-use super::{Fault, root_cause, variables};
+use super::{Fault, root_cause};
 
 pub(super) const UNKNOWN_AUTHORITY: &str =
     "Check the server's certificate. Name an authority of your own in SSL_CERT_FILE, or for S3 in AWS_CA_BUNDLE.";
@@ -36,20 +38,21 @@ pub(super) struct Network {
     pub(super) options: ClientOptions,
     /// They are trusted beside the system's.
     pub(super) authorities: Vec<CertificateDer<'static>>,
+    pub(super) environment: Environment,
 }
 
 impl Network {
     /// With the options in variables such as `AWS_PROXY_URL`. Time limits are the [`Client`](super::Client)'s. Plain HTTP is used only if
     /// an endpoint says so.
-    pub(super) fn from_variables(prefix: &str) -> Self {
-        let known = variables::prefixed(prefix).filter_map(|(name, value)| Some((name.get(prefix.len()..)?.parse().ok()?, value)));
+    pub(super) fn new(prefix: &str, environment: &Environment) -> Self {
+        let known = environment.prefixed(prefix).filter_map(|(name, value)| Some((name.get(prefix.len()..)?.parse().ok()?, value)));
         let options = known.fold(ClientOptions::new(), |options, (key, value): (ClientConfigKey, _)| options.with_config(key, value));
-        Self { options: options.with_allow_http(true).with_timeout_disabled(), authorities: Vec::new() }
+        Self { options: options.with_allow_http(true).with_timeout_disabled(), authorities: Vec::new(), environment: environment.clone() }
     }
 
     fn client(&self) -> Result<HttpClient, Box<dyn Error>> {
         let option = |key| self.options.get_config_value(&key);
-        let is_on = |key| option(key).is_some_and(|value| variables::is_true(&value));
+        let is_on = |key| option(key).is_some_and(|value| is_true(&value));
         if self.authorities.is_empty() || is_on(ClientConfigKey::AllowInvalidCertificates) {
             return Ok(ReqwestConnector::default().connect(&self.options)?);
         }

@@ -1,58 +1,81 @@
-//! The environment variables that configure a bucket and its login. CI systems leave unset secrets empty and add line ends to pasted
-//! ones, so values are trimmed, and an empty one counts as not set.
+//! The environment variables that configure a bucket and its login.
 
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
-use crate::system::{MAX_SECRET, variable};
+use pravo_files::Environment;
 
-/// The name and the value of the first of these variables that is set.
-pub(super) fn first<'n>(names: &[&'n str]) -> Option<(&'n str, String)> {
-    names.iter().find_map(|&name| Some((name, variable(name)?.trim().to_owned())).filter(|(_, value)| !value.is_empty()))
+use crate::system::MAX_SECRET;
+
+/// Reads variables the way logins need them.
+///
+/// CI systems leave unset secrets empty and add line endings to pasted ones, so values are trimmed and an empty value counts as unset.
+pub(super) trait Variables {
+    /// The name and value of the first of these variables that is set.
+    fn first<'n>(&self, names: &[&'n str]) -> Option<(&'n str, String)>;
+
+    /// The variables that have a prefix, with their names in lower case.
+    fn prefixed(&self, prefix: &str) -> impl Iterator<Item = (String, String)>;
+
+    /// The file that a path refers to, if no shell has expanded the path.
+    fn resolve(&self, path: &str) -> PathBuf;
+
+    /// The trimmed contents of the file that a setting names.
+    ///
+    /// The setting may contain the secret itself by mistake, so an error shows its value only if it is clearly a path.
+    fn read_named(&self, setting: &str, path: &str) -> Result<String, String>;
+
+    /// The value of the first of these variables that is set.
+    fn value(&self, names: &[&str]) -> Option<String> {
+        self.first(names).map(|(_, value)| value)
+    }
+
+    /// Like [`Variables::value`], for a credential that is sent in a header.
+    fn credential(&self, names: &[&str]) -> Result<Option<String>, String> {
+        self.first(names).map(|(name, value)| check_credential(name, &value).map(|()| value)).transpose()
+    }
+
+    /// Returns `None` if the variable is not set.
+    fn flag(&self, name: &str) -> Option<bool> {
+        self.value(&[name]).map(|value| is_true(&value))
+    }
+
+    /// The variables with a prefix such as `AWS_` that are configuration keys of `object_store`.
+    fn config<Key: FromStr>(&self, prefix: &str) -> Vec<(Key, String)> {
+        self.prefixed(prefix).filter_map(|(name, value)| Some((name.parse().ok()?, value))).collect()
+    }
 }
 
-pub(super) fn value(names: &[&str]) -> Option<String> {
-    first(names).map(|(_, value)| value)
-}
+impl Variables for Environment {
+    fn first<'n>(&self, names: &[&'n str]) -> Option<(&'n str, String)> {
+        names.iter().find_map(|&name| Some((name, self.text(name)?.trim().to_owned())).filter(|(_, value)| !value.is_empty()))
+    }
 
-/// `None` if the variable is not set.
-pub(super) fn flag(name: &str) -> Option<bool> {
-    value(&[name]).map(|value| is_true(&value))
+    fn prefixed(&self, prefix: &str) -> impl Iterator<Item = (String, String)> {
+        let names = self.variables().filter_map(|(name, _)| name.to_str()).filter(move |name| name.starts_with(prefix));
+        names.filter_map(|name| Some((name.to_ascii_lowercase(), self.value(&[name])?)))
+    }
+
+    fn resolve(&self, path: &str) -> PathBuf {
+        self.working_directory().join(self.expand_home(path))
+    }
+
+    fn read_named(&self, setting: &str, path: &str) -> Result<String, String> {
+        pravo_files::read_text(&self.resolve(path), MAX_SECRET).map(|text| text.trim().to_owned()).map_err(|error| {
+            let path = self.expand_home(path);
+            let parent = path.parent().filter(|parent| ![Path::new(""), Path::new("/")].contains(parent));
+            let in_directory = parent.is_some_and(|parent| self.working_directory().join(parent).is_dir());
+            if in_directory || pravo_files::extension(&path).is_some_and(|extension| ["json", "pem", "crt"].contains(&extension.as_str())) {
+                format!("cannot read {}, which {setting} names: {error}", path.display())
+            } else {
+                format!("cannot read the file that {setting} names: {error}")
+            }
+        })
+    }
 }
 
 pub(super) fn is_true(text: &str) -> bool {
     ["true", "1", "yes", "y", "on"].iter().any(|word| word.eq_ignore_ascii_case(text))
-}
-
-/// The variables with a prefix such as `AWS_` that are configuration keys of `object_store`.
-pub(super) fn config<Key: FromStr>(prefix: &str) -> Vec<(Key, String)> {
-    prefixed(prefix).filter_map(|(name, value)| Some((name.parse().ok()?, value))).collect()
-}
-
-/// The variables with a prefix, with their names in lower case.
-pub(super) fn prefixed(prefix: &str) -> impl Iterator<Item = (String, String)> {
-    let names = std::env::vars_os().filter_map(|(name, _)| name.into_string().ok()).filter(move |name| name.starts_with(prefix));
-    names.filter_map(|name| Some((name.to_ascii_lowercase(), value(&[&name])?)))
-}
-
-/// A path that no shell has expanded.
-pub(super) fn expand_home(path: &str) -> PathBuf {
-    let below_home = ["~/", "$HOME/", "${HOME}/"].iter().find_map(|home| path.strip_prefix(home));
-    below_home.and_then(|rest| Some(std::env::home_dir()?.join(rest))).unwrap_or_else(|| path.into())
-}
-
-/// The trimmed text of the file that a setting names. The setting may hold the secret itself by mistake, so an error shows its value
-/// only if that is plainly a path.
-pub(super) fn read_named(setting: &str, path: &str) -> Result<String, String> {
-    let path = expand_home(path);
-    pravo_files::read_text(&path, MAX_SECRET).map(|text| text.trim().to_owned()).map_err(|error| {
-        let in_directory = path.parent().is_some_and(|parent| parent != Path::new("/") && parent.is_dir());
-        if in_directory || pravo_files::extension(&path).is_some_and(|extension| ["json", "pem", "crt"].contains(&extension.as_str())) {
-            format!("cannot read {}, which {setting} names: {error}", path.display())
-        } else {
-            format!("cannot read the file that {setting} names: {error}")
-        }
-    })
 }
 
 /// Checks that a credential can be sent in a header. `object_store` panics if it cannot.
@@ -64,7 +87,19 @@ pub(super) fn check_credential(what: &str, text: &str) -> Result<(), String> {
     }
 }
 
-/// As [`value`], for a credential that is sent in a header.
-pub(super) fn credential(names: &[&str]) -> Result<Option<String>, String> {
-    first(names).map(|(name, value)| check_credential(name, &value).map(|()| value)).transpose()
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn files_are_found_in_the_working_directory_and_a_misplaced_secret_is_not_shown() {
+        let directory = tempfile::tempdir().unwrap();
+        std::fs::write(directory.path().join("token"), "contents\n").unwrap();
+        let environment = Environment::default().with_working_directory(directory.path());
+        assert_eq!(environment.read_named("FILE", "token").unwrap(), "contents");
+        assert_eq!(
+            environment.read_named("FILE", "s3cr3t").unwrap_err(),
+            "cannot read the file that FILE names: No such file or directory (os error 2)"
+        );
+    }
 }

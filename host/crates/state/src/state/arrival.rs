@@ -55,6 +55,7 @@ impl State {
     ///
     /// # Errors
     /// If there is a state already, or it cannot be written.
+    #[doc(hidden)]
     pub async fn create(&self) -> Result<(), StateError> {
         // Taking the lock of a remote state writes to it.
         self.check_absent()?;

@@ -23,6 +23,7 @@ impl State {
     ///
     /// # Errors
     /// If there is no state, it is frozen, or it cannot be read.
+    #[doc(hidden)]
     pub fn backup(&self) -> Result<(Vec<u8>, TransactionId), StateError> {
         let view = self.usable_view()?;
         let last = self.last_transaction(&view)?;
@@ -37,6 +38,7 @@ impl State {
     ///
     /// # Errors
     /// If the state is not empty or cannot be written, or the backup is damaged or cannot be decrypted.
+    #[doc(hidden)]
     pub fn restore(&self, backup: &[u8], what: &str) -> Result<TransactionId, StateError> {
         let (id, image, last) = self.read_backup(backup, what)?;
         self.keys().all()?;

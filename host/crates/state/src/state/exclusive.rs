@@ -8,7 +8,7 @@ use super::{State, Storage};
 use crate::holder::Holder;
 use crate::image::Image;
 use crate::lock::Lock;
-use crate::log::{Guard, Log, Session};
+use crate::log::{HeldLock, Log, Session};
 use crate::open;
 
 /// A locked state.
@@ -28,8 +28,8 @@ impl Exclusive<'_> {
 
 impl State {
     pub(super) fn exclusive(&self, command: &str) -> Result<Exclusive<'_>, StateError> {
-        self.patiently(|| match self.storage() {
-            Storage::File(path) => Ok(Exclusive::File(path, Box::new(Lock::take(path, command)?))),
+        self.retry_while_locked(|| match self.storage() {
+            Storage::File(path) => Ok(Exclusive::File(path, Box::new(Lock::take(path, command, &self.context.environment)?))),
             Storage::Remote(log, _) => Ok(Exclusive::Remote(Box::new(Session::lock(log, command)?))),
         })
     }
@@ -40,7 +40,7 @@ impl State {
             return open::create(path, |transaction| image.restore(transaction));
         }
         open::replace_with(path, |new| {
-            let mut session = Session::new(&Log::in_file(new, self.around.clone())?, lock.holder.clone(), Guard::File { _lock: None })?;
+            let mut session = Session::new(&Log::in_file(new, self.context.clone())?, lock.holder.clone(), HeldLock::File { _lock: None })?;
             session.adopt(log);
             session.replace(image)
         })

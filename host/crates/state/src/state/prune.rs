@@ -21,6 +21,7 @@ const NAMED: usize = 10;
 /// What to remove from the history. A transaction is dropped if `before` or `older_than` says so.
 #[derive(Default)]
 #[non_exhaustive]
+#[doc(hidden)]
 pub struct Prune {
     /// Drops the transactions before this one.
     pub before: Option<u64>,
@@ -37,6 +38,7 @@ pub struct Prune {
 /// What a prune has done.
 #[derive(Debug, Default)]
 #[non_exhaustive]
+#[doc(hidden)]
 pub struct Pruned {
     /// Whether there was anything to do.
     pub is_rewritten: bool,
@@ -57,6 +59,7 @@ impl State {
     ///
     /// # Errors
     /// If the secret is in something current, there is no such transaction, or the state cannot be read or written.
+    #[doc(hidden)]
     pub fn prune(&self, request: &Prune) -> Result<Pruned, StateError> {
         let view = self.usable_view()?;
         self.cutoff(&view, request)?;

@@ -5,16 +5,17 @@ use pravo_model::state::{Record, StateError, StateStore as _};
 use super::{Backend, State};
 use crate::RedbStore;
 use crate::commit::Commit;
-use crate::guard::guarded;
 use crate::holder::Holder;
 use crate::junctions::Junctions;
 use crate::log::unrecorded::{self, Unrecorded};
 use crate::open;
+use crate::panics::catch_panics;
 use crate::view::View;
 
 /// The names of the files with kept results in the root directory.
 #[derive(Debug, Default)]
 #[non_exhaustive]
+#[doc(hidden)]
 pub struct KeptFiles {
     /// Those that this state takes, from its present store or an earlier one.
     pub own: Vec<String>,
@@ -45,8 +46,9 @@ impl State {
     ///
     /// # Errors
     /// If the state is frozen or cannot be read.
+    #[doc(hidden)]
     pub fn kept_files(&self) -> Result<KeptFiles, StateError> {
-        let names = unrecorded::names(&self.around.root);
+        let names = unrecorded::names(&self.context.root);
         if names.is_empty() {
             return Ok(KeptFiles::default());
         }
@@ -56,15 +58,15 @@ impl State {
     }
 
     fn unrecorded(&self, view: &View) -> Result<Vec<Unrecorded<'_>>, StateError> {
-        Unrecorded::all(&self.around, self.log_id(), view)
+        Unrecorded::all(&self.context, self.log_id(), view)
     }
 
     /// Records what was kept before the state moved to a plain file, whose lock is held. A log does this when it is claimed.
     pub(super) fn recover_into(&self, file: &RedbStore, view: &View) -> Result<(), StateError> {
         unrecorded::recover(&self.unrecorded(view)?, view, |commit, record| {
-            let commit = Commit { record: Some((record, Holder::this("state recover")?.origin)), ..commit };
+            let commit = Commit { record: Some((record, Holder::new("state recover", &self.context.environment)?.origin)), ..commit };
             let database = open::write(&file.target, file.new_key)?;
-            let written = guarded(|| {
+            let written = catch_panics(|| {
                 open::transact(&database, |to| commit.apply(to, &mut Junctions::default()))?;
                 Ok(database.close()?)
             });

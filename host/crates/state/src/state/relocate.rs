@@ -57,7 +57,7 @@ impl State {
         });
         let advice = format!("The state {self} is frozen now. Run the same command again, or give the move up with pravo state unfreeze.");
         arrived.map_err(|error| StateError { help: format!("{} {advice}", error.help).trim_start().to_owned(), ..error })?;
-        self.log_id().inspect(|id| remove_cache(&self.around.root, id));
+        self.log_id().inspect(|id| remove_cache(&self.context.root, id));
         Ok(())
     }
 
@@ -121,7 +121,7 @@ impl State {
 
     /// A checkout never opens the old store again, so what it has cached of it would outlast every rekey and purge.
     pub(super) fn remove_earlier_caches(&self, view: &View) -> Result<(), StateError> {
-        earlier_logs(view)?.into_iter().filter(|id| Some(id) != self.log_id().as_ref()).for_each(|id| remove_cache(&self.around.root, &id));
+        earlier_logs(view)?.into_iter().filter(|id| Some(id) != self.log_id().as_ref()).for_each(|id| remove_cache(&self.context.root, &id));
         Ok(())
     }
 
@@ -134,7 +134,7 @@ impl State {
             let help = r#"For example: $settings: state: encryption: keys: [{passphrase_env: "STATE_PASSPHRASE"}]"#;
             return Err(refused(format!("the settings name no keys for the state {self}"), help));
         }
-        self.patiently(|| match self.storage() {
+        self.retry_while_locked(|| match self.storage() {
             Storage::Remote(log, _) => {
                 let log = log.accepting_plain()?;
                 self.last_transaction(&log.view()?)?;
@@ -143,7 +143,7 @@ impl State {
             Storage::File(path) => {
                 let view = || if open::is_plain(path)? { view::open(path, [0; 32]) } else { self.any_view() };
                 self.last_transaction(&view()?)?;
-                let lock = Lock::take(path, REKEY)?;
+                let lock = Lock::take(path, REKEY, &self.context.environment)?;
                 let image = view()?.image()?;
                 self.write_file(path, &lock, image, encrypt, self.log_id())
             }

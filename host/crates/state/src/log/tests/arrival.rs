@@ -19,10 +19,10 @@ fn cut_off(operation: impl Fn(&State) -> Result<(), StateError>) -> Memory {
 }
 
 fn in_file(machine: &Arc<Machine>, keys: &[&str]) -> State {
-    machine.around(keys);
+    machine.context(keys);
     let mut settings = StateSettings::default();
     (settings.location, settings.keys) = (Location::File("new.state".into()), keys.iter().map(|key| KeySource::File((*key).into())).collect());
-    State::new(&settings, machine.0.path(), machine.clone()).unwrap()
+    State::new_in(&settings, machine.0.path(), machine.clone(), &Environment::default()).unwrap()
 }
 
 #[test]

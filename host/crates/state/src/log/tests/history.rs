@@ -68,7 +68,7 @@ fn the_history_of_2000_transactions_takes_at_most_50_requests() {
     let store = Memory::default();
     count(&store, 1..=1);
     // Six entries for each transaction, as a replacement writes them.
-    let log = Log::remote(Client::new(Arc::new(store.clone()), "test", TERM), TERM, Machine::new().around(&[])).unwrap();
+    let log = Log::remote(Client::new(Arc::new(store.clone()), "test", TERM), TERM, Machine::new().context(&[])).unwrap();
     let mut session = Session::lock(&log, "apply").unwrap();
     for transaction in 2..=2000 {
         let record = Some((state::TransactionRecord { ended: Some(1), ..Default::default() }, Default::default()));
@@ -159,7 +159,7 @@ fn a_writer_that_was_paused_across_a_prune_or_a_restore_gets_no_acknowledgement(
         intend(&*paused, "b").unwrap();
         events.iter().for_each(|event| event(&store, &backup));
         assert!(wait(paused.commit(result("b"))).unwrap_err().message.ends_with("so this run stops"));
-        assert!(matches!(&here.told()[..], [Notice::NotRecorded { kept: Ok(_), .. }]));
+        assert!(matches!(&here.notices()[..], [Notice::NotRecorded { kept: Ok(_), .. }]));
         drop(paused);
         transact(&fresh(&store), [vec![put("c", "")]]);
         assert_eq!(names(&fresh(&store)).unwrap(), "ac");

@@ -1,10 +1,11 @@
 //! The selected profile, the region and the endpoints. Settings come before variables, and variables before the profile.
 
+use pravo_files::Environment;
 use pravo_model::settings::Bucket;
 use pravo_net::aws::{Files, PROFILE_VARIABLES, Profile, Section};
 
 use crate::remote::names::{endpoint, label};
-use crate::remote::variables::{first, is_true, value};
+use crate::remote::variables::{Variables as _, is_true};
 
 /// The domains of the partitions, by how the names of their regions begin.
 const DOMAINS: [(&str, &str); 6] = [
@@ -17,6 +18,7 @@ const DOMAINS: [(&str, &str); 6] = [
 ];
 
 pub(super) struct Config {
+    pub(super) environment: Environment,
     pub(super) files: Files,
     pub(super) profile: Profile,
     pub(super) region: String,
@@ -24,23 +26,24 @@ pub(super) struct Config {
 }
 
 impl Config {
-    pub(super) fn read(bucket: &Bucket) -> Result<Self, String> {
-        let files = Files::read(&pravo_files::Environment::of_process())?;
-        let chosen = bucket.profile.clone().map(|name| ("$settings.state", name)).or_else(|| first(&PROFILE_VARIABLES));
+    pub(super) fn read(bucket: &Bucket, environment: &Environment) -> Result<Self, String> {
+        let files = Files::read(environment)?;
+        let chosen = bucket.profile.clone().map(|name| ("$settings.state", name)).or_else(|| environment.first(&PROFILE_VARIABLES));
         let profile = match chosen {
             Some((by, name)) => {
                 files.profile(&name)?.ok_or_else(|| format!("AWS's configuration files have no profile {name:?}, which {by} names"))?
             }
             None => files.profile("default")?.unwrap_or_else(|| Profile::empty("default")),
         };
-        let region = bucket.region.clone().or_else(|| value(&["AWS_REGION", "AWS_DEFAULT_REGION"])).or_else(|| profile.all.get("region"));
+        let region = bucket.region.clone().or_else(|| environment.value(&["AWS_REGION", "AWS_DEFAULT_REGION"])).or_else(|| profile.all.get("region"));
         let region = label("region", region.as_deref().unwrap_or("us-east-1"))?.to_owned();
-        Ok(Self { services: files.referenced(&profile, "services", "services")?.unwrap_or_default(), files, profile, region })
+        let services = files.referenced(&profile, "services", "services")?.unwrap_or_default();
+        Ok(Self { environment: environment.clone(), services, files, profile, region })
     }
 
     /// A setting of the profile, unless the variable of the same name overrides it.
     pub(super) fn get(&self, key: &str) -> Option<String> {
-        value(&[&format!("AWS_{}", key.to_uppercase())]).or_else(|| self.profile.all.get(key))
+        self.environment.value(&[&format!("AWS_{}", key.to_uppercase())]).or_else(|| self.profile.all.get(key))
     }
 
     pub(super) fn flag(&self, key: &str) -> bool {
@@ -49,7 +52,9 @@ impl Config {
 
     /// The configured endpoint of a service such as `s3` or `sso_oidc`.
     pub(super) fn endpoint(&self, service: &str) -> Result<Option<String>, String> {
-        let url = value(&[&format!("AWS_ENDPOINT_URL_{}", service.to_uppercase()), "AWS_ENDPOINT_URL"])
+        let url = self
+            .environment
+            .value(&[&format!("AWS_ENDPOINT_URL_{}", service.to_uppercase()), "AWS_ENDPOINT_URL"])
             .or_else(|| self.services.get(&format!("{service}.endpoint_url")))
             .or_else(|| self.profile.all.get("endpoint_url"));
         url.filter(|_| !self.flag("ignore_configured_endpoint_urls")).map(|url| Ok(endpoint(&url)?.to_owned())).transpose()
@@ -59,7 +64,7 @@ impl Config {
     pub(super) fn s3_endpoint(&self, bucket: &Bucket) -> Result<Option<String>, String> {
         let url = match &bucket.endpoint {
             Some(url) => Some(url.clone()),
-            None => self.endpoint("s3")?.or_else(|| value(&["AWS_ENDPOINT"])),
+            None => self.endpoint("s3")?.or_else(|| self.environment.value(&["AWS_ENDPOINT"])),
         };
         url.map(|url| Ok(endpoint(&url)?.to_owned())).transpose()
     }

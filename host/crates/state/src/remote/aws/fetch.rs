@@ -1,6 +1,5 @@
 //! Getting credentials from their source, with the clients of AWS's SDK.
 
-use std::process::Command;
 use std::time::SystemTime;
 
 use async_trait::async_trait;
@@ -22,18 +21,19 @@ use aws_smithy_types::retry::RetryConfig;
 use http::Request;
 use object_store::aws::AwsCredential;
 use pravo_net::aws::Keys;
+use pravo_net::command::SecretCommand;
 
 use super::config::Config;
-use super::source::{Role, SingleSignOn, Source};
+use super::source::{AwsSource, Role, SingleSignOn};
 use crate::remote::Fault;
-use crate::remote::login::{Failure, Issued, Login, LoginClient, parse_time, run};
-use crate::remote::variables::{check_credential, read_named};
+use crate::remote::login::{Issued, Login, LoginClient, LoginError, parse_time, run};
+use crate::remote::variables::{Variables as _, check_credential};
 
 const LOG_IN: &str = "Log in to AWS: set AWS_PROFILE, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.";
 
 pub(super) struct AwsLogin {
     pub(super) config: Config,
-    pub(super) source: Source,
+    pub(super) source: AwsSource,
     pub(super) client: LoginClient,
 }
 
@@ -49,48 +49,49 @@ impl Login for AwsLogin {
 }
 
 impl AwsLogin {
-    async fn credentials(&self, source: &Source) -> Result<Credentials, Fault> {
+    async fn credentials(&self, source: &AwsSource) -> Result<Credentials, Fault> {
         let keys = match source {
-            Source::Keys(keys) => keys.clone(),
-            Source::Role { role, source } => {
+            AwsSource::Keys(keys) => keys.clone(),
+            AwsSource::Role { role, source } => {
                 let help = "Check the credentials that assume the role, and its trust policy.";
                 let keys = Box::pin(self.credentials(source)).await?;
                 self.assume(role, keys).await.map_err(|failure| failure.explain(format!("cannot assume the role {}", role.arn), help))?
             }
-            Source::WebIdentity { role, token_file } => self.assume_with_token(role, token_file).await.map_err(|failure| {
+            AwsSource::WebIdentity { role, token_file } => self.assume_with_token(role, token_file).await.map_err(|failure| {
                 let help = "Check that the token is current, and that the role's trust policy accepts it.";
                 failure.explain(format!("cannot assume the role {} with a web identity token", role.arn), help)
             })?,
-            Source::SingleSignOn(sso) => self.single_sign_on(sso).await.map_err(|failure| {
+            AwsSource::SingleSignOn(sso) => self.single_sign_on(sso).await.map_err(|failure| {
                 let profile = &sso.profile;
                 failure.explain(
                     format!("the profile {profile:?} has no credentials from single sign-on"),
                     format!("Log in: aws sso login --profile {profile}"),
                 )
             })?,
-            Source::Process { profile, command } => printed("sh", &["-c", command]).await.map_err(|failure| {
+            AwsSource::Process { profile, command } => self.run_program("sh", &["-c", command]).await.map_err(|failure| {
                 failure.explain(
                     format!("the credential_process of the profile {profile:?} failed"),
                     "Check that it prints credentials. You may have to log in.",
                 )
             })?,
-            Source::Cli { profile } => {
-                printed("aws", &["configure", "export-credentials", "--format", "process", "--profile", profile]).await.map_err(|failure| {
+            AwsSource::Cli { profile } => self
+                .run_program("aws", &["configure", "export-credentials", "--format", "process", "--profile", profile])
+                .await
+                .map_err(|failure| {
                     let help =
                         "Profiles with login_session or mfa_serial get their credentials from version 2 of the AWS CLI. Install it, and log in.";
                     failure.explain(format!("aws configure export-credentials failed for the profile {profile:?}"), help)
-                })?
-            }
-            Source::Container => {
+                })?,
+            AwsSource::Container => {
                 let config = ProviderConfig::without_region().with_http_client(http_client(&self.client));
                 let provider = EcsCredentialsProvider::builder().configure(&config.with_behavior_version(Some(BehaviorVersion::latest()))).build();
                 let help = "Check the variables AWS_CONTAINER_CREDENTIALS_* and AWS_CONTAINER_AUTHORIZATION_*.";
-                provider.provide_credentials().await.map_err(|error| Failure::of(error).explain("cannot get the container's credentials", help))?
+                provider.provide_credentials().await.map_err(|error| LoginError::of(error).explain("cannot get the container's credentials", help))?
             }
-            Source::Instance(endpoint) => {
+            AwsSource::Instance(endpoint) => {
                 instance(endpoint, !self.config.flag("ec2_metadata_v1_disabled")).await.map_err(|failure| failure.no_credentials(LOG_IN))?
             }
-            Source::Missing => return Err(Fault::explained("no credentials were found", LOG_IN)),
+            AwsSource::Missing => return Err(Fault::explained("no credentials were found", LOG_IN)),
         };
         check_credential("the access key", keys.access_key_id())
             .and_then(|()| check_credential("the session token", keys.session_token().unwrap_or_default()))
@@ -98,8 +99,12 @@ impl AwsLogin {
         Ok(keys)
     }
 
+    async fn run_program(&self, program: &str, arguments: &[&str]) -> Result<Credentials, LoginError> {
+        run(SecretCommand::new(program, &self.config.environment).args(arguments)).await.map(from_json)
+    }
+
     /// Retries are the [`Client`](crate::remote::Client)'s.
-    fn sdk_config(&self, service: &str, region: &str) -> Result<SdkConfig, Failure> {
+    fn sdk_config(&self, service: &str, region: &str) -> Result<SdkConfig, LoginError> {
         let endpoint = self.config.endpoint(service)?;
         let mut builder = SdkConfig::builder()
             .behavior_version(BehaviorVersion::latest())
@@ -114,26 +119,27 @@ impl AwsLogin {
         Ok(builder.build())
     }
 
-    async fn assume(&self, role: &Role, keys: Credentials) -> Result<Credentials, Failure> {
+    async fn assume(&self, role: &Role, keys: Credentials) -> Result<Credentials, LoginError> {
         let config = self.sdk_config("sts", &self.config.region)?.into_builder().credentials_provider(SharedCredentialsProvider::new(keys)).build();
         let request = aws_sdk_sts::Client::new(&config).assume_role().role_arn(&role.arn).role_session_name(&role.session_name);
         let request = request.set_external_id(role.external_id.clone()).set_duration_seconds(role.seconds);
-        assumed(request.send().await.map_err(Failure::of)?.credentials)
+        assumed(request.send().await.map_err(LoginError::of)?.credentials)
     }
 
-    async fn assume_with_token(&self, role: &Role, (setting, path): &(&str, String)) -> Result<Credentials, Failure> {
+    async fn assume_with_token(&self, role: &Role, (setting, path): &(&str, String)) -> Result<Credentials, LoginError> {
         let request = aws_sdk_sts::Client::new(&self.sdk_config("sts", &self.config.region)?).assume_role_with_web_identity();
         let request = request.role_arn(&role.arn).role_session_name(&role.session_name).set_duration_seconds(role.seconds);
-        assumed(request.web_identity_token(read_named(setting, path)?).send().await.map_err(Failure::of)?.credentials)
+        let token = self.config.environment.read_named(setting, path)?;
+        assumed(request.web_identity_token(token).send().await.map_err(LoginError::of)?.credentials)
     }
 
-    async fn single_sign_on(&self, sso: &SingleSignOn) -> Result<Credentials, Failure> {
+    async fn single_sign_on(&self, sso: &SingleSignOn) -> Result<Credentials, LoginError> {
         let tokens = SsoTokenProvider::builder().configure(&self.sdk_config("sso_oidc", &sso.region)?).region(Region::new(sso.region.clone()));
         let tokens = tokens.session_name(&sso.session).start_url(&sso.start_url).build().await;
-        let token = tokens.provide_token().await.map_err(Failure::of)?;
+        let token = tokens.provide_token().await.map_err(LoginError::of)?;
         check_credential("the cached token", token.token())?;
         let request = aws_sdk_sso::Client::new(&self.sdk_config("sso", &sso.region)?).get_role_credentials();
-        let answer = request.account_id(&sso.account).role_name(&sso.role).access_token(token.token()).send().await.map_err(Failure::of)?;
+        let answer = request.account_id(&sso.account).role_name(&sso.role).access_token(token.token()).send().await.map_err(LoginError::of)?;
         let keys = answer.role_credentials.and_then(|keys| {
             let expiry = SystemTime::try_from(DateTime::from_millis(keys.expiration)).ok();
             Some(Credentials::new(keys.access_key_id?, keys.secret_access_key?, keys.session_token, expiry, "single sign-on"))
@@ -142,21 +148,21 @@ impl AwsLogin {
     }
 }
 
-fn no_keys() -> Failure {
-    Failure::Refused("its answer holds no credentials".to_owned())
+fn no_keys() -> LoginError {
+    LoginError::Refused("its answer holds no credentials".to_owned())
 }
 
-fn assumed(keys: Option<aws_sdk_sts::types::Credentials>) -> Result<Credentials, Failure> {
+fn assumed(keys: Option<aws_sdk_sts::types::Credentials>) -> Result<Credentials, LoginError> {
     let keys = keys.ok_or_else(no_keys)?;
     Ok(Credentials::new(keys.access_key_id, keys.secret_access_key, Some(keys.session_token), keys.expiration.try_into().ok(), "STS"))
 }
 
 /// The instance's role. Unlike the SDK's client, the CLI falls back to version 1 of the protocol if the service gives no session token.
-async fn instance(endpoint: &str, allows_version_1: bool) -> Result<Credentials, Failure> {
+async fn instance(endpoint: &str, allows_version_1: bool) -> Result<Credentials, LoginError> {
     let client = LoginClient::for_metadata()?;
     let request = Request::put(format!("{endpoint}/latest/api/token")).header("x-aws-ec2-metadata-token-ttl-seconds", "600");
     let session = match client.text(request.header("Content-Length", "0"), String::new()).await {
-        Err(Failure::Refused(_)) if allows_version_1 => None,
+        Err(LoginError::Refused(_)) if allows_version_1 => None,
         token => Some(token?),
     };
     let get = |role: &str| {
@@ -169,12 +175,6 @@ async fn instance(endpoint: &str, allows_version_1: bool) -> Result<Credentials,
 
 fn from_json(keys: Keys) -> Credentials {
     Credentials::new(keys.access_key_id, keys.secret_access_key, keys.session_token, keys.expiration.as_deref().map(parse_time), "JSON")
-}
-
-async fn printed(program: &str, arguments: &[&str]) -> Result<Credentials, Failure> {
-    let mut command = Command::new(program);
-    command.args(arguments);
-    run(command).await.map(from_json)
 }
 
 fn http_client(client: &LoginClient) -> SharedHttpClient {

@@ -2,20 +2,22 @@
 //! one would be another identity.
 
 use aws_credential_types::Credentials;
-use pravo_net::aws::{Files, Profile, Section};
+use pravo_files::Environment;
+use pravo_net::aws::{Profile, Section};
 
 use super::config::Config;
 use crate::remote::names::{endpoint, label};
-use crate::remote::variables::{check_credential, credential, first, flag, value};
+use crate::remote::process;
+use crate::remote::variables::{Variables as _, check_credential};
 
 /// The longest chain of `source_profile`.
 const MAX_CHAIN: usize = 16;
 
-pub(super) enum Source {
+pub(super) enum AwsSource {
     Keys(Credentials),
     Role {
         role: Role,
-        source: Box<Source>,
+        source: Box<AwsSource>,
     },
     /// The token file is given by the name and the value of its setting.
     WebIdentity {
@@ -55,29 +57,29 @@ pub(super) struct SingleSignOn {
     pub(super) role: String,
 }
 
-impl Source {
+impl AwsSource {
     /// A profile that is named in the settings is like the CLI's `--profile`: credentials in variables do not count.
     pub(super) fn choose(config: &Config, is_profile_in_settings: bool) -> Result<Self, String> {
-        let profile = &config.profile;
-        if !is_profile_in_settings && let Some(keys) = keys_in_variables()? {
+        let (profile, environment) = (&config.profile, &config.environment);
+        if !is_profile_in_settings && let Some(keys) = keys_in_variables(environment)? {
             return Ok(keys);
         }
         if assumes_role(profile) {
             return role_of(config, profile, 0);
         }
-        if !is_profile_in_settings && let Some(identity) = web_identity_in_variables(profile)? {
+        if !is_profile_in_settings && let Some(identity) = web_identity_in_variables(profile, environment)? {
             return Ok(identity);
         }
-        if let Some(source) = own_credentials(&config.files, profile)? {
+        if let Some(source) = own_credentials(config, profile)? {
             return Ok(source);
         }
-        if let Some((name, _)) = first(&["AWS_ACCESS_KEY_ID", "AWS_WEB_IDENTITY_TOKEN_FILE"]) {
+        if let Some((name, _)) = environment.first(&["AWS_ACCESS_KEY_ID", "AWS_WEB_IDENTITY_TOKEN_FILE"]) {
             return Err(format!(
                 "the profile {:?} has no credentials, and {name} does not count because $settings.state names a profile",
                 profile.name
             ));
         }
-        container()?.map_or_else(|| instance(config), Ok)
+        container(environment)?.map_or_else(|| instance(config), Ok)
     }
 }
 
@@ -96,44 +98,44 @@ fn required(profile: &Profile, section: &Section, key: &str) -> Result<String, S
     section.get(key).ok_or_else(|| format!("the profile {:?} lacks {key}", profile.name))
 }
 
-fn keys_in_variables() -> Result<Option<Source>, String> {
-    let Some(id) = credential(&["AWS_ACCESS_KEY_ID"])? else { return Ok(None) };
-    let secret = credential(&["AWS_SECRET_ACCESS_KEY"])?.ok_or("AWS_ACCESS_KEY_ID is set, but AWS_SECRET_ACCESS_KEY is not")?;
-    let token = credential(&["AWS_SESSION_TOKEN", "AWS_SECURITY_TOKEN", "AWS_TOKEN"])?;
-    Ok(Some(Source::Keys(Credentials::new(id, secret, token, None, "variables"))))
+fn keys_in_variables(environment: &Environment) -> Result<Option<AwsSource>, String> {
+    let Some(id) = environment.credential(&["AWS_ACCESS_KEY_ID"])? else { return Ok(None) };
+    let secret = environment.credential(&["AWS_SECRET_ACCESS_KEY"])?.ok_or("AWS_ACCESS_KEY_ID is set, but AWS_SECRET_ACCESS_KEY is not")?;
+    let token = environment.credential(&["AWS_SESSION_TOKEN", "AWS_SECURITY_TOKEN", "AWS_TOKEN"])?;
+    Ok(Some(AwsSource::Keys(Credentials::new(id, secret, token, None, "variables"))))
 }
 
-fn keys_in(profile: &Profile, section: &Section) -> Result<Source, String> {
+fn keys_in(profile: &Profile, section: &Section) -> Result<AwsSource, String> {
     for key in ["aws_access_key_id", "aws_secret_access_key", "aws_session_token", "aws_security_token"] {
         check_credential(&format!("{key} of the profile {:?}", profile.name), &section.get(key).unwrap_or_default())
             .map_err(|why| format!("{why}: an indented line continues the one above"))?;
     }
     let (id, secret) = (required(profile, section, "aws_access_key_id")?, required(profile, section, "aws_secret_access_key")?);
     let token = section.get("aws_session_token").or_else(|| section.get("aws_security_token"));
-    Ok(Source::Keys(Credentials::new(id, secret, token, None, "profile")))
+    Ok(AwsSource::Keys(Credentials::new(id, secret, token, None, "profile")))
 }
 
 /// What the variables leave open comes from the profile.
-fn web_identity_in_variables(profile: &Profile) -> Result<Option<Source>, String> {
+fn web_identity_in_variables(profile: &Profile, environment: &Environment) -> Result<Option<AwsSource>, String> {
     let in_profile = || Some(("web_identity_token_file", profile.all.get("web_identity_token_file")?));
-    let Some(token_file) = first(&["AWS_WEB_IDENTITY_TOKEN_FILE"]).or_else(in_profile) else { return Ok(None) };
-    let arn = value(&["AWS_ROLE_ARN"]).or_else(|| profile.all.get("role_arn"));
+    let Some(token_file) = environment.first(&["AWS_WEB_IDENTITY_TOKEN_FILE"]).or_else(in_profile) else { return Ok(None) };
+    let arn = environment.value(&["AWS_ROLE_ARN"]).or_else(|| profile.all.get("role_arn"));
     let mut role = Role::new(arn.ok_or_else(|| format!("{} is set, but AWS_ROLE_ARN is not", token_file.0))?, &profile.all);
-    role.session_name = value(&["AWS_ROLE_SESSION_NAME"]).unwrap_or(role.session_name);
-    Ok(Some(Source::WebIdentity { role, token_file }))
+    role.session_name = environment.value(&["AWS_ROLE_SESSION_NAME"]).unwrap_or(role.session_name);
+    Ok(Some(AwsSource::WebIdentity { role, token_file }))
 }
 
 fn assumes_role(profile: &Profile) -> bool {
     profile.all.has("role_arn") && !profile.all.has("web_identity_token_file")
 }
 
-fn role_of(config: &Config, profile: &Profile, depth: usize) -> Result<Source, String> {
+fn role_of(config: &Config, profile: &Profile, depth: usize) -> Result<AwsSource, String> {
     let name = &profile.name;
     if depth == MAX_CHAIN {
         return Err(format!("source_profile leads in a circle through the profile {name:?}"));
     }
     if profile.all.has("mfa_serial") {
-        return Ok(Source::Cli { profile: name.clone() });
+        return Ok(AwsSource::Cli { profile: name.clone() });
     }
     let source = match (profile.all.get("source_profile"), profile.all.get("credential_source")) {
         (Some(source), None) => {
@@ -143,13 +145,13 @@ fn role_of(config: &Config, profile: &Profile, depth: usize) -> Result<Source, S
             if assumes_role(&source) && !source.all.has("aws_access_key_id") {
                 role_of(config, &source, depth + 1)?
             } else {
-                own_credentials(&config.files, &source)?.ok_or_else(|| format!("the source_profile {:?} has no credentials", source.name))?
+                own_credentials(config, &source)?.ok_or_else(|| format!("the source_profile {:?} has no credentials", source.name))?
             }
         }
         (None, Some(source)) => {
             let found = match source.to_lowercase().as_str() {
-                "environment" => keys_in_variables()?,
-                "ecscontainer" => container()?,
+                "environment" => keys_in_variables(&config.environment)?,
+                "ecscontainer" => container(&config.environment)?,
                 "ec2instancemetadata" => Some(instance(config)?),
                 _ => return Err(format!("the credential_source of the profile {name:?} is not Environment, EcsContainer or Ec2InstanceMetadata")),
             };
@@ -157,22 +159,22 @@ fn role_of(config: &Config, profile: &Profile, depth: usize) -> Result<Source, S
         }
         _ => return Err(format!("the profile {name:?} has a role_arn, so it needs either source_profile or credential_source")),
     };
-    Ok(Source::Role { role: Role::new(required(profile, &profile.all, "role_arn")?, &profile.all), source: Box::new(source) })
+    Ok(AwsSource::Role { role: Role::new(required(profile, &profile.all, "role_arn")?, &profile.all), source: Box::new(source) })
 }
 
 /// The credentials of a profile that do not come from another one.
-fn own_credentials(files: &Files, profile: &Profile) -> Result<Option<Source>, String> {
+fn own_credentials(config: &Config, profile: &Profile) -> Result<Option<AwsSource>, String> {
     let (all, name) = (&profile.all, profile.name.clone());
     Ok(Some(if let Some(path) = all.get("web_identity_token_file") {
-        Source::WebIdentity { role: Role::new(required(profile, all, "role_arn")?, all), token_file: ("web_identity_token_file", path) }
+        AwsSource::WebIdentity { role: Role::new(required(profile, all, "role_arn")?, all), token_file: ("web_identity_token_file", path) }
     } else if all.has("sso_account_id") || all.has("sso_role_name") {
-        Source::SingleSignOn(single_sign_on(files, profile)?)
+        AwsSource::SingleSignOn(single_sign_on(config, profile)?)
     } else if profile.credentials.has("aws_access_key_id") {
         keys_in(profile, &profile.credentials)?
     } else if all.has("login_session") {
-        Source::Cli { profile: name }
+        AwsSource::Cli { profile: name }
     } else if let Some(command) = all.get("credential_process") {
-        Source::Process { profile: name, command: command.replace('\n', " ") }
+        AwsSource::Process { profile: name, command: command.replace('\n', " ") }
     } else if profile.config.has("aws_access_key_id") {
         keys_in(profile, &profile.config)?
     } else {
@@ -180,8 +182,10 @@ fn own_credentials(files: &Files, profile: &Profile) -> Result<Option<Source>, S
     }))
 }
 
-fn single_sign_on(files: &Files, profile: &Profile) -> Result<SingleSignOn, String> {
-    let session = files.referenced(profile, "sso_session", "sso-session")?.unwrap_or_default();
+fn single_sign_on(config: &Config, profile: &Profile) -> Result<SingleSignOn, String> {
+    // The SDK looks for its token cache in the process's home directory.
+    process::check_variables(&config.environment, &["HOME"])?;
+    let session = config.files.referenced(profile, "sso_session", "sso-session")?.unwrap_or_default();
     let get = |key: &str| match (session.get(key), profile.all.get(key)) {
         (Some(one), Some(other)) if one != other => Err(format!("the profile {:?} and its sso-session differ in {key}", profile.name)),
         (Some(value), _) => Ok(value),
@@ -199,19 +203,25 @@ fn single_sign_on(files: &Files, profile: &Profile) -> Result<SingleSignOn, Stri
 }
 
 /// The SDK reads the variables itself, and panics over an address of the wrong form.
-fn container() -> Result<Option<Source>, String> {
-    let relative = "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI";
-    let Some((name, address)) = first(&[relative, "AWS_CONTAINER_CREDENTIALS_FULL_URI"]) else { return Ok(None) };
+fn container(environment: &Environment) -> Result<Option<AwsSource>, String> {
+    let [relative, full] = ["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "AWS_CONTAINER_CREDENTIALS_FULL_URI"];
+    let token_file = "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE";
+    let Some((name, address)) = environment.first(&[relative, full]) else { return Ok(None) };
+    process::check_variables(environment, &[relative, full, token_file, "AWS_CONTAINER_AUTHORIZATION_TOKEN"])?;
+    if environment.path(token_file).is_some_and(|path| path.is_relative()) {
+        process::check_working_directory(environment)?;
+    }
     let is_valid = if name == relative { address.starts_with('/') } else { endpoint(&address).is_ok() };
-    if is_valid { Ok(Some(Source::Container)) } else { Err(format!("{name} is not a valid address")) }
+    if is_valid { Ok(Some(AwsSource::Container)) } else { Err(format!("{name} is not a valid address")) }
 }
 
-fn instance(config: &Config) -> Result<Source, String> {
-    if flag("AWS_EC2_METADATA_DISABLED") == Some(true) {
-        return Ok(Source::Missing);
+fn instance(config: &Config) -> Result<AwsSource, String> {
+    let environment = &config.environment;
+    if environment.flag("AWS_EC2_METADATA_DISABLED") == Some(true) {
+        return Ok(AwsSource::Missing);
     }
     let is_ipv6 = config.get("ec2_metadata_service_endpoint_mode").is_some_and(|mode| mode.eq_ignore_ascii_case("ipv6"));
-    let configured = config.get("ec2_metadata_service_endpoint").or_else(|| value(&["AWS_METADATA_ENDPOINT"]));
+    let configured = config.get("ec2_metadata_service_endpoint").or_else(|| environment.value(&["AWS_METADATA_ENDPOINT"]));
     let url = configured.as_deref().unwrap_or(if is_ipv6 { "http://[fd00:ec2::254]" } else { "http://169.254.169.254" });
-    Ok(Source::Instance(endpoint(url)?.to_owned()))
+    Ok(AwsSource::Instance(endpoint(url)?.to_owned()))
 }

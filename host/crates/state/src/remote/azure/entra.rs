@@ -2,13 +2,14 @@
 
 use http::Request;
 use object_store::azure::AzureCredential;
+use pravo_files::Environment;
 use serde::Deserialize;
 use url::Url;
 
 use super::SCOPE;
 use crate::remote::Fault;
-use crate::remote::login::{Failure, Issued, LoginClient};
-use crate::remote::variables::{credential, first, read_named, value};
+use crate::remote::login::{Issued, LoginClient, LoginError};
+use crate::remote::variables::Variables as _;
 
 /// Where the OIDC token comes from. It lasts only minutes, so each renewal gets a new one.
 pub(super) enum Assertion {
@@ -19,27 +20,27 @@ pub(super) enum Assertion {
 }
 
 impl Assertion {
-    pub(super) fn from_variables() -> Result<Option<Self>, String> {
-        if let Some(token) = value(&["ARM_OIDC_TOKEN"]) {
+    pub(super) fn from_variables(environment: &Environment) -> Result<Option<Self>, String> {
+        if let Some(token) = environment.value(&["ARM_OIDC_TOKEN"]) {
             return Ok(Some(Self::Given(token)));
         }
-        if let Some((name, path)) = first(&["ARM_OIDC_TOKEN_FILE_PATH", "AZURE_FEDERATED_TOKEN_FILE"]) {
+        if let Some((name, path)) = environment.first(&["ARM_OIDC_TOKEN_FILE_PATH", "AZURE_FEDERATED_TOKEN_FILE"]) {
             return Ok(Some(Self::File(name, path)));
         }
-        let url = first(&["ARM_OIDC_REQUEST_URL", "ACTIONS_ID_TOKEN_REQUEST_URL", "SYSTEM_OIDCREQUESTURI"]);
-        let bearer = credential(&["ARM_OIDC_REQUEST_TOKEN", "ACTIONS_ID_TOKEN_REQUEST_TOKEN", "SYSTEM_ACCESSTOKEN"])?;
+        let url = environment.first(&["ARM_OIDC_REQUEST_URL", "ACTIONS_ID_TOKEN_REQUEST_URL", "SYSTEM_OIDCREQUESTURI"]);
+        let bearer = environment.credential(&["ARM_OIDC_REQUEST_TOKEN", "ACTIONS_ID_TOKEN_REQUEST_TOKEN", "SYSTEM_ACCESSTOKEN"])?;
         let Some(((name, url), bearer)) = url.zip(bearer) else { return Ok(None) };
         let url = Url::parse(&url).map_err(|_| format!("{name} is not a URL"))?;
         let connection =
             ["ARM_ADO_PIPELINE_SERVICE_CONNECTION_ID", "ARM_OIDC_AZURE_SERVICE_CONNECTION_ID", "AZURESUBSCRIPTION_SERVICE_CONNECTION_ID"];
-        match value(&connection) {
+        match environment.value(&connection) {
             Some(id) => Ok(Some(Self::Pipelines { url: with_defaults(url, &[("api-version", "7.1"), ("serviceConnectionId", &id)]), bearer })),
             None if name == "SYSTEM_OIDCREQUESTURI" => Err("ARM_USE_OIDC is set, but ARM_ADO_PIPELINE_SERVICE_CONNECTION_ID is not".to_owned()),
             None => Ok(Some(Self::GitHub { url: with_defaults(url, &[("audience", "api://AzureADTokenExchange")]), bearer })),
         }
     }
 
-    async fn token(&self, client: &LoginClient) -> Result<String, Failure> {
+    async fn token(&self, client: &LoginClient, environment: &Environment) -> Result<String, LoginError> {
         #[derive(Deserialize)]
         struct Answer {
             #[serde(alias = "oidcToken")]
@@ -48,7 +49,7 @@ impl Assertion {
 
         let (request, bearer) = match self {
             Self::Given(token) => return Ok(token.clone()),
-            Self::File(setting, path) => return Ok(read_named(setting, path)?),
+            Self::File(setting, path) => return Ok(environment.read_named(setting, path)?),
             Self::GitHub { url, bearer } => (Request::get(url.as_str()), bearer),
             Self::Pipelines { url, bearer } => {
                 // Without the last header, a refusal is a redirect to a page for signing in.
@@ -79,14 +80,15 @@ pub(super) struct Federated {
 }
 
 impl Federated {
-    pub(super) async fn fetch(&self) -> Result<Issued<AzureCredential>, Fault> {
+    pub(super) async fn fetch(&self, environment: &Environment) -> Result<Issued<AzureCredential>, Fault> {
         let help = "Check that the job may request credentials by OIDC.";
-        let assertion = self.assertion.token(&self.client).await.map_err(|failure| failure.explain("cannot get the OIDC token", help))?;
+        let assertion =
+            self.assertion.token(&self.client, environment).await.map_err(|failure| failure.explain("cannot get the OIDC token", help))?;
         let help = "Check the application's federated credentials: their issuer, subject and audience must match the job.";
         self.exchange(&assertion).await.map_err(|failure| failure.explain("cannot log in to Azure with the OIDC token", help))
     }
 
-    async fn exchange(&self, assertion: &str) -> Result<Issued<AzureCredential>, Failure> {
+    async fn exchange(&self, assertion: &str) -> Result<Issued<AzureCredential>, LoginError> {
         let form = [
             ("grant_type", "client_credentials"),
             ("scope", SCOPE),

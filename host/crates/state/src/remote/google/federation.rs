@@ -7,13 +7,14 @@ use std::collections::BTreeMap;
 use async_trait::async_trait;
 use http::Request;
 use object_store::gcp::GcpCredential;
+use pravo_files::Environment;
 use serde::Deserialize;
 use serde_json::Value;
 
 use super::{SCOPE, bearer, text};
 use crate::remote::Fault;
-use crate::remote::login::{Failure, Issued, Login, LoginClient};
-use crate::remote::variables::read_named;
+use crate::remote::login::{Issued, Login, LoginClient, LoginError};
+use crate::remote::variables::Variables as _;
 
 pub(super) const CHECK_POOL: &str = "Check the credentials, and that the provider of their identity pool accepts this job.";
 
@@ -21,6 +22,7 @@ pub(super) struct Federation {
     origin: String,
     account: Account,
     client: LoginClient,
+    environment: Environment,
 }
 
 #[derive(Deserialize)]
@@ -43,18 +45,18 @@ struct TokenSource {
 
 impl Federation {
     /// `None` for all other credentials, such as those of workforce pools, of AWS and of programs.
-    pub(super) fn new(origin: &str, json: &Value, client: &LoginClient) -> Option<Self> {
+    pub(super) fn new(origin: &str, json: &Value, client: &LoginClient, environment: &Environment) -> Option<Self> {
         let others = ["/client_id", "/workforce_pool_user_project", "/credential_source/environment_id", "/credential_source/executable"];
         if text(json, "type")? != "external_account" || others.iter().any(|pointer| json.pointer(pointer).is_some()) {
             return None;
         }
-        Some(Self { origin: origin.to_owned(), account: Account::deserialize(json).ok()?, client: client.clone() })
+        Some(Self { origin: origin.to_owned(), account: Account::deserialize(json).ok()?, client: client.clone(), environment: environment.clone() })
     }
 
-    async fn subject_token(&self) -> Result<String, Failure> {
+    async fn subject_token(&self) -> Result<String, LoginError> {
         let source = &self.account.credential_source;
         let contents = match (&source.file, &source.url) {
-            (Some(path), _) => read_named("credential_source", path)?,
+            (Some(path), _) => self.environment.read_named("credential_source", path)?,
             (None, Some(url)) => {
                 let request = source.headers.iter().fold(Request::get(url), |request, (name, value)| request.header(name, value));
                 self.client.text(request, String::new()).await?
@@ -69,7 +71,7 @@ impl Federation {
         Ok(token.ok_or_else(|| format!("credential_source gives no JSON with the field {field:?}"))?)
     }
 
-    async fn exchange(&self, subject_token: &str) -> Result<Issued<GcpCredential>, Failure> {
+    async fn exchange(&self, subject_token: &str) -> Result<Issued<GcpCredential>, LoginError> {
         let form = [
             ("grant_type", "urn:ietf:params:oauth:grant-type:token-exchange"),
             ("requested_token_type", "urn:ietf:params:oauth:token-type:access_token"),

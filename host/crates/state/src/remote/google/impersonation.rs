@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::{SCOPE, bearer};
 use crate::remote::Fault;
-use crate::remote::login::{Failure, Issued, Login, LoginClient, parse_time};
+use crate::remote::login::{Issued, Login, LoginClient, LoginError, parse_time};
 use crate::remote::variables::check_credential;
 
 /// `None` if that is no account's address.
@@ -32,7 +32,7 @@ struct Answer {
 }
 
 impl Impersonation {
-    async fn token(&self, source: &str) -> Result<Issued<GcpCredential>, Failure> {
+    async fn token(&self, source: &str) -> Result<Issued<GcpCredential>, LoginError> {
         let request = Request::post(&self.url).header("Authorization", format!("Bearer {source}")).header("Content-Type", "application/json");
         let answer: Answer = self.client.json(request, json!({"scope": [SCOPE], "delegates": self.delegates}).to_string()).await?;
         check_credential("the access token", &answer.access_token)?;

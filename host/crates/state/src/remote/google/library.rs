@@ -7,18 +7,22 @@ use google_cloud_auth::credentials::{AccessTokenCredentials, external_account, e
 use google_cloud_auth::errors::CredentialsError;
 use http::HeaderMap;
 use object_store::gcp::GcpCredential;
+use pravo_files::Environment;
 use serde_json::Value;
 
 use super::federation::CHECK_POOL;
 use super::{LOG_IN, bearer, text};
-use crate::remote::login::{Failure, Issued, Login, TIME_LIMIT, without_quotes};
+use crate::remote::login::{Issued, Login, LoginError, TIME_LIMIT, without_quotes};
 use crate::remote::refusal::Refusal;
 use crate::remote::variables::check_credential;
-use crate::remote::{Fault, causes, root_cause};
+use crate::remote::{Fault, causes, process, root_cause};
 use crate::system::locked;
 
 /// The library appends answers and the contents of token files to its messages after this mark.
 const BODY: &str = ", body=<";
+
+/// What the library reads from the process to log in with an AWS identity.
+const AWS_VARIABLES: [&str; 5] = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_REGION", "AWS_DEFAULT_REGION"];
 
 pub(super) struct Library {
     origin: String,
@@ -29,16 +33,25 @@ pub(super) struct Library {
 }
 
 impl Library {
-    pub(super) fn new(origin: &str, json: &Value) -> Self {
+    pub(super) fn new(origin: &str, json: &Value, environment: &Environment) -> Result<Self, String> {
+        if json.pointer("/credential_source/executable").is_some_and(|program| !program.is_null()) {
+            process::check_inherited(environment)?;
+        }
+        if json.pointer("/credential_source/environment_id").is_some_and(|id| !id.is_null()) {
+            process::check_variables(environment, &AWS_VARIABLES)?;
+        }
         let mut json = json.clone();
+        if let Some(Value::String(path)) = json.pointer_mut("/credential_source/file") {
+            *path = environment.working_directory().join(&*path).to_string_lossy().into_owned();
+        }
         // The first is the caller's step. The second cannot be read while serde_json keeps numbers as text; `TIME_LIMIT` applies instead.
         for (parent, field) in [("", "service_account_impersonation_url"), ("/credential_source/executable", "timeout_millis")] {
             json.pointer_mut(parent).and_then(Value::as_object_mut).and_then(|fields| fields.remove(field));
         }
-        Self { origin: origin.to_owned(), kind: text(&json, "type").unwrap_or_default(), json, loaded: Mutex::default() }
+        Ok(Self { origin: origin.to_owned(), kind: text(&json, "type").unwrap_or_default(), json, loaded: Mutex::default() })
     }
 
-    fn load(&self) -> Result<AccessTokenCredentials, Failure> {
+    fn load(&self) -> Result<AccessTokenCredentials, LoginError> {
         let json = self.json.clone();
         let built = match self.kind.as_str() {
             "authorized_user" => user_account::Builder::new(json).build_access_token_credentials(),
@@ -46,13 +59,13 @@ impl Library {
             "external_account_authorized_user" => external_account_authorized_user::Builder::new(json).build_access_token_credentials(),
             other => return Err(format!("their type {other:?} is not supported").into()),
         };
-        built.map_err(Failure::of)
+        built.map_err(LoginError::of)
     }
 
-    async fn token(&self) -> Result<String, Failure> {
+    async fn token(&self) -> Result<String, LoginError> {
         let known = locked(&self.loaded).take();
         let credentials = known.map_or_else(|| self.load(), Ok)?;
-        let silent = |_| Failure::Unreachable("the login service did not answer".to_owned());
+        let silent = |_| LoginError::Unreachable("the login service did not answer".to_owned());
         let token = tokio::time::timeout(TIME_LIMIT, credentials.access_token()).await.map_err(silent)?.map_err(|error| failure(&error))?.token;
         check_credential("the access token", &token)?;
         *locked(&self.loaded) = Some(credentials);
@@ -72,7 +85,7 @@ impl Login for Library {
 }
 
 /// The library's error, without the tokens that it quotes.
-fn failure(error: &CredentialsError) -> Failure {
+fn failure(error: &CredentialsError) -> LoginError {
     let innermost = causes(error).filter_map(|cause| cause.downcast_ref::<CredentialsError>()).last().unwrap_or(error).to_string();
     let request = causes(error).find_map(|cause| cause.downcast_ref::<reqwest::Error>());
     if let Some(status) = request.and_then(reqwest::Error::status) {
@@ -84,9 +97,11 @@ fn failure(error: &CredentialsError) -> Failure {
     match request {
         Some(request) if error.is_transient() => {
             let server = request.url().map_or_else(|| "the login service".to_owned(), |url| url.origin().ascii_serialization());
-            Failure::Unreachable(format!("{server}: {cause}"))
+            LoginError::Unreachable(format!("{server}: {cause}"))
         }
-        _ if causes(error).any(|cause| cause.is::<std::io::Error>()) => Failure::Refused(format!("their credential_source cannot be read: {cause}")),
-        _ => Failure::Refused(cause),
+        _ if causes(error).any(|cause| cause.is::<std::io::Error>()) => {
+            LoginError::Refused(format!("their credential_source cannot be read: {cause}"))
+        }
+        _ => LoginError::Refused(cause),
     }
 }

@@ -4,19 +4,21 @@ use std::io;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
+use pravo_files::Environment;
+
 use super::syntax::Pairs;
-use crate::system::{MAX_SECRET, user_file, variable};
+use crate::system::MAX_SECRET;
 
 /// Debian's. Other builds of libpq have their own, which `PGSYSCONFDIR` can name.
 const SYSTEM_DIRECTORY: &str = "/etc/postgresql-common";
 
 /// The parameters of a service, from the user's file or else the system's.
-pub(super) fn service(name: &str) -> Result<Pairs, String> {
-    let system = PathBuf::from(variable("PGSYSCONFDIR").unwrap_or_else(|| SYSTEM_DIRECTORY.to_owned())).join("pg_service.conf");
-    let paths: Vec<PathBuf> = user_file("PGSERVICEFILE", ".pg_service.conf").into_iter().chain([system]).collect();
+pub(super) fn service(name: &str, environment: &Environment) -> Result<Pairs, String> {
+    let system = Path::new(environment.text("PGSYSCONFDIR").unwrap_or(SYSTEM_DIRECTORY)).join("pg_service.conf");
+    let paths: Vec<PathBuf> = user_file("PGSERVICEFILE", ".pg_service.conf", environment).into_iter().chain([system]).collect();
     for path in &paths {
-        let text = match pravo_files::read_text(path, MAX_SECRET) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound && variable("PGSERVICEFILE").is_none_or(|named| path != Path::new(&named)) => {
+        let text = match pravo_files::read_text(&environment.working_directory().join(path), MAX_SECRET) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound && environment.path("PGSERVICEFILE") != Some(path) => {
                 continue;
             }
             text => text.map_err(|error| format!("{}: {error}", path.display()))?,
@@ -45,10 +47,16 @@ fn section(text: &str, name: &str) -> Result<Option<Pairs>, usize> {
 }
 
 /// The password for a host, port, database and user. As in libpq, a file that others may read is ignored.
-pub(super) fn password(file: Option<&str>, wanted: [&str; 4]) -> Option<String> {
-    let path = file.map(PathBuf::from).or_else(|| user_file("PGPASSFILE", ".pgpass"))?;
+pub(super) fn password(file: Option<&str>, wanted: [&str; 4], environment: &Environment) -> Option<String> {
+    let path = file.map(PathBuf::from).or_else(|| user_file("PGPASSFILE", ".pgpass", environment))?;
+    let path = environment.working_directory().join(path);
     path.metadata().ok().filter(|file| file.permissions().mode() & 0o077 == 0)?;
     pravo_files::read_text(&path, MAX_SECRET).ok()?.lines().find_map(|line| password_of(line, wanted))
+}
+
+/// The file that a variable names, or else the default one in the home directory.
+fn user_file(variable: &str, in_home: &str, environment: &Environment) -> Option<PathBuf> {
+    environment.text(variable).map(PathBuf::from).or_else(|| Some(environment.home()?.join(in_home)))
 }
 
 fn password_of(line: &str, wanted: [&str; 4]) -> Option<String> {

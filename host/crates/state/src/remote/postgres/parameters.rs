@@ -3,9 +3,10 @@
 use std::fmt;
 use std::path::Path;
 
+use pravo_files::Environment;
+
 use super::files;
 use super::syntax::{self, Pairs};
-use crate::system::variable;
 
 const VARIABLES: [(&str, &str); 27] = [
     ("host", "PGHOST"),
@@ -42,7 +43,11 @@ const SOCKET_DIRECTORIES: [&str; 2] = ["/var/run/postgresql", "/tmp"];
 const DEFAULT_PORT: u16 = 5432;
 
 /// Whoever handles a parameter takes it out, so that one that nobody knows can be refused.
-pub(super) struct Parameters(Pairs);
+pub(super) struct Parameters {
+    pairs: Pairs,
+    /// Where the files that they name are looked up.
+    pub(super) environment: Environment,
+}
 
 /// One of the servers that are tried in turn.
 pub(super) struct Server {
@@ -66,30 +71,31 @@ impl fmt::Display for Server {
 }
 
 impl Parameters {
-    pub(super) fn resolve(url: &str) -> Result<Self, String> {
+    pub(super) fn resolve(url: &str, environment: &Environment) -> Result<Self, String> {
         let mut given = syntax::parse(url)
             .ok_or("its url is neither of the form postgres://USER:PASSWORD@HOST:PORT/DATABASE?NAME=VALUE nor a list of NAME=VALUE")?;
+        let variable = |name: &str| environment.text(name).map(str::to_owned);
         let mut pairs: Pairs = VARIABLES.iter().filter_map(|(key, name)| Some(((*key).to_owned(), variable(name)?))).collect();
         if let Some(service) = given.remove("service").or_else(|| variable("PGSERVICE")) {
-            pairs.extend(files::service(&service)?);
+            pairs.extend(files::service(&service, environment)?);
         }
         pairs.extend(given);
         if !pairs.contains_key("user") {
             pairs.insert("user".to_owned(), whoami::username().map_err(|_| "no user is named: set its url, or PGUSER")?);
         }
-        Ok(Self(pairs))
+        Ok(Self { pairs, environment: environment.clone() })
     }
 
     pub(super) fn get(&self, key: &str) -> Option<&str> {
-        self.0.get(key).map(String::as_str)
+        self.pairs.get(key).map(String::as_str)
     }
 
     pub(super) fn take(&mut self, key: &str) -> Option<String> {
-        self.0.remove(key)
+        self.pairs.remove(key)
     }
 
     pub(super) fn into_pairs(self) -> Pairs {
-        self.0
+        self.pairs
     }
 
     pub(super) fn database(&self) -> &str {
@@ -115,7 +121,8 @@ impl Parameters {
 
     /// The password that is given, or else the one that the password file has for a server.
     pub(super) fn password(&self, server: &Server) -> Option<String> {
-        let stored = |host| files::password(self.get("passfile"), [host, &server.port.to_string(), self.database(), self.get("user")?]);
+        let stored =
+            |host| files::password(self.get("passfile"), [host, &server.port.to_string(), self.database(), self.get("user")?], &self.environment);
         self.get("password").map(str::to_owned).or_else(|| stored(&server.host)).or_else(|| server.is_socket().then(|| stored("localhost"))?)
     }
 }

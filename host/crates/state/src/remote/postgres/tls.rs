@@ -5,6 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use pravo_files::Environment;
 use pravo_model::state::StateErrorKind;
 use rustls::crypto::{CryptoProvider, aws_lc_rs};
 use rustls::pki_types::pem::PemObject as _;
@@ -49,14 +50,16 @@ pub(super) fn configure(parameters: &mut Parameters, only_sockets: bool) -> Resu
 
 /// The file that a parameter names, or else the one in `~/.postgresql` if it exists.
 fn file(parameters: &mut Parameters, key: &str, default: &str) -> Option<PathBuf> {
-    parameters.take(key).map(PathBuf::from).or_else(|| Some(std::env::home_dir()?.join(".postgresql").join(default)).filter(|path| path.exists()))
+    let (named, environment) = (parameters.take(key), &parameters.environment);
+    let in_home = || Some(environment.home()?.join(".postgresql").join(default)).filter(|path| environment.working_directory().join(path).exists());
+    named.map(PathBuf::from).or_else(in_home)
 }
 
 /// Without an authority, the system's are trusted.
 fn connector(parameters: &mut Parameters, check: Check, authority: Option<PathBuf>) -> Result<MakeRustlsConnect, Box<dyn Error>> {
     let (own, system) = match (check, authority) {
         (Check::Nothing, _) => (Vec::new(), Vec::new()),
-        (_, Some(path)) => (certificates(&path)?, Vec::new()),
+        (_, Some(path)) => (certificates(&path, &parameters.environment)?, Vec::new()),
         (Check::Full, None) => (Vec::new(), rustls_native_certs::load_native_certs().certs),
         (Check::Authority, None) => return Err("without sslmode=verify-full, sslrootcert must name a file".into()),
     };
@@ -90,16 +93,18 @@ fn identity(parameters: &mut Parameters, provider: &CryptoProvider) -> Result<Op
         (other, _) => return Err(format!("pravo does not support sslcertmode={}", other.escape_debug()).into()),
     };
     let unusable = || format!("{} is not an unencrypted private key in PEM", key.display());
-    let key = PrivateKeyDer::from_pem_slice(&pem(&key)?).map_err(|_| unusable())?;
-    Ok(Some(CertifiedKey::new(certificates(&chain)?, provider.key_provider.load_private_key(key)?)))
+    let key = PrivateKeyDer::from_pem_slice(&pem(&key, &parameters.environment)?).map_err(|_| unusable())?;
+    Ok(Some(CertifiedKey::new(certificates(&chain, &parameters.environment)?, provider.key_provider.load_private_key(key)?)))
 }
 
-fn pem(path: &Path) -> Result<Vec<u8>, String> {
-    pravo_files::read_text(path, MAX_SECRET).map(String::into_bytes).map_err(|error| format!("{}: {error}", path.display()))
+fn pem(path: &Path, environment: &Environment) -> Result<Vec<u8>, String> {
+    pravo_files::read_text(&environment.working_directory().join(path), MAX_SECRET)
+        .map(String::into_bytes)
+        .map_err(|error| format!("{}: {error}", path.display()))
 }
 
-fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
-    let found = CertificateDer::pem_slice_iter(&pem(path)?).collect::<Result<Vec<_>, _>>().ok().filter(|found| !found.is_empty());
+fn certificates(path: &Path, environment: &Environment) -> Result<Vec<CertificateDer<'static>>, String> {
+    let found = CertificateDer::pem_slice_iter(&pem(path, environment)?).collect::<Result<Vec<_>, _>>().ok().filter(|found| !found.is_empty());
     found.ok_or_else(|| format!("{} holds no certificate in PEM", path.display()))
 }
 
