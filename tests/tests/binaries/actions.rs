@@ -55,7 +55,7 @@ fn what_cannot_be_invoked_is_refused_by_the_plan() {
     sandbox.pravo("plan --invoke made").exits(1).says(&["made reads something that is not applied yet"]);
     sandbox.pravo("plan --invoke a").exits(1).says(&["a is no action of the specification"]);
     rewrite(&sandbox, r#"a: $p.#Resource.trace_object & {name: "a", $lifecycle: after_create: ["first"]}"#);
-    sandbox.pravo("validate").exits(1).says(&["$lifecycle.after_create has an element that refers to no action"]);
+    sandbox.pravo("validate").exits(1).says(&["$lifecycle.after_create has an element that does not refer to an action"]);
 }
 
 #[test]

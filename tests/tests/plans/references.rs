@@ -2,7 +2,7 @@
 
 use super::{APPLY, Root};
 
-const REFUSAL: &str = "pet.length is read, but the object has another value, which ignore_changes keeps";
+const REFUSAL: &str = "pet.length is referenced, but because of ignore_changes the object has a different value";
 
 fn pet(length: u32) -> String {
     format!(r#"pet: #Pet & {{length: {length}, $lifecycle: ignore_changes: ["length"]}}"#)

@@ -40,7 +40,7 @@ fn an_ignored_password_is_not_passed_on() {
     root.apply();
     root.edit("first-password", "second-password");
     let refusal = root.pravo("apply --auto-approve").exits(1).stderr;
-    assert!(refusal.contains("Error: role.password is read, but the object has another value, which ignore_changes keeps\n"), "{refusal}");
+    assert!(refusal.contains("Error: role.password is referenced, but because of ignore_changes the object has a different value\n"), "{refusal}");
 
     root.edit("role.password", "role.$object.password");
     root.apply();

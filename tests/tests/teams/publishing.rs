@@ -87,7 +87,7 @@ fn no_value_is_dropped_silently() {
     root.pravo("plan --target a --detailed-exitcode").exits(0);
     assert!(root.pravo("plan --detailed-exitcode").exits(2).stdout.contains(removal));
     declare(&root, "a: #Pet, $publish: 1");
-    root.pravo("plan").exits(1).says(&["$publish is a struct of named values"]);
+    root.pravo("plan").exits(1).says(&["$publish must be a struct of named values"]);
 }
 
 #[test]

@@ -6,7 +6,7 @@ use pravo_cue::{Label, LabelKind, Number as CueNumber, Value as CueValue};
 use pravo_diag::Diagnostic;
 use pravo_model::{Number, Path, PathStep, Value};
 
-/// A number of CUE; `None` for infinities, what is no number, and what is too long to write out.
+/// Converts a CUE number. Returns `None` for infinities, NaN, and numbers that are too long to write out.
 pub(crate) fn number_from_cue(number: &CueNumber) -> Option<Number> {
     match number {
         CueNumber::Int(integer) => Some(Number::from(*integer)),
@@ -14,7 +14,7 @@ pub(crate) fn number_from_cue(number: &CueNumber) -> Option<Number> {
     }
 }
 
-/// The error for a value at a path that holds a number which providers and the state cannot take.
+/// Returns an error if the value at a path contains a number that providers and the state cannot represent.
 pub(crate) fn number_out_of_range(path: String, value: &CueValue) -> Option<Diagnostic> {
     fn fits(value: &CueValue) -> bool {
         match value {
@@ -27,11 +27,11 @@ pub(crate) fn number_out_of_range(path: String, value: &CueValue) -> Option<Diag
     (!fits(value)).then(|| {
         Diagnostic::error("specification.number", format!("{path}: number out of range"))
             .with_path(path)
-            .with_help("numbers are passed on and stored with all their digits: use a finite one with an exponent from -10000 to 10000, or a string")
+            .with_help("numbers are sent and stored with all their digits: use a finite number with an exponent between -10000 and 10000, or a string")
     })
 }
 
-/// A number for CUE: an integer where it is one.
+/// Converts a number to CUE, as an integer if it is whole.
 pub(crate) fn number_to_cue(number: &Number) -> CueNumber {
     if let Some(integer) = number.as_i64() {
         return CueNumber::Int(integer);
@@ -49,7 +49,7 @@ pub(crate) fn number_to_cue(number: &Number) -> CueNumber {
     CueNumber::from(decimal)
 }
 
-/// A value for CUE. An unknown in it may be of any kind.
+/// Converts a value to CUE. Unknown values in it may be of any kind.
 pub(crate) fn to_cue(value: Value) -> CueValue {
     match value {
         Value::Null => CueValue::Null,
@@ -62,7 +62,7 @@ pub(crate) fn to_cue(value: Value) -> CueValue {
     }
 }
 
-/// Every name becomes an attribute: only a schema tells attributes from keys.
+/// Every name becomes an attribute, because attributes and map keys can only be distinguished with a schema.
 pub(crate) fn path_from_cue(session: &Session, labels: &[Label]) -> Path {
     let step = |label: &Label| match label.kind() {
         LabelKind::Index => PathStep::Index(label.id().into()),

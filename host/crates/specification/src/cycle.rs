@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use pravo_diag::{Diagnostic, Span};
 
-/// A cycle in a graph, as its nodes in order, the smallest node of it first; `None` where there is none. Linear but for
-/// the search around each node that is left when everything that cannot be on a cycle is taken away.
+/// Finds a cycle in a graph and returns its nodes in order, starting with the smallest. Takes linear time, plus one search from
+/// each node that remains after pruning (see [`core()`]).
 pub(crate) fn find<N: Ord>(edges: &BTreeMap<N, BTreeSet<N>>) -> Option<Vec<&N>> {
     let core = core(edges);
     let mut cycle = core.iter().find_map(|&node| around(node, edges, &core))?;
@@ -14,21 +14,21 @@ pub(crate) fn find<N: Ord>(edges: &BTreeMap<N, BTreeSet<N>>) -> Option<Vec<&N>> 
     Some(cycle)
 }
 
-/// The text of a cycle: `a -> b -> a`.
+/// Formats a cycle as `a -> b -> a`.
 fn text<N: std::fmt::Display>(cycle: &[N]) -> String {
     let mut names: Vec<String> = cycle.iter().map(N::to_string).collect();
     names.extend(names.first().cloned());
     names.join(" -> ")
 }
 
-/// The error for a cycle, with the places of those on it.
+/// The error for a cycle, with a label for each node on it.
 pub(crate) fn diagnostic<N: std::fmt::Display>(cycle: &[N], span: impl Fn(&N) -> Option<Span>) -> Diagnostic {
     let diagnostic = Diagnostic::error("specification.cycle", format!("cycle: {}", text(cycle)))
-        .with_help("each needs a value of the next before it can be planned: give one of them a value that is written in the specification");
+        .with_help("each resource needs a value from the next before it can be planned: break the cycle by writing one of those values in the specification");
     cycle.iter().filter_map(span).fold(diagnostic, |diagnostic, span| diagnostic.at(span, ""))
 }
 
-/// What is left when nodes that lead nowhere are taken away, again and again: cycles and what leads to them.
+/// Repeatedly removes nodes without outgoing edges. What remains are the cycles and the nodes that lead to them.
 fn core<N: Ord>(edges: &BTreeMap<N, BTreeSet<N>>) -> BTreeSet<&N> {
     let mut before: BTreeMap<&N, Vec<&N>> = BTreeMap::new();
     let mut open: BTreeMap<&N, usize> = BTreeMap::new();
@@ -53,7 +53,7 @@ fn core<N: Ord>(edges: &BTreeMap<N, BTreeSet<N>>) -> BTreeSet<&N> {
     open.into_keys().collect()
 }
 
-/// The shortest way from a node back to it.
+/// The shortest path from a node back to itself.
 fn around<'g, N: Ord>(start: &'g N, edges: &'g BTreeMap<N, BTreeSet<N>>, core: &BTreeSet<&'g N>) -> Option<Vec<&'g N>> {
     let mut from: BTreeMap<&N, &N> = BTreeMap::new();
     let mut queue = VecDeque::from([start]);

@@ -64,7 +64,8 @@ impl RootEvaluator {
         Ok(Self { session: Session::new(Arc::new(program), *limits), root_path: root.import_path.clone(), generated })
     }
 
-    /// Evaluates some nodes, and all that was wanted before, as far as the answers allow. Fails only if a limit is exceeded.
+    /// Evaluates the given nodes and all previously requested ones as far as the answers allow. Fails only if a limit is
+    /// exceeded.
     pub(crate) fn evaluate(&mut self, nodes: impl IntoIterator<Item = Node>, want: Want) -> Result<(), Vec<Diagnostic>> {
         nodes.into_iter().for_each(|node| self.session.want(node, want));
         self.run()
@@ -73,7 +74,7 @@ impl RootEvaluator {
     /// [`RootEvaluator::evaluate`] without further nodes.
     pub(crate) fn run(&mut self) -> Result<(), Vec<Diagnostic>> {
         self.session.run().map(drop).map_err(|limit| {
-            let help = "raise it with --eval-steps or --eval-memory, or make the specification smaller";
+            let help = "raise the limit with --eval-steps or --eval-memory, or make the specification smaller";
             vec![Diagnostic::error("cue.limit", limit.to_string()).with_path(limit.path.clone()).with_help(help).at_known(limit.span)]
         })
     }
@@ -173,7 +174,7 @@ impl RootEvaluator {
         match names.join(", ") {
             _ if questions.is_empty() => "a value, which is known only after the apply".to_owned(),
             names if questions.iter().all(|question| kind(question) == Some(HostKind::Body(Kind::Ephemeral))) => {
-                format!("{names}, which is ephemeral: it is another in every run")
+                format!("{names}, which is ephemeral and can differ in every run")
             }
             names => format!("{names}, which is known only after the apply"),
         }

@@ -76,7 +76,7 @@ fn function(name: &str, parameters: &[(&str, Type)], result: Type) -> (String, F
     (name.to_owned(), FunctionSchema { parameters: parameters.collect(), result, description: String::new() })
 }
 
-/// What the tests know of `hashicorp/random`.
+/// The test schema of `hashicorp/random`.
 pub(crate) fn random() -> ProviderSchema {
     ProviderSchema {
         format: 1,
@@ -91,7 +91,7 @@ pub(crate) fn random() -> ProviderSchema {
     }
 }
 
-/// What the tests know of `hashicorp/local`.
+/// The test schema of `hashicorp/local`.
 pub(crate) fn local() -> ProviderSchema {
     ProviderSchema {
         format: 1,

@@ -1,4 +1,4 @@
-//! Reads the packages that a package imports, directly or not.
+//! Loads the packages that a package imports, directly or transitively.
 
 use std::collections::BTreeMap;
 
@@ -46,12 +46,12 @@ impl Imports {
     }
 }
 
-/// An import path without the name behind the colon.
+/// Strips the `:name` qualifier from an import path.
 pub(crate) fn without_qualifier(path: &str) -> &str {
     path.split_once(':').map_or(path, |(path, _)| path)
 }
 
-/// Everything that a package imports and that needs no provider; the policy package is always among it.
+/// Loads a policy's imports, except for provider packages. The result always includes `pravo.dev/policy`.
 pub(crate) fn policy_imports(reader: &mut Reader, package: &Package) -> Result<Vec<Package>, Vec<Diagnostic>> {
     let mut imports = Imports::read(reader, package)?;
     imports.paths.entry(POLICY.to_owned()).or_insert(NO_SPAN);
@@ -79,7 +79,8 @@ fn imports_of(files: &[File]) -> Vec<(String, Span)> {
     specs.filter_map(|spec| Some((literals::decode(&spec.path.text)?, spec.path.span))).collect()
 }
 
-/// Whether the evaluator has the package itself: the first segment of a path of a module has a dot, and `tool` packages are the reader's.
+/// Whether a package is built into the evaluator. Module paths have a dot in their first segment, and `tool` packages come from the
+/// reader.
 fn is_standard(path: &str) -> bool {
     !path.split('/').next().unwrap_or(path).contains('.') && !path.starts_with("tool/")
 }

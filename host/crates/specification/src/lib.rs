@@ -1,7 +1,27 @@
-//! What pravo reads out of CUE: settings, provider instances, resources, meta fields, bodies and edges.
+//! Interprets CUE as a pravo specification: settings, provider instances, resources, meta fields and dependencies.
 //!
-//! A [`Root`] parses files ([`load`]) and adds the providers' generated packages ([`package`]). A `conversation` evaluates them and walks
-//! the `nodes`. It copies each resource out as a `tree`, which `meta` and `schema` turn into a body for the engine.
+//! A [`Root`] parses the files ([`load`]) and adds the providers' generated packages ([`package`]). A `conversation` evaluates them and
+//! walks the resulting `nodes`. It copies each resource out as a `tree`, which `meta` and `schema` turn into a body for the engine.
+//!
+//! # Where to look
+//!
+//! | Question | Module |
+//! |---|---|
+//! | Which files make up a package, and how are imports found? | [`load`], `imports` |
+//! | How do tags get into fields, and which tags can select the state? | `load::tags`, `load::state_tags` |
+//! | Which providers does a root need? | `requirements` |
+//! | How does a provider's schema become CUE? | [`package`] |
+//! | Why does a schema with thousands of types cost only what is used? | `package::selection` |
+//! | How are blocks written as structs, and how are paths and answers translated? | `schema`, `package::attribute` |
+//! | Is this struct a resource, an alias or a copy, and of which provider instance? | `nodes`, `conversation::walk`, `conversation::template` |
+//! | How are bodies and questions exchanged with the engine? | `conversation` |
+//! | What does a resource depend on, and how are large dependency sets shared? | `conversation::body`, `conversation::edges` |
+//! | How are `$depends_on` and action triggers read? | `conversation::reference_lists` |
+//! | How is `replace_triggered_by` read? | `conversation::replace_triggers` |
+//! | What happens if an attribute under `ignore_changes` is referenced? | `conversation::ignored` |
+//! | How do the values that other roots publish get into `$roots`? | `root::published` |
+//! | How is a plan checked against a policy? | [`policy`] |
+//! | Where do hints such as "the attribute is a string" come from? | `advice` |
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
 

@@ -5,17 +5,17 @@ use pravo_cue::syntax::literal;
 use pravo_diag::{Diagnostic, Span};
 use pravo_model::capability::Allow;
 
-/// Where an expression stands.
+/// The position of an expression.
 pub(crate) fn span(expression: &Expression) -> Span {
     expression.span()
 }
 
 fn not_literal(expression: &Expression, what: &str) -> Diagnostic {
-    let help = "the provider package that is imported depends on it: write it out, without references, interpolation or operators";
+    let help = "it determines which provider package is imported, so write it without references, interpolation or operators";
     Diagnostic::error("specification.literal", format!("{what} must be a literal")).at(span(expression), "").with_help(help)
 }
 
-/// The text of a string literal.
+/// Decodes a string literal.
 pub(crate) fn decode(text: &str) -> Option<String> {
     match literal::string(text) {
         Ok(literal::Text::String(text)) => Some(text),
@@ -42,7 +42,7 @@ pub(crate) fn fields(declarations: &[Declaration]) -> Vec<(String, &Expression)>
     found.collect()
 }
 
-/// The named fields of a struct literal; none of anything else.
+/// The named fields of a struct literal. Empty for any other expression.
 pub(crate) fn members(expression: &Expression) -> Vec<(String, &Expression)> {
     match expression {
         Expression::Struct(inner) => fields(&inner.declarations),
@@ -57,10 +57,10 @@ pub(crate) fn lookup<'a>(declarations: &'a [Declaration], path: &[&str]) -> Vec<
     candidates.into_iter().filter(|(name, _)| name == last).map(|(_, value)| value).collect()
 }
 
-/// A string literal.
+/// Reads a string literal.
 ///
 /// # Errors
-/// Where it is something else.
+/// Fails if the expression is anything else.
 pub(crate) fn text(expression: &Expression) -> Result<String, Diagnostic> {
     match expression {
         Expression::Literal(text) if text.kind == LiteralKind::String => {
@@ -71,14 +71,14 @@ pub(crate) fn text(expression: &Expression) -> Result<String, Diagnostic> {
     }
 }
 
-/// An `$allow`.
+/// Reads an `$allow`.
 ///
 /// # Errors
-/// Where it is no literal, or names an unknown capability.
+/// Fails if it is not a literal, or names an unknown capability.
 pub(crate) fn allow(expression: &Expression) -> Result<Allow, Diagnostic> {
     let json = json(expression)?;
     Allow::parse(&json.to_string()).map_err(|error| {
-        let help = "$allow takes fs: [{path: \"…\", access: \"read\" or \"write\"}], net: [\"host\"], reads: [\"POST /path\"], proxies: [\"host:port\"], env: [\"NAME\"], clock: true, random: true";
+        let help = "$allow accepts fs: [{path: \"…\", access: \"read\" or \"write\"}], net: [\"host\"], reads: [\"POST /path\"], proxies: [\"host:port\"], env: [\"NAME\"], clock: true, random: true";
         Diagnostic::error("specification.allow", error.to_string()).at(span(expression), "").with_help(help)
     })
 }
@@ -94,7 +94,7 @@ fn json(expression: &Expression) -> Result<serde_json::Value, Diagnostic> {
             LiteralKind::False => Ok(Value::Bool(false)),
             LiteralKind::String => text(expression).map(Value::String),
             LiteralKind::Integer | LiteralKind::Float => {
-                literal.text.parse::<u32>().map(Value::from).map_err(|_| not_literal(expression, "$allow takes only plain whole numbers; it"))
+                literal.text.parse::<u32>().map(Value::from).map_err(|_| not_literal(expression, "$allow accepts only plain integers; it"))
             }
         },
         Expression::List(list) => list.elements.iter().map(json).collect::<Result<_, _>>().map(Value::Array),
@@ -109,7 +109,7 @@ fn json(expression: &Expression) -> Result<serde_json::Value, Diagnostic> {
                 };
                 let value = json(&field.value)?;
                 if fields.insert(name.clone(), value).is_some() {
-                    let summary = format!("$allow has {name} twice");
+                    let summary = format!("$allow lists {name} twice");
                     return Err(Diagnostic::error("specification.allow", summary).at(field.span, "").with_help("write each capability once"));
                 }
             }

@@ -31,8 +31,8 @@ impl MetaReader<'_> {
                 ("$import", Data::Struct(_), Some(identity)) => meta.import_identity = self.identity(&path, tree, &identity.block),
                 ("$import", ..) => meta.import = self.string(&path, tree),
                 ("$lifecycle", Data::Struct(fields), _) => self.lifecycle(&path, fields, &schema.block, &mut meta),
-                ("$lifecycle", ..) => self.error(&path, tree.node, format!("$lifecycle is a struct, not a {}", tree.kind())),
-                _ => self.error(&path, tree.node, format!("{name} is no meta field of this kind")),
+                ("$lifecycle", ..) => self.error(&path, tree.node, format!("$lifecycle must be a struct, not a {}", tree.kind())),
+                _ => self.error(&path, tree.node, format!("{name} is not a valid meta field here")),
             }
         }
         meta
@@ -58,14 +58,14 @@ impl MetaReader<'_> {
         let (path, session) = (Path([path.steps(), below.steps()].concat()), &self.evaluator.session);
         let trace = session.trace(node);
         let cause = self.evaluator.describe_unknown(&[session.questions(trace.asks), session.questions(trace.guards)].concat());
-        self.error(&path, node, format!("{path} must be known when planning, but it needs {cause}"));
+        self.error(&path, node, format!("{path} must be known when planning, but it depends on {cause}"));
         false
     }
 
     /// Reports a value of the wrong kind. Null means unset.
     fn mistyped<T: Default>(&mut self, path: &Path, tree: &Tree, expected: &str) -> T {
         if !tree.is_null() {
-            self.error(path, tree.node, format!("{path} is {expected}, not a {}", tree.kind()));
+            self.error(path, tree.node, format!("{path} must be {expected}, not a {}", tree.kind()));
         }
         T::default()
     }
@@ -80,7 +80,7 @@ impl MetaReader<'_> {
 
     fn moved(&mut self, path: &Path, tree: &Tree) -> Option<Move> {
         let problem = match self.string(path, tree)?.parse::<Address>() {
-            Ok(from) if from == *self.address => "$from names the address itself; it names the address that the record had before".to_owned(),
+            Ok(from) if from == *self.address => "$from is the same as the current address; set it to the previous address".to_owned(),
             Ok(from) => return Some(Move { from, group: false, instance: None, span: self.evaluator.value_span(tree.node).unwrap_or(NO_SPAN) }),
             Err(error) => format!("$from: {error}"),
         };
@@ -96,11 +96,11 @@ impl MetaReader<'_> {
             },
             Err(mismatches) => {
                 let first = mismatches.first()?;
-                (Path([path.steps(), first.path.steps()].concat()), first.node, format!("takes {}, this is {}", first.expected, first.found))
+                (Path([path.steps(), first.path.steps()].concat()), first.node, format!("expects {}, found {}", first.expected, first.found))
             }
         };
         let names: Vec<&str> = block.attributes.keys().map(|name| name.as_str()).collect();
-        self.error_with_help(&path, node, format!("$import: the identity {problem}"), format!("the identity of this type has {}", names.join(", ")));
+        self.error_with_help(&path, node, format!("$import: the identity {problem}"), format!("the identity attributes of this type are {}", names.join(", ")));
         None
     }
 
@@ -132,7 +132,7 @@ impl MetaReader<'_> {
             let at = path.then(PathStep::Index(index));
             let Some(name) = self.string(&at, element) else { continue };
             if name == "*" && elements.len() > 1 {
-                self.error(&at, element.node, format!("{path}: \"*\" stands for every attribute, so it stands alone"));
+                self.error(&at, element.node, format!("{path}: \"*\" matches every attribute, so it must be the only element"));
             } else if name != "*" && members().all(|member| member != name) && !is_path(block, &name) {
                 self.error_with_help(&at, element.node, format!("{path}: there is no attribute {name:?}"), suggestion(&name, members()));
             }
@@ -148,7 +148,8 @@ impl MetaReader<'_> {
     }
 }
 
-/// Whether a text is a CUE path into a type. The elements of a set cannot be named; a field of a list is that of each element.
+/// Whether a string is a valid CUE path into a type. Set elements cannot be addressed, and selecting a field of a list selects it
+/// in each element.
 fn is_path(block: &Block, text: &str) -> bool {
     fn leads_into(kind: &Type, path: &[Segment]) -> bool {
         match (kind, path) {
@@ -190,7 +191,7 @@ mod tests {
     fn what_is_wrong_is_named() {
         let cases = [
             (r#"$lifecycle: refresh: "15 minutes""#, r#"note: $lifecycle.refresh: "15 minutes" is not a refresh age"#),
-            ("$lifecycle: refresh: pet.id", "note: $lifecycle.refresh must be known when planning, but it needs pet.id, which"),
+            ("$lifecycle: refresh: pet.id", "note: $lifecycle.refresh must be known when planning, but it depends on pet.id, which"),
             ("$lifecycle: ignore_changes: [null, pet.id, pet.id]", "note: $lifecycle.ignore_changes[1] must be known"),
             (
                 r#"$lifecycle: ignore_changes: ["conten"]"#,
@@ -198,9 +199,9 @@ mod tests {
             ),
             (r#"$lifecycle: ignore_changes: ["*", "content"]"#, r#"note: $lifecycle.ignore_changes: "*" stands for every attribute"#),
             ("$lifecycle: ignore_change: []", r#"note: $lifecycle has no field "ignore_change"; did you mean "ignore_changes"?"#),
-            (r#"$lifecycle: prevent_destroy: "yes""#, "note: $lifecycle.prevent_destroy is true or false, not a string"),
+            (r#"$lifecycle: prevent_destroy: "yes""#, "note: $lifecycle.prevent_destroy must be true or false, not a string"),
             (r#"$from: "a-b""#, r#"note: $from: "a-b" is not an address"#),
-            (r#"$from: "note""#, "note: $from names the address itself"),
+            (r#"$from: "note""#, "note: $from is the same as the current address"),
         ];
         for (text, expected) in cases {
             let errors = read(text).unwrap_err();

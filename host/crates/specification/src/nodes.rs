@@ -11,7 +11,7 @@ pub(crate) enum HostKind {
     Provider,
     Body(Kind),
     Function,
-    /// In a policy, a value that is known only after the apply; in a destroy, one that another root no longer publishes.
+    /// In a policy, a value that is known only after the apply. In a destroy, a value that another root no longer publishes.
     Unknown,
 }
 
@@ -115,7 +115,7 @@ pub(crate) fn origins(session: &Session, node: Node) -> Vec<Origin> {
     found
 }
 
-/// Those [`origins`] that lead to walked values.
+/// The [`origins`] that are not templates.
 pub(crate) fn walked_origins(session: &Session, node: Node) -> impl Iterator<Item = Origin> {
     origins(session, node).into_iter().filter(|origin| !session.is_template(origin.target))
 }

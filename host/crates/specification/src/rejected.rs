@@ -1,11 +1,11 @@
-//! A specification that was refused before a conversation began.
+//! The error for a specification that was rejected before a conversation began.
 
 use pravo_diag::{Diagnostic, SourceMap};
 
-/// What is wrong, with the sources that the diagnostics point into.
+/// Diagnostics, together with the sources that they point into.
 #[derive(Clone, Debug)]
 pub struct Rejected {
-    /// What is wrong; at least one error.
+    /// The diagnostics. At least one is an error.
     pub diagnostics: Vec<Diagnostic>,
     /// The sources.
     pub sources: SourceMap,

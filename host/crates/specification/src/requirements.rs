@@ -1,8 +1,9 @@
 //! Which provider packages a root needs, read from the syntax before anything is evaluated.
 //!
-//! `$version`, `$source` and `$allow` decide which package is imported, so they cannot depend on what is in it: they are literals
-//! in a struct that unifies with `PACKAGE.#Provider` in the same expression or under the same path. Deliberately absent:
-//! resolving versions and approving capabilities (the registry does), and whether an instance exists in the end.
+//! `$version`, `$source` and `$allow` determine which package is imported, so they cannot depend on its content. They must be
+//! literals in a struct that is unified with `PACKAGE.#Provider`, either in the same expression or under the same path. This
+//! module does not resolve versions or approve capabilities (the registry does), and does not check whether an instance ends up
+//! existing.
 
 use std::collections::BTreeMap;
 
@@ -12,19 +13,19 @@ use pravo_model::capability::Allow;
 
 use crate::literals;
 
-/// The import paths of provider packages.
+/// The prefix of the import paths of provider packages.
 pub const PROVIDERS: &str = "pravo.dev/providers/";
 
-/// Something that is written in the specification, and where.
+/// A value from the specification, with its position.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Written<T> {
-    /// What.
+    /// The value.
     pub value: T,
-    /// Where.
+    /// Its position.
     pub span: Span,
 }
 
-/// What a root asks of one provider package.
+/// A root's requirements for one provider package.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ProviderRequirement {
     /// The import path, `pravo.dev/providers/<namespace>/<name>`.
@@ -42,7 +43,7 @@ pub struct ProviderRequirement {
 /// The requirements of the files of CUE packages, sorted by provider package.
 ///
 /// # Errors
-/// A field that is no literal, an `$allow` that is none, instances of one package that differ in `$source`.
+/// Fails if a field is not a literal, an `$allow` is invalid, or instances of one package have different values for `$source`.
 pub(crate) fn requirements<'a>(packages: impl IntoIterator<Item = &'a [File]>) -> Result<Vec<ProviderRequirement>, Vec<Diagnostic>> {
     let mut found = BTreeMap::<String, ProviderRequirement>::new();
     let mut errors = Vec::new();
@@ -69,7 +70,7 @@ pub(crate) fn requirements<'a>(packages: impl IntoIterator<Item = &'a [File]>) -
             && let [one, other] = pair
         {
             let summary = format!("the instances of {} differ in $source: {:?} and {:?}", requirement.package, one.value, other.value);
-            let help = "one provider package comes from one place: give all its instances the same $source";
+            let help = "a provider package can only have one source: give all its instances the same $source";
             errors.push(Diagnostic::error("specification.source", summary).at(other.span, "").at(one.span, "the other").with_help(help));
         }
     }

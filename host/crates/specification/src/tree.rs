@@ -1,4 +1,4 @@
-//! A value copied out of a session: the one form between CUE's nodes and the model's values.
+//! A value copied out of a session: the intermediate form between CUE's nodes and the model's values.
 //!
 //! Each subtree keeps its node, which gives errors their position and values their marks and dependencies.
 
@@ -49,7 +49,8 @@ pub(crate) enum Defect {
 }
 
 impl Tree {
-    /// What the specification sets in a hosted struct: neither answers, nor fields that only the schema declares, nor lists of references.
+    /// The values that the specification sets in a hosted struct. Excludes answers, fields that only the schema declares, and reference
+    /// lists.
     pub(crate) fn configured(session: &Session, owner: Node) -> Self {
         configured(session, owner, 0)
     }

@@ -62,9 +62,9 @@ fn uploads_ask_for_the_encryption_that_a_policy_requires() {
         assert_eq!([uploaded(&team, header), uploaded(&team, &format!("{header}-aws-kms-key-id"))], [[encryption], [key]]);
     }
     team.use_store(&STORE.replace('}', r#", server_side_encryption: "AES256", kms_key_id: "k"}"#));
-    team.run("validate", "").exits(1).says(&[r#"is "AES256", which takes no kms_key_id"#]);
+    team.run("validate", "").exits(1).says(&[r#"is "AES256", which cannot be used with kms_key_id"#]);
     team.use_store(&STORE.replace('}', r#", server_side_encryption: "kms"}"#));
-    team.run("validate", "").exits(1).says(&[r#"is "AES256", "aws:kms" or "aws:kms:dsse", not "kms""#]);
+    team.run("validate", "").exits(1).says(&[r#"must be "AES256", "aws:kms" or "aws:kms:dsse", not "kms""#]);
 }
 
 #[test]

@@ -1,10 +1,10 @@
-//! What HCL's functions, names and meta-arguments are in CUE.
+//! CUE equivalents of HCL's functions, names and meta-arguments.
 
-const COUNT: &str = "several resources come from a comprehension: `for i in list.Range(0, 2, 1) {\"name\\(i)\": TYPE & {…}}`\none or none: `if wanted {name: TYPE & {…}}`";
+const COUNT: &str = "to declare several resources, use a comprehension: `for i in list.Range(0, 2, 1) {\"name\\(i)\": TYPE & {…}}`\nfor a conditional resource: `if wanted {name: TYPE & {…}}`";
 
-const FOR_EACH: &str = "several resources come from a comprehension: `for key, value in things {(key): TYPE & {…}}`";
+const FOR_EACH: &str = "to declare several resources, use a comprehension: `for key, value in things {(key): TYPE & {…}}`";
 
-/// Advice for source text that starts with a call or a selection which only HCL has.
+/// Advice for source code that starts with a function call or a selector that exists only in HCL.
 pub(super) fn name(source: &str) -> Option<String> {
     let (name, rest) = source.split_at(source.find(['(', '.'])?);
     if rest.starts_with('.') {
@@ -12,32 +12,32 @@ pub(super) fn name(source: &str) -> Option<String> {
     }
     let (cue, import) = function(name)?;
     let import = if import.is_empty() { String::new() } else { format!(", with import \"{import}\"") };
-    Some(format!("HCL's {name}() is {cue}{import}"))
+    Some(format!("the CUE equivalent of HCL's {name}() is {cue}{import}"))
 }
 
-/// Advice for a field that only a resource of Terraform has.
+/// Advice for a field that is one of Terraform's meta-arguments.
 pub(super) fn meta_argument(name: &str) -> Option<&'static str> {
     Some(match name {
         "count" | "$count" => COUNT,
         "for_each" | "$for_each" => FOR_EACH,
-        "dynamic" => "repeated blocks come from a comprehension: `rule: [for x in xs {…}]`",
-        "provider" | "$provider" => "a resource uses the instance that its type is taken from: `$other.#Resource.TYPE`",
-        "create_before_destroy" | "prevent_destroy" | "ignore_changes" => "it is a field of `$lifecycle: {…}`",
+        "dynamic" => "to repeat a block, use a comprehension: `rule: [for x in xs {…}]`",
+        "provider" | "$provider" => "to choose a provider instance, select the type from it: `$other.#Resource.TYPE`",
+        "create_before_destroy" | "prevent_destroy" | "ignore_changes" => "move this field into `$lifecycle: {…}`",
         _ => return None,
     })
 }
 
 fn namespace(name: &str) -> Option<&'static str> {
     Some(match name {
-        "var" => "a parameter is a field, `name: string @tag(name)`, and is read by its name alone",
-        "local" | "module" | "data" => "values, groups and data sources are fields, and are read by their names alone; a provider needs its import",
+        "var" => "declare a variable as a field, `name: string @tag(name)`, and refer to it without the `var.` prefix",
+        "local" | "module" | "data" => "locals, modules and data sources are ordinary fields, so refer to them without a prefix; if you meant a provider, import its package",
         "count" => COUNT,
         "each" => FOR_EACH,
         _ => return None,
     })
 }
 
-/// The expression, and the package that it needs.
+/// Returns the equivalent CUE expression and the package that it needs.
 fn function(name: &str) -> Option<(&'static str, &'static str)> {
     Some(match name {
         "length" => ("len(x)", ""),
@@ -88,7 +88,7 @@ fn function(name: &str) -> Option<(&'static str, &'static str)> {
         "dirname" => ("path.Dir(name)", "path"),
         "templatefile" => ("template.Execute(text, values)", "text/template"),
         "file" => ("a field `_ @embed(file=NAME,type=text)`, in a file that starts with @extern(embed)", ""),
-        "sensitive" => ("the attribute @sensitive() behind the field", ""),
+        "sensitive" => ("the attribute @sensitive() after the field", ""),
         _ => return None,
     })
 }

@@ -14,13 +14,13 @@ use crate::load::TagRequest;
 use outline::{Outline, WrittenField, words};
 pub(crate) use warnings::warnings;
 
-/// How many errors of a run get advice.
+/// The maximum number of errors that get advice.
 const MOST_ADVISED: usize = 50;
 
-/// The errors of values that are not concrete.
+/// The error codes for values that are not concrete.
 const INCOMPLETE: [&str; 3] = ["cue.incomplete", "specification.value", "specification.settings"];
 
-/// Adds to errors of the evaluation what was likely meant. Errors with one cause become one.
+/// Adds a hint about what the author probably meant to each evaluation error, and merges errors that have the same cause.
 pub fn advise(diagnostics: &[Diagnostic], sources: &SourceMap) -> Vec<Diagnostic> {
     let outline = Outline::new(sources);
     let (first, rest) = diagnostics.split_at(diagnostics.len().min(MOST_ADVISED));
@@ -34,7 +34,7 @@ pub fn advise(diagnostics: &[Diagnostic], sources: &SourceMap) -> Vec<Diagnostic
         }
     }
     advised.extend_from_slice(rest);
-    // An error that hides a sensitive value keeps one place, which must not quote the tag that gave it.
+    // An error that hides a sensitive value has a single label, which must not quote the tag that supplied the value.
     for error in advised.iter_mut().filter(|error| error.labels.len() == 1) {
         error.labels.retain(|label| !sources.get(label.span.file).is_some_and(TagRequest::is_source));
     }
@@ -60,7 +60,8 @@ fn help(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
     }
 }
 
-/// `subject: {…}` for `subject: [{…}]`, or the reverse: HCL writes both alike. CUE would blame the `null` that an optional block allows.
+/// Detects `subject: {…}` written for `subject: [{…}]` or vice versa, which look the same in HCL. CUE's own error would blame the `null`
+/// that an optional block allows.
 fn block_form(error: &Diagnostic, outline: &Outline<'_>) -> Option<Diagnostic> {
     let name = error.path.rsplit('.').next().filter(|name| error.code == "cue.eval" && !name.ends_with(']'))?;
     let (declared, written): (Vec<Span>, Vec<Span>) = error.labels.iter().map(|label| label.span).partition(|span| outline.is_generated(*span));
@@ -68,13 +69,13 @@ fn block_form(error: &Diagnostic, outline: &Outline<'_>) -> Option<Diagnostic> {
     let declares = |start: &str| declared.iter().any(|span| outline.rest(*span).trim_start_matches("null | ").lines().next() == Some(start));
     let writes = |bracket| written.iter().any(|span| outline.text(*span).starts_with(bracket));
     let (expected, help) = if declares("[...{") && !writes('[') {
-        ("a list of structs", format!("{name} is a list of structs, also where there is one: {name}: [{{…}}]"))
+        ("a list of structs", format!("{name} must be a list, even if it has only one element: {name}: [{{…}}]"))
     } else if declares("{") && !writes('{') {
-        ("a struct", format!("there is one {name} at most, so it is a struct: {name}: {{…}}"))
+        ("a struct", format!("there can be at most one {name}, so write it as a struct: {name}: {{…}}"))
     } else {
         return None;
     };
-    Some(Diagnostic::error("cue.eval", format!("{}: the provider takes {expected}", error.path)).with_path(&error.path).at(at, "").with_help(help))
+    Some(Diagnostic::error("cue.eval", format!("{}: the provider expects {expected}", error.path)).with_path(&error.path).at(at, "").with_help(help))
 }
 
 /// `length: "2"`: a literal that Terraform would convert to the type of the attribute.
@@ -87,21 +88,21 @@ fn literal_type(error: &Diagnostic, at: Span, outline: &Outline<'_>) -> Option<S
     let is_bool = matches!(bare, "true" | "false");
     let is_quoted = text.starts_with('"');
     Some(match wanted {
-        "string" if text.starts_with('\'') && !bare.contains('\n') => format!("single quotes make bytes; a text has double quotes: \"{bare}\""),
-        "string" if text.starts_with("0o") => format!("the attribute is a text: \"{}\"", text.replacen('o', "", 1)),
-        "string" if !is_quoted && (is_number || is_bool) => format!("the attribute is a text, and CUE converts nothing: write \"{bare}\""),
-        "number" if is_quoted && is_number => format!("the attribute is a number, and CUE converts nothing: write {bare}, without quotes"),
-        "bool" if is_quoted && is_bool => format!("the attribute is true or false, and CUE converts nothing: write {bare}, without quotes"),
+        "string" if text.starts_with('\'') && !bare.contains('\n') => format!("single quotes denote bytes; use double quotes for a string: \"{bare}\""),
+        "string" if text.starts_with("0o") => format!("the attribute is a string: write \"{}\"", text.replacen('o', "", 1)),
+        "string" if !is_quoted && (is_number || is_bool) => format!("the attribute is a string, and CUE does not convert types: write \"{bare}\""),
+        "number" if is_quoted && is_number => format!("the attribute is a number, and CUE does not convert types: write {bare} without quotes"),
+        "bool" if is_quoted && is_bool => format!("the attribute is a boolean, and CUE does not convert types: write {bare} without quotes"),
         _ => return None,
     })
 }
 
-/// `$random.random_pet` and `random.#Resource.random_pet`: a step is missing between a provider and its type.
+/// `$random.random_pet` or `random.#Resource.random_pet`: a selector is missing between the provider and the type.
 fn provider_member(at: Span, outline: &Outline<'_>) -> Option<String> {
     let (base, rest) = outline.rest(at).split_once('.').filter(|(base, _)| words(base).next() == Some(base))?;
     let member = words(rest).next()?;
     if matches!(member, "#Resource" | "#Data" | "#Ephemeral" | "#Function") {
-        let help = format!("types belong to an instance of the provider: declare `${base}: {base}.#Provider`, and write ${base}.{member}");
+        let help = format!("types belong to a provider instance: declare `${base}: {base}.#Provider`, and write ${base}.{member}");
         return outline.imports_provider_as(base).then_some(help);
     }
     let is_instance = outline.named(base).any(|field| outline.text(field.value).contains(".#Provider"));
@@ -109,19 +110,19 @@ fn provider_member(at: Span, outline: &Outline<'_>) -> Option<String> {
     Some(format!("write {base}.{holder}.{member}"))
 }
 
-/// `length: length(xs)`: the function is not there, and the name finds the field.
+/// `length: length(xs)`: CUE has no such function, so the name resolves to the field.
 fn call_of_own_field(error: &Diagnostic, at: Span, outline: &Outline<'_>) -> Option<String> {
     let rest = outline.rest(at);
     hcl::name(rest).filter(|_| rest.split('(').next() == error.path.rsplit('.').next())
 }
 
-/// `filename: filename`: the name finds the field itself.
+/// `filename: filename`: the name resolves to the field itself.
 fn self_reference(at: Span, outline: &Outline<'_>) -> Option<String> {
     let WrittenField { name, .. } = outline.field_at(at).filter(|field| outline.text(field.value) == field.name)?;
-    Some(format!("this {name} refers to the field itself; quote the label, and it refers to the one further out: \"{name}\": {name}"))
+    Some(format!("this {name} refers to the field itself; quote the label to refer to the outer field instead: \"{name}\": {name}"))
 }
 
-/// The tags without a value that the source at a place refers to, directly or through other fields.
+/// Lists the unset tags that the code at `at` refers to, directly or through other fields.
 fn missing_parameters(at: Span, outline: &Outline<'_>) -> Option<String> {
     let mut open: Vec<&WrittenField> = match outline.field_at(at).or_else(|| outline.tagged_around(at)) {
         Some(field) => vec![field],
@@ -132,11 +133,11 @@ fn missing_parameters(at: Span, outline: &Outline<'_>) -> Option<String> {
         missing.extend(field.missing_tag.as_deref());
         open.extend(words(outline.text(field.value)).filter(|word| seen.insert(*word)).flat_map(|word| outline.named(word)));
     }
-    let lines: Vec<String> = missing.iter().map(|name| format!("the parameter {name} is not given: set it with -t {name}=…")).collect();
+    let lines: Vec<String> = missing.iter().map(|name| format!("the tag {name} is not set: set it with -t {name}=…")).collect();
     (!lines.is_empty()).then(|| lines.join("\n"))
 }
 
-/// The path of the resource, if the error refuses an attribute that the provider itself declares.
+/// Returns the resource's path if the error rejects an attribute that the provider itself declares.
 fn refused_attribute_of<'e>(error: &'e Diagnostic, outline: &Outline<'_>) -> Option<&'e str> {
     let (resource, attribute) = error.path.rsplit_once('.').filter(|_| error.code == "cue.eval")?;
     let mut places = error.labels.iter().map(|label| label.span);
@@ -144,14 +145,14 @@ fn refused_attribute_of<'e>(error: &'e Diagnostic, outline: &Outline<'_>) -> Opt
     (places.clone().all(is_label) && places.any(|span| outline.is_generated(span))).then_some(resource)
 }
 
-/// `type & #Common`: a closed definition refuses the attributes that it does not list.
+/// `type & #Common`: a closed definition rejects the attributes that it does not list.
 fn closed_definition(error: &Diagnostic, outline: &Outline<'_>) -> Option<Diagnostic> {
     let resource = refused_attribute_of(error, outline)?;
     let by_name = outline.named(resource.rsplit('.').next()?).find_map(|field| outline.closed_operand(field));
     let with_types = || outline.fields().filter(|field| outline.text(field.value).contains(".#Resource"));
     let definition = by_name.or_else(|| with_types().find_map(|field| outline.closed_operand(field)))?;
     let name = outline.text(definition);
-    let summary = format!("{resource}: the definition {name} is closed, and allows none of the resource's other attributes");
-    let help = format!("end {name} with `...`, or build it on the type: `{name}: TYPE & {{…}}`");
+    let summary = format!("{resource}: the definition {name} is closed, so it does not allow the resource's other attributes");
+    let help = format!("end {name} with `...`, or base it on the resource type: `{name}: TYPE & {{…}}`");
     Some(Diagnostic::error("cue.eval", summary).with_path(resource).at(definition, "").with_help(help))
 }

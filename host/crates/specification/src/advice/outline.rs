@@ -1,4 +1,4 @@
-//! The fields of the sources as they are written, by name and by place. They are read only when advice asks for them.
+//! An index of the fields in the source files, by name and position. It is built on first use.
 
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
@@ -11,18 +11,18 @@ use crate::literals;
 use crate::load::{Encoding, TagRequest};
 use crate::requirements::PROVIDERS;
 
-/// Larger files are not written by hand, and are not parsed a second time.
+/// Larger files are assumed to be generated, and are not parsed a second time.
 const LARGEST_SOURCE: usize = 4 << 20;
 
-/// A field in a source.
+/// A field as it appears in a source file.
 pub(super) struct WrittenField {
-    /// Empty where the label is computed.
+    /// Empty if the label is computed.
     pub(super) name: String,
     label: Span,
     pub(super) value: Span,
     /// The operands of `&` that are references.
     operands: Vec<Span>,
-    /// The name of its `@tag`, if that was not given and the field has no default.
+    /// The name of its `@tag`, if that tag is not set and the field has no default.
     pub(super) missing_tag: Option<String>,
 }
 
@@ -31,7 +31,7 @@ pub(super) struct Outline<'s> {
     by_name: OnceCell<BTreeMap<String, Vec<WrittenField>>>,
 }
 
-/// The runs of characters that identifiers are made of.
+/// Splits text into runs of identifier characters.
 pub(super) fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|c: char| !c.is_alphanumeric() && !matches!(c, '_' | '$' | '#')).filter(|word| !word.is_empty())
 }
@@ -49,12 +49,12 @@ impl<'s> Outline<'s> {
         self.sources.get(span.file).and_then(|source| source.text().get(span.start as usize..span.end as usize)).unwrap_or("")
     }
 
-    /// The line from the start of a span on.
+    /// The text from the start of a span to the end of its line.
     pub(super) fn rest(&self, span: Span) -> &'s str {
         self.sources.get(span.file).and_then(|source| source.text().get(span.start as usize..)?.lines().next()).unwrap_or("")
     }
 
-    /// Whether a place is in a provider's package.
+    /// Whether a span is in a generated provider package.
     pub(super) fn is_generated(&self, span: Span) -> bool {
         self.sources.get(span.file).is_some_and(is_generated)
     }
@@ -67,7 +67,7 @@ impl<'s> Outline<'s> {
         self.providers().next().is_some()
     }
 
-    /// Whether a name is that of an imported provider package, not of a field.
+    /// Whether a name refers to an imported provider package rather than a field.
     pub(super) fn imports_provider_as(&self, name: &str) -> bool {
         let aliased = format!("{name} \"{PROVIDERS}");
         let is_imported = self.sources.iter().any(|(_, source)| source.text().contains(&aliased))
@@ -75,7 +75,7 @@ impl<'s> Outline<'s> {
         is_imported && self.named(name).next().is_none()
     }
 
-    /// The definition of a provider that holds a type or function.
+    /// The provider's definition, such as `#Resource`, that contains the given type or function.
     pub(super) fn holder_of(&self, name: &str) -> Option<&'static str> {
         self.sources.iter().filter(|(_, source)| is_generated(source)).find_map(|(id, _)| {
             let file = parse_file(self.sources, id, &Options::default()).file;
@@ -93,17 +93,17 @@ impl<'s> Outline<'s> {
         self.by_name().get(name).map(|fields| fields.iter()).unwrap_or_default()
     }
 
-    /// The field whose label starts at a place.
+    /// The field whose label starts at `at`.
     pub(super) fn field_at(&self, at: Span) -> Option<&WrittenField> {
         self.fields().find(|field| (field.label.file, field.label.start) == (at.file, at.start))
     }
 
-    /// The field with a missing tag whose value holds a place.
+    /// The field that has an unset tag and whose value contains `at`.
     pub(super) fn tagged_around(&self, at: Span) -> Option<&WrittenField> {
         self.fields().find(|field| field.missing_tag.is_some() && field.value.file == at.file && field.value.to(at) == field.value)
     }
 
-    /// The operand of a field that names a definition which is written as a struct without `...`.
+    /// The operand of a field's value that refers to a closed definition, meaning one that is written as a struct without `...`.
     pub(super) fn closed_operand(&self, field: &WrittenField) -> Option<Span> {
         let is_closed = |text: &str| text.starts_with('{') && !text.trim_end_matches('}').trim_end().ends_with("...") || !text.contains(['{', '#']);
         field.operands.iter().copied().find(|operand| {

@@ -1,4 +1,4 @@
-//! Valid CUE that silently does nothing of what its author expects.
+//! Warnings about valid CUE that silently does not do what its author expects.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +10,7 @@ use crate::literals::{self, members};
 
 const CODE: &str = "specification.habit";
 
-/// More warnings would hide the plan.
+/// Any more warnings would drown out the plan.
 const MOST: usize = 10;
 
 /// The warnings about the files of a root.
@@ -37,11 +37,11 @@ pub(crate) fn warnings(files: &[File], sources: &SourceMap) -> Vec<Diagnostic> {
 /// `$setting: …`
 fn misspelt_settings(name: &str, field: &Field) -> Option<Diagnostic> {
     let meant = nearest(name.strip_prefix('$')?, ["settings"]).filter(|_| name != "$settings")?;
-    let warning = Diagnostic::warning(CODE, format!("{name} is a plain field, and sets nothing"));
+    let warning = Diagnostic::warning(CODE, format!("{name} is an ordinary field and has no effect"));
     Some(warning.at(field.label.span(), "").with_help(format!("did you mean \"${meant}\"?")))
 }
 
-/// `resource: random_pet: pet: {…}`, unless something gives the structs there a type.
+/// `resource: random_pet: pet: {…}`, unless something gives those structs a type.
 fn terraform_layout(fields: &[(String, &Field)], outline: &Outline<'_>) -> Option<Diagnostic> {
     let mut declared = fields.iter().filter(|(name, _)| name == "resource").map(|(_, field)| *field);
     if declared.clone().any(|field| words(outline.text(field.span)).any(|word| word.len() > 1 && word.starts_with('#'))) {
@@ -51,7 +51,7 @@ fn terraform_layout(fields: &[(String, &Field)], outline: &Outline<'_>) -> Optio
     let (type_name, resources) = members(&field.value).into_iter().next()?;
     let (provider, _) = type_name.split_once('_')?;
     let (name, _) = members(resources).into_iter().find(|(_, body)| matches!(body, Expression::Struct(_)))?;
-    let warning = Diagnostic::warning(CODE, format!("resource.{type_name}.{name} is plain data: nothing is made of it"));
+    let warning = Diagnostic::warning(CODE, format!("resource.{type_name}.{name} is plain data and does not declare a resource"));
     Some(
         warning
             .at(field.label.span(), "")
@@ -59,14 +59,14 @@ fn terraform_layout(fields: &[(String, &Field)], outline: &Outline<'_>) -> Optio
     )
 }
 
-/// `"${x}"`, where `x` is a field of the root. Texts of several lines are left alone: they are often scripts.
+/// `"${x}"`, where `x` is a top-level field. Multi-line strings are skipped because they are often scripts.
 fn interpolation(value: Span, names: &BTreeSet<&str>, outline: &Outline<'_>) -> Option<Diagnostic> {
     let text = Some(outline.text(value)).filter(|text| text.starts_with('"') && text.ends_with('"') && !text.contains('\n'))?;
     text.split("${").skip(1).find_map(|rest| {
         let (inner, _) = rest.split_once('}')?;
         let reference = inner.strip_prefix("var.").or(inner.strip_prefix("local.")).unwrap_or(inner);
         let is_meant = reference != inner || names.contains(reference.split(['.', '[']).next()?);
-        let help = format!("CUE puts a value into a text with \\({reference}); if the text is meant as it is, write it between #\" and \"#");
-        is_meant.then(|| Diagnostic::warning(CODE, format!("${{{inner}}} stays in the text as it is written")).at(value, "").with_help(help))
+        let help = format!("CUE interpolates with \\({reference}); if you meant the string literally, enclose it in #\" and \"#");
+        is_meant.then(|| Diagnostic::warning(CODE, format!("${{{inner}}} is not interpolated")).at(value, "").with_help(help))
     })
 }

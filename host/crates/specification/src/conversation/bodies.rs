@@ -1,4 +1,4 @@
-//! The queue of resources whose bodies are not emitted yet.
+//! The queue of resources whose bodies have not been emitted yet.
 
 use std::collections::VecDeque;
 
@@ -21,18 +21,18 @@ pub(super) struct Bodies {
     seen: usize,
     queued: VecDeque<ResourceId>,
     parked: Map<QuestionId, Vec<ResourceId>>,
-    /// Waiting for their instance, their group or the walk; tried again in every turn.
+    /// Waiting for their provider instance, their group or the walk. They are retried in every turn.
     blocked: Vec<ResourceId>,
-    /// By the resource whose ignored attributes have to be checked first.
+    /// Keyed by the resource whose ignored attributes must be checked first.
     held: Map<ResourceId, Vec<ResourceId>>,
     depends_on: DependsOn,
     replace_triggers: Vec<ReplaceTrigger>,
-    /// Complete actions, which the engine takes apart from the events.
+    /// Completed actions, which the engine fetches separately from the events.
     actions: Vec<Body>,
 }
 
 impl Bodies {
-    /// Emits complete bodies until the batch is full; returns whether there was one.
+    /// Emits completed bodies until the batch is full. Returns whether any were emitted.
     pub(super) fn emit(&mut self, cx: &mut Context, walk: &Walk, questions: &Questions, ignored: &mut IgnoredAttributes) -> bool {
         self.queued.extend(cx.registry.resources_since(self.seen).chain(self.blocked.drain(..)));
         self.seen = cx.registry.resources().len();

@@ -1,4 +1,4 @@
-//! Makes a [`Body`] of an evaluated resource: typed attributes, meta fields, marks and references.
+//! Builds a [`Body`] from an evaluated resource: typed attributes, meta fields, marks and references.
 
 use pravo_cue::session::NodeSet;
 use pravo_diag::Diagnostic;
@@ -20,12 +20,12 @@ use crate::schema::path::SchemaPath;
 use crate::schema::typing;
 use crate::tree::{Data, Field, Tree};
 
-/// Reads all of a body but its lists of references.
+/// Reads a body, except for its reference lists.
 pub(super) fn read(cx: &mut Context, questions: &Questions, id: ResourceId) -> Result<Body, Vec<Diagnostic>> {
     let (evaluator, session, resource) = (&cx.evaluator, &cx.evaluator.session, cx.registry.resource(id));
     let Resource { address, type_name, span, .. } = resource;
     let Some(schema) = cx.registry.schema(resource) else {
-        return Err(vec![Diagnostic::error("specification.type", format!("{address}: there is no type {type_name}")).at(*span, "")]);
+        return Err(vec![Diagnostic::error("specification.type", format!("{address}: unknown resource type {type_name}")).at(*span, "")]);
     };
     let (mut body, tree) = (unknown_body(resource), Tree::configured(session, resource.node));
     if tree.is_unknown() {
@@ -85,7 +85,7 @@ fn without_reference_lists(mut fields: Vec<Field>) -> Vec<Field> {
     fields
 }
 
-/// A resource depends on what its attributes read (`owners`), what its hidden fields read, and its nested resources.
+/// A resource depends on whatever its attributes (`owners`) and hidden fields refer to, and on its nested resources.
 fn references(cx: &mut Context, id: ResourceId, mut owners: Vec<NodeSet>) -> Dependencies {
     let (session, registry) = (&mut cx.evaluator.session, &cx.registry);
     let resource = registry.resource(id);
@@ -107,7 +107,7 @@ fn references(cx: &mut Context, id: ResourceId, mut owners: Vec<NodeSet>) -> Dep
     cx.edges.dependencies(session, registry, &owners).union(&registry.addresses(&named)).without(&resource.address)
 }
 
-/// Addresses are public, so neither they nor their presence may depend on a secret.
+/// Addresses are not secret, so neither a resource's address nor its existence may depend on a secret.
 fn check_address_marks(evaluator: &RootEvaluator, resource: &Resource) -> Result<(), Vec<Diagnostic>> {
     let presence = evaluator.session.presence_trace(resource.node);
     let what = match evaluator.session.trace(resource.node).marks.with(presence.marks).with(presence.guard_marks) {
@@ -116,8 +116,8 @@ fn check_address_marks(evaluator: &RootEvaluator, resource: &Resource) -> Result
         _ => return Ok(()),
     };
     // The address itself may be the secret.
-    let summary = format!("the address of a {} or its presence is made from {what}", resource.type_name);
-    let help = "addresses are shown and stored: let labels and guards around resources depend on other values";
+    let summary = format!("the address or existence of a {} depends on {what}", resource.type_name);
+    let help = "addresses are displayed and stored, so do not use such values in the labels or conditions that enclose a resource";
     Err(vec![Diagnostic::error("specification.presence", summary).at(resource.span, "").with_help(help)])
 }
 
@@ -130,12 +130,12 @@ fn misplaced_marks(evaluator: &RootEvaluator, resource: &Resource, block: &Block
         Diagnostic::error(code, summary).with_path(resource.address.to_string()).at_known(evaluator.value_span(*node))
     };
     let shown = scan.sensitive.iter().find(|(path, _)| is_meta(path)).map(|marked| {
-        error("specification.sensitive", marked, "it is made from a sensitive value")
-            .with_help("meta fields are shown and stored: let them depend on other values")
+        error("specification.sensitive", marked, "the value is derived from a sensitive value")
+            .with_help("meta fields are displayed and stored, so they cannot use sensitive values")
     });
     let stored = scan.ephemeral.iter().filter(|(path, _)| is_stored(path)).map(|marked| {
         error("specification.ephemeral", marked, "an ephemeral value would be stored here")
-            .with_help("ephemeral values go to provider configurations, other ephemerals and write-only attributes")
+            .with_help("ephemeral values can only be used in provider configurations, other ephemeral resources and write-only attributes")
     });
     shown.into_iter().chain(stored).collect()
 }
@@ -144,8 +144,8 @@ fn unknown_attributes(evaluator: &RootEvaluator, resource: &Resource) -> Diagnos
     let open = evaluator.session.open_comprehensions(resource.node);
     let at = open.first().map_or(resource.span, |first| first.at);
     let cause = evaluator.describe_unknown(&Vec::from_iter(open.into_iter().flat_map(|comprehension| comprehension.asks)));
-    let summary = format!("which attributes {} has must be known when planning, but it depends on {cause}", resource.address);
-    let help = "let an attribute be null where it is not set, in place of leaving it out: x: [if c {1}, null][0]";
+    let summary = format!("the set of attributes of {} must be known when planning, but it depends on {cause}", resource.address);
+    let help = "set the attribute to null instead of omitting it: x: [if c {1}, null][0]";
     Diagnostic::error("specification.presence", summary).with_path(resource.address.to_string()).at(at, "").with_help(help)
 }
 

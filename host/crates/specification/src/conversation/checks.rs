@@ -1,4 +1,4 @@
-//! Checks that the walk postpones until more is evaluated.
+//! Checks that the walk postpones until more has been evaluated.
 
 use pravo_cue::session::{Origin, Session, Want};
 use pravo_cue::{Node, Set};
@@ -8,7 +8,7 @@ use super::registry::{Registry, ResourceId};
 use crate::evaluator::RootEvaluator;
 use crate::nodes::{self, HostKind, Readiness};
 
-/// A struct that unifies a walked one with something else: `prod: web & {…}`.
+/// A struct that unifies an ordinary (non-template) struct with something else: `prod: web & {…}`.
 #[derive(Clone, Copy)]
 pub(super) struct CopiedStruct {
     pub(super) node: Node,
@@ -41,7 +41,7 @@ impl Checks {
         self.leaves.push(node);
     }
 
-    /// A copied resource would silently make a second object. Resources that a copy adds are fine.
+    /// A copied resource would silently create a second object. Resources that the copy adds are fine.
     pub(super) fn copied_resources(&mut self, evaluator: &RootEvaluator, registry: &Registry) -> Vec<Diagnostic> {
         let session = &evaluator.session;
         let (mut refused, mut reported, mut errors) = (Set::default(), Set::default(), Vec::new());
@@ -69,8 +69,8 @@ impl Checks {
             let owns_resources = below.iter().any(|resource| address.as_ref().is_none_or(|group| group.contains(resource)));
             if owns_resources && reported.insert(field) {
                 let name = session.label_name(session.label(field));
-                let summary = format!("{} belongs into a resource, and here is a group of them", session.path(field));
-                let help = format!("write {name} in each of the resources; the one meta field of a group is $from");
+                let summary = format!("{} is only valid on a resource, but this is a group of resources", session.path(field));
+                let help = format!("set {name} on each resource; the only meta field that a group supports is $from");
                 errors.push(Diagnostic::error("specification.meta", summary).at_known(evaluator.span(field)).with_help(help));
             }
         }
@@ -92,7 +92,7 @@ fn copy_error(session: &Session, CopiedStruct { node, origin }: CopiedStruct) ->
     let (copy, target) = (session.path(node), session.path(origin.target));
     let summary = format!("{copy} copies {target}; make it a definition");
     let help = format!(
-        "a copy would make a second object; move the body of {target} into a definition (#Name: …) and use it in both places, or refer to {target} alone"
+        "a copy would create a second object; move the body of {target} into a definition (#Name: …) and use it in both places, or refer to {target} without changing it"
     );
     Diagnostic::error("specification.copy", summary).with_path(copy).at(origin.at, "").with_help(help)
 }

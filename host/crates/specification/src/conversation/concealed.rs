@@ -1,4 +1,4 @@
-//! Keeps what a schema's sensitive rules mark in a body out of quoted source lines.
+//! Hides values that a schema's sensitivity rules match from the source lines that diagnostics quote.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -17,7 +17,7 @@ pub(super) fn conceal_secrets(sources: &mut SourceMap, schema: &ResourceSchema, 
             Value::Number(number) => sources.conceal(&number.to_string()),
             Value::String(text) => {
                 sources.conceal(text);
-                // The source may have it as bytes, or as the argument of `base64.Encode`.
+                // In the source, the secret may appear as bytes or as the argument of `base64.Encode`.
                 if let Some(decoded) = STANDARD.decode(text).ok().and_then(|bytes| String::from_utf8(bytes).ok()) {
                     sources.conceal(&decoded);
                 }

@@ -1,4 +1,4 @@
-//! What the parts of a conversation share: the evaluation, what was found in it, and the batch that is being filled.
+//! State shared by the parts of a conversation: the evaluation, what has been found in it, and the current batch.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -18,10 +18,10 @@ const BATCH: usize = 100;
 pub(super) struct Context {
     pub(super) evaluator: RootEvaluator,
     pub(super) sources: SourceMap,
-    /// By provider package.
+    /// Keyed by provider package.
     pub(super) schemas: HashMap<String, Arc<ProviderSchema>>,
     pub(super) demand: Demand,
-    /// Whether the engine only looks at the bodies, or deletes.
+    /// Whether the engine will only inspect the bodies or delete objects.
     pub(super) makes_nothing: bool,
     pub(super) registry: Registry,
     pub(super) groups: Groups,
@@ -36,7 +36,7 @@ impl Context {
         Self { evaluator, sources, schemas, demand, makes_nothing: false, registry, groups, edges, events, errors }
     }
 
-    /// Whether objects will be made from the bodies.
+    /// Whether objects will be created or updated from the bodies.
     pub(super) fn uses_values(&self) -> bool {
         self.demand != Demand::Nothing && !self.makes_nothing
     }

@@ -23,10 +23,10 @@ pub(super) fn explain(evaluator: &RootEvaluator, registry: &Registry, walk: &Wal
     let bodies = graph.iter().map(|(from, to)| format!("{from} waits for {}", Vec::from_iter(to.iter().map(Address::as_str)).join(", ")));
     let structs = walk.parked().map(|(id, node)| format!("{} waits for {}", evaluator.session.path(node), evaluator.describe_question(id)));
     let lines: Vec<String> = bodies.chain(structs).take(MAXIMUM_LINES).collect();
-    Diagnostic::error("specification.stuck", "the evaluation waits for itself").with_detail(lines.join("\n"))
+    Diagnostic::error("specification.stuck", "the evaluation is deadlocked").with_detail(lines.join("\n"))
 }
 
-/// For each body that is not emitted, the resources whose attributes it or its provider instance waits for.
+/// Maps each body that has not been emitted to the resources whose attributes it or its provider instance is waiting for.
 pub(super) fn wait_graph(session: &Session, registry: &Registry) -> BTreeMap<Address, BTreeSet<Address>> {
     let questions = |node| if let Readiness::Waiting(questions) = Readiness::of(session, node) { questions } else { Vec::new() };
     let owner = |id| Some(registry.resource(registry.resolve(session, nodes::question_owner(session, id)?)?).address.clone());

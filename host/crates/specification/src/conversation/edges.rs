@@ -34,7 +34,7 @@ struct Owners {
 }
 
 impl EdgeCache {
-    /// The resources in some sets, and the dependencies of the provider instances in them.
+    /// The resources in the given sets, plus the dependencies of the provider instances in them.
     pub(super) fn dependencies(&mut self, session: &mut Session, registry: &Registry, sets: &[NodeSet]) -> Dependencies {
         let set = sets.iter().fold(NodeSet::default(), |all, set| session.union(all, *set));
         let Owners { resources, instances, .. } = self.convert(session, registry, set);

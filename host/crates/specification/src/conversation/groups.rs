@@ -23,7 +23,7 @@ pub(super) struct FromField {
 #[derive(Default)]
 pub(super) struct Groups {
     fields: Vec<FromField>,
-    /// The values of the first so many fields.
+    /// The values of the fields that have been resolved so far, in the same order.
     moves: Vec<Option<Move>>,
 }
 
@@ -34,7 +34,7 @@ impl Groups {
         id
     }
 
-    /// Reads the fields up to the first that waits for an answer.
+    /// Resolves the fields in order, stopping at the first one that is waiting for an answer.
     pub(super) fn resolve(&mut self, evaluator: &RootEvaluator, demand: &Demand, errors: &mut Vec<Diagnostic>) -> Vec<Event> {
         let mut events = Vec::new();
         for field in self.fields.iter().skip(self.moves.len()) {

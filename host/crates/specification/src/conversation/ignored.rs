@@ -1,8 +1,9 @@
-//! Keeps the value of an ignored attribute from being taken for the object's.
+//! Prevents the configured value of an ignored attribute from being mistaken for the object's actual value.
 //!
-//! A reference to an attribute that the body sets gives the body's value. Under `ignore_changes` the object may have another. So the evaluator
-//! reports which attributes of such a resource are read; the engine is asked for them, and a difference is an error. The bodies that read the
-//! resource are held back until then. An output shows the object's values instead. Resources that ignore nothing cost nothing here.
+//! A reference to an attribute that the body sets evaluates to the body's value, but under `ignore_changes` the object may have a different
+//! one. The evaluator therefore reports which attributes of such a resource are read. Their actual values are requested from the engine, and a
+//! difference is an error. Bodies that read the resource are held back until the check is done. Outputs show the object's values instead of
+//! failing. Resources without `ignore_changes` cost nothing here.
 
 use std::collections::BTreeSet;
 
@@ -23,13 +24,13 @@ use crate::tree::{self, Data, Tree};
 
 #[derive(Default)]
 pub(super) struct IgnoredAttributes {
-    /// The emitted resources that ignore something, until they are read.
+    /// Emitted resources with `ignore_changes` that nothing has read yet.
     unread: Map<ResourceId, IgnoreChanges>,
-    /// The same afterwards.
+    /// Resources with `ignore_changes` that have been read.
     ignoring: Map<ResourceId, Ignoring>,
     /// Reads of structs that the walk has not reached yet.
     early: Vec<WatchedRead>,
-    /// The reads that are not checked yet, by the resource that is read.
+    /// Reads that have not been checked yet, keyed by the resource that is read.
     unchecked: Map<ResourceId, Vec<Read>>,
     /// The addresses of those resources.
     awaited: Map<Address, ResourceId>,
@@ -41,7 +42,7 @@ struct Ignoring {
     ignored: Ignored,
     /// The attributes as the body sets them.
     configured: Value,
-    /// The attributes of the object that were asked for, each with the node of the answer.
+    /// The object's attributes that have been requested, each with the node of the answer.
     object: Map<Name, (Node, Value)>,
 }
 
@@ -52,7 +53,7 @@ struct Read {
 }
 
 impl IgnoredAttributes {
-    /// Takes note of a body that is emitted.
+    /// Registers an emitted body.
     pub(super) fn add(&mut self, cx: &Context, id: ResourceId, body: &Body) {
         if body.meta.ignore_changes == IgnoreChanges::None {
             return;
@@ -67,7 +68,7 @@ impl IgnoredAttributes {
         }
     }
 
-    /// A resource that a body reads, and whose check it has to wait for.
+    /// Returns a resource that the body reads and whose check is still pending.
     pub(super) fn awaited_by(&self, cx: &Context, body: &Body) -> Option<ResourceId> {
         if self.awaited.is_empty() {
             return None;
@@ -76,7 +77,8 @@ impl IgnoredAttributes {
         body.references.iter().chain(through_instance).find_map(|address| self.awaited.get(address).copied())
     }
 
-    /// Checks the reads for which the engine has answered, and asks for the others. Returns the resources that have none left.
+    /// Checks the reads that the engine has answered, and requests the rest. Returns the resources that have no pending reads
+    /// left.
     pub(super) fn check(&mut self, cx: &mut Context) -> Result<Vec<ResourceId>, Vec<Diagnostic>> {
         self.collect(cx);
         let mut checked = Vec::new();
@@ -120,7 +122,7 @@ impl IgnoredAttributes {
         self.unchecked.entry(id).or_default().push(read);
     }
 
-    /// Puts what the objects have in place of the ignored values in an output.
+    /// Replaces the ignored values in an output with the objects' actual values.
     pub(super) fn overlay(&self, cx: &Context, tree: &mut Tree) {
         if self.ignoring.is_empty() {
             return;
@@ -158,7 +160,8 @@ impl Ignoring {
         Some(Self { ignored: Ignored::new(&cx.registry.schema(resource)?.block, ignore), configured, object: Map::default() })
     }
 
-    /// Compares reads with the object and, if it `refuses`, reports those that differ. Returns the reads that wait for an answer.
+    /// Compares reads with the object, and reports those that differ if `refuses` is set. Returns the reads that are still
+    /// waiting for an answer.
     fn check(&mut self, cx: &mut Context, id: ResourceId, reads: Vec<Read>, refuses: bool) -> Result<Vec<Read>, Vec<Diagnostic>> {
         let mut waiting = Vec::new();
         for read in reads {
@@ -175,7 +178,7 @@ impl Ignoring {
         Ok(waiting)
     }
 
-    /// Asks for an attribute of the object. Returns whether there is no answer to wait for.
+    /// Requests an attribute of the object. Returns `false` if the answer is still pending.
     fn ask(&mut self, cx: &mut Context, id: ResourceId, name: &Name) -> Result<bool, Vec<Diagnostic>> {
         if self.object.contains_key(name) {
             return Ok(true);
@@ -183,7 +186,7 @@ impl Ignoring {
         let evaluator = &mut cx.evaluator;
         let Some(view) = evaluator.session.unset_field(cx.registry.resource(id).node, VIEW) else { return Ok(true) };
         evaluator.evaluate([view], Want::Value)?;
-        // A write-only attribute is in no object.
+        // Objects do not contain write-only attributes.
         let Some(attribute) = evaluator.session.member(view, name) else { return Ok(true) };
         evaluator.evaluate([attribute], Want::Value)?;
         // The run reports an exceeded limit.
@@ -197,7 +200,7 @@ impl Ignoring {
         Ok(true)
     }
 
-    /// What the object has at a path where the body has something else that is ignored, and the node of the answer that says so.
+    /// If the object differs from the body in an ignored value at `path`, returns the node of the answer and the object's value.
     fn differing(&self, cx: &Context, id: ResourceId, path: &Path) -> Option<(Node, &Value)> {
         let (PathStep::Attribute(name), below) = path.steps().split_first()? else { return None };
         let ((answer, object), schema) = (self.object.get(name)?, cx.registry.schema(cx.registry.resource(id))?);
@@ -207,19 +210,19 @@ impl Ignoring {
 
     fn refusal(&self, cx: &Context, id: ResourceId, path: &Path, reader: Node) -> Diagnostic {
         let (session, Resource { address, node, .. }) = (&cx.evaluator.session, cx.registry.resource(id));
-        // The field of a copied struct stands where the original does, so the reference is the better place.
+        // A field of a copied struct has the position of the original, so the reference is the more useful location.
         let mut references = nodes::ancestors(session, reader).flat_map(|at| session.origins(at));
         let reference = references.find(|origin| nodes::is_within(session, origin.target, *node));
         let (read, actual) = (qualified(address, path), qualified(format!("{address}.{VIEW}"), path));
         let has = if self.configured.get(path).is_some_and(Value::is_unknown) { "may have" } else { "has" };
-        Diagnostic::error("specification.ignored", format!("{read} is read, but the object {has} another value, which ignore_changes keeps"))
+        Diagnostic::error("specification.ignored", format!("{read} is referenced, but because of ignore_changes the object {has} a different value"))
             .with_path(read)
             .at_known(reference.map(|reference| reference.at).or_else(|| cx.evaluator.value_span(reader)))
-            .with_help(format!("read {actual} for what the object has; if the value that is written is meant, give it a field of its own"))
+            .with_help(format!("use {actual} to get the object's actual value; to use the configured value, move it to a separate field and refer to that"))
     }
 }
 
-/// Whether a resource has `ignore_changes`, or may get it by an answer.
+/// Whether a resource has `ignore_changes`, or may have it once a question is answered.
 fn may_ignore(session: &Session, resource: Node) -> bool {
     match session.member(resource, "$lifecycle") {
         Some(lifecycle) => session.shape(lifecycle) == Shape::Waiting || nodes::field(session, lifecycle, "ignore_changes").is_some(),

@@ -18,7 +18,7 @@ use crate::requirements::{PROVIDERS, ProviderRequirement};
 use crate::schema::typing;
 use crate::tree::{Data, Field, Tree, configured_fields};
 
-/// The instances that are not emitted yet.
+/// The provider instances that have not been emitted yet.
 #[derive(Default)]
 pub(super) struct InstanceQueue {
     /// How many of the registered ones have been queued.
@@ -27,7 +27,7 @@ pub(super) struct InstanceQueue {
 }
 
 impl InstanceQueue {
-    /// Emits those whose configuration is evaluated; returns whether there was one.
+    /// Emits the instances whose configuration has been evaluated. Returns whether any were emitted.
     pub(super) fn emit(&mut self, cx: &mut Context, requirements: &[ProviderRequirement]) -> bool {
         let new = std::mem::replace(&mut self.seen, cx.registry.instance_count())..self.seen;
         let mut progressed = false;
@@ -53,7 +53,7 @@ impl InstanceQueue {
     }
 }
 
-/// The id of the instance at a node, which is registered on first sight; `None` after an error.
+/// Returns the ID of the instance at a node, registering it if it is new, or `None` after an error.
 pub(super) fn register(cx: &mut Context, node: Node) -> Option<InstanceId> {
     cx.registry.instance_at(node).or_else(|| {
         let instance = describe(cx, node).map_err(|error| cx.errors.push(error)).ok()?;
@@ -67,7 +67,7 @@ fn describe(cx: &Context, node: Node) -> Result<RegisteredInstance, Diagnostic> 
     let error = |summary: String, help| Diagnostic::error("specification.instance", summary).at_known(span).with_help(help);
     let Some(package) = package(session, node) else {
         let help = "import pravo.dev/providers/NAMESPACE/NAME and write $name: NAME.#Provider";
-        return Err(error(format!("{} is of no provider package", session.path(node)), help));
+        return Err(error(format!("{} does not come from a provider package", session.path(node)), help));
     };
     let (Some(schema), Some(address)) = (cx.schemas.get(&package).cloned(), cx.evaluator.address(node)) else {
         return Err(error(format!("there is no schema for {package}"), "run pravo init"));
@@ -107,7 +107,7 @@ fn read(cx: &mut Context, id: InstanceId, requirements: &[ProviderRequirement]) 
     })
 }
 
-/// While a guard in the instance is unknown, it may yet set any attribute that is not set.
+/// While a condition inside the instance is unknown, any unset attribute might still be set, so it counts as unknown.
 fn fields(session: &Session, instance: &RegisteredInstance) -> Vec<Field> {
     let tree = Tree::configured(session, instance.node);
     if !tree.is_unknown() {
@@ -123,7 +123,7 @@ fn fields(session: &Session, instance: &RegisteredInstance) -> Vec<Field> {
     fields
 }
 
-/// Terraform's providers declare a switch that may be unset as a string.
+/// Terraform providers declare optional booleans as strings.
 fn stringify_switches(schema: &ProviderSchema, fields: &mut [Field]) {
     for (name, field) in fields.iter_mut().filter(|_| schema.is_terraform()) {
         let kind = schema.provider.attributes.get(name).map(|attribute| &attribute.kind);
@@ -133,7 +133,7 @@ fn stringify_switches(schema: &ProviderSchema, fields: &mut [Field]) {
     }
 }
 
-/// Refuses a `$version` or `$source` that is not in the syntax, since the package was chosen without it.
+/// Rejects a `$version` or `$source` that is not a literal, because it was not taken into account when the package was chosen.
 fn check_literal(
     evaluator: &RootEvaluator,
     instance: &RegisteredInstance,
@@ -146,7 +146,7 @@ fn check_literal(
         _ => return None,
     };
     literals.iter().all(|literal| literal.value != *text).then(|| {
-        let summary = format!("{}.{name} comes from elsewhere; it must be a literal beside #Provider", instance.address);
+        let summary = format!("{}.{name} is set indirectly; it must be a literal next to #Provider", instance.address);
         let help = format!("write {name}: {text:?} in the struct that unifies with #Provider");
         Diagnostic::error("specification.literal", summary).at_known(evaluator.value_span(field.node)).with_help(help)
     })

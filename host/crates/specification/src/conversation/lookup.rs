@@ -9,7 +9,7 @@ use super::registry::Registry;
 use crate::evaluator::RootEvaluator;
 use crate::nodes::{self, HostKind};
 
-/// Follows a path as far as it has nodes; returns the last of them and the rest of the path.
+/// Follows a path as far as nodes exist. Returns the last node and the rest of the path.
 pub(super) fn find<'p>(evaluator: &RootEvaluator, path: &'p [Segment]) -> (Node, &'p [Segment]) {
     find_below(evaluator, evaluator.session.root(), path)
 }
@@ -32,7 +32,7 @@ pub(super) fn span(evaluator: &RootEvaluator, path: &Address) -> Option<Span> {
     if is_hosted(last) { evaluator.span(last) } else { evaluator.value_span(last) }
 }
 
-/// A provider's path without the index of each block that is written as a struct.
+/// Converts a provider's path to the user's form by dropping the index of each block that is written as a struct.
 pub(super) fn written_path(evaluator: &RootEvaluator, path: &Address) -> Option<Address> {
     let session = &evaluator.session;
     let (mut node, mut written) = (Some(session.root()), Vec::new());
@@ -46,7 +46,7 @@ pub(super) fn written_path(evaluator: &RootEvaluator, path: &Address) -> Option<
     Address::from_segments(&written).ok()
 }
 
-/// The targets of an alias, or of a struct or list of nothing but aliases.
+/// The targets of an alias, or of a struct or list that contains only aliases.
 pub(super) fn originals(evaluator: &RootEvaluator, registry: &Registry, alias: &Address) -> Vec<Address> {
     let (node, []) = find(evaluator, &alias.segments()) else { return Vec::new() };
     if let Some(original) = registry.follow_aliases(&evaluator.session, node).filter(|original| *original != node) {

@@ -15,10 +15,10 @@ use crate::names::{qualified, suggestion};
 use crate::nodes::{self, HostKind};
 use crate::tree::{Data, Defect, Tree};
 
-/// Other roots read this field, so nothing is left out of it silently.
+/// Other roots read this field, so nothing may be silently omitted from it.
 const PUBLISH: &str = "$publish";
 
-/// The outputs that will be read. Their computed attributes have to be asked for during the conversation.
+/// The outputs that will be read. Their computed attributes must be requested during the conversation.
 #[derive(Default)]
 pub(super) struct Outputs {
     paths: Vec<Vec<Segment>>,
@@ -88,7 +88,8 @@ fn find<'p>(evaluator: &mut RootEvaluator, path: &'p [Segment]) -> Result<(Node,
     }
 }
 
-/// One member of an output, with its marks. The error is a suggestion, unless the names are secret.
+/// Selects one member of an output, with its marks. On failure, returns a suggestion, which is empty if the member names are
+/// sensitive.
 fn select(Output { value, sensitive }: Output, segment: &Segment) -> Result<Output, String> {
     let step = match segment {
         Segment::Field(name) => PathStep::Attribute(name.into()),
@@ -121,11 +122,11 @@ fn read_node(cx: &Context, ignored: &IgnoredAttributes, node: Node, name: &str) 
     scan.defects.retain(|(.., defect)| node != evaluator.session.root() || matches!(defect, Defect::Error));
     let mut errors = scan.errors(evaluator, name);
     for (path, node) in scan.ephemeral {
-        let summary = format!("{} is ephemeral, so it is no output", qualified(name, &path));
+        let summary = format!("{} is ephemeral and cannot be output", qualified(name, &path));
         errors.push(Diagnostic::error("specification.ephemeral", summary).at_known(evaluator.span(node)));
     }
     if is_published && errors.is_empty() && !matches!(tree.data, Data::Struct(_)) && !tree.is_unknown() {
-        let summary = format!("{PUBLISH} is a struct of named values, such as {PUBLISH}: network_id: vpc.id");
+        let summary = format!("{PUBLISH} must be a struct of named values, such as {PUBLISH}: network_id: vpc.id");
         errors.push(Diagnostic::error("specification.publish", summary).at_known(evaluator.span(node)));
     }
     let mut sensitive: Vec<Path> = scan.sensitive.into_iter().map(|(path, _)| path).collect();
@@ -167,7 +168,8 @@ fn export(evaluator: &RootEvaluator, node: Node, omit: fn(&Tree) -> bool) -> Tre
     tree
 }
 
-/// Like [`export`], but only attributes of resources are omitted. Other incomplete or ephemeral fields stay, to be reported.
+/// Like [`export`], but omits only resource attributes. Other incomplete or ephemeral fields are kept so that they can be
+/// reported.
 fn export_whole(evaluator: &RootEvaluator, node: Node, omit: fn(&Tree) -> bool) -> Tree {
     let mut tree = Tree::answered(&evaluator.session, node);
     prune(&evaluator.session, &mut tree, omit, true);

@@ -1,4 +1,5 @@
-//! A plan must know which resources exist: it would delete one that an unknown or incomplete value hides.
+//! Checks that a plan knows which resources exist. Otherwise it would delete a resource that is hidden by an unknown or
+//! incomplete value.
 
 mod names;
 mod syntax;
@@ -42,7 +43,7 @@ impl PresenceCheck {
         Search::new(&self.packages, self.names.get_or_init(|| Names::of(&self.packages)))
     }
 
-    /// The error for a comprehension or a label in `node` that depends on an unknown, if it may yield resources.
+    /// Returns the error for a comprehension or label in `node` that depends on an unknown value and may produce resources.
     pub(super) fn check_unknown(&mut self, evaluator: &RootEvaluator, demand: &Demand, node: Node, open: &OpenComprehension) -> Option<Diagnostic> {
         if !needs_presence(demand) {
             return None;
@@ -57,7 +58,7 @@ impl PresenceCheck {
         });
         let names = texts.collect::<Vec<_>>().join(", ");
         let summary = format!("whether {names} exists must be known when planning, but it depends on {}", evaluator.describe_unknown(&open.asks));
-        let help = "let it depend on something that is written in the specification, or apply what it depends on first (--target)";
+        let help = "use a value that is written in the specification, or first apply the resource that it depends on (--target)";
         let error = Diagnostic::error("specification.presence", summary).with_path(names).at(open.at, "").with_help(help);
         if *demand == Demand::All {
             return Some(error);
@@ -66,18 +67,18 @@ impl PresenceCheck {
         None
     }
 
-    /// Refuses an incomplete value that may hide resources.
+    /// Rejects an incomplete value that may hide resources.
     pub(super) fn check_incomplete(&mut self, evaluator: &RootEvaluator, demand: &Demand, node: Node) -> Result<(), Vec<Diagnostic>> {
         self.incomplete.push(node);
         if needs_presence(demand) { self.hides_no_resources(evaluator, node) } else { Ok(()) }
     }
 
-    /// What [`PresenceCheck::check_incomplete`] would have refused in a plan.
+    /// The errors that [`PresenceCheck::check_incomplete`] would have reported in a plan.
     pub(super) fn incomplete_resources(&self, evaluator: &RootEvaluator) -> Vec<Diagnostic> {
         self.incomplete.iter().filter_map(|node| self.hides_no_resources(evaluator, *node).err()).flatten().collect()
     }
 
-    /// An unresolved reference may be one to a resource. It is allowed in hidden fields, which often serve as templates.
+    /// An unresolved reference may point to a resource. It is allowed in hidden fields, which often serve as templates.
     fn hides_no_resources(&self, evaluator: &RootEvaluator, node: Node) -> Result<(), Vec<Diagnostic>> {
         let (search, errors) = (self.search(), evaluator.errors(node));
         let is_hidden = evaluator.address(node).iter().flat_map(Address::segments).any(|segment| matches!(segment, Segment::Hidden(..)));

@@ -28,7 +28,7 @@ use crate::tree::Tree;
 pub(super) struct Questions {
     /// How many of the evaluator's questions have been routed.
     seen: u32,
-    /// About structs that the walk has not reached yet.
+    /// Questions about structs that the walk has not reached yet.
     postponed: Vec<QuestionId>,
     /// Emitted and not answered, with the resource that each is about.
     open: Map<QuestionId, Option<ResourceId>>,
@@ -91,7 +91,7 @@ impl Questions {
         self.open.is_empty() && self.postponed.is_empty()
     }
 
-    /// Whether the engine can answer an open question: a function call, or one about a body that it has.
+    /// Whether the engine can answer any open question, that is, a function call or a question about a body that it has received.
     pub(super) fn can_be_answered(&self, registry: &Registry) -> bool {
         self.open.values().any(|owner| owner.is_none_or(|owner| registry.resource(owner).state == BodyState::Emitted))
     }
@@ -132,11 +132,11 @@ fn has_no_object(evaluator: &RootEvaluator, id: QuestionId, owner: Node, path: &
     let reference = references.find(|origin| nodes::is_within(session, origin.target, owner));
     let (what, help) = if session.is_template(owner) {
         let attribute = reference.map_or_else(|| qualified(&template, path), |reference| session.path(reference.target));
-        (format!("{attribute} is read, but {template} is a template"), "read the attribute of a resource that is made from the template")
+        (format!("cannot read {attribute}: {template} is a template"), "refer to a resource that uses the template instead")
     } else {
-        (format!("{path} is read of something that stands in no field"), "give it a field of its own, and read that")
+        (format!("cannot read {path}: the resource is not assigned to a field"), "assign the resource to a field, and refer to that field")
     };
-    Diagnostic::error("specification.template", format!("{what}: nothing is made of it, so it has no such value"))
+    Diagnostic::error("specification.template", format!("{what}, so no object is created for it"))
         .with_path(template)
         .with_help(help)
         .at_known(reference.map(|reference| reference.at).or_else(|| evaluator.span(reader?)))
@@ -151,7 +151,7 @@ fn call(cx: &Context, node: Node, arguments: CueValue) -> Result<QuestionKind, D
     let (path, span) = (session.path(node), cx.evaluator.span(node));
     let error = |summary: String| Diagnostic::error("specification.call", summary).at_known(span).with_path(&path);
     let Some((template, _)) = templates(session, node).into_iter().next() else {
-        return Err(error(format!("{path} takes its function from no provider instance")));
+        return Err(error(format!("{path} does not select its function from a provider instance")));
     };
     let package = instances::package(session, template.instance).unwrap_or_default();
     let Some(function) = cx.schemas.get(&package).and_then(|schema| schema.functions.get(&*template.name)) else {
@@ -162,7 +162,7 @@ fn call(cx: &Context, node: Node, arguments: CueValue) -> Result<QuestionKind, D
         let Some(argument) = fields.remove(argument_field(function, &parameter.name).as_str()) else { return Ok(Value::Null) };
         typing::value(&parameter.kind, argument).map_err(|mismatch| {
             let at = if mismatch.path.steps().is_empty() { String::new() } else { format!(" at {}", mismatch.path) };
-            error(format!("{path}: the parameter {}{at} is a {}, not a {}", parameter.name, mismatch.expected, mismatch.found))
+            error(format!("{path}: the parameter {}{at} must be a {}, not a {}", parameter.name, mismatch.expected, mismatch.found))
         })
     });
     let arguments = arguments.collect::<Result<_, _>>()?;
@@ -171,7 +171,8 @@ fn call(cx: &Context, node: Node, arguments: CueValue) -> Result<QuestionKind, D
     Ok(QuestionKind::Call { binding, function: template.name.to_string(), arguments, at: CallSite { path, span } })
 }
 
-/// A provider's value in the form that CUE reads. For a path into a set the engine gives the whole set, and the element is selected here.
+/// Converts a provider's value to the form that CUE reads. For a path into a set, the engine returns the whole set and the element is
+/// selected here.
 fn translate(cx: &Context, id: QuestionId, owner: Option<ResourceId>, mut value: Value) -> Result<Value, Diagnostic> {
     let (Some(owner), Value::List(_) | Value::Map(_)) = (owner, &value) else { return Ok(value) };
     let (session, resource) = (&cx.evaluator.session, cx.registry.resource(owner));
@@ -187,8 +188,8 @@ fn translate(cx: &Context, id: QuestionId, owner: Option<ResourceId>, mut value:
     }
     let configured = Tree::configured(session, resource.node).into_value();
     select(resolved.level, &value, configured.get(&Path(to_set.to_vec())).unwrap_or(&Value::Null), within).map_err(|Ambiguous| {
-        let summary = format!("{}: several elements of the set fit what is configured", qualified(&resource.address, &path));
-        let help = "a set has no order: configure an attribute that tells its elements apart";
+        let summary = format!("{}: several elements of the set match the configuration", qualified(&resource.address, &path));
+        let help = "sets are unordered, so configure an attribute that distinguishes the elements";
         Diagnostic::error("specification.value", summary).at(resource.span, "").with_help(help)
     })
 }

@@ -23,7 +23,7 @@ pub(super) enum NotReady {
     Invalid(Vec<Diagnostic>),
 }
 
-/// Why a reference gives no resources.
+/// Why a reference does not resolve to any resources.
 enum Unresolved {
     /// It names a group that may still grow.
     Blocked,
@@ -32,7 +32,7 @@ enum Unresolved {
 
 #[derive(Default)]
 pub(super) struct DependsOn {
-    /// The resources of each group that was named so far.
+    /// The resources of each group that has been referenced so far.
     groups: Map<Node, Dependencies>,
 }
 
@@ -115,8 +115,8 @@ pub(super) fn triggers(cx: &Context, walk: &Walk, id: ResourceId) -> Result<Vec<
                 Some(action) if action.is_action => found.push((trigger, action.address.clone())),
                 None if target.is_some_and(|node| walk.is_parked_below(session, node)) => return Err(NotReady::Blocked),
                 _ => {
-                    let help = format!("give the action a field, restart: $provider.#Action.TYPE & {{…}}, then {}: [restart]", trigger.name());
-                    let error = invalid_list(&resource.address, &field, span, "has an element that refers to no action");
+                    let help = format!("assign the action to a field, restart: $provider.#Action.TYPE & {{…}}, then write {}: [restart]", trigger.name());
+                    let error = invalid_list(&resource.address, &field, span, "has an element that does not refer to an action");
                     return Err(NotReady::Invalid(vec![error.with_help(help)]));
                 }
             }
@@ -146,7 +146,7 @@ pub(super) fn elements(cx: &Context, owner: &Address, field: &str, list: Node) -
         if open.asks.iter().any(|question| session.is_open(*question)) {
             return Err(NotReady::Blocked);
         }
-        let what = format!("must be known when planning, but it needs {}", cx.evaluator.describe_unknown(&open.asks));
+        let what = format!("must be known when planning, but it depends on {}", cx.evaluator.describe_unknown(&open.asks));
         return Err(NotReady::Invalid(vec![invalid_list(owner, field, open.at, &what)]));
     }
     Ok(session.arcs(list).into_iter().filter(|arc| arc.class == FieldClass::Element).map(|arc| element(session, arc.node)).collect())
@@ -175,7 +175,7 @@ fn invalid_list(owner: &Address, field: &str, span: Span, what: &str) -> Diagnos
 }
 
 fn no_resource(owner: &Address, span: Span) -> Diagnostic {
-    let summary = format!("{owner}: an element of $depends_on refers to no resource");
-    let help = "elements are references to resources, data sources, their attributes, or groups of them: $depends_on: [pet, web.server]";
+    let summary = format!("{owner}: an element of $depends_on does not refer to a resource");
+    let help = "elements must refer to resources, data sources, their attributes, or groups of them: $depends_on: [pet, web.server]";
     Diagnostic::error("specification.depends_on", summary).with_path(format!("{owner}.$depends_on")).at(span, "").with_help(help)
 }

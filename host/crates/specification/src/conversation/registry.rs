@@ -70,7 +70,7 @@ pub(super) struct Registry {
 
 impl Registry {
     pub(super) fn add_resource(&mut self, resource: Resource) -> ResourceId {
-        // Each has a node, and nodes are counted in 32 bits.
+        // Every resource has a node, and node IDs are 32 bits wide.
         let id = ResourceId(self.resources.len() as u32);
         self.resource_ids.insert(resource.node, id);
         if let Some(outer) = resource.outer {

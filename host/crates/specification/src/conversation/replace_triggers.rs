@@ -16,19 +16,19 @@ use crate::nodes::{self, HostKind};
 use crate::package::{REPLACE_TRIGGERED_BY, without_view};
 use crate::schema::path::{SchemaPath, is_declared};
 
-const FORMS: &str = "name a resource, a group of resources, or one attribute: replace_triggered_by: [db, config.version]";
+const FORMS: &str = "refer to a resource, a group of resources, or one attribute: replace_triggered_by: [db, config.version]";
 
-/// What an element of the list names.
+/// What an element of the list refers to.
 enum Target {
     /// A resource of any kind, and an attribute of it or the root.
     Resource(ResourceId, Path),
     Group(Vec<ResourceId>),
-    /// A group that an answer may still add to.
+    /// A group that may still grow when a question is answered.
     Undecided,
     Nothing,
 }
 
-/// The triggers of a resource, each once.
+/// Returns a resource's triggers, without duplicates.
 pub(super) fn read(cx: &mut Context, walk: &Walk, id: ResourceId) -> Result<Vec<ReplaceTrigger>, NotReady> {
     let (session, resource) = (&cx.evaluator.session, cx.registry.resource(id));
     let list = session.member(resource.node, "$lifecycle").and_then(|lifecycle| nodes::field(session, lifecycle, REPLACE_TRIGGERED_BY));
@@ -44,7 +44,7 @@ pub(super) fn read(cx: &mut Context, walk: &Walk, id: ResourceId) -> Result<Vec<
             Target::Resource(source, path) => attribute(cx, id, source, &path).map(|attribute| vec![(source, attribute)]),
             Target::Group(members) => group(cx, id, members),
             Target::Undecided => return Err(NotReady::Blocked),
-            Target::Nothing => Err(Refusal::new("has an element that refers to no resource", FORMS)),
+            Target::Nothing => Err(Refusal::new("has an element that does not refer to a resource", FORMS)),
         };
         match found {
             Ok(found) => sources.extend(found.into_iter().map(|(source, attribute)| (cx.registry.resource(source).address.clone(), attribute))),
@@ -94,14 +94,15 @@ fn target(cx: &Context, walk: &Walk, node: Node, depth: u32) -> Target {
     if !members.is_empty() {
         return Target::Group(members);
     }
-    // A plain field such as `version: config.version` stands for what it refers to.
+    // Follow a plain field such as `version: config.version` to its target.
     match nodes::walked_origins(session, node).next() {
         Some(origin) if depth < MAXIMUM_ALIASES => target(cx, walk, origin.target, depth + 1),
         _ => Target::Nothing,
     }
 }
 
-/// The resource, or alias of one, that a node is or is an attribute of, and the path from there.
+/// If a node is a resource, an alias of one, or an attribute of either, returns that resource or alias and the path from it to
+/// the node.
 fn place_in_body(session: &Session, node: Node) -> Option<(Node, Path)> {
     for ancestor in nodes::ancestors(session, node) {
         if matches!(HostKind::of(session, ancestor), Some(HostKind::Body(_))) {
@@ -119,20 +120,20 @@ fn attribute(cx: &Context, id: ResourceId, source: ResourceId, path: &Path) -> R
     let resource = cx.registry.resource(source);
     let name = qualified(&resource.address, path);
     if source == id {
-        let help = "to replace it whenever a value changes, put the value into the keepers of a random_id, and name that resource";
-        return Err(Refusal::new(format!("names {name}, but a resource cannot trigger its own replacement"), help));
+        let help = "to replace it whenever a value changes, put the value in the keepers of a random_id and refer to that resource";
+        return Err(Refusal::new(format!("refers to {name}, but a resource cannot trigger its own replacement"), help));
     }
     if let Some(kind) = unmanaged(resource) {
-        let help = "only managed resources have changes: put a value that is not ephemeral into the keepers of a random_id, and name that resource";
-        return Err(Refusal::new(format!("names {name}, but {} is {kind}", resource.address), help));
+        let help = "only managed resources can trigger a replacement: put a non-ephemeral value in the keepers of a random_id and refer to that resource";
+        return Err(Refusal::new(format!("refers to {name}, but {} is {kind}", resource.address), help));
     }
     let Some(schema) = cx.registry.schema(resource).filter(|schema| is_declared(&schema.block, path)) else {
-        return Err(Refusal::new(format!("names {name}, but the type {} has no attribute {path}", resource.type_name), FORMS));
+        return Err(Refusal::new(format!("refers to {name}, but the type {} has no attribute {path}", resource.type_name), FORMS));
     };
     let resolved = SchemaPath::resolve(&schema.block, path);
     if resolved.write_only {
-        let help = "name the resource, or the attribute that holds the version of the value";
-        return Err(Refusal::new(format!("names {name}, which is write-only, so no plan sees it change"), help));
+        let help = "refer to the resource, or to the attribute that holds the version of the value";
+        return Err(Refusal::new(format!("refers to {name}, which is write-only, so a plan cannot detect changes to it"), help));
     }
     Ok(resolved.path)
 }
@@ -141,7 +142,7 @@ fn attribute(cx: &Context, id: ResourceId, source: ResourceId, path: &Path) -> R
 fn group(cx: &Context, id: ResourceId, members: Vec<ResourceId>) -> Result<Vec<(ResourceId, Path)>, Refusal> {
     let managed = members.into_iter().filter(|member| *member != id && unmanaged(cx.registry.resource(*member)).is_none());
     let sources: Vec<_> = managed.map(|member| (member, Path::root())).collect();
-    if sources.is_empty() { Err(Refusal::new("names a group that has no other managed resource", FORMS)) } else { Ok(sources) }
+    if sources.is_empty() { Err(Refusal::new("refers to a group that has no other managed resource", FORMS)) } else { Ok(sources) }
 }
 
 fn unmanaged(resource: &Resource) -> Option<&'static str> {

@@ -66,7 +66,7 @@ impl Scan {
     }
 }
 
-/// Marked paths as the provider's value has them.
+/// Converts marked paths to paths in the provider's value.
 pub(super) fn schema_paths(block: &Block, marked: &[(Path, Node)]) -> Vec<Path> {
     marked.iter().map(|(path, _)| SchemaPath::resolve(block, path).path).collect()
 }
@@ -81,13 +81,13 @@ fn push_new<T: PartialEq + Default>(sets: &mut Vec<T>, set: T) {
 fn explain(evaluator: &RootEvaluator, path: &str, node: Node, defect: Defect) -> Vec<Diagnostic> {
     let (what, help) = match defect {
         Defect::Error => return evaluator.errors(node),
-        Defect::Missing => ("it is required, and not set".to_owned(), "give it a value"),
+        Defect::Missing => ("the attribute is required, but is not set".to_owned(), "give it a value"),
         Defect::Incomplete(kinds) => {
             let causes = reference_cycle(evaluator, node).map_or_else(|| evaluator.errors(node), |cycle| vec![cycle]);
             if !causes.is_empty() {
                 return causes;
             }
-            (format!("the value is not concrete: {kinds}"), "give it a value, or leave the field out")
+            (format!("the value is not concrete: {kinds}"), "give it a value, or omit the field")
         }
     };
     vec![Diagnostic::error("specification.value", format!("{path}: {what}")).with_path(path).with_help(help).at_known(evaluator.span(node))]

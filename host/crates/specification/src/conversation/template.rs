@@ -25,7 +25,7 @@ pub(super) struct Template {
 /// A cache, since most resources share their template with many others.
 #[derive(Default)]
 pub(super) struct Templates {
-    /// By the target of a resource's only reference.
+    /// Keyed by the target of a resource's only reference.
     by_origin: Map<Node, Template>,
     names: Set<Arc<str>>,
 }
@@ -68,7 +68,7 @@ pub(super) fn templates(session: &Session, node: Node) -> Vec<(Template, Span)> 
     found
 }
 
-/// The types that a node is, if its parent is a struct of types or a short name for one: `let R = $aws.#Resource`.
+/// The types that a node denotes, if its parent is a struct of types or a short name for one: `let R = $aws.#Resource`.
 fn as_templates(session: &Session, node: Node) -> Vec<Template> {
     let Some(parent) = session.parent(node) else { return Vec::new() };
     match as_template(session, parent, node) {
@@ -101,11 +101,11 @@ fn only_template(evaluator: &RootEvaluator, node: Node) -> Result<Template, Diag
     match templates(session, node).as_slice() {
         [] => {
             let help = "select the type from an instance: $random: rnd.#Provider, then $random.#Resource.random_pet";
-            Err(error("takes its type from no provider instance").at_known(evaluator.span(node)).with_help(help))
+            Err(error("does not select its type from a provider instance").at_known(evaluator.span(node)).with_help(help))
         }
         [(only, at)] if session.is_template(only.instance) => {
-            let what = format!("takes its type from {}, which is a template, not a provider instance", session.path(only.instance));
-            Err(error(&what).at(*at, "").with_help("make an instance, a field such as $random: rnd.#Provider, and select the type from it"))
+            let what = format!("selects its type from {}, which is a template, not a provider instance", session.path(only.instance));
+            Err(error(&what).at(*at, "").with_help("declare an instance in a regular field, such as $random: rnd.#Provider, and select the type from it"))
         }
         [(only, _)] => Ok(only.clone()),
         [(first, first_at), (second, second_at), ..] => {
@@ -114,7 +114,7 @@ fn only_template(evaluator: &RootEvaluator, node: Node) -> Result<Template, Diag
             } else {
                 format!("has two types, {} and {}", first.name, second.name)
             };
-            Err(error(&what).at(*second_at, "").at(*first_at, "the other").with_help("a resource has one type of one instance; make two resources"))
+            Err(error(&what).at(*second_at, "").at(*first_at, "the other").with_help("a resource has exactly one type and one provider instance; declare two resources instead"))
         }
     }
 }

@@ -27,7 +27,7 @@ const MAXIMUM_DEPTH: u32 = 250;
 /// What a node inherits from the structs around it.
 #[derive(Clone, Default)]
 struct Enclosing {
-    /// The parent's; the root has none.
+    /// The parent's address, or `None` at the root.
     address: Option<Address>,
     resource: Option<ResourceId>,
     group: Option<GroupId>,
@@ -73,7 +73,7 @@ impl Walk {
         Self { frontier: vec![(root, Enclosing::default())], parked, visited, templates, presence: PresenceCheck::new(packages), checks }
     }
 
-    /// Visits all that can be visited without an answer. Fails only if a limit is exceeded.
+    /// Visits everything that does not need an answer. Fails only if a limit is exceeded.
     pub(super) fn run(&mut self, cx: &mut Context) -> Result<(), Vec<Diagnostic>> {
         while !self.frontier.is_empty() {
             let chunk = self.frontier.split_off(self.frontier.len().saturating_sub(CHUNK));

@@ -13,14 +13,14 @@ impl Condition {
         match self {
             Condition::Name(name) => is_set(name),
             Condition::Not(inner) => !inner.holds(is_set),
-            // Every part is looked at: a name that is asked for is a name that is known.
+            // Do not short-circuit: `is_set` also records which names are used.
             Condition::All(parts) => parts.iter().filter(|part| !part.holds(is_set)).count() == 0,
             Condition::Any(parts) => parts.iter().filter(|part| part.holds(is_set)).count() > 0,
         }
     }
 }
 
-/// How deep a condition may be nested.
+/// The maximum nesting depth of a condition.
 const MAXIMUM_DEPTH: usize = 32;
 
 pub(super) fn parse_condition(text: &str) -> Option<Condition> {

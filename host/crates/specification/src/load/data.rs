@@ -1,7 +1,7 @@
 //! Data files: JSON, YAML, TOML and text as CUE.
 //!
-//! Kept true here: the decoders are those of the standard packages, so that a file means the same as an argument, as an embedded file and
-//! in `yaml.Unmarshal`, and that places point into the file. JSON is read as it stands.
+//! The decoders are the ones that the standard packages use, so a file means the same as a command-line argument, as an embedded file and
+//! in `yaml.Unmarshal`. Positions point into the original file. JSON is parsed directly as CUE.
 
 use std::path::Path;
 
@@ -10,7 +10,7 @@ use pravo_cue::syntax::ast::{Declaration, Expression, File};
 use pravo_cue::syntax::{self, Options};
 use pravo_diag::{Diagnostic, FileId, SourceMap, Span};
 
-/// How a file is written.
+/// The format of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Encoding {
     /// CUE itself.
@@ -20,12 +20,12 @@ pub enum Encoding {
 }
 
 impl Encoding {
-    /// By the name that stands in front of a colon, `json:`, or in `type=json`.
+    /// Looks up an encoding by name, as in the prefix `json:` or in `type=json`.
     pub fn named(name: &str) -> Option<Self> {
         if name == "cue" { Some(Self::Cue) } else { Format::named(name).map(Self::Data) }
     }
 
-    /// By the end of a file's name.
+    /// Infers the encoding from a file's extension.
     pub fn of(path: &Path) -> Option<Self> {
         match pravo_files::extension(path)?.as_str() {
             "cue" => Some(Self::Cue),
@@ -38,7 +38,7 @@ impl Encoding {
 /// The values of a data file as expressions.
 ///
 /// # Errors
-/// Why it cannot be read.
+/// Fails if the file cannot be decoded.
 pub(super) fn expressions(shown: &Path, encoding: Encoding, bytes: Vec<u8>, sources: &mut SourceMap) -> Result<Vec<Expression>, Vec<Diagnostic>> {
     let Encoding::Data(format) = encoding else {
         return Err(vec![refusal("it is CUE, not data", shown)]);
@@ -65,7 +65,7 @@ pub(super) fn expressions(shown: &Path, encoding: Encoding, bytes: Vec<u8>, sour
     Ok(values)
 }
 
-/// JSON as it stands, which is CUE; `None` where CUE would read something else than so many values.
+/// Parses JSON directly as CUE. Returns `None` unless that yields exactly `count` values.
 fn written(sources: &SourceMap, file: FileId, count: usize) -> Option<Vec<Expression>> {
     let parsed = syntax::parse_file(sources, file, &Options::default());
     let value = |declaration| match declaration {
@@ -77,11 +77,11 @@ fn written(sources: &SourceMap, file: FileId, count: usize) -> Option<Vec<Expres
 }
 
 fn refusal(why: &str, shown: &Path) -> Diagnostic {
-    let help = "the end of a file's name says how it is read; `json: NAME` in front of it says another form";
+    let help = "the format is inferred from the file extension; to override it, put the format before the file name, as in `json: NAME`";
     Diagnostic::error("specification.data", format!("{}: {why}", shown.display())).with_help(help)
 }
 
-/// What is wrong with a data file, with its place.
+/// The error for an invalid data file, with its position.
 fn broken(error: &DecodeError, shown: &Path, text: &str, sources: &mut SourceMap) -> Diagnostic {
     let start: usize = text.split_inclusive('\n').take(error.line.saturating_sub(1)).map(str::len).sum();
     let line = text.get(start..).unwrap_or("");
@@ -91,7 +91,7 @@ fn broken(error: &DecodeError, shown: &Path, text: &str, sources: &mut SourceMap
     refusal(&error.message, shown).at(Span::new(file, at, at.saturating_add(1)), "")
 }
 
-/// A file of the package that data is read into: the fields of a struct, or a value.
+/// Wraps a data value as a CUE file. A struct's fields become top-level fields; any other value is embedded.
 pub(super) fn file(value: Expression) -> File {
     let span = value.span();
     let declarations = match value {

@@ -1,4 +1,4 @@
-//! Which files of a directory make a package.
+//! Determines which files in a directory form a package.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -10,7 +10,7 @@ use pravo_files::read_text;
 
 use super::{Encoding, MAXIMUM_BYTES, Read, unreadable};
 
-/// The `.cue` files of a directory that belong to packages, in the order of their names.
+/// The `.cue` files in a directory that belong to packages, sorted by name.
 pub(super) fn cue_files(directory: &Path) -> Read<Vec<PathBuf>> {
     let fail = |error| unreadable(directory, &error);
     let mut paths = Vec::new();
@@ -34,15 +34,15 @@ pub fn is_package_file(path: &Path) -> bool {
         && path.is_file()
 }
 
-/// The name in the package clause of a file, whatever else may be wrong with it.
+/// The name in a file's package clause, even if the rest of the file has errors.
 pub fn package_name(path: &Path) -> Option<String> {
     let mut sources = SourceMap::new();
     let id = sources.add(path, read_text(path, MAXIMUM_BYTES).ok()?);
     syntax::parse_file(&sources, id, &Options::default()).file.package().map(|package| package.name.clone())
 }
 
-/// A policy may lie beside the specification that it judges: packages that import `pravo.dev/policy` are none of a root that has
-/// another package.
+/// A policy may be in the same directory as the specification that it checks. Packages that import `pravo.dev/policy` are
+/// therefore excluded from a root that has another package.
 pub(super) fn set_policies_aside(files: &mut Vec<File>) {
     let judges = |file: &File| file.imports().any(|import| crate::literals::decode(&import.path.text).is_some_and(|path| path == "pravo.dev/policy"));
     let name = |file: &File| file.package().map(|package| package.name.clone());
@@ -52,7 +52,7 @@ pub(super) fn set_policies_aside(files: &mut Vec<File>) {
     }
 }
 
-/// The name of the package that the files are of. Files without a package clause belong to none.
+/// The name of the package that the files belong to. Files without a package clause belong to none.
 pub(super) fn one_package(files: &[File], wanted: Option<&str>) -> Read<Option<String>> {
     if let Some(wanted) = wanted {
         return Ok(Some(wanted.to_owned()));
@@ -64,8 +64,8 @@ pub(super) fn one_package(files: &[File], wanted: Option<&str>) -> Read<Option<S
     match names.find(|other| other.name != first.name) {
         None => Ok(Some(first.name.clone())),
         Some(other) => {
-            let summary = format!("the directory holds two packages, {} and {}", first.name, other.name);
-            let help = "all files of a root have the same package clause";
+            let summary = format!("the directory contains two packages, {} and {}", first.name, other.name);
+            let help = "all files in a root must have the same package clause";
             Err(vec![Diagnostic::error("cue.package", summary).at(other.span, "").at(first.span, "the other").with_help(help)])
         }
     }

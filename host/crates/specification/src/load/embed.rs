@@ -1,7 +1,7 @@
-//! Embedded files: `@embed(file=…)` and `@embed(glob=…)` on fields of files that say `@extern(embed)`.
+//! Embedded files: `@embed(file=…)` and `@embed(glob=…)` on fields in files that declare `@extern(embed)`.
 //!
-//! Kept true here: only files beside the source file or below it are read, never those of another module; what a pattern matches comes in
-//! the order of the names. The value of the file is unified with what the field says.
+//! Only files in the source file's directory or below it are read, and never files of another module. Glob matches are sorted by name.
+//! The content of the file is unified with the field's value.
 
 use std::path::{Path, PathBuf};
 
@@ -13,10 +13,10 @@ use pravo_diag::Diagnostic;
 use super::tags::unify;
 use super::{Encoding, Reader, data};
 
-/// How deep structs with embedded files may be nested.
+/// The maximum nesting depth of structs with embedded files.
 const MAXIMUM_DEPTH: usize = 500;
 
-/// What an attribute asks for.
+/// The arguments of an `@embed` attribute.
 #[derive(Debug, PartialEq, Eq)]
 struct Request {
     path: String,
@@ -25,7 +25,7 @@ struct Request {
     may_be_empty: bool,
 }
 
-/// Puts the values of embedded files into the fields of a file.
+/// Unifies the contents of embedded files with the fields that request them.
 pub(super) fn resolve(reader: &mut Reader, path: &Path, file: &mut File) -> Result<(), Vec<Diagnostic>> {
     let switched_on = |attribute: &Attribute| attribute.name() == "extern" && attribute.body().trim() == "embed";
     if !file.leading_attributes().any(switched_on) {
@@ -61,7 +61,7 @@ fn field_of(reader: &mut Reader, directory: &Path, declaration: &mut Declaration
 
 fn embed(reader: &mut Reader, directory: &Path, field: &mut Field, attribute: &Attribute) -> Result<(), String> {
     if reader.module.is_none() {
-        return Err("files can be embedded in a module only: there is no cue.mod/module.cue in the directory or above it".to_owned());
+        return Err("files can only be embedded within a module, but there is no cue.mod/module.cue in this directory or any parent".to_owned());
     }
     let request = Request::parse(attribute.body())?;
     let value = if request.glob {
@@ -85,16 +85,16 @@ fn one(reader: &mut Reader, directory: &Path, name: &str, kind: Option<&str>) ->
     let path = directory.join(name);
     let foreign = Path::new(name).ancestors().skip(1).filter(|parent| !parent.as_os_str().is_empty());
     if foreign.into_iter().any(|parent| directory.join(parent).join("cue.mod").exists()) {
-        return Err(format!("{name:?} lies in another module"));
+        return Err(format!("{name:?} is in another module"));
     }
     let encoding = match kind {
-        Some(kind) => Encoding::named(kind).ok_or_else(|| format!("{kind:?} is no type of file; there are json, yaml, toml, text and binary"))?,
+        Some(kind) => Encoding::named(kind).ok_or_else(|| format!("unknown file type {kind:?}; expected json, yaml, toml, text or binary"))?,
         None => {
-            Encoding::of(&path).ok_or_else(|| format!("the name {name:?} does not tell how it is read: add type=json, yaml, toml, text or binary"))?
+            Encoding::of(&path).ok_or_else(|| format!("cannot infer the file type of {name:?}: add type=json, yaml, toml, text or binary"))?
         }
     };
     if matches!(encoding, Encoding::Cue | Encoding::Data(Format::JsonLines)) {
-        return Err("CUE and streams of JSON cannot be embedded".to_owned());
+        return Err("CUE files and JSON streams cannot be embedded".to_owned());
     }
     if path.is_dir() {
         return Err(format!("{name:?} is a directory"));
@@ -106,10 +106,10 @@ fn one(reader: &mut Reader, directory: &Path, name: &str, kind: Option<&str>) ->
     let read = data::expressions(&shown, encoding, bytes, &mut sources);
     reader.sources = sources;
     match read.map_err(|diagnostics| diagnostics.into_iter().map(|diagnostic| diagnostic.summary).collect::<Vec<_>>().join("; "))?.as_mut_slice() {
-        [] => Err(format!("{name:?} holds no value")),
+        [] => Err(format!("{name:?} contains no value")),
         [value] => Ok(value.clone()),
         more => Err(format!(
-            "{name:?} holds {} values, and only one can be embedded: embed it with type=text, and decode that with yaml.UnmarshalStream or json.UnmarshalStream",
+            "{name:?} contains {} values, but only one can be embedded: embed it with type=text, and decode that with yaml.UnmarshalStream or json.UnmarshalStream",
             more.len()
         )),
     }
@@ -153,34 +153,34 @@ impl Request {
         let (path, glob) = match (file.filter(|file| !file.is_empty()), glob.filter(|glob| !glob.is_empty())) {
             (Some(file), None) if !may_be_empty => (file, false),
             (None, Some(glob)) => (glob, true),
-            (Some(_), None) => return Err("allowEmptyGlob goes with glob= only".to_owned()),
+            (Some(_), None) => return Err("allowEmptyGlob can only be used with glob=".to_owned()),
             (None, None) => return Err("@embed needs file= or glob=".to_owned()),
             (Some(_), Some(_)) => return Err("@embed takes file= or glob=, not both".to_owned()),
         };
         plain_path(&path)?;
         let extension = path.rsplit('/').next().and_then(|name| name.rsplit_once('.')).map(|(_, extension)| extension);
         if glob && kind.is_none() && extension.is_none_or(|extension| extension.contains(['*', '?', '[', '\\'])) {
-            return Err("the pattern does not tell how its files are read: add type=json, yaml, toml, text or binary".to_owned());
+            return Err("cannot infer the file type from the pattern: add type=json, yaml, toml, text or binary".to_owned());
         }
         Ok(Self { path, glob, kind, may_be_empty })
     }
 }
 
-/// Whether a path is relative, below the directory and in its shortest form.
+/// Checks that a path is relative, normalized, and does not leave the directory.
 fn plain_path(path: &str) -> Result<(), String> {
     if path.starts_with('/') {
-        return Err("only files beside this one or below it can be embedded, by relative paths".to_owned());
+        return Err("the path of an embedded file must be relative, and must be in this file's directory or below it".to_owned());
     }
     if path.split('/').any(|segment| segment == "..") {
-        return Err("files of parent directories cannot be embedded".to_owned());
+        return Err("files in parent directories cannot be embedded".to_owned());
     }
     if path.split('/').any(|segment| segment.is_empty() || segment == ".") {
-        return Err(format!("the path {path:?} is not in its shortest form"));
+        return Err(format!("the path {path:?} is not normalized: remove empty and \".\" segments"));
     }
     Ok(())
 }
 
-/// The files that a pattern matches, sorted; hidden ones only where the pattern says so.
+/// The files that match a pattern, sorted by name. Hidden files match only if the pattern's segment starts with a dot.
 fn matches(directory: &Path, pattern: &str) -> Result<Vec<String>, String> {
     let mut found = vec![PathBuf::new()];
     for segment in pattern.split('/') {
@@ -206,7 +206,7 @@ fn matches(directory: &Path, pattern: &str) -> Result<Vec<String>, String> {
     Ok(names)
 }
 
-/// A part of a pattern for names.
+/// One element of a glob pattern.
 #[derive(Debug, PartialEq)]
 enum Token {
     /// `*`
@@ -215,7 +215,7 @@ enum Token {
     One,
     /// `[a-z]`, `[^a-z]`
     Class(bool, Vec<(char, char)>),
-    /// Itself.
+    /// A literal character.
     Sign(char),
 }
 
@@ -245,7 +245,7 @@ fn tokens(pattern: &str) -> Option<Vec<Token>> {
     Some(out)
 }
 
-/// What stands behind `[`, to the `]`.
+/// Parses a character class, from after the `[` through the `]`.
 fn class(signs: &mut std::str::Chars<'_>) -> Option<Token> {
     let negated = signs.as_str().starts_with('^');
     if negated {
@@ -274,9 +274,9 @@ fn class(signs: &mut std::str::Chars<'_>) -> Option<Token> {
 
 /// Whether a name matches a pattern.
 fn matches_name(pattern: &str, name: &str) -> Result<bool, String> {
-    let pattern = tokens(pattern).ok_or_else(|| format!("{pattern:?} is no pattern"))?;
+    let pattern = tokens(pattern).ok_or_else(|| format!("{pattern:?} is not a valid glob pattern"))?;
     let name: Vec<char> = name.chars().collect();
-    // Where to go on after the last star, in the pattern and in the name.
+    // `star` is where to resume after the last `*`, in the pattern and in the name.
     let (mut at, mut from, mut star) = (0, 0, None);
     while let Some(c) = name.get(from) {
         match pattern.get(at) {

@@ -1,4 +1,4 @@
-//! Imported packages: of the module, of a module that is replaced by a directory, or vendored below `cue.mod`.
+//! Finds imported packages: in the module, in a module that is replaced by a directory, or vendored under `cue.mod`.
 
 use std::path::PathBuf;
 
@@ -16,14 +16,14 @@ struct Location {
 }
 
 impl Reader {
-    /// An imported package.
+    /// Loads an imported package.
     ///
     /// # Errors
-    /// Where it is not in the module, or cannot be read or parsed.
+    /// Fails if the package is not found, or cannot be read or parsed.
     pub fn import(&mut self, import_path: &str, at: Span) -> Read<Package> {
         let not_found = |why: &str| {
             let summary = format!("cannot find package {import_path:?}: {why}");
-            let help = "packages are part of the module or lie under cue.mod/pkg; provider packages start with pravo.dev/providers/";
+            let help = "a package must be in the module or under cue.mod/pkg; provider packages start with pravo.dev/providers/";
             vec![Diagnostic::error("cue.import", summary).at(at, "imported here").with_help(help)]
         };
         let package = |name: String, files: Vec<File>| Package { import_path: import_path.to_owned(), name, files: files.into() };
@@ -39,14 +39,14 @@ impl Reader {
         let read = self.files_at(&locations, qualifier, last);
         self.options.version = own_version;
         let (name, files) = read?;
-        if files.is_empty() { Err(not_found("the directory has no files of it")) } else { Ok(package(name, files)) }
+        if files.is_empty() { Err(not_found("its directory contains no files of that package")) } else { Ok(package(name, files)) }
     }
 
     /// The directories of an import path, and the language version of their files. Those in `gen`, `pkg` and `usr` are one package.
     fn locate(&self, path: &str) -> Result<(Vec<Location>, LanguageVersion), String> {
-        let main = self.module.as_ref().ok_or("there is no cue.mod/module.cue in the directory or above it")?;
+        let main = self.module.as_ref().ok_or("there is no cue.mod/module.cue in this directory or any parent")?;
         if path.split('/').any(|segment| matches!(segment, "" | "." | "..")) {
-            return Err("an import path starts with the name of a module, and has no . or .. in it".to_owned());
+            return Err("an import path must start with a module name, and cannot contain . or .. segments".to_owned());
         }
         let candidates = self.replacements.iter().chain([main]).filter_map(|module| Some((module, module.package_directory(path)?)));
         if let Some((module, directory)) = candidates.filter(|(_, directory)| directory.is_dir()).max_by_key(|(module, _)| module.path.len()) {
@@ -55,12 +55,13 @@ impl Reader {
         let tops = ["gen", "pkg", "usr"].into_iter().map(|kind| main.directory.join("cue.mod").join(kind));
         let vendored: Vec<_> = tops.map(|top| Location { directory: top.join(path), top }).collect();
         if !vendored.iter().any(|location| location.directory.is_dir()) {
-            return Err(format!("it is not in the module {:?}, and not vendored", main.path));
+            return Err(format!("it is neither in the module {:?} nor vendored", main.path));
         }
         Ok((vendored.into_iter().filter(|location| location.directory.is_dir()).collect(), main.version()))
     }
 
-    /// The name and the files of the package that `qualifier` names; else of the one called `last`, else of the only one.
+    /// The name and files of the package named by `qualifier`. Without a qualifier, uses the package named `last`, or else the
+    /// only one.
     fn files_at(&mut self, locations: &[Location], qualifier: Option<&str>, last: &str) -> Read<(String, Vec<File>)> {
         let is_of = |file: &File, name: &str| file.package().is_some_and(|package| package.name == name);
         let mut files = Vec::new();

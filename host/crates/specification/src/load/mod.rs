@@ -1,8 +1,9 @@
-//! Reading of specifications from the file system: directories, the module file, imported packages, tags.
+//! Loads specifications from the file system: directories, the module file, imported packages and tags.
 //!
-//! Kept true here: everything that is read is listed with its hash, for the staleness of saved plans; files are read in the order of
-//! their names; nothing outside the module and its replacements is read. Deliberately absent: downloading modules (imports are local or vendored), the
-//! standard packages (the evaluator has them) and provider packages (they are generated).
+//! Every file that is read is recorded with its hash, so that stale saved plans can be detected. Files are read in name order, and nothing outside
+//! the module and its replacements is read.
+//!
+//! Modules are never downloaded; imports must be local or vendored. Standard packages come from the evaluator, and provider packages are generated.
 
 mod attribute;
 mod condition;
@@ -41,13 +42,13 @@ use tags::Injector;
 pub(crate) use tags::Request as TagRequest;
 pub use tags::{TagDefaults, TagUsage, Tags};
 
-/// The largest file that is read.
+/// The maximum size of a source file.
 pub const MAXIMUM_BYTES: u64 = 64 << 20;
 
 /// A package: the files of a directory that have the same package clause.
 #[derive(Clone, Debug)]
 pub struct Package {
-    /// The path that it is imported by; empty for a root outside any module.
+    /// Its import path. Empty for a root that is not in a module.
     pub import_path: String,
     /// The name of its package clause.
     pub name: String,
@@ -62,14 +63,14 @@ pub struct Reader {
     sources: SourceMap,
     inputs: Vec<Input>,
     module: Option<Module>,
-    /// The modules that `replaceWith` puts into directories.
+    /// The modules that `replaceWith` maps to local directories.
     replacements: Vec<Module>,
     injector: Injector,
-    /// Where the tags stand among the inputs.
+    /// The position of the tags in `inputs`.
     tag_inputs: Range<usize>,
     shares_tags: bool,
     options: Options,
-    /// Texts that were given in place of files.
+    /// Contents supplied with [`Reader::give`], which are used instead of reading those paths.
     given: Vec<(PathBuf, String)>,
     /// Every file is read through it.
     scope: Scope,
@@ -78,21 +79,21 @@ pub struct Reader {
 type Read<T> = Result<T, Vec<Diagnostic>>;
 
 impl Reader {
-    /// A reader for the root in a directory.
+    /// Creates a reader for the root in a directory.
     ///
     /// # Errors
-    /// Where the directory or the module file cannot be read.
+    /// Fails if the directory or the module file cannot be read.
     pub fn new(directory: &Path, tags: Tags) -> Result<Self, Rejected> {
         Self::within(directory, tags, Scope::default())
     }
 
-    /// A reader that refuses the files outside a scope.
+    /// Creates a reader that refuses to read files outside `scope`.
     ///
     /// # Errors
     /// As [`Reader::new`].
     pub fn within(directory: &Path, tags: Tags, scope: Scope) -> Result<Self, Rejected> {
         let absolute = fs::canonicalize(directory).map_err(|error| {
-            let help = "name a directory that holds .cue files with -C";
+            let help = "use -C to specify a directory that contains .cue files";
             Diagnostic::error("specification.directory", format!("{}: {}", directory.display(), reason(&error))).with_help(help)
         })?;
         let mut reader = Self {
@@ -116,33 +117,34 @@ impl Reader {
         Ok(reader)
     }
 
-    /// Gives values to the `@tag` fields that no tag sets.
+    /// Sets default values for the `@tag` fields that no tag sets.
     #[must_use]
     pub fn with_defaults(mut self, defaults: TagDefaults) -> Self {
         self.injector.defaults = defaults;
         self
     }
 
-    /// Adds a file or a directory to its scope.
+    /// Adds a file or directory to the reader's scope.
     #[must_use]
     pub fn allowing(self, path: &Path) -> Self {
         Self { scope: self.scope.with(path), ..self }
     }
 
-    /// Marks the fields of these tags as ephemeral, so that their values can go only where nothing is stored.
+    /// Marks the fields of these tags as ephemeral, so that their values are never stored.
     #[must_use]
     pub fn with_ephemeral_tags(mut self, names: &[String]) -> Self {
         self.injector.ephemeral = names.to_vec();
         self
     }
 
-    /// Accepts tags that a package does not use, since another may. The caller checks the [`Reader::tag_usage`] of all.
+    /// Allows tags that this package does not use, since another package may. The caller must check the combined
+    /// [`Reader::tag_usage`].
     #[must_use]
     pub fn sharing_tags(self) -> Self {
         Self { shares_tags: true, ..self }
     }
 
-    /// Which tags the files read so far ask for.
+    /// The tags that the files read so far use.
     pub fn tag_usage(&self) -> &TagUsage {
         &self.injector.usage
     }
@@ -152,7 +154,7 @@ impl Reader {
         &self.injector.tags
     }
 
-    /// The tags that can choose the state of a root package that this has read.
+    /// The tags that can select the state of a root package loaded by this reader.
     pub(crate) fn state_tags(&self, root: &Package) -> BTreeSet<BTreeSet<String>> {
         if self.injector.usage.is_empty() {
             return BTreeSet::new();
@@ -161,7 +163,7 @@ impl Reader {
         state_tags::state_tags(root.files.iter().chain(left_out))
     }
 
-    /// The module that the directory lies in.
+    /// The module that contains the directory.
     pub fn module(&self) -> Option<&Module> {
         self.module.as_ref()
     }
@@ -176,7 +178,7 @@ impl Reader {
         &self.sources
     }
 
-    /// For sources that are made, not read.
+    /// The source map, for adding generated sources.
     pub fn sources_mut(&mut self) -> &mut SourceMap {
         &mut self.sources
     }
@@ -191,10 +193,10 @@ impl Reader {
         &self.inputs
     }
 
-    /// The package of the root directory, with the values of tags in it.
+    /// Loads the package in the root directory, with tag values injected.
     ///
     /// # Errors
-    /// Where files cannot be read or parsed, or there is not exactly one package.
+    /// Fails if a file cannot be read or parsed, or if there is not exactly one package.
     pub fn root(&mut self) -> Read<Package> {
         let import_path = self.module.as_ref().and_then(|module| module.import_path(&self.directory)).unwrap_or_default();
         let directory = self.directory.clone();
@@ -208,14 +210,14 @@ impl Reader {
         }
         self.inject(&mut files)?;
         if files.is_empty() {
-            let help = "a specification is a CUE package: write a .cue file that starts with a package clause, or name its directory with -C";
+            let help = "a specification is a CUE package: create a .cue file that starts with a package clause, or use -C to specify another directory";
             let summary = format!("there are no .cue files in {}", directory.display());
             return Err(vec![Diagnostic::error("specification.empty", summary).with_help(help)]);
         }
         Ok(Package { import_path, name, files: files.into() })
     }
 
-    /// Puts the values of tags into files.
+    /// Injects tag values into files.
     fn inject(&mut self, files: &mut [File]) -> Read<()> {
         for file in files {
             self.injector.inject(file, &mut self.sources);
@@ -228,7 +230,7 @@ impl Reader {
         if errors.is_empty() { Ok(()) } else { Err(errors) }
     }
 
-    /// Lists the tags as inputs, at the same place whether they were given or are defaults.
+    /// Records the tags as inputs, in the same position whether they were set explicitly or by default.
     fn note_tags(&mut self) {
         let tags = self.injector.tags.values.iter().map(|(name, value)| input(format!("tag:{name}"), value.as_deref().unwrap_or("").as_bytes()));
         let listed = self.tag_inputs.clone();
@@ -236,13 +238,14 @@ impl Reader {
         self.inputs.splice(listed, tags);
     }
 
-    /// The package of a directory, with the values of tags in it. Where the directory holds several, a name says which.
+    /// Loads the package in a directory, with tag values injected. If the directory contains several packages, `wanted` selects
+    /// one.
     ///
     /// # Errors
-    /// Where files cannot be read or parsed, or there is not exactly one package.
+    /// Fails if a file cannot be read or parsed, or if there is not exactly one package.
     pub fn package(&mut self, directory: &Path, wanted: Option<&str>) -> Read<Package> {
         let absolute = fs::canonicalize(directory).map_err(|error| {
-            let help = "name a directory that holds .cue files, or files";
+            let help = "specify a directory that contains .cue files, or list the files";
             vec![Diagnostic::error("cue.package", format!("cannot find the package {}: {}", directory.display(), reason(&error))).with_help(help)]
         })?;
         let mut files = self.files(&absolute)?;
@@ -250,8 +253,8 @@ impl Reader {
         let name = one_package(&files, wanted)?.unwrap_or_default();
         files.retain(|file| file.package().is_some_and(|package| package.name == name));
         if files.is_empty() {
-            let help = "a package is made of .cue files that start with a package clause; files without one can be named themselves";
-            let summary = format!("there are no .cue files of a package in {}", directory.display());
+            let help = "a package consists of .cue files that start with a package clause; to use files without one, list them explicitly";
+            let summary = format!("there are no .cue files with a matching package clause in {}", directory.display());
             return Err(vec![Diagnostic::error("specification.empty", summary).with_help(help)]);
         }
         let mut files = self.with_parents(&absolute, &name, files)?;
@@ -260,7 +263,7 @@ impl Reader {
         Ok(Package { import_path, name, files: files.into() })
     }
 
-    /// The files of a package of the module, after those of the same package in the directories above it.
+    /// Prepends the files of the same package from the parent directories, up to the module's root.
     fn with_parents(&mut self, directory: &Path, name: &str, files: Vec<File>) -> Read<Vec<File>> {
         let Some(top) = self.module.as_ref().map(|module| module.directory.clone()) else { return Ok(files) };
         Ok(self.files_above(directory, &top, name)?.into_iter().chain(files).collect())
@@ -277,10 +280,10 @@ impl Reader {
         Ok(files)
     }
 
-    /// A package of files that are named, with the values of tags in it; data files become part of it, after the others.
+    /// Loads the given files as one package, with tag values injected.
     ///
     /// # Errors
-    /// Where they cannot be read or parsed.
+    /// Fails if a file cannot be read or parsed.
     pub fn named(&mut self, paths: &[PathBuf]) -> Read<Package> {
         let mut files = Vec::new();
         for path in paths {
@@ -289,16 +292,16 @@ impl Reader {
         let left_out = files.extract_if(.., |file| !self.injector.takes_part(file)).last();
         if let (Some(file), true) = (left_out, files.is_empty()) {
             self.inject(&mut files)?;
-            let help = "set the names that @if(…) asks for with -t";
+            let help = "use -t to set the tags that @if(…) requires";
             let attribute = file.leading_attributes().find(|attribute| matches!(attribute.name(), "if" | "ignore"));
-            let error = Diagnostic::error("specification.empty", "every file that is named is left out by its attributes").with_help(help);
+            let error = Diagnostic::error("specification.empty", "all of the listed files are excluded by their @if or @ignore attributes").with_help(help);
             return Err(vec![error.at(attribute.map_or(file.span, |attribute| attribute.span), "")]);
         }
         let names: Vec<_> = files.iter().filter_map(File::package).collect();
         if let Some(first) = names.first()
             && let Some(other) = names.iter().find(|other| other.name != first.name)
         {
-            let summary = format!("the files are of two packages, {} and {}", first.name, other.name);
+            let summary = format!("the files belong to two packages, {} and {}", first.name, other.name);
             return Err(vec![Diagnostic::error("cue.package", summary).at(other.span, "").at(first.span, "the other")]);
         }
         let name = names.first().map(|name| name.name.clone()).unwrap_or_default();
@@ -306,15 +309,15 @@ impl Reader {
         Ok(Package { import_path: String::new(), name, files: files.into() })
     }
 
-    /// Gives the text of a file that is none, such as standard input.
+    /// Supplies the content for a path that is not a real file, such as standard input.
     pub fn give(&mut self, path: PathBuf, text: String) {
         self.given.push((path, text));
     }
 
-    /// The values of a data file, each as a file of a package.
+    /// Loads a data file, and returns one CUE file for each value in it.
     ///
     /// # Errors
-    /// Where it cannot be read, or is not of that form.
+    /// Fails if the file cannot be read or is not valid in that encoding.
     pub fn data(&mut self, path: &Path, encoding: Encoding) -> Read<Vec<File>> {
         let absolute = fs::canonicalize(path).map_err(|error| unreadable(path, &error))?;
         let shown = self.shown(&absolute);
@@ -323,37 +326,38 @@ impl Reader {
         self.data_text(&shown, encoding, bytes)
     }
 
-    /// The same of a text that was read elsewhere.
+    /// Like [`Reader::data`], for content that has already been read.
     ///
     /// # Errors
-    /// Where it is not of that form.
+    /// Fails if the content is not valid in that encoding.
     pub fn data_text(&mut self, shown: &Path, encoding: Encoding, bytes: Vec<u8>) -> Read<Vec<File>> {
         Ok(data::expressions(shown, encoding, bytes, &mut self.sources)?.into_iter().map(data::file).collect())
     }
 
-    /// A path as it is shown: relative to the directory within the module, so that it is the same in every checkout.
+    /// The display form of a path. Paths within the module are relative to the root directory, so that they are the same in every
+    /// checkout.
     fn shown(&self, path: &Path) -> PathBuf {
         let top = self.module.as_ref().map_or(&self.directory, |module| &module.directory);
         let mut bases = self.directory.ancestors().take_while(|base| base.starts_with(top)).enumerate();
         bases.find_map(|(up, base)| Some(Path::new(&"../".repeat(up)).join(path.strip_prefix(base).ok()?))).unwrap_or_else(|| path.to_owned())
     }
 
-    /// Lists something that was read.
+    /// Records a file as an input.
     fn note(&mut self, shown: &Path, bytes: &[u8]) {
         self.inputs.push(input(shown.display().to_string(), bytes));
     }
 
-    /// A package of one file.
+    /// Loads a single file as a package.
     ///
     /// # Errors
-    /// Where it cannot be read or parsed.
+    /// Fails if the file cannot be read or parsed.
     pub fn single(&mut self, path: &Path) -> Read<Package> {
         let file = self.alone(path)?;
         let name = file.package().map(|package| package.name.clone()).unwrap_or_default();
         Ok(Package { import_path: String::new(), name, files: vec![file].into() })
     }
 
-    /// A file that is named, or the text that was given in its place.
+    /// Parses an explicitly listed file, or the content that was supplied for it.
     fn alone(&mut self, path: &Path) -> Read<File> {
         if let Some((shown, text)) = self.given.iter().find(|(given, _)| given == path).cloned() {
             self.note(&shown, text.as_bytes());
@@ -363,7 +367,7 @@ impl Reader {
         self.file(&absolute)
     }
 
-    /// The files of a directory, parsed, in the order of their names.
+    /// Parses the files in a directory, in name order.
     fn files(&mut self, directory: &Path) -> Read<Vec<File>> {
         let mut files = Vec::new();
         let mut errors = Vec::new();
@@ -376,10 +380,10 @@ impl Reader {
         if errors.is_empty() { Ok(files) } else { Err(errors) }
     }
 
-    /// One file, parsed.
+    /// Reads and parses one file.
     ///
     /// # Errors
-    /// Where it cannot be read, is too large, is no text, or has syntax errors.
+    /// Fails if the file cannot be read, is too large, is not text, or has syntax errors.
     pub fn file(&mut self, path: &Path) -> Read<File> {
         let shown = self.shown(path);
         let text = self.scope.read_text(path, MAXIMUM_BYTES).map_err(|error| unreadable(&shown, &error))?;
@@ -393,10 +397,10 @@ impl Reader {
         Ok(file)
     }
 
-    /// A text, parsed.
+    /// Parses source code.
     ///
     /// # Errors
-    /// Where it has syntax errors.
+    /// Fails on syntax errors.
     pub fn parse(&mut self, shown: PathBuf, text: String) -> Read<File> {
         let id = self.sources.add(shown, text);
         let parsed = syntax::parse_file(&self.sources, id, &self.options);

@@ -1,4 +1,4 @@
-//! The module file, `cue.mod/module.cue`, and `local-module.cue` beside it.
+//! The module file, `cue.mod/module.cue`, and the `local-module.cue` next to it.
 
 use std::path::{Path, PathBuf};
 
@@ -11,10 +11,10 @@ use crate::literals::{self, lookup, members};
 
 const MODULE_FILE: &str = "cue.mod/module.cue";
 
-/// A module: where it lies and how it is called.
+/// The location and name of a CUE module.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Module {
-    /// The directory that holds `cue.mod`.
+    /// The directory that contains `cue.mod`.
     pub directory: PathBuf,
     /// Its path, without the major version.
     pub path: String,
@@ -22,20 +22,20 @@ pub struct Module {
     pub language: Option<String>,
 }
 
-/// The directory at or above `directory` that holds a module file.
+/// The nearest directory at or above `directory` that contains a module file.
 pub(super) fn find(directory: &Path) -> Option<PathBuf> {
     directory.ancestors().find(|ancestor| ancestor.join(MODULE_FILE).is_file()).map(Path::to_owned)
 }
 
 impl Reader {
-    /// Reads the files of the main module, and those of the modules that they replace by directories.
+    /// Reads the main module's files, and those of the modules that it replaces with local directories.
     pub(super) fn enter_module(&mut self, directory: PathBuf) -> Read<()> {
-        // Files are named relative to the module, its own too.
+        // Set the module first, because paths are displayed relative to it, including that of the module file.
         self.module = Some(Module { directory: directory.clone(), path: String::new(), language: None });
         let (module, file) = self.read_module(directory)?;
         let local = module.directory.join("cue.mod/local-module.cue");
         let local = local.is_file().then(|| self.file(&local)).transpose()?;
-        // Of two replacements of one module the later counts.
+        // If a module is replaced twice, the later replacement wins.
         for (name, dependency) in [&file].into_iter().chain(&local).flat_map(|file| lookup(&file.declarations, &["deps"])).flat_map(members) {
             for (_, target) in members(dependency).into_iter().filter(|(field, _)| matches!(field.as_str(), "replaceWith" | "replace")) {
                 self.replace_module(&module.directory, &name, target)?;
@@ -47,11 +47,11 @@ impl Reader {
     }
 
     fn replace_module(&mut self, home: &Path, name: &str, target: &Expression) -> Read<()> {
-        // Anything else names a module of a registry, which has to be vendored.
+        // Anything else names a module in a registry, which has to be vendored.
         let Some(path) = literals::text(target).ok().filter(|path| path.starts_with(['.', '/'])) else { return Ok(()) };
         if !home.join(&path).join(MODULE_FILE).is_file() {
             let error = Diagnostic::error("cue.module", format!("{name} is replaced by {path}, which has no {MODULE_FILE}"));
-            return Err(vec![error.at(target.span(), "").with_help("the path starts at the directory that holds cue.mod")]);
+            return Err(vec![error.at(target.span(), "").with_help("the path is relative to the directory that contains cue.mod")]);
         }
         let (module, _) = self.read_module(home.join(path))?;
         self.replacements.push(Module { path: without_version(name).to_owned(), ..module });
@@ -75,7 +75,7 @@ fn without_version(path: &str) -> &str {
 }
 
 impl Module {
-    /// Where the package of an import path lies, if the path is of this module.
+    /// The directory of the package with this import path, if the path belongs to this module.
     pub fn package_directory(&self, import_path: &str) -> Option<PathBuf> {
         let rest = without_version(import_path).strip_prefix(&self.path).filter(|rest| rest.is_empty() || rest.starts_with('/'))?;
         Some(self.directory.join(rest.trim_start_matches('/')))

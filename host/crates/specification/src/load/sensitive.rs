@@ -1,18 +1,18 @@
-//! `@sensitive()` on a field of the specification: it gets the mark that providers' sensitive attributes have.
+//! Implements `@sensitive()`, which gives a field the same mark as a provider's sensitive attributes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use pravo_cue::syntax::ast::{Attribute, File};
 
-/// The attribute that the evaluator knows.
+/// The attribute that the evaluator recognizes.
 const MARK: &str = "@mark(sensitive)";
 
-/// Marks the fields that say `@sensitive()`, and the fields that are written inside them. Returns their labels.
+/// Marks the fields that have `@sensitive()`, and the fields nested inside them. Returns their labels.
 pub(super) fn mark(file: &mut File) -> BTreeSet<String> {
     let mut marked = BTreeMap::new();
     file.visit_fields(&mut |field, _| {
         if let Some(attribute) = field.attributes.iter().find(|attribute| attribute.name() == "sensitive") {
-            // Inner fields came first; this one covers them.
+            // Inner fields were visited first; this mark covers them.
             marked.split_off(&field.span.start);
             marked.insert(field.span.start, Attribute { text: MARK.to_owned(), comments: Default::default(), ..attribute.clone() });
         }

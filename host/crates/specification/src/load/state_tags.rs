@@ -1,7 +1,7 @@
-//! Which tags can choose the state.
+//! Determines which tags can select the state.
 //!
-//! An evaluation cannot tell: a condition that is false, or a file that `@if` leaves out, leaves no trace in it. So references are followed
-//! through the syntax, starting at `$settings.state`. The answer may include a tag that makes no difference.
+//! Evaluation cannot answer this, because a false condition or a file excluded by `@if` leaves no trace. Instead, references are followed
+//! through the syntax tree, starting at `$settings.state`. The result may include tags that make no difference.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -33,7 +33,7 @@ pub(super) fn state_tags<'a>(files: impl Iterator<Item = &'a File>) -> BTreeSet<
     let (mut open, mut seen) = (vec![vec![Some("$settings".to_owned()), Some("state".to_owned())]], HashSet::new());
     while let Some(wanted) = open.pop() {
         for part in collector.parts.extract_if(.., |part| overlap(&part.path, &wanted)) {
-            // What is unified with an enclosing struct may read any of that struct's fields.
+            // Anything that is unified with an enclosing struct may read any of that struct's fields.
             let enclosing = wanted.get(..part.path.len()).filter(|_| !part.reads.is_empty()).map(<[_]>::to_vec);
             open.extend(part.reads.into_iter().chain(enclosing).filter(|path| seen.insert(path.clone())));
             for attribute in part.attributes {
@@ -49,7 +49,8 @@ pub(super) fn state_tags<'a>(files: impl Iterator<Item = &'a File>) -> BTreeSet<
     choices
 }
 
-/// Whether one path may lie within the other. Computed labels at the top are those of resources, which settings cannot read.
+/// Whether one path may be a prefix of the other. Top-level computed labels are assumed to name resources, which settings cannot
+/// read.
 fn overlap(one: &Path, other: &Path) -> bool {
     one.iter().zip(other).enumerate().all(|(depth, (one, other))| one == other || depth > 0 && (one.is_none() || other.is_none()))
 }
@@ -182,7 +183,7 @@ impl<'a> Collector<'a> {
         self.is_in_operand = was_in_operand;
     }
 
-    /// Notes `a.b.c` as read in every enclosing scope. Returns the operand instead if that is no name.
+    /// Records `a.b.c` as read in every enclosing scope. If the innermost operand is not an identifier, returns it instead.
     fn reference(&mut self, mut expression: &'a Expression) -> Option<&'a Expression> {
         let mut labels = Vec::new();
         while let Expression::Selector(selector) = expression {

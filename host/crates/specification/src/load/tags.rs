@@ -1,4 +1,4 @@
-//! Tags: values for `@tag(name)` fields, and names for `@if(…)` in front of a package clause.
+//! Tags: values for `@tag(name)` fields, and names for `@if(…)` before a package clause.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,15 +12,15 @@ use crate::names::suggestion;
 
 const SENSITIVE: &str = "(sensitive value)";
 
-/// What `-t` gave: `name=value` sets a field, `name` alone chooses files (and sets a boolean or shorthand field).
+/// The tags set with `-t`. `name=value` sets a field; a bare `name` selects files, and sets a boolean or shorthand field.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tags {
-    /// Names with their values, which are absent for a name alone.
+    /// Tag names and their values. A bare name has no value.
     pub values: BTreeSet<(String, Option<String>)>,
 }
 
 impl Tags {
-    /// From command line arguments, `name=value` or `name`.
+    /// Parses command-line arguments of the form `name=value` or `name`.
     pub fn parse<'a>(arguments: impl IntoIterator<Item = &'a str>) -> Self {
         let split = |argument: &str| match argument.split_once('=') {
             Some((name, value)) => (name.to_owned(), Some(value.to_owned())),
@@ -35,12 +35,12 @@ impl Tags {
     }
 }
 
-/// Values for `@tag` fields that no tag sets. One that no field asks for is no error.
+/// Default values for `@tag` fields that no tag sets. Unused defaults are not an error.
 #[derive(Clone, Debug, Default)]
 pub struct TagDefaults {
-    /// By the name of the tag, as it is or in capitals.
+    /// Keyed by tag name, either as written or in upper case.
     pub by_name: BTreeMap<String, String>,
-    /// By the variable that `@tag(name,var=…)` names.
+    /// Keyed by the variable name in `@tag(name,var=…)`.
     pub variables: BTreeMap<String, String>,
 }
 
@@ -49,34 +49,35 @@ impl TagDefaults {
         self.named(&request.name).or_else(|| self.variables.get(request.variable.as_ref()?))
     }
 
-    /// The value for a tag by its name.
+    /// The default value for the tag with this name.
     pub fn named(&self, name: &str) -> Option<&String> {
         self.by_name.get(name).or_else(|| self.by_name.get(&name.to_uppercase()))
     }
 }
 
-/// Which tags files ask for.
+/// Records which tags the files use.
 #[derive(Clone, Debug, Default)]
 pub struct TagUsage {
     used: BTreeSet<String>,
     known: BTreeSet<String>,
-    /// Whether a tag gave a value to a sensitive field.
+    /// Whether a tag set a sensitive field.
     pub(crate) has_secret: bool,
     /// For each tag, the labels of its fields and of the fields around them.
     labels: BTreeMap<String, BTreeSet<String>>,
     /// The labels of all sensitive fields.
     pub(super) sensitive_labels: BTreeSet<String>,
-    /// The tags that won against a default with another value.
+    /// The tags that overrode a default with a different value.
     overriding: BTreeSet<String>,
 }
 
 impl TagUsage {
-    /// Whether a tag may set a sensitive field. The mark can stand in another declaration of the field, so this goes by labels.
+    /// Whether a tag may set a sensitive field. This compares labels, because the mark can be on another declaration of the same
+    /// field.
     pub fn may_be_sensitive(&self, tag: &str) -> bool {
         self.labels.get(tag).is_some_and(|labels| !labels.is_disjoint(&self.sensitive_labels))
     }
 
-    /// The tags that set a field for which [`TagDefaults::by_name`] has another value.
+    /// The tags that set a field for which [`TagDefaults::by_name`] has a different value.
     pub fn overriding(&self) -> impl Iterator<Item = &str> {
         self.overriding.iter().map(String::as_str)
     }
@@ -86,32 +87,32 @@ impl TagUsage {
         self.known.is_empty()
     }
 
-    /// Adds what other files ask for.
+    /// Adds the tags that other files use.
     pub fn merge(&mut self, other: &Self) {
         self.has_secret |= other.has_secret;
         self.used.extend(other.used.iter().cloned());
         self.known.extend(other.known.iter().cloned());
     }
 
-    /// An error for each tag that no file asks for, or that lacks its value.
+    /// Returns an error for each tag that no file uses or that is missing its value.
     pub fn unused(&self, tags: &Tags) -> Vec<Diagnostic> {
         let mut errors = Vec::new();
         for (name, value) in tags.values.iter().filter(|(name, _)| !self.used.contains(name)) {
             if !self.known.contains(name) {
                 let help = suggestion(name, self.known.iter().map(String::as_str));
-                errors.push(Diagnostic::error("cue.tag", format!("no field has @tag({name}), and no file @if({name})")).with_help(help));
+                errors.push(Diagnostic::error("cue.tag", format!("no field has @tag({name}), and no file has @if({name})")).with_help(help));
             } else if value.is_none() {
-                errors.push(Diagnostic::error("cue.tag", format!("the tag {name} needs a value")).with_help(format!("give it one: -t {name}=VALUE")));
+                errors.push(Diagnostic::error("cue.tag", format!("the tag {name} needs a value")).with_help(format!("set it with -t {name}=VALUE")));
             }
         }
         errors
     }
 }
 
-/// Puts the values of tags into the fields that ask for them.
+/// Injects tag values into the fields that request them.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Injector {
-    /// A default joins them when it is used.
+    /// Defaults are added here when they are used.
     pub(super) tags: Tags,
     pub(super) defaults: TagDefaults,
     pub(super) usage: TagUsage,
@@ -129,7 +130,7 @@ impl Injector {
         Self { tags, ..Self::default() }
     }
 
-    /// Whether a file takes part, by its attributes in front of the package clause.
+    /// Whether a file is included, according to the attributes before its package clause.
     pub(super) fn takes_part(&mut self, file: &File) -> bool {
         let excluding = file.leading_attributes().find(|attribute| match attribute.name() {
             "ignore" => true,
@@ -151,15 +152,15 @@ impl Injector {
                 set
             }),
             None => {
-                let help = "a condition is made of names, !, &&, || and parentheses: @if(prod && !test)";
-                let error = Diagnostic::error("cue.tag", format!("{} is no condition", attribute.text)).at(attribute.span, "");
+                let help = "a condition consists of tag names, !, &&, || and parentheses: @if(prod && !test)";
+                let error = Diagnostic::error("cue.tag", format!("{} is not a valid condition", attribute.text)).at(attribute.span, "");
                 self.errors.push(error.with_help(help));
                 false
             }
         }
     }
 
-    /// Puts values into the fields of a file.
+    /// Injects tag values into the fields of a file.
     pub(super) fn inject(&mut self, file: &mut File, sources: &mut SourceMap) {
         file.visit_fields(&mut |field, around| self.field(field, around, sources));
         let tagged = std::mem::take(&mut self.tagged);
@@ -178,7 +179,7 @@ impl Injector {
         let tags: Vec<Attribute> = field.attributes.iter().filter(|attribute| attribute.name() == "tag").cloned().collect();
         for attribute in tags {
             if let Some(place) = refused(around) {
-                let help = "put it on a field that is there once, and refer to that field";
+                let help = "put the tag on a regular field outside of them, and refer to that field";
                 let error = Diagnostic::error("cue.tag", format!("@tag is not allowed within {place}"));
                 self.errors.push(error.at(attribute.span, "").with_help(help));
                 continue;
@@ -196,7 +197,7 @@ impl Injector {
                     Some(value) => unify(field, value),
                     None => {
                         let shown = if is_sensitive { SENSITIVE.to_owned() } else { format!("{text:?}") };
-                        let summary = format!("the tag {} takes a value of type {}, not {shown}", request.name, request.kind);
+                        let summary = format!("the tag {} expects a value of type {}, not {shown}", request.name, request.kind);
                         self.errors
                             .push(Diagnostic::error("cue.tag", summary).at(attribute.span, "the tag").with_help("change -t or the type of the tag"));
                     }
@@ -205,7 +206,7 @@ impl Injector {
         }
     }
 
-    /// All values that a field is given: where they differ, its unification says so.
+    /// All values that are set for a field. If they differ, unification reports the conflict.
     fn values(&mut self, request: &Request) -> Vec<String> {
         let mut found = Vec::new();
         for (name, value) in &self.tags.values {
@@ -227,13 +228,13 @@ impl Injector {
         found
     }
 
-    /// The bad conditions and values that were met.
+    /// Takes the errors for invalid conditions and values found so far.
     pub(super) fn take_errors(&mut self) -> Vec<Diagnostic> {
         std::mem::take(&mut self.errors)
     }
 }
 
-/// What a field with a tag must not stand in.
+/// Describes the enclosing construct if `@tag` is not allowed in it.
 fn refused(around: Around) -> Option<&'static str> {
     match around {
         Around::Structs => None,
@@ -283,17 +284,17 @@ impl Request {
     }
 }
 
-/// A value with the type of the tag, as a literal of a source of its own.
+/// Parses a value as a literal of the tag's type, in a source of its own.
 fn literal(text: &str, request: &Request, is_sensitive: bool, sources: &mut SourceMap) -> Option<Expression> {
     let written = match request.kind.as_str() {
         "string" => quote(text),
-        // All that may stand for a truth value elsewhere, too.
+        // Accept the usual spellings of booleans.
         "bool" => match text {
             "1" | "t" | "T" | "true" | "TRUE" | "True" => "true".to_owned(),
             "0" | "f" | "F" | "false" | "FALSE" | "False" => "false".to_owned(),
             _ => return None,
         },
-        // A number as CUE writes it: `0x10`, `1Ki`, but not `007`.
+        // Numbers use CUE's syntax: `0x10` and `1Ki` are valid, `007` is not.
         "int" | "number" => match syntax::literal::number(text.strip_prefix(['-', '+']).unwrap_or(text)).ok()? {
             syntax::literal::Number::Float(_) if request.kind == "int" => return None,
             _ => text.to_owned(),
@@ -306,7 +307,7 @@ fn literal(text: &str, request: &Request, is_sensitive: bool, sources: &mut Sour
     value
 }
 
-/// Unifies a value with what a field says.
+/// Unifies a value with the field's existing value.
 pub(super) fn unify(field: &mut Field, value: Expression) {
     let span = value.span();
     let left = std::mem::replace(&mut field.value, value.clone());

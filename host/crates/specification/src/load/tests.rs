@@ -31,7 +31,7 @@ fn all_files_of_a_package_are_read_in_order() {
 #[test]
 fn what_cannot_be_read_is_refused() {
     assert!(root(&[], &[]).unwrap_err()[0].contains("there are no .cue files in"));
-    assert_eq!(root(&[("a.cue", "package a"), ("b.cue", "package b")], &[]).unwrap_err(), ["the directory holds two packages, a and b"]);
+    assert_eq!(root(&[("a.cue", "package a"), ("b.cue", "package b")], &[]).unwrap_err(), ["the directory contains two packages, a and b"]);
     assert_eq!(
         root(&[("cue.mod/module.cue", "module: \"x.y/z\""), ("a.cue", "package a")], &[]).unwrap_err(),
         ["the module file has no language.version"]
@@ -54,8 +54,8 @@ fn tags_set_fields_and_choose_files() {
     let (package, _) = root(&files, &["env=dev", "env=dev", "prod"]).unwrap();
     let text = format!("{:?}", package.files[0]);
     assert_eq!((text.matches(r#"\"dev\""#).count(), text.matches(r#"\"prod\""#).count()), (1, 1), "each value counts, and once: {text}");
-    assert_eq!(root(&files, &["regin=eu"]).unwrap_err(), ["no field has @tag(regin), and no file @if(regin)"]);
-    assert_eq!(root(&files, &["n=x"]).unwrap_err(), ["the tag n takes a value of type int, not \"x\""]);
+    assert_eq!(root(&files, &["regin=eu"]).unwrap_err(), ["no field has @tag(regin), and no file has @if(regin)"]);
+    assert_eq!(root(&files, &["n=x"]).unwrap_err(), ["the tag n expects a value of type int, not \"x\""]);
 }
 
 #[test]
@@ -77,7 +77,7 @@ fn files_that_are_named_take_part_by_their_attributes() {
         reader.named(paths).map(|package| package.files.len()).map_err(|errors| errors[0].summary.clone())
     };
     assert_eq!((named(&[], &paths), named(&["prod"], &paths)), (Ok(1), Ok(2)));
-    assert_eq!(named(&[], &paths[..1]), Err("every file that is named is left out by its attributes".to_owned()));
+    assert_eq!(named(&[], &paths[..1]), Err("all of the listed files are excluded by their @if or @ignore attributes".to_owned()));
 }
 
 #[test]

@@ -1,7 +1,7 @@
-//! Attributes and nested blocks as fields.
+//! Writes attributes and nested blocks as CUE fields.
 //!
-//! Required attributes are `name!:`, purely optional ones `name?:`, computed and optional-computed ones regular fields,
-//! so that they can always be read. `null` means unset, so every attribute but a required one takes it.
+//! Required attributes become `name!:` and purely optional ones `name?:`. Computed and optional-computed attributes become
+//! regular fields, so that they can always be read. `null` means unset, so all but required attributes accept it.
 
 use pravo_cue::session::quote;
 use pravo_model::schema::{Attribute, AttributeKind, Block, NestedBlock, Nesting};
@@ -10,13 +10,14 @@ use pravo_model::{Name, Path, PathStep, Type};
 use super::writer::{Writer, label};
 use crate::schema::path::is_singleton;
 
-/// How deep nested structs are written out; below it, anything goes and the provider judges. Real schemas stay below 30.
+/// The depth to which nested structs are written out. Anything deeper is left to the provider to validate. Real schemas stay
+/// below 30.
 const MAXIMUM_DEPTH: usize = 60;
 
-/// The field through which the attributes of the object are read, whatever the body says.
+/// The field that exposes the object's actual attributes, regardless of what the body sets.
 pub(crate) const VIEW: &str = "$object";
 
-/// A path below a body as one into its object.
+/// Strips a leading [`VIEW`] from a path.
 pub(crate) fn without_view(mut path: Path) -> Path {
     if matches!(path.steps(), [PathStep::Attribute(name), ..] if name == VIEW) {
         path.0.remove(0);
@@ -24,7 +25,7 @@ pub(crate) fn without_view(mut path: Path) -> Path {
     path
 }
 
-/// The field [`VIEW`]. Only scalars have their types, so that nested blocks are not written twice.
+/// Writes the [`VIEW`] field. Only scalars are typed, to avoid writing nested blocks twice.
 pub(super) fn view(writer: &mut Writer, block: &Block) {
     let attributes = block.attributes.iter().filter(|(_, attribute)| !attribute.write_only).map(|(name, attribute)| {
         let kind = match &attribute.kind {
@@ -45,8 +46,8 @@ pub(super) fn block(writer: &mut Writer, block: &Block, depth: usize) {
     }
 }
 
-/// The configuration of a Terraform provider, whose schema says less than its authors mean: one that joins two SDKs cannot declare that a
-/// block comes once at most, and a switch that may be unset is declared as a string.
+/// Writes the configuration of a Terraform provider, more leniently than its schema declares. A provider that combines two SDKs cannot
+/// declare that a block occurs at most once, and optional booleans are declared as strings.
 pub(super) fn terraform_configuration(writer: &mut Writer, configuration: &Block) {
     for (name, attribute) in &configuration.attributes {
         if attribute.kind == AttributeKind::Type(Type::String) {
@@ -101,7 +102,7 @@ fn marks(attribute: &Attribute) -> String {
     out
 }
 
-/// The attribute that marks something as deprecated, with a blank in front.
+/// The `@deprecated` attribute, with a leading space.
 pub(super) fn deprecated(reason: &str) -> String {
     format!(" @deprecated({})", quote(reason))
 }
@@ -114,7 +115,7 @@ fn nested_block(writer: &mut Writer, name: &str, nested_block: &NestedBlock, dep
         (0, most) => writer.doc(&format!("At most {most}.")),
         (least, most) => writer.doc(&format!("From {least} to {most}.")),
     }
-    // Old SDKs compute blocks without saying so in their schemas.
+    // Old SDKs compute blocks without declaring that in their schemas.
     let head = match nested_block.min_items {
         0 if writer.terraform_blocks => format!("{}: null | ", label(name)),
         0 => format!("{}?: null | ", label(name)),
@@ -140,7 +141,7 @@ fn nested(writer: &mut Writer, head: &str, nesting: Nesting, tail: &str, depth: 
     writer.close(&format!("{close}{tail}"));
 }
 
-/// A type as a CUE expression, to stand behind `null |` or `:`.
+/// Formats a type as a CUE expression that can follow `null |` or `:`.
 pub(super) fn type_text(kind: &Type, depth: usize) -> String {
     if depth >= MAXIMUM_DEPTH {
         return "_".to_owned();

@@ -1,4 +1,4 @@
-//! The packages that pravo brings along: settings, meta fields of groups, plans for policies.
+//! pravo's built-in packages: settings, meta fields of groups, and plans for policies.
 
 /// Import path of the settings package.
 pub const SETTINGS: &str = "pravo.dev/settings";
@@ -13,32 +13,32 @@ package settings
 #Settings: {
 	// Default refresh age of every resource: "always", "never" or a number with a unit (ms, s, m, h, d).
 	refresh: *"always" | string
-	// Operations in flight.
+	// The maximum number of concurrent operations.
 	parallelism: *10 | int & >=1
-	// Where the state lives.
+	// Where the state is stored.
 	state: #State
 	// The states of other roots, whose published values are in $roots.
 	roots?: [string]: #State
-	// Policies that judge every plan: files or package directories.
+	// Policies that every plan must satisfy: files or package directories.
 	policies?: [...string]
-	// Whether plans read every record, as with -refresh=all.
+	// Whether plans refresh every resource, as with -refresh=all.
 	refresh_all?: bool
 	// Version constraint on pravo itself.
 	pravo?: string
 }
 
-// A file, unless one of the other stores is named.
+// A local file, unless one of the other stores is set.
 #State: {
 	redb: path: *"pravo.state" | string
 	s3?: {bucket!: string, key!: string, region?: string, endpoint?: string, profile?: string, server_side_encryption?: string, kms_key_id?: string}
 	gcs?: {bucket!: string, key!: string, endpoint?: string}
 	azure?: {container!: string, key!: string, account?: string, endpoint?: string}
 	postgres?: {name!: string, url?: string, schema?: string}
-	// How long the lock of a remote state outlives its holder.
+	// How long the lock on a remote state lasts after its holder stops renewing it.
 	lease?: string
-	// How long a remote store may fail to answer.
+	// How long to keep trying if a remote store does not respond.
 	timeout?: string
-	// Each key opens the state and saved plans.
+	// Any one of the keys decrypts the state and saved plans.
 	encryption?: keys!: [...{passphrase_env?: string, file?: string, command?: [...string]}]
 }
 "#;
@@ -48,7 +48,7 @@ package meta
 
 // A group of resources: #Web: {meta.#Group, ...}.
 #Group: {
-	// The address that the group had before.
+	// The previous address of the group.
 	$from?: string
 }
 "#;
@@ -57,10 +57,10 @@ const POLICY_TEXT: &str = r#"// Package policy describes the plan that a policy 
 package policy
 
 #Plan: {
-	// What changes, by address.
+	// The planned changes, by address.
 	resources: [string]: #Change
 	summary:   #Summary
-	// The actions of providers that run.
+	// The provider actions that will run.
 	invocations: [...#Invocation]
 	// The values of $publish that change, by name.
 	published: [string]: #Published
@@ -89,13 +89,13 @@ package policy
 	type: string
 	// The provider package.
 	provider: string
-	// The attributes before; null where there is no object.
+	// The attributes before the change; null if there is no object.
 	before: _
-	// The attributes after; null where there is no object.
+	// The attributes after the change; null if there is no object.
 	after: _
 	// The attributes that force a replacement.
 	replaces: [...string]
-	// Why.
+	// The reason for the change.
 	reason: string
 	...
 }
@@ -114,7 +114,7 @@ package policy
 }
 "#;
 
-/// The text of a package of pravo's own.
+/// Returns the source of a built-in package.
 pub fn builtin(import_path: &str) -> Option<&'static str> {
     match import_path {
         SETTINGS => Some(SETTINGS_TEXT),

@@ -1,4 +1,4 @@
-//! CUE for objects that exist: a resource with its configuration and `$import`.
+//! Generates CUE for existing objects: a resource with its configuration and `$import`.
 
 use pravo_cue::session::quote;
 use pravo_model::schema::Block;
@@ -11,28 +11,28 @@ use crate::schema::path::{Fields, Level};
 /// An object to write a resource for.
 #[derive(Clone, Copy, Debug)]
 pub struct Import<'a> {
-    /// The field that gets the resource.
+    /// The name of the resource's field.
     pub name: &'a str,
-    /// What `$import` takes.
+    /// The value for `$import`.
     pub identity: &'a Value,
-    /// The attributes, as the provider has them.
+    /// The attributes, as the provider returned them.
     pub value: &'a Value,
 }
 
-/// A file with a struct named after the type, and in it a resource for each object. What cannot be configured, is empty, deprecated or
-/// sensitive is left out.
+/// Generates a file with a struct that is named after the type and contains one resource per object. Attributes that are read-only,
+/// empty, deprecated or sensitive are omitted.
 pub fn import_file(package: &str, instance: &Address, type_name: &str, block: &Block, objects: &[Import<'_>]) -> String {
     let (mut writer, level, type_name) = (Writer::default(), Level::Object(Fields::Block(block)), label(type_name));
     writer.line(&format!("package {package}"));
     for object in objects {
         writer.line("");
-        // Quoted, so that no name hides the instance.
+        // The name is quoted so that it cannot shadow the provider instance.
         writer.open(&format!("{type_name}: {}: {instance}.#Resource.{type_name} & {{", quote(object.name)));
         let identity = object.identity.as_map().into_iter().flatten().filter(|(_, value)| !value.is_null());
         writer.line(&format!("$import: {}", literal(&Value::Map(identity.map(|(name, value)| (name.clone(), value.clone())).collect()))));
         let mut value = unwrap_singletons(level, object.value.clone());
         if let Value::Map(entries) = &mut value {
-            // Old SDKs declare `id` as optional, and ignore or refuse it.
+            // Old SDKs declare `id` as optional, but ignore or reject it.
             entries.retain(|name, _| name != "id" || level.attribute(name).is_some_and(|id| !id.computed));
         }
         members(&mut writer, level, &value);
@@ -60,7 +60,7 @@ fn members(writer: &mut Writer, level: Level<'_>, object: &Value) {
     }
 }
 
-/// An object without members is not empty: that a block is there may be all that it says.
+/// An object without members does not count as empty, because the presence of a block can be significant by itself.
 fn is_empty(level: Level<'_>, value: &Value) -> bool {
     match value {
         Value::Null | Value::Unknown => true,
@@ -87,7 +87,7 @@ fn member(writer: &mut Writer, head: &str, level: Level<'_>, value: &Value, tail
     }
 }
 
-/// A value as CUE on one line.
+/// Formats a value as a single line of CUE.
 pub fn literal(value: &Value) -> String {
     match value {
         Value::Null | Value::Unknown => "null".to_owned(),

@@ -1,11 +1,16 @@
-//! Provider packages as CUE text, generated from schemas, and the packages of pravo's own.
+//! Generates provider packages from schemas as CUE source, and contains pravo's built-in packages.
 //!
-//! Kept true here: the text is ordinary CUE that any CUE tool can read, with attributes that say what is hosted: `@host(provider)`,
-//! `@host(resource)`, `@host(data)`, `@host(ephemeral)`, `@host(function)` on the structs, `@mark(sensitive)` on fields whose
-//! values must not be shown, `@reference()` on fields that are read by where they point, `@view()` on the field that reads the
-//! object, `@watch()` on the one that may keep the object from following the body, `@templates()` in the structs of types. The same schema gives the same text.
-//! Only the types that a [`Selection`] names are written: a schema of 1,500 types costs what is used. Deliberately
-//! absent: anything that a provider validates itself (ranges, formats, conflicts between attributes).
+//! The output is ordinary CUE that any CUE tool can read. Attributes mark what pravo supplies:
+//!
+//! - `@host(provider)`, `@host(resource)`, `@host(data)`, `@host(ephemeral)` and `@host(function)`: the kind of a struct.
+//! - `@mark(sensitive)`: a field whose value must not be displayed.
+//! - `@reference()`: a field of which only the targets of references matter, not their values.
+//! - `@view()`: the field that exposes the actual object.
+//! - `@watch()`: the field that can make the object differ from the body.
+//! - `@templates()`: a struct that contains types.
+//!
+//! The same schema always produces the same output. Only the types in a [`Selection`] are written, so a schema with 1,500 types costs only what is
+//! used. Constraints that a provider validates itself (ranges, formats, conflicts between attributes) are not included.
 
 mod attribute;
 mod builtin;

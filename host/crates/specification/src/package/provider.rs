@@ -8,10 +8,10 @@ use super::Selection;
 use super::attribute::{block, deprecated, terraform_configuration, type_text, view};
 use super::writer::{RESERVED, Writer, label};
 
-/// The field of `$lifecycle` that names what replaces a resource.
+/// The `$lifecycle` field that lists what triggers a replacement.
 pub(crate) const REPLACE_TRIGGERED_BY: &str = "replace_triggered_by";
 
-/// The name of the package clause for an import path: its last segment as an identifier, which `null` is not.
+/// The package name for an import path: its last segment, adjusted to be a valid identifier that is not reserved, as `null` is.
 pub fn package_name(import_path: &str) -> String {
     let last = import_path.rsplit('/').next().unwrap_or(import_path);
     let name: String = last.chars().map(|c| if c.is_ascii_alphanumeric() { c } else { '_' }).collect();
@@ -22,25 +22,25 @@ pub fn package_name(import_path: &str) -> String {
     }
 }
 
-/// The text of the package at `import_path` with the selected types.
+/// Generates the source of the package at `import_path`, with the selected types.
 pub fn provider_package(import_path: &str, schema: &ProviderSchema, selection: &Selection) -> String {
     let mut writer = Writer::default();
     writer.terraform_blocks = schema.is_terraform();
-    writer.doc(&format!("Package {} offers {import_path} {}.", package_name(import_path), schema.version));
+    writer.doc(&format!("Package {} describes {import_path} {}.", package_name(import_path), schema.version));
     writer.line(&format!("package {}", package_name(import_path)));
     writer.line("");
     lifecycle(&mut writer);
     allow(&mut writer);
-    writer.doc("One configured provider: `$name: #Provider & {...}`.");
+    writer.doc("A provider instance: `$name: #Provider & {...}`.");
     writer.doc(&schema.provider.description);
     writer.open("#Provider: {");
     writer.line("@host(provider)");
     writer.line(&format!("@provider({})", quote(import_path)));
-    writer.doc("Version constraint; a literal.");
+    writer.doc("Version constraint. Must be a literal.");
     writer.line("$version?: string");
-    writer.doc("Where the provider comes from; a literal.");
+    writer.doc("Where to get the provider. Must be a literal.");
     writer.line("$source?: string");
-    writer.doc("Capabilities; a literal.");
+    writer.doc("The capabilities to grant. Must be a literal.");
     writer.line("$allow?: #Allow");
     if schema.is_terraform() {
         terraform_configuration(&mut writer, &schema.provider);
@@ -63,17 +63,17 @@ pub fn provider_package(import_path: &str, schema: &ProviderSchema, selection: &
 }
 
 fn lifecycle(writer: &mut Writer) {
-    writer.doc("How the life of a resource is managed.");
+    writer.doc("Controls the lifecycle of a resource.");
     writer.open("#Lifecycle: {");
     writer.doc("A replacement creates the new object first, then destroys the old one.");
     writer.line("create_before_destroy?: bool");
     writer.doc("A plan that destroys the resource is an error.");
     writer.line("prevent_destroy?: bool");
-    writer.doc("Attributes or paths whose changes are not planned, or [\"*\"] for all.");
+    writer.doc("Attributes or paths whose changes are ignored, or [\"*\"] for all.");
     writer.line("ignore_changes?: [...string]");
-    writer.doc("\"always\", \"never\" or a number with a unit (ms, s, m, h, d).");
+    writer.doc("The refresh age: \"always\", \"never\" or a number with a unit (ms, s, m, h, d).");
     writer.line("refresh?: string");
-    writer.doc("References to resources or their attributes, whose changes replace this resource.");
+    writer.doc("References to resources or attributes. If any of them changes, this resource is replaced.");
     writer.line(&format!("{REPLACE_TRIGGERED_BY}?: [...] @reference()"));
     for trigger in Trigger::ALL {
         writer.doc("References to actions, which run in this order.");
@@ -84,7 +84,7 @@ fn lifecycle(writer: &mut Writer) {
 }
 
 fn allow(writer: &mut Writer) {
-    writer.doc("What an instance may do, in place of what its manifest needs, within what was approved.");
+    writer.doc("The capabilities of an instance. They replace those that the provider's manifest requests, and must have been approved.");
     writer.open("#Allow: {");
     writer.line("fs?: [...{path!: string, access!: \"read\" | \"write\"}]");
     writer.line("net?: [...string | {host!: string, private?: bool, authority?: {...}, credential?: {...}, rate?: int}]");
@@ -97,7 +97,7 @@ fn allow(writer: &mut Writer) {
     writer.line("");
 }
 
-/// The definition that holds the types of a kind, and the name of its marker.
+/// The definition that contains the types of a kind, and the argument of their `@host` attribute.
 pub(crate) fn holder(kind: Kind) -> (&'static str, &'static str) {
     match kind {
         Kind::Resource => ("#Resource", "resource"),
@@ -150,7 +150,7 @@ fn resource(writer: &mut Writer, kind: Kind, marker: &str, name: &str, schema: &
         view(writer, attributes);
     }
     if kind == Kind::Resource {
-        // The identity's attributes are checked with the other meta fields, where the message can name them.
+        // The identity's attributes are checked along with the other meta fields, so that the error can name them.
         writer.line(if schema.identity_schema.is_some() { "$import?: string | {...}" } else { "$import?: string" });
         writer.line("$lifecycle?: #Lifecycle @watch()");
     }
@@ -158,10 +158,11 @@ fn resource(writer: &mut Writer, kind: Kind, marker: &str, name: &str, schema: &
     writer.close(&format!("}}{tail}"));
 }
 
-/// What a function's struct holds its result in.
+/// The field of a function's struct that holds the result.
 const RESULT: &str = "result";
 
-/// The field of a function's struct that takes a parameter: its name, with underscores behind it where that is the result's.
+/// The field for a function's parameter. It has the parameter's name, with underscores appended if that clashes with the result
+/// field.
 pub(crate) fn argument_field(signature: &FunctionSchema, parameter: &str) -> String {
     let mut field = parameter.to_owned();
     if parameter == RESULT {

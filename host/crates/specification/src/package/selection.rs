@@ -13,10 +13,10 @@ pub enum Selection {
     Names(BTreeSet<String>),
 }
 
-/// The definitions that hold types.
+/// The definitions that contain types.
 const HOLDERS: &[&str] = &["#Resource", "#Data", "#Ephemeral", "#Action", "#Function"];
 
-/// Each line is searched for each short name.
+/// A limit is needed because every line is searched for every short name.
 const MOST_SHORT_NAMES: usize = 32;
 
 impl Selection {
@@ -28,7 +28,8 @@ impl Selection {
         }
     }
 
-    /// The types that misspelt names are near to: with them in the package, the evaluator can suggest them. `all` is sorted.
+    /// The types whose names are close to a misspelled name. Including them in the package lets the evaluator suggest them. `all`
+    /// must be sorted.
     pub(super) fn meant<'s>(&self, all: &[&'s str]) -> BTreeSet<&'s str> {
         let Selection::Names(names) = self else { return BTreeSet::new() };
         let front = |name: &str| name.find('_').and_then(|at| name.get(..=at)).map(str::to_owned);
@@ -38,9 +39,9 @@ impl Selection {
         misspelt.filter_map(|name| nearest(name, all.iter().copied())).collect()
     }
 
-    /// What the sources may use: every word of theirs is a name that may be meant, which takes too much now and then but never too
-    /// little. Where a `#Resource` is not followed by a name (`#Resource[x]`, `for t in $p.#Resource`), any type may be meant.
-    /// The same goes for a short name of it, as in `let R = $p.#Resource`.
+    /// Selects the types that the sources may use. Every word in the sources counts as a possible type name, which sometimes
+    /// selects too much but never too little. If `#Resource` is not followed by a name (`#Resource[x]`, `for t in $p.#Resource`),
+    /// all types are selected. The same applies to short names for it, as in `let R = $p.#Resource`.
     pub fn of_sources<'a>(sources: impl IntoIterator<Item = &'a str>) -> Selection {
         let lines: Vec<&str> = sources.into_iter().flat_map(str::lines).filter(|line| !line.trim_start().starts_with("//")).collect();
         let mut holders: BTreeSet<&str> = lines.iter().filter_map(|line| short_name(line)).collect();
@@ -63,7 +64,8 @@ fn is_in_identifier(c: char) -> bool {
     c.is_alphanumeric() || matches!(c, '_' | '$' | '#')
 }
 
-/// The name that a line gives a holder, if it does nothing else. A regular field is not one: a comprehension reaches it without its name.
+/// The short name that a line declares for a holder, if that is all the line does. Regular fields do not count, because a comprehension
+/// can reach them without naming them.
 fn short_name(line: &str) -> Option<&str> {
     let line = line.split_once("//").map_or(line, |(code, _)| code).trim();
     let (instance, _) = line.rsplit_once('.').filter(|(_, holder)| HOLDERS.contains(holder))?;

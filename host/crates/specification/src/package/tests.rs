@@ -1,4 +1,5 @@
-//! Packages of real schemas. The converter from Terraform's JSON stands here alone: nothing else of pravo reads that form.
+//! Packages generated from real schemas. The converter from Terraform's JSON is here because nothing else in pravo reads that
+//! format.
 
 use std::collections::BTreeMap;
 
@@ -115,7 +116,7 @@ pub(crate) fn aws() -> ProviderSchema {
     schema_from_json(include_str!("fixtures/aws.schema.json"), "5.100.0")
 }
 
-/// The text is CUE, and its layout is stable.
+/// Checks that the text is valid CUE and that its layout is stable.
 fn parsed(text: &str) -> pravo_cue::syntax::ast::File {
     let mut sources = pravo_diag::SourceMap::new();
     let id = sources.add("package.cue", text);

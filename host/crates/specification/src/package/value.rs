@@ -5,12 +5,12 @@ use std::fmt::Write as _;
 use pravo_cue::session::quote;
 use pravo_model::{Path, PathStep, Value};
 
-/// The attribute of the field at a path. Only fields take one, so a marked element marks its list.
+/// The `@mark` attribute for the field at a path. Only fields can have attributes, so a sensitive element marks its whole list.
 pub(crate) fn mark(path: &Path, sensitive: &[Path]) -> &'static str {
     let is_here = |marked: &Path| {
         let Some((above, below)) = marked.steps().split_at_checked(path.steps().len()) else { return false };
         let is_element = matches!(below.first(), Some(PathStep::Element(_))) || below.iter().all(|step| matches!(step, PathStep::Index(_)));
-        // A value does not tell attributes from keys; the texts of their paths are equal.
+        // A value does not distinguish attributes from keys, but their paths format the same.
         is_element && Path(above.to_vec()).to_string() == path.to_string()
     };
     if sensitive.iter().any(is_here) { " @mark(sensitive)" } else { "" }

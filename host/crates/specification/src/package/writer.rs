@@ -7,12 +7,11 @@ use pravo_cue::session::quote;
 pub(super) struct Writer {
     text: String,
     depth: usize,
-    /// Whether nested blocks get the form for Terraform's providers: singletons as structs, and readable where they are not set.
+    /// Whether nested blocks use the form for Terraform providers: singletons are structs, and unset blocks can be read.
     pub(super) terraform_blocks: bool,
 }
 
-/// Names that mean something else where they are written bare: keywords, and predeclared identifiers that a field of
-/// the same name would hide from the types beside it.
+/// Names that must be quoted as labels: keywords, and predeclared identifiers that a field of the same name would shadow.
 pub(super) const RESERVED: &[&str] = &[
     "package",
     "import",
@@ -38,7 +37,7 @@ pub(super) const RESERVED: &[&str] = &[
     "self",
 ];
 
-/// A label as text: bare where that is safe, else in quotes.
+/// Formats a label, in quotes if necessary.
 pub(super) fn label(name: &str) -> String {
     let mut bytes = name.bytes();
     let bare = matches!(bytes.next(), Some(b'a'..=b'z' | b'A'..=b'Z')) && bytes.all(|b| b.is_ascii_alphanumeric() || b == b'_');
@@ -55,7 +54,7 @@ impl Writer {
         self.text.push('\n');
     }
 
-    /// A line that opens a struct or a list; what follows stands one deeper.
+    /// Writes a line that opens a struct or list, and indents what follows.
     pub(super) fn open(&mut self, text: &str) {
         self.line(text);
         self.depth += 1;

@@ -1,4 +1,4 @@
-//! What a policy says of a plan that it is unified with.
+//! Finds the violations in a policy that has been unified with a plan.
 
 use std::collections::HashSet;
 
@@ -20,7 +20,7 @@ pub(super) fn violations(evaluator: &mut RootEvaluator) -> Vec<Diagnostic> {
             continue;
         }
         for comprehension in session.open_comprehensions(node) {
-            let summary = format!("{} cannot be decided before apply: a guard needs a value that is not known yet", name(session.path(node)));
+            let summary = format!("{} cannot be decided before apply: a condition depends on a value that is not known yet", name(session.path(node)));
             found.push(Diagnostic::error("policy.undecided", summary).at(comprehension.at, "").with_path(session.path(node)));
         }
         if nodes::is_final_error(session, node) {
@@ -62,8 +62,8 @@ fn failures(evaluator: &RootEvaluator, node: pravo_cue::Node) -> Vec<Diagnostic>
         if !hidden {
             return failure;
         }
-        // The message may hold the value.
-        let summary = format!("{} is refused; what it says is hidden, for it was made from a (sensitive value)", name(failure.path.clone()));
+        // The message may contain the value.
+        let summary = format!("{} violates the policy; the message is hidden because it is derived from a (sensitive value)", name(failure.path.clone()));
         Diagnostic { summary, detail: String::new(), ..failure }
     };
     evaluator.errors(node).into_iter().map(violation).collect()

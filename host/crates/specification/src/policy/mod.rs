@@ -1,7 +1,7 @@
-//! Policies: CUE that is unified with a plan and may refuse it.
+//! Policies: CUE that is unified with a plan and may reject it.
 //!
-//! Kept true here: what is not known before the apply is abstract, and whatever needs it is a violation; a message that was made
-//! from a sensitive value is not shown. Deliberately absent: the plan's own rules and who asks for a policy.
+//! Values that are not known before the apply are abstract, and any rule that depends on one is a violation. Messages derived
+//! from sensitive values are not shown. The caller decides which policies apply.
 
 mod judge;
 #[cfg(test)]
@@ -22,7 +22,7 @@ use crate::evaluator::RootEvaluator;
 use crate::imports::policy_imports;
 use crate::load::{Package, Reader, Tags};
 
-/// A policy that was read.
+/// A loaded policy.
 pub struct CuePolicy {
     package: Package,
     imported: Vec<Package>,
@@ -32,12 +32,12 @@ pub struct CuePolicy {
 /// Reads a policy: a file, or the package in a directory.
 ///
 /// # Errors
-/// Where it cannot be read or parsed.
+/// Fails if the policy cannot be read or parsed.
 pub fn load(path: &Path) -> Result<Box<dyn Policy>, Rejected> {
     Ok(Box::new(load_within(path, Scope::default())?))
 }
 
-/// As [`load`], but files outside a scope are refused.
+/// Like [`load`], but refuses to read files outside `scope`.
 ///
 /// # Errors
 /// As [`load`].

@@ -11,7 +11,7 @@ use serde::Serialize;
 use crate::package::POLICY;
 use crate::package::value::{mark, write_value};
 
-/// The text of a file of the policy's package that holds the plan.
+/// Generates the source of a file that adds the plan to the policy's package.
 pub(super) fn plan_text(package: &str, plan: &PlanDocument, published: Option<&Output>) -> String {
     let mut out = String::new();
     if !package.is_empty() {

@@ -1,4 +1,4 @@
-//! What comes from other states: the values that their roots publish, as generated files of this root's package that fill `$roots`.
+//! Values that other roots publish. They are added to this root's package as generated files that fill `$roots`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -27,9 +27,9 @@ const MOST_LISTED: usize = 20;
 /// The roots that were read.
 #[derive(Default)]
 pub(super) struct Published {
-    /// The names that each publishes.
+    /// The names that each root publishes.
     names: BTreeMap<String, Vec<String>>,
-    /// The generated files that hold a sensitive value.
+    /// The generated files that contain a sensitive value.
     secret_files: Vec<FileId>,
     /// The paths of the values that are not known.
     unknown: Vec<Vec<String>>,
@@ -55,7 +55,7 @@ impl Published {
             let marks = published.sensitive.iter().map(|path| if path.steps().is_empty() { own.clone() } else { fields(path) });
             let marks: Vec<Path> = marks.filter(|path| path.steps().starts_with(own.steps())).collect();
             let mut text = format!("{}{ROOTS}: {}: ", clause(package), quote(name));
-            // Diagnostics quote sources, so a secret is parsed from one text and shown as another.
+            // Diagnostics quote sources, so the source map gets a redacted version of the text that is parsed.
             let shown = (!marks.is_empty()).then(|| format!("{text}{{{}: (sensitive value)}}", quote(field)));
             write_value(&mut text, &Value::object([(field.clone(), value.clone())]), &mut Path::root(), &marks);
             hash.update(text.as_bytes());
@@ -82,7 +82,7 @@ impl Published {
         Ok(text)
     }
 
-    /// Refuses values that conflict with `$roots`, and fields of it that get neither a value nor a default.
+    /// Rejects values that conflict with `$roots`, and fields of `$roots` that have neither a value nor a default.
     pub(super) fn check(&self, evaluator: &mut RootEvaluator) -> Result<(), Vec<Diagnostic>> {
         let Some(roots) = nodes::field(&evaluator.session, evaluator.session.root(), ROOTS).filter(|_| !self.names.is_empty()) else { return Ok(()) };
         evaluator.evaluate([roots], Want::Final)?;
@@ -108,12 +108,12 @@ impl Published {
         if errors.is_empty() { Ok(()) } else { Err(errors) }
     }
 
-    /// A conflict quotes both sides, even a struct around a secret.
+    /// A conflict error quotes both sides, which may include a struct that contains a secret.
     fn redact(&self, error: Diagnostic) -> Diagnostic {
         if error.labels.iter().all(|label| !self.secret_files.contains(&label.span.file)) {
             return error;
         }
-        let hidden = Diagnostic::error(error.code, "a published (sensitive value) is not what $roots expects");
+        let hidden = Diagnostic::error(error.code, "a published (sensitive value) does not match $roots");
         error.labels.iter().fold(hidden, |hidden, label| hidden.at(label.span, ""))
     }
 }
@@ -140,13 +140,14 @@ fn set_aside(declarations: &mut [Declaration], path: &[&str], number: usize) {
     }
 }
 
-/// A struct is never unknown as a whole, so the defaults in it would pass for the real values.
+/// A struct is never unknown as a whole, so its defaults would be mistaken for the real values.
 fn has_own_value(path: &str) -> Diagnostic {
-    Diagnostic::error("specification.roots", format!("{path} is no longer published, and its declaration cannot be set aside"))
+    Diagnostic::error("specification.roots", format!("{path} is no longer published, and its declaration cannot be ignored"))
         .with_help(format!("declare {path} directly, without a reference or a pattern around it, or apply the other root again"))
 }
 
-/// `[...string]` defaults to an empty list, but was meant as a type. Taking it as a value would destroy what is made from its elements.
+/// `[...string]` defaults to an empty list, but is meant as a type. Treating it as a value would destroy the resources that are
+/// generated from its elements.
 fn lacks_value(tree: &Tree) -> bool {
     match &tree.data {
         Data::List(elements) if elements.is_empty() => true,
@@ -165,7 +166,7 @@ fn is_incomplete(tree: &Tree) -> bool {
 }
 
 fn conflict(root: &str, name: &str, cause: Diagnostic) -> Diagnostic {
-    let error = Diagnostic::error("specification.roots", format!("what the root {root} publishes as {name} does not match {ROOTS}"))
+    let error = Diagnostic::error("specification.roots", format!("the value that root {root} publishes as {name} does not match {ROOTS}"))
         .with_detail([cause.summary, cause.detail].join("\n").trim_end())
         .with_help(format!("change what {ROOTS} expects, or change $publish in the root {root} and apply it"));
     Diagnostic { labels: cause.labels, path: cause.path, ..error }
@@ -173,7 +174,7 @@ fn conflict(root: &str, name: &str, cause: Diagnostic) -> Diagnostic {
 
 fn not_published(root: &str, name: &str, published: &[String]) -> Diagnostic {
     let help = match suggestion(name, published.iter().map(String::as_str)) {
-        _ if published.is_empty() => "give that root a $publish, and apply it".to_owned(),
+        _ if published.is_empty() => "add $publish to that root and apply it".to_owned(),
         near if near.is_empty() && published.len() > MOST_LISTED => {
             format!("it publishes {}, …", published.get(..MOST_LISTED).unwrap_or_default().join(", "))
         }

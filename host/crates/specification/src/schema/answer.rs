@@ -4,11 +4,11 @@ use pravo_model::{Path, PathStep, Value};
 
 use super::path::Level;
 
-/// Several elements of a set fit the configured one equally well, and differ in what is read.
+/// Several elements of a set match the configured one equally well, but differ in the value that is read.
 #[derive(Debug)]
 pub(crate) struct Ambiguous;
 
-/// A value with each singleton block as a struct, or null where there is none.
+/// Converts each singleton block to a struct, or to null if it is absent.
 pub(crate) fn unwrap_singletons(level: Level<'_>, value: Value) -> Value {
     match (level, value) {
         (Level::Type(_), value) => value,
@@ -25,7 +25,7 @@ pub(crate) fn unwrap_singletons(level: Level<'_>, value: Value) -> Value {
     }
 }
 
-/// The part of `value` at a path. An index into a set counts in the order of `configured`, which is what the specification says of `value`.
+/// Selects the part of `value` at a path. An index into a set refers to the order in `configured`, the specification's version of `value`.
 pub(crate) fn select(level: Level<'_>, value: &Value, configured: &Value, path: &[PathStep]) -> Result<Value, Ambiguous> {
     let Some((step, rest)) = path.split_first() else { return Ok(value.clone()) };
     let (inner, configured) = (level.step(step), configured.get(&Path(vec![step.clone()])).unwrap_or(&Value::Null));
@@ -52,7 +52,7 @@ pub(crate) fn select(level: Level<'_>, value: &Value, configured: &Value, path: 
     }
 }
 
-/// How far a value is from a configuration. Equality would not do: old SDKs normalise values and fill in defaults.
+/// How much a value differs from a configuration. Equality is not enough, because old SDKs normalise values and fill in defaults.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 struct Distance {
     /// Configured values that differ.

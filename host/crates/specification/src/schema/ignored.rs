@@ -1,4 +1,4 @@
-//! Which parts of a body `ignore_changes` names, and whether the object differs in them. Paths and values are as CUE has them.
+//! Which parts of a body `ignore_changes` covers, and whether the object differs in them. Paths and values are in CUE's form.
 
 use pravo_model::schema::Block;
 use pravo_model::specification::IgnoreChanges;
@@ -9,7 +9,7 @@ use super::path::{Fields, Level};
 /// The entries of `ignore_changes` as paths. `"*"` is the empty one.
 pub(crate) struct Ignored(Vec<Vec<Segment>>);
 
-/// Where a path lies, seen from an entry.
+/// The position of a path relative to an entry.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Position {
     Above,
@@ -39,9 +39,9 @@ impl Ignored {
         self.0.iter().any(|entry| position(entry, path) == Position::AtOrBelow)
     }
 
-    /// Whether the object differs from the body at a path in something that is ignored. Both values are the attribute that the path starts with.
+    /// Whether the object differs from the body in an ignored value at a path. Both values are those of the path's first attribute.
     ///
-    /// Of a map or list only the keys or the length count, since each member has a path of its own. The elements of a set have none.
+    /// For a map or list, only the keys or the length are compared, since each member has its own path. Set elements have no paths.
     pub(crate) fn hides_difference(&self, block: &Block, path: &Path, configured: &Value, object: &Value) -> bool {
         let Some((first, below)) = path.steps().split_first() else { return false };
         let (mut level, mut configured, mut object) = (Level::Object(Fields::Block(block)).step(first), configured, object);
@@ -71,7 +71,8 @@ impl Ignored {
     }
 }
 
-/// A field of a list is that field of each element, and a block that CUE writes as a struct may be named as the first of a list.
+/// Selecting a field of a list selects it in each element, and a block that CUE writes as a struct may be addressed as element 0
+/// of a list.
 fn position(entry: &[Segment], path: &[PathStep]) -> Position {
     match (entry, path) {
         ([], _) => Position::AtOrBelow,
@@ -84,7 +85,8 @@ fn position(entry: &[Segment], path: &[PathStep]) -> Position {
     }
 }
 
-/// Whether the object has all that is configured. It may have more attributes, and old SDKs do not tell null from empty.
+/// Whether the object matches everything that is configured. It may have more attributes, and old SDKs do not distinguish null
+/// from empty.
 fn agrees(level: Level<'_>, configured: &Value, object: &Value) -> bool {
     match (configured, object) {
         (_, Value::Unknown) => true,

@@ -1,6 +1,7 @@
 //! Translates a CUE path below a body to a path in the provider's value.
 //!
-//! A path ends at the first set, for an element of a set is named by its value: a mark inside a set covers the whole set.
+//! A path ends at the first set, because set elements are identified by their values. A mark inside a set therefore covers the
+//! whole set.
 
 use std::collections::BTreeMap;
 
@@ -44,7 +45,7 @@ pub(crate) fn is_singleton(nested: &NestedBlock) -> bool {
     nested.max_items == 1 && matches!(nested.nesting, Nesting::List | Nesting::Set)
 }
 
-/// Whether a CUE path leads to something that a body may have. Keys and indices are not looked at.
+/// Whether the schema declares a CUE path. Keys and indices are not checked.
 pub(crate) fn is_declared(block: &Block, written: &Path) -> bool {
     let has = |level: Level<'_>, step: &PathStep| match (level, step) {
         (Level::Object(_) | Level::Singleton(..), PathStep::Attribute(name)) => level.attribute(name).is_some() || level.block(name).is_some(),

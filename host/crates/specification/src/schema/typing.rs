@@ -1,7 +1,7 @@
 //! Converts a configuration to the types of its schema.
 //!
-//! What is not configured is absent at the top and null below it, and sets are in canonical order. The number of nested blocks is checked
-//! here, since neither CUE nor the provider does it.
+//! Unconfigured attributes are absent at the top level and null below it, and sets are in canonical order. The number of nested blocks is
+//! checked here, since neither CUE nor the provider checks it.
 
 use pravo_cue::Node;
 use pravo_diag::Diagnostic;
@@ -35,7 +35,7 @@ impl Mismatch {
 
     pub(crate) fn diagnostic(&self, evaluator: &RootEvaluator, owner: &Address) -> Diagnostic {
         let path = qualified(owner, &self.path);
-        let summary = format!("{path}: the provider takes {}, this is {}", self.expected, self.found);
+        let summary = format!("{path}: the provider expects {}, found {}", self.expected, self.found);
         Diagnostic::error("specification.value", summary).with_path(path).at_known(evaluator.value_span(self.node))
     }
 }
@@ -114,7 +114,7 @@ fn nested_block(nested: &NestedBlock, tree: Tree) -> Typed {
     }
 }
 
-/// Nested blocks that are not configured are empty collections, not null, as the plugin protocol has it.
+/// The plugin protocol requires unconfigured nested blocks to be empty collections, not null.
 fn complete_blocks(block: &Block, mut value: Value) -> Value {
     if let Value::Map(entries) = &mut value {
         for (name, nested) in &block.blocks {

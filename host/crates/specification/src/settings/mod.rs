@@ -1,4 +1,4 @@
-//! The fields that say something about a root as a whole: `$settings` and `$forget`.
+//! The fields that apply to a root as a whole: `$settings` and `$forget`.
 
 mod reader;
 mod state;
@@ -14,13 +14,13 @@ use crate::nodes;
 use crate::tree::{Data, Tree};
 
 const SETTINGS: &str = "$settings";
-const READ_ALL: &str = "refresh_all: true makes every plan read every record";
+const READ_ALL: &str = "refresh_all: true makes every plan refresh every resource";
 const FORGET: &str = "$forget";
 
-/// The settings of a root: the defaults where there is no `$settings`.
+/// Evaluates a root's settings. Returns the defaults if there is no `$settings`.
 ///
 /// # Errors
-/// Where a setting is unknown, not concrete, or of the wrong type.
+/// Fails if a setting is unknown, not concrete, or of the wrong type.
 pub(crate) fn settings(evaluator: &mut RootEvaluator) -> Result<(Settings, RootSettings), Vec<Diagnostic>> {
     let root = evaluator.session.root();
     evaluator.evaluate([root], Want::Value)?;
@@ -63,7 +63,7 @@ impl SettingsReader<'_> {
                 },
                 ("parallelism", Data::Number(number)) => match number.as_i64().and_then(|number| usize::try_from(number).ok()) {
                     Some(parallelism) if (1..=1_000).contains(&parallelism) => settings.parallelism = parallelism,
-                    _ => self.error(path, format!("$settings.parallelism is a number from 1 to 1000, not {number}"), String::new()),
+                    _ => self.error(path, format!("$settings.parallelism must be a number from 1 to 1000, not {number}"), String::new()),
                 },
                 ("pravo", Data::String(text)) => {
                     settings.pravo = Some(VersionConstraint { constraint: text.clone(), span: self.evaluator.value_span(tree.node) })
@@ -110,13 +110,13 @@ mod tests {
     fn what_is_wrong_is_named() {
         let cases = [
             (r#"refresh: "soon""#, "$settings.refresh: \"soon\" is not a refresh age"),
-            ("refresh: pet.id", "$settings.refresh is a string, and concrete; this is unknown"),
+            ("refresh: pet.id", "$settings.refresh must be a string, but its value is unknown"),
             (r#"parallelism: "4""#, "$settings.parallelism is a number, not a string"),
-            ("parallelism: 0", "$settings.parallelism is a number from 1 to 1000, not 0"),
+            ("parallelism: 0", "$settings.parallelism must be a number from 1 to 1000, not 0"),
             ("paralelism: 1", "$settings has no field \"paralelism\""),
             ("state: s4: null", "$settings.state has no field \"s4\""),
             ("state: s3: {}", "$settings.state.s3 needs the field bucket"),
-            (r#"state: lease: "5ms""#, "$settings.state.lease is a time from"),
+            (r#"state: lease: "5ms""#, "$settings.state.lease must be a duration from"),
         ];
         for (field, expected) in cases {
             let errors = read(field).unwrap_err();

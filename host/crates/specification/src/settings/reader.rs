@@ -35,13 +35,13 @@ impl SettingsReader<'_> {
     pub(super) fn mistyped(&mut self, path: &[&str], expected: &str, tree: &Tree) {
         let (what, help) = match &tree.data {
             Data::Unknown | Data::UnknownMembers => (
-                "and concrete; this is unknown".to_owned(),
-                "settings are written in the specification, or set by a tag (-t NAME=VALUE): they cannot depend on a resource",
+                "but its value is unknown".to_owned(),
+                "settings cannot depend on a resource: write the value in the specification, or set it with a tag (-t NAME=VALUE)",
             ),
-            Data::Null | Data::Invalid(_) => ("and has no value".to_owned(), ""),
+            Data::Null | Data::Invalid(_) => ("but has no value".to_owned(), ""),
             _ => (format!("not a {}", tree.kind()), ""),
         };
-        self.error(path, format!("{} is a {expected}, {what}", name(path)), help.to_owned());
+        self.error(path, format!("{} must be a {expected}, {what}", name(path)), help.to_owned());
     }
 
     pub(super) fn fields<'r>(&mut self, path: &[&str], tree: &'r Tree, known: &[&str]) -> &'r [Field] {
@@ -73,7 +73,7 @@ impl SettingsReader<'_> {
         for element in elements {
             match &element.data {
                 Data::String(text) => texts.push(text.clone()),
-                _ => self.error(path, format!("{} is a list of strings, and holds a value of kind {}", name(path), element.kind()), String::new()),
+                _ => self.error(path, format!("{} must be a list of strings, but contains a value of kind {}", name(path), element.kind()), String::new()),
             }
         }
         texts

@@ -23,13 +23,13 @@ impl SettingsReader<'_> {
                     state.schema = self.optional(&at, fields, "schema");
                     stores.extend(name.map(|name| ("postgres", Location::Postgres { url, name })));
                 }
-                // `#Settings` gives the default file also to those who name another store.
+                // `#Settings` sets the default file even if another store is configured.
                 store => stores.extend(self.location(&at, store, tree).filter(|location| *location != state.location).map(|found| (store, found))),
             }
         }
         if let [(one, _), (other, _), ..] = stores.as_slice() {
-            let help = "name one; pravo state move-to takes a state from one store to another";
-            self.error_at_label(&below(path, other), format!("{} names two stores, {one} and {other}", name(path)), help.to_owned());
+            let help = "keep only one; to move a state from one store to another, use pravo state move-to";
+            self.error_at_label(&below(path, other), format!("{} configures two stores, {one} and {other}", name(path)), help.to_owned());
         }
         if let Some((_, location)) = stores.pop() {
             state.location = location;
@@ -55,10 +55,10 @@ impl SettingsReader<'_> {
         let at = below(path, "server_side_encryption");
         match bucket.server_side_encryption.as_deref() {
             Some("AES256") if bucket.kms_key_id.is_some() => {
-                self.error(&at, format!(r#"{} is "AES256", which takes no kms_key_id"#, name(&at)), r#"use "aws:kms""#.to_owned());
+                self.error(&at, format!(r#"{} is "AES256", which cannot be used with kms_key_id"#, name(&at)), r#"use "aws:kms""#.to_owned());
             }
             None | Some("AES256" | "aws:kms" | "aws:kms:dsse") => {}
-            Some(other) => self.error(&at, format!(r#"{} is "AES256", "aws:kms" or "aws:kms:dsse", not {other:?}"#, name(&at)), String::new()),
+            Some(other) => self.error(&at, format!(r#"{} must be "AES256", "aws:kms" or "aws:kms:dsse", not {other:?}"#, name(&at)), String::new()),
         }
         Some(bucket)
     }
@@ -81,7 +81,7 @@ impl SettingsReader<'_> {
             }
             _ => {
                 let help = r#"for example: encryption: keys: [{passphrase_env: "STATE_PASSPHRASE"}]"#;
-                self.error(&at, format!("{} is a list of 1 to 16 keys", name(&at)), help.to_owned());
+                self.error(&at, format!("{} must be a list of 1 to 16 keys", name(&at)), help.to_owned());
                 Vec::new()
             }
         }
@@ -89,7 +89,7 @@ impl SettingsReader<'_> {
 
     fn key(&mut self, path: &[&str], tree: &Tree) -> Option<KeySource> {
         let [(field, tree)] = self.fields(path, tree, &["passphrase_env", "file", "command"]) else {
-            self.error(path, format!("each of {} has one field: passphrase_env, file or command", name(path)), String::new());
+            self.error(path, format!("each element of {} must have exactly one field: passphrase_env, file or command", name(path)), String::new());
             return None;
         };
         let at = below(path, field);
@@ -105,7 +105,7 @@ impl SettingsReader<'_> {
         let text = self.text(path, tree)?;
         let duration = humantime::parse_duration(&text).ok().filter(|duration| (1..=86_400).contains(&duration.as_secs()));
         if duration.is_none() {
-            self.error(path, format!("{} is a time from \"1s\" to \"24h\", not {text:?}", name(path)), String::new());
+            self.error(path, format!("{} must be a duration from \"1s\" to \"24h\", not {text:?}", name(path)), String::new());
         }
         duration
     }

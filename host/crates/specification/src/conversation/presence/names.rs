@@ -1,4 +1,4 @@
-//! The names that stand for resources in code that cannot be evaluated. Scopes are not told apart: a name counts if any of its declarations does.
+//! Names that refer to resources in code that cannot be evaluated. Scopes are ignored: a name counts if any of its declarations does.
 
 use std::collections::HashSet;
 
@@ -11,7 +11,7 @@ use crate::load::Package;
 pub(super) struct Names {
     /// `#Resource` and the like, and their short names.
     pub(super) holders: HashSet<String>,
-    /// The definitions and `let`s that are or hold a resource.
+    /// The definitions and `let`s that are or contain a resource.
     pub(super) templates: HashSet<String>,
 }
 
@@ -28,7 +28,7 @@ impl Names {
         files.flat_map(|file| file.body()).for_each(|declaration| in_declaration(declaration, &mut open));
         let holders = ["#Resource", "#Data", "#Ephemeral", "#Action"].map(str::to_owned).into();
         let mut names = Self { holders, templates: HashSet::new() };
-        // One name may be declared by another, in any order.
+        // Names can be defined in terms of each other, in any order.
         loop {
             let before = open.len();
             open.retain(|named| !names.add(packages, named));
@@ -38,7 +38,7 @@ impl Names {
         }
     }
 
-    /// Returns whether the name is one of either kind.
+    /// Returns whether the name was added to either set.
     fn add(&mut self, packages: &[Package], named: &Named<'_>) -> bool {
         let search = Search::new(packages, self);
         let set = if search.holds_types(named.value) {

@@ -67,7 +67,7 @@ impl<'p> Search<'p> {
         }
     }
 
-    /// Whether a value is a resource or holds one.
+    /// Whether a value is or contains a resource.
     pub(super) fn is_resource(&self, value: &'p Expression) -> bool {
         match value {
             Expression::Parenthesised(inner) => self.is_resource(&inner.inner),
@@ -176,7 +176,7 @@ fn is_computed_at(label: &Label, at: Span) -> bool {
     }
 }
 
-/// The comprehension itself if the position is in a clause, else the search goes on in its body.
+/// Returns the comprehension itself if the position is in one of its clauses, and otherwise searches its body.
 fn find_in_comprehension(comprehension: &Comprehension, at: Span) -> Option<Conditional<'_>> {
     if !covers(comprehension.span, at) {
         return None;

@@ -1,4 +1,4 @@
-//! Nested blocks of Terraform's providers, on their way to the provider and back.
+//! Nested blocks of Terraform providers, in both directions.
 
 use super::*;
 
@@ -10,7 +10,7 @@ fn disk(size: i64, key: impl Into<Value>, device: impl Into<Value>) -> Value {
     Value::object([("size", size.into()), ("key", key.into()), ("device", device.into()), ("backup", Value::List(vec![]))])
 }
 
-/// The value of an expression, where the one question that may be asked has this answer.
+/// Evaluates an expression, giving this answer to the single question that it may ask.
 fn read(body: &str, expression: &str, question: &str, answer: Value) -> Result<Value, String> {
     let answers = |asked: &str| if asked == question { known(answer.clone()) } else { no_answer(asked) };
     output(&format!("{}x: {expression}", server(body)), Some("x"), &answers).map(|output| output.value)
@@ -113,11 +113,11 @@ fn mistakes_within_blocks_are_named() {
 #[test]
 fn a_block_in_the_wrong_form_names_the_right_one() {
     for (body, summary) in [
-        ("boot: [{size: 1}]", "s.boot: the provider takes a struct"),
-        ("boot: _list, _list: [{size: 1}]", "s.boot: the provider takes a struct"),
-        ("disk: {size: 1}", "s.disk: the provider takes a list of structs"),
-        ("disk: size: 1", "s.disk: the provider takes a list of structs"),
-        ("disk: [{size: 1, backup: [{days: 1}]}]", "s.disk[0].backup: the provider takes a struct"),
+        ("boot: [{size: 1}]", "s.boot: the provider expects a struct"),
+        ("boot: _list, _list: [{size: 1}]", "s.boot: the provider expects a struct"),
+        ("disk: {size: 1}", "s.disk: the provider expects a list of structs"),
+        ("disk: size: 1", "s.disk: the provider expects a list of structs"),
+        ("disk: [{size: 1, backup: [{days: 1}]}]", "s.disk[0].backup: the provider expects a struct"),
         ("boot: siz: 1", "s.boot.siz: field not allowed"),
         ("boot: size: [1]", "s.boot.size: conflicting values list and number"),
     ] {

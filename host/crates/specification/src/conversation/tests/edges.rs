@@ -55,7 +55,7 @@ fn depends_on_is_read_by_where_it_points() {
     check_refused(
         "x: $random.#Resource.random_pet & {$depends_on: [\"pet\"]}",
         &unknown,
-        &["x: an element of $depends_on refers to no resource", "main.cue:13:50"],
+        &["x: an element of $depends_on does not refer to a resource", "main.cue:13:50"],
     );
 }
 
@@ -78,7 +78,7 @@ fn cycles_name_every_address() {
     let text = "a: $random.#Resource.random_pet & {keepers: k: b.id}\nb: $random.#Resource.random_pet & {keepers: k: c.id}\nc: $random.#Resource.random_pet & {keepers: k: a.id}\nd: $random.#Resource.random_pet & {keepers: k: a.id}";
     let error = refused(text, &unknown);
     assert!(error.starts_with("\nError: cycle: a -> b -> c -> a\n"), "{error}");
-    // Also where there is nothing but references, which have no value to wait for.
+    // This also holds if there are only references, which have no value to wait for.
     let text = "a: $random.#Resource.random_pet & {prefix: b.prefix}\nb: $random.#Resource.random_pet & {prefix: c}\nc: a.prefix";
     check_refused(text, &unknown, &["\nError: cycle: a -> b -> a\n", "main.cue:13:1", "main.cue:14:1"]);
     check_refused("a: $random.#Resource.random_pet & {prefix: a.id}", &unknown, &["\nError: cycle: a -> a\n"]);

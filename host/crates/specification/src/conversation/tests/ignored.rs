@@ -2,7 +2,7 @@
 
 use super::*;
 
-/// A server whose object has another name, another tag `a` and a further one, another size of the second disk and other zones.
+/// A server whose object differs in its name, its tag `a`, the size of its second disk and its zones, and has an extra tag.
 fn server(ignored: &str) -> String {
     let body =
         r#"name: "new", any: "of \(name)", tags: {a: "new", b: "same"}, disks: [{size: 1}, {size: 3}], zones: ["z"], rule: [{port: 2}, {port: 1}]"#;
@@ -46,11 +46,11 @@ fn a_value_that_the_object_does_not_have_is_refused() {
         (r#""zones""#, "box.zones[0]", "zones[0]"),
     ];
     for (ignored, expression, path) in cases {
-        let summary = format!("box.{path} is read, but the object has another value, which ignore_changes keeps");
+        let summary = format!("box.{path} is referenced, but because of ignore_changes the object has a different value");
         check_refused(
             &reading(ignored, expression),
             &object,
-            &[&summary, "main.cue:13:", &format!("read box.$object.{path} for what the object has")],
+            &[&summary, "main.cue:13:", &format!("use box.$object.{path} to get the object's actual value")],
         );
     }
 }
@@ -102,7 +102,7 @@ fn an_unknown_value_may_differ() {
         a: $random.#Resource.random_pet & {prefix: pet.id, $lifecycle: ignore_changes: ["prefix"]}
         b: $random.#Resource.random_pet & {prefix: a.prefix}"#;
     let exists = |question: &str| if question == "a.prefix" { known("old") } else { unknown(question) };
-    check_refused(text, &exists, &["a.prefix is read, but the object may have another value"]);
+    check_refused(text, &exists, &["a.prefix is referenced, but because of ignore_changes the object may have a different value"]);
     assert_eq!(tell(text, &unknown).body("b").config.attribute("prefix"), &Value::Unknown);
 }
 
@@ -111,7 +111,7 @@ fn a_block_is_named_with_or_without_its_index() {
     let boot = Value::List(vec![Value::object([("size", Value::from(9)), ("key", "k".into())])]);
     for ignored in ["boot", "boot.size", "boot[0].size"] {
         let text = format!("s: $old.#Resource.old_server & {{boot: {{size: 1, key: \"k\"}}, $lifecycle: ignore_changes: [\"{ignored}\"]}}\n");
-        check_refused(&format!("{text}x: s.boot.size"), &|_| known(boot.clone()), &["s.boot.size is read, but the object has another value"]);
+        check_refused(&format!("{text}x: s.boot.size"), &|_| known(boot.clone()), &["s.boot.size is referenced, but because of ignore_changes the object has a different value"]);
         assert_eq!(output(&format!("{text}x: s.boot.key"), Some("x"), &|_| known(boot.clone())).unwrap().value, "k".into());
     }
 }
@@ -126,7 +126,7 @@ fn an_output_shows_the_object() {
         assert_eq!(shown(Some(path)), expected, "{path}");
     }
     assert_eq!(shown(None).attribute("first").attribute("tags").attribute("a"), &"old".into());
-    assert!(output(&format!("{text}x: box.name"), Some("x"), &object).unwrap_err().contains("box.name is read, but"));
+    assert!(output(&format!("{text}x: box.name"), Some("x"), &object).unwrap_err().contains("box.name is referenced, but"));
 
     let secret = |_: &str| Answer::Known { value: "old".into(), sensitive: true, ephemeral: false };
     let hidden = output(&server(r#""name""#), Some("box.name"), &secret).unwrap();

@@ -51,9 +51,9 @@ fn meta_fields_are_checked_where_they_stand() {
         &unknown,
         &["there is no attribute \"contents\"", "did you mean \"content\"?", "main.cue:14:"],
     );
-    check_refused(&file("$lifecycle: ignore_changes: [\"*\", \"content\"]"), &unknown, &["stands alone"]);
+    check_refused(&file("$lifecycle: ignore_changes: [\"*\", \"content\"]"), &unknown, &["must be the only element"]);
     check_refused(&file("$lifecycle: prevent_destroys: true"), &unknown, &["prevent_destroys", "main.cue:14:"]);
-    check_refused(&file("$import: pet.id"), &unknown, &["note: $import must be known when planning, but it needs pet.id", "main.cue:14:"]);
+    check_refused(&file("$import: pet.id"), &unknown, &["note: $import must be known when planning, but it depends on pet.id", "main.cue:14:"]);
     let told = tell(&file("$import: pet.id"), &|_| known("abc"));
     assert_eq!(told.body("note").meta.import.as_deref(), Some("abc"));
 }
@@ -64,7 +64,7 @@ fn what_a_list_of_dependencies_names_must_be_known() {
     check_refused(
         text,
         &unknown,
-        &["b: $depends_on must be known when planning, but it needs a.id, which is known only after the apply", "main.cue:14:"],
+        &["b: $depends_on must be known when planning, but it depends on a.id, which is known only after the apply", "main.cue:14:"],
     );
     assert_eq!(tell(text, &|_| known("y")).edges("b"), " | a");
 }
@@ -72,13 +72,13 @@ fn what_a_list_of_dependencies_names_must_be_known() {
 #[test]
 fn a_group_takes_no_meta_field_of_a_resource() {
     let pet = "pet: $random.#Resource.random_pet & {length: 1}";
-    let help = "write $lifecycle in each of the resources; the one meta field of a group is $from";
+    let help = "set $lifecycle on each resource; the only meta field that a group supports is $from";
     check_refused(
         &format!("web: {{$lifecycle: prevent_destroy: true, {pet}}}"),
         &unknown,
-        &["web.$lifecycle belongs into a resource, and here is a group of them", "main.cue:13:7", help],
+        &["web.$lifecycle is only valid on a resource, but this is a group of resources", "main.cue:13:7", help],
     );
-    check_refused(&format!("$import: \"x\"\n{pet}"), &unknown, &["$import belongs into a resource"]);
+    check_refused(&format!("$import: \"x\"\n{pet}"), &unknown, &["$import is only valid on a resource"]);
     let shared = "_kept: $lifecycle: prevent_destroy: true\npet: $random.#Resource.random_pet & {length: 1, _kept}";
     assert!(tell(shared, &unknown).body("pet").meta.prevent_destroy, "what no resource stands beside is for others to take");
 }

@@ -21,7 +21,7 @@ use crate::fixtures::schemas;
 use crate::names::qualified;
 use crate::{Options, Root};
 
-/// What a conversation gave.
+/// The result of a conversation.
 #[derive(Default)]
 struct Transcript {
     bodies: BTreeMap<String, Body>,

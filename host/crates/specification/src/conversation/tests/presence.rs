@@ -1,4 +1,4 @@
-//! Whether a resource is there, and what must be known for that.
+//! Whether a resource exists, and what must be known to decide that.
 
 use super::*;
 
@@ -79,7 +79,7 @@ fn addresses_and_presence_are_no_secrets() {
     check_refused(
         &format!("{secret}g: \"\\(f.content)\": $random.#Resource.random_pet & {{length: 1}}"),
         &unknown,
-        &["is made from a sensitive value", "main.cue:14:"],
+        &["depends on a sensitive value", "main.cue:14:"],
     );
     assert!(
         !refused(&format!("{secret}g: \"\\(f.content)\": $random.#Resource.random_pet & {{length: 1}}"), &unknown)
@@ -91,7 +91,7 @@ fn addresses_and_presence_are_no_secrets() {
     check_refused(
         &format!("{secret}if f.content != \"\" {{g: $random.#Resource.random_pet & {{length: 1}}}}"),
         &unknown,
-        &["is made from a sensitive value"],
+        &["depends on a sensitive value"],
     );
     let guarded =
         tell("pet: $random.#Resource.random_pet & {length: 2}\nif pet.length > 1 {g: $random.#Resource.random_pet & {length: 1}}", &no_answer);

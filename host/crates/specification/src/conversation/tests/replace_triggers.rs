@@ -58,18 +58,18 @@ fn an_index_may_wait_for_an_answer() {
 #[test]
 fn anything_else_is_refused() {
     let cases = [
-        (r#"["pet"]"#, "has an element that refers to no resource"),
-        ("[plain]", "has an element that refers to no resource"),
-        ("[#Pet]", "has an element that refers to no resource"),
-        (r#"["\(pet.id)"]"#, "has an element that refers to no resource"),
+        (r#"["pet"]"#, "has an element that does not refer to a resource"),
+        ("[plain]", "has an element that does not refer to a resource"),
+        ("[#Pet]", "has an element that does not refer to a resource"),
+        (r#"["\(pet.id)"]"#, "has an element that does not refer to a resource"),
         ("[image.id]", "names image.id, but image is a data source"),
         ("[token]", "names token, but token is ephemeral"),
-        ("[images]", "names a group that has no other managed resource"),
+        ("[images]", "refers to a group that has no other managed resource"),
         ("[r]", "names r, but a resource cannot trigger its own replacement"),
         ("[r.id]", "names r.id, but a resource cannot trigger its own replacement"),
         ("[old.boot.sise]", "names old.boot.sise, but the type old_server has no attribute boot.sise"),
-        ("[box.secret]", "names box.secret, which is write-only, so no plan sees it change"),
-        (r#"[if pet.id != "" {pet}]"#, "must be known when planning, but it needs pet.id, which is known only after the apply"),
+        ("[box.secret]", "refers to box.secret, which is write-only, so a plan cannot detect changes to it"),
+        (r#"[if pet.id != "" {pet}]"#, "must be known when planning, but it depends on pet.id, which is known only after the apply"),
     ];
     for (list, expected) in cases {
         check_refused(&triggered_by(list), &unknown, &[&format!("r: $lifecycle.replace_triggered_by {expected}\n"), "main.cue:25:"]);

@@ -1,4 +1,4 @@
-//! Which structs are resources, aliases, copies or groups, and what instances are.
+//! Which structs are resources, aliases, copies, groups or provider instances.
 
 use super::*;
 
@@ -114,14 +114,14 @@ fn what_is_selected_from_an_expression_is_made_where_it_is_referred_to() {
     assert_eq!(tell(&format!("{web}x: {{y: web}}.y.a\nz: (web & {{m: 1}}).n"), &no_answer).bodies.keys().collect::<Vec<_>>(), ["web.a"]);
     check_refused(&format!("{web}x: (web & {{m: 1}}).a"), &unknown, &["x copies web.a; make it a definition"]);
     for text in ["x: ($random.#Resource.random_pet & {length: 1}).id", "let pet = $random.#Resource.random_pet & {length: 1}\nx: pet.id"] {
-        check_refused(text, &unknown, &["id is read of something that stands in no field", "main.cue:"]);
+        check_refused(text, &unknown, &["cannot read id: the resource is not assigned to a field", "main.cue:"]);
     }
 }
 
 #[test]
 fn templates_have_no_attributes_to_read() {
     let text = "#Pet: $random.#Resource.random_pet & {length: 1}\nname: #Pet.id\n";
-    check_refused(text, &unknown, &["#Pet.id is read, but #Pet is a template", "main.cue:14:7"]);
+    check_refused(text, &unknown, &["cannot read #Pet.id: #Pet is a template", "main.cue:14:7"]);
     let text = "#Web: {srv: $random.#Resource.random_pet & {length: 1}, name: srv.id}\nweb: #Web";
     assert_eq!(tell(text, &unknown).asked, ["web.srv.id"]);
 }
@@ -155,7 +155,7 @@ fn plain_fields_that_refer_to_resources_stand_for_them() {
         let told = tell(&format!("{text}w: $random.#Resource.random_pet & {{$depends_on: [{element}]}}"), &unknown);
         assert_eq!(told.edges("w"), " | pet", "{element}");
     }
-    check_refused(&format!("{text}n: 1\nw: $random.#Resource.random_pet & {{$depends_on: [n]}}"), &unknown, &["refers to no resource"]);
+    check_refused(&format!("{text}n: 1\nw: $random.#Resource.random_pet & {{$depends_on: [n]}}"), &unknown, &["does not refer to a resource"]);
 }
 
 #[test]

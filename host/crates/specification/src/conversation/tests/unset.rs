@@ -121,7 +121,7 @@ fn the_object_is_read_whatever_the_body_sets() {
     assert_eq!(read("old.$object.boot.size", &|_| known(boot.clone())), Ok(9.into()));
     assert_eq!(read("{let o = first.$object, id: o.id}.id", &|_| known("fox")), Ok("fox".into()));
     assert!(read("box.$object.nmae", &no_answer).unwrap_err().contains("did you mean \"name\"?"));
-    check_refused("pet: $random.#Resource.random_pet & {$object: id: \"x\"}", &unknown, &["pet: $object is no meta field of this kind"]);
+    check_refused("pet: $random.#Resource.random_pet & {$object: id: \"x\"}", &unknown, &["pet: $object is not a valid meta field here"]);
     check_refused("pet: $random.#Resource.random_pet & {prefix: pet.$object.id}", &unknown, &["cycle: pet -> pet"]);
 }
 

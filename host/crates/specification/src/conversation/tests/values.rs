@@ -1,4 +1,4 @@
-//! Values of attributes, calls and outputs, and what is wrong or secret in them.
+//! Values of attributes, calls and outputs, including invalid and sensitive ones.
 
 use super::*;
 

@@ -1,4 +1,5 @@
-//! The keywords of JSON Schema. Texts of the schema reach the CUE source only quoted, numbers only as numbers.
+//! Translates the keywords of JSON Schema. Strings from the schema are always quoted in the generated CUE, and numbers are
+//! validated as numbers.
 
 use std::collections::BTreeSet;
 
@@ -9,12 +10,12 @@ use super::{Translated, Translator};
 
 const TYPES: [&str; 6] = ["null", "boolean", "number", "string", "array", "object"];
 
-/// What a schema without `type` and without keywords for a type comes to.
+/// The translation of a schema that has neither `type` nor any type-specific keyword.
 const ANY_TYPE: &str = "null | bool | number | string | [..._] | {\n...\n}";
 
 const UNSUPPORTED: [&str; 4] = ["unevaluatedProperties", "unevaluatedItems", "$dynamicRef", "$recursiveRef"];
 
-/// Accepts no value, and is no error until it meets one.
+/// Matches no value, but is not an error until it is unified with one.
 const NOTHING: &str = "matchN(0, [_])";
 
 const NO_FIELD: &str = "error(\"field not allowed\")";
@@ -50,7 +51,7 @@ impl<'j> Keywords<'j> {
 }
 
 impl Translator<'_> {
-    /// A schema as an expression that can stand as an operand of `&`.
+    /// Translates a schema to an expression that can be used as an operand of `&`.
     pub(super) fn schema(&mut self, schema: &Json) -> Translated {
         let keywords = match schema {
             Json::Bool(accepts) => return Ok(if *accepts { "_" } else { NOTHING }.to_owned()),
@@ -95,13 +96,13 @@ impl Translator<'_> {
         Ok(parts)
     }
 
-    /// The types that are allowed, each with the keywords that are about it.
+    /// The allowed types, each with the keywords that apply to it.
     fn types(&mut self, keywords: Keywords<'_>) -> Result<Option<String>, String> {
         let names = match keywords.0.get("type") {
             Some(Json::String(name)) => vec![name.as_str()],
             _ => keywords.typed("type", "a string or an array of strings", texts)?.unwrap_or_else(|| TYPES.to_vec()),
         };
-        // A name that is repeated must not repeat the work.
+        // Skip duplicate names so that they cannot multiply the work.
         let mut seen = BTreeSet::new();
         let branches = names.into_iter().filter(|name| seen.insert(*name)).map(|name| match name {
             "null" => Ok("null".to_owned()),
@@ -111,7 +112,7 @@ impl Translator<'_> {
             "string" => self.string(keywords),
             "array" => self.array(keywords),
             "object" => self.object(keywords),
-            _ => Err(format!("there is no type {name:?}")),
+            _ => Err(format!("unknown type {name:?}")),
         });
         let branches = branches.collect::<Result<Vec<_>, _>>()?;
         Ok((branches.join(" | ") != ANY_TYPE).then(|| any_of(&branches)))
@@ -172,7 +173,7 @@ impl Translator<'_> {
         self.limited(parts, keywords, &[("minProperties", "struct.MinFields"), ("maxProperties", "struct.MaxFields")])
     }
 
-    /// The declarations of an object, a line each.
+    /// The declarations of an object, one per line.
     fn fields(&mut self, keywords: Keywords<'_>) -> Translated {
         let mut lines = required(keywords.typed("required", "an array of strings", texts)?.unwrap_or_default());
         let mut others = "string".to_owned();

@@ -1,7 +1,7 @@
 //! JSON Schema, drafts 4 to 2020-12, translated to CUE.
 //!
-//! A keyword that constrains is translated or refused, never skipped. `format` and `default` are annotations. References lead to
-//! places in the same document: nothing is fetched.
+//! Every constraining keyword is either translated or rejected, never skipped. `format` and `default` are treated as annotations.
+//! References must point into the same document; nothing is fetched.
 
 mod keywords;
 
@@ -15,10 +15,10 @@ use serde_json::Value as Json;
 use super::{Read, Reader};
 use crate::literals::{self, fields, lookup};
 
-/// CUE text, or why there is none.
+/// CUE source code, or the reason why the translation failed.
 type Translated = Result<String, String>;
 
-/// Whether a data file says that it is a JSON Schema.
+/// Whether a data file declares itself to be a JSON Schema.
 pub fn is_json_schema(data: &File) -> bool {
     dialect(data).is_some_and(|uri| uri.split('/').nth(2) == Some("json-schema.org"))
 }
@@ -28,10 +28,11 @@ fn dialect(data: &File) -> Option<String> {
 }
 
 impl Reader {
-    /// The CUE file that accepts what a JSON Schema accepts. The schema's `$defs` and `definitions` are its definitions.
+    /// Translates a JSON Schema to a CUE file that accepts the same values. The schema's `$defs` and `definitions` become
+    /// definitions.
     ///
     /// # Errors
-    /// Where the data is no schema, or uses what cannot be translated.
+    /// Fails if the data is not a schema, or uses a feature that cannot be translated.
     pub fn json_schema(&mut self, data: &File) -> Read<File> {
         let name = self.sources.get(data.span.file).map(|source| source.path().display().to_string()).unwrap_or_default();
         let document = match data.declarations.as_slice() {
@@ -65,12 +66,12 @@ fn object(declarations: &[Declaration]) -> Json {
 
 struct Translator<'j> {
     document: &'j Json,
-    /// Up to draft 7, keywords beside `$ref` do not count.
+    /// Up to draft 7, keywords next to `$ref` are ignored.
     references_stand_alone: bool,
     imports: BTreeSet<&'static str>,
     /// The definition of each JSON pointer.
     names: HashMap<String, String>,
-    /// Definitions that are named and not written yet.
+    /// Definitions that have been named but not yet written.
     pending: Vec<(String, &'j Json)>,
 }
 
@@ -94,25 +95,25 @@ impl Translator<'_> {
         Ok(self.imports.iter().map(|path| format!("import \"{path}\"\n")).chain([body]).collect())
     }
 
-    /// The name of the definition that a `$ref` leads to.
+    /// The name of the definition that a `$ref` points to.
     fn reference(&mut self, uri: &str) -> Translated {
         let (base, fragment) = uri.split_once('#').unwrap_or((uri, ""));
         let own = self.document.get("$id").or(self.document.get("id")).and_then(Json::as_str).map(|id| id.trim_end_matches('#'));
         if !base.is_empty() && Some(base) != own {
-            return Err(format!("$ref {uri:?} leads to another document; copy that schema into $defs"));
+            return Err(format!("$ref {uri:?} points to another document; copy that schema into $defs"));
         }
         let pointer = percent_encoding::percent_decode_str(fragment).decode_utf8_lossy().into_owned();
         if let Some(name) = self.names.get(&pointer) {
             return Ok(name.clone());
         }
-        let target = self.document.pointer(&pointer).ok_or_else(|| format!("$ref {uri:?} is no JSON pointer to a part of the document"))?;
+        let target = self.document.pointer(&pointer).ok_or_else(|| format!("$ref {uri:?} is not a JSON pointer into this document"))?;
         let name = format!("_#ref{}", self.names.len());
         self.names.insert(pointer, name.clone());
         self.pending.push((name.clone(), target));
         Ok(name)
     }
 
-    /// A call of a standard function, which imports its package.
+    /// Formats a call of a standard function, and imports its package.
     fn call(&mut self, function: &'static str, arguments: impl std::fmt::Display) -> String {
         self.imports.extend(function.split('.').next());
         format!("{function}({arguments})")
