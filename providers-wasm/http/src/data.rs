@@ -13,14 +13,15 @@ use crate::headers;
 use crate::retry::{Retry, milliseconds};
 use crate::url::Url;
 
-/// The response to an HTTP request. The host of the URL, and of every redirect, must be granted with `$allow: net`.
+/// Sends an HTTP request and returns the response. The URL's host, and the host of every redirect, must be granted with `$allow:
+/// net`.
 #[derive(DataSource)]
 #[pravo(name = "http")]
 pub struct Http {
     /// An `http` or `https` URL.
     #[pravo(required)]
     url: Attr<String>,
-    /// `GET` (the default), `HEAD`, or a `POST` that changes nothing and is granted with `$allow: reads`.
+    /// `GET` (the default), `HEAD` or `POST`. A `POST` must have no side effects, and must be granted with `$allow: reads`.
     #[pravo(optional, validate = titled("Invalid Attribute Value Match", one_of(&["GET", "POST", "HEAD"])))]
     method: Attr<String>,
     /// Headers to send.
@@ -29,10 +30,10 @@ pub struct Http {
     /// The body to send.
     #[pravo(optional)]
     request_body: Attr<String>,
-    /// The time limit of each request.
+    /// The timeout of each request, in milliseconds.
     #[pravo(optional, validate = at_least(1))]
     request_timeout_ms: Attr<i64>,
-    /// How a failed request is repeated.
+    /// How to retry failed requests.
     #[pravo(block)]
     retry: Attr<Retry>,
     /// Certificate authorities to trust instead of the system's.
@@ -44,16 +45,16 @@ pub struct Http {
     /// The client certificate's key.
     #[pravo(optional)]
     client_key_pem: Attr<String>,
-    /// Whether any server certificate is accepted.
+    /// Whether to skip verification of the server's certificate.
     #[pravo(optional)]
     insecure: Attr<bool>,
-    /// The status of the response.
+    /// The status code of the response.
     #[pravo(computed)]
     status_code: Attr<i64>,
-    /// The headers of the response, named as in `Content-Type`; repeated ones are joined by commas.
+    /// The response headers, with names capitalized as in `Content-Type`. Repeated headers are joined with commas.
     #[pravo(computed)]
     response_headers: Attr<BTreeMap<String, String>>,
-    /// The body as text, in Unicode's composed form.
+    /// The response body as a string, normalized to Unicode NFC.
     #[pravo(computed)]
     response_body: Attr<String>,
     /// The exact bytes of the body, in base64.
@@ -100,7 +101,7 @@ impl DataSource for Http {
     type Configuration = ();
 
     fn schema(schema: &mut pravo_sdk::schema::ResourceSchema) {
-        // A new `Date` is no drift.
+        // A changed `Date` header is not drift.
         schema.volatile = vec!["response_headers".into()];
     }
 
@@ -134,7 +135,7 @@ impl DataSource for Http {
     }
 }
 
-/// Bytes as text, with one U+FFFD for each invalid byte.
+/// Decodes bytes as UTF-8, with one U+FFFD for each invalid byte.
 fn text(bytes: &[u8]) -> String {
     bytes.utf8_chunks().flat_map(|chunk| std::iter::once(chunk.valid()).chain(chunk.invalid().iter().map(|_| "\u{fffd}"))).collect()
 }

@@ -8,10 +8,10 @@ use crate::url::Url;
 
 const MAX_REDIRECTS: usize = 10;
 
-/// Headers that do not follow a redirect to another origin.
+/// Headers that are dropped on a redirect to another origin.
 const ORIGIN_HEADERS: [&str; 5] = ["authorization", "www-authenticate", "cookie", "cookie2", "host"];
 
-/// Headers that go when a redirect drops the body.
+/// Headers that are dropped when a redirect drops the body.
 const BODY_HEADERS: [&str; 4] = ["content-type", "content-encoding", "content-language", "content-location"];
 
 pub fn fetch(request: &Request, url: &Url, retry: &Retry) -> Result<Response> {
@@ -50,7 +50,7 @@ fn follow(mut request: Request, mut url: Url) -> http::Result<Response> {
     Err(Error::new(ErrorCode::Other, format!("{url}: stopped after {MAX_REDIRECTS} redirects")))
 }
 
-/// Go's client asks for gzip, and decodes it, only where the caller has asked for neither an encoding nor a range.
+/// Like Go's client, requests and decodes gzip only if the caller has not asked for an encoding or a range.
 fn send(request: Request) -> http::Result<Response> {
     let negotiates = request.headers.iter().any(|(name, value)| matches!(name.as_str(), "accept-encoding" | "range") && !value.is_empty());
     if negotiates { request.send_encoded() } else { request.send() }

@@ -22,7 +22,7 @@ pub fn to_send<'a>(configured: impl Iterator<Item = (&'a String, &'a Attr<String
     Ok(headers.into_iter().collect())
 }
 
-/// The headers of a response by their capitalized names.
+/// The response headers, keyed by their capitalized names.
 pub fn joined(headers: Vec<(String, String)>) -> BTreeMap<String, String> {
     let capitalized = |word: &str| word.split_at_checked(1).map(|(first, rest)| first.to_ascii_uppercase() + rest).unwrap_or_default();
     let is_framing =

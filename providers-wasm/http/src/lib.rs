@@ -1,7 +1,7 @@
 //! The bundled http provider: a data source that fetches a URL.
 //!
-//! It states no host: the operator grants each with `$allow`. Behaves as `hashicorp/http` does; where it does not,
-//! `docs/reference/provider-deviations.md` says so.
+//! It requests no hosts, so the operator must grant each one with `$allow`. It behaves like `hashicorp/http`, except as listed in
+//! `docs/reference/provider-deviations.md`.
 
 mod data;
 mod fetch;

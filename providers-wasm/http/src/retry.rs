@@ -1,4 +1,4 @@
-//! When a request is tried again.
+//! When to retry a request.
 
 use std::time::{Duration, SystemTime};
 
@@ -6,16 +6,16 @@ use pravo_sdk::http::{self, ErrorCode, Response};
 use pravo_sdk::validators::at_least;
 use pravo_sdk::{Attr, Diagnostic, DiagnosticExt, Diagnostics, Nested, Path, PathStep};
 
-/// Retries after a failed connection, a timeout, status 429, or a status from 500 other than 501.
+/// Retries after a connection failure, a timeout, status 429, or a status of 500 or higher other than 501.
 #[derive(Nested, Clone, Default)]
 pub struct Retry {
-    /// How many attempts follow the first.
+    /// The number of retries after the first attempt.
     #[pravo(optional, validate = at_least(0))]
     attempts: Attr<i64>,
-    /// The first pause, which doubles each time; 1000 if it is not set.
+    /// The delay before the first retry, which doubles each time. Defaults to 1000.
     #[pravo(optional, validate = at_least(0))]
     min_delay_ms: Attr<i64>,
-    /// The longest pause, unless the server asks for more with `Retry-After`; 30000 if it is not set.
+    /// The longest delay, unless the server asks for more with `Retry-After`. Defaults to 30000.
     #[pravo(optional, validate = at_least(0))]
     max_delay_ms: Attr<i64>,
 }
@@ -29,7 +29,7 @@ impl Retry {
         }
     }
 
-    /// The pause after so many failed attempts; `None` to give up.
+    /// The delay after `failed` attempts, or `None` to give up.
     pub fn pause(&self, failed: u32, error: &http::Error) -> Option<Duration> {
         let is_passing = matches!(error.code, ErrorCode::Status | ErrorCode::Connect | ErrorCode::Timeout | ErrorCode::Lost);
         if !is_passing || i64::from(failed) > *self.attempts.known()? {
@@ -41,7 +41,7 @@ impl Retry {
     }
 }
 
-/// Whether a status is a failure, and not a result.
+/// Whether a status counts as a failure rather than a result.
 pub fn is_failure(status: u16) -> bool {
     status == 429 || (status >= 500 && status != 501)
 }

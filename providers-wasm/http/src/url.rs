@@ -6,13 +6,13 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use oxiri::IriRef;
 use percent_encoding::{AsciiSet, percent_decode_str, utf8_percent_encode};
 
-/// What a URL must not hold, but often does.
+/// Characters that are not allowed in a URL, but often appear in one.
 const STRAY: &AsciiSet = &AsciiSet::EMPTY.add(b' ').add(b'"').add(b'<').add(b'>').add(b'\\');
 const STRAY_IN_PATH: &AsciiSet = &AsciiSet::EMPTY.add(b'|').add(b'^');
 
 const ADVICE: &str = "begin the URL with https:// or http://";
 
-/// An `http` or `https` URL. It is shown without user name, password and query, which may hold secrets.
+/// An `http` or `https` URL. It is displayed without the user name, password and query, which may contain secrets.
 #[derive(Clone)]
 pub struct Url(IriRef<String>);
 
@@ -50,7 +50,7 @@ impl Url {
         (self.0.scheme().unwrap_or_default().to_ascii_lowercase(), host.to_ascii_lowercase())
     }
 
-    /// What is requested.
+    /// The URL to request.
     pub fn target(&self) -> String {
         self.0.query().map_or_else(|| self.to_string(), |query| format!("{self}?{query}"))
     }

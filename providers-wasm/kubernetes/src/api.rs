@@ -1,4 +1,4 @@
-//! Requests to the API server, and its answers.
+//! Requests to the API server, and its responses.
 
 use pravo_sdk::http::{self, Request, Response, escape};
 use serde::de::DeserializeOwned;
@@ -56,7 +56,8 @@ impl Api {
         self.unless_gone(target, object(Request::get(self.url(target)).send()))
     }
 
-    /// `None` for an object that is not there. The server has no route only for a kind whose definition is gone; a router in front of it says the same of everything.
+    /// Returns `None` if the object does not exist. The API server lacks a route only if the kind's definition is gone, but a misconfigured router in
+    /// front of it returns the same 404 for everything.
     pub fn unless_gone(&self, target: &Target, outcome: Result<Json>) -> Result<Option<Json>> {
         let is_reachable = || answer::<Json>(Request::get(format!("{}/apis", self.server)).send()).is_ok();
         match outcome {
@@ -74,7 +75,7 @@ impl Api {
     }
 }
 
-/// JSON that a YAML parser reads alike: that refuses or folds some characters which JSON leaves unescaped.
+/// Encodes JSON so that a YAML parser reads the same value. YAML rejects or folds some characters that JSON leaves unescaped.
 fn as_yaml(body: &Json) -> String {
     let mut text = String::new();
     for c in body.to_string().chars() {
@@ -88,7 +89,7 @@ fn as_yaml(body: &Json) -> String {
     text
 }
 
-/// Sends reads at the same time, and again alone those that did not fit into one transfer with the others.
+/// Sends reads concurrently, and retries one at a time those that did not fit into the shared transfer limit.
 pub fn send_all(requests: Vec<Request>) -> impl Iterator<Item = http::Result<Response>> {
     http::send_all(requests.clone()).into_iter().zip(requests).map(|(outcome, request)| match outcome {
         Err(error) if error.code == http::ErrorCode::TooLarge => request.send(),
@@ -104,11 +105,11 @@ pub fn answer<T: DeserializeOwned>(outcome: http::Result<Response>) -> Result<T>
         return Err(Error::Status(status));
     }
     let response = response.error_for_status()?;
-    // The body is not quoted: it may be half a Secret.
+    // Do not quote the body: it may contain part of a Secret.
     response.json().map_err(|_| unexpected(response.header("content-type").unwrap_or("a body")))
 }
 
-/// The API server's own refusal. The 404 of a gateway in front of it does not mean that an object is gone.
+/// The API server's own error, if the response is one. A 404 from a gateway in front of it does not mean that an object is gone.
 fn status(response: &Response) -> Option<Status> {
     match (response.status, response.text().trim()) {
         (code @ 404, message @ NO_ROUTE) | (code @ 429, message @ "Too many requests, please try again later.") => {
@@ -125,10 +126,10 @@ pub fn object(outcome: http::Result<Response>) -> Result<Json> {
 }
 
 pub fn unexpected(what: &str) -> Error {
-    Error::Other(format!("The server answered with {what} that is not of the Kubernetes API. Is a proxy or a login page in between?"))
+    Error::Other(format!("The server answered with {what} that did not come from the Kubernetes API. Is a proxy or a login page in the way?"))
 }
 
-/// `None` for what is not there.
+/// Turns "not found" into `None`.
 pub fn found<T>(outcome: Result<T>) -> Result<Option<T>> {
     match outcome {
         Err(Error::NoKind(_) | Error::Status(Status { code: 404, .. })) => Ok(None),
@@ -136,7 +137,7 @@ pub fn found<T>(outcome: Result<T>) -> Result<Option<T>> {
     }
 }
 
-/// The texts of a response's `Warning` headers: deprecations, and remarks of admission.
+/// The messages in a response's `Warning` headers: deprecations, and warnings from admission control.
 pub fn warnings(response: &Response) -> impl Iterator<Item = String> {
     response.headers.iter().filter(|(name, _)| name == "warning").filter_map(|(_, value)| serde_json::from_str(value.strip_prefix("299 - ")?).ok())
 }

@@ -1,4 +1,4 @@
-//! What is sent for a manifest.
+//! Builds the request body for a manifest.
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
@@ -9,11 +9,11 @@ use crate::error::{Error, Result};
 use crate::manifest::{OWNER, SERVER_ANNOTATIONS, SERVER_METADATA, is_core, remove};
 use crate::validate::validate;
 
-/// The manifest without what the server maintains, and with its owner's mark.
+/// The manifest without the fields that the server maintains, and with the owner's mark added.
 pub fn body(manifest: &Value, mark: &str) -> Result<Json> {
     validate(manifest).map_err(|problem| Error::Other(problem.summary))?;
     let mut body = manifest.to_json()?;
-    // The namespace is in the URL, where the kind has one.
+    // For namespaced kinds, the namespace is in the URL.
     for field in SERVER_METADATA.into_iter().chain(["namespace"]) {
         remove(&mut body["metadata"], field);
     }
@@ -21,7 +21,8 @@ pub fn body(manifest: &Value, mark: &str) -> Result<Json> {
         remove(&mut body["metadata"]["annotations"], name);
     }
     body["metadata"]["annotations"][OWNER] = mark.into();
-    // The server does not track the owner of what it moves from `stringData` to `data`: a removed key would stay.
+    // The server does not track ownership of keys that it moves from `stringData` to `data`, so a removed key would never be
+    // deleted.
     if is_core(manifest, "Secret")
         && let Some(Json::Object(texts)) = remove(&mut body, "stringData")
     {

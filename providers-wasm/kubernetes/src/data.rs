@@ -9,29 +9,29 @@ use crate::manifest::stored;
 use crate::secrets::{self, check_sensitive};
 
 fn check_name(name: &str) -> std::result::Result<(), Problem> {
-    if is_name(name) { Ok(()) } else { Err(Problem::new("Malformed name", "A name is not empty and has no / or %.")) }
+    if is_name(name) { Ok(()) } else { Err(Problem::new("Malformed name", "A name cannot be empty or contain / or %.")) }
 }
 
-/// One object of the cluster.
+/// Reads one object from the cluster.
 #[derive(DataSource)]
 #[pravo(name = "kubernetes_object")]
 pub struct One {
-    /// Such as `v1` or `apps/v1`.
+    /// The API version, such as `v1` or `apps/v1`.
     #[pravo(required)]
     api_version: String,
-    /// Such as `ConfigMap`.
+    /// The kind, such as `ConfigMap`.
     #[pravo(required)]
     kind: String,
     /// The object's name.
     #[pravo(required, validate = |name: &String| check_name(name))]
     name: String,
-    /// By default the provider's namespace.
+    /// The namespace. Defaults to the provider's.
     #[pravo(optional, validate = |name: &String| check_name(name))]
     namespace: Option<String>,
-    /// Paths in the object that are hidden like the values of a Secret.
+    /// Paths in the object to treat as sensitive, like the values of a Secret.
     #[pravo(optional, validate = |paths: &Vec<String>| check_sensitive(paths))]
     sensitive: Option<Vec<String>>,
-    /// The object as the server keeps it.
+    /// The object as the server returns it.
     #[pravo(computed)]
     object: Value,
 }
@@ -55,29 +55,29 @@ impl DataSource for One {
     }
 }
 
-/// The objects of a kind.
+/// Lists the objects of a kind.
 #[derive(DataSource)]
 #[pravo(name = "kubernetes_objects")]
 pub struct Many {
-    /// Such as `v1` or `apps/v1`.
+    /// The API version, such as `v1` or `apps/v1`.
     #[pravo(required)]
     api_version: String,
-    /// Such as `ConfigMap`.
+    /// The kind, such as `ConfigMap`.
     #[pravo(required)]
     kind: String,
-    /// By default the provider's namespace; `*` for all.
+    /// The namespace, or `*` for all namespaces. Defaults to the provider's.
     #[pravo(optional, validate = |name: &String| check_name(name))]
     namespace: Option<String>,
-    /// Such as `app=web,tier!=cache`.
+    /// A label selector, such as `app=web,tier!=cache`.
     #[pravo(optional)]
     label_selector: Option<String>,
-    /// Such as `status.phase=Running`.
+    /// A field selector, such as `status.phase=Running`.
     #[pravo(optional)]
     field_selector: Option<String>,
-    /// Paths in each object that are hidden like the values of a Secret.
+    /// Paths in each object to treat as sensitive, like the values of a Secret.
     #[pravo(optional, validate = |paths: &Vec<String>| check_sensitive(paths))]
     sensitive: Option<Vec<String>>,
-    /// The list of the objects as the server keeps them.
+    /// The objects as the server returns them.
     #[pravo(computed)]
     objects: Value,
 }

@@ -1,4 +1,4 @@
-//! Which kinds the server has, and under which paths. Only the versions that are used are asked for.
+//! Discovers which kinds the server has, and their paths. Only the API versions that are used are queried.
 
 use pravo_sdk::http::Request;
 use serde::Deserialize;
@@ -43,11 +43,12 @@ impl Api {
         self.discovered.get_or(api_version, kind, look_up)
     }
 
-    /// The kind of a manifest. A built-in one that is missing will not appear later, so the error says where it is instead.
+    /// Looks up the kind of a manifest. A missing built-in kind will not appear later, so the error names the version that has
+    /// it.
     pub fn kind_to_apply(&self, api_version: &str, kind: &str) -> Result<Kind> {
         match self.kind(api_version, kind) {
             Err(error @ Error::NoKind(_)) if is_built_in(api_version) => Err(Error::Other(match self.search(None, kind) {
-                Ok(other) => format!("The server has no kind {kind} in {api_version}, but in {}.", other.api_version),
+                Ok(other) => format!("The server has no kind {kind} in {api_version}, but has it in {}.", other.api_version),
                 Err(Error::Other(reason)) => reason,
                 Err(_) => error.to_string(),
             })),
@@ -56,14 +57,15 @@ impl Api {
         }
     }
 
-    /// A kind in this version, or else in another: objects outlive the version that made them.
+    /// Looks up a kind in this version, or else in any other, because objects outlive the API version that created them.
     pub fn kind_in_any_version(&self, api_version: &str, kind: &str) -> Result<Kind> {
         found(self.kind(api_version, kind))?.map_or_else(|| self.search(Some(group_of(api_version)), kind), Ok)
     }
 
-    /// A kind in its preferred version. Without a group, the first that has it, in the server's order.
+    /// Looks up a kind in its preferred version. Without a group, uses the first group that has it, in the server's order.
     pub fn search(&self, group: Option<&str>, kind: &str) -> Result<Kind> {
-        // Every API server has this path. A router without a route answers 404 in the same words, and all objects would seem gone.
+        // Every API server has this path. A router without a route returns the same 404, which would make all objects seem to be
+        // gone.
         let GroupList { groups } = found(answer(Request::get(format!("{}/apis", self.server)).send()))?.ok_or_else(|| unexpected("a 404"))?;
         let versions = groups.iter().flat_map(|group| &group.versions).map(|version| version.group_version.as_str());
         let mut failure = Error::NoKind(kind.to_owned());

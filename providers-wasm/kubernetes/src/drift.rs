@@ -1,7 +1,7 @@
 //! Drift: what has changed in the fields that a manifest sets, whoever owns them now.
 //!
-//! The object is compared with the server's earlier answer and not with the manifest, since the server rewrites values (`1000m`
-//! becomes `1`). What differs is written into the recorded manifest, where the next plan finds it.
+//! The object is compared with the server's earlier response rather than the manifest, since the server rewrites values (`1000m`
+//! becomes `1`). Differences are written into the recorded manifest, where the next plan finds them.
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
@@ -12,7 +12,7 @@ use crate::error::Result;
 use crate::kind::Kind;
 use crate::manifest::{SERVER_ANNOTATIONS, SERVER_METADATA, is_core, stored};
 
-/// The field sets of all managers at one place. They show how the server merges there, without its schemas.
+/// The field sets of all managers at one path. They reveal how the server merges that field, so its schemas are not needed.
 struct Fields<'a>(Vec<&'a Json>);
 
 impl<'a> Fields<'a> {
@@ -45,7 +45,7 @@ impl<'a> Fields<'a> {
     }
 }
 
-/// The manifest with the changes from `old` to `live` in the fields that it sets, and `live` as it is stored.
+/// Returns the manifest updated with the changes from `old` to `live` in the fields that it sets, and `live` in its stored form.
 pub fn observe(manifest: &Value, old: &Value, mut live: Json, kind: &Kind) -> Result<(Value, Value)> {
     let managers = live.pointer_mut("/metadata/managedFields").map(Json::take).unwrap_or_default();
     let fields = Fields(managers.as_array().into_iter().flatten().map(|entry| &entry["fieldsV1"]).collect());
@@ -87,7 +87,7 @@ fn rewrite(own: &Value, change: impl Fn(&str, &Value) -> Value) -> Value {
 fn part(own: &Value, old: &Value, new: &Value, fields: &Fields) -> Value {
     match (own, new) {
         _ if old == new || own.is_null() => own.clone(),
-        // An empty struct that the server kept has a meaning, as `emptyDir: {}` has.
+        // An empty struct that the server kept is significant, as in `emptyDir: {}`.
         (Value::Map(entries), Value::Null) if entries.is_empty() && own == old => Value::Null,
         (Value::List(elements), Value::Null) if elements.is_empty() => own.clone(),
         (Value::Map(_), Value::Map(_) | Value::Null) if !fields.is_atomic() => rewrite(own, |name, own| field(name, own, old, new, fields)),
@@ -96,7 +96,7 @@ fn part(own: &Value, old: &Value, new: &Value, fields: &Fields) -> Value {
     }
 }
 
-/// What others add to a merged list is no drift; an atomic list is one value.
+/// Elements that others add to a merged list are not drift. An atomic list is compared as a single value.
 fn list(own: &[Value], old: &[Value], new: &[Value], fields: &Fields) -> Vec<Value> {
     let Some(keys) = fields.keys() else {
         return if fields.is_set() { own.iter().filter(|own| new.contains(own) || !old.contains(own)).cloned().collect() } else { new.to_vec() };
@@ -111,7 +111,7 @@ fn list(own: &[Value], old: &[Value], new: &[Value], fields: &Fields) -> Vec<Val
         Some((Some((was_at, is_at)), part(own, old, new, &fields)))
     };
     let mut elements: Vec<_> = own.iter().filter_map(element).collect();
-    // The order matters too, as of init containers, unless admission has already changed the list.
+    // Order matters too, for example for init containers, unless admission control has already changed the list.
     if elements.iter().all(|(places, _)| places.is_some()) && elements.is_sorted_by_key(|(places, _)| *places) {
         elements.sort_by_key(|(places, _)| places.map(|(_, is_at)| is_at));
     }

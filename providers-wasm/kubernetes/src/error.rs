@@ -1,4 +1,4 @@
-//! Why a request failed, and how that is told.
+//! Request errors and their messages.
 
 use std::fmt;
 
@@ -11,13 +11,13 @@ pub type Result<T> = std::result::Result<T, Error>;
 
 #[derive(Clone, Debug)]
 pub enum Error {
-    /// The server's refusal.
+    /// An error returned by the API server.
     Status(Status),
-    /// No response, or one that is not the API server's.
+    /// There was no response, or it did not come from the API server.
     Http(http::Error),
     /// The server does not serve this kind.
     NoKind(String),
-    /// The object exists, and this project did not make it.
+    /// The object exists, and this project did not create it.
     Foreign(Id),
     Other(String),
 }
@@ -35,7 +35,7 @@ impl Error {
         matches!(self, Self::Http(error) if error.code == http::ErrorCode::TooLarge)
     }
 
-    /// Whether the fault is on the way or in the server, and may pass. A write may have happened nevertheless.
+    /// Whether this is a network or server error that may be temporary. A write may still have succeeded.
     pub fn is_transient(&self) -> bool {
         use http::ErrorCode::{Connect, Incomplete, Lost, Timeout};
         match self {
@@ -44,7 +44,7 @@ impl Error {
         }
     }
 
-    /// What an apply lacks that another object of the same run may bring.
+    /// The missing prerequisite of an apply, which another object in the same run may provide.
     pub fn missing(&self) -> Option<String> {
         if let Self::NoKind(kind) = self { Some(format!("the kind {kind}")) } else { self.status()?.missing() }
     }
@@ -60,8 +60,8 @@ impl fmt::Display for Error {
         match self {
             Self::Status(status) => write!(f, "The server answered {}: {status}", status.code),
             Self::Http(error) => f.write_str(&error.message),
-            Self::NoKind(kind) => write!(f, "The server has no kind {kind}. kubectl api-resources lists the kinds that it has."),
-            Self::Foreign(id) => write!(f, "It exists already, and this project did not make it. Adopt it with $import: {:?}.", id.to_string()),
+            Self::NoKind(kind) => write!(f, "The server has no kind {kind}. Run kubectl api-resources to list the available kinds."),
+            Self::Foreign(id) => write!(f, "It already exists, and this project did not create it. Adopt it with $import: {:?}.", id.to_string()),
             Self::Other(reason) => f.write_str(reason),
         }
     }

@@ -1,16 +1,16 @@
-//! What of a dry run will be true after the apply.
+//! Determines which parts of a dry run's result will still hold after the apply.
 
 use pravo_sdk::Value;
 
 use crate::manifest::{is_core, part, text};
 
-/// What the server allocates for a Service. A dry run gives placeholders.
+/// The fields that the server allocates for a Service. A dry run returns placeholders for them.
 pub const ALLOCATED: [&str; 4] = ["clusterIP", "clusterIPs", "nodePort", "healthCheckNodePort"];
 
-/// The answer of a dry run with unknowns for what only the apply decides. `prior` is null for a new object.
+/// The result of a dry run, with unknowns for the values that only the apply determines. `prior` is null for a new object.
 pub fn forecast(mut object: Value, manifest: &Value, prior: &Value) -> Value {
     if prior.is_null() {
-        // A Job has its uid in labels and selector too.
+        // A Job also has its UID in its labels and selector.
         let uid = part(&object, &["metadata", "uid"]).clone();
         forget_where(&mut object, &|_, value| !uid.is_null() && *value == uid);
         forget(&mut object, &["metadata", "creationTimestamp"]);
@@ -22,14 +22,15 @@ pub fn forecast(mut object: Value, manifest: &Value, prior: &Value) -> Value {
         forget_where(&mut object, &|name, value| ALLOCATED.contains(&name) && !has(manifest, name, value) && !has(prior, name, value));
     }
     forget(&mut object, &["metadata", "resourceVersion"]);
-    // A custom resource has no status until its controller writes one; all kinds with a status have a generation or show it at once.
+    // A custom resource has no status until its controller writes one. Every kind with a status either has a generation or returns
+    // the status immediately.
     if !object.attribute("status").is_null() || !part(&object, &["metadata", "generation"]).is_null() {
         forget(&mut object, &["status"]);
     }
     object
 }
 
-/// Makes a field unknown, or the nearest thing above it that is no struct.
+/// Marks a field as unknown, or its nearest ancestor that is not a struct.
 pub fn forget(value: &mut Value, fields: &[&str]) {
     match (value, fields) {
         (Value::Map(entries), [field, rest @ ..]) => forget(entries.entry((*field).into()).or_default(), rest),

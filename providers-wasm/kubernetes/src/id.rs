@@ -1,4 +1,4 @@
-//! What names an object, whichever version of its kind is used.
+//! The identity of an object, independent of its API version.
 
 use std::fmt;
 
@@ -31,7 +31,7 @@ impl fmt::Display for Id {
     }
 }
 
-/// The rule for all names, since they are segments of paths. Each kind's stricter rule is the server's to check.
+/// The rule that all names must follow, since they are path segments. The server checks each kind's stricter rules.
 pub fn is_name(text: &str) -> bool {
     !matches!(text, "" | "." | "..") && !text.contains(['/', '%'])
 }

@@ -21,7 +21,7 @@ pub struct Kind {
     pub has_status: bool,
 }
 
-/// The built-in groups below `k8s.io`. Others there, such as the Gateway API's, come from definitions.
+/// The built-in groups under `k8s.io`. Other groups there, such as the Gateway API's, come from CustomResourceDefinitions.
 const BUILT_IN: [&str; 14] = [
     "admissionregistration",
     "apiextensions",
@@ -39,7 +39,7 @@ const BUILT_IN: [&str; 14] = [
     "storage",
 ];
 
-/// Whether no CustomResourceDefinition adds to the group of this `apiVersion`.
+/// Whether the group of this `apiVersion` is built in, so that no CustomResourceDefinition can extend it.
 pub fn is_built_in(api_version: &str) -> bool {
     let group = group_of(api_version);
     !group.contains('.') || group.strip_suffix(".k8s.io").is_some_and(|name| BUILT_IN.contains(&name))
@@ -53,7 +53,7 @@ impl Kind {
     }
 }
 
-/// What was looked up, by `apiVersion` and kind. Failures are kept too, so that the objects of one call share them.
+/// A cache of lookups by `apiVersion` and kind. Failures are cached too, so that the objects of one call share them.
 #[derive(Default)]
 pub struct Discovered(RefCell<BTreeMap<(String, String), Result<Kind>>>);
 
@@ -62,7 +62,7 @@ impl Discovered {
         self.0.borrow_mut().entry((api_version.to_owned(), kind.to_owned())).or_insert_with(look_up).clone()
     }
 
-    /// Kinds appear while pravo runs: every call, and every turn of a wait, begins with this.
+    /// New kinds can appear while pravo runs, so every call and every poll starts with this.
     pub fn forget_failures(&self) {
         self.0.borrow_mut().retain(|_, found| found.is_ok());
     }

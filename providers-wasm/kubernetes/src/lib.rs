@@ -1,6 +1,18 @@
-//! `pravo/kubernetes`: any object of a cluster, by server-side apply.
+//! `pravo/kubernetes`: manages any Kubernetes object with server-side apply.
 //!
-//! The host reads the kubeconfig and holds the credentials. This crate knows no schemas: the server defaults, merges and validates.
+//! The host reads the kubeconfig and holds the credentials. This crate has no schemas: the server applies defaults, merges and
+//! validates.
+//!
+//! # Where to look
+//!
+//! | Question | Module |
+//! |---|---|
+//! | Which project owns an object? | `object::claim` |
+//! | What has drifted? | `drift` |
+//! | How does a dry run become a plan? | `object::plan`, `forecast` |
+//! | Does a rejected dry run mean a replacement, or a wait for another object? | `refusal`, `object::replace` |
+//! | When is an object ready? | `ready`, `object::settle` |
+//! | Which values are secret? | `secrets` |
 
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::expect_used))]
 
@@ -27,19 +39,19 @@ use pravo_sdk::{Configuration, Diagnostic, DiagnosticExt, Provider, Result, host
 
 use api::Api;
 
-/// A Kubernetes cluster, as a context of a kubeconfig names it.
+/// A Kubernetes cluster, selected by a kubeconfig context.
 #[derive(Configuration)]
 struct Settings {
-    /// The path of the kubeconfig. By default `KUBECONFIG`, then `~/.kube/config`.
+    /// The path of the kubeconfig. Defaults to `KUBECONFIG`, then `~/.kube/config`.
     #[pravo(optional)]
     kubeconfig: Option<String>,
-    /// The context. By default the kubeconfig's current one.
+    /// The context to use. Defaults to the kubeconfig's current context.
     #[pravo(optional)]
     context: Option<String>,
-    /// The namespace of new objects that name none. By default the context's, then `default`.
+    /// The namespace for new objects that do not specify one. Defaults to the context's namespace, then `default`.
     #[pravo(optional)]
     namespace: Option<String>,
-    /// The field manager of new objects. By default `pravo-` and the id of this project's state.
+    /// The field manager for new objects. Defaults to `pravo-` followed by the ID of this project's state.
     #[pravo(optional, validate = validators::length(1..=128))]
     field_manager: Option<String>,
 }
@@ -56,7 +68,7 @@ pub fn provider() -> Provider<impl Sized> {
     Provider::configured(env!("CARGO_PKG_VERSION"), configure).resource::<object::Object>().data_source::<data::One>().data_source::<data::Many>()
 }
 
-// The reads name the depth of each path, which leaves out subresources such as `pods/NAME/proxy`: those know no dry run.
+// Each pattern fixes the depth of the path. That excludes subresources such as `pods/NAME/proxy`, which ignore dry runs.
 pravo_sdk::export_provider! {
     name: "pravo/kubernetes",
     needs: r#"{"kubeconfig": true, "clock": true, "reads": [

@@ -14,10 +14,10 @@ use crate::kind::Kind;
 const PAGE: usize = 500;
 const MAX_RESTARTS: usize = 3;
 
-/// Fewer objects are read one by one.
+/// With fewer objects than this, each is read individually.
 const WORTH_A_LIST: usize = 8;
 
-/// About so many items of a list cost as much as one request.
+/// Roughly this many list items cost as much as one request.
 const ITEMS_PER_REQUEST: usize = 20;
 
 #[derive(Deserialize)]
@@ -76,10 +76,10 @@ fn pages<T>(request: &Request, most: usize, pick: impl Fn(&RawValue) -> Result<O
 }
 
 fn parse<'a, T: Deserialize<'a>>(item: &'a RawValue) -> Result<T> {
-    serde_json::from_str(item.get()).map_err(|_| Error::Other("The server listed something that is no object.".to_owned()))
+    serde_json::from_str(item.get()).map_err(|_| Error::Other("The server listed something that is not an object.".to_owned()))
 }
 
-/// An item as a single read gives it: those of built-in kinds lack `apiVersion` and `kind`.
+/// Completes a list item to match a single read: items of built-in kinds lack `apiVersion` and `kind`.
 fn whole(item: &RawValue, kind: &Kind) -> Result<Json> {
     let mut object = Json::Object(parse(item)?);
     object["apiVersion"] = kind.api_version.as_str().into();
@@ -94,10 +94,11 @@ impl Api {
         pages(&request, usize::MAX, |item| whole(item, kind).map(Some))
     }
 
-    /// The objects of these targets, in their order. What no list brings is read alone, so only a 404 says that an object is gone.
+    /// Reads the objects of these targets, in order. Any that a list does not return is read individually, so only a 404 means
+    /// that an object is gone.
     pub fn get_all(&self, targets: &[&Target]) -> Vec<Result<Option<Json>>> {
         let mut results = BTreeMap::new();
-        // First by namespace; then, of what is spread thinly, across namespaces.
+        // List per namespace first, then across namespaces for objects that are spread thinly.
         for by_namespace in [true, false] {
             let mut groups: BTreeMap<_, BTreeMap<Name, usize>> = BTreeMap::new();
             for (at, target) in

@@ -1,4 +1,4 @@
-//! The parts of manifests and of the objects that the server keeps.
+//! Helpers for the fields of manifests and live objects.
 
 use pravo_sdk::{Json as _, Path, PathStep, Value};
 use serde_json::Value as Json;
@@ -6,22 +6,23 @@ use serde_json::Value as Json;
 use crate::error::Result;
 use crate::id::group_of;
 
-/// The annotation that says which project made an object. `managedFields` cannot: a manager without fields has no entry.
+/// The annotation that records which project created an object. `managedFields` cannot serve, because a manager without fields
+/// has no entry.
 pub const OWNER: &str = "pravo.dev/owner";
 
 /// kubectl's copy of a whole manifest, secrets included.
 pub const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 
-/// Metadata that the server sets. A manifest saved by `kubectl get` has it, and would be refused.
+/// Metadata that the server sets. A manifest saved from `kubectl get` contains it, and would be rejected.
 pub const SERVER_METADATA: [&str; 6] = ["uid", "resourceVersion", "generation", "creationTimestamp", "managedFields", "selfLink"];
 
-/// Annotations of such a manifest that kubectl and controllers maintain. Applying them would end in conflicts.
+/// Annotations in such a manifest that kubectl and controllers maintain. Applying them would cause conflicts.
 pub const SERVER_ANNOTATIONS: [&str; 3] = [LAST_APPLIED, "deployment.kubernetes.io/revision", "deprecated.daemonset.template.generation"];
 
-/// The fields that say which object a manifest is about.
+/// The fields that identify a manifest's object.
 pub const NAMING: [&[&str]; 4] = [&["apiVersion"], &["kind"], &["metadata", "name"], &["metadata", "namespace"]];
 
-/// The part of a value below some fields; unknown below an unknown.
+/// The value at a path of fields. Anything below an unknown is unknown.
 pub fn part<'v>(value: &'v Value, fields: &[&str]) -> &'v Value {
     fields.iter().fold(value, |value, field| if value.is_unknown() { value } else { value.attribute(field) })
 }
@@ -38,7 +39,7 @@ pub fn is_core(manifest: &Value, kind: &str) -> bool {
     text(manifest, &["apiVersion"]) == Some("v1") && text(manifest, &["kind"]) == Some(kind)
 }
 
-/// The pattern for the ids of what is in a namespace, or of a definition's kind.
+/// The ID pattern of the objects in a namespace, or of the objects of a CustomResourceDefinition's kind.
 pub fn contents(object: &Value) -> Option<String> {
     match (group_of(text(object, &["apiVersion"])?), text(object, &["kind"])?) {
         ("", "Namespace") => Some(format!("*/{}/*", text(object, &["metadata", "name"])?)),
@@ -61,7 +62,7 @@ pub fn is_terminating(live: &Json) -> bool {
     !live["metadata"]["deletionTimestamp"].is_null()
 }
 
-/// An object as pravo shows and stores it: without the bookkeeping of applies.
+/// An object as pravo displays and stores it, without the bookkeeping fields of applies.
 pub fn stored(mut live: Json) -> Result<Value> {
     if let Some(metadata) = live.get_mut("metadata") {
         remove(metadata, "managedFields");

@@ -10,16 +10,16 @@ use crate::secrets::check_paths;
 
 pub const ROLLED_OUT: [&str; 3] = ["Deployment", "StatefulSet", "DaemonSet"];
 
-/// What the apply waits for; all of it must hold.
+/// What the apply waits for. All conditions must hold.
 #[derive(Clone, Default, Nested)]
 pub struct Awaited {
-    /// A condition of the status: `Ready`, or `Ready=False`.
+    /// A status condition, such as `Ready` or `Ready=False`.
     #[pravo(optional)]
     pub condition: Attr<String>,
-    /// The end of the rollout of a Deployment, StatefulSet or DaemonSet.
+    /// Whether to wait for the rollout of a Deployment, StatefulSet or DaemonSet to finish.
     #[pravo(optional)]
     pub rollout: Attr<bool>,
-    /// Values by path, such as `"status.phase": "Bound"`; `*` stands for any value.
+    /// Expected values by path, such as `"status.phase": "Bound"`. `*` matches any value.
     #[pravo(optional, validate = |fields: &BTreeMap<String, String>| check_paths(fields.keys()))]
     pub fields: Attr<BTreeMap<String, String>>,
 }
@@ -75,7 +75,7 @@ fn fail_on(object: &Json, name: &str, field: &str, value: &str) -> Readiness {
     if found[field] == value { Err(NotReady::Failed(describe(found))) } else { Ok(()) }
 }
 
-/// A status that is about an earlier generation says nothing of this change.
+/// A status for an earlier generation says nothing about this change.
 fn is_current(object: &Json, observed: Option<i64>) -> Readiness {
     require(observed.is_none() || observed >= object["metadata"]["generation"].as_i64(), || "its controller has not seen the change".to_owned())
 }
@@ -104,7 +104,7 @@ fn below<'o>(value: &'o Json, step: &str) -> Vec<&'o Json> {
     }
 }
 
-/// As `kubectl rollout status` judges it.
+/// Uses the same criteria as `kubectl rollout status`.
 fn rollout(object: &Json) -> Readiness {
     let (spec, status) = (&object["spec"], &object["status"]);
     let count = |field: &str| status[field].as_i64().unwrap_or(0);

@@ -1,4 +1,5 @@
-//! What a refusal of the API server means. Where Kubernetes has no code for something, its wording is read here and nowhere else.
+//! Interprets the API server's errors. If Kubernetes has no code for a condition, this is the only module that matches on its
+//! wording.
 
 use std::fmt;
 
@@ -29,7 +30,7 @@ struct Cause {
     field: String,
 }
 
-/// How validation says that a field cannot change.
+/// The phrases that validation uses for an immutable field.
 const IMMUTABLE: [&str; 10] = [
     "immutable",
     "may not change",
@@ -43,7 +44,7 @@ const IMMUTABLE: [&str; 10] = [
     "failed rule: oldself == self",
 ];
 
-/// How admission says that a Pod names something that is not there.
+/// The phrases that admission control uses if a Pod refers to something that does not exist.
 const MISSING_FOR_A_POD: [(&str, &str); 3] = [
     ("error looking up service account", "its ServiceAccount"),
     ("no PriorityClass with name", "its PriorityClass"),
@@ -54,7 +55,7 @@ const CAUSES_SHOWN: usize = 10;
 
 impl Cause {
     fn is_immutable(&self) -> bool {
-        // Values may hold any word. They are quoted before the explanation, or in a diff on the following lines.
+        // Values may contain any phrase. They are quoted before the explanation, or in a diff on the following lines.
         let line = self.message.lines().next().unwrap_or_default();
         let explanation = match self.reason.as_str() {
             "FieldValueForbidden" => line,
@@ -70,7 +71,7 @@ impl Status {
         self.code == 422 && !self.details.causes.is_empty() && self.details.causes.iter().all(wanted)
     }
 
-    /// The fields that cannot change, if nothing else is wrong. What an admission webhook forbids is not got around by a replacement.
+    /// The immutable fields, if nothing else is wrong. A replacement must not be used to get around an admission webhook.
     pub fn immutable_fields(&self) -> Option<Vec<&str>> {
         let is_immutable = self.has_only(Cause::is_immutable) && !self.message.starts_with("admission webhook");
         is_immutable.then(|| self.details.causes.iter().map(|cause| &*cause.field).collect())
@@ -124,7 +125,7 @@ impl Status {
     pub fn advice(&self) -> &'static str {
         match self.code {
             401 => "The kubeconfig's credential is wrong or has expired; log in again.",
-            403 if self.message.contains("cannot patch") => "The kubeconfig's user needs this right for a plan too, which is a dry run.",
+            403 if self.message.contains("cannot patch") => "The kubeconfig's user needs this permission for a plan too, because a plan is a dry run.",
             409 if self.details.causes.iter().any(|cause| cause.reason == "FieldManagerConflict") => {
                 "Take these fields over with force: true, or leave them to that manager by removing them from the manifest."
             }
@@ -136,7 +137,7 @@ impl Status {
     }
 }
 
-/// The message, which has all causes on one line, or else the first causes on a line each.
+/// Prints the first few causes on separate lines if there are several, and otherwise the server's message.
 impl fmt::Display for Status {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let causes = &self.details.causes;

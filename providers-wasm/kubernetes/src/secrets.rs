@@ -1,4 +1,4 @@
-//! Which values are secret, and keeping them out of what the server says.
+//! Determines which values are secret, and redacts them from the server's messages.
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
@@ -31,10 +31,10 @@ pub fn rules(attributes: &[&str]) -> Vec<SensitiveRule> {
 
 pub fn check_paths<'p>(paths: impl IntoIterator<Item = &'p String>) -> Result<(), Problem> {
     let malformed = paths.into_iter().find(|path| pattern_steps(path).is_none());
-    malformed.map_or(Ok(()), |path| Err(Problem::new(format!("{path:?} is no path"), r#"Write paths such as spec.users[0].name or data."tls.key"."#)))
+    malformed.map_or(Ok(()), |path| Err(Problem::new(format!("{path:?} is not a valid path"), r#"Write paths such as spec.users[0].name or data."tls.key"."#)))
 }
 
-/// Refuses a path that begins with an attribute of the resource, or is JSONPath: it would hide nothing.
+/// Rejects a path that starts with an attribute of the resource, or that is JSONPath, since it would hide nothing.
 pub fn check_sensitive(paths: &[String]) -> Result<(), Problem> {
     for path in paths {
         if let Some(("manifest" | "object" | "objects[*]" | "$" | "{" | "{$", rest)) = path.trim_end_matches('}').split_once('.') {
@@ -44,7 +44,8 @@ pub fn check_sensitive(paths: &[String]) -> Result<(), Problem> {
     check_paths(paths)
 }
 
-/// A warning for each path of `sensitive` that is in neither manifest nor object. A `status` may come later.
+/// Returns a warning for each `sensitive` path that is in neither the manifest nor the object. `status` is exempt, as it may
+/// appear later.
 pub fn unmatched(paths: &[String], resource: &Value) -> Vec<Diagnostic> {
     let is_absent = |path: &String, within: &str| {
         SensitiveRule { within: within.to_owned(), paths: vec![path.clone()], ..SensitiveRule::default() }.apply(resource).is_empty()
@@ -54,7 +55,7 @@ pub fn unmatched(paths: &[String], resource: &Value) -> Vec<Diagnostic> {
     unmatched.map(|path| warning(path).at_attribute("sensitive")).collect()
 }
 
-/// A message without the secrets of a resource: as they are, quoted, or in base64.
+/// Redacts a resource's secrets from a message, whether they appear verbatim, quoted or in base64.
 pub fn redact(message: &str, resource: &Value) -> String {
     let paths = rules(&["manifest", "object"]).into_iter().flat_map(|rule| rule.apply(resource));
     let mut open: Vec<&Value> = paths.filter_map(|path| resource.get(&path)).collect();
@@ -73,7 +74,7 @@ pub fn redact(message: &str, resource: &Value) -> String {
             _ => {}
         }
     }
-    // A very short one counts only in quotes: it would be found in every word.
+    // Very short secrets are only redacted in quotes, because they would match inside ordinary words.
     secrets.retain(|secret| secret.len() > 2);
     secrets.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
     secrets.iter().fold(message.to_owned(), |message, secret| message.replace(secret, "\0")).replace('\0', "(sensitive value)")

@@ -1,4 +1,4 @@
-//! What a real server cannot easily be made to do. The rest runs against one, in `tests/tests/kubernetes`.
+//! Cases that are hard to provoke with a real server. The rest run against one, in `tests/tests/kubernetes`.
 
 use pravo_sdk::http::{Cluster, ErrorCode, Response};
 use pravo_sdk::testing::{Lab, Script, with_cluster};

@@ -1,4 +1,5 @@
-//! What is checked without a server: that a manifest names one object, and that no secret stands where it would be shown.
+//! Checks that need no server: a manifest must name exactly one object, and must not have secrets in fields that would be
+//! displayed.
 
 use pravo_sdk::{Diagnostic, DiagnosticExt, Value};
 
@@ -60,7 +61,7 @@ fn has_strings(manifest: &Value, fields: &[&str]) -> Checked {
 /// The server would quote a value of the wrong type, and a plan without a dry run would show a misspelled field.
 fn is_secret(manifest: &Value) -> Checked {
     match manifest.as_map().into_iter().flatten().find(|(field, _)| !FIELDS_OF_A_SECRET.contains(&field.as_str())) {
-        // The line of the field is not quoted: no rule hides its values.
+        // Point at `kind` so that the field's line is not quoted: no rule hides its values.
         Some((field, _)) => refuse(&["kind"], &format!("A Secret has no field {field}"), "Its values go into stringData, or as base64 into data."),
         None => has_strings(manifest, &["data"]).and_then(|()| has_strings(manifest, &["stringData"])),
     }

@@ -7,14 +7,14 @@ use pravo_sdk::{Attr, Context, DataSource, Diagnostic, DiagnosticExt, Result, fi
 use crate::digests::Digests;
 use crate::paths::{nothing, words};
 
-/// What a file holds.
+/// Reads a file.
 #[derive(DataSource)]
 #[pravo(name = "local_file")]
 pub struct FileData {
-    /// Where the file is.
+    /// The path of the file.
     #[pravo(required)]
     filename: Attr<String>,
-    /// The contents as text; a byte that is no part of a text shows as U+FFFD.
+    /// The contents as a string. Bytes that are not valid UTF-8 become U+FFFD.
     #[pravo(computed)]
     content: Attr<String>,
     /// The contents in base64.
@@ -36,14 +36,14 @@ impl DataSource for FileData {
     }
 }
 
-/// What a file holds, not shown.
+/// Reads a file, and treats its contents as sensitive.
 #[derive(DataSource)]
 #[pravo(name = "local_sensitive_file")]
 pub struct SensitiveFileData {
-    /// Where the file is.
+    /// The path of the file.
     #[pravo(required)]
     filename: Attr<String>,
-    /// The contents as text; a byte that is no part of a text shows as U+FFFD.
+    /// The contents as a string. Bytes that are not valid UTF-8 become U+FFFD.
     #[pravo(computed, sensitive)]
     content: Attr<String>,
     /// The contents in base64.
@@ -74,7 +74,7 @@ fn contents(filename: &Attr<String>) -> Result<Vec<u8>> {
     })
 }
 
-/// The contents as text, with one U+FFFD for each byte that is no part of it.
+/// Decodes the contents as UTF-8, with one U+FFFD for each invalid byte.
 fn text(contents: &[u8]) -> String {
     let mut text = String::new();
     for chunk in contents.utf8_chunks() {

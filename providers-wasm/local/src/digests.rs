@@ -1,4 +1,4 @@
-//! The checksums of contents.
+//! Checksums of file contents.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -10,31 +10,31 @@ use sha2::{Digest, Sha256, Sha512};
 /// All checksums that the provider knows.
 #[derive(Attributes)]
 pub struct Digests {
-    /// MD5 of the contents.
+    /// The MD5 hash of the contents.
     #[pravo(computed)]
     pub content_md5: Attr<String>,
-    /// SHA-1 of the contents.
+    /// The SHA-1 hash of the contents.
     #[pravo(computed)]
     pub content_sha1: Attr<String>,
-    /// SHA-256 of the contents.
+    /// The SHA-256 hash of the contents.
     #[pravo(computed)]
     pub content_sha256: Attr<String>,
-    /// SHA-256, in base64, of the contents.
+    /// The SHA-256 hash of the contents, in base64.
     #[pravo(computed)]
     pub content_base64sha256: Attr<String>,
-    /// SHA-512 of the contents.
+    /// The SHA-512 hash of the contents.
     #[pravo(computed)]
     pub content_sha512: Attr<String>,
-    /// SHA-512, in base64, of the contents.
+    /// The SHA-512 hash of the contents, in base64.
     #[pravo(computed)]
     pub content_base64sha512: Attr<String>,
-    /// SHA-1 of the contents.
+    /// The SHA-1 hash of the contents.
     #[pravo(computed)]
     pub id: Attr<String>,
 }
 
 impl Digests {
-    /// Of contents.
+    /// Computes all checksums.
     pub fn of(contents: &[u8]) -> Self {
         let sha1 = hexadecimal(&Sha1::digest(contents));
         let (sha256, sha512) = (Sha256::digest(contents), Sha512::digest(contents));

@@ -6,8 +6,8 @@ use pravo_sdk::{FunctionError, function};
 
 use crate::paths::{clean, words};
 
-/// Whether there is a directory at a path. A path that starts at no `/` starts at the root directory of the specification.
-/// An error where there is something else.
+/// Returns whether a directory exists at a path. Relative paths start at the root directory of the specification. Fails if the
+/// path exists but is not a directory.
 #[function]
 pub fn direxists(path: String) -> Result<bool> {
     match files::stat(&clean(&path), true) {

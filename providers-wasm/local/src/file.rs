@@ -7,29 +7,29 @@ use crate::digests::Digests;
 use crate::permission;
 use crate::stored;
 
-/// A file with given contents.
+/// A file with the given contents.
 #[derive(Resource)]
 #[pravo(name = "local_file", repeatable)]
 pub struct File {
-    /// Where the file is. Directories that are missing above it are made.
+    /// The path of the file. Missing parent directories are created.
     #[pravo(required, replace, identity, path)]
     filename: Attr<String>,
-    /// The contents, as text.
+    /// The contents, as a string.
     #[pravo(optional, replace)]
     content: Attr<String>,
     /// The contents, in base64.
     #[pravo(optional, replace)]
     content_base64: Attr<String>,
-    /// A file that has the contents.
+    /// The path of a file to copy the contents from.
     #[pravo(optional, replace)]
     source: Attr<String>,
-    /// The contents, hidden; use `local_sensitive_file` instead.
+    /// The contents, treated as sensitive. Use `local_sensitive_file` instead.
     #[pravo(optional, replace, sensitive, deprecated = "Use the `local_sensitive_file` resource instead")]
     sensitive_content: Attr<String>,
-    /// The permissions of a file that is made, before the umask, as octal digits.
+    /// The permissions of the new file, in octal, before the umask is applied.
     #[pravo(optional, default = "0777", replace, validate = permission::check)]
     file_permission: Attr<String>,
-    /// The permissions of directories that are made, before the umask, as octal digits.
+    /// The permissions of new parent directories, in octal, before the umask is applied.
     #[pravo(optional, default = "0777", replace, validate = permission::check)]
     directory_permission: Attr<String>,
     #[pravo(flatten)]

@@ -1,8 +1,7 @@
-//! The bundled local provider: files with given contents, and what files hold.
+//! The bundled local provider, which writes and reads files.
 //!
-//! Kept true here: nothing is reached but through the host's `files`, so that the grants decide. Behaves as
-//! `hashicorp/local` does; where it does not, `docs/reference/provider-deviations.md` says so. Deliberately absent:
-//! `local_command`, since a sandbox runs no commands.
+//! All file access goes through the host's `files` interface, so the grants apply. It behaves like `hashicorp/local`, except as
+//! listed in `docs/reference/provider-deviations.md`. There is no `local_command`, because the sandbox cannot run commands.
 
 mod data;
 mod digests;

@@ -1,8 +1,8 @@
-//! Paths as texts, and the words of what goes wrong with them.
+//! Path manipulation, and messages for file errors.
 
 use pravo_sdk::files::{Error, ErrorCode};
 
-/// The path without `.`, without `name/..`, and without doubled or trailing slashes; `.` for nothing.
+/// Removes `.`, `name/..`, and doubled or trailing slashes from a path. Returns `.` if nothing is left.
 pub fn clean(path: &str) -> String {
     let absolute = path.starts_with('/');
     let mut parts: Vec<&str> = Vec::new();
@@ -24,12 +24,12 @@ pub fn clean(path: &str) -> String {
     }
 }
 
-/// The directory that a path lies in.
+/// The parent directory of a path.
 pub fn parent(path: &str) -> String {
     clean(path.rsplit_once('/').map_or("", |(parent, _)| if parent.is_empty() { "/" } else { parent }))
 }
 
-/// What went wrong, as systems word it, and what the host adds to that, such as a missing grant.
+/// The conventional system message for an error, plus any detail that the host adds, such as a missing grant.
 pub fn words(error: &Error) -> String {
     let known = match error.code {
         ErrorCode::NotFound => "no such file or directory",
@@ -50,7 +50,7 @@ pub fn words(error: &Error) -> String {
     }
 }
 
-/// An error of a path that names nothing.
+/// The error for an empty path.
 pub fn nothing() -> Error {
     Error { code: ErrorCode::NotFound, message: "the path is empty".to_owned() }
 }

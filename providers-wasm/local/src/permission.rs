@@ -1,4 +1,4 @@
-//! Permissions as texts of octal digits.
+//! File permissions as octal strings.
 
 use pravo_sdk::Problem;
 

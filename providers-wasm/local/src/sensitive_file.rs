@@ -7,26 +7,26 @@ use crate::digests::Digests;
 use crate::permission;
 use crate::stored;
 
-/// A file with given contents that are not shown.
+/// A file whose contents are sensitive.
 #[derive(Resource)]
 #[pravo(name = "local_sensitive_file", repeatable)]
 pub struct SensitiveFile {
-    /// Where the file is. Directories that are missing above it are made.
+    /// The path of the file. Missing parent directories are created.
     #[pravo(required, replace, identity, path)]
     filename: Attr<String>,
-    /// The contents, as text.
+    /// The contents, as a string.
     #[pravo(optional, replace, sensitive)]
     content: Attr<String>,
     /// The contents, in base64.
     #[pravo(optional, replace, sensitive)]
     content_base64: Attr<String>,
-    /// A file that has the contents.
+    /// The path of a file to copy the contents from.
     #[pravo(optional, replace)]
     source: Attr<String>,
-    /// The permissions of a file that is made, before the umask, as octal digits.
+    /// The permissions of the new file, in octal, before the umask is applied.
     #[pravo(optional, default = "0700", replace, validate = permission::check)]
     file_permission: Attr<String>,
-    /// The permissions of directories that are made, before the umask, as octal digits.
+    /// The permissions of new parent directories, in octal, before the umask is applied.
     #[pravo(optional, default = "0700", replace, validate = permission::check)]
     directory_permission: Attr<String>,
     #[pravo(flatten)]

@@ -12,7 +12,7 @@ use crate::permission;
 /// Base64 with padding; bits beyond the last byte are not checked.
 const BASE64: GeneralPurpose = GeneralPurpose::new(&alphabet::STANDARD, GeneralPurposeConfig::new().with_decode_allow_trailing_bits(true));
 
-/// The contents that the arguments give.
+/// The contents that the arguments specify.
 pub fn contents(sensitive: &Attr<String>, base64: &Attr<String>, source: &Attr<String>, plain: &Attr<String>) -> Result<Vec<u8>> {
     let failed = |problem: String| {
         Diagnostic::error("Create local file error", format!("An unexpected error occurred while parsing local file content: {problem}"))
@@ -30,7 +30,7 @@ pub fn contents(sensitive: &Attr<String>, base64: &Attr<String>, source: &Attr<S
     Ok(plain.known().cloned().unwrap_or_default().into_bytes())
 }
 
-/// Writes a file, with the directories above it where its parent is missing.
+/// Writes a file, creating missing parent directories.
 pub fn write(path: &str, contents: &[u8], file_permission: &Attr<String>, directory_permission: &Attr<String>) -> Result<()> {
     let bits = |permission: &Attr<String>| permission.known().and_then(|text| permission::parse(text).ok()).unwrap_or_default();
     let failed = |doing: &str, call: &str, path: &str, error: &Error| {
@@ -47,14 +47,14 @@ pub fn write(path: &str, contents: &[u8], file_permission: &Attr<String>, direct
         })?;
     }
     let written = match path.ends_with('/') || path == "." {
-        true => Err(Error { code: ErrorCode::IsADirectory, message: "the name is one of a directory".to_owned() }),
+        true => Err(Error { code: ErrorCode::IsADirectory, message: "the path names a directory".to_owned() }),
         false if path.is_empty() => Err(nothing()),
         false => files::write(path, contents, WriteMode::Truncate, bits(file_permission)),
     };
     written.map_err(|error| failed("writing the file", "open", path, &error))
 }
 
-/// Whether the file is still the one that was written: there, with contents of that SHA-1.
+/// Whether the file still exists and its contents have this SHA-1 hash.
 pub fn unchanged(path: &str, sha1: Option<&String>) -> Result<bool> {
     match files::read(path) {
         Ok(contents) => Ok(crate::digests::Digests::of(&contents).content_sha1.known() == sha1),
@@ -66,7 +66,7 @@ pub fn unchanged(path: &str, sha1: Option<&String>) -> Result<bool> {
     }
 }
 
-/// Removes a file or an empty directory; that it cannot be is no error.
+/// Removes a file or an empty directory, ignoring errors.
 pub fn remove(path: &str) {
     if files::remove_file(path).is_err() {
         let _ = files::remove_directory(path);

@@ -1,6 +1,6 @@
-//! The bundled null provider: a resource that does nothing but be replaced.
+//! The bundled null provider: a resource that does nothing except get replaced.
 //!
-//! Behaves as `hashicorp/null` does; where it does not, `docs/reference/provider-deviations.md` says so.
+//! It behaves like `hashicorp/null`, except as listed in `docs/reference/provider-deviations.md`.
 
 use std::collections::BTreeMap;
 
@@ -8,11 +8,11 @@ use pravo_sdk::{Attr, Context, DataSource, Diagnostic, DiagnosticExt, Resource, 
 
 type Texts = Attr<BTreeMap<String, Attr<String>>>;
 
-/// A resource without a real object. It gets a new id when its triggers change.
+/// A resource that manages no real object. It gets a new ID when its triggers change.
 #[derive(Resource)]
 #[pravo(name = "null_resource", repeatable)]
 struct Null {
-    /// Any texts. A change replaces the resource.
+    /// Arbitrary strings. Changing any of them replaces the resource.
     #[pravo(optional, replace = |change| change.alters_entries())]
     triggers: Texts,
     /// A random number, chosen at creation.
@@ -32,16 +32,16 @@ impl Resource for Null {
 #[derive(DataSource)]
 #[pravo(name = "null_data_source", deprecated = "Use a plain field of the specification instead")]
 struct Passthrough {
-    /// Any texts.
+    /// Arbitrary strings.
     #[pravo(optional)]
     inputs: Texts,
     /// A copy of `inputs`.
     #[pravo(computed)]
     outputs: Texts,
-    /// Any text; `default` if it is not set.
+    /// An arbitrary string. Defaults to `default`.
     #[pravo(optional, default = "default")]
     has_computed_default: Attr<String>,
-    /// A random number, new at each read.
+    /// A random number that changes on every read.
     #[pravo(computed)]
     random: Attr<String>,
     /// Always `static`.
@@ -59,7 +59,7 @@ impl DataSource for Passthrough {
 
 /// 63 random bits, in decimal.
 fn random() -> Result<Attr<String>> {
-    let bits = getrandom::u64().map_err(|error| Diagnostic::error("No randomness", format!("The host gave no random bytes: {error}.")))?;
+    let bits = getrandom::u64().map_err(|error| Diagnostic::error("No randomness", format!("The host did not supply random bytes: {error}.")))?;
     Ok((bits >> 1).to_string().into())
 }
 

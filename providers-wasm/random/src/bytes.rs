@@ -12,10 +12,10 @@ use crate::keepers::Keepers;
 #[derive(Resource)]
 #[pravo(name = "random_bytes", repeatable)]
 pub struct Bytes {
-    /// Arbitrary texts; a change makes a new result.
+    /// Arbitrary strings. Changing any of them generates a new result.
     #[pravo(optional, replace)]
     keepers: Keepers,
-    /// How many bytes, 1 or more.
+    /// The number of bytes. Must be at least 1.
     #[pravo(required, replace, validate = at_least(1))]
     length: Attr<i64>,
     /// The bytes in base64.
@@ -51,7 +51,7 @@ impl Resource for Bytes {
 #[derive(Ephemeral)]
 #[pravo(name = "random_bytes")]
 pub struct EphemeralBytes {
-    /// How many bytes, 1 or more.
+    /// The number of bytes. Must be at least 1.
     #[pravo(required, validate = at_least(1))]
     length: Attr<i64>,
     /// The bytes in base64.

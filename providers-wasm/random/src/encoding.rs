@@ -12,7 +12,7 @@ pub const STANDARD: GeneralPurpose = GeneralPurpose::new(&alphabet::STANDARD, LE
 pub const URL: GeneralPurpose =
     GeneralPurpose::new(&alphabet::URL_SAFE, LENIENT.with_encode_padding(false).with_decode_padding_mode(DecodePaddingMode::RequireNone));
 
-/// Decodes base64; line breaks in it do not count.
+/// Decodes base64, ignoring line breaks.
 pub fn decode(encoding: &GeneralPurpose, text: &str) -> Option<Vec<u8>> {
     encoding.decode(text.replace(['\r', '\n'], "")).ok()
 }
@@ -23,7 +23,7 @@ pub fn hexadecimal(bytes: &[u8]) -> String {
     bytes.iter().flat_map(|byte| [digit(byte >> 4), digit(byte & 15)]).collect()
 }
 
-/// The bytes of hexadecimal digits of any case.
+/// Decodes hexadecimal digits in either case.
 pub fn from_hexadecimal(text: &str) -> Option<Vec<u8>> {
     let digits: Vec<u8> = text.chars().map(|digit| digit.to_digit(16).and_then(|digit| u8::try_from(digit).ok())).collect::<Option<_>>()?;
     let (pairs, rest) = digits.as_chunks::<2>();

@@ -1,21 +1,21 @@
-//! Randomness that nobody can foresee, from the host.
+//! Cryptographically secure randomness from the host.
 
 use pravo_sdk::{Diagnostic, DiagnosticExt, Result};
 
-/// So many random bytes.
+/// Returns `count` random bytes.
 pub fn bytes(count: i64) -> Result<Vec<u8>> {
     let mut bytes = Vec::new();
     let length = usize::try_from(count)
-        .map_err(|_| Diagnostic::error("Invalid length", format!("{count} bytes cannot be made: give a length of 0 or more.")))?;
+        .map_err(|_| Diagnostic::error("Invalid length", format!("Cannot generate {count} bytes: the length must be 0 or more.")))?;
     bytes
         .try_reserve_exact(length)
-        .map_err(|_| Diagnostic::error("Invalid length", format!("{count} bytes do not fit the memory that the provider may use.")))?;
+        .map_err(|_| Diagnostic::error("Invalid length", format!("{count} bytes exceed the provider's memory limit.")))?;
     bytes.resize(length, 0);
     fill(&mut bytes)?;
     Ok(bytes)
 }
 
-/// Random bytes of a fixed number.
+/// Returns a fixed number of random bytes.
 pub fn array<const N: usize>() -> Result<[u8; N]> {
     let mut bytes = [0; N];
     fill(&mut bytes)?;
@@ -23,7 +23,7 @@ pub fn array<const N: usize>() -> Result<[u8; N]> {
 }
 
 fn fill(bytes: &mut [u8]) -> Result<()> {
-    getrandom::fill(bytes).map_err(|error| Diagnostic::error("No randomness", format!("The host gave no random bytes: {error}.")).into())
+    getrandom::fill(bytes).map_err(|error| Diagnostic::error("No randomness", format!("The host did not supply random bytes: {error}.")).into())
 }
 
 /// A uniform index below `bound`; 0 for a bound of 0.
@@ -41,12 +41,12 @@ pub fn below(bound: usize) -> Result<usize> {
     }
 }
 
-/// One of some things.
+/// Picks a random element.
 pub fn pick<T: Copy>(things: &[T]) -> Result<Option<T>> {
     Ok(things.get(below(things.len())?).copied())
 }
 
-/// Brings things into a random order.
+/// Shuffles a slice.
 pub fn shuffle<T>(things: &mut [T]) -> Result<()> {
     for last in (1..things.len()).rev() {
         things.swap(last, below(last + 1)?);

@@ -7,7 +7,7 @@ use crate::entropy;
 
 const COST: u32 = 10;
 
-/// The most bytes of a password that bcrypt looks at.
+/// bcrypt ignores anything beyond this many bytes.
 const MAX_BYTES: usize = 72;
 
 /// A fresh hash of a password's first 72 bytes.
@@ -19,7 +19,7 @@ pub fn make(password: &str) -> Result<String> {
     Ok(parts.format_for_version(Version::TwoA))
 }
 
-/// A stored hash if it is one of the password, else a fresh one.
+/// Returns the stored hash if it matches the password, and otherwise a new one.
 pub fn renew(password: &str, stored: &str) -> Result<String> {
     let failed = |detail: String| Diagnostics::from(Diagnostic::error("Version 3 State Upgrade Error", detail));
     match bcrypt::verify(password, stored) {

@@ -8,38 +8,38 @@ use crate::encoding::{self, hexadecimal};
 use crate::entropy;
 use crate::keepers::{self, Keepers};
 
-/// Random bytes in several encodings, for names that shall be unique.
+/// Random bytes in several encodings, for use in unique names.
 #[derive(Resource)]
 #[pravo(name = "random_id", repeatable)]
 pub struct Id {
-    /// Arbitrary texts; a change makes a new result.
+    /// Arbitrary strings. Changing any of them generates a new result.
     #[pravo(optional, replace = keepers::replaces)]
     keepers: Keepers,
-    /// How many random bytes.
+    /// The number of random bytes.
     #[pravo(required, replace)]
     byte_length: Attr<i64>,
-    /// Stands before every encoding but `id`.
+    /// A prefix for every encoding except `id`.
     #[pravo(optional, replace)]
     prefix: Attr<String>,
-    /// The bytes in the URL-safe base64 alphabet, without padding, with prefix.
+    /// The prefix, followed by the bytes in URL-safe base64 without padding.
     #[pravo(computed, keep_prior)]
     b64_url: Attr<String>,
-    /// The bytes in base64, with prefix.
+    /// The prefix, followed by the bytes in base64.
     #[pravo(computed, keep_prior)]
     b64_std: Attr<String>,
-    /// The bytes in hexadecimal, with prefix.
+    /// The prefix, followed by the bytes in hexadecimal.
     #[pravo(computed, keep_prior)]
     hex: Attr<String>,
-    /// The bytes as a decimal number, with prefix.
+    /// The prefix, followed by the bytes as a decimal number.
     #[pravo(computed, keep_prior)]
     dec: Attr<String>,
-    /// The bytes in the URL-safe base64 alphabet, without padding, without prefix.
+    /// The bytes in URL-safe base64 without padding, and without the prefix.
     #[pravo(computed, keep_prior)]
     id: Attr<String>,
 }
 
 impl Id {
-    /// Fills the encodings in; `id` is the text of the bytes in base64.
+    /// Fills in the encodings. `id` is the bytes in base64.
     fn encode(&mut self, bytes: &[u8], id: String) {
         let prefix = self.prefix.known().map_or("", String::as_str);
         self.b64_url = format!("{prefix}{id}").into();
@@ -64,7 +64,7 @@ impl Resource for Id {
         let (prefix, text) = id.rsplit_once(',').unwrap_or(("", id));
         let bytes = encoding::decode(&encoding::URL, text).ok_or_else(|| {
             let detail =
-                format!("While attempting to import a random id there was a decoding error: {text:?} is no URL-safe base64 without padding.");
+                format!("While attempting to import a random id there was a decoding error: {text:?} is not URL-safe base64 without padding.");
             Diagnostic::error("Import Random ID Error", detail)
         })?;
         let mut imported = Self {

@@ -6,26 +6,26 @@ use crate::entropy;
 use crate::keepers::{self, Keepers};
 use crate::seeded::Seeded;
 
-/// A random whole number.
+/// A random integer.
 #[derive(Resource)]
 #[pravo(name = "random_integer", repeatable)]
 pub struct Integer {
-    /// Arbitrary texts; a change makes a new result.
+    /// Arbitrary strings. Changing any of them generates a new result.
     #[pravo(optional, replace = keepers::replaces)]
     keepers: Keepers,
-    /// The least result.
+    /// The smallest possible result.
     #[pravo(required, replace)]
     min: Attr<i64>,
-    /// The largest result.
+    /// The largest possible result.
     #[pravo(required, replace)]
     max: Attr<i64>,
-    /// The same seed gives the same result.
+    /// A seed for the generator. The same seed always produces the same result.
     #[pravo(optional, replace)]
     seed: Attr<String>,
     /// The number.
     #[pravo(computed, keep_prior)]
     result: Attr<i64>,
-    /// The number as text.
+    /// The number as a string.
     #[pravo(computed, keep_prior)]
     id: Attr<String>,
 }

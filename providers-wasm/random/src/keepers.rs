@@ -1,13 +1,13 @@
-//! `keepers`: arbitrary texts that ask for a new result when they change.
+//! `keepers`: arbitrary strings that trigger a new result when they change.
 
 use std::collections::BTreeMap;
 
 use pravo_sdk::{Attr, Change};
 
-/// Texts by name.
+/// Strings by name.
 pub type Keepers = Attr<BTreeMap<String, Attr<String>>>;
 
-/// Whether a change asks for a new result: any changed or removed value does, a null that is added does not.
+/// Whether a change triggers a new result. Changing or removing a value does; adding a null does not.
 pub fn replaces(change: Change<'_>) -> bool {
     change.alters_entries()
 }

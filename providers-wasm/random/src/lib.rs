@@ -1,7 +1,7 @@
-//! The bundled random provider: ids, numbers, names, passwords and the like, made once and kept.
+//! The bundled random provider: IDs, numbers, names and passwords that are generated once and then kept.
 //!
-//! Kept true here: a result changes only when an argument asks for it; what a seed gives is the same for ever. Behaves as
-//! `hashicorp/random` does; where it does not, `docs/reference/provider-deviations.md` says so.
+//! A result changes only when an argument requires it, and a given seed always produces the same result. It behaves like
+//! `hashicorp/random`, except as listed in `docs/reference/provider-deviations.md`.
 
 mod bytes;
 mod encoding;

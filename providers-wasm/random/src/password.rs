@@ -7,11 +7,11 @@ use crate::hash;
 use crate::keepers::{self, Keepers};
 use crate::text::{self, NumberedRules};
 
-/// A random text that is a secret.
+/// A random string that is treated as sensitive.
 #[derive(Resource)]
 #[pravo(name = "random_password", version = 3, repeatable)]
 pub struct Password {
-    /// Arbitrary texts; a change makes a new result.
+    /// Arbitrary strings. Changing any of them generates a new result.
     #[pravo(optional, replace = keepers::replaces)]
     keepers: Keepers,
     #[pravo(flatten)]

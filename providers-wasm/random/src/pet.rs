@@ -6,20 +6,20 @@ use crate::entropy;
 use crate::keepers::{self, Keepers};
 use crate::words::{ADJECTIVES, ADVERBS, NAMES};
 
-/// A name of random words, easy to remember.
+/// A memorable name that consists of random words.
 #[derive(Resource)]
 #[pravo(name = "random_pet", repeatable)]
 pub struct Pet {
-    /// Arbitrary texts; a change makes a new result.
+    /// Arbitrary strings. Changing any of them generates a new result.
     #[pravo(optional, replace = keepers::replaces)]
     keepers: Keepers,
-    /// How many words.
+    /// The number of words.
     #[pravo(optional, default = 2, replace)]
     length: Attr<i64>,
-    /// Stands before the words.
+    /// A prefix for the name.
     #[pravo(optional, replace)]
     prefix: Attr<String>,
-    /// Stands between the words.
+    /// The separator between the words.
     #[pravo(optional, default = "-", replace)]
     separator: Attr<String>,
     /// The name.
@@ -41,7 +41,7 @@ impl Resource for Pet {
     }
 }
 
-/// A name, an adjective before it, adverbs before that.
+/// Adverbs, then an adjective, then a name.
 fn words(count: i64) -> Result<Vec<&'static str>> {
     let adverbs = match count {
         1 => return Ok(entropy::pick(NAMES)?.into_iter().collect()),

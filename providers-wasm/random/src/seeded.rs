@@ -1,6 +1,6 @@
-//! The generator behind a seed: its results are a contract, the same seed gives the same result for ever.
+//! The seeded generator. Its output is a compatibility promise: the same seed must always produce the same result.
 //!
-//! An additive lagged Fibonacci generator of 607 words with tap 273, seeded by a text's CRC-64 (ISO).
+//! It is an additive lagged Fibonacci generator of 607 words with tap 273, seeded with the CRC-64 (ISO) of a string.
 
 include!(concat!(env!("OUT_DIR"), "/mixer.rs"));
 
@@ -15,12 +15,12 @@ pub struct Seeded {
 }
 
 impl Seeded {
-    /// From a seed's text.
+    /// Seeds the generator with a string.
     pub fn from_text(seed: &str) -> Self {
         Self::new(i64::from_ne_bytes(checksum(seed.as_bytes()).to_ne_bytes()))
     }
 
-    /// From a number.
+    /// Seeds the generator with a number.
     pub fn new(seed: i64) -> Self {
         let mut x = match seed.rem_euclid(MODULUS) {
             0 => 89_482_311,

@@ -6,23 +6,24 @@ use crate::entropy;
 use crate::keepers::{self, Keepers};
 use crate::seeded::Seeded;
 
-/// Texts in a random order.
+/// A list of strings in random order.
 #[derive(Resource)]
 #[pravo(name = "random_shuffle", repeatable)]
 pub struct Shuffle {
-    /// Arbitrary texts; a change makes a new result.
+    /// Arbitrary strings. Changing any of them generates a new result.
     #[pravo(optional, replace = keepers::replaces)]
     keepers: Keepers,
-    /// The texts.
+    /// The strings to shuffle.
     #[pravo(required, replace)]
     input: Attr<Vec<Attr<String>>>,
-    /// The same seed gives the same result.
+    /// A seed for the generator. The same seed always produces the same result.
     #[pravo(optional, replace)]
     seed: Attr<String>,
-    /// How many results: fewer than texts leaves some out, more repeats them. As many as texts where it is not set.
+    /// The number of results. Defaults to the length of `input`. A smaller number omits some strings, and a larger one repeats
+    /// them.
     #[pravo(optional, replace)]
     result_count: Attr<i64>,
-    /// The texts in random order.
+    /// The shuffled strings.
     #[pravo(computed, keep_prior)]
     result: Attr<Vec<Attr<String>>>,
     /// Always `-`.

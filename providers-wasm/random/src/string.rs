@@ -5,19 +5,19 @@ use pravo_sdk::{Attr, Context, Diagnostic, DiagnosticExt, Diagnostics, Plan, Res
 use crate::keepers::{self, Keepers};
 use crate::text::{self, NumberedRules};
 
-/// A random text that is no secret.
+/// A random string that is not treated as sensitive.
 #[derive(Resource)]
 #[pravo(name = "random_string", version = 2, repeatable)]
 pub struct Text {
-    /// Arbitrary texts; a change makes a new result.
+    /// Arbitrary strings. Changing any of them generates a new result.
     #[pravo(optional, replace = keepers::replaces)]
     keepers: Keepers,
     #[pravo(flatten)]
     numbered: NumberedRules,
-    /// The text.
+    /// The generated string.
     #[pravo(computed, keep_prior)]
     result: Attr<String>,
-    /// The text.
+    /// The same as `result`.
     #[pravo(computed, keep_prior)]
     id: Attr<String>,
 }

@@ -1,4 +1,4 @@
-//! What `random_string` and `random_password` share: the rules of a text, its making, its checks, its import.
+//! What `random_string` and `random_password` share: the character rules, generation, validation and import.
 
 use pravo_sdk::validators::at_least;
 use pravo_sdk::{Attr, Attributes, Change, Diagnostic, DiagnosticExt, Diagnostics, Result};
@@ -13,31 +13,31 @@ const SPECIAL: &str = "!@#$%&*()-_=+[]{}<>:?";
 /// The rules, as configured or planned.
 #[derive(Attributes, Clone, Debug, Default)]
 pub struct Rules {
-    /// How many characters, 1 or more and at least the sum of the minimums.
+    /// The number of characters. Must be at least 1, and at least the sum of the minimums.
     #[pravo(required, replace, validate = at_least(1))]
     pub length: Attr<i64>,
-    /// Whether special characters may be in it.
+    /// Whether special characters may be used.
     #[pravo(optional, default = true, replace)]
     pub special: Attr<bool>,
-    /// Whether upper-case letters may be in it.
+    /// Whether upper-case letters may be used.
     #[pravo(optional, default = true, replace)]
     pub upper: Attr<bool>,
-    /// Whether lower-case letters may be in it.
+    /// Whether lower-case letters may be used.
     #[pravo(optional, default = true, replace)]
     pub lower: Attr<bool>,
-    /// Whether digits may be in it.
+    /// Whether digits may be used.
     #[pravo(optional, computed, replace)]
     pub numeric: Attr<bool>,
-    /// The least number of special characters.
+    /// The minimum number of special characters.
     #[pravo(optional, default = 0, replace)]
     pub min_special: Attr<i64>,
-    /// The least number of upper-case letters.
+    /// The minimum number of upper-case letters.
     #[pravo(optional, default = 0, replace)]
     pub min_upper: Attr<i64>,
-    /// The least number of lower-case letters.
+    /// The minimum number of lower-case letters.
     #[pravo(optional, default = 0, replace)]
     pub min_lower: Attr<i64>,
-    /// The least number of digits.
+    /// The minimum number of digits.
     #[pravo(optional, default = 0, replace)]
     pub min_numeric: Attr<i64>,
     /// The special characters to choose from.
@@ -46,7 +46,7 @@ pub struct Rules {
 }
 
 impl Rules {
-    /// The rules that an imported text is given.
+    /// The rules to record for an imported string.
     pub fn imported(text: &str) -> Self {
         let (yes, zero) = (Attr::Known(true), Attr::Known(0));
         Self {
@@ -63,7 +63,7 @@ impl Rules {
         }
     }
 
-    /// Makes a text: first each set's minimum, then the rest from all enabled sets, then a random order.
+    /// Generates a string: draws each set's minimum, fills up from all enabled sets, and shuffles the result.
     pub fn make(&self) -> Result<String> {
         let custom = self.override_special.known().filter(|special| !special.is_empty());
         let special = custom.map_or(SPECIAL, String::as_str);
@@ -75,7 +75,7 @@ impl Rules {
         ];
         let mut text: Vec<char> = Vec::new();
         for (place, (set, _, least)) in sets.into_iter().enumerate() {
-            // A minimum belongs to the characters: special ones that are just another set take that set's place.
+            // Minimums are keyed by the characters, so special characters that equal another set replace that set's minimum.
             if place < 3 && set == special {
                 continue;
             }
@@ -100,7 +100,7 @@ impl Rules {
 
     fn draw(&self, text: &mut Vec<char>, characters: &[char], count: i64) -> Result<()> {
         let count = usize::try_from(count).unwrap_or_default();
-        text.try_reserve(count).map_err(|_| failed(format!("{count} characters do not fit the memory that the provider may use.")))?;
+        text.try_reserve(count).map_err(|_| failed(format!("{count} characters exceed the provider's memory limit.")))?;
         for _ in 0..count {
             text.extend(entropy::pick(characters)?);
         }
@@ -118,7 +118,7 @@ impl Rules {
         }
     }
 
-    /// Checks that one set at least is enabled where all four are configured; `digits` is the attribute `name`.
+    /// Checks that at least one set is enabled if all four are configured. `digits` is the value of the attribute `name`.
     pub fn check_sets(&self, name: &str, digits: &Attr<bool>, diagnostics: &mut Diagnostics) {
         let off = |attribute: &Attr<bool>| attribute.known() == Some(&false);
         let digits_off = off(digits) || digits.is_unknown();
@@ -133,31 +133,31 @@ fn failed(detail: String) -> Diagnostics {
     Diagnostic::error("Random Read Error", detail).into()
 }
 
-/// The rules of a resource: with the older name of `numeric`.
+/// The rules of a managed resource, which also accepts the old name of `numeric`.
 #[derive(Attributes, Clone, Debug, Default)]
 pub struct NumberedRules {
     #[pravo(flatten)]
     pub rules: Rules,
-    /// Whether digits may be in it; the older name of `numeric`.
+    /// The old name of `numeric`.
     #[pravo(optional, computed, replace, deprecated = "This is deprecated, use `numeric` instead.")]
     number: Attr<bool>,
 }
 
 impl NumberedRules {
-    /// The rules that an imported text is given.
+    /// The rules to record for an imported string.
     pub fn imported(text: &str) -> Self {
         let rules = Rules::imported(text);
         Self { number: rules.numeric.clone(), rules }
     }
 
-    /// Checks what attributes must be together.
+    /// Checks the constraints between attributes.
     pub fn check(&self, diagnostics: &mut Diagnostics) {
         self.rules.check_length(diagnostics);
         self.rules.check_sets("number", &self.number, diagnostics);
         self.rules.check_sets("numeric", &self.rules.numeric, diagnostics);
     }
 
-    /// Plans `number` and `numeric`, two names of one thing, from their configuration.
+    /// Plans `number` and `numeric`, which are synonyms, from their configuration.
     pub fn synchronise(&mut self, config: &Self, diagnostics: &mut Diagnostics) {
         let value = match (&config.number, &config.rules.numeric) {
             (Attr::Null, Attr::Null) => Attr::Known(true),
@@ -175,13 +175,13 @@ impl NumberedRules {
     }
 }
 
-/// Whether a changed `override_special` asks for a new text.
+/// Whether a change to `override_special` triggers a new result.
 pub fn special_replaces(change: Change<'_>) -> bool {
     let emptied = change.config.is_null() && change.prior.as_str() == Some("");
     !emptied && !change.config.is_unknown()
 }
 
-/// A stored object of an older version with all that it may lack.
+/// Fills in the attributes that an object stored by an older version may lack.
 pub fn fill_stored(stored: &mut serde_json::Map<String, serde_json::Value>) {
     let length = stored.get("result").and_then(|result| result.as_str()).map(str::len);
     let mut fill = |name: &str, value: serde_json::Value| {

@@ -15,7 +15,7 @@ macro_rules! uuid {
         #[derive(Resource)]
         #[pravo(name = $type_name, repeatable)]
         pub struct $name {
-            /// Arbitrary texts; a change makes a new result.
+            /// Arbitrary strings. Changing any of them generates a new result.
             #[pravo(optional, replace = keepers::replaces)]
             keepers: Keepers,
             /// The UUID.
@@ -59,12 +59,12 @@ uuid! {
 }
 
 uuid! {
-    /// A UUID of version 7 (RFC 9562): its first bits are the time.
+    /// A version 7 UUID (RFC 9562), which starts with a timestamp.
     Uuid7, "random_uuid7", version_7(), lenient
 }
 
 fn no_uuid(id: &str) -> Diagnostics {
-    let detail = format!("There was an error during the parsing of the UUID: {id:?} is none.");
+    let detail = format!("There was an error during the parsing of the UUID: {id:?} is not a UUID.");
     Diagnostic::error("Import Random UUID Error", detail).into()
 }
 
@@ -77,13 +77,13 @@ fn format(bytes: [u8; 16]) -> String {
     text
 }
 
-/// With the bits of a version and of the variant.
+/// Sets the version and variant bits.
 fn tagged(bytes: [u8; 16], version: u128) -> [u8; 16] {
     let bits = u128::from_be_bytes(bytes) & !(0xf << 76 | 0x3 << 62);
     (bits | version << 76 | 0x2 << 62).to_be_bytes()
 }
 
-/// The time in milliseconds, twelve bits of its fraction, the rest random; later calls give larger ones.
+/// The time in milliseconds, twelve bits of sub-millisecond time, and then random bits. Later calls return larger values.
 fn version_7() -> Result<[u8; 16]> {
     thread_local! {
         static LAST: Cell<u64> = const { Cell::new(0) };
@@ -98,7 +98,7 @@ fn version_7() -> Result<[u8; 16]> {
     Ok(tagged(bits.to_be_bytes(), 7))
 }
 
-/// The 36 characters, letters of any case.
+/// Parses the 36-character form, in either case.
 fn strict(text: &str) -> Option<[u8; 16]> {
     let parts: Vec<&str> = text.split('-').collect();
     if parts.iter().map(|part| part.len()).ne([8, 4, 4, 4, 12]) {
@@ -107,7 +107,7 @@ fn strict(text: &str) -> Option<[u8; 16]> {
     from_hexadecimal(&parts.concat())?.try_into().ok()
 }
 
-/// The 36 characters, also with `urn:uuid:` before or a character on either side, or the bare digits.
+/// Like [`strict`], but also accepts a `urn:uuid:` prefix, one extra character on each side, or the bare digits.
 fn lenient(text: &str) -> Option<[u8; 16]> {
     match text.len() {
         32 => from_hexadecimal(text)?.try_into().ok(),

@@ -9,7 +9,7 @@ use crate::timestamp::Timestamp;
 
 pub type Triggers = Attr<BTreeMap<String, Attr<String>>>;
 
-/// An import gives empty triggers, not unset ones.
+/// An import sets `triggers` to an empty map rather than null.
 pub const IMPORTED_TRIGGERS: Triggers = Attr::Known(BTreeMap::new());
 
 /// A timestamp's date and time of day, in its own zone.
@@ -18,7 +18,7 @@ pub struct DateAndTime {
     /// The year.
     #[pravo(computed)]
     pub year: Attr<i64>,
-    /// The month, from 1.
+    /// The month, from 1 to 12.
     #[pravo(computed)]
     month: Attr<i64>,
     /// The day of the month.
@@ -43,7 +43,7 @@ impl From<Timestamp> for DateAndTime {
     }
 }
 
-/// The numbers of the timestamp that a resource stands for.
+/// The components of a resource's timestamp.
 #[derive(Attributes, Default)]
 pub struct Moment {
     #[pravo(flatten)]
@@ -72,7 +72,7 @@ pub fn wrong_id(id: &str, form: &str) -> Diagnostics {
     Diagnostic::error("Unexpected Format of ID", format!("The id {id:?} does not have the form {form}.")).into()
 }
 
-/// Splits an id into a base timestamp and numbers, of which one at least is not empty.
+/// Splits an ID into a base timestamp and numbers, at least one of which must be present.
 pub fn split_id<'i, const N: usize>(id: &'i str, form: &str, summary: &str) -> Result<(&'i str, [Attr<i64>; N])> {
     let (base, rest) = id.split_once(',').unwrap_or_default();
     if base.is_empty() || rest.split(',').count() != N || rest.split(',').all(str::is_empty) {

@@ -5,14 +5,14 @@ use pravo_sdk::{Attr, Context, Plan, Resource, Result};
 use crate::attributes::{IMPORTED_TRIGGERS, Moment, Triggers};
 use crate::timestamp::{self, Timestamp};
 
-/// A timestamp that is taken once and kept.
+/// A timestamp that is recorded once and then kept.
 #[derive(Resource, Default)]
 #[pravo(name = "time_static", repeatable)]
 pub struct Static {
-    /// The timestamp; the time of creation if it is not set.
+    /// The timestamp. Defaults to the time of creation.
     #[pravo(optional, computed, replace, validate = timestamp::valid())]
     rfc3339: Attr<String>,
-    /// Any texts. A change replaces the resource.
+    /// Arbitrary strings. Changing any of them replaces the resource.
     #[pravo(optional, replace)]
     triggers: Triggers,
     /// The same as `rfc3339`.

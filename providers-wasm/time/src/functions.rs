@@ -1,4 +1,4 @@
-//! The functions that take timestamps and durations apart.
+//! Functions that parse timestamps and durations.
 
 use chrono::Datelike;
 use pravo_sdk::function::Result;
@@ -63,17 +63,17 @@ fn invalid(reason: impl std::fmt::Display) -> FunctionError {
     FunctionError::argument(0, format!("Invalid function argument: {reason}"))
 }
 
-/// The parts of an RFC 3339 timestamp, in its own zone. Sunday is weekday 0.
+/// Splits an RFC 3339 timestamp into its components, in its own time zone. Sunday is weekday 0.
 #[function]
 pub fn rfc3339_parse(timestamp: String) -> Result<WithUnix> {
     let time = Timestamp::parse(&timestamp).ok_or_else(|| invalid(malformed(&timestamp)))?;
     Ok(WithUnix { calendar: time.into(), unix: time.unix() })
 }
 
-/// The parts of a time in seconds since 1970, in UTC. Sunday is weekday 0.
+/// Splits a Unix timestamp in seconds into its components, in UTC. Sunday is weekday 0.
 #[function]
 pub fn unix_timestamp_parse(unix_timestamp: i64) -> Result<WithText> {
-    // The calendar repeats every 400 years, weekdays included. That reaches beyond the years that chrono has.
+    // The calendar repeats every 400 years, including weekdays. This allows years outside chrono's range.
     const CYCLE: i64 = 146_097 * 86_400;
     let time = Timestamp::from_unix(unix_timestamp % CYCLE).ok_or_else(|| invalid("the time is out of range."))?;
     let (mut calendar, skipped) = (Calendar::from(time), unix_timestamp / CYCLE * 400);
@@ -84,7 +84,7 @@ pub fn unix_timestamp_parse(unix_timestamp: i64) -> Result<WithText> {
     Ok(WithText { calendar, rfc3339 })
 }
 
-/// The whole length of a duration such as `1h15m30.5s`, in each of several units.
+/// Returns the total length of a duration such as `1h15m30.5s` in each of several units.
 #[function]
 pub fn duration_parse(duration: String) -> Result<Lengths> {
     let malformed = || invalid(format!("{duration:?} is not a valid duration string. The units are ns, us, ms, s, m and h, up to 292 years."));

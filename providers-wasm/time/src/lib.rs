@@ -1,6 +1,6 @@
 //! The bundled time provider: timestamps that are kept, offset or rotated, and pauses.
 //!
-//! Behaves as `hashicorp/time` does; where it does not, `docs/reference/provider-deviations.md` says so.
+//! It behaves like `hashicorp/time`, except as listed in `docs/reference/provider-deviations.md`.
 
 mod attributes;
 mod duration;

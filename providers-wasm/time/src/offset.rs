@@ -5,11 +5,11 @@ use pravo_sdk::{Attr, Context, DiagnosticExt, Diagnostics, Plan, Resource, Resul
 use crate::attributes::{IMPORTED_TRIGGERS, Moment, Triggers, require_one, split_id};
 use crate::timestamp::{self, Timestamp, Unit};
 
-/// A timestamp at a distance from a base that is taken once and kept. At least one offset must be set.
+/// A timestamp at an offset from a base, which is recorded once and then kept. At least one offset must be set.
 #[derive(Resource, Default)]
 #[pravo(name = "time_offset", repeatable)]
 pub struct Offset {
-    /// The base; the time of creation if it is not set.
+    /// The base timestamp. Defaults to the time of creation.
     #[pravo(optional, computed, keep_prior, validate = timestamp::valid())]
     base_rfc3339: Attr<String>,
     /// Years to add; may be negative.
@@ -30,13 +30,13 @@ pub struct Offset {
     /// Seconds to add; may be negative.
     #[pravo(optional)]
     offset_seconds: Attr<i64>,
-    /// Any texts. A change replaces the resource.
+    /// Arbitrary strings. Changing any of them replaces the resource.
     #[pravo(optional, replace)]
     triggers: Triggers,
     /// The base with all offsets added.
     #[pravo(computed)]
     rfc3339: Attr<String>,
-    /// The base.
+    /// The base timestamp.
     #[pravo(computed)]
     id: Attr<String>,
     #[pravo(flatten)]

@@ -6,13 +6,14 @@ use pravo_sdk::{Attr, Context, DiagnosticExt, Diagnostics, Path, Plan, Resource,
 use crate::attributes::{IMPORTED_TRIGGERS, Moment, Triggers, require_one, split_id};
 use crate::timestamp::{self, Timestamp, Unit};
 
-/// A timestamp that is taken anew by the first apply after its rotation time. The numbers are those of the rotation time.
+/// A timestamp that is renewed by the first apply after its rotation time. The numeric attributes describe the rotation time.
 ///
-/// Periods do not add up: the first that is set of `rotation_rfc3339`, years, months, minutes, hours and days counts.
+/// Periods are not added together. The first one that is set wins, in the order `rotation_rfc3339`, years, months, minutes,
+/// hours, days.
 #[derive(Resource, Default)]
 #[pravo(name = "time_rotating", repeatable, expires)]
 pub struct Rotating {
-    /// The base; the time of creation if it is not set.
+    /// The base timestamp. Defaults to the time of creation.
     #[pravo(optional, computed, keep_prior, replace, validate = timestamp::valid())]
     rfc3339: Attr<String>,
     /// Years from the base to the rotation.
@@ -33,10 +34,10 @@ pub struct Rotating {
     /// The rotation time.
     #[pravo(optional, computed, validate = timestamp::valid())]
     rotation_rfc3339: Attr<String>,
-    /// Any texts. A change replaces the resource.
+    /// Arbitrary strings. Changing any of them replaces the resource.
     #[pravo(optional, replace)]
     triggers: Triggers,
-    /// The base.
+    /// The base timestamp.
     #[pravo(computed)]
     id: Attr<String>,
     #[pravo(flatten)]

@@ -8,20 +8,20 @@ use crate::attributes::{IMPORTED_TRIGGERS, Triggers, wrong_id};
 use crate::duration;
 use crate::timestamp::{Timestamp, is_digits};
 
-/// A pause between other resources. At least one duration must be set; changing one causes no pause.
+/// A delay between other resources. At least one duration must be set. Changing a duration does not cause a delay.
 #[derive(Resource)]
 #[pravo(name = "time_sleep", repeatable, timeout = "24h")]
 pub struct Sleep {
-    /// How long the creation takes, such as `30s`; the units are `ms`, `s`, `m` and `h`.
+    /// How long to wait on creation, such as `30s`. The units are `ms`, `s`, `m` and `h`.
     #[pravo(optional, validate = simple_duration)]
     create_duration: Attr<String>,
-    /// How long the deletion takes.
+    /// How long to wait on deletion.
     #[pravo(optional, validate = simple_duration)]
     destroy_duration: Attr<String>,
-    /// Any texts. A change replaces the resource.
+    /// Arbitrary strings. Changing any of them replaces the resource.
     #[pravo(optional, replace)]
     triggers: Triggers,
-    /// When the creation ended.
+    /// The time at which the creation finished.
     #[pravo(computed, keep_prior)]
     id: Attr<String>,
 }

@@ -34,7 +34,7 @@ impl Timestamp {
         DateTime::from_timestamp(seconds, 0).map(|time| Self { local: time.naive_utc(), offset: 0 })
     }
 
-    /// Unlike RFC 3339, Go takes an hour of one digit and a decimal comma, and refuses lower case and leap seconds.
+    /// Unlike RFC 3339, Go accepts a one-digit hour and a decimal comma, and rejects lower case and leap seconds.
     pub fn parse(text: &str) -> Option<Self> {
         let (date, rest) = text.split_once('T')?;
         let (time, zone) = rest.split_at(rest.find(['Z', '+', '-'])?);
@@ -57,7 +57,7 @@ impl Timestamp {
         Ok(Self::parse(text).ok_or_else(|| Diagnostic::error(summary, malformed(text)))?)
     }
 
-    /// The time of an attribute. One that has none is set to `otherwise`.
+    /// Parses the time in an attribute. If it has none, sets it to `otherwise`.
     pub fn settle(attribute: &mut Attr<String>, otherwise: Self) -> Result<Self> {
         if let Some(text) = attribute.known() {
             return Self::read(text, INVALID);
@@ -70,7 +70,7 @@ impl Timestamp {
         self.local.and_utc().timestamp() - self.offset * 60
     }
 
-    /// A day that its month does not have runs over into the next month.
+    /// A day past the end of the month overflows into the next month.
     pub fn shift(self, count: i64, unit: Unit) -> std::result::Result<Self, Diagnostic> {
         let by = |delta: Option<TimeDelta>| self.local.checked_add_signed(delta?);
         let local = match unit {
@@ -116,7 +116,7 @@ pub fn malformed(text: &str) -> String {
     format!("{text:?} is not a valid RFC3339 timestamp. Write it as 2020-02-12T06:36:13Z or 2020-02-12T08:36:13+02:00.")
 }
 
-/// The check of a configured timestamp.
+/// A validator for configured timestamps.
 pub fn valid() -> impl Fn(&String) -> std::result::Result<(), Problem> {
     |text| Timestamp::parse(text).map(drop).ok_or_else(|| Problem::new(INVALID, malformed(text)))
 }

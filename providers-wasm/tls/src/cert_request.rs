@@ -12,10 +12,10 @@ use crate::{Context, Settings};
 pub struct CertRequest {
     #[pravo(flatten)]
     holder: Holder,
-    /// The request in PEM.
+    /// The request in PEM format.
     #[pravo(computed, keep_prior)]
     cert_request_pem: Attr<String>,
-    /// The SHA-1 of the request.
+    /// The SHA-1 hash of the request.
     #[pravo(computed, keep_prior)]
     id: Attr<String>,
 }

@@ -7,23 +7,23 @@ use crate::encoding::{CERTIFICATE, failure, first_block, sha1_hex, text};
 use crate::x509::summary::Summary;
 use crate::{Context, Settings, uri, validate};
 
-/// What a certificate says, or the certificates that a server presents.
+/// Parses a certificate, or fetches the certificates that a server presents.
 #[derive(DataSource)]
 #[pravo(name = "tls_certificate")]
 pub struct Certificates {
-    /// A certificate in PEM.
+    /// A certificate in PEM format.
     #[pravo(optional)]
     content: Attr<String>,
     /// `https://host` or `tls://host:port`. The host must be granted with `$allow: net`.
     #[pravo(optional, validate = validate::url(&["https", "tls"]))]
     url: Attr<String>,
-    /// Whether the server's chain must be trusted; true if it is not set.
+    /// Whether the server's certificate chain must be trusted. Defaults to true.
     #[pravo(optional)]
     verify_chain: Attr<bool>,
-    /// The certificates, the server's own last.
+    /// The certificates, with the server's own certificate last.
     #[pravo(computed)]
     certificates: Attr<Vec<Summary>>,
-    /// The SHA-1 of all certificates.
+    /// The SHA-1 hash of all certificates.
     #[pravo(computed)]
     id: Attr<String>,
 }

@@ -7,7 +7,7 @@ use sha1::{Digest, Sha1};
 pub const CERTIFICATE: &str = "CERTIFICATE";
 pub const REQUEST: &str = "CERTIFICATE REQUEST";
 
-/// The result of work with keys and DER. No error quotes a key.
+/// The result of an operation on keys or DER. Errors never quote a key.
 pub type Fallible<T> = Result<T, Box<dyn std::error::Error>>;
 
 /// Turns an error into a diagnostic with a summary.
@@ -23,13 +23,13 @@ pub fn to_pem(label: &str, bytes: &[u8]) -> String {
     pem::encode_config(&Pem::new(label, bytes), EncodeConfig::new().set_line_ending(LineEnding::LF))
 }
 
-/// The first block of a text, but for the parameters that OpenSSL writes before an EC key.
+/// The first PEM block in a string, skipping the parameters that OpenSSL writes before an EC key.
 pub fn first_block(text: &str) -> Fallible<Pem> {
     let text = text.split_once("-----END EC PARAMETERS-----").map_or(text, |(_, rest)| rest);
     Ok(pem::parse(text).map_err(|_| "failed to decode PEM block: expected base64 between -----BEGIN …----- and -----END …-----")?)
 }
 
-/// The bytes of the first block, which must have a label.
+/// The bytes of the first PEM block, which must have the given label.
 pub fn from_pem(label: &str, text: &str) -> Fallible<Vec<u8>> {
     let block = first_block(text)?;
     if block.tag().trim_start_matches("NEW ") != label {

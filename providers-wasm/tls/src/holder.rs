@@ -1,4 +1,4 @@
-//! The key and the names that a request or a self-signed certificate is made of.
+//! The key and names that go into a certificate request or a self-signed certificate.
 
 use std::net::IpAddr;
 
@@ -18,10 +18,10 @@ pub type Texts = Attr<Vec<Attr<String>>>;
 
 #[derive(Attributes)]
 pub struct Holder {
-    /// The private key in PEM.
+    /// The private key in PEM format.
     #[pravo(required, sensitive, replace = was_pem)]
     private_key_pem: Attr<String>,
-    /// The distinguished name; one at most.
+    /// The distinguished name. At most one is allowed.
     #[pravo(block, replace, validate = length(..=1))]
     subject: Attr<Vec<Subject>>,
     /// DNS names that the certificate is valid for.
@@ -47,7 +47,7 @@ pub fn elements(texts: &Texts) -> impl Iterator<Item = &str> {
 }
 
 impl Holder {
-    /// Reads the inputs and sets `key_algorithm`. `summary` heads what the format cannot hold.
+    /// Reads the inputs and sets `key_algorithm`. `summary` is used for errors about values that X.509 cannot represent.
     pub fn read(&mut self, summary: &str) -> Result<(Key, Applicant)> {
         let key = Key::from_pem(text(&self.private_key_pem));
         let key = key.map_err(|error| failure("Failed to parse private key PEM")(error).at_attribute("private_key_pem"))?;
@@ -73,7 +73,7 @@ fn names(attribute: &str, texts: &Texts, summary: &str, parse: fn(&str) -> Falli
 }
 
 fn dns_name(text: &str) -> Fallible<GeneralName> {
-    Ok(GeneralName::DnsName(Ia5String::new(text).map_err(|_| "a DNS name is ASCII; write it in Punycode (xn--…)")?))
+    Ok(GeneralName::DnsName(Ia5String::new(text).map_err(|_| "a DNS name must be ASCII; write it in Punycode (xn--…)")?))
 }
 
 fn uri_name(text: &str) -> Fallible<GeneralName> {

@@ -44,7 +44,7 @@ impl Key {
             "RSA" => Ok(Self::Rsa(primes::generate(rsa_bits.try_into()?)?.into())),
             "ECDSA" => curve::find(|known| known.name == curve).and_then(|curve| Self::ecdsa(curve, &(curve.random_scalar)())),
             "ED25519" => Self::ed25519(&random::<32>()?),
-            other => Err(format!("{other:?} is no key algorithm").into()),
+            other => Err(format!("{other:?} is not a supported key algorithm").into()),
         }
     }
 
@@ -67,7 +67,7 @@ impl Key {
                 let info = PrivateKeyInfo::from_der(block.contents())?;
                 Self::from_der(info.algorithm.oid, info.algorithm.parameters_oid().ok(), info.private_key)
             }
-            openssh::LABEL => Err("the key is in OpenSSH's form; use its private_key_pem, or convert it with `ssh-keygen -p -m PKCS8`".into()),
+            openssh::LABEL => Err("the key is in OpenSSH format; use its private_key_pem, or convert it with `ssh-keygen -p -m PKCS8`".into()),
             other => Err(format!("expected a private key in PKCS #1, SEC 1 or PKCS #8, got a PEM block {other:.40}").into()),
         }
     }
@@ -81,7 +81,7 @@ impl Key {
                 Self::ecdsa(curve::find(|known| Some(known.oid) == curve)?, key.private_key)
             }
             ID_ED_25519 => Self::ed25519(OctetStringRef::from_der(der)?.as_bytes()),
-            other => Err(format!("the key's algorithm {other} is none of RSA, ECDSA and ED25519").into()),
+            other => Err(format!("the key's algorithm {other} is not RSA, ECDSA or ED25519").into()),
         }
     }
 

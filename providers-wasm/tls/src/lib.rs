@@ -1,6 +1,6 @@
 //! The bundled tls provider: private keys, certificate requests and certificates.
 //!
-//! Behaves as `hashicorp/tls` does; where it does not, `docs/reference/provider-deviations.md` says so.
+//! It behaves like `hashicorp/tls`, except as listed in `docs/reference/provider-deviations.md`.
 
 mod cert_request;
 mod certificate;

@@ -16,13 +16,13 @@ use crate::{Context, Settings};
 #[derive(Resource)]
 #[pravo(name = "tls_locally_signed_cert", repeatable, expires)]
 pub struct LocallySigned {
-    /// The request in PEM.
+    /// The request in PEM format.
     #[pravo(required, replace = was_pem)]
     cert_request_pem: Attr<String>,
-    /// The authority's certificate in PEM.
+    /// The authority's certificate in PEM format.
     #[pravo(required, replace = was_pem)]
     ca_cert_pem: Attr<String>,
-    /// The authority's private key in PEM.
+    /// The authority's private key in PEM format.
     #[pravo(required, sensitive, replace = was_pem)]
     ca_private_key_pem: Attr<String>,
     /// The algorithm of the authority's key.

@@ -15,7 +15,7 @@ pub struct KeyPair {
     /// `RSA`, `ECDSA` or `ED25519`.
     #[pravo(required, replace, validate = choice(&["RSA", "ECDSA", "ED25519"]))]
     algorithm: Attr<String>,
-    /// The size of an RSA key.
+    /// The size of an RSA key, in bits.
     #[pravo(optional, default = 2048, replace)]
     rsa_bits: Attr<i64>,
     /// The curve of an ECDSA key: `P224` (the default), `P256`, `P384` or `P521`.
@@ -27,7 +27,7 @@ pub struct KeyPair {
     /// The key in PKCS #8.
     #[pravo(computed, sensitive)]
     private_key_pem_pkcs8: Attr<String>,
-    /// The key in OpenSSH's form; empty for the curve P224.
+    /// The key in OpenSSH format. Empty for the curve P224.
     #[pravo(computed, sensitive)]
     private_key_openssh: Attr<String>,
     #[pravo(flatten)]
@@ -40,7 +40,7 @@ pub struct KeyPair {
 pub struct PrivateKey {
     #[pravo(flatten)]
     pair: KeyPair,
-    /// The SHA-1 of the public key.
+    /// The SHA-1 hash of the public key.
     #[pravo(computed)]
     id: Attr<String>,
 }

@@ -13,16 +13,16 @@ use crate::{Context, Settings, validate};
 /// A public key in its usual forms.
 #[derive(Attributes)]
 pub struct PublicForms {
-    /// The public key in PEM.
+    /// The public key in PEM format.
     #[pravo(computed)]
     public_key_pem: Attr<String>,
-    /// The public key as a line of `authorized_keys`; empty for the curve P224.
+    /// The public key as a line of `authorized_keys`. Empty for the curve P224.
     #[pravo(computed)]
     public_key_openssh: Attr<String>,
-    /// OpenSSH's MD5 fingerprint, `aa:bb:…`; empty for the curve P224.
+    /// OpenSSH's MD5 fingerprint, `aa:bb:…`. Empty for the curve P224.
     #[pravo(computed)]
     public_key_fingerprint_md5: Attr<String>,
-    /// OpenSSH's fingerprint, `SHA256:…`; empty for the curve P224.
+    /// OpenSSH's fingerprint, `SHA256:…`. Empty for the curve P224.
     #[pravo(computed)]
     public_key_fingerprint_sha256: Attr<String>,
 }
@@ -44,20 +44,20 @@ impl PublicForms {
     }
 }
 
-/// The public key of a private key, which is given in one of two forms.
+/// Derives the public key from a private key, which is given in either PEM or OpenSSH format.
 #[derive(DataSource)]
 #[pravo(name = "tls_public_key")]
 pub struct PublicKey {
-    /// The private key in PEM.
+    /// The private key in PEM format.
     #[pravo(optional, sensitive)]
     private_key_pem: Attr<String>,
-    /// The private key in OpenSSH's form.
+    /// The private key in OpenSSH format.
     #[pravo(optional, sensitive)]
     private_key_openssh: Attr<String>,
     /// `RSA`, `ECDSA` or `ED25519`.
     #[pravo(computed)]
     algorithm: Attr<String>,
-    /// The SHA-1 of the public key.
+    /// The SHA-1 hash of the public key.
     #[pravo(computed)]
     id: Attr<String>,
     #[pravo(flatten)]

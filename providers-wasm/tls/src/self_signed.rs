@@ -16,7 +16,7 @@ pub struct SelfSigned {
     holder: Holder,
     #[pravo(flatten)]
     terms: Terms,
-    /// Whether it repeats its subject key identifier as the authority key identifier.
+    /// Whether to set the authority key identifier to the certificate's own subject key identifier.
     #[pravo(optional, default = false, replace)]
     set_authority_key_id: Attr<bool>,
 }

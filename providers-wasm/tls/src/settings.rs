@@ -20,10 +20,10 @@ struct Proxy {
     /// The URL of a proxy that is granted with `$allow: proxies`.
     #[pravo(optional, validate = validate::url(&["http", "https", "socks5"]))]
     url: Attr<String>,
-    /// The user name at the proxy.
+    /// The user name for the proxy.
     #[pravo(optional)]
     username: Attr<String>,
-    /// The password at the proxy.
+    /// The password for the proxy.
     #[pravo(optional, sensitive)]
     password: Attr<String>,
     /// Whether the proxy comes from the environment.
@@ -34,9 +34,9 @@ struct Proxy {
 impl Proxy {
     fn check(&self) -> Result<(), Problem> {
         let detail = match self {
-            Self { url: Attr::Known(_), from_env: Attr::Known(_), .. } => "url and from_env exclude each other: remove one.",
-            Self { username: Attr::Known(_), url: Attr::Null, .. } => "url must be set beside username.",
-            Self { password: Attr::Known(_), username: Attr::Null, .. } => "username must be set beside password.",
+            Self { url: Attr::Known(_), from_env: Attr::Known(_), .. } => "url and from_env are mutually exclusive: remove one.",
+            Self { username: Attr::Known(_), url: Attr::Null, .. } => "url must be set if username is set.",
+            Self { password: Attr::Known(_), username: Attr::Null, .. } => "username must be set if password is set.",
             _ => return Ok(()),
         };
         Err(Problem::new("Invalid Attribute Combination", detail))

@@ -15,34 +15,34 @@ pub const FAILED: &str = "Failed to create certificate";
 
 #[derive(Attributes)]
 pub struct Terms {
-    /// How long the certificate is valid.
+    /// How long the certificate is valid, in hours.
     #[pravo(required, replace, validate = at_least(0))]
     validity_period_hours: Attr<i64>,
     /// Key usages and extended key usages, such as `digital_signature`, `cert_signing`, `server_auth` and `client_auth`.
     #[pravo(required, replace, validate = each::<_, Attr<String>>(usage::check))]
     allowed_uses: Texts,
-    /// How long before its end a plan replaces the certificate.
+    /// How many hours before the certificate expires a plan should replace it.
     #[pravo(optional, default = 0, validate = at_least(0))]
     early_renewal_hours: Attr<i64>,
-    /// Whether it is a certificate authority.
+    /// Whether the certificate belongs to a certificate authority.
     #[pravo(optional, default = false, replace)]
     is_ca_certificate: Attr<bool>,
-    /// How many intermediate authorities may follow an authority; any number if it is -1 or not set.
+    /// The maximum number of intermediate authorities below this one. Unlimited if it is -1 or not set.
     #[pravo(optional, computed, keep_prior, replace, validate = between(-1, 255))]
     max_path_length: Attr<i64>,
-    /// Whether it has a subject key identifier. An authority always has one.
+    /// Whether to include a subject key identifier. A certificate authority always has one.
     #[pravo(optional, default = false, replace)]
     set_subject_key_id: Attr<bool>,
-    /// The certificate in PEM.
+    /// The certificate in PEM format.
     #[pravo(computed, keep_prior)]
     cert_pem: Attr<String>,
-    /// When it becomes valid.
+    /// When the certificate becomes valid.
     #[pravo(computed, keep_prior)]
     validity_start_time: Attr<String>,
-    /// When it expires.
+    /// When the certificate expires.
     #[pravo(computed, keep_prior)]
     validity_end_time: Attr<String>,
-    /// Whether it has expired, or does within `early_renewal_hours`.
+    /// Whether the certificate has expired, or will expire within `early_renewal_hours`.
     #[pravo(computed, default = false)]
     ready_for_renewal: Attr<bool>,
     /// The serial number.
@@ -70,7 +70,7 @@ impl Terms {
         }
     }
 
-    /// Plans `ready_for_renewal`, and gives its path if the certificate is to be replaced.
+    /// Plans `ready_for_renewal`, and returns its path if the certificate must be replaced.
     pub fn plan(&mut self) -> Option<Path> {
         let is_due = self.is_due();
         let hours = self.early_renewal_hours.known().zip(self.validity_period_hours.known()).filter(|_| !is_due);
@@ -88,7 +88,7 @@ impl Terms {
     fn sign(&mut self, applicant: Applicant, issuer: Issuer) -> Fallible<()> {
         let start = Utc::now();
         let end = self.validity_period_hours.known().and_then(|hours| start.checked_add_signed(TimeDelta::try_hours(*hours)?));
-        let period = [start, end.filter(|end| end.year() <= 9999).ok_or("validity_period_hours reaches beyond the year 9999")?];
+        let period = [start, end.filter(|end| end.year() <= 9999).ok_or("validity_period_hours extends beyond the year 9999")?];
         let (serial, extensions) = (random()?, self.extensions(&applicant, &issuer)?);
         self.id = u128::from_be_bytes(serial).to_string().into();
         self.cert_pem = to_pem(CERTIFICATE, &issuer.certify(applicant, &serial, period.map(Into::into), extensions)?).into();
@@ -100,7 +100,7 @@ impl Terms {
     fn extensions(&self, applicant: &Applicant, issuer: &Issuer) -> Fallible<Vec<Extension>> {
         let (ca, length) = (self.is_authority(), self.max_path_length.known().and_then(|length| u8::try_from(*length).ok()));
         if !ca && length > Some(0) {
-            return Err("only an authority has a max_path_length; remove it, or set is_ca_certificate".into());
+            return Err("only a certificate authority can have a max_path_length; remove it, or set is_ca_certificate".into());
         }
         let mut extensions = usage::extensions(&elements(&self.allowed_uses).collect::<Vec<_>>())?;
         extensions.push(extension(&BasicConstraints { ca, path_len_constraint: length.filter(|_| ca) }, true)?);

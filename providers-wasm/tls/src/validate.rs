@@ -20,7 +20,7 @@ pub fn url(schemes: &'static [&'static str]) -> impl Fn(&String) -> Result<(), P
     }
 }
 
-/// Exactly one of two attributes is set. That neither is set is said once.
+/// Checks that exactly one of two attributes is set. If neither is, reports that only once.
 pub fn either(attributes: [(&str, &Attr<String>); 2], diagnostics: &mut Diagnostics) {
     exactly_one_of(&attributes, diagnostics);
     if attributes.iter().all(|(_, value)| value.is_null()) {
@@ -28,7 +28,8 @@ pub fn either(attributes: [(&str, &Attr<String>); 2], diagnostics: &mut Diagnost
     }
 }
 
-/// Versions of `hashicorp/tls` before 4 stored a hash in place of a PEM input. Storing the text instead needs no replacement.
+/// Before version 4, `hashicorp/tls` stored a hash instead of a PEM input. Replacing the hash with the PEM does not require a
+/// replacement.
 pub fn was_pem(change: Change<'_>) -> bool {
     change.prior.as_str().is_some_and(|text| text.contains("-----BEGIN "))
 }

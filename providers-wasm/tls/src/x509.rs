@@ -24,14 +24,14 @@ use x509_cert::{Certificate, TbsCertificate, Version};
 use crate::encoding::{Fallible, REQUEST, from_pem};
 use crate::key::Key;
 
-/// Whom a certificate is for.
+/// The subject of a certificate.
 pub struct Applicant {
     pub subject: Name,
     pub names: Vec<GeneralName>,
     pub public_key: SubjectPublicKeyInfoOwned,
 }
 
-/// Who signs it.
+/// The signer of a certificate.
 pub struct Issuer {
     pub name: Name,
     pub key: Key,
@@ -71,7 +71,7 @@ impl Applicant {
         Ok(CertReq { signature: key.sign(&info)?, algorithm: key.signature_algorithm(), info }.to_der()?)
     }
 
-    /// The SHA-1 of the public key. `hashicorp/tls` wraps an Ed25519 key in an octet string first; a renewed authority must keep its id.
+    /// The SHA-1 hash of the public key. `hashicorp/tls` wraps an Ed25519 key in an octet string first; a renewed authority must keep its id.
     pub fn key_id(&self) -> Fallible<OctetString> {
         let bits = self.public_key.subject_public_key.raw_bytes();
         let hashed = if self.public_key.algorithm.oid == ID_ED_25519 { OctetString::new(bits)?.to_der()? } else { bits.to_vec() };

@@ -14,7 +14,7 @@ const FAULTS: [(Fault, &str); 10] = [
     (Fault::Answer(200, "text/html", "<html>Sign in</html>"), "a login page"),
     (Fault::Answer(401, JSON, r#"{"kind":"Status","code":401,"message":"Unauthorized"}"#), "log in again"),
     (Fault::Answer(403, "text/html", "<html>Blocked</html>"), "403"),
-    (Fault::Answer(404, "text/plain", "404 page not found\n"), "not of the Kubernetes API"),
+    (Fault::Answer(404, "text/plain", "404 page not found\n"), "did not come from the Kubernetes API"),
     (Fault::Answer(409, JSON, r#"{"kind":"Status","code":409,"message":"the object has been modified"}"#), "409: the object has been"),
     (Fault::Answer(429, "text/plain", "Too many requests, please try again later.\n"), "stayed busy"),
     (Fault::Answer(500, JSON, r#"{"kind":"Status","code":500,"message":"etcdserver: leader changed"}"#), "500: etcdserver"),

@@ -38,8 +38,8 @@ pub fn ownership(cluster: &Cluster) {
     declare(&project, &format!(r#"a: {taken}, a: $import: "configmap/default/taken""#));
     run(&project, APPLY, 0, &["1 imported"]);
     assert_eq!(cluster.kubectl("get configmap taken -o jsonpath={.data}"), r#"{"a":"1","theirs":"2"}"#);
-    run(&cluster.project(&format!("a: {taken}")), "plan", 1, &["this project did not make it"]);
-    run(&cluster.project(&format!(r#"a: {taken}, a: $import: "ConfigMap/taken""#)), "plan", 0, &["made by another project", "$forget"]);
+    run(&cluster.project(&format!("a: {taken}")), "plan", 1, &["this project did not create it"]);
+    run(&cluster.project(&format!(r#"a: {taken}, a: $import: "ConfigMap/taken""#)), "plan", 0, &["created by another project", "$forget"]);
 
     let new = object("ConfigMap", "twice", "");
     declare(&project, &format!("a: {taken}, b: {taken}, c: {new}, d: {new}"));
@@ -51,7 +51,7 @@ pub fn ownership(cluster: &Cluster) {
     run(&project, "plan --destroy --out saved", 0, &[]);
     cluster.kubectl("delete configmap taken");
     cluster.kubectl("create configmap taken");
-    run(&project, CHECK, 1, &["this project did not make it"]);
+    run(&project, CHECK, 1, &["this project did not create it"]);
     run(&project, "apply saved", 0, &["left in place"]);
     cluster.kubectl("get configmap taken");
 }
@@ -89,7 +89,7 @@ pub fn imports(cluster: &Cluster) {
     run(&project, "plan --out saved", 0, &[r#""kubectl-create" has set them too: .data.b. If"#]);
     cluster.kubectl("delete configmap shared");
     cluster.kubectl("create configmap shared");
-    run(&project, "apply saved", 1, &["this project did not make it"]);
+    run(&project, "apply saved", 1, &["this project did not create it"]);
     assert_eq!(cluster.kubectl("get configmap shared -o jsonpath={.data}{.metadata.annotations}"), "");
     cluster.kubectl("delete configmap shared");
     run(&project, "apply --auto-approve --refresh=false", 0, &[]);

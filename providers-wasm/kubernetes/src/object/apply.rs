@@ -17,7 +17,7 @@ use crate::ready::Awaited;
 /// How long an object waits for its kind, its namespace or a webhook.
 const PREREQUISITES: Duration = Duration::from_mins(1);
 
-/// How often an object is tried while the server may still have the old schema of its kind: for some six seconds.
+/// How many attempts to make while the server may still have the kind's old schema. They take about six seconds.
 const SCHEMA_ATTEMPTS: usize = 8;
 
 #[derive(Clone, Copy)]
@@ -26,7 +26,8 @@ pub enum Mode<'a> {
     Update { uid: Option<&'a str> },
 }
 
-/// An apply that only creates. The server ignores the resource version of a new object, and no existing one has the first, so it answers 409.
+/// An apply that can only create. The server ignores the resource version of a new object, and no existing object has version 1, so it
+/// returns 409 if the object exists.
 pub fn creation(object: &Object, target: &Target, api: &Api) -> Result<Request> {
     let mut body = body(&object.manifest, &api.manager)?;
     body["metadata"]["resourceVersion"] = "1".into();
@@ -45,12 +46,12 @@ pub fn update(object: &Object, target: &Target, mark: &str, uid: Option<&str>, a
 
 pub fn run(mut object: Object, mode: Mode<'_>, context: &Context) -> pravo_sdk::Result<Object> {
     let api = context.configuration;
-    let prerequisites = Wait::new(format!("what {} needs on {}", object.title(), api.server), object.patience().min(PREREQUISITES));
+    let prerequisites = Wait::new(format!("what {} needs on {}", object.title(), api.server), object.timeout().min(PREREQUISITES));
     let mut attempts = 0;
     let (target, live) = prerequisites.until(|| {
         api.discovered.forget_failures();
         attempts += 1;
-        // If only the answer was lost, the second request finds the object by its mark.
+        // If only the response was lost, the second request recognizes the object by its mark.
         let mut attempt = || send(&mut object, mode, context);
         match attempt().or_else(|error| if error.is_transient() { attempt() } else { Err(error) }) {
             Ok(applied) => Ok(Poll::Ready(applied)),
@@ -59,13 +60,13 @@ pub fn run(mut object: Object, mode: Mode<'_>, context: &Context) -> pravo_sdk::
     })?;
     Claim::store(context, &target.id, &live);
     (object.unchecked, object.prerequisite, object.object) = Default::default();
-    // After a failure the record has another `wait` than the resource, so that the next plan has something to do and waits again.
+    // After a failure, record a `wait` that differs from the configured one, so that the next plan has a change and waits again.
     let wait = if object.wait.known().is_some() { Attr::Null } else { Awaited::default().into() };
     settle::run(&mut object, &target, live, api).inspect_err(|_| context.partial(&Object { wait, ..object.clone() }))?;
     Ok(object)
 }
 
-/// What is in the way, if other objects of this run may be about to remove it.
+/// Describes what blocks the apply, if other objects in this run may be about to resolve it.
 fn obstacle(object: &Object, error: &Error, attempts: usize) -> Option<String> {
     let awaits_schema = object.prerequisite.known().is_some_and(|id| id.starts_with("CustomResourceDefinition.")) && attempts < SCHEMA_ATTEMPTS;
     match error.status() {
@@ -111,7 +112,7 @@ fn update_own(object: &Object, target: &Target, uid: Option<&str>, context: &Con
     }
 }
 
-/// Passes the server's warnings on, unless a dry run has shown them.
+/// Forwards the server's warnings, unless a dry run has already shown them.
 fn write(object: &Object, request: Request, context: &Context) -> Result<Json> {
     let outcome = request.send();
     let warnings = if object.unchecked.known().is_some() { object.warnings(&outcome) } else { Vec::new() };

@@ -1,8 +1,8 @@
-//! Whose an object is.
+//! Tracks which project owns an object.
 //!
-//! An object carries a *mark* in an annotation: the field manager that made it. A create adopts an object with this project's
-//! mark, which is how one is found again after a lost answer. Adopting adds a suffix to the mark, so that the deletion of an
-//! older record of the same object (a renamed resource, `create_before_destroy`) leaves it alone.
+//! An object carries a *mark* in an annotation: the field manager that created it. A create adopts any object with this project's
+//! mark, which is how an object is found again after a lost response. Adoption adds a suffix to the mark, so that deleting an
+//! older record of the same object (a renamed resource, `create_before_destroy`) leaves the object alone.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
@@ -16,7 +16,7 @@ const ADOPTED: &str = " adopted at ";
 /// A record's private data.
 #[derive(Serialize, Deserialize)]
 pub struct Claim {
-    /// The plan of a replacement has no record, and learns from this which object is about to go.
+    /// The plan for a replacement has no record, so this tells it which object is about to be deleted.
     pub id: String,
     pub mark: String,
 }
@@ -26,7 +26,8 @@ impl Claim {
         serde_json::from_slice(&context.private()).unwrap_or_else(|_| Self { id: String::new(), mark: context.configuration.manager.clone() })
     }
 
-    /// Claims an object as it is marked. One that another state made keeps its manager, so that its fields can still be removed.
+    /// Claims an object under its current mark. An object that another state created keeps its manager, so that its fields can
+    /// still be removed.
     pub fn store(context: &Context, id: &Id, live: &Json) {
         let claim = Self { id: id.to_string(), mark: manifest::mark(live).unwrap_or(&context.configuration.manager).to_owned() };
         context.set_private(serde_json::to_vec(&claim).unwrap_or_default());

@@ -1,4 +1,4 @@
-//! Deleting the recorded object and no other of its name, and waiting for its finalizers.
+//! Deletes the recorded object, but never another one with the same name, and waits for its finalizers.
 
 use pravo_sdk::http::Request;
 use pravo_sdk::wait::{Poll, Wait};
@@ -16,15 +16,15 @@ pub fn run(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
     api.discovered.forget_failures();
     let failed = |error| object.failure("delete", &error, api);
     let Some((target, uid)) = begin(object, context).map_err(failed)? else { return Ok(()) };
-    Wait::new(format!("the deletion of {} on {}", target.id, api.server), object.patience()).until(|| match api.get(&target) {
-        Ok(Some(live)) if live["metadata"]["uid"] == uid => Ok(Poll::Pending(holding(&live))),
+    Wait::new(format!("the deletion of {} on {}", target.id, api.server), object.timeout()).until(|| match api.get(&target) {
+        Ok(Some(live)) if live["metadata"]["uid"] == uid => Ok(Poll::Pending(deletion_blocker(&live))),
         Ok(_) => Ok(Poll::Ready(())),
         Err(error) if error.is_transient() => Ok(Poll::Pending(error.to_string())),
         Err(error) => Err(failed(error).into()),
     })
 }
 
-/// Asks for the deletion; gives the object to wait for and its uid.
+/// Requests the deletion. Returns the object to wait for and its UID.
 fn begin(object: &Object, context: &Context) -> Result<Option<(Target, Json)>> {
     let api = context.configuration;
     let Some(target) = found(object.location(api))? else { return Ok(None) };
@@ -32,7 +32,7 @@ fn begin(object: &Object, context: &Context) -> Result<Option<(Target, Json)>> {
     let uid = live["metadata"]["uid"].clone();
     if !mark(&live).map_or(uid.as_str() == object.uid(), |mark| mark == Claim::load(context).mark) {
         context
-            .warn(Diagnostic::warning(format!("{} was left in place", target.id), "Another resource or somebody else has made or adopted it since."));
+            .warn(Diagnostic::warning(format!("{} was left in place", target.id), "Another resource or someone else has since created or adopted it."));
         return Ok(None);
     }
     if !is_terminating(&live) {
@@ -43,8 +43,8 @@ fn begin(object: &Object, context: &Context) -> Result<Option<(Target, Json)>> {
     Ok(Some((target, uid)))
 }
 
-/// Why a deleted object is still there.
-pub fn holding(live: &Json) -> String {
+/// Explains why a deleted object still exists.
+pub fn deletion_blocker(live: &Json) -> String {
     let conditions = live["status"]["conditions"].as_array().into_iter().flatten().filter(|condition| condition["status"] == "True");
     let reasons: Vec<_> = conditions.filter_map(|condition| condition["message"].as_str()).collect();
     if live["kind"] == "Namespace" && !reasons.is_empty() {

@@ -1,17 +1,18 @@
-//! Fields that leave a manifest and stay in the object, because another manager has set them too. That is usual after an import.
+//! Fields that are removed from a manifest but stay in the object, because another manager also set them. This is common after an
+//! import.
 
 use pravo_sdk::{Diagnostic, DiagnosticExt, Value};
 use serde_json::Value as Json;
 
 use crate::body::body;
 
-/// A warning for each manager that keeps removed fields in the answer of a dry run.
+/// Returns a warning for each manager that still owns removed fields in the result of a dry run.
 pub fn warnings(old: &Value, new: &Value, answer: &Json, manager: &str) -> Vec<Diagnostic> {
     let entries = answer["metadata"]["managedFields"].as_array().into_iter().flatten();
     let warning = |entry: &Json| {
         let other = entry["manager"].as_str().filter(|other| *other != manager && entry["subresource"] != "status")?;
         let fields = Some(kept("", &body(old, "").ok()?, &body(new, "").ok()?, &entry["fieldsV1"])).filter(|fields| !fields.is_empty())?;
-        let detail = format!("{other:?} has set them too: {}. If they are to go, remove them with kubectl edit.", fields.join(", "));
+        let detail = format!("{other:?} has set them too: {}. To remove them, use kubectl edit.", fields.join(", "));
         Some(Diagnostic::warning("Removed fields stay in the object", detail))
     };
     entries.filter_map(warning).collect()
@@ -33,7 +34,7 @@ fn kept(path: &str, old: &Json, new: &Json, owned: &Json) -> Vec<String> {
     owned.as_object().into_iter().flatten().flat_map(below).collect()
 }
 
-/// What a step of a field set leads to: a field, or the element with these keys. A manifest may leave a key to its default.
+/// Resolves one step of a field set: a field, or the element with these keys. A manifest may omit a key that has a default.
 fn child<'j>(parent: &'j Json, step: &str) -> Option<&'j Json> {
     if let Some(name) = step.strip_prefix("f:") {
         return parent.get(name);

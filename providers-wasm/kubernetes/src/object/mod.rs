@@ -27,48 +27,48 @@ type Context<'a> = pravo_sdk::Context<'a, Api>;
 const DEFAULT_TIMEOUT: Duration = Duration::from_mins(10);
 const MAX_TIMEOUT: Duration = Duration::from_hours(6);
 
-/// Any object of a cluster, managed by server-side apply.
+/// Any Kubernetes object, managed with server-side apply.
 #[derive(Clone, Default, Resource)]
 #[pravo(name = "kubernetes_object", bulk, timeout = "7h")]
 pub struct Object {
-    /// The fields to set, with `apiVersion`, `kind` and `metadata.name`.
+    /// The fields to set, including `apiVersion`, `kind` and `metadata.name`.
     #[pravo(required)]
     manifest: Value,
-    /// Take over fields that another manager has set to other values.
+    /// Whether to take over fields that another manager has set to different values.
     #[pravo(optional)]
     force: Attr<bool>,
     /// What the apply waits for.
     #[pravo(optional)]
     wait: Attr<Awaited>,
-    /// How long to wait for that, and for a deletion; `10m` by default.
+    /// How long to wait for `wait` to be satisfied, and for a deletion to finish. Defaults to `10m`.
     #[pravo(optional, validate = |text: &String| timeout(text).map(drop))]
     timeout: Attr<String>,
-    /// What a deletion does with the object's dependents: `Background` (the default), `Foreground` or `Orphan`.
+    /// How a deletion treats the object's dependents: `Background` (the default), `Foreground` or `Orphan`.
     #[pravo(optional, validate = validators::one_of(&["Background", "Foreground", "Orphan"]))]
     deletion: Attr<String>,
-    /// Paths that are hidden like the values of a Secret, such as `spec.users[*].password`.
+    /// Paths to treat as sensitive, like the values of a Secret. For example, `spec.users[*].password`.
     #[pravo(optional, validate = |paths: &Vec<String>| check_sensitive(paths))]
     sensitive: Attr<Vec<String>>,
-    /// `Kind[.group]/[namespace/]name`, as `$import` takes it.
+    /// `Kind[.group]/[namespace/]name`, the form that `$import` expects.
     #[pravo(computed)]
     id: Attr<String>,
-    /// The object as the server keeps it, with defaults and `status`. In a plan, the answer of the dry run.
+    /// The object as the server returns it, with defaults and `status`. In a plan, this is the result of the dry run.
     #[pravo(computed)]
     object: Value,
-    /// In a plan without a dry run, the reason.
+    /// If the plan could not do a dry run, the reason why.
     #[pravo(computed)]
     unchecked: Attr<String>,
-    /// In a plan, the id of the namespace or the definition that has to be applied first.
+    /// In a plan, the ID of the namespace or CustomResourceDefinition that must be applied first.
     #[pravo(computed)]
     prerequisite: Attr<String>,
-    /// For a namespace or a definition, the ids of the objects that its deletion deletes.
+    /// For a namespace or CustomResourceDefinition, a pattern for the IDs of the objects that are deleted with it.
     #[pravo(computed)]
     contains: Attr<String>,
 }
 
 fn timeout(text: &str) -> std::result::Result<Duration, Problem> {
     let timeout = humantime::parse_duration(text).ok().filter(|timeout| *timeout <= MAX_TIMEOUT);
-    timeout.ok_or_else(|| Problem::new("Malformed timeout", "Write a time of up to 6h, such as 90s or 15m."))
+    timeout.ok_or_else(|| Problem::new("Malformed timeout", "Use a duration of up to 6h, such as 90s or 15m."))
 }
 
 impl Object {
@@ -88,11 +88,12 @@ impl Object {
         self.force == Attr::from(true)
     }
 
-    fn patience(&self) -> Duration {
+    fn timeout(&self) -> Duration {
         self.timeout.known().and_then(|text| timeout(text).ok()).unwrap_or(DEFAULT_TIMEOUT)
     }
 
-    /// Where the manifest goes. Without a namespace it stays in that of `before`, whatever the context's is today.
+    /// Where to apply the manifest. If it has no namespace, it stays in that of `before`, even if the context's namespace has
+    /// changed.
     fn destination(&self, api: &Api, before: Option<Id>) -> error::Result<Target> {
         let before = before.and_then(|id| id.namespace);
         let namespace = text(&self.manifest, &["metadata", "namespace"]).or(before.as_deref());
@@ -122,7 +123,7 @@ impl Object {
         secrets::redact(message, &pravo_sdk::Object::to_value(self))
     }
 
-    /// What the server warns of in a response.
+    /// The warnings in a server response.
     fn warnings(&self, outcome: &http::Result<http::Response>) -> Vec<Diagnostic> {
         outcome.iter().flat_map(api::warnings).map(|warning| Diagnostic::warning(self.redact(&warning), "")).collect()
     }

@@ -1,4 +1,4 @@
-//! The plan is the server's dry run.
+//! Plans changes with a server-side dry run.
 
 use pravo_sdk::http::{self, Request, Response};
 use pravo_sdk::schema::pattern_steps;
@@ -44,7 +44,7 @@ fn unchecked(plan: &mut Plan<Object>, reason: &str) {
     plan.planned.unchecked = format!("the server has not checked this: {reason}").into();
 }
 
-/// Finds where the object goes, and the request to try, if one can be made.
+/// Determines the object's target and, if a dry run is possible, the request for it.
 fn prepare(plan: &mut Plan<Object>, context: &Context) -> Result<Option<(Target, Request)>> {
     let (api, claim) = (context.configuration, Claim::load(context));
     if let Some(prior) = &plan.prior
@@ -95,7 +95,7 @@ fn conclude(plan: &mut Plan<Object>, context: &Context, target: &Target, outcome
     Ok(())
 }
 
-/// An object is to be created where there is one.
+/// Handles a create whose name is already taken.
 fn occupied(plan: &mut Plan<Object>, context: &Context, target: &Target, conflict: Error) -> Result<()> {
     let api = context.configuration;
     if Claim::load(context).id != target.id.to_string() && !is_made_by(&api.get(target)?.ok_or(conflict)?, &api.manager) {
@@ -117,7 +117,7 @@ fn refused(plan: &mut Plan<Object>, context: &Context, target: Option<&Target>, 
         } else if is_replacement && matches!(error, Error::NoKind(_)) {
             plan.planned.prerequisite = all_of_kind(plan.planned.field(&["kind"]), group_of(plan.planned.field(&["apiVersion"]))).into();
         }
-        // A misspelling must not cost the old object. The host drops this warning if the plan creates the prerequisite.
+        // A typo must not cause the old object to be deleted. The host drops this warning if the plan creates the prerequisite.
         if is_replacement && plan.planned.prerequisite.known().is_some() {
             let detail =
                 format!("The new object needs {missing}, which does not exist and is not in this plan. Check the spelling, or apply that first.");

@@ -1,4 +1,4 @@
-//! When a change needs a new object.
+//! Decides when a change requires a replacement.
 
 use pravo_sdk::schema::pattern_steps;
 use pravo_sdk::{Diagnostic, DiagnosticExt, Diagnostics, Path, Value};
@@ -12,7 +12,7 @@ use crate::id::{Id, group_of};
 use crate::manifest::{self, NAMING, part, text};
 use crate::refusal::Status;
 
-/// Whether deleting the object deletes data or other objects that no manifest brings back.
+/// Whether deleting the object also deletes data or other objects that no manifest can restore.
 fn holds_data(object: &Object) -> bool {
     match (group_of(object.field(&["apiVersion"])), object.field(&["kind"])) {
         ("", "Namespace" | "PersistentVolume" | "PersistentVolumeClaim") | ("apiextensions.k8s.io", "CustomResourceDefinition") => true,
@@ -21,10 +21,10 @@ fn holds_data(object: &Object) -> bool {
     }
 }
 
-/// The fields by which a manifest names another object, or may.
+/// The fields in which a manifest names, or may name, a different object.
 ///
-/// A manifest that is unknown as a whole is taken to name the same, and so are an unknown namespace and any unknown name of an object with data.
-/// If it does not, the apply stops.
+/// These are assumed to name the same object: a manifest that is entirely unknown, an unknown namespace, and any unknown name of an object that
+/// holds data. If the assumption turns out to be wrong, the apply stops.
 pub fn for_name(prior: &Object, before: &Id, manifest: &Value) -> Vec<Path> {
     let old = [Some(&before.group), Some(&before.kind), Some(&before.name), before.namespace.as_ref()];
     let differs = |fields: &[&str], old: &str| match fields.iter().fold(manifest, |value, field| value.attribute(field)) {
@@ -43,7 +43,7 @@ pub fn for_name(prior: &Object, before: &Id, manifest: &Value) -> Vec<Path> {
 pub fn for_refusal(prior: &Object, planned: &Object, refusal: &Status, api: &Api, diagnostics: &mut Diagnostics) -> Result<Vec<Path>> {
     let fields = refusal.immutable_fields().filter(|_| prior.manifest != planned.manifest).ok_or_else(|| Error::Status(refusal.clone()))?;
     let declined =
-        |reason: &str| Error::Other(format!("{refusal}\n{reason}\nTo delete it and create it again nevertheless, name it with --replace."));
+        |reason: &str| Error::Other(format!("{refusal}\n{reason}\nTo delete and recreate it anyway, use --replace."));
     if holds_data(prior) {
         return Err(declined("A replacement would delete what the object holds."));
     }
@@ -57,11 +57,11 @@ pub fn for_refusal(prior: &Object, planned: &Object, refusal: &Status, api: &Api
 }
 
 pub fn allocation_warning(planned: &Object, refusal: &Status) -> Diagnostic {
-    let detail = planned.redact(&format!("{refusal}\nUnless deleting the old object frees that, the apply ends without either."));
-    Diagnostic::warning("The server refuses the new object beside the old one", detail)
+    let detail = planned.redact(&format!("{refusal}\nUnless deleting the old object frees that, the apply will leave you with neither object."));
+    Diagnostic::warning("The server refuses the new object while the old one exists", detail)
 }
 
-/// A dry run of the new object. Its own name is still taken, so it gets another that is valid wherever that is.
+/// Dry-runs the new object. Its own name is still taken, so this uses another name that is valid under the same rules.
 fn try_copy(planned: &Object, api: &Api) -> Result<()> {
     let mut target = planned.destination(api, planned.parsed_id())?;
     let stem: String = target.id.name.chars().take(40).collect();
@@ -73,7 +73,7 @@ fn dry_run(planned: &Object, target: &Target, api: &Api) -> Result<()> {
     api::object(creation(planned, target, api)?.query("dryRun", "All").send()).map(drop)
 }
 
-/// The server allocates a Service's ports and addresses before it validates it. This gives the error that a refused allocation hides, if there is one.
+/// The server allocates a Service's ports and addresses before validating it. Returns the validation error that a failed allocation hides, if any.
 pub fn behind_allocation(error: Error, planned: &Object, target: &Target, api: &Api) -> Error {
     if !error.status().is_some_and(Status::is_about_allocation) || !manifest::is_core(&planned.manifest, "Service") {
         return error;
@@ -93,7 +93,7 @@ fn without_allocated(value: &Value) -> Value {
     }
 }
 
-/// The deepest place on the way to a field at which two manifests differ. The server may name one that neither spells out.
+/// The longest prefix of a field's path at which two manifests differ. The server may name a field that neither of them sets.
 fn changed_path(field: &str, old: &Value, new: &Value) -> Path {
     let mut fields = pattern_steps(field).unwrap_or_default();
     while part(old, &fields) == part(new, &fields) && fields.pop().is_some() {}

@@ -11,10 +11,10 @@ use crate::error::{Error, Result};
 use crate::manifest::{is_terminating, stored};
 use crate::ready::NotReady;
 
-/// Waits for what the resource asks, and keeps the latest that was seen of its object.
+/// Waits for the resource's `wait` conditions, and stores the last observed state of its object.
 pub fn run(object: &mut Object, target: &Target, applied: Json, api: &Api) -> pravo_sdk::Result<()> {
     let mut applied = Some(applied);
-    Wait::new(format!("{} on {}", target.id, api.server), object.patience()).until(|| {
+    Wait::new(format!("{} on {}", target.id, api.server), object.timeout()).until(|| {
         let live = applied.take().map_or_else(|| api::object(Request::get(api.url(target)).send()), Ok);
         match live.and_then(|live| look(object, target, live)) {
             Err(error) if error.is_transient() => Ok(Poll::Pending(object.redact(&error.to_string()))),
@@ -34,7 +34,8 @@ fn look(object: &mut Object, target: &Target, live: Json) -> Result<Poll<()>> {
     }
 }
 
-/// Drift is measured from the stored object. So of one that has drifted during the wait only the status is taken, and the next read finds the rest.
+/// Drift is measured against the stored object. If the object drifted during the wait, only its status is stored, and the next read detects the
+/// rest.
 fn keep(object: &mut Object, target: &Target, live: Json) -> Result<()> {
     if object.object.is_null() {
         object.object = stored(live)?;

@@ -47,5 +47,5 @@ static CURVES: [Curve; 4] = [
 ];
 
 pub fn find(is_wanted: impl Fn(&Curve) -> bool) -> Fallible<&'static Curve> {
-    Ok(CURVES.iter().find(|curve| is_wanted(curve)).ok_or("the curve is none of P224, P256, P384 and P521")?)
+    Ok(CURVES.iter().find(|curve| is_wanted(curve)).ok_or("the curve is not P224, P256, P384 or P521")?)
 }

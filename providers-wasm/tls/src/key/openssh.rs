@@ -36,7 +36,7 @@ pub fn write(key: &Key) -> Fallible<String> {
         Key::Ecdsa { scalar, .. } => [public.clone(), integer(scalar)],
         Key::Ed25519(key) => [public.clone(), string(key.to_keypair_bytes())],
     };
-    // The two check numbers only detect a wrong passphrase. Fixed ones make an upgrade give the same text each time.
+    // The two check numbers only detect a wrong passphrase. Fixed values make state upgrades deterministic.
     let (check, comment) = (vec![0; 8], string(""));
     let mut private = [check, fields.concat(), comment].concat();
     private.extend((1..8).take(private.len().next_multiple_of(8) - private.len()));
@@ -77,7 +77,7 @@ fn read_private(mut section: Reader<'_>) -> Fallible<Key> {
             let [name, _point, scalar] = section.strings()?;
             Key::ecdsa(curve::find(|curve| curve.ssh_name.map(str::as_bytes) == Some(name))?, magnitude(scalar))
         }
-        _ => Err("the key's algorithm is none of RSA, ECDSA and ED25519".into()),
+        _ => Err("the key's algorithm is not RSA, ECDSA or ED25519".into()),
     }
 }
 

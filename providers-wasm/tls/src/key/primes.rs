@@ -12,7 +12,8 @@ use super::fermat;
 use crate::encoding::Fallible;
 
 const EXPONENT: u32 = 65_537;
-/// Miller-Rabin rounds beside the Baillie-PSW test; FIPS 186-5 asks for 5 or fewer from keys of 2048 bits.
+/// The number of Miller-Rabin rounds in addition to the Baillie-PSW test. FIPS 186-5 requires at most 5 for keys of 2048 bits or
+/// more.
 const ROUNDS: usize = 5;
 
 pub fn generate(bits: usize) -> Fallible<RsaPrivateKey> {

@@ -32,34 +32,34 @@ const SINGLE: [ObjectIdentifier; 2] = [oid::CN, oid::SERIAL_NUMBER];
 /// A distinguished name.
 #[derive(Nested)]
 pub struct Subject {
-    /// `C`.
+    /// The country (`C`).
     #[pravo(optional, replace)]
     country: Attr<String>,
-    /// `ST`.
+    /// The state or province (`ST`).
     #[pravo(optional, replace)]
     province: Attr<String>,
-    /// `L`.
+    /// The city or locality (`L`).
     #[pravo(optional, replace)]
     locality: Attr<String>,
-    /// `STREET`.
+    /// The street address (`STREET`).
     #[pravo(optional, replace)]
     street_address: Attr<Vec<Attr<String>>>,
-    /// `POSTALCODE`.
+    /// The postal code (`POSTALCODE`).
     #[pravo(optional, replace)]
     postal_code: Attr<String>,
-    /// `O`.
+    /// The organization (`O`).
     #[pravo(optional, replace)]
     organization: Attr<String>,
-    /// `OU`.
+    /// The organizational unit (`OU`).
     #[pravo(optional, replace)]
     organizational_unit: Attr<String>,
-    /// `CN`.
+    /// The common name (`CN`).
     #[pravo(optional, replace)]
     common_name: Attr<String>,
-    /// `SERIALNUMBER`.
+    /// The serial number (`SERIALNUMBER`).
     #[pravo(optional, replace)]
     serial_number: Attr<String>,
-    /// `emailAddress`.
+    /// The email address (`emailAddress`).
     #[pravo(optional, replace)]
     email_address: Attr<String>,
 }

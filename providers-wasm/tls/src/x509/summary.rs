@@ -1,4 +1,4 @@
-//! What a certificate says.
+//! The attributes of a parsed certificate.
 
 use pravo_sdk::Nested;
 use rsa::BigUint;
@@ -16,40 +16,40 @@ use crate::encoding::{CERTIFICATE, Fallible, sha1_hex, to_pem};
 
 #[derive(Nested)]
 pub struct Summary {
-    /// The certificate in PEM.
+    /// The certificate in PEM format.
     #[pravo(computed)]
     cert_pem: String,
-    /// Whom it is for.
+    /// The subject's distinguished name.
     #[pravo(computed)]
     subject: String,
-    /// Who signed it.
+    /// The issuer's distinguished name.
     #[pravo(computed)]
     issuer: String,
     /// The serial number, in decimal.
     #[pravo(computed)]
     serial_number: String,
-    /// The version of X.509.
+    /// The X.509 version.
     #[pravo(computed)]
     version: i64,
-    /// When it becomes valid.
+    /// When the certificate becomes valid.
     #[pravo(computed)]
     not_before: String,
-    /// When it expires.
+    /// When the certificate expires.
     #[pravo(computed)]
     not_after: String,
-    /// Whether it is a certificate authority.
+    /// Whether the certificate belongs to a certificate authority.
     #[pravo(computed)]
     is_ca: bool,
-    /// How many intermediate authorities may follow; -1 for any number.
+    /// The maximum number of intermediate authorities below this one, or -1 if unlimited.
     #[pravo(computed)]
     max_path_length: i64,
-    /// Such as `RSA` or `ECDSA`.
+    /// The algorithm of the public key, such as `RSA` or `ECDSA`.
     #[pravo(computed)]
     public_key_algorithm: String,
-    /// Such as `SHA256-RSA` or `ECDSA-SHA256`.
+    /// The signature algorithm, such as `SHA256-RSA` or `ECDSA-SHA256`.
     #[pravo(computed)]
     signature_algorithm: String,
-    /// The SHA-1 of the certificate.
+    /// The SHA-1 hash of the certificate.
     #[pravo(computed)]
     sha1_fingerprint: String,
 }
