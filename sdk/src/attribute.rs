@@ -8,16 +8,16 @@ use pravo_model::{Number, Path, PathStep, Type, Value};
 pub use crate::mismatch::Mismatch;
 use crate::object::Field;
 
-/// An attribute that may also be unset, or not known before the apply.
+/// An attribute value that may also be unset, or unknown until the apply.
 ///
-/// It is unknown as a whole if `T` cannot hold an unknown part: an `Attr<Vec<String>>` with one unknown element is
-/// `Unknown`, while an `Attr<Vec<Attr<String>>>` shows the other elements.
+/// The whole value is unknown if it has an unknown part that `T` cannot represent. An `Attr<Vec<String>>` with one unknown
+/// element is `Unknown`, whereas an `Attr<Vec<Attr<String>>>` still exposes the other elements.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Attr<T> {
     /// Not set.
     #[default]
     Null,
-    /// Not known before the apply.
+    /// Not known until the apply.
     Unknown,
     /// Known.
     Known(T),
@@ -32,12 +32,12 @@ impl<T> Attr<T> {
         }
     }
 
-    /// Whether it is not set.
+    /// Whether the attribute is unset.
     pub fn is_null(&self) -> bool {
         matches!(self, Attr::Null)
     }
 
-    /// Whether it is not known.
+    /// Whether the value is unknown.
     pub fn is_unknown(&self) -> bool {
         matches!(self, Attr::Unknown)
     }
@@ -61,7 +61,7 @@ impl<T> From<Option<T>> for Attr<T> {
     }
 }
 
-/// Where nested structs stand in an attribute's type; checked when a provider is compiled.
+/// Describes where nested structs occur in an attribute's type, for compile-time checks.
 #[doc(hidden)]
 #[derive(Clone, Copy)]
 pub struct Form {
@@ -81,8 +81,11 @@ impl Form {
 
     pub const fn assert(self, is_block: bool) {
         let is_nested = self.is_object && self.collections <= 1;
-        assert!(is_nested || !self.has_rules, "marks do not work in a collection of collections: put the inner one into a #[derive(Nested)] struct");
-        assert!(is_nested || !is_block, "a block is a #[derive(Nested)] struct, or a collection of them");
+        assert!(
+            is_nested || !self.has_rules,
+            "#[pravo(…)] options do not work in a collection of collections: wrap the inner collection in a #[derive(Nested)] struct"
+        );
+        assert!(is_nested || !is_block, "a block must be a #[derive(Nested)] struct, or a collection of them");
     }
 
     const fn collected(self) -> Self {
@@ -92,8 +95,9 @@ impl Form {
 
 /// A Rust type that an attribute can have.
 ///
-/// A type other than [`Attr`] holds no unknown: while such an attribute is configured with an unknown, the provider's own checks
-/// wait for the apply. A type other than [`Attr`] and [`Option`] holds no null either: it is empty, zero or false where it has no value.
+/// Only [`Attr`] can represent an unknown value. If an attribute of another type is configured with an unknown value, the provider's own
+/// checks are deferred until the apply. Only [`Attr`] and [`Option`] can represent null. Other types are empty, zero or false if they
+/// have no value.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be the type of an attribute",
     note = "use bool, i64, Number, String, Value, a #[derive(Nested)] struct, or an Attr, Option, Vec, BTreeSet or BTreeMap of these"
@@ -101,26 +105,26 @@ impl Form {
 pub trait AttributeValue: Sized {
     #[doc(hidden)]
     const FORM: Form = Form { is_object: false, has_rules: false, collections: 0 };
-    /// The fields of the nested struct that this type is or holds.
+    /// The fields of the nested struct that this type is or contains.
     fn nested_fields() -> Vec<Field> {
         Vec::new()
     }
     /// The type in the schema.
     fn kind() -> AttributeKind;
-    /// From a value.
+    /// Converts from a [`Value`].
     ///
     /// # Errors
-    /// Where the value is not of the type.
+    /// Fails if the value does not match the type.
     fn from_value(value: &Value) -> Result<Self, Mismatch>;
-    /// To a value.
+    /// Converts to a [`Value`].
     fn to_value(&self) -> Value;
 }
 
 fn refuse<T>(value: &Value, wanted: &str) -> Result<T, Mismatch> {
     let unknown = value.is_unknown();
     let problem = match value {
-        Value::Unknown => format!("{wanted} is required, the value is not known yet"),
-        Value::Null => format!("{wanted} is required, the value is not set"),
+        Value::Unknown => format!("{wanted} is required, but the value is not known yet"),
+        Value::Null => format!("{wanted} is required, but the value is not set"),
         Value::Number(number) if number.is_integer() => format!("the value {number} cannot be represented as a 64-bit integer"),
         Value::Number(number) => format!("the value {number} is not an integer"),
         _ => format!("{wanted} is required"),
@@ -148,10 +152,10 @@ macro_rules! scalar {
     };
 }
 
-scalar!(bool, Type::Bool, "a truth value", value => value.as_bool(), this => Value::Bool(*this));
-scalar!(String, Type::String, "a text", value => value.as_str().map(str::to_owned), this => Value::string(this.as_str()));
+scalar!(bool, Type::Bool, "a boolean", value => value.as_bool(), this => Value::Bool(*this));
+scalar!(String, Type::String, "a string", value => value.as_str().map(str::to_owned), this => Value::string(this.as_str()));
 scalar!(Number, Type::Number, "a number", value => number(value).cloned(), this => Value::Number(this.clone()));
-scalar!(i64, Type::Number, "a whole number of 64 bits", value => number(value).and_then(Number::as_i64), this => Value::integer(*this));
+scalar!(i64, Type::Number, "a 64-bit integer", value => number(value).and_then(Number::as_i64), this => Value::integer(*this));
 scalar!(Value, Type::Dynamic, "a value", value => Some(value.clone()), this => this.clone());
 
 fn number(value: &Value) -> Option<&Number> {
@@ -161,7 +165,7 @@ fn number(value: &Value) -> Option<&Number> {
     }
 }
 
-/// The kind of a collection of elements of a kind.
+/// The kind of a collection, given the kind of its elements.
 fn collection(element: AttributeKind, nesting: Nesting, wrap: fn(Box<Type>) -> Type) -> AttributeKind {
     match element {
         AttributeKind::Nested(Nesting::Single, attributes) => AttributeKind::Nested(nesting, attributes),

@@ -1,4 +1,4 @@
-//! What an operation has beside its object.
+//! The context that is passed to every operation.
 
 use std::cell::{Cell, RefCell};
 
@@ -8,19 +8,20 @@ use pravo_model::provider::Reply;
 use crate::diagnostics::{Diagnostic, Result};
 use crate::object::Object;
 
-/// The provider's configured state, the object's private data, and a place for warnings and partial results.
+/// Gives an operation access to the provider's configured state and the object's private data, and collects warnings and partial
+/// results.
 pub struct Context<'a, C> {
-    /// What [`crate::Provider::configured`] made of the provider's configuration.
+    /// The state that the function passed to [`crate::Provider::configured`] built from the provider's configuration.
     pub configuration: &'a C,
     warnings: RefCell<Vec<Diagnostic>>,
     partial: RefCell<Option<Value>>,
     private: RefCell<Vec<u8>>,
-    /// Set by the default of [`crate::Resource::plan_delete`].
+    /// Set by the default implementation of [`crate::Resource::plan_delete`].
     pub(crate) ran_default: Cell<bool>,
 }
 
 impl<'a, C> Context<'a, C> {
-    /// A context without warnings.
+    /// Creates a context with no warnings or private data.
     pub fn new(configuration: &'a C) -> Self {
         Self::with_private(configuration, &[])
     }
@@ -35,12 +36,12 @@ impl<'a, C> Context<'a, C> {
         }
     }
 
-    /// Says something beside the result.
+    /// Reports a warning along with the result.
     pub fn warn(&self, diagnostic: Diagnostic) {
         self.warnings.borrow_mut().push(diagnostic);
     }
 
-    /// Remembers what has been made so far: it is recorded should the operation fail now.
+    /// Saves what has been created so far. If the operation then fails, pravo records this object in the state.
     pub fn partial(&self, object: &impl Object) {
         *self.partial.borrow_mut() = Some(object.to_value());
     }
@@ -50,7 +51,7 @@ impl<'a, C> Context<'a, C> {
         self.private.borrow().clone()
     }
 
-    /// Replaces a resource's private data. It is never shown, but it is stored in states and plan files.
+    /// Replaces a resource's private data. It is never displayed, but it is stored in states and plan files.
     pub fn set_private(&self, bytes: impl Into<Vec<u8>>) {
         *self.private.borrow_mut() = bytes.into();
     }

@@ -1,20 +1,20 @@
-//! What a provider has to say: errors and warnings with the attribute that they are about.
+//! Errors and warnings that a provider reports, each with the attribute that it concerns.
 
 use pravo_model::Path;
 pub use pravo_model::provider::ProviderDiagnostic as Diagnostic;
 
 use crate::mismatch::Mismatch;
 
-/// Makes diagnostics.
+/// Constructors and builder methods for [`Diagnostic`].
 pub trait DiagnosticExt: Sized {
-    /// An error: what happened, and why and what to do.
+    /// Creates an error. `summary` says what happened; `detail` says why, and what to do.
     fn error(summary: impl Into<String>, detail: impl Into<String>) -> Self;
-    /// A warning.
+    /// Creates a warning.
     fn warning(summary: impl Into<String>, detail: impl Into<String>) -> Self;
-    /// About an attribute.
+    /// Attaches the diagnostic to the attribute at a path.
     #[must_use]
     fn at(self, path: Path) -> Self;
-    /// About an attribute of the object.
+    /// Attaches the diagnostic to a top-level attribute.
     #[must_use]
     fn at_attribute(self, name: &str) -> Self;
 }
@@ -38,17 +38,17 @@ impl DiagnosticExt for Diagnostic {
     }
 }
 
-/// Errors and warnings, in order. As the error of a `Result` it has one error at least.
+/// Errors and warnings, in order. As the error of a `Result`, it contains at least one error.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Diagnostics(pub Vec<Diagnostic>);
 
 impl Diagnostics {
-    /// Adds one.
+    /// Adds a diagnostic.
     pub fn push(&mut self, diagnostic: Diagnostic) {
         self.0.push(diagnostic);
     }
 
-    /// Adds the errors of a result, and gives its value.
+    /// Returns the result's value, or adds its errors and returns `None`.
     pub fn report<T>(&mut self, result: Result<T>) -> Option<T> {
         result.map_err(|problems| self.0.extend(problems.0)).ok()
     }
@@ -77,5 +77,5 @@ impl From<crate::files::Error> for Diagnostics {
     }
 }
 
-/// What a provider's operations give.
+/// The result of a provider's operation.
 pub type Result<T> = std::result::Result<T, Diagnostics>;

@@ -1,7 +1,7 @@
-//! Files below the directories that the operator granted.
+//! Access to files in the directories that the operator has granted.
 //!
-//! In a component every call goes to the host, which holds the grants. In native tests the calls go to the directory that
-//! [`crate::testing::with_root`] names. A relative path starts at the root directory of the specification.
+//! In a component, every call goes to the host, which enforces the grants. In native tests, calls operate on the directory passed
+//! to [`crate::testing::with_root`]. Relative paths start at the root directory of the specification.
 
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) mod native;
@@ -13,62 +13,62 @@ use native as backend;
 #[cfg(target_arch = "wasm32")]
 use wit as backend;
 
-/// What kind of error it is.
+/// The kind of an [`Error`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ErrorCode {
-    /// There is nothing at the path.
+    /// The path does not exist.
     NotFound,
-    /// Not granted, or not permitted.
+    /// Access was not granted, or the operating system denied it.
     Denied,
-    /// There is something at the path.
+    /// The path already exists.
     AlreadyExists,
-    /// A directory is needed.
+    /// A directory was expected.
     NotADirectory,
-    /// A directory is in the way.
+    /// The path is a directory.
     IsADirectory,
-    /// The directory has entries.
+    /// The directory is not empty.
     NotEmpty,
-    /// Not a path.
+    /// The path is invalid.
     InvalidPath,
-    /// Larger than a limit.
+    /// A size limit was exceeded.
     TooLarge,
-    /// A quota is used up.
+    /// A quota was exceeded.
     Quota,
-    /// In use.
+    /// The file is in use.
     Busy,
     /// Anything else.
     Other,
 }
 
-/// Why an operation failed; the message names the path.
+/// A failed file operation. The message includes the path.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct Error {
     /// The kind.
     pub code: ErrorCode,
-    /// For people.
+    /// A human-readable description.
     pub message: String,
 }
 
-/// What is at a path.
+/// The type of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FileType {
-    /// A file.
+    /// A regular file.
     Regular,
     /// A directory.
     Directory,
     /// A symbolic link.
     SymbolicLink,
-    /// A device, a socket and the like.
+    /// Anything else, such as a device or a socket.
     Other,
 }
 
-/// What is known of a file.
+/// Information about a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Metadata {
-    /// What it is.
+    /// The type of the file.
     pub file_type: FileType,
-    /// Bytes.
+    /// The size in bytes.
     pub size: u64,
     /// Permission bits.
     pub mode: u32,
@@ -77,17 +77,17 @@ pub struct Metadata {
 /// How a file is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WriteMode {
-    /// Makes the file, or truncates it and keeps its mode.
+    /// Creates the file, or truncates it and keeps its mode.
     Truncate,
-    /// Writes beside it and renames.
+    /// Writes a temporary file in the same directory, and renames it.
     Atomic,
-    /// Makes the file, or adds to its end in one write.
+    /// Creates the file, or appends to it in a single write.
     Append,
-    /// Fails where there is something.
+    /// Fails if the path already exists.
     CreateNew,
 }
 
-/// What an operation gives.
+/// The result of a file operation.
 pub type Result<T> = std::result::Result<T, Error>;
 
 /// The absolute path of the root directory.
@@ -95,34 +95,34 @@ pub fn root() -> String {
     backend::root()
 }
 
-/// The contents of a file.
+/// Reads the contents of a file.
 ///
 /// # Errors
-/// Where it cannot be read.
+/// Fails if the file cannot be read.
 pub fn read(path: &str) -> Result<Vec<u8>> {
     backend::read(path)
 }
 
-/// Writes a file; `mode` has the permission bits of one that is made, before the umask.
+/// Writes a file. If the file is created, `mode` sets its permission bits, before the umask is applied.
 ///
 /// # Errors
-/// Where it cannot be written.
+/// Fails if the file cannot be written.
 pub fn write(path: &str, contents: &[u8], how: WriteMode, mode: u32) -> Result<()> {
     backend::write(path, contents, how, mode)
 }
 
-/// What is at a path; `follow` says whether a link is followed.
+/// Returns the metadata of a path. If `follow` is set, symbolic links are followed.
 ///
 /// # Errors
-/// Where there is nothing, or it cannot be looked at.
+/// Fails if the path does not exist or cannot be accessed.
 pub fn stat(path: &str, follow: bool) -> Result<Metadata> {
     backend::stat(path, follow)
 }
 
-/// Makes a directory, with what is missing above it where `recursive`.
+/// Creates a directory. If `recursive` is set, also creates missing parent directories.
 ///
 /// # Errors
-/// Where it cannot be made.
+/// Fails if the directory cannot be created.
 pub fn create_directory(path: &str, mode: u32, recursive: bool) -> Result<()> {
     backend::create_directory(path, mode, recursive)
 }
@@ -130,7 +130,7 @@ pub fn create_directory(path: &str, mode: u32, recursive: bool) -> Result<()> {
 /// Removes a file or a link.
 ///
 /// # Errors
-/// Where it cannot be removed.
+/// Fails if the file cannot be removed.
 pub fn remove_file(path: &str) -> Result<()> {
     backend::remove_file(path)
 }
@@ -138,7 +138,7 @@ pub fn remove_file(path: &str) -> Result<()> {
 /// Removes an empty directory.
 ///
 /// # Errors
-/// Where it cannot be removed.
+/// Fails if the directory cannot be removed.
 pub fn remove_directory(path: &str) -> Result<()> {
     backend::remove_directory(path)
 }
@@ -146,15 +146,15 @@ pub fn remove_directory(path: &str) -> Result<()> {
 /// Renames a file.
 ///
 /// # Errors
-/// Where it cannot be renamed.
+/// Fails if the file cannot be renamed.
 pub fn rename(old: &str, new: &str) -> Result<()> {
     backend::rename(old, new)
 }
 
-/// The names in a directory.
+/// Lists the names of a directory's entries.
 ///
 /// # Errors
-/// Where it cannot be listed.
+/// Fails if the directory cannot be read.
 pub fn list_directory(path: &str) -> Result<Vec<String>> {
     backend::list_directory(path)
 }

@@ -1,4 +1,4 @@
-//! Functions of a provider; `#[pravo_sdk::function]` makes them from Rust functions.
+//! Provider functions. `#[pravo_sdk::function]` generates them from Rust functions.
 
 use pravo_model::schema::{FunctionSchema, Parameter};
 use pravo_model::{Path, PathStep, Value};
@@ -7,17 +7,17 @@ use crate::attribute::AttributeValue;
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics};
 use crate::object::Field;
 
-/// Why a function gives no result.
+/// The error of a provider function.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FunctionError {
-    /// Which argument is to blame, from 0; none for the call as a whole.
+    /// The zero-based index of the offending argument, or `None` if the error concerns the whole call.
     pub argument: Option<u64>,
     /// What is wrong and what to do.
     pub text: String,
 }
 
 impl FunctionError {
-    /// An error of the call as a whole.
+    /// An error about the call as a whole.
     pub fn new(text: impl Into<String>) -> Self {
         Self { argument: None, text: text.into() }
     }
@@ -41,10 +41,10 @@ impl From<crate::files::Error> for FunctionError {
     }
 }
 
-/// What a function gives.
+/// The result of a provider function.
 pub type Result<T> = std::result::Result<T, FunctionError>;
 
-/// A result type of a function.
+/// The return type of a provider function.
 pub trait Answer {
     /// The type of the value.
     type Value: AttributeValue;
@@ -73,7 +73,7 @@ pub fn define<A: Answer>(
     FunctionDefinition { name, schema: FunctionSchema { parameters, result, description: description.to_owned() }, call }
 }
 
-/// A parameter. Null is passed on to a type that can hold it.
+/// Describes a parameter. It accepts null if its type can represent null.
 #[doc(hidden)]
 pub fn parameter<T: AttributeValue>(name: &'static str) -> Parameter {
     let kind = Field::new::<T>(name).attribute.value_type();

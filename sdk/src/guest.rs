@@ -1,4 +1,4 @@
-//! The component's side of `wit/provider`: bytes to values, the [`Server`], values to bytes.
+//! The component's side of `wit/provider`: decodes requests, passes them to the [`Server`], and encodes the results.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -14,9 +14,9 @@ pub use crate::world::bindings;
 use bindings::exports::pravo::provider::provider::{ConfigureOutcome, Configured as ConfiguredHandle, Guest, GuestConfigured};
 use bindings::pravo::provider::types;
 
-/// Where a component gets its provider from; `export_provider!` implements it.
+/// Supplies a component's provider. `export_provider!` implements it.
 pub trait Source: 'static {
-    /// The provider; made once per instance.
+    /// Returns the provider, which is created once per instance.
     fn server() -> Rc<Server>;
 }
 
@@ -29,11 +29,11 @@ pub struct ConfiguredProvider {
     state: Configured,
 }
 
-/// A result, or diagnostics about bytes that could not be read or written.
+/// A result, or diagnostics about a value that could not be decoded or encoded.
 type Coded<T> = Result<T, Diagnostics>;
 
 fn decode(bytes: &[u8], kind: &Type, what: &str) -> Coded<Value> {
-    // The size is for the host to limit: the operator can raise it.
+    // Limiting the size is up to the host, because the operator can raise that limit.
     msgpack::decode_sparse(bytes, kind, Limits { bytes: bytes.len(), ..Limits::default() }).map_err(|error| {
         Diagnostic::error("Undecodable value", format!("The host sent a {what} that does not fit the schema: {}.", error.problem))
             .at(error.path)
@@ -43,12 +43,12 @@ fn decode(bytes: &[u8], kind: &Type, what: &str) -> Coded<Value> {
 
 fn encode(value: &Value, kind: &Type) -> Coded<Vec<u8>> {
     msgpack::encode(value, kind).map_err(|error| {
-        let detail = format!("The provider made a value that does not fit its schema: {}. This is a bug in the provider.", error.problem);
+        let detail = format!("The provider returned a value that does not fit its schema: {}. This is a bug in the provider.", error.problem);
         Diagnostic::error("Unencodable value", detail).at(error.path).into()
     })
 }
 
-/// The type of the objects of a type name; that of an object without attributes where there is no such type.
+/// The object type for a type name. For an unknown name, returns an object type without attributes.
 fn object_type<'s>(server: &'s Server, kind: Kind, type_name: &str) -> &'s Type {
     static NONE: Type = Type::Object(BTreeMap::new());
     server.object_type(kind, type_name).unwrap_or(&NONE)
@@ -107,7 +107,7 @@ impl<S: Source> Guest for Component<S> {
     type Configured = ConfiguredProvider;
 
     fn schema() -> Vec<u8> {
-        // An unencodable schema cannot be: it is plain data. An empty answer is refused by the host.
+        // Encoding cannot fail, because a schema is plain data. The host would reject an empty answer.
         rmp_serde::to_vec_named(S::server().schema()).unwrap_or_default()
     }
 
@@ -154,7 +154,8 @@ impl<S: Source> Guest for Component<S> {
     }
 }
 
-/// Configures the provider of a source; `wrap` makes what the host holds. For components that export a type of their own.
+/// Configures a source's provider, for components that export their own resource type. `wrap` creates the value that the host
+/// holds.
 pub fn configure<S: Source, T: GuestConfigured>(config: &[u8], wrap: impl FnOnce(ConfiguredProvider) -> T) -> ConfigureOutcome {
     let server = S::server();
     let config = decode(config, &server.schema().provider.value_type(), "configuration");
@@ -190,7 +191,7 @@ fn plan_outcome(reply: Coded<Reply<PlannedObject>>, kind: &Type) -> types::PlanO
     types::PlanOutcome { planned, diagnostics }
 }
 
-/// Serves the requests that could be decoded in one call; the others keep their places.
+/// Serves all requests that could be decoded in one call, and keeps the errors for the others in their positions.
 fn together<Q, A>(requests: impl Iterator<Item = Coded<Q>>, serve: impl FnOnce(&[Q]) -> Vec<A>) -> impl Iterator<Item = Coded<A>> {
     let mut decoded = Vec::new();
     let places: Vec<_> = requests.map(|request| request.map(|request| decoded.push(request))).collect();

@@ -1,4 +1,4 @@
-//! What the host offers beside files and HTTP. In native tests a log line goes to standard error, and pauses take no time.
+//! Host services other than files and HTTP. In native tests, log lines go to standard error and pauses take no time.
 
 use std::time::Duration;
 
@@ -6,16 +6,16 @@ use crate::diagnostics::{Diagnostic, DiagnosticExt, Result};
 #[cfg(not(target_arch = "wasm32"))]
 use crate::testing::sandbox;
 
-/// How important a log line is.
+/// The severity of a log line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Level {
     /// Every step.
     Trace,
     /// For the provider's author.
     Debug,
-    /// For who runs it.
+    /// For the operator.
     Info,
-    /// Something is odd.
+    /// Something unexpected happened.
     Warn,
     /// Something failed.
     Error,
@@ -39,7 +39,7 @@ pub fn log(level: Level, message: &str) {
     sandbox::log(level, message);
 }
 
-/// Tells people how far the running operation is.
+/// Reports the progress of the current operation to the user.
 pub fn progress(message: &str) {
     #[cfg(target_arch = "wasm32")]
     crate::world::bindings::pravo::provider::host::progress(message);
@@ -47,7 +47,7 @@ pub fn progress(message: &str) {
     sandbox::progress(message);
 }
 
-/// Whether the operator asked to end what is done soon.
+/// Whether the operator has asked the run to stop. Long operations should check this and return early.
 pub fn stopping() -> bool {
     #[cfg(target_arch = "wasm32")]
     return crate::world::bindings::pravo::provider::host::stopping();
@@ -55,7 +55,8 @@ pub fn stopping() -> bool {
     sandbox::stopping()
 }
 
-/// An id that stays the same for the life of a state, to mark remote objects as this project's. `None` without a state.
+/// An ID that stays the same for the lifetime of a state, for marking remote objects as belonging to this project. `None` if
+/// there is no state.
 pub fn project_id() -> Option<String> {
     #[cfg(target_arch = "wasm32")]
     return crate::world::added::pravo::provider0_2_0::project::id();
@@ -63,10 +64,10 @@ pub fn project_id() -> Option<String> {
     Some(crate::testing::PROJECT_ID.to_owned())
 }
 
-/// Pauses. Unlike [`std::thread::sleep`] it needs no `clock` grant, and an interruption ends it.
+/// Pauses. Unlike [`std::thread::sleep`], it needs no `clock` grant and can be interrupted.
 ///
 /// # Errors
-/// If the operator interrupts the run.
+/// Fails if the operator interrupts the run.
 pub fn sleep(duration: Duration) -> Result<()> {
     #[cfg(target_arch = "wasm32")]
     let completed = crate::world::added::pravo::provider0_2_0::wait::sleep(duration.as_nanos().div_ceil(1_000_000).try_into().unwrap_or(u64::MAX));

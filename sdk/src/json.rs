@@ -1,4 +1,4 @@
-//! Attribute values to and from plain JSON, as services take and give it.
+//! Converts attribute values to and from the plain JSON that web services use.
 
 use pravo_model::codec::MAX_DEPTH;
 use pravo_model::{PathStep, Value};
@@ -20,13 +20,13 @@ pub trait Json: Sized {
     /// The value as JSON. Numbers stay exact; unset attributes of a struct are left out.
     ///
     /// # Errors
-    /// If a part is unknown.
+    /// Fails if any part of the value is unknown.
     fn to_json(&self) -> Result<serde_json::Value, Mismatch>;
 
     /// Reads JSON. A struct ignores members that it has no field for.
     ///
     /// # Errors
-    /// If the JSON does not fit the type or is nested too deeply.
+    /// Fails if the JSON does not match the type or is nested too deeply.
     fn from_json(json: &serde_json::Value) -> Result<Self, Mismatch>;
 }
 
@@ -56,7 +56,7 @@ fn encode(value: Value) -> Result<serde_json::Value, Mismatch> {
 fn decode(json: &serde_json::Value, depth: usize) -> Result<Value, Mismatch> {
     let inner = |json, step| decode(json, depth + 1).map_err(|error| error.below(step));
     Ok(match json {
-        _ if depth > MAX_DEPTH => return Err(wrong(format!("the value is nested more than {MAX_DEPTH} deep"))),
+        _ if depth > MAX_DEPTH => return Err(wrong(format!("the value is nested more than {MAX_DEPTH} levels deep"))),
         serde_json::Value::Null => Value::Null,
         serde_json::Value::Bool(truth) => Value::Bool(*truth),
         serde_json::Value::Number(number) => Value::Number(number.as_str().parse().map_err(wrong)?),

@@ -1,6 +1,6 @@
-//! What a provider author uses: traits, derive macros, export and a native test harness.
+//! The SDK for writing pravo providers: traits, derive macros, an export macro and a native test harness.
 //!
-//! One struct is schema, codec and documentation of a resource:
+//! A single struct defines a resource's schema, encoding and documentation:
 //!
 //! ```
 //! use pravo_sdk::{Attr, Context, Resource, Result};
@@ -9,13 +9,13 @@
 //! #[derive(Resource)]
 //! #[pravo(name = "demo_greeting")]
 //! pub struct Greeting {
-//!     /// Who is greeted.
+//!     /// The person to greet.
 //!     #[pravo(required, replace)]
 //!     name: String,
-//!     /// How.
+//!     /// The word to greet them with.
 //!     #[pravo(optional, default = "Hello")]
 //!     word: Attr<String>,
-//!     /// What is said.
+//!     /// The full greeting.
 //!     #[pravo(computed)]
 //!     text: Attr<String>,
 //! }
@@ -39,18 +39,30 @@
 //! # assert_eq!(made.attribute("text"), &"Hello, pravo!".into());
 //! ```
 //!
-//! and [`export_provider!`] makes a component of it. Field attributes: `required`, `optional`, `computed`, `sensitive`,
-//! `write_only`, `identity`, `path`; `replace` (a change needs a replacement; `replace = FUNCTION` decides), `keep_prior` (an update
-//! does not make it unknown), `default = VALUE`, `validate = CHECK` ([`validators`]), `deprecated = TEXT`, `block`.
-//! All but `identity` and `block` work in `#[derive(Nested)]` too. [`Object`] lists what a struct takes.
+//! [`export_provider!`] then turns the crate into a component. Fields accept these options in `#[pravo(…)]`:
 //!
-//! What several types have in common is a struct of its own, with `#[derive(Attributes)]`; `flatten` takes its attributes over
-//! as if they stood there:
+//! | Option | Meaning |
+//! |---|---|
+//! | `required`, `optional`, `computed` | Whether the user must set the attribute, may set it, or the provider sets it. |
+//! | `sensitive` | The value is hidden in output. |
+//! | `write_only` | The value is passed to the provider, but never stored. |
+//! | `identity`, `path` | The attribute identifies the real object. With `path`, it is compared as a file path. |
+//! | `replace`, `replace = FUNCTION` | A change forces a replacement, either always or if the function returns `true`. |
+//! | `keep_prior` | An update keeps the computed value instead of making it unknown. |
+//! | `default = VALUE` | The value to use if the attribute is not set. |
+//! | `validate = CHECK` | A check of the configured value; see [`validators`]. |
+//! | `deprecated = STRING` | Why the attribute should no longer be used. |
+//! | `block` | The attribute is a nested block, as in Terraform providers. |
+//!
+//! All except `identity` and `block` also work in `#[derive(Nested)]`. [`Object`] lists the options for the struct itself.
+//!
+//! To share attributes between types, put them in a struct with `#[derive(Attributes)]`. `flatten` includes them as if they were
+//! declared in place:
 //!
 //! ```
 //! use pravo_sdk::{Attr, Attributes, Context, Resource, Result};
 //!
-//! /// Where something is.
+//! /// A postal address.
 //! #[derive(Attributes)]
 //! pub struct Address {
 //!     /// The country.
@@ -67,7 +79,7 @@
 //! pub struct House {
 //!     #[pravo(flatten)]
 //!     address: Address,
-//!     /// What it is known by.
+//!     /// The ID of the house.
 //!     #[pravo(computed)]
 //!     id: Attr<String>,
 //! }
@@ -87,8 +99,8 @@
 //! # assert!(lab.server.schema().resources["demo_house"].block.attributes["country"].required);
 //! ```
 //!
-//! Kept true here: what crosses to the host is exactly what `wit/provider` says, and nothing in this crate panics on what the
-//! host sends. Deliberately absent: input and output other than [`files`], [`http`] and [`host`].
+//! The SDK exchanges exactly what `wit/provider` defines with the host, and never panics on what the host sends. All input and
+//! output goes through [`files`], [`http`] and [`host`].
 
 extern crate self as pravo_sdk;
 
@@ -135,10 +147,10 @@ pub use pravo_sdk_macros::manifest;
 #[doc = include_str!("../../docs/provider-sdk.md")]
 mod guide {}
 
-/// Makes the crate a component: exports the world's functions and writes the custom section `pravo:manifest`.
+/// Turns the crate into a component: exports the world's functions and writes the custom section `pravo:manifest`.
 ///
-/// The version is the crate's, unless `version: "1.2.3"` follows the name. The constant `PRAVO_NEEDS` has `needs`, for
-/// [`testing::Lab::with_needs`].
+/// The version is the crate's, unless `version: "1.2.3"` follows the name. The macro also defines the constant `PRAVO_NEEDS` with
+/// the value of `needs`, for use with [`testing::Lab::with_needs`].
 ///
 /// ```ignore
 /// pravo_sdk::export_provider! {
@@ -152,7 +164,7 @@ macro_rules! export_provider {
     (name: $name:literal, $(version: $version:literal,)? needs: $needs:literal, provider: $provider:ident $(,)?) => {
         $crate::manifest!($name, $($version)?, $needs);
 
-        /// What the provider states that it needs, as JSON.
+        /// The capabilities that the provider requests, as JSON.
         #[allow(dead_code)]
         pub const PRAVO_NEEDS: &str = $needs;
 

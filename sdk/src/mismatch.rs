@@ -2,20 +2,20 @@
 
 use pravo_model::{Path, PathStep};
 
-/// A value that a Rust type cannot hold.
+/// A value that a Rust type cannot represent.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{path}: {problem}")]
 pub struct Mismatch {
     /// The attribute.
     pub path: Path,
-    /// Whether the only reason is that it is not known yet.
+    /// Whether the only problem is that the value is not known yet.
     pub unknown: bool,
     /// What is wrong.
     pub problem: String,
 }
 
 impl Mismatch {
-    /// A value that is not of the type.
+    /// Creates the error for a value of the wrong type.
     pub fn wrong(problem: impl Into<String>) -> Self {
         Self { path: Path::root(), unknown: false, problem: problem.into() }
     }

@@ -8,7 +8,7 @@ use pravo_model::{Name, Value};
 
 use crate::object::Field;
 
-/// Gives a field's new value from the object and its counterpart. `None` keeps the value and descends into it.
+/// Returns a field's new value, given the object and its counterpart. `None` keeps the value and descends into it.
 pub(crate) type Rule<'a> = &'a dyn Fn(&Field, &Value, &Value) -> Option<Value>;
 
 /// Applies a rule to every field at every depth. Null attributes are left out, as in what the host sends.
@@ -77,7 +77,7 @@ pub(crate) fn without(fields: &[Field], object: &Value, selected: fn(&Field) -> 
     rewrite(fields, object, &Value::Null, &|field, _, _| selected(field).then_some(Value::Null))
 }
 
-/// A configuration with defaults where nothing is set.
+/// A configuration with defaults for the attributes that are not set.
 pub(crate) fn with_defaults(fields: &[Field], config: &Value) -> Value {
     rewrite(fields, config, &Value::Null, &|field, object, _| {
         let default = field.default.as_ref().filter(|_| field.of(object).is_null())?;

@@ -12,39 +12,39 @@ use crate::attribute::{AttributeValue, Mismatch};
 pub use field::{Change, Field};
 pub(crate) use field::{check_fields, prepared};
 
-/// A struct whose fields are attributes. Derive it.
+/// A struct whose fields are attributes. Implement it with one of the derive macros.
 ///
-/// Beside the marks of the constants below, a resource takes `plan_reads(…)`: see [`crate::Resource::plan`].
+/// In addition to the options behind the constants below, a resource accepts `plan_reads(…)`; see [`crate::Resource::plan`].
 pub trait Object: Sized {
-    /// The type name, `random_pet`.
+    /// The type name, such as `random_pet`.
     const NAME: &'static str;
-    /// Version of the stored form.
+    /// The schema version of stored objects.
     const VERSION: u64;
     /// Whether the host may read and plan several objects in one call.
     const BULK: bool = false;
-    /// `#[pravo(repeatable)]`: creating it twice does no harm, so an interrupted create runs again without `--retry`.
+    /// `#[pravo(repeatable)]`: creating the object twice does no harm, so an interrupted create runs again without `--retry`.
     const REPEATABLE: bool = false;
-    /// `#[pravo(expires)]`: it changes by the clock alone, so every plan reads it.
+    /// `#[pravo(expires)]`: the object changes with time alone, so every plan refreshes it.
     const EXPIRES: bool = false;
     /// `#[pravo(plans_delete)]`: [`crate::Resource::plan_delete`] is called when a deletion is planned.
     const PLANS_DELETE: bool = false;
     /// `#[pravo(timeout = "1h")]`: how long a create, update or delete may take.
     const TIMEOUT_SECONDS: Option<u64> = None;
-    /// Whether a field at any depth has a default, a check or a like mark.
+    /// Whether any field at any depth has a default, a check or a similar option.
     #[doc(hidden)]
     const HAS_RULES: bool = false;
-    /// Documentation.
+    /// The description that users see.
     const DESCRIPTION: &'static str;
-    /// Why it should no longer be used.
+    /// Why the type should no longer be used, if it is deprecated.
     const DEPRECATED: Option<&'static str>;
     /// The attributes.
     fn fields() -> Vec<Field>;
-    /// From a complete object.
+    /// Converts from a complete object.
     ///
     /// # Errors
-    /// Where a field's type cannot hold an attribute's value.
+    /// Fails if a field's type cannot represent its attribute's value.
     fn from_value(value: &Value) -> Result<Self, Mismatch>;
-    /// To a complete object.
+    /// Converts to a complete object.
     fn to_value(&self) -> Value;
 }
 
@@ -69,16 +69,16 @@ fn attributes<T: Object>() -> BTreeMap<Name, Attribute> {
     prepared(T::fields()).into_iter().map(|field| (Name::new_static(field.name), field.attribute)).collect()
 }
 
-/// Reads the next attribute of an object, in the order of names.
+/// Reads the next attribute of an object. Attributes must be read in name order.
 ///
 /// # Errors
-/// Where the type cannot hold the value.
+/// Fails if the type cannot represent the value.
 pub fn take<T: AttributeValue>(members: &mut Members<'_>, name: &str) -> Result<T, Mismatch> {
     T::from_value(members.next(name)).map_err(|error| error.below(PathStep::Attribute(name.into())))
 }
 
-/// An object of attributes and of the attributes of flattened structs. An attribute of one's own wins over a flattened one. What is null is
-/// left out, as in what the host sends.
+/// Builds an object from a struct's own attributes and those of its flattened structs. Its own attributes take precedence. Null attributes
+/// are omitted, as in values from the host.
 pub fn join(own: Vec<(&'static str, Value)>, flattened: Vec<Value>) -> Value {
     let mut all = Entries::new();
     for entries in flattened {
@@ -96,15 +96,15 @@ pub fn join(own: Vec<(&'static str, Value)>, flattened: Vec<Value>) -> Value {
     Value::Map(all)
 }
 
-/// The kind of an object within an attribute.
+/// The attribute kind of a nested object.
 pub fn nested_kind<T: Object>() -> AttributeKind {
     AttributeKind::Nested(Nesting::Single, attributes::<T>())
 }
 
-/// An object within an attribute.
+/// Converts a nested object from a value.
 ///
 /// # Errors
-/// Where it is no object, or a field's type cannot hold an attribute's value.
+/// Fails if the value is not an object, or a field's type cannot represent its attribute's value.
 pub fn nested_from_value<T: Object>(value: &Value) -> Result<T, Mismatch> {
     match value {
         Value::Map(_) => T::from_value(value),

@@ -1,8 +1,8 @@
-//! How a resource is planned from its schema alone, as Terraform's plugin framework plans.
+//! Plans a resource from its schema alone, the way Terraform's plugin framework does.
 //!
-//! At every depth: defaults where nothing is configured, write-only values dropped, and if anything differs from the record,
-//! every computed attribute that is not configured unknown, unless it keeps the record's value. Then come the resource's own
-//! hooks, then the changes that need a replacement.
+//! At every depth, defaults are applied to unconfigured attributes and write-only values are dropped. If anything differs from
+//! the record, every unconfigured computed attribute becomes unknown, unless it is marked `keep_prior`. The resource's own hooks
+//! run next, and finally the changes that force a replacement are determined.
 
 pub(crate) mod replace;
 
@@ -13,7 +13,7 @@ use pravo_model::schema::Nesting;
 use crate::nested::{rewrite, with_defaults, without};
 use crate::object::Field;
 
-/// The plan as far as the schema says it.
+/// The part of the plan that the schema determines.
 pub(crate) fn fill(fields: &[Field], request: &PlanRequest) -> Value {
     let desired = with_defaults(fields, &request.config);
     let is_open = |field: &Field, object: &Value| field.is_provided() && field.of(object).is_null();
@@ -36,7 +36,8 @@ pub(crate) fn fill(fields: &[Field], request: &PlanRequest) -> Value {
     planned(|field| field.keeps_prior)
 }
 
-/// Carries a hook's changes, from `seen` to `changed`, over to `original`, which may hold unknowns that the struct cannot.
+/// Applies a hook's changes, from `seen` to `changed`, to `original`, which may contain unknowns that the struct cannot
+/// represent.
 pub(crate) fn carry_over(fields: &[Field], original: &Value, seen: &Value, changed: Value) -> Value {
     if *seen == changed {
         return original.clone();

@@ -1,4 +1,4 @@
-//! A provider: its types and functions, and what makes its configured state.
+//! A provider: its types, its functions, and the function that builds its configured state.
 
 use std::any::Any;
 use std::collections::BTreeMap;
@@ -19,32 +19,32 @@ use crate::resource::{DataSource, Ephemeral, Resource};
 type Configure = Box<dyn Fn(&Value) -> Result<Box<dyn Any>>>;
 type Validate = Box<dyn Fn(&Value) -> Diagnostics>;
 
-/// What a type name stands for.
+/// The category of a type name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     /// A resource.
     Managed,
     /// A data source.
     Data,
-    /// An ephemeral.
+    /// An ephemeral resource.
     Ephemeral,
 }
 
-/// A provider whose configured state is `C`: register its types, hand it to `export_provider!`.
+/// A provider whose configured state is `C`. Register its types, then pass it to `export_provider!`.
 pub struct Provider<C = ()> {
     server: Server,
     configuration: PhantomData<C>,
 }
 
 impl Provider<()> {
-    /// A provider without configuration.
+    /// Creates a provider that has no configuration.
     pub fn new(version: &str) -> Self {
         Self::with(version, Block::default(), Box::new(|_| Diagnostics::default()), Box::new(|_| Ok(Box::new(()))))
     }
 }
 
 impl<C: 'static> Provider<C> {
-    /// A provider that makes its state `C` from a configuration `O`.
+    /// Creates a provider that builds its state `C` from a configuration `O`.
     pub fn configured<O: Object + 'static>(version: &str, configure: fn(O) -> Result<C>) -> Self {
         let (registered, schema) = Registered::<O>::new();
         let registered = Rc::new(registered);
@@ -67,7 +67,7 @@ impl<C: 'static> Provider<C> {
         Self { server, configuration: PhantomData }
     }
 
-    /// Offers a resource.
+    /// Registers a resource.
     #[must_use]
     pub fn resource<R: Resource<Configuration = C>>(mut self) -> Self {
         let (registered, mut schema) = Registered::<R>::named();
@@ -77,7 +77,7 @@ impl<C: 'static> Provider<C> {
         self
     }
 
-    /// Offers a data source.
+    /// Registers a data source.
     #[must_use]
     pub fn data_source<D: DataSource<Configuration = C>>(mut self) -> Self {
         let (registered, mut schema) = Registered::<D>::named();
@@ -87,7 +87,7 @@ impl<C: 'static> Provider<C> {
         self
     }
 
-    /// Offers an ephemeral.
+    /// Registers an ephemeral resource.
     #[must_use]
     pub fn ephemeral<E: Ephemeral<Configuration = C>>(mut self) -> Self {
         let (registered, schema) = Registered::<E>::named();
@@ -96,7 +96,7 @@ impl<C: 'static> Provider<C> {
         self
     }
 
-    /// Offers a function.
+    /// Registers a function.
     #[must_use]
     pub fn function(mut self, definition: FunctionDefinition) -> Self {
         self.server.schema.functions.insert(definition.name.to_owned(), definition.schema.clone());
@@ -104,7 +104,7 @@ impl<C: 'static> Provider<C> {
         self
     }
 
-    /// The provider as the host calls it.
+    /// Converts the provider to the form that the host calls.
     pub fn serve(self) -> Server {
         self.server
     }
@@ -125,7 +125,7 @@ pub struct Server {
 pub struct Configured(Box<dyn Any>);
 
 fn missing<T>(what: &str, name: &str) -> Reply<T> {
-    let problem = Diagnostic::error(format!("No such {what}"), format!("The provider offers no {what} {name:?}."));
+    let problem = Diagnostic::error(format!("No such {what}"), format!("The provider has no {what} {name:?}."));
     Reply { value: None, diagnostics: vec![problem] }
 }
 
@@ -135,12 +135,12 @@ pub(crate) fn only<T>(mut replies: Vec<Reply<T>>) -> Reply<T> {
 }
 
 impl Server {
-    /// What it offers.
+    /// The provider's schema.
     pub fn schema(&self) -> &ProviderSchema {
         &self.schema
     }
 
-    /// The type of the objects of a type name; [`None`] where there is no such type.
+    /// The object type for a type name, or [`None`] if there is no such type.
     pub fn object_type(&self, kind: Kind, type_name: &str) -> Option<&Type> {
         match kind {
             Kind::Managed => self.resources.get(type_name).map(|resource| resource.kind()),
@@ -149,12 +149,12 @@ impl Server {
         }
     }
 
-    /// Checks the provider's own configuration.
+    /// Validates the provider's own configuration.
     pub fn validate_provider(&self, config: &Value) -> Vec<Diagnostic> {
         (self.validate)(config).0
     }
 
-    /// Checks a body.
+    /// Validates the configuration of a resource, data source or ephemeral resource.
     pub fn validate(&self, kind: Kind, type_name: &str, config: &Value) -> Vec<Diagnostic> {
         let diagnostics = match kind {
             Kind::Managed => self.resources.get(type_name).map(|resource| resource.validate(config)),
@@ -164,7 +164,7 @@ impl Server {
         diagnostics.map_or_else(|| missing::<()>("type", type_name).diagnostics, |diagnostics| diagnostics.0)
     }
 
-    /// Brings a stored object to the current schema version.
+    /// Upgrades a stored object to the current schema version.
     pub fn upgrade(&self, stored: &StoredObject) -> Reply<Value> {
         match self.resources.get(stored.type_name.as_str()) {
             Some(resource) => resource.upgrade(stored.version, &stored.json),
@@ -181,7 +181,7 @@ impl Server {
         }
     }
 
-    /// Makes the configured state.
+    /// Builds the configured state.
     pub fn configure(&self, config: &Value) -> Reply<Configured> {
         match (self.configure)(config) {
             Ok(state) => Reply::of(Configured(state)),
@@ -220,7 +220,7 @@ impl Server {
         self.resources.get(type_name).map_or_else(|| missing("resource", type_name), |resource| resource.apply(request, &*configured.0))
     }
 
-    /// Finds an existing object.
+    /// Imports an existing object.
     pub fn import(&self, configured: &Configured, type_name: &str, id: &str) -> Reply<CurrentObject> {
         self.resources.get(type_name).map_or_else(|| missing("resource", type_name), |resource| resource.import(id, &*configured.0))
     }
@@ -230,17 +230,17 @@ impl Server {
         self.data_sources.get(type_name).map_or_else(|| missing("data source", type_name), |data| data.read(config, &*configured.0))
     }
 
-    /// Opens an ephemeral.
+    /// Opens an ephemeral resource.
     pub fn open(&self, configured: &Configured, type_name: &str, config: &Value) -> Reply<OpenedEphemeral> {
         self.ephemerals.get(type_name).map_or_else(|| missing("ephemeral", type_name), |ephemeral| ephemeral.open(config, &*configured.0))
     }
 
-    /// Prolongs an ephemeral.
+    /// Renews an ephemeral resource.
     pub fn renew(&self, configured: &Configured, type_name: &str, private: &[u8]) -> Reply<OpenedEphemeral> {
         self.ephemerals.get(type_name).map_or_else(|| missing("ephemeral", type_name), |ephemeral| ephemeral.renew(private, &*configured.0))
     }
 
-    /// Closes an ephemeral.
+    /// Closes an ephemeral resource.
     pub fn close(&self, configured: &Configured, type_name: &str, private: &[u8]) -> Reply<()> {
         self.ephemerals.get(type_name).map_or_else(|| missing("ephemeral", type_name), |ephemeral| ephemeral.close(private, &*configured.0))
     }

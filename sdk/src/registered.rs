@@ -33,12 +33,12 @@ pub(crate) trait AnyEphemeral {
     fn close(&self, private: &[u8], configuration: &dyn Any) -> Reply<()>;
 }
 
-/// A type as registered: what its struct says of itself is asked once, not in every call.
+/// A registered type. It caches the struct's metadata, so that it is not rebuilt on every call.
 pub(crate) struct Registered<T> {
     fields: Vec<Field>,
     kind: Type,
     has_write_only: bool,
-    /// Whether a field can be null or unknown although its Rust type cannot hold that.
+    /// Whether a field can be null or unknown although its Rust type cannot represent that.
     has_stand_ins: bool,
     /// Whether `plan_reads` keeps a field from the planning hooks.
     has_blanks: bool,
@@ -68,7 +68,7 @@ impl<T: Object> Registered<T> {
         (Self { fields, kind: schema.block.value_type(), has_write_only, has_stand_ins, has_blanks, object: PhantomData }, schema)
     }
 
-    /// The same for a type that is offered under its name.
+    /// Like [`Registered::new`], for a type that is registered under its name.
     pub(crate) fn named() -> (Self, ResourceSchema) {
         const { assert!(!T::NAME.is_empty(), "a type needs #[pravo(name = \"…\")]") };
         Self::new()
@@ -79,7 +79,7 @@ impl<T: Object> Registered<T> {
         self.decode_plan(value, value)
     }
 
-    /// A plan as the struct. Where a field's type cannot hold that it is unset or still to be computed, it is empty.
+    /// Decodes a plan as the struct. A field that is unset or still to be computed is empty if its type cannot represent that.
     fn decode_plan(&self, planned: &Value, config: &Value) -> std::result::Result<T, Mismatch> {
         if !self.has_stand_ins {
             return T::from_value(planned);
@@ -127,7 +127,7 @@ fn failed<V>(problems: Diagnostics) -> Reply<V> {
 
 /// The provider's configured state.
 fn state<C: 'static>(configuration: &dyn Any) -> Result<&C> {
-    let detail = "The provider's configured state is not of the type that this type asks for. This is a bug in the provider.";
+    let detail = "The provider's configured state does not match this type's Configuration. This is a bug in the provider.";
     configuration.downcast_ref().ok_or_else(|| Diagnostic::error("Wrong configuration type", detail).into())
 }
 

@@ -1,4 +1,4 @@
-//! What a provider author implements: traits for resources, data sources and ephemerals.
+//! The traits that a provider implements for its resources, data sources and ephemeral resources.
 
 use pravo_model::Path;
 use pravo_model::schema::ResourceSchema;
@@ -7,52 +7,54 @@ pub use crate::context::Context;
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics, Result};
 use crate::object::Object;
 
-/// A plan that a resource may still change. Runs after defaults, unknowns and kept values have been filled in, and before
-/// it is decided which changes need a replacement.
+/// A plan that the resource can still modify. Defaults, unknowns and kept values have been filled in, but it has not yet been
+/// decided which changes force a replacement.
 pub struct Plan<R> {
-    /// The record; `None` for a creation.
+    /// The recorded object, or `None` for a create.
     pub prior: Option<R>,
-    /// The body as configured.
+    /// The configuration.
     pub config: R,
     /// The plan so far.
     pub planned: R,
-    /// More attributes whose change needs a replacement.
+    /// Additional attributes that force a replacement.
     pub replace: Vec<Path>,
     /// Errors and warnings.
     pub diagnostics: Diagnostics,
 }
 
-/// A managed resource. Everything but `create` has a sensible default.
+/// A managed resource. Only `create` is required; every other method has a default.
 pub trait Resource: Object + 'static {
     /// The provider's configured state.
     type Configuration: 'static;
 
-    /// Checks a body beyond its attributes' own checks. Not asked while something is unknown that the struct cannot hold.
+    /// Validates the configuration, beyond the checks on individual attributes. It is not called while the configuration has an
+    /// unknown value that the struct cannot represent.
     fn validate(config: &Self, diagnostics: &mut Diagnostics) {
         let _ = (config, diagnostics);
     }
 
-    /// Changes the plan of a creation or update.
+    /// Modifies the plan for a create or update.
     ///
-    /// An unknown value in a field that is no [`crate::Attr`] puts this hook off until the apply. `#[pravo(plan_reads(a, b))]` on the
-    /// struct limits that to the named fields: the others that can be configured and are no `Attr` are then always empty here.
+    /// An unknown value in a field that is not an [`crate::Attr`] defers this hook until the apply. `#[pravo(plan_reads(a, b))]` on
+    /// the struct limits that to the listed fields. Other configurable fields that are not an `Attr` are then always empty here.
     fn plan(plan: &mut Plan<Self>) {
         let _ = plan;
     }
 
-    /// Checks a body with the provider's configuration. It runs in a plan, not in `pravo validate`, which configures nothing.
+    /// Validates the configuration with access to the provider's configured state. It runs during a plan, but not in `pravo
+    /// validate`, which does not configure providers.
     ///
     /// # Errors
-    /// Where the body is refused.
+    /// Return an error to reject the configuration.
     fn validate_with(config: &Self, context: &Context<'_, Self::Configuration>) -> Result<()> {
         let _ = (config, context);
         Ok(())
     }
 
-    /// As [`Resource::plan`] and after it, with the provider's configuration and the object's private data.
+    /// Like [`Resource::plan`], but runs after it, with access to the provider's configured state and the object's private data.
     ///
     /// # Errors
-    /// Where the change is refused.
+    /// Return an error to reject the change.
     fn plan_with(plan: &mut Plan<Self>, context: &Context<'_, Self::Configuration>) -> Result<()> {
         let _ = (plan, context);
         Ok(())
@@ -66,73 +68,74 @@ pub trait Resource: Object + 'static {
         }
     }
 
-    /// Warns of a deletion or refuses it, before anything is applied. Called for a type with `#[pravo(plans_delete)]`.
+    /// Warns about a deletion or rejects it, before anything is applied. It is only called for types with
+    /// `#[pravo(plans_delete)]`.
     ///
     /// # Errors
-    /// Where the object must not be deleted.
+    /// Return an error if the object must not be deleted.
     fn plan_delete(recorded: &Self, context: &Context<'_, Self::Configuration>) -> Result<()> {
         let _ = recorded;
         context.ran_default.set(true);
         Ok(())
     }
 
-    /// Amends the schema that was derived from the struct.
+    /// Adjusts the schema that was derived from the struct.
     fn schema(schema: &mut ResourceSchema) {
         let _ = schema;
     }
 
-    /// Makes the object. Computed attributes of `planned` are unknown: fill them in.
+    /// Creates the object. The computed attributes of `planned` are unknown, and this method must fill them in.
     ///
     /// # Errors
-    /// Where it could not be made; see [`Context::partial`].
+    /// Return an error if the object could not be created. If it was partly created, call [`Context::partial`] first.
     fn create(planned: Self, context: &Context<'_, Self::Configuration>) -> Result<Self>;
 
-    /// Looks at the object; `None` where it is gone.
+    /// Reads the object's current state. Returns `None` if it no longer exists.
     ///
     /// # Errors
-    /// Where it could not be looked at.
+    /// Return an error if the object could not be read.
     fn read(recorded: Self, context: &Context<'_, Self::Configuration>) -> Result<Option<Self>> {
         let _ = context;
         Ok(Some(recorded))
     }
 
-    /// Looks at several objects of a `bulk` type at once: one result for each, in their order.
+    /// Reads several objects of a `bulk` type at once. Must return one result for each, in the same order.
     fn read_all(recorded: Vec<(Self, &Context<'_, Self::Configuration>)>) -> Vec<Result<Option<Self>>> {
         recorded.into_iter().map(|(recorded, context)| Self::read(recorded, context)).collect()
     }
 
-    /// Changes the object in place.
+    /// Updates the object in place.
     ///
     /// # Errors
-    /// Where it could not be changed.
+    /// Return an error if the object could not be updated.
     fn update(prior: Self, planned: Self, context: &Context<'_, Self::Configuration>) -> Result<Self> {
         let _ = (prior, context);
         Ok(planned)
     }
 
-    /// Deletes the object; an object that is gone already is no error.
+    /// Deletes the object. This should succeed if the object is already gone.
     ///
     /// # Errors
-    /// Where it could not be deleted.
+    /// Return an error if the object could not be deleted.
     fn delete(recorded: Self, context: &Context<'_, Self::Configuration>) -> Result<()> {
         let _ = (recorded, context);
         Ok(())
     }
 
-    /// Finds an object that exists by its id.
+    /// Looks up an existing object by its ID.
     ///
     /// # Errors
-    /// Where there is none, and, as by default, where the type offers no import.
+    /// Return an error if there is no such object. The default implementation reports that the type does not support import.
     fn import(id: &str, context: &Context<'_, Self::Configuration>) -> Result<Self> {
         let _ = (id, context);
         Err(Diagnostic::error("Resource Import Not Implemented", format!("This resource does not support import: {} has no import.", Self::NAME))
             .into())
     }
 
-    /// Brings the attributes that an older version stored, as JSON, to the form of the current version.
+    /// Converts attributes that an older version stored, as JSON, to the form of the current version.
     ///
     /// # Errors
-    /// Where it cannot, and, as by default, where no upgrade from the version is known.
+    /// Return an error if they cannot be converted. The default implementation reports that no upgrade is available.
     fn upgrade(version: u64, stored: serde_json::Value) -> Result<serde_json::Value> {
         let _ = stored;
         Err(Diagnostic::error(
@@ -148,31 +151,31 @@ pub trait DataSource: Object + 'static {
     /// The provider's configured state.
     type Configuration: 'static;
 
-    /// Checks a body beyond its attributes' own checks.
+    /// Validates the configuration, beyond the checks on individual attributes.
     fn validate(config: &Self, diagnostics: &mut Diagnostics) {
         let _ = (config, diagnostics);
     }
 
-    /// Amends the schema that was derived from the struct.
+    /// Adjusts the schema that was derived from the struct.
     fn schema(schema: &mut ResourceSchema) {
         let _ = schema;
     }
 
-    /// Reads it: `config` with the computed attributes filled in.
+    /// Reads the data source, and returns `config` with the computed attributes filled in.
     ///
     /// # Errors
-    /// Where it cannot be read.
+    /// Return an error if it cannot be read.
     fn read(config: Self, context: &Context<'_, Self::Configuration>) -> Result<Self>;
 }
 
-/// An opened ephemeral.
+/// An opened ephemeral resource.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Opened<T> {
     /// The attributes.
     pub value: T,
-    /// What renewing and closing need to know.
+    /// Data that is passed to `renew` and `close`.
     pub private: Vec<u8>,
-    /// After how many milliseconds it wants to be renewed.
+    /// The number of milliseconds after which it must be renewed.
     pub renew_after: Option<u64>,
 }
 
@@ -182,35 +185,35 @@ impl<T> From<T> for Opened<T> {
     }
 }
 
-/// An ephemeral: opened when it is needed, closed after, never stored.
+/// An ephemeral resource. It is opened when needed, closed afterwards, and never stored.
 pub trait Ephemeral: Object + 'static {
     /// The provider's configured state.
     type Configuration: 'static;
 
-    /// Checks a body beyond its attributes' own checks.
+    /// Validates the configuration, beyond the checks on individual attributes.
     fn validate(config: &Self, diagnostics: &mut Diagnostics) {
         let _ = (config, diagnostics);
     }
 
-    /// Opens it.
+    /// Opens the resource.
     ///
     /// # Errors
-    /// Where it cannot be opened.
+    /// Return an error if it cannot be opened.
     fn open(config: Self, context: &Context<'_, Self::Configuration>) -> Result<Opened<Self>>;
 
-    /// Prolongs it: new private bytes, and when to come again.
+    /// Renews the resource. Returns new private data, and when to renew it next.
     ///
     /// # Errors
-    /// Where it cannot be prolonged.
+    /// Return an error if it cannot be renewed.
     fn renew(private: &[u8], context: &Context<'_, Self::Configuration>) -> Result<Opened<()>> {
         let _ = context;
         Ok(Opened { value: (), private: private.to_vec(), renew_after: None })
     }
 
-    /// Closes it.
+    /// Closes the resource.
     ///
     /// # Errors
-    /// Where it cannot be closed.
+    /// Return an error if it cannot be closed.
     fn close(private: &[u8], context: &Context<'_, Self::Configuration>) -> Result<()> {
         let _ = (private, context);
         Ok(())

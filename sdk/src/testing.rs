@@ -1,7 +1,7 @@
-//! Tests of a provider without WebAssembly.
+//! Test a provider natively, without WebAssembly.
 //!
-//! A [`Lab`] takes the steps that pravo takes, and judges plans and results by pravo's own rules. A directory ([`with_root`]) and a
-//! scripted server ([`Script`], [`with_server`]) stand in for the world. Pauses take no time.
+//! A [`Lab`] performs the same steps as pravo, and checks plans and results against pravo's own rules. A directory ([`with_root`])
+//! and a scripted server ([`Script`], [`with_server`]) replace the outside world. Pauses take no time.
 
 mod host;
 mod lab;
@@ -20,5 +20,5 @@ pub use meter::Allocator;
 pub use sandbox::with_interrupt;
 pub use script::Script;
 
-/// What [`crate::host::project_id`] gives in native tests.
+/// The value of [`crate::host::project_id`] in native tests.
 pub const PROJECT_ID: &str = "test";

@@ -14,7 +14,7 @@ use crate::object::Object;
 
 const COMBINATION: &str = "Invalid Attribute Combination";
 
-/// Why a configured value is refused.
+/// Why a configured value was rejected.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
     /// What is wrong, on one line.
@@ -24,7 +24,7 @@ pub struct Problem {
 }
 
 impl Problem {
-    /// A problem with words of its own.
+    /// Creates a problem with a custom summary.
     pub fn new(summary: impl Into<String>, detail: impl Into<String>) -> Self {
         Self { summary: summary.into(), detail: detail.into() }
     }
@@ -36,12 +36,13 @@ impl From<String> for Problem {
     }
 }
 
-/// A check of an attribute's type: a function over the value within an [`Attr`], an [`Option`], or the bare value.
+/// A check for an attribute of type `T`. It is implemented for functions of the bare value, or of the value inside an [`Attr`] or
+/// [`Option`].
 pub trait Check<T> {
-    /// Checks it.
+    /// Checks a value.
     ///
     /// # Errors
-    /// Where the value is refused.
+    /// Fails if the value is rejected.
     fn check(&self, value: &T) -> Result<(), Problem>;
 }
 
@@ -69,19 +70,19 @@ macro_rules! bare {
 
 bare!([] bool, [] i64, [] Number, [] String, [] Value, [T] Vec<T>, [T] BTreeSet<T>, [T] BTreeMap<String, T>, [T: Object] T);
 
-/// The largest value.
+/// Requires a value of at most `largest`.
 pub fn at_most<T: PartialOrd + Display>(largest: T) -> impl Fn(&T) -> Result<(), Problem> {
     move |value| if *value > largest { Err(format!("The value must be at most {largest}, got: {value}.").into()) } else { Ok(()) }
 }
 
-/// The least value.
+/// Requires a value of at least `least`.
 pub fn at_least<T: PartialOrd + Display>(least: T) -> impl Fn(&T) -> Result<(), Problem> {
     move |value| {
         if *value < least { Err(format!("The value must be at least {least}, got: {value}.").into()) } else { Ok(()) }
     }
 }
 
-/// The least and the largest value.
+/// Requires a value between `least` and `largest`, inclusive.
 pub fn between<T: PartialOrd + Display>(least: T, largest: T) -> impl Fn(&T) -> Result<(), Problem> {
     move |value| {
         if *value < least || *value > largest {
@@ -91,14 +92,14 @@ pub fn between<T: PartialOrd + Display>(least: T, largest: T) -> impl Fn(&T) -> 
     }
 }
 
-/// One of some texts.
+/// Requires one of the given strings.
 pub fn one_of(choices: &'static [&'static str]) -> impl Fn(&String) -> Result<(), Problem> {
     move |value| {
         if choices.contains(&value.as_str()) { Ok(()) } else { Err(format!("The value must be one of {choices:?}, got: {value:?}.").into()) }
     }
 }
 
-/// One of some values of any type, such as `among([2048, 4096])`.
+/// Requires one of the given values of any type, such as `among([2048, 4096])`.
 pub fn among<T: PartialEq<C> + Debug, C: Debug, const N: usize>(choices: [C; N]) -> impl Fn(&T) -> Result<(), Problem> {
     move |value| {
         if choices.iter().any(|choice| value == choice) {
@@ -109,7 +110,8 @@ pub fn among<T: PartialEq<C> + Debug, C: Debug, const N: usize>(choices: [C; N])
     }
 }
 
-/// A text in which a regular expression finds a match; anchor it with `^` and `$`. The message does not quote the value.
+/// Requires a string that contains a match for a regular expression. Use `^` and `$` to anchor it. The error does not quote the
+/// value.
 pub fn matches(pattern: &'static str) -> impl Fn(&String) -> Result<(), Problem> {
     let regex = LazyCell::new(move || Regex::new(pattern));
     move |value| match &*regex {
@@ -119,7 +121,7 @@ pub fn matches(pattern: &'static str) -> impl Fn(&String) -> Result<(), Problem>
     }
 }
 
-/// The number of characters of a text, or of elements of a collection: `length(1..=63)`.
+/// Limits the number of characters in a string, or of elements in a collection: `length(1..=63)`.
 pub fn length<T: Measured>(range: impl RangeBounds<usize>) -> impl Fn(&T) -> Result<(), Problem> {
     move |value| {
         let Some(length) = value.length().filter(|length| !range.contains(length)) else { return Ok(()) };
@@ -133,7 +135,7 @@ pub fn length<T: Measured>(range: impl RangeBounds<usize>) -> impl Fn(&T) -> Res
     }
 }
 
-/// What [`length`] can check.
+/// A type that [`length`] can check.
 pub trait Measured {
     /// The length, if it is known.
     fn length(&self) -> Option<usize>;
@@ -164,7 +166,7 @@ impl<T> Measured for BTreeMap<String, T> {
     }
 }
 
-/// A check of every element of a list or a set: `each(one_of(&["tcp", "udp"]))`.
+/// Applies a check to every element of a list or set: `each(one_of(&["tcp", "udp"]))`.
 pub fn each<L, T>(check: impl Check<T>) -> impl Fn(&L) -> Result<(), Problem>
 where
     for<'l> &'l L: IntoIterator<Item = &'l T>,
@@ -172,7 +174,8 @@ where
     move |elements| elements.into_iter().try_for_each(|element| check.check(element))
 }
 
-/// For a type's `validate`: exactly one of some attributes is set. Each of them gets the error; an unknown one puts the check off.
+/// For a type's `validate`: requires exactly one of the attributes to be set. The error is reported on each of them. The check is
+/// skipped while any of them is unknown.
 pub fn exactly_one_of<T>(attributes: &[(&str, &Attr<T>)], diagnostics: &mut Diagnostics) {
     let set = attributes.iter().filter(|(_, value)| !value.is_null()).count();
     if set == 1 || attributes.iter().any(|(_, value)| value.is_unknown()) {
@@ -186,21 +189,21 @@ pub fn exactly_one_of<T>(attributes: &[(&str, &Attr<T>)], diagnostics: &mut Diag
     }
 }
 
-/// A check with another summary.
+/// Replaces the summary of a check's error.
 pub fn titled<T>(summary: &'static str, check: impl Fn(&T) -> Result<(), Problem>) -> impl Fn(&T) -> Result<(), Problem> {
     move |value| check(value).map_err(|problem| Problem::new(summary, problem.detail))
 }
 
-/// For a type's `validate`: an attribute must not be set beside another.
+/// For a type's `validate`: forbids setting both attributes.
 pub fn conflicts_with<A, B>((name, value): (&str, &Attr<A>), (other_name, other): (&str, &Attr<B>), diagnostics: &mut Diagnostics) {
     if value.known().is_some() && other.known().is_some() {
-        diagnostics.push(Diagnostic::error(COMBINATION, format!("{name} and {other_name} exclude each other: remove one.")).at_attribute(name));
+        diagnostics.push(Diagnostic::error(COMBINATION, format!("{name} and {other_name} are mutually exclusive: remove one.")).at_attribute(name));
     }
 }
 
-/// For a type's `validate`: an attribute that is set needs another.
+/// For a type's `validate`: if the first attribute is set, requires the second.
 pub fn requires<A, B>((name, value): (&str, &Attr<A>), (other_name, other): (&str, &Attr<B>), diagnostics: &mut Diagnostics) {
     if value.known().is_some() && other.is_null() {
-        diagnostics.push(Diagnostic::error(COMBINATION, format!("{other_name} must be set beside {name}.")).at_attribute(name));
+        diagnostics.push(Diagnostic::error(COMBINATION, format!("{other_name} must be set if {name} is set.")).at_attribute(name));
     }
 }

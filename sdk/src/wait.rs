@@ -1,4 +1,4 @@
-//! Waiting until a remote object reaches a state. Without the `clock` grant, only the pauses count towards the timeout.
+//! Waits until a remote object reaches a state. Without the `clock` grant, only the pauses count towards the timeout.
 
 use std::time::{Duration, Instant};
 
@@ -7,16 +7,16 @@ use humantime::format_duration;
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Result};
 use crate::host;
 
-/// The result of one look at the object.
+/// The result of polling the object once.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Poll<T> {
-    /// It has the state.
+    /// The object has reached the state.
     Ready(T),
-    /// Not yet; the text tells people how far it is.
+    /// The object has not reached the state yet. The string describes its progress to the user.
     Pending(String),
 }
 
-/// Polls with growing pauses, reports progress, and ends when the operator interrupts the run.
+/// Polls with increasing pauses, reports progress, and stops if the operator interrupts the run.
 ///
 /// ```
 /// use std::time::Duration;
@@ -50,10 +50,10 @@ impl Wait {
         Self { first_pause, longest_pause: longest.max(first_pause), ..self }
     }
 
-    /// Polls at once, after each pause, and a last time when the time is up.
+    /// Polls immediately, after each pause, and one last time when the timeout expires.
     ///
     /// # Errors
-    /// The first error of `poll`, a timeout or an interruption. The last two name the last state.
+    /// Fails on the first error from `poll`, on timeout, or on interruption. The last two errors include the last state.
     pub fn until<T>(self, mut poll: impl FnMut() -> Result<Poll<T>>) -> Result<T> {
         let (what, start, mut slept) = (&self.what, Instant::now(), Duration::ZERO);
         let (mut pause, mut reported) = (self.first_pause, None);

@@ -1,6 +1,6 @@
 //! The generated bindings of `wit/provider`.
 
-/// What wit-bindgen makes of the world.
+/// The bindings that wit-bindgen generates for the world.
 #[allow(unsafe_code, missing_docs, clippy::all, clippy::pedantic)]
 pub mod bindings {
     wit_bindgen::generate!({

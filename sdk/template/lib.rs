@@ -1,4 +1,4 @@
-//! A provider of greeting cards: each is a file.
+//! An example provider that manages greeting cards. Each card is a file.
 
 use pravo_sdk::files::{self, ErrorCode, WriteMode};
 use pravo_sdk::{Attr, Context, Resource, Result};
@@ -7,13 +7,13 @@ use pravo_sdk::{Attr, Context, Resource, Result};
 #[derive(Resource)]
 #[pravo(name = "greeting_card")]
 pub struct Card {
-    /// Who is greeted. Another name is another card.
+    /// The person to greet. Changing it replaces the card.
     #[pravo(required, replace)]
     name: String,
-    /// How.
+    /// The word to greet them with.
     #[pravo(optional, default = "Hello")]
     word: Attr<String>,
-    /// The file that the card is in.
+    /// The path of the card's file.
     #[pravo(computed, keep_prior)]
     id: Attr<String>,
 }

@@ -68,7 +68,11 @@ fn a_project_lives_from_init_to_destroy() {
 
     for (right, wrong, help) in [
         ("ebs: volume_size: 20", "ebs: [{volume_size: 20}]", "there can be at most one ebs, so write it as a struct"),
-        (r#"[{name: "user", type: "S"}, {name: "item", type: "S"}]"#, r#"{name: "only"}"#, "attribute must be a list, even if it has only one element"),
+        (
+            r#"[{name: "user", type: "S"}, {name: "item", type: "S"}]"#,
+            r#"{name: "only"}"#,
+            "attribute must be a list, even if it has only one element",
+        ),
     ] {
         project.edit(right, wrong);
         project.expect("validate", 1, &[help]);

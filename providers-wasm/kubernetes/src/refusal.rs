@@ -125,7 +125,9 @@ impl Status {
     pub fn advice(&self) -> &'static str {
         match self.code {
             401 => "The kubeconfig's credential is wrong or has expired; log in again.",
-            403 if self.message.contains("cannot patch") => "The kubeconfig's user needs this permission for a plan too, because a plan is a dry run.",
+            403 if self.message.contains("cannot patch") => {
+                "The kubeconfig's user needs this permission for a plan too, because a plan is a dry run."
+            }
             409 if self.details.causes.iter().any(|cause| cause.reason == "FieldManagerConflict") => {
                 "Take these fields over with force: true, or leave them to that manager by removing them from the manifest."
             }

@@ -31,7 +31,9 @@ pub fn rules(attributes: &[&str]) -> Vec<SensitiveRule> {
 
 pub fn check_paths<'p>(paths: impl IntoIterator<Item = &'p String>) -> Result<(), Problem> {
     let malformed = paths.into_iter().find(|path| pattern_steps(path).is_none());
-    malformed.map_or(Ok(()), |path| Err(Problem::new(format!("{path:?} is not a valid path"), r#"Write paths such as spec.users[0].name or data."tls.key"."#)))
+    malformed.map_or(Ok(()), |path| {
+        Err(Problem::new(format!("{path:?} is not a valid path"), r#"Write paths such as spec.users[0].name or data."tls.key"."#))
+    })
 }
 
 /// Rejects a path that starts with an attribute of the resource, or that is JSONPath, since it would hide nothing.

@@ -7,9 +7,7 @@ pub fn bytes(count: i64) -> Result<Vec<u8>> {
     let mut bytes = Vec::new();
     let length = usize::try_from(count)
         .map_err(|_| Diagnostic::error("Invalid length", format!("Cannot generate {count} bytes: the length must be 0 or more.")))?;
-    bytes
-        .try_reserve_exact(length)
-        .map_err(|_| Diagnostic::error("Invalid length", format!("{count} bytes exceed the provider's memory limit.")))?;
+    bytes.try_reserve_exact(length).map_err(|_| Diagnostic::error("Invalid length", format!("{count} bytes exceed the provider's memory limit.")))?;
     bytes.resize(length, 0);
     fill(&mut bytes)?;
     Ok(bytes)

@@ -10,15 +10,15 @@ pub fn expand(item: &ItemFn) -> Result<TokenStream, Error> {
     let (name, visibility) = (&item.sig.ident, &item.vis);
     let (label, description) = (name.to_string(), documentation(&item.attrs));
     let ReturnType::Type(_, output) = &item.sig.output else {
-        return Err(Error::new_spanned(&item.sig, "a provider's function returns Result<T, FunctionError>"));
+        return Err(Error::new_spanned(&item.sig, "a provider function must return Result<T, FunctionError>"));
     };
     let (mut parameters, mut arguments) = (Vec::new(), Vec::new());
     for (index, input) in item.sig.inputs.iter().enumerate() {
         let FnArg::Typed(input) = input else {
-            return Err(Error::new_spanned(input, "a provider's function has no receiver"));
+            return Err(Error::new_spanned(input, "a provider function cannot take `self`"));
         };
         let Pat::Ident(ident) = &*input.pat else {
-            return Err(Error::new_spanned(input, "a parameter is a name"));
+            return Err(Error::new_spanned(input, "each parameter must be a plain name, not a pattern"));
         };
         let (parameter, kind) = (ident.ident.to_string(), &input.ty);
         parameters.push(quote!(::pravo_sdk::function::parameter::<#kind>(#parameter)));
@@ -26,11 +26,11 @@ pub fn expand(item: &ItemFn) -> Result<TokenStream, Error> {
     }
     Ok(quote! {
         #item
-        #[doc = concat!("The provider's function `", #label, "`.")]
+        #[doc = concat!("The provider function `", #label, "`.")]
         #visibility mod #name {
             #[allow(unused_imports)]
             use super::*;
-            /// What a provider registers.
+            /// The definition to register with `Provider::function`.
             pub fn definition() -> ::pravo_sdk::FunctionDefinition {
                 ::pravo_sdk::function::define::<#output>(
                     #label,

@@ -1,4 +1,4 @@
-//! The words of `#[pravo(…)]` on a struct.
+//! Parses the options of `#[pravo(…)]` on a struct.
 
 use proc_macro2::TokenStream;
 use quote::quote;
@@ -7,10 +7,10 @@ use syn::{DeriveInput, Error, Field, FieldsNamed, Ident, LitInt, LitStr};
 
 use crate::marks::Role;
 
-const USAGE: &str = "a struct takes name, version and deprecated; a resource also bulk, repeatable, expires, plans_delete, plan_reads and timeout";
+const USAGE: &str = "unknown option: a struct accepts name, version and deprecated; a resource also accepts bulk, repeatable, expires, plans_delete, plan_reads and timeout";
 
 pub struct Head {
-    /// The constants of `Object` that the words set.
+    /// The constants of `Object` that the options set.
     pub constants: TokenStream,
     plan_reads: Option<Vec<Ident>>,
 }
@@ -48,13 +48,13 @@ impl Head {
         Ok(Self { constants, plan_reads })
     }
 
-    /// Whether there is a `plan_reads` that leaves the field out.
+    /// Whether the struct has a `plan_reads` that omits this field.
     pub fn is_unread(&self, field: &Field) -> bool {
         self.plan_reads.as_ref().zip(field.ident.as_ref()).is_some_and(|(read, name)| !read.contains(name))
     }
 }
 
-/// `(a, b)`.
+/// Parses `(a, b)`.
 fn field_names(input: ParseStream<'_>, fields: &FieldsNamed) -> Result<Vec<Ident>, Error> {
     let list;
     syn::parenthesized!(list in input);
@@ -65,5 +65,5 @@ fn field_names(input: ParseStream<'_>, fields: &FieldsNamed) -> Result<Vec<Ident
 
 fn seconds(text: &LitStr) -> Result<u64, Error> {
     let seconds = humantime::parse_duration(&text.value()).ok().map(|duration| duration.as_secs());
-    seconds.filter(|seconds| (1..=86_400).contains(seconds)).ok_or_else(|| Error::new_spanned(text, r#"a timeout is from "1s" to "24h""#))
+    seconds.filter(|seconds| (1..=86_400).contains(seconds)).ok_or_else(|| Error::new_spanned(text, r#"the timeout must be between "1s" and "24h""#))
 }

@@ -1,6 +1,6 @@
-//! Macros of the provider SDK: one struct is schema, codec and documentation.
+//! Macros for the provider SDK. They derive a schema, a codec and documentation from a single struct.
 //!
-//! The attributes are documented in `pravo-sdk`, where the macros are exported from.
+//! The macros are re-exported by `pravo-sdk`, which documents their options.
 
 mod function;
 mod head;
@@ -13,37 +13,37 @@ use syn::{DeriveInput, parse_macro_input};
 
 use crate::marks::Role;
 
-/// Makes a struct a managed resource's attributes.
+/// Derives the attributes of a managed resource from a struct.
 #[proc_macro_derive(Resource, attributes(pravo))]
 pub fn resource(input: TokenStream) -> TokenStream {
     object(input, Role::Resource)
 }
 
-/// Makes a struct a data source's attributes.
+/// Derives the attributes of a data source from a struct.
 #[proc_macro_derive(DataSource, attributes(pravo))]
 pub fn data_source(input: TokenStream) -> TokenStream {
     object(input, Role::Unplanned)
 }
 
-/// Makes a struct an ephemeral's attributes.
+/// Derives the attributes of an ephemeral resource from a struct.
 #[proc_macro_derive(Ephemeral, attributes(pravo))]
 pub fn ephemeral(input: TokenStream) -> TokenStream {
     object(input, Role::Unplanned)
 }
 
-/// Makes a struct a provider's configuration.
+/// Derives a provider's configuration from a struct.
 #[proc_macro_derive(Configuration, attributes(pravo))]
 pub fn configuration(input: TokenStream) -> TokenStream {
     object(input, Role::Unplanned)
 }
 
-/// Makes a struct attributes that other structs take over with `#[pravo(flatten)]`.
+/// Derives a set of attributes that other structs can include with `#[pravo(flatten)]`.
 #[proc_macro_derive(Attributes, attributes(pravo))]
 pub fn attributes(input: TokenStream) -> TokenStream {
     object(input, Role::Attributes)
 }
 
-/// Makes a struct the attributes of an object within an attribute.
+/// Derives the attributes of an object that is nested in another attribute.
 #[proc_macro_derive(Nested, attributes(pravo))]
 pub fn nested(input: TokenStream) -> TokenStream {
     object(input, Role::Nested)
@@ -54,14 +54,15 @@ fn object(input: TokenStream, role: Role) -> TokenStream {
     object::derive(&input, role).unwrap_or_else(syn::Error::into_compile_error).into()
 }
 
-/// Makes a Rust function a provider's function: beside `fn name` there is a `name::definition()` to register.
+/// Turns a Rust function into a provider function. For `fn name`, it generates `name::definition()`, which you register with the
+/// provider.
 #[proc_macro_attribute]
 pub fn function(_: TokenStream, item: TokenStream) -> TokenStream {
     let item = parse_macro_input!(item as syn::ItemFn);
     function::expand(&item).unwrap_or_else(syn::Error::into_compile_error).into()
 }
 
-/// The custom section of a component; part of `export_provider!`.
+/// Generates a component's custom section. Used by `export_provider!`.
 #[doc(hidden)]
 #[proc_macro]
 pub fn manifest(input: TokenStream) -> TokenStream {

@@ -5,7 +5,7 @@ use quote::quote;
 use syn::parse::{Parse, ParseStream};
 use syn::{Error, LitByteStr, LitStr, Token};
 
-/// `"name", "version", "needs as JSON"`; an empty place for the version stands for the crate's.
+/// `"name", "version", "needs as JSON"`. If the version is omitted, the crate's version is used.
 struct Manifest {
     name: LitStr,
     version: Option<LitStr>,
@@ -25,7 +25,7 @@ impl Parse for Manifest {
 pub fn expand(input: TokenStream) -> Result<TokenStream, Error> {
     let Manifest { name, version, needs } = syn::parse2(input)?;
     let version = version.map_or_else(|| std::env::var("CARGO_PKG_VERSION"), |version| Ok(version.value()));
-    let version = version.map_err(|_| Error::new_spanned(&name, "CARGO_PKG_VERSION is not set: give `version`"))?;
+    let version = version.map_err(|_| Error::new_spanned(&name, "CARGO_PKG_VERSION is not set: specify `version`"))?;
     let text = format!("{{\"world\":\"0.2\",\"name\":{:?},\"version\":{:?},\"needs\":{}}}", name.value(), version, needs.value().trim());
     let bytes = LitByteStr::new(text.as_bytes(), name.span());
     let length = text.len();

@@ -1,4 +1,4 @@
-//! The words of `#[pravo(…)]` on a field, and which of them go together.
+//! Parses the options of `#[pravo(…)]` on a field, and checks that they are compatible.
 
 use proc_macro2::TokenStream;
 use quote::{quote, quote_spanned};
@@ -16,15 +16,15 @@ pub enum Role {
     Nested,
 }
 
-/// Words that exclude each other, and why.
+/// Options that are mutually exclusive, with the reason.
 const CONFLICTS: [(&str, &[&str], &str); 4] = [
     ("required", &["optional", "computed", "default"], "a required attribute is always configured"),
     ("write_only", &["computed", "default", "identity"], "a write-only attribute is null in every plan and record"),
-    ("write_only", &["replace"], "a write-only value is not stored, so no change of it is seen; add a version attribute with `replace`"),
-    ("block", &["required", "computed", "default", "sensitive", "write_only"], "a block has no such mark; put it on the block's attributes"),
+    ("write_only", &["replace"], "a write-only value is not stored, so changes to it cannot be detected; add a version attribute with `replace`"),
+    ("block", &["required", "computed", "default", "sensitive", "write_only"], "put this option on the block's attributes instead"),
 ];
 
-/// The words of one field, in order.
+/// The options of one field, in order.
 pub struct Marks(Vec<(Ident, Option<Expr>)>);
 
 impl Marks {
@@ -39,12 +39,12 @@ impl Marks {
         }
         marks.check(role)?;
         if role == Role::Resource && marks.find(&["required", "optional", "computed", "default", "flatten", "block"]).is_none() {
-            return Err(Error::new_spanned(&field.ident, "nobody can set this attribute: mark it `required`, `optional` or `computed`"));
+            return Err(Error::new_spanned(&field.ident, "this attribute can never be set: mark it `required`, `optional` or `computed`"));
         }
         Ok(marks)
     }
 
-    /// The first of some words that the field has.
+    /// The first option on the field that is one of `words`.
     pub fn find(&self, words: &[&str]) -> Option<&Ident> {
         self.0.iter().map(|(word, _)| word).find(|word| words.iter().any(|wanted| word == wanted))
     }
@@ -55,23 +55,23 @@ impl Marks {
 
     fn check(&self, role: Role) -> Result<(), Error> {
         if let Some(word) = self.find(&["flatten"]).filter(|_| self.0.len() > 1) {
-            return Err(Error::new_spanned(word, "flatten stands alone: what it brings along is said in the struct that is flattened"));
+            return Err(Error::new_spanned(word, "`flatten` cannot be combined with other options: put them on the fields of the flattened struct"));
         }
         for (one, others, reason) in CONFLICTS {
             if let Some(other) = self.find(others).filter(|_| self.has(one)) {
-                return Err(Error::new_spanned(other, format!("`{one}` and `{other}` exclude each other: {reason}")));
+                return Err(Error::new_spanned(other, format!("`{one}` and `{other}` are mutually exclusive: {reason}")));
             }
         }
         if let Some(word) = self.find(&["path"]).filter(|_| !self.has("identity")) {
-            return Err(Error::new_spanned(word, "`path` works only beside `identity`"));
+            return Err(Error::new_spanned(word, "`path` requires `identity`"));
         }
         match self.find(&["identity", "block"]).filter(|_| role == Role::Nested) {
-            Some(word) => Err(Error::new_spanned(word, format!("`{word}` works only on a top-level attribute"))),
+            Some(word) => Err(Error::new_spanned(word, format!("`{word}` can only be used on a top-level attribute"))),
             None => Ok(()),
         }
     }
 
-    /// The calls of `Field`'s methods.
+    /// Generates the calls to `Field`'s builder methods.
     pub fn calls(&self, field: &Field) -> Result<TokenStream, Error> {
         let kind = &field.ty;
         let call = |(word, value): &(Ident, Option<Expr>)| match (word.to_string().as_str(), value) {
@@ -84,14 +84,14 @@ impl Marks {
             ("deprecated", Some(reason)) => Ok(quote!(.deprecated(#reason))),
             _ => Err(Error::new_spanned(
                 word,
-                "a field takes required, optional, computed, sensitive, write_only, keep_prior, identity, path, block, replace, \
-                 replace = FUNCTION, default = VALUE, validate = CHECK and deprecated = TEXT, or flatten alone",
+                "unknown option: a field accepts required, optional, computed, sensitive, write_only, keep_prior, identity, path, block, replace, \
+                 replace = FUNCTION, default = VALUE, validate = CHECK and deprecated = STRING, or only flatten",
             )),
         };
         self.0.iter().map(call).collect()
     }
 
-    /// A word that does nothing here, and where it would.
+    /// An option that has no effect here, and where it would have one.
     fn without_effect(&self, role: Role) -> Option<(&Ident, &'static str)> {
         let rules: [(&[&str], _, _); 3] = [
             (&["replace", "keep_prior", "identity", "write_only"], role != Role::Unplanned, "in a resource"),
@@ -101,7 +101,7 @@ impl Marks {
         rules.into_iter().find_map(|(words, works, condition)| Some((self.find(words).filter(|_| !works)?, condition)))
     }
 
-    /// Compile-time checks that need the field's type, and a warning for a word that is harmless but has no effect.
+    /// Compile-time checks that need the field's type, and a warning for an option that is harmless but has no effect.
     pub fn assertions(&self, field: &Field, role: Role) -> TokenStream {
         let (kind, is_block) = (&field.ty, self.has("block"));
         let idle = self.without_effect(role).map(|(word, condition)| {

@@ -1,4 +1,4 @@
-//! The derive macros: fields to a schema, a decoder and an encoder.
+//! The derive macros, which generate a schema, a decoder and an encoder from a struct's fields.
 
 use proc_macro2::TokenStream;
 use quote::quote;
@@ -7,15 +7,15 @@ use syn::{Attribute, Data, DeriveInput, Error, Expr, ExprLit, Field, Fields, Lit
 use crate::head::Head;
 use crate::marks::{Marks, Role};
 
-/// Words that a schema or a plan has to reach.
+/// Options that only work if the schema or the planner can reach the field.
 const RULES: [&str; 6] = ["default", "validate", "replace", "keep_prior", "write_only", "sensitive"];
 
 pub fn derive(input: &DeriveInput, role: Role) -> Result<TokenStream, Error> {
     let Data::Struct(data) = &input.data else {
-        return Err(Error::new_spanned(input, "only a struct can be an object of attributes"));
+        return Err(Error::new_spanned(input, "this macro can only be derived for a struct"));
     };
     let Fields::Named(fields) = &data.fields else {
-        return Err(Error::new_spanned(input, "the attributes are named fields"));
+        return Err(Error::new_spanned(input, "the struct must have named fields"));
     };
     let name = &input.ident;
     let head = Head::parse(input, fields, role)?;
@@ -42,7 +42,7 @@ pub fn derive(input: &DeriveInput, role: Role) -> Result<TokenStream, Error> {
         readers.push((label.clone(), quote!(#ident: ::pravo_sdk::object::take(&mut members, #label)?)));
         writers.push(quote!((#label, ::pravo_sdk::AttributeValue::to_value(&self.#ident))));
     }
-    // The attributes of an object are read in the order of their names: none is searched for.
+    // Read the attributes in name order, so that no lookups are needed.
     readers.sort_by(|(a, _), (b, _)| a.cmp(b));
     let readers = readers.into_iter().map(|(_, reader)| reader).chain(flattened_readers);
     let members = (!writers.is_empty()).then(|| quote!(let mut members = value.members();));
@@ -70,7 +70,7 @@ pub fn derive(input: &DeriveInput, role: Role) -> Result<TokenStream, Error> {
     })
 }
 
-/// Makes a nested struct the type of an attribute.
+/// Lets a nested struct be used as the type of an attribute.
 fn attribute_value(name: &syn::Ident) -> TokenStream {
     quote! {
         impl ::pravo_sdk::AttributeValue for #name {
@@ -85,12 +85,12 @@ fn attribute_value(name: &syn::Ident) -> TokenStream {
     }
 }
 
-/// A field's name as attribute: without `r#`.
+/// The attribute name of a field: its identifier without `r#`.
 fn label(field: &Field) -> String {
     field.ident.as_ref().map(|ident| ident.to_string().trim_start_matches("r#").to_owned()).unwrap_or_default()
 }
 
-/// The documentation comment, its lines without the common space.
+/// The doc comment, without the leading space on each line.
 pub fn documentation(attributes: &[Attribute]) -> String {
     let lines = attributes.iter().filter_map(|attribute| match &attribute.meta {
         Meta::NameValue(pair) if pair.path.is_ident("doc") => match &pair.value {

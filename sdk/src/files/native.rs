@@ -1,4 +1,4 @@
-//! Files of native tests: below a directory that the test names, one per thread.
+//! File access in native tests, under a per-thread root directory that the test sets.
 
 use std::cell::RefCell;
 use std::fmt::Display;
@@ -18,19 +18,19 @@ thread_local! {
     static GRANTED: RefCell<Vec<PathBuf>> = const { RefCell::new(Vec::new()) };
 }
 
-/// Runs something with a directory as the root that [`crate::files`] works below.
+/// Runs `operation` with `root` as the root directory for [`crate::files`].
 pub fn with_root<T>(root: &Path, operation: impl FnOnce() -> T) -> T {
     scoped(&ROOT, Some(root.to_owned()), operation)
 }
 
-/// Runs something with a further directory granted.
+/// Runs `operation` with access to an additional directory.
 pub fn with_directory<T>(directory: &Path, operation: impl FnOnce() -> T) -> T {
     let mut granted = GRANTED.with_borrow(Clone::clone);
     granted.push(resolved(directory));
     scoped(&GRANTED, granted, operation)
 }
 
-/// A path without links and `..`; its end need not exist.
+/// Resolves links and `..` in a path. Its last components need not exist.
 fn resolved(path: &Path) -> PathBuf {
     path.components().fold(PathBuf::new(), |so_far, part| {
         let next = so_far.join(part);
@@ -69,12 +69,12 @@ fn granted(root: &Path, access: Access) -> Vec<PathBuf> {
     directories
 }
 
-/// Where a path leads, if that is allowed. Without a root every access is denied, as in a component without a grant.
+/// Resolves a path if access to it is granted. Without a root, all access is denied, as in a component without grants.
 fn locate(path: &str, access: Access) -> Result<PathBuf> {
     if path.is_empty() || path.contains('\0') {
-        return Err(Error { code: ErrorCode::InvalidPath, message: format!("{path:?} is no path") });
+        return Err(Error { code: ErrorCode::InvalidPath, message: format!("{path:?} is not a valid path") });
     }
-    let not_granted = || refusal(ErrorCode::Denied, path, format!("no directory is granted that holds it, with {access} access"));
+    let not_granted = || refusal(ErrorCode::Denied, path, format!("it is not in any directory that is granted with {access} access"));
     let root = ROOT.with_borrow(Clone::clone).ok_or_else(not_granted)?;
     let target = resolved(&root.join(path));
     if !granted(&root, access).iter().any(|directory| target.starts_with(directory)) {

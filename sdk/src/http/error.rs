@@ -13,19 +13,19 @@ pub enum ErrorCode {
     Invalid,
     /// The operator's credential could not be obtained. Nothing was sent.
     Credential,
-    /// The name was not found, or no connection was made. Nothing was sent.
+    /// The host name could not be resolved, or the connection failed. Nothing was sent.
     Connect,
     /// The TLS handshake failed. Nothing was sent.
     Tls,
-    /// No whole response came in time. The server may have acted.
+    /// The full response did not arrive in time. The server may have acted on the request.
     Timeout,
-    /// The connection ended before a response came. The server may have acted.
+    /// The connection closed before a response arrived. The server may have acted on the request.
     Lost,
     /// The response's body was cut off.
     Incomplete,
     /// The request or the response exceeds a limit.
     TooLarge,
-    /// The file of a body cannot be read or written.
+    /// The file for a request or response body could not be read or written.
     File,
     /// The operator interrupted the run. Nothing was sent.
     Cancelled,
@@ -44,13 +44,13 @@ pub enum ErrorCode {
 pub struct Error {
     /// The kind.
     pub code: ErrorCode,
-    /// Names the method and the address, and quotes the start of what the server said.
+    /// Includes the method and the URL, and quotes the start of the server's response.
     pub message: String,
     /// The whole response, if there was one.
     pub response: Option<Box<Response>>,
 }
 
-/// What a request gives.
+/// The result of a request.
 pub type Result<T> = std::result::Result<T, Error>;
 
 impl Error {
@@ -71,7 +71,7 @@ impl From<Error> for Diagnostics {
             ErrorCode::Denied => "The request is not allowed",
             ErrorCode::Status if error.status() >= Some(500) => "The server failed",
             ErrorCode::Status => "The server refused the request",
-            ErrorCode::Decode => "The server's answer cannot be read",
+            ErrorCode::Decode => "The server's response cannot be decoded",
             _ => "The request failed",
         };
         Diagnostic::error(summary, error.message).into()

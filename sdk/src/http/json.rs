@@ -1,4 +1,4 @@
-//! Reading the JSON of a server.
+//! Parses JSON responses.
 
 use std::any::TypeId;
 use std::mem::{ManuallyDrop, transmute_copy};
@@ -8,14 +8,14 @@ use serde_json::Value;
 
 /// As `serde_json::from_slice`, but a [`Value`] keeps keys such as `$serde_json::private::Number`.
 ///
-/// `Value`'s own `Deserialize` takes those for its markers, whatever the deserializer, so it has to be bypassed.
+/// `Value`'s own `Deserialize` treats those keys as internal markers, whatever the deserializer, so it has to be bypassed.
 #[allow(unsafe_code)]
 pub(super) fn parse<T: DeserializeOwned>(body: &[u8]) -> serde_json::Result<T> {
     if typeid::of::<T>() != TypeId::of::<Value>() {
         return serde_json::from_slice(body);
     }
     let value = ManuallyDrop::new(pravo_model::json::parse(body)?);
-    // SAFETY: `T` is `Value` up to lifetimes, of which that has none, and the original is not dropped.
+    // SAFETY: `T` is `Value` up to lifetimes, `Value` has no lifetimes, and the original is not dropped.
     Ok(unsafe { transmute_copy::<Value, T>(&value) })
 }
 

@@ -1,4 +1,5 @@
-//! Requests of native tests: checked by the host's rules, and answered by a function of the test. No socket is opened.
+//! HTTP in native tests. Requests are checked against the host's rules and answered by a function that the test supplies. No
+//! socket is opened.
 
 use std::cell::RefCell;
 
@@ -15,12 +16,12 @@ thread_local! {
     static CLUSTER: RefCell<Option<Cluster>> = const { RefCell::new(None) };
 }
 
-/// Runs something with a function that answers every request.
+/// Runs `operation` with a function that answers every request.
 pub fn with_server<T>(server: impl FnMut(&Request) -> Result<Response> + 'static, operation: impl FnOnce() -> T) -> T {
     scoped(&SERVER, Some(Box::new(server)), operation)
 }
 
-/// Runs something with a [`crate::http::current_cluster`].
+/// Runs `operation` with `cluster` as the [`crate::http::current_cluster`].
 pub fn with_cluster<T>(cluster: Cluster, operation: impl FnOnce() -> T) -> T {
     scoped(&CLUSTER, Some(cluster), operation)
 }
@@ -29,7 +30,7 @@ pub(crate) fn send(mut request: Request) -> Result<Response> {
     let label = request.checked_label()?;
     let error = |code, reason: &str| Error::new(code, format!("{label}: {reason}"));
     let bounded = |body: &[u8]| call(|call| call.transfer(body.len())).map_err(|exceeded| error(ErrorCode::TooLarge, &exceeded.to_string()));
-    let host = host_of(&request).ok_or_else(|| error(ErrorCode::Invalid, "a URL is http or https, with a host and without a user name"))?;
+    let host = host_of(&request).ok_or_else(|| error(ErrorCode::Invalid, "the URL must use http or https, have a host, and have no user name"))?;
     call(|call| check(call, &request, &host)).map_err(|denial| error(ErrorCode::Denied, &denial.to_string()))?;
     bounded(request.body.as_deref().unwrap_or_default())?;
     if let Some(path) = &request.body_file {
@@ -68,7 +69,7 @@ fn check(call: &Call, request: &Request, host: &Host) -> std::result::Result<(),
     if call.is_planning { request.check_read(&call.permissions.grants) } else { Ok(()) }
 }
 
-/// The answers of a test's server are never decoded.
+/// A test server's responses are never decoded.
 pub(crate) use send as send_encoded;
 
 pub(crate) fn send_all(requests: Vec<Request>) -> Vec<Result<Response>> {

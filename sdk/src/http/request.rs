@@ -15,22 +15,22 @@ pub struct Identity {
     pub key: String,
 }
 
-/// The provider's own TLS settings. They are denied for a host that has a credential of the operator.
+/// The provider's own TLS settings. They are rejected for a host for which the operator has configured a credential.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tls {
-    /// Authorities to trust instead of the system's, in PEM.
+    /// Certificate authorities to trust instead of the system's, in PEM.
     pub roots: Option<String>,
-    /// Whether any certificate is accepted.
+    /// Whether to skip verification of the server's certificate.
     pub insecure: bool,
     /// The client certificate.
     pub identity: Option<Identity>,
 }
 
-/// A request. The fields are public so that a test's server can look at them.
+/// An HTTP request. The fields are public so that a test server can inspect them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct Request {
-    /// The method, in capitals.
+    /// The method, in upper case.
     pub method: String,
     /// The URL with its query.
     pub url: String,
@@ -38,9 +38,9 @@ pub struct Request {
     pub headers: Vec<(String, String)>,
     /// The body, unless it comes from a file.
     pub body: Option<Vec<u8>>,
-    /// The time limit of each attempt.
+    /// The timeout of each attempt.
     pub timeout: Option<Duration>,
-    /// Whether the host may repeat the request where that is safe.
+    /// Whether the host may retry the request if that is safe.
     pub retry: bool,
     /// The provider's own TLS settings.
     pub tls: Option<Tls>,
@@ -115,22 +115,22 @@ impl Request {
         }
     }
 
-    /// Takes the body from a file below a grant. It does not pass through the provider's memory.
+    /// Streams the body from a file in a granted directory, without passing it through the provider's memory.
     pub fn body_file(self, path: impl Into<String>) -> Self {
         Self { body: None, body_file: Some(path.into()), ..self }
     }
 
-    /// Writes the body of a 2xx response to a file below a grant.
+    /// Writes the body of a 2xx response to a file in a granted directory.
     pub fn save_to(self, path: impl Into<String>) -> Self {
         Self { save_to: Some(path.into()), ..self }
     }
 
-    /// Limits the time of each attempt. The host's own limit holds too.
+    /// Sets the timeout of each attempt. The host's own limit still applies.
     pub fn timeout(self, timeout: Duration) -> Self {
         Self { timeout: Some(timeout), ..self }
     }
 
-    /// With `false`, the request is repeated only after a 401, if the host has renewed its credential.
+    /// If `retry` is `false`, the request is only retried after a 401, and only if the host has renewed its credential.
     pub fn retry(self, retry: bool) -> Self {
         Self { retry, ..self }
     }
@@ -154,17 +154,17 @@ impl Request {
         (scheme, authority, rest)
     }
 
-    /// Sends it. Any status is a response; see [`Response::error_for_status`].
+    /// Sends the request. Any status counts as a successful response; see [`Response::error_for_status`].
     ///
     /// # Errors
-    /// If it is denied, or no whole response comes.
+    /// Fails if the request is denied, or no complete response arrives.
     pub fn send(self) -> Result<Response> {
         let label = self.checked_label()?;
         backend::send(self).map(|response| response.to(label))
     }
 
-    /// Sends it with its own `Accept-Encoding`, and leaves the response's body encoded. That of a host with a credential is
-    /// still decoded, so go by the response's `Content-Encoding`.
+    /// Sends the request with its own `Accept-Encoding` header, and leaves the response body encoded. Responses from a host with
+    /// a credential are still decoded, so check the response's `Content-Encoding`.
     ///
     /// # Errors
     /// As [`Request::send`].
@@ -173,7 +173,7 @@ impl Request {
         backend::send_encoded(self).map(|response| response.to(label))
     }
 
-    /// Method and URL for messages, without password and query, which may hold secrets.
+    /// The method and URL for messages, without the password and query, which may contain secrets.
     pub(crate) fn checked_label(&self) -> Result<String> {
         let (scheme, authority, rest) = self.split_url();
         let url = [scheme, authority.rsplit('@').next().unwrap_or_default(), rest].concat();

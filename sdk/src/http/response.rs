@@ -1,4 +1,4 @@
-//! What a server answered.
+//! HTTP responses.
 
 use std::borrow::Cow;
 
@@ -9,21 +9,21 @@ use super::{Error, ErrorCode, Result, find_header, json};
 /// How many bytes of a body an error message quotes.
 const QUOTED: usize = 1000;
 
-/// A response of any status.
+/// An HTTP response, with any status.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Response {
     /// The status code.
     pub status: u16,
     /// The headers; names are in lower case and may repeat.
     pub headers: Vec<(String, String)>,
-    /// The body; empty if it went into a file.
+    /// The body. Empty if it was saved to a file.
     pub body: Vec<u8>,
     /// The request's method and address, for messages.
     request: String,
 }
 
 impl Response {
-    /// An empty response, for a test's server.
+    /// Creates an empty response, for a test server.
     pub fn new(status: u16) -> Self {
         Self { status, headers: Vec::new(), body: Vec::new(), request: String::new() }
     }
@@ -56,7 +56,7 @@ impl Response {
         (200..300).contains(&self.status)
     }
 
-    /// The first header of a name, in any letter case.
+    /// The first header with this name, compared case-insensitively.
     pub fn header(&self, name: &str) -> Option<&str> {
         find_header(&self.headers, name)
     }
@@ -66,25 +66,25 @@ impl Response {
         String::from_utf8_lossy(&self.body)
     }
 
-    /// The body as JSON. Read a document whose keys others choose as one `serde_json::Value`: within another type, a `Value` takes
-    /// the keys `$serde_json::private::…` for markers of its library.
+    /// Parses the body as JSON. If untrusted parties choose the document's keys, parse it as a single `serde_json::Value`: when
+    /// nested in another type, a `Value` treats keys named `$serde_json::private::…` as internal markers.
     ///
     /// # Errors
-    /// If it does not fit `T`. The message quotes a body that is no JSON at all, such as a proxy's HTML page.
+    /// Fails if the body does not match `T`. If the body is not JSON at all, such as a proxy's HTML page, the message quotes it.
     pub fn json<T: DeserializeOwned>(&self) -> Result<T> {
         let body = self.body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&self.body);
         json::parse(body).map_err(|error| {
-            // The JSON of a successful request may hold secrets.
+            // The JSON of a successful request may contain secrets.
             let is_json = matches!(body.trim_ascii_start().first(), Some(b'{' | b'[' | b'"'));
             let quote = if is_json { String::new() } else { self.quote() };
             self.clone().into_error(ErrorCode::Decode, &format!(", but not with the expected JSON ({}){quote}", json::reason(&error)))
         })
     }
 
-    /// The response, if its status is 2xx.
+    /// Returns the response if its status is 2xx.
     ///
     /// # Errors
-    /// For any other status. The error keeps the response and quotes its body.
+    /// Fails for any other status. The error contains the response and quotes its body.
     pub fn error_for_status(self) -> Result<Self> {
         if self.is_success() {
             return Ok(self);

@@ -1,4 +1,4 @@
-//! One attribute of an object: its schema, its marks and its checks.
+//! One attribute of an object: its schema, options and checks.
 
 use pravo_model::schema::{Attribute, AttributeKind, Nesting};
 use pravo_model::{Entries, Path, PathStep, Type, Value};
@@ -7,14 +7,14 @@ use crate::attribute::AttributeValue;
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics};
 use crate::validators::Problem;
 
-/// What a change of one attribute looks like, for deciding whether it needs a replacement.
+/// A change to one attribute, for deciding whether it forces a replacement.
 #[derive(Clone, Copy, Debug)]
 pub struct Change<'a> {
     /// The attribute in the record.
     pub prior: &'a Value,
     /// The attribute as configured.
     pub config: &'a Value,
-    /// The attribute as planned; differs from `prior`.
+    /// The attribute as planned. It differs from `prior`.
     pub planned: &'a Value,
 }
 
@@ -40,20 +40,20 @@ pub struct Field {
     pub(crate) identifies: bool,
     pub(crate) is_path: bool,
     pub(crate) replaces: Option<fn(Change<'_>) -> bool>,
-    /// The fields of the nested struct, if it is or holds one.
+    /// The fields of the nested struct that this attribute is or contains, if any.
     pub(crate) nested: Vec<Field>,
-    /// What stands in for null, if the Rust type cannot hold that.
+    /// The substitute for null, if the Rust type cannot represent null.
     pub(crate) empty: Option<Value>,
     pub(crate) holds_unknown: bool,
     holds_null: bool,
-    /// What the planning hooks get in its place, if they do not read it.
+    /// The placeholder that the planning hooks get if they do not read this field.
     pub(crate) blank: Option<Value>,
     pub(super) is_block: bool,
     checks: Vec<Check>,
 }
 
 impl Field {
-    /// An attribute with the type of a Rust type.
+    /// Creates an attribute whose type corresponds to the Rust type `T`.
     pub fn new<T: AttributeValue>(name: &'static str) -> Self {
         let (attribute, nested) = (Attribute::new(T::kind()), prepared(T::nested_fields()));
         let holds = |value: &Value| T::from_value(value).is_ok();
@@ -78,14 +78,15 @@ impl Field {
         }
     }
 
-    /// A nested block as Terraform's providers have them: a collection of blocks that is not configured is empty, not null.
+    /// Makes this a nested block, as in Terraform providers. A collection of blocks that is not configured is empty, not null.
     #[must_use]
     pub fn block(mut self) -> Self {
         self.is_block = true;
         self
     }
 
-    /// Not among the `plan_reads`: if an unknown value would keep the planning hooks from running, they never get its value.
+    /// Marks a field that is not listed in `plan_reads`. If an unknown value in it would defer the planning hooks, they never get
+    /// its value.
     #[must_use]
     pub fn unread_by_plan(mut self) -> Self {
         let is_configurable = self.attribute.required || self.attribute.optional || self.is_block;
@@ -95,97 +96,97 @@ impl Field {
         self
     }
 
-    /// Documentation.
+    /// Sets the description that users see.
     #[must_use]
     pub fn description(mut self, text: &str) -> Self {
         text.clone_into(&mut self.attribute.description);
         self
     }
 
-    /// Must be configured.
+    /// The attribute must be configured.
     #[must_use]
     pub fn required(mut self) -> Self {
         self.attribute.required = true;
         self
     }
 
-    /// May be configured.
+    /// The attribute may be configured.
     #[must_use]
     pub fn optional(mut self) -> Self {
         self.attribute.optional = true;
         self
     }
 
-    /// Set by the provider where it is not configured.
+    /// The provider sets the attribute if it is not configured.
     #[must_use]
     pub fn computed(mut self) -> Self {
         self.attribute.computed = true;
         self
     }
 
-    /// Hidden when shown.
+    /// The value is hidden in output.
     #[must_use]
     pub fn sensitive(mut self) -> Self {
         self.attribute.sensitive = true;
         self
     }
 
-    /// Given to the provider, never stored.
+    /// The value is passed to the provider, but never stored.
     #[must_use]
     pub fn write_only(mut self) -> Self {
         self.attribute.write_only = true;
         self
     }
 
-    /// Why it should no longer be used.
+    /// Marks the attribute as deprecated, with the reason.
     #[must_use]
     pub fn deprecated(mut self, reason: &str) -> Self {
         self.attribute.deprecated = Some(reason.to_owned());
         self
     }
 
-    /// Computed once: where an update would make it unknown, the record's value stays.
+    /// The value is computed once. An update keeps the recorded value instead of making it unknown.
     #[must_use]
     pub fn keep_prior(mut self) -> Self {
         self.keeps_prior = true;
         self
     }
 
-    /// Identifies the real object.
+    /// The attribute identifies the real object.
     #[must_use]
     pub fn identity(mut self) -> Self {
         self.identifies = true;
         self
     }
 
-    /// An identity that is a file's path: `./a` and `a` name the same object.
+    /// The identity is a file path, so `./a` and `a` name the same object.
     #[must_use]
     pub fn path(mut self) -> Self {
         self.is_path = true;
         self
     }
 
-    /// A change needs a replacement.
+    /// Any change forces a replacement.
     #[must_use]
     pub fn replace(self) -> Self {
         self.replace_if(|_| true)
     }
 
-    /// A change needs a replacement if the function says so.
+    /// A change forces a replacement if the function returns `true`.
     #[must_use]
     pub fn replace_if(mut self, decide: fn(Change<'_>) -> bool) -> Self {
         self.replaces = Some(decide);
         self
     }
 
-    /// The value where none is configured; the attribute is computed too.
+    /// Sets the value to use if none is configured. This also makes the attribute computed.
     #[must_use]
     pub fn default_value(mut self, value: &impl AttributeValue) -> Self {
         self.default = Some(value.to_value());
         self.computed()
     }
 
-    /// A check of the configured value, where it is known.
+    /// Adds a check of the configured value, which runs if the value is known.
     #[must_use]
     pub fn validate<T: AttributeValue + 'static, C>(mut self, check: C) -> Self
     where
@@ -204,7 +205,7 @@ impl Field {
         object.attribute(self.name)
     }
 
-    /// How it holds nested structs, if it does.
+    /// How the attribute contains nested structs, if it does.
     pub(crate) fn nesting(&self) -> Option<Nesting> {
         match self.attribute.kind {
             AttributeKind::Nested(nesting, _) => Some(nesting),
@@ -212,7 +213,7 @@ impl Field {
         }
     }
 
-    /// Whether the provider's code gives the value where none is configured.
+    /// Whether the provider's code supplies the value if none is configured.
     pub(crate) fn is_provided(&self) -> bool {
         self.attribute.computed && self.default.is_none()
     }
@@ -229,7 +230,7 @@ impl Field {
         match (self.nesting(), value) {
             (Some(Nesting::List), Value::List(objects)) => objects.iter().zip(0..).for_each(|(object, index)| check(object, PathStep::Index(index))),
             (Some(Nesting::Map), Value::Map(objects)) => objects.iter().for_each(|(key, object)| check(object, PathStep::Key(key.clone()))),
-            // An element of a set is named by its value, which may hold secrets.
+            // A set element is identified by its value, which may contain secrets.
             (Some(Nesting::Set), Value::List(objects)) => objects.iter().for_each(|object| check(object, PathStep::Element("_".to_owned()))),
             _ => check_fields(&self.nested, value, &path, diagnostics),
         }
@@ -249,7 +250,7 @@ fn empty(kind: &Type, nested: &[Field]) -> Value {
     }
 }
 
-/// Fields with what their marks imply: an optional attribute whose Rust type holds no null defaults to the empty value.
+/// Applies what the options imply: an optional attribute whose Rust type cannot represent null defaults to the empty value.
 pub(crate) fn prepared(mut fields: Vec<Field>) -> Vec<Field> {
     for field in &mut fields {
         let Attribute { optional, computed, write_only, .. } = field.attribute;
@@ -260,7 +261,7 @@ pub(crate) fn prepared(mut fields: Vec<Field>) -> Vec<Field> {
     fields
 }
 
-/// Runs the checks of all attributes of the object at a path. What is deprecated is in the schema: the host warns of it.
+/// Runs the checks of all attributes of the object at a path. Deprecations are in the schema, and the host warns about them.
 pub(crate) fn check_fields(fields: &[Field], config: &Value, path: &Path, diagnostics: &mut Diagnostics) {
     for field in fields.iter().filter(|field| !field.checks.is_empty() || !field.nested.is_empty()) {
         field.check(field.of(config), path, diagnostics);

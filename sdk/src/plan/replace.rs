@@ -1,4 +1,4 @@
-//! Which changes need a replacement, by the `replace` marks of fields at every depth.
+//! Determines which changes force a replacement, from the `replace` options of fields at every depth.
 
 use std::collections::BTreeSet;
 
@@ -36,7 +36,7 @@ fn select<'a>(change: Change<'a>, inner: impl Fn(&'a Value) -> &'a Value) -> Cha
 
 fn collect_nested(fields: &[Field], nesting: Nesting, change: Change<'_>, path: Path, found: &mut Vec<Path>) {
     match nesting {
-        // What the provider computes as a whole is no change of the configuration.
+        // A value that the provider computes as a whole is not a configuration change.
         _ if change.config.is_null() && change.planned.is_unknown() => {}
         Nesting::Single | Nesting::Group => collect(fields, change, &path, found),
         Nesting::List if !change.planned.is_unknown() => {

@@ -21,7 +21,7 @@ struct Draft<'a, R: Resource> {
     context: Option<Context<'a, R::Configuration>>,
     /// What the schema alone plans.
     object: Value,
-    /// The same as the struct holds it, if that may differ.
+    /// The same object after a round trip through the struct, if that may differ.
     seen: Option<Value>,
     /// What the hooks work on; `None` if they are not called.
     plan: Option<Plan<R>>,
@@ -54,7 +54,7 @@ impl<R: Resource> Registered<R> {
             Ok(mut plan) => {
                 let may_differ = self.has_stand_ins || self.has_blanks || !request.config.is_wholly_known();
                 draft.seen = may_differ.then(|| plan.planned.to_value());
-                // A check needs the real values, and waits for the apply where the struct cannot hold them.
+                // A check needs the real values, so it is deferred until the apply if the struct cannot represent them.
                 let whole = self.has_blanks.then(|| self.decode(&request.config));
                 if let (Some(context), Ok(config)) = (&draft.context, whole.as_ref().map_or(Ok(&plan.config), Result::as_ref)) {
                     plan.diagnostics.report(R::validate_with(config, context));
@@ -80,7 +80,8 @@ impl<R: Resource> Registered<R> {
         })
     }
 
-    /// An object without what the hooks do not read. Known values go too, so that the plan and the apply come to the same result.
+    /// Blanks the fields that the hooks do not read. Known values are blanked too, so that the plan and the apply produce the
+    /// same result.
     fn blanked<'v>(&self, object: &'v Value) -> Cow<'v, Value> {
         if !self.has_blanks {
             return Cow::Borrowed(object);
@@ -114,7 +115,8 @@ impl<R: Resource> Registered<R> {
     }
 }
 
-/// pravo plans a deletion only for a marked type. `Lab` always does, so that a hook without the mark fails its first test.
+/// pravo only plans deletions for types with `plans_delete`. `Lab` always does, so that a hook without the option fails its first
+/// test.
 fn plan_delete<R: Resource>(recorded: &R, context: &Context<'_, R::Configuration>) -> crate::Result<()> {
     let result = R::plan_delete(recorded, context);
     if R::PLANS_DELETE || context.ran_default.get() {
@@ -123,7 +125,8 @@ fn plan_delete<R: Resource>(recorded: &R, context: &Context<'_, R::Configuration
     Err(Diagnostic::error("The hook is never called", format!("{} has a plan_delete: mark it #[pravo(plans_delete)].", R::NAME)).into())
 }
 
-/// Reports that the hooks wait for the apply. A bare scalar asks for that by its type; in a collection it is easily overlooked.
+/// Reports that the hooks are deferred until the apply. For a bare scalar that is evident from the type; inside a collection it
+/// is easy to miss.
 fn postpone(type_name: &str, path: Path, diagnostics: &mut Diagnostics) {
     let detail = format!("{path} is not known yet, so {type_name} runs its own checks and planning during the apply.");
     match path.steps() {

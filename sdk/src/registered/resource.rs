@@ -50,7 +50,8 @@ impl<R: Resource> AnyResource for Registered<R> {
         let decoded: Vec<_> =
             objects.iter().zip(&contexts).map(|(object, context)| self.decode(&object.value).map(|typed| asked.push((typed, context)))).collect();
         let mut answers = R::read_all(asked).into_iter();
-        let too_few = || Err(Diagnostic::error("Missing result", "read_all gave fewer results than objects. This is a bug in the provider.").into());
+        let too_few =
+            || Err(Diagnostic::error("Missing result", "read_all returned fewer results than objects. This is a bug in the provider.").into());
         let results = decoded.into_iter().map(|decoded| decoded.map_err(Diagnostics::from).and_then(|()| answers.next().unwrap_or_else(too_few)));
         results.zip(contexts).map(|(result, context)| self.reply(context, result)).collect()
     }
@@ -133,18 +134,19 @@ impl<R: Resource> Registered<R> {
 fn left_unknown(type_name: &str, value: &Value) -> Vec<Diagnostic> {
     let unknown = value.as_map().into_iter().flatten().filter(|(_, value)| !value.is_wholly_known());
     let error = |name: &Name| {
-        let detail = format!("After the operation {type_name} must know every attribute, {name} is left unknown. This is a bug in the provider.");
+        let detail =
+            format!("{type_name} must set every attribute by the end of the operation, but {name} is still unknown. This is a bug in the provider.");
         Diagnostic::error("Provider returned an unknown value", detail).at_attribute(name)
     };
     unknown.map(|(name, _)| error(name)).collect()
 }
 
-/// The current form of a stored object: attributes that are gone are dropped, missing ones are null.
+/// Upgrades a stored object to the current schema. Removed attributes are dropped, and missing ones are null.
 fn upgrade<R: Resource>(kind: &Type, version: u64, stored: &[u8]) -> Result<Value> {
     let broken = |detail: String| Diagnostic::error("Unable to Read Previously Saved State", detail);
-    let mut stored = pravo_model::json::parse(stored).map_err(|error| broken(format!("The record is no JSON: {error}.")))?;
+    let mut stored = pravo_model::json::parse(stored).map_err(|error| broken(format!("The record is not valid JSON: {error}.")))?;
     if !stored.is_object() {
-        return Err(broken("The record is no object of attributes.".to_owned()).into());
+        return Err(broken("The record is not a JSON object.".to_owned()).into());
     }
     if version != R::VERSION {
         stored = R::upgrade(version, stored)?;

@@ -1,4 +1,4 @@
-//! What surrounds every call of a [`super::Lab`]: limits, grants and the border that values cross.
+//! Wraps every call of a [`super::Lab`]: enforces limits and grants, and encodes values as the sandbox does.
 
 use std::cell::RefCell;
 
@@ -40,7 +40,9 @@ impl Host {
         self.progress.borrow_mut().append(&mut call.progress);
         self.warnings.borrow_mut().extend(reply.diagnostics.iter().filter(|diagnostic| !diagnostic.error).cloned());
         if usage.memory.is_none() && self.limits.memory != Limits::default().memory {
-            return Err(Diagnostic::error("Memory is not counted", "Make pravo_sdk::testing::Allocator the tests' #[global_allocator].").into());
+            return Err(
+                Diagnostic::error("Memory is not counted", "Set pravo_sdk::testing::Allocator as the #[global_allocator] of the tests.").into()
+            );
         }
         call.spend(Limit::Memory, usage.memory.unwrap_or(0));
         call.spend(Limit::CpuTime, usage.cpu_time.as_millis());
@@ -75,7 +77,7 @@ impl Host {
         self.received(&value, kind).and_then(|_| known(value))
     }
 
-    /// The same for the result of a data source.
+    /// Like [`Host::result`], for the result of a data source.
     pub(super) fn data_result(&self, value: Value, kind: &Type) -> Result<Value> {
         self.received_within(&value, kind, self.limits.for_host().data_result()).and_then(|_| known(value))
     }
@@ -83,7 +85,7 @@ impl Host {
 
 fn known(result: Value) -> Result<Value> {
     if !result.is_wholly_known() {
-        return Err(Diagnostic::error("Provider returned an unknown value", "Only a plan may hold unknown values.").into());
+        return Err(Diagnostic::error("Provider returned an unknown value", "Only a plan may contain unknown values.").into());
     }
     Ok(result)
 }
@@ -94,11 +96,11 @@ fn any_size() -> codec::Limits {
 
 fn beyond(exceeded: Exceeded) -> Diagnostics {
     let is_time = matches!(exceeded.limit, Limit::CpuTime | Limit::WallClock);
-    let help = if is_time { " A resource type asks for more with #[pravo(timeout = \"1h\")]." } else { "" };
-    let detail = format!("pravo would end this call: {exceeded} (in a test: Lab::limits_mut).{help}");
+    let help = if is_time { " A resource type can ask for more time with #[pravo(timeout = \"1h\")]." } else { "" };
+    let detail = format!("pravo would abort this call: {exceeded} (in a test: Lab::limits_mut).{help}");
     Diagnostic::error(format!("The provider exceeded its {} limit", exceeded.limit.name()), detail).into()
 }
 
 fn untransferable(error: codec::CodecError) -> Diagnostics {
-    Diagnostic::error("The value cannot cross the sandbox's border", error.problem).at(error.path).into()
+    Diagnostic::error("The value cannot be transferred to or from the sandbox", error.problem).at(error.path).into()
 }

@@ -1,4 +1,4 @@
-//! A configured provider under test: its grants, data sources, ephemerals and functions.
+//! A configured provider under test: its grants, data sources, ephemeral resources and functions.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -15,9 +15,9 @@ use super::sandbox::Permissions;
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Result};
 use crate::provider::{Configured, Kind, Provider, Server};
 
-/// A configured provider, and the steps of an object's life as pravo takes them.
+/// A configured provider under test. Its methods run the steps of an object's lifecycle the way pravo does.
 ///
-/// A step fails if the provider reports an error, exceeds a limit, or gives an answer that pravo would refuse.
+/// A step fails if the provider reports an error, exceeds a limit, or returns something that pravo would reject.
 pub struct Lab {
     /// The provider.
     pub server: Server,
@@ -36,7 +36,7 @@ fn checked(diagnostics: Vec<Diagnostic>) -> Reply<()> {
 }
 
 impl Lab {
-    /// A provider without configuration.
+    /// Starts a provider with an empty configuration.
     pub fn new<C: 'static>(provider: Provider<C>) -> Result<Self> {
         Self::configured(provider, &Value::object::<String>([]))
     }
@@ -46,14 +46,14 @@ impl Lab {
         Self::with_reads(provider, config, &[])
     }
 
-    /// As [`Lab::configured`], for a provider whose manifest states `reads`, such as `POST /zones/*/search`.
+    /// Like [`Lab::configured`], for a provider whose manifest declares `reads`, such as `POST /zones/*/search`.
     pub fn with_reads<C: 'static>(provider: Provider<C>, config: &Value, reads: &[&str]) -> Result<Self> {
         let reads = reads.iter().map(|read| read.parse()).collect::<std::result::Result<_, _>>().map_err(invalid_grants)?;
         Self::start(provider, config, Permissions { grants: Grants { reads, ..Grants::default() }, is_stated: false })
     }
 
-    /// As [`Lab::configured`], with only the hosts, reads and directories that the manifest states: pass `PRAVO_NEEDS`, which
-    /// [`crate::export_provider!`] defines. The other constructors grant every host and the root directory.
+    /// Like [`Lab::configured`], but grants only the hosts, reads and directories that the manifest declares. Pass `PRAVO_NEEDS`,
+    /// which [`crate::export_provider!`] defines. The other constructors grant every host and the root directory.
     pub fn with_needs<C: 'static>(provider: Provider<C>, config: &Value, needs: &str) -> Result<Self> {
         Self::start(provider, config, Permissions { grants: serde_json::from_str(needs).map_err(invalid_grants)?, is_stated: true })
     }
@@ -67,7 +67,8 @@ impl Lab {
         Ok(Self { server, configured, host, private: RefCell::default() })
     }
 
-    /// Changes the grants as an approved `$allow` does, such as `{"net": ["api.example.com"]}`. Nothing else is open afterwards.
+    /// Changes the grants the way an approved `$allow` such as `{"net": ["api.example.com"]}` does. Afterwards, anything not
+    /// granted is denied.
     pub fn allow(&mut self, allow: &str) -> Result<()> {
         let (allow, needs) = (Allow::parse(allow).map_err(invalid_grants)?, &self.host.permissions.grants);
         allow.asked().check_wildcards(needs).map_err(invalid_grants)?;
@@ -76,22 +77,22 @@ impl Lab {
         Ok(())
     }
 
-    /// The limits, to change them as an operator would.
+    /// The limits, so that a test can change them as an operator would.
     pub fn limits_mut(&mut self) -> &mut Limits {
         &mut self.host.limits
     }
 
-    /// Takes the warnings of the steps so far.
+    /// Returns and clears the warnings from the steps so far.
     pub fn warnings(&self) -> Vec<Diagnostic> {
         self.host.warnings.take()
     }
 
-    /// Takes the progress messages of the steps so far.
+    /// Returns and clears the progress messages from the steps so far.
     pub fn progress(&self) -> Vec<String> {
         self.host.progress.take()
     }
 
-    /// A body with every attribute of the type, null where it is not set.
+    /// Completes a configuration with null for every attribute of the type that is not set.
     pub fn complete(&self, type_name: &str, config: &Value) -> Value {
         let block = [Kind::Managed, Kind::Data, Kind::Ephemeral].into_iter().find_map(|kind| self.block(kind, type_name).ok());
         Shape::from(block.unwrap_or(&Block::default())).complete(config)
@@ -103,25 +104,25 @@ impl Lab {
         self.host.data_result(self.host.ask(|| self.server.read_data(&self.configured, type_name, &config))?, &kind)
     }
 
-    /// Opens an ephemeral, and gives its attributes.
+    /// Opens an ephemeral resource, and returns its attributes.
     pub fn open(&self, type_name: &str, config: &Value) -> Result<Value> {
         Ok(self.lease(type_name, config)?.value)
     }
 
-    /// Opens an ephemeral, and gives what [`Lab::renew`] and [`Lab::close`] take.
+    /// Opens an ephemeral resource, and returns the value to pass to [`Lab::renew`] and [`Lab::close`].
     pub fn lease(&self, type_name: &str, config: &Value) -> Result<OpenedEphemeral> {
         let (config, kind) = self.validated(Kind::Ephemeral, type_name, config)?;
         let opened = self.host.ask(|| self.server.open(&self.configured, type_name, &config))?;
         Ok(OpenedEphemeral { value: self.host.result(opened.value, &kind)?, ..opened })
     }
 
-    /// Renews an ephemeral.
+    /// Renews an ephemeral resource.
     pub fn renew(&self, type_name: &str, lease: &OpenedEphemeral) -> Result<OpenedEphemeral> {
         let renewed = self.host.ask(|| self.server.renew(&self.configured, type_name, &lease.private))?;
         Ok(OpenedEphemeral { value: lease.value.clone(), ..renewed })
     }
 
-    /// Closes an ephemeral.
+    /// Closes an ephemeral resource.
     pub fn close(&self, type_name: &str, lease: &OpenedEphemeral) -> Result<()> {
         self.host.ask(|| self.server.close(&self.configured, type_name, &lease.private))
     }
@@ -139,7 +140,7 @@ impl Lab {
             Kind::Data => &schema.data_sources,
             Kind::Ephemeral => &schema.ephemerals,
         };
-        let missing = || Diagnostic::error("No such type", format!("The provider offers no type {type_name:?}."));
+        let missing = || Diagnostic::error("No such type", format!("The provider has no type {type_name:?}."));
         Ok(&types.get(type_name).ok_or_else(missing)?.block)
     }
 

@@ -1,14 +1,15 @@
-//! The sandbox's limits as a test changes them.
+//! The sandbox's limits, in a form that tests can change.
 
 use std::time::Duration;
 
 use pravo_model::limits::{self, Limit};
 
-/// The limits of one call, with the sandbox's defaults. A native call cannot be stopped, so it fails when it returns.
+/// The limits of one call. The defaults are the sandbox's. A native call cannot be stopped, so a call that exceeds a limit fails
+/// when it returns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Limits {
-    /// Bytes of one value, file or HTTP body that crosses the border.
+    /// The size in bytes of one value, file or HTTP body that is transferred to or from the sandbox.
     pub transfer: usize,
     /// Bytes written to files.
     pub written: usize,
@@ -16,11 +17,11 @@ pub struct Limits {
     pub files: usize,
     /// Bytes of log and progress text.
     pub log: usize,
-    /// Bytes that are allocated at one time; counted by [`super::Allocator`].
+    /// Bytes allocated at any one time, as counted by [`super::Allocator`].
     pub memory: usize,
-    /// Processor time. A type's `timeout` stretches it.
+    /// CPU time. A type's `timeout` extends it.
     pub cpu_time: Duration,
-    /// Time with the pauses that are skipped. A type's `timeout` stretches it.
+    /// Elapsed time, including the pauses that are skipped. A type's `timeout` extends it.
     pub wall_clock: Duration,
 }
 

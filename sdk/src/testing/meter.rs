@@ -1,4 +1,4 @@
-//! The memory and time that a native call uses, counted per thread since tests run side by side.
+//! Measures the memory and time that a native call uses. Counts are per thread, since tests run in parallel.
 
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::cell::Cell;
@@ -10,7 +10,8 @@ thread_local! {
     static PEAK: Cell<isize> = const { Cell::new(0) };
 }
 
-/// The system's allocator, counting for the memory limit. A library cannot choose the allocator, so a provider's tests do:
+/// The system allocator, with counters for the memory limit. A library cannot set the global allocator, so a provider's tests
+/// must:
 ///
 /// ```
 /// #[global_allocator]

@@ -1,4 +1,4 @@
-//! The steps of a resource's life in a [`Lab`].
+//! The steps of a resource's lifecycle in a [`Lab`].
 
 use pravo_model::Value;
 use pravo_model::contract::compatible::assert_resource_compatible;
@@ -15,7 +15,7 @@ use crate::provider::{Kind, only};
 const INVALID_PLAN: &str = "Provider produced an invalid plan";
 
 impl Lab {
-    /// Validates and plans; `prior` is null for a creation. `config` may hold unknowns.
+    /// Validates and plans. `prior` is null for a create. `config` may contain unknown values.
     pub fn plan(&self, type_name: &str, prior: &Value, config: &Value) -> Result<PlannedObject> {
         let (sent, kind) = self.validated(Kind::Managed, type_name, config)?;
         let shape = Shape::from(self.block(Kind::Managed, type_name)?);
@@ -26,11 +26,11 @@ impl Lab {
         let planned = self.host.received(&plan.planned, &kind)?;
         refuse(INVALID_PLAN, assert_plan_valid(shape, &prior, &config, &planned))?;
         plan.requires_replace = requires_replace(shape, &prior, &planned, &plan.requires_replace)
-            .map_err(|path| Diagnostic::error(INVALID_PLAN, format!("{path} forces a replacement, but is no attribute.")))?;
+            .map_err(|path| Diagnostic::error(INVALID_PLAN, format!("{path} forces a replacement, but is not an attribute.")))?;
         Ok(plan)
     }
 
-    /// Plans and applies; `prior` is null for a creation. A replacement deletes, then creates.
+    /// Plans and applies. `prior` is null for a create. A replacement deletes first, then creates.
     pub fn apply(&self, type_name: &str, prior: &Value, config: &Value) -> Result<Value> {
         let plan = self.plan(type_name, prior, config)?;
         if !plan.requires_replace.is_empty() {
@@ -55,7 +55,7 @@ impl Lab {
         self.apply(type_name, &Value::Null, config)
     }
 
-    /// Reads; null where the object is gone.
+    /// Reads an object. Returns null if it no longer exists.
     pub fn read(&self, type_name: &str, recorded: &Value) -> Result<Value> {
         let object = CurrentObject { value: recorded.clone(), private: self.private(type_name, recorded) };
         self.record(type_name, self.host.ask(|| self.server.read(&self.configured, type_name, &object))?)
@@ -75,18 +75,18 @@ impl Lab {
         self.ask_apply(type_name, &ApplyRequest { prior: recorded.clone(), planned: Value::Null, config: Value::Null, private }).map(drop)
     }
 
-    /// Imports.
+    /// Imports an object by its ID.
     pub fn import(&self, type_name: &str, id: &str) -> Result<Value> {
         self.record(type_name, self.host.ask(|| self.server.import(&self.configured, type_name, id))?)
     }
 
-    /// Upgrades the attributes that a version of the type stored.
+    /// Upgrades attributes that were stored with the given schema version.
     pub fn upgrade(&self, type_name: &str, version: u64, stored: &serde_json::Value) -> Result<Value> {
         let stored = StoredObject { type_name: type_name.to_owned(), version, json: stored.to_string().into_bytes() };
         self.host.ask(|| self.server.upgrade(&stored))
     }
 
-    /// The private data of an object that a step gave. Later steps with that object get it.
+    /// The private data of an object that an earlier step returned. Later steps pass it to the provider along with that object.
     pub fn private(&self, type_name: &str, object: &Value) -> Vec<u8> {
         self.private.borrow().get(&(type_name.to_owned(), object.clone())).cloned().unwrap_or_default()
     }

@@ -9,16 +9,16 @@ use std::time::Duration;
 use pravo_model::capability::Grants;
 use pravo_model::limits::{Exceeded, Limit, Limits};
 
-/// What a provider under test may reach.
+/// What a provider under test may access.
 #[derive(Clone, Default)]
 pub(crate) struct Permissions {
     pub(crate) grants: Grants,
-    /// Whether the test gave the manifest's needs. If not, every host and the root directory are open.
+    /// Whether the test supplied the manifest's needs. If not, every host and the root directory are granted.
     pub(crate) is_stated: bool,
 }
 
 impl Permissions {
-    /// The grants, if they bound hosts and directories.
+    /// The grants, if they restrict hosts and directories.
     pub(crate) fn stated(&self) -> Option<&Grants> {
         self.is_stated.then_some(&self.grants)
     }
@@ -37,7 +37,7 @@ pub(crate) struct Call {
 }
 
 impl Call {
-    /// Counts towards a limit. Beyond it the call fails, whatever the provider does next.
+    /// Counts usage towards a limit. Once it is exceeded, the call fails whatever the provider does next.
     pub(crate) fn spend(&mut self, limit: Limit, amount: impl TryInto<u64>) {
         let used = self.used.entry(limit).or_default();
         *used = used.saturating_add(amount.try_into().unwrap_or(u64::MAX));
@@ -47,7 +47,7 @@ impl Call {
         self.used.iter().find(|(limit, used)| **used > self.limits.get(**limit)).map(|(limit, _)| self.limits.exceeded(*limit))
     }
 
-    /// Checks that so many bytes may cross the border at once.
+    /// Checks that this many bytes may be transferred at once.
     pub(crate) fn transfer(&self, bytes: usize) -> Result<(), Exceeded> {
         if bytes > self.limits.size(Limit::Transfer) { Err(self.limits.exceeded(Limit::Transfer)) } else { Ok(()) }
     }
@@ -59,7 +59,7 @@ thread_local! {
     static INTERRUPT: RefCell<Option<Duration>> = const { RefCell::new(None) };
 }
 
-/// Sets a thread's variable for the time of an operation.
+/// Sets a thread-local variable for the duration of an operation.
 pub(crate) fn scoped<V, T>(key: &'static LocalKey<RefCell<V>>, value: V, operation: impl FnOnce() -> T) -> T {
     let before = key.replace(value);
     let result = catch_unwind(AssertUnwindSafe(operation));
@@ -67,12 +67,12 @@ pub(crate) fn scoped<V, T>(key: &'static LocalKey<RefCell<V>>, value: V, operati
     result.unwrap_or_else(|panic| resume_unwind(panic))
 }
 
-/// Looks at the running call, or at a fresh one outside a [`super::Lab`].
+/// Accesses the running call, or a default one outside a [`super::Lab`].
 pub(crate) fn call<T>(look: impl FnOnce(&mut Call) -> T) -> T {
     CALL.with_borrow_mut(|call| look(call.as_mut().unwrap_or(&mut Call::default())))
 }
 
-/// Runs something as if the operator pressed Ctrl-C once the provider has paused for `after`.
+/// Runs `operation` as if the operator pressed Ctrl-C once the provider has paused for a total of `after`.
 pub fn with_interrupt<T>(after: Duration, operation: impl FnOnce() -> T) -> T {
     scoped(&INTERRUPT, Some(SKIPPED.get().saturating_add(after)), operation)
 }

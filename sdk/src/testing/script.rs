@@ -1,4 +1,4 @@
-//! A server that the test scripts.
+//! A scripted HTTP server for tests.
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -23,25 +23,25 @@ impl Script {
         Self::default()
     }
 
-    /// Expects a request, such as `GET /zones?page=2`, and answers it.
+    /// Expects a request, such as `GET /zones?page=2`, and returns `response` for it.
     pub fn answer(self, request: &str, response: Response) -> Self {
         self.expected.borrow_mut().push_back((request.to_owned(), Ok(response)));
         self
     }
 
-    /// Expects a request and lets it fail without a response.
+    /// Expects a request, and fails it without a response.
     pub fn fail(self, request: &str, code: ErrorCode) -> Self {
         self.expected.borrow_mut().push_back((request.to_owned(), Err(Error::new(code, format!("{request}: {code:?}")))));
         self
     }
 
-    /// Runs something against this server.
+    /// Runs `operation` against this server.
     ///
     /// # Errors
     /// The operation's error.
     ///
     /// # Panics
-    /// If another request comes than the next expected one, or the operation succeeds while requests are still expected.
+    /// Panics if a request differs from the next expected one, or if the operation succeeds while requests are still expected.
     pub fn run<T>(&self, operation: impl FnOnce() -> crate::Result<T>) -> crate::Result<T> {
         let script = self.clone();
         let result = with_server(move |request| script.serve(request), operation)?;
@@ -50,7 +50,7 @@ impl Script {
         Ok(result)
     }
 
-    /// The requests that came.
+    /// The requests received so far.
     pub fn requests(&self) -> Vec<Request> {
         self.received.borrow().clone()
     }
@@ -58,8 +58,8 @@ impl Script {
     fn serve(&self, request: &Request) -> Result<Response> {
         self.received.borrow_mut().push(request.clone());
         let line = format!("{} {}", request.method, request.path());
-        let Some((expected, answer)) = self.expected.borrow_mut().pop_front() else { panic!("the provider sent {line} after the script's end") };
-        assert_eq!(line, expected, "the provider sent another request than the script expects");
+        let Some((expected, answer)) = self.expected.borrow_mut().pop_front() else { panic!("the provider sent {line} after the end of the script") };
+        assert_eq!(line, expected, "the provider sent a different request than the script expects");
         answer
     }
 }

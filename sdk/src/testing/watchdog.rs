@@ -1,4 +1,4 @@
-//! Ends the tests when a call never returns. A native call cannot be stopped by itself.
+//! Aborts the test process if a call never returns, since a native call cannot be stopped on its own.
 
 use std::io::Write;
 use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use pravo_model::limits::{Limit, Limits};
 
-/// A call that is only so much too slow returns, and fails its own test alone.
+/// Extra time, so that a call that is merely slow can return and fail only its own test.
 const GRACE: Duration = Duration::from_secs(60);
 
 /// Watches until it is dropped.
@@ -19,7 +19,7 @@ impl Watchdog {
         let (test, limit) = (std::thread::current(), limits.time(Limit::WallClock));
         Self::start(limit + GRACE, move || {
             // The test runner would capture `eprintln!` and lose it.
-            let _ = writeln!(std::io::stderr(), "{}: a call does not return; its wall-clock limit is {limit:?}", test.name().unwrap_or("a test"));
+            let _ = writeln!(std::io::stderr(), "{}: a call has not returned; its wall-clock limit is {limit:?}", test.name().unwrap_or("a test"));
             std::process::exit(101);
         })
     }

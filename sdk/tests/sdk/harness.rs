@@ -1,4 +1,4 @@
-//! The lab refuses what pravo refuses.
+//! The lab rejects what pravo rejects.
 
 use std::hint::black_box;
 use std::time::Duration;
@@ -74,7 +74,7 @@ fn every_fault_fails_its_step() {
         ("unknown", "id is left unknown"),
         ("large", "limit of 100"),
         ("slow", "wall-clock limit"),
-        ("outside", "no directory is granted"),
+        ("outside", "not in any directory that is granted"),
         ("files", "files limit of 1;"),
         ("written", "written limit of 10 bytes"),
         ("memory", "memory limit of 256MiB"),

@@ -1,4 +1,4 @@
-//! The SDK as a provider's author uses it.
+//! Tests that use the SDK as a provider author would.
 
 mod harness;
 mod planning;

@@ -1,4 +1,4 @@
-//! Marks at every depth, unknowns in collections, and bare types.
+//! Options at every depth, unknowns in collections, and bare types.
 
 use std::collections::{BTreeMap, BTreeSet};
 

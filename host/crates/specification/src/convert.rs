@@ -25,9 +25,9 @@ pub(crate) fn number_out_of_range(path: String, value: &CueValue) -> Option<Diag
         }
     }
     (!fits(value)).then(|| {
-        Diagnostic::error("specification.number", format!("{path}: number out of range"))
-            .with_path(path)
-            .with_help("numbers are sent and stored with all their digits: use a finite number with an exponent between -10000 and 10000, or a string")
+        Diagnostic::error("specification.number", format!("{path}: number out of range")).with_path(path).with_help(
+            "numbers are sent and stored with all their digits: use a finite number with an exponent between -10000 and 10000, or a string",
+        )
     })
 }
 

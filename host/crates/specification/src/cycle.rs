@@ -23,8 +23,9 @@ fn text<N: std::fmt::Display>(cycle: &[N]) -> String {
 
 /// The error for a cycle, with a label for each node on it.
 pub(crate) fn diagnostic<N: std::fmt::Display>(cycle: &[N], span: impl Fn(&N) -> Option<Span>) -> Diagnostic {
-    let diagnostic = Diagnostic::error("specification.cycle", format!("cycle: {}", text(cycle)))
-        .with_help("each resource needs a value from the next before it can be planned: break the cycle by writing one of those values in the specification");
+    let diagnostic = Diagnostic::error("specification.cycle", format!("cycle: {}", text(cycle))).with_help(
+        "each resource needs a value from the next before it can be planned: break the cycle by writing one of those values in the specification",
+    );
     cycle.iter().filter_map(span).fold(diagnostic, |diagnostic, span| diagnostic.at(span, ""))
 }
 

@@ -100,7 +100,12 @@ impl MetaReader<'_> {
             }
         };
         let names: Vec<&str> = block.attributes.keys().map(|name| name.as_str()).collect();
-        self.error_with_help(&path, node, format!("$import: the identity {problem}"), format!("the identity attributes of this type are {}", names.join(", ")));
+        self.error_with_help(
+            &path,
+            node,
+            format!("$import: the identity {problem}"),
+            format!("the identity attributes of this type are {}", names.join(", ")),
+        );
         None
     }
 

@@ -31,8 +31,10 @@ fn begin(object: &Object, context: &Context) -> Result<Option<(Target, Json)>> {
     let Some(live) = api.get(&target)? else { return Ok(None) };
     let uid = live["metadata"]["uid"].clone();
     if !mark(&live).map_or(uid.as_str() == object.uid(), |mark| mark == Claim::load(context).mark) {
-        context
-            .warn(Diagnostic::warning(format!("{} was left in place", target.id), "Another resource or someone else has since created or adopted it."));
+        context.warn(Diagnostic::warning(
+            format!("{} was left in place", target.id),
+            "Another resource or someone else has since created or adopted it.",
+        ));
         return Ok(None);
     }
     if !is_terminating(&live) {

@@ -42,8 +42,7 @@ pub fn for_name(prior: &Object, before: &Id, manifest: &Value) -> Vec<Path> {
 /// If the refusal has another cause, the object holds data, or the server would refuse the new object too.
 pub fn for_refusal(prior: &Object, planned: &Object, refusal: &Status, api: &Api, diagnostics: &mut Diagnostics) -> Result<Vec<Path>> {
     let fields = refusal.immutable_fields().filter(|_| prior.manifest != planned.manifest).ok_or_else(|| Error::Status(refusal.clone()))?;
-    let declined =
-        |reason: &str| Error::Other(format!("{refusal}\n{reason}\nTo delete and recreate it anyway, use --replace."));
+    let declined = |reason: &str| Error::Other(format!("{refusal}\n{reason}\nTo delete and recreate it anyway, use --replace."));
     if holds_data(prior) {
         return Err(declined("A replacement would delete what the object holds."));
     }

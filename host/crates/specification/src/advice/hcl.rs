@@ -30,7 +30,9 @@ pub(super) fn meta_argument(name: &str) -> Option<&'static str> {
 fn namespace(name: &str) -> Option<&'static str> {
     Some(match name {
         "var" => "declare a variable as a field, `name: string @tag(name)`, and refer to it without the `var.` prefix",
-        "local" | "module" | "data" => "locals, modules and data sources are ordinary fields, so refer to them without a prefix; if you meant a provider, import its package",
+        "local" | "module" | "data" => {
+            "locals, modules and data sources are ordinary fields, so refer to them without a prefix; if you meant a provider, import its package"
+        }
         "count" => COUNT,
         "each" => FOR_EACH,
         _ => return None,

@@ -88,7 +88,9 @@ fn literal_type(error: &Diagnostic, at: Span, outline: &Outline<'_>) -> Option<S
     let is_bool = matches!(bare, "true" | "false");
     let is_quoted = text.starts_with('"');
     Some(match wanted {
-        "string" if text.starts_with('\'') && !bare.contains('\n') => format!("single quotes denote bytes; use double quotes for a string: \"{bare}\""),
+        "string" if text.starts_with('\'') && !bare.contains('\n') => {
+            format!("single quotes denote bytes; use double quotes for a string: \"{bare}\"")
+        }
         "string" if text.starts_with("0o") => format!("the attribute is a string: write \"{}\"", text.replacen('o', "", 1)),
         "string" if !is_quoted && (is_number || is_bool) => format!("the attribute is a string, and CUE does not convert types: write \"{bare}\""),
         "number" if is_quoted && is_number => format!("the attribute is a number, and CUE does not convert types: write {bare} without quotes"),

@@ -218,7 +218,9 @@ impl Ignoring {
         Diagnostic::error("specification.ignored", format!("{read} is referenced, but because of ignore_changes the object {has} a different value"))
             .with_path(read)
             .at_known(reference.map(|reference| reference.at).or_else(|| cx.evaluator.value_span(reader)))
-            .with_help(format!("use {actual} to get the object's actual value; to use the configured value, move it to a separate field and refer to that"))
+            .with_help(format!(
+                "use {actual} to get the object's actual value; to use the configured value, move it to a separate field and refer to that"
+            ))
     }
 }
 

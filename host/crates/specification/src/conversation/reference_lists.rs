@@ -115,7 +115,8 @@ pub(super) fn triggers(cx: &Context, walk: &Walk, id: ResourceId) -> Result<Vec<
                 Some(action) if action.is_action => found.push((trigger, action.address.clone())),
                 None if target.is_some_and(|node| walk.is_parked_below(session, node)) => return Err(NotReady::Blocked),
                 _ => {
-                    let help = format!("assign the action to a field, restart: $provider.#Action.TYPE & {{…}}, then write {}: [restart]", trigger.name());
+                    let help =
+                        format!("assign the action to a field, restart: $provider.#Action.TYPE & {{…}}, then write {}: [restart]", trigger.name());
                     let error = invalid_list(&resource.address, &field, span, "has an element that does not refer to an action");
                     return Err(NotReady::Invalid(vec![error.with_help(help)]));
                 }

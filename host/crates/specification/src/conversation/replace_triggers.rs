@@ -124,7 +124,8 @@ fn attribute(cx: &Context, id: ResourceId, source: ResourceId, path: &Path) -> R
         return Err(Refusal::new(format!("refers to {name}, but a resource cannot trigger its own replacement"), help));
     }
     if let Some(kind) = unmanaged(resource) {
-        let help = "only managed resources can trigger a replacement: put a non-ephemeral value in the keepers of a random_id and refer to that resource";
+        let help =
+            "only managed resources can trigger a replacement: put a non-ephemeral value in the keepers of a random_id and refer to that resource";
         return Err(Refusal::new(format!("refers to {name}, but {} is {kind}", resource.address), help));
     }
     let Some(schema) = cx.registry.schema(resource).filter(|schema| is_declared(&schema.block, path)) else {

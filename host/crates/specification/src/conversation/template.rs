@@ -105,7 +105,9 @@ fn only_template(evaluator: &RootEvaluator, node: Node) -> Result<Template, Diag
         }
         [(only, at)] if session.is_template(only.instance) => {
             let what = format!("selects its type from {}, which is a template, not a provider instance", session.path(only.instance));
-            Err(error(&what).at(*at, "").with_help("declare an instance in a regular field, such as $random: rnd.#Provider, and select the type from it"))
+            Err(error(&what)
+                .at(*at, "")
+                .with_help("declare an instance in a regular field, such as $random: rnd.#Provider, and select the type from it"))
         }
         [(only, _)] => Ok(only.clone()),
         [(first, first_at), (second, second_at), ..] => {
@@ -114,7 +116,10 @@ fn only_template(evaluator: &RootEvaluator, node: Node) -> Result<Template, Diag
             } else {
                 format!("has two types, {} and {}", first.name, second.name)
             };
-            Err(error(&what).at(*second_at, "").at(*first_at, "the other").with_help("a resource has exactly one type and one provider instance; declare two resources instead"))
+            Err(error(&what)
+                .at(*second_at, "")
+                .at(*first_at, "the other")
+                .with_help("a resource has exactly one type and one provider instance; declare two resources instead"))
         }
     }
 }

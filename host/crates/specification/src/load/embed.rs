@@ -89,9 +89,7 @@ fn one(reader: &mut Reader, directory: &Path, name: &str, kind: Option<&str>) ->
     }
     let encoding = match kind {
         Some(kind) => Encoding::named(kind).ok_or_else(|| format!("unknown file type {kind:?}; expected json, yaml, toml, text or binary"))?,
-        None => {
-            Encoding::of(&path).ok_or_else(|| format!("cannot infer the file type of {name:?}: add type=json, yaml, toml, text or binary"))?
-        }
+        None => Encoding::of(&path).ok_or_else(|| format!("cannot infer the file type of {name:?}: add type=json, yaml, toml, text or binary"))?,
     };
     if matches!(encoding, Encoding::Cue | Encoding::Data(Format::JsonLines)) {
         return Err("CUE files and JSON streams cannot be embedded".to_owned());

@@ -210,7 +210,8 @@ impl Reader {
         }
         self.inject(&mut files)?;
         if files.is_empty() {
-            let help = "a specification is a CUE package: create a .cue file that starts with a package clause, or use -C to specify another directory";
+            let help =
+                "a specification is a CUE package: create a .cue file that starts with a package clause, or use -C to specify another directory";
             let summary = format!("there are no .cue files in {}", directory.display());
             return Err(vec![Diagnostic::error("specification.empty", summary).with_help(help)]);
         }
@@ -294,7 +295,8 @@ impl Reader {
             self.inject(&mut files)?;
             let help = "use -t to set the tags that @if(…) requires";
             let attribute = file.leading_attributes().find(|attribute| matches!(attribute.name(), "if" | "ignore"));
-            let error = Diagnostic::error("specification.empty", "all of the listed files are excluded by their @if or @ignore attributes").with_help(help);
+            let error =
+                Diagnostic::error("specification.empty", "all of the listed files are excluded by their @if or @ignore attributes").with_help(help);
             return Err(vec![error.at(attribute.map_or(file.span, |attribute| attribute.span), "")]);
         }
         let names: Vec<_> = files.iter().filter_map(File::package).collect();

@@ -20,7 +20,8 @@ pub(super) fn violations(evaluator: &mut RootEvaluator) -> Vec<Diagnostic> {
             continue;
         }
         for comprehension in session.open_comprehensions(node) {
-            let summary = format!("{} cannot be decided before apply: a condition depends on a value that is not known yet", name(session.path(node)));
+            let summary =
+                format!("{} cannot be decided before apply: a condition depends on a value that is not known yet", name(session.path(node)));
             found.push(Diagnostic::error("policy.undecided", summary).at(comprehension.at, "").with_path(session.path(node)));
         }
         if nodes::is_final_error(session, node) {
@@ -63,7 +64,8 @@ fn failures(evaluator: &RootEvaluator, node: pravo_cue::Node) -> Vec<Diagnostic>
             return failure;
         }
         // The message may contain the value.
-        let summary = format!("{} violates the policy; the message is hidden because it is derived from a (sensitive value)", name(failure.path.clone()));
+        let summary =
+            format!("{} violates the policy; the message is hidden because it is derived from a (sensitive value)", name(failure.path.clone()));
         Diagnostic { summary, detail: String::new(), ..failure }
     };
     evaluator.errors(node).into_iter().map(violation).collect()

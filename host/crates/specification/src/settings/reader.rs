@@ -73,7 +73,11 @@ impl SettingsReader<'_> {
         for element in elements {
             match &element.data {
                 Data::String(text) => texts.push(text.clone()),
-                _ => self.error(path, format!("{} must be a list of strings, but contains a value of kind {}", name(path), element.kind()), String::new()),
+                _ => self.error(
+                    path,
+                    format!("{} must be a list of strings, but contains a value of kind {}", name(path), element.kind()),
+                    String::new(),
+                ),
             }
         }
         texts

@@ -111,7 +111,11 @@ fn a_block_is_named_with_or_without_its_index() {
     let boot = Value::List(vec![Value::object([("size", Value::from(9)), ("key", "k".into())])]);
     for ignored in ["boot", "boot.size", "boot[0].size"] {
         let text = format!("s: $old.#Resource.old_server & {{boot: {{size: 1, key: \"k\"}}, $lifecycle: ignore_changes: [\"{ignored}\"]}}\n");
-        check_refused(&format!("{text}x: s.boot.size"), &|_| known(boot.clone()), &["s.boot.size is referenced, but because of ignore_changes the object has a different value"]);
+        check_refused(
+            &format!("{text}x: s.boot.size"),
+            &|_| known(boot.clone()),
+            &["s.boot.size is referenced, but because of ignore_changes the object has a different value"],
+        );
         assert_eq!(output(&format!("{text}x: s.boot.key"), Some("x"), &|_| known(boot.clone())).unwrap().value, "k".into());
     }
 }
