@@ -71,7 +71,7 @@ fn every_fault_fails_its_step() {
         ("plan", "fault: Provider produced an invalid plan"),
         ("result", "id: Provider produced an inconsistent result"),
         ("post", "only reads are sent before the apply"),
-        ("unknown", "id is left unknown"),
+        ("unknown", "id is still unknown"),
         ("large", "limit of 100"),
         ("slow", "wall-clock limit"),
         ("outside", "not in any directory that is granted"),
@@ -128,7 +128,7 @@ fn requests_follow_the_manifest() -> Result<()> {
         ("https://api.a.example:8443/v1/search?q=1", "is not granted"),
         ("http://127.0.0.1/v1/search?q=1", "is a private address"),
         ("https://api.a.example/v1/search?q=1&delete=1", "only reads are sent"),
-        ("https://me:secret@api.a.example/", "POST https://api.a.example/: a URL is"),
+        ("https://me:secret@api.a.example/", "POST https://api.a.example/: the URL must"),
     ] {
         assert_fails(post(&lab, url), message);
     }

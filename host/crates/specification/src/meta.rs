@@ -202,7 +202,7 @@ mod tests {
                 r#"$lifecycle: ignore_changes: ["conten"]"#,
                 r#"note: $lifecycle.ignore_changes: there is no attribute "conten"; did you mean "content"?"#,
             ),
-            (r#"$lifecycle: ignore_changes: ["*", "content"]"#, r#"note: $lifecycle.ignore_changes: "*" stands for every attribute"#),
+            (r#"$lifecycle: ignore_changes: ["*", "content"]"#, r#"note: $lifecycle.ignore_changes: "*" matches every attribute"#),
             ("$lifecycle: ignore_change: []", r#"note: $lifecycle has no field "ignore_change"; did you mean "ignore_changes"?"#),
             (r#"$lifecycle: prevent_destroy: "yes""#, "note: $lifecycle.prevent_destroy must be true or false, not a string"),
             (r#"$from: "a-b""#, r#"note: $from: "a-b" is not an address"#),

@@ -111,7 +111,7 @@ mod tests {
         let cases = [
             (r#"refresh: "soon""#, "$settings.refresh: \"soon\" is not a refresh age"),
             ("refresh: pet.id", "$settings.refresh must be a string, but its value is unknown"),
-            (r#"parallelism: "4""#, "$settings.parallelism is a number, not a string"),
+            (r#"parallelism: "4""#, "$settings.parallelism must be a number, not a string"),
             ("parallelism: 0", "$settings.parallelism must be a number from 1 to 1000, not 0"),
             ("paralelism: 1", "$settings has no field \"paralelism\""),
             ("state: s4: null", "$settings.state has no field \"s4\""),

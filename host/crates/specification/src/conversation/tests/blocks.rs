@@ -85,7 +85,7 @@ fn an_element_of_a_set_is_found_by_what_is_configured() {
     let devices = read("disk: [{size: 2}, {size: 1, key: \"k\"}, {size: 1}]", "[for d in s.disk {d.device}]", "s.disk", set);
     assert_eq!(devices, Ok(Value::List(vec!["c".into(), "b".into(), "a".into()])));
     let twins = Value::set(vec![disk(1, "", "a"), disk(1, "", "b")]);
-    assert!(read("disk: [{size: 1}]", "s.disk[0].device", "s.disk", twins).unwrap_err().contains("several elements of the set fit"));
+    assert!(read("disk: [{size: 1}]", "s.disk[0].device", "s.disk", twins).unwrap_err().contains("several elements of the set match"));
 }
 
 #[test]
@@ -107,7 +107,7 @@ fn paths_of_the_provider_are_told_as_they_are_written() {
 #[test]
 fn mistakes_within_blocks_are_named() {
     check_refused(&server("boot: {size: 1, kye: \"k\"}"), &no_answer, &["s.boot.kye", "did you mean \"key\"?"]);
-    check_refused(&server("boot: key: \"k\""), &no_answer, &["s.boot.size: it is required"]);
+    check_refused(&server("boot: key: \"k\""), &no_answer, &["s.boot.size: the attribute is required"]);
 }
 
 #[test]

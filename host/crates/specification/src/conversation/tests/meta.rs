@@ -112,7 +112,7 @@ fn versions_that_come_from_elsewhere_are_refused() {
     check_refused(
         "_base: $version: \">=1\"\n$more: rnd.#Provider & _base\npet: $more.#Resource.random_pet & {length: 1}",
         &unknown,
-        &["$more.$version comes from elsewhere"],
+        &["$more.$version is set indirectly"],
     );
     assert_eq!(tell("$more: rnd.#Provider & {$version: \">=1\"}\npet: $more.#Resource.random_pet & {length: 1}", &unknown).addresses(), ["pet"]);
 }
