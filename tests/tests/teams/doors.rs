@@ -58,15 +58,16 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
     (
         "The change names the file, and the target branch's lock file or the scope admits it.",
         &[
+            ("crates/net/src/credential/files.rs", 1),
+            ("crates/net/src/credential/source.rs", 2),
+            ("crates/net/src/kubeconfig/file.rs", 2),
+            ("crates/net/src/kubeconfig/pod.rs", 1),
             ("crates/registry/src/files.rs", 1),
+            ("crates/wasm/src/compat.rs", 1),
             ("crates/wasm/src/files/atomic.rs", 4),
             ("crates/wasm/src/files/entry.rs", 1),
             ("crates/wasm/src/files/mod.rs", 2),
             ("crates/wasm/src/files/operations.rs", 1),
-            ("crates/wasm/src/net/credential_files.rs", 1),
-            ("crates/wasm/src/net/kubeconfig/file.rs", 2),
-            ("crates/wasm/src/net/kubeconfig/pod.rs", 1),
-            ("crates/wasm/src/net/secret.rs", 2),
             ("src/providers.rs", 2),
         ],
     ),
@@ -83,7 +84,6 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("crates/state/src/remote/variables.rs", 1),
             ("crates/state/src/remote/postgres/files.rs", 2),
             ("crates/state/src/remote/postgres/tls.rs", 2),
-            ("crates/wasm/src/net/tls.rs", 1),
         ],
     ),
     (
@@ -110,7 +110,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
     (
         "The operator or the system names the file, and no link leads out of the checkout.",
         &[
-            ("crates/wasm/src/net/cassette/mod.rs", 2),
+            ("crates/net/src/egress/cassette/mod.rs", 2),
             ("src/commands/fmt.rs", 1),
             ("src/commands/plan.rs", 1),
             ("src/commands/provider/inspect.rs", 1),

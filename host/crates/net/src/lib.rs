@@ -1,4 +1,24 @@
 //! Outbound HTTP, its policy, and credentials.
+//!
+//! This crate is internal to pravo, and has no stable API. It takes variables and the home directory from an
+//! [`Environment`](pravo_files::Environment), and knows nothing about WebAssembly, states or registries.
+//!
+//! There are two clients. `egress` sends requests on behalf of code that is not trusted, and enforces its grants. `download` fetches
+//! packages on behalf of the operator.
+//!
+//! | Question | Module |
+//! |---|---|
+//! | May a provider send this request? Does it count as a read? | `egress/policy.rs`, with the rules in `pravo_model::capability` |
+//! | When is a request delayed or retried? | `egress/throttle.rs`, `egress/retry.rs` |
+//! | How are responses bounded, and credentials masked in them? | `egress/response.rs` |
+//! | How are requests recorded and played back? | `egress/cassette` |
+//! | Which addresses, proxies and certificates may a connection use? | `connection` |
+//! | Where does a credential come from, and when is it renewed? | `credential` |
+//! | How is a command run that prints a secret? | `command` |
+//! | Which cluster does a kubeconfig select, and is it the approved one? | `kubeconfig` |
+//! | What is in an AWS profile? | `aws` |
+//! | Which login goes with a download, and what happens on a redirect? | `download` |
+//! | Which proxies and certificate authorities do other clients use? | `system` |
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
 
@@ -6,10 +26,24 @@
 pub mod aws;
 #[doc(hidden)]
 pub mod command;
+mod connection;
+#[doc(hidden)]
+pub mod credential;
 #[doc(hidden)]
 pub mod download;
 #[doc(hidden)]
+pub mod egress;
+mod error;
+#[doc(hidden)]
+pub mod kubeconfig;
+#[doc(hidden)]
 pub mod system;
 
-/// The default `User-Agent`.
-const USER_AGENT: http::HeaderValue = http::HeaderValue::from_static(concat!("pravo/", env!("CARGO_PKG_VERSION")));
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+const DEFAULT_USER_AGENT: http::HeaderValue = http::HeaderValue::from_static(concat!("pravo/", env!("CARGO_PKG_VERSION")));
+
+/// Locks a mutex whose value stays consistent even if a thread panics while holding it.
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

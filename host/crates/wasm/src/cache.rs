@@ -17,19 +17,18 @@ use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
+use pravo_files::Environment;
 use wasmtime::Engine;
 use wasmtime::component::Component;
 
 /// Entries that are kept; beyond it the ones that were not used for longest go.
 const MAX_ENTRIES: usize = 64;
 
-/// The user's cache directory for pravo: `PRAVO_CACHE_DIR`, else `pravo` in `XDG_CACHE_HOME`, else `.cache/pravo` in the home
-/// directory; `None` where there is none of them.
-pub fn default_cache_directory() -> Option<PathBuf> {
-    directory_from(|name| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from))
-}
-
-fn directory_from(variable: impl Fn(&str) -> Option<PathBuf>) -> Option<PathBuf> {
+/// pravo's cache directory: `PRAVO_CACHE_DIR`, or else `pravo` in `XDG_CACHE_HOME`, or else `.cache/pravo` in `HOME`. Returns `None` if
+/// none of them is set.
+#[doc(hidden)]
+pub fn cache_directory_in(environment: &Environment) -> Option<PathBuf> {
+    let variable = |name| environment.path(name).map(Path::to_owned);
     // Relative values of the last two would put native code wherever the command happens to run: not used.
     variable("PRAVO_CACHE_DIR")
         .or_else(|| variable("XDG_CACHE_HOME").filter(|path| path.is_absolute()).map(|path| path.join("pravo")))

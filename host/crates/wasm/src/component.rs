@@ -5,17 +5,19 @@ use std::fmt;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 
+use pravo_files::{Environment, Scope};
 use pravo_model::capability::Grants;
 use pravo_model::provider::Provider;
+use pravo_net::credential::CredentialFiles;
+use pravo_net::egress::Network;
 use sha2::{Digest, Sha256};
 
 use crate::bindings::ProviderWorldPre;
 use crate::files::{Files, Protected};
-use crate::guest::Shared;
+use crate::guest::{RunContext, Shared};
 use crate::limits::Limits;
 use crate::machine::{Loaded, Machine};
 use crate::manifest::{Inspection, LoadError, Manifest, inspect};
-use crate::net::{Cassette, CredentialFiles, Network, Proxies};
 use crate::pool::Pool;
 use crate::provider::WasmProvider;
 use crate::schema::SchemaCell;
@@ -34,7 +36,7 @@ pub struct HostOptions {
 /// Runs providers. Cheap to make: the engine and the cache are opened when the first component is loaded.
 pub struct WasmHost {
     options: HostOptions,
-    network: Arc<Network>,
+    run: Arc<RunContext>,
     machine: OnceLock<Result<Arc<Machine>, String>>,
     loaded: Mutex<HashMap<String, Weak<Loaded>>>,
     protected: Arc<Mutex<Vec<Protected>>>,
@@ -47,11 +49,18 @@ impl fmt::Debug for WasmHost {
 }
 
 impl WasmHost {
-    /// A host.
-    pub fn new(options: HostOptions) -> Self {
+    /// Creates a host whose providers get their variables, credentials and proxies from `environment`.
+    #[doc(hidden)]
+    pub fn new_in(options: HostOptions, environment: &Environment) -> Self {
         let protected = Arc::new(Mutex::new(options.cache_directory.iter().cloned().map(Protected::Path).collect()));
-        let network = Arc::new(Network::new(&options.root_directory, Proxies::from_environment()));
-        Self { options, network, machine: OnceLock::new(), loaded: Mutex::default(), protected }
+        let run = Arc::new(RunContext::new(&options.root_directory, environment));
+        Self { options, run, machine: OnceLock::new(), loaded: Mutex::default(), protected }
+    }
+
+    /// The network that all providers of this host share.
+    #[doc(hidden)]
+    pub fn network(&self) -> &Network {
+        &self.run.network
     }
 
     /// Keeps the providers that are made from now on from changing these files.
@@ -61,23 +70,19 @@ impl WasmHost {
 
     /// Names the project that the providers work for.
     pub fn set_project(&self, id: String) {
-        self.network.set_project(id);
+        self.run.set_project(id);
     }
 
     /// Runs the commands that give credentials in this directory, and not in the root. The first one stays.
     pub fn set_command_directory(&self, directory: PathBuf) {
-        self.network.sources.command_directory.get_or_init(|| directory);
+        self.network().set_command_directory(directory);
     }
 
     /// Restricts the run to a checkout: no grant reaches Git's files, and a kubeconfig elsewhere is read only if it is approved. The first
     /// scope stays.
-    pub fn set_scope(&self, scope: pravo_files::Scope) {
-        self.network.scope.get_or_init(|| scope);
-    }
-
-    /// Records or plays back all requests. The first cassette stays.
-    pub fn set_cassette(&self, cassette: Cassette) {
-        self.network.cassette.get_or_init(|| cassette);
+    #[doc(hidden)]
+    pub fn set_scope(&self, scope: Scope) {
+        self.network().set_scope(scope);
     }
 
     /// Checks a component and makes it ready. Compiles it where the cache does not have it, on all processors: this blocks, up to
@@ -101,7 +106,7 @@ impl WasmHost {
                 inner
             }
         };
-        Ok(LoadedComponent { inner, network: self.network.clone(), options: self.options.clone(), protected: self.protected.clone() })
+        Ok(LoadedComponent { inner, run: self.run.clone(), options: self.options.clone(), protected: self.protected.clone() })
     }
 
     fn prepare(&self, bytes: &[u8], content_hash: &str, inspection: Inspection) -> Result<Loaded, LoadError> {
@@ -122,7 +127,7 @@ impl WasmHost {
 #[derive(Clone)]
 pub struct LoadedComponent {
     inner: Arc<Loaded>,
-    network: Arc<Network>,
+    run: Arc<RunContext>,
     protected: Arc<Mutex<Vec<Protected>>>,
     options: HostOptions,
 }
@@ -155,13 +160,13 @@ impl LoadedComponent {
         let root = &self.options.root_directory;
         let mut concealed = Vec::new();
         if !grants.fs.is_empty() {
-            for files in others.into_iter().chain([grants]).map(|grants| CredentialFiles::of(grants, root)) {
+            for files in others.into_iter().chain([grants]).map(|grants| CredentialFiles::of(grants, root, &self.run.environment)) {
                 protected.extend(files.all().cloned().map(Protected::Path));
                 concealed.extend(files.secrets.into_iter().chain(files.scripts));
             }
         }
-        let files = Files::new(root, grants).protecting(protected).concealing(concealed).within(self.network.scope().with_all_but_git());
-        let shared = Shared::new(name, grants.clone(), self.options.limits.clone(), files, self.network.clone());
+        let files = Files::new(root, grants).protecting(protected).concealing(concealed).within(self.run.network.scope().with_all_but_git());
+        let shared = Shared::new(name, grants.clone(), self.options.limits.clone(), files, self.run.clone());
         Arc::new(WasmProvider::new(Pool::new(self.inner.clone(), Arc::new(shared))))
     }
 }

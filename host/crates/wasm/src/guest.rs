@@ -4,12 +4,16 @@
 //! directories, no sockets, no names, no input; of the environment only granted variables; a clock that stands still and
 //! randomness that refuses, unless they are granted. What is printed goes into a bounded tail that is shown when the guest crashes.
 
-use std::sync::Arc;
+use std::fmt;
+use std::path::Path;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use pravo_files::Environment;
 use pravo_model::capability::{Capability, Grants};
 use pravo_model::provider::Progress;
-use tokio::sync::watch;
+use pravo_net::egress::{Effect, Egress, Network, Phase};
+use tokio_util::sync::CancellationToken;
 use wasmtime::ResourceLimiter;
 use wasmtime::component::ResourceTable;
 use wasmtime_wasi::{Deterministic, WasiCtx, WasiCtxBuilder, WasiCtxView, WasiView};
@@ -19,7 +23,6 @@ use crate::files::Files;
 use crate::limits::{Exceeded, Limit, Limits};
 use crate::log_rate::LogRate;
 use crate::meter::Meter;
-use crate::net::{Egress, Network};
 use crate::tail::Tail;
 
 /// Bytes of randomness that a guest gets in one call.
@@ -31,54 +34,68 @@ const TABLE_ELEMENT: usize = 16;
 /// Core instances, tables and memories of one component: languages need a handful.
 const MAX_CORE_INSTANCES: usize = 200;
 
+/// What all providers of a host share.
+pub(crate) struct RunContext {
+    pub(crate) environment: Environment,
+    pub(crate) network: Arc<Network>,
+    project: Mutex<Option<String>>,
+}
+
+impl fmt::Debug for RunContext {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("RunContext").finish_non_exhaustive()
+    }
+}
+
+impl RunContext {
+    pub(crate) fn new(root: &Path, environment: &Environment) -> Self {
+        Self { environment: environment.clone(), network: Arc::new(Network::new(root, environment)), project: Mutex::default() }
+    }
+
+    pub(crate) fn project(&self) -> Option<String> {
+        self.project.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    pub(crate) fn set_project(&self, id: String) {
+        *self.project.lock().unwrap_or_else(PoisonError::into_inner) = Some(id);
+    }
+}
+
 /// What all instances of one provider share.
 #[derive(Debug)]
 pub(crate) struct Shared {
-    /// Name of the provider in messages.
+    /// The provider's name in messages.
     pub(crate) name: String,
     pub(crate) grants: Grants,
     pub(crate) limits: Limits,
     pub(crate) files: Arc<Files>,
     pub(crate) log_rate: LogRate,
+    pub(crate) run: Arc<RunContext>,
     pub(crate) egress: Egress,
-    stopping: watch::Sender<bool>,
+    interrupt: CancellationToken,
 }
 
 impl Shared {
-    pub(crate) fn new(name: &str, grants: Grants, limits: Limits, files: Files, network: Arc<Network>) -> Self {
-        let log_rate = LogRate::new(limits.get(Limit::LogRate));
-        let egress = Egress::new(network);
-        Self { name: name.to_owned(), grants, limits, files: Arc::new(files), log_rate, egress, stopping: watch::Sender::new(false) }
+    pub(crate) fn new(name: &str, grants: Grants, limits: Limits, files: Files, run: Arc<RunContext>) -> Self {
+        let (files, log_rate, interrupt) = (Arc::new(files), LogRate::new(limits.get(Limit::LogRate)), CancellationToken::new());
+        let egress =
+            Egress::new(run.network.clone(), name, grants.clone(), limits.clone()).with_files(files.clone()).with_interrupt(interrupt.clone());
+        Self { name: name.to_owned(), grants, limits, files, log_rate, run, egress, interrupt }
     }
 
-    /// Tells the guests that the operator wants to end.
+    /// Tells the guests that the operator has interrupted the run.
     pub(crate) fn stop(&self) {
-        self.stopping.send_replace(true);
+        self.interrupt.cancel();
     }
 
     pub(crate) fn is_stopping(&self) -> bool {
-        *self.stopping.borrow()
+        self.interrupt.is_cancelled()
     }
 
-    /// Waits until the operator wants to end.
-    pub(crate) async fn stopped(&self) {
-        // It fails only without a sender, and `self` holds that.
-        drop(self.stopping.subscribe().wait_for(|stopping| *stopping).await);
-    }
-
-    /// Waits; false where the operator cut it short.
+    /// Sleeps. Returns `false` if the run was interrupted.
     pub(crate) async fn sleep(&self, time: Duration) -> bool {
-        tokio::time::timeout(time, self.stopped()).await.is_err()
+        tokio::time::timeout(time, self.interrupt.cancelled()).await.is_err()
     }
-}
-
-/// Whether a call may change anything over the network.
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) enum Phase {
-    /// Every call but `apply`.
-    #[default]
-    Plan,
-    Apply,
 }
 
 /// What belongs to one call.
@@ -94,21 +111,9 @@ pub(crate) struct Call {
     /// Bytes written to files.
     pub(crate) written: u64,
     /// Files and directories made.
-    pub(crate) made: u64,
+    pub(crate) created: u64,
     pub(crate) effect: Effect,
     pub(crate) waiting: Waiting,
-}
-
-/// What the requests of a call may have changed. The greatest counts.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Effect {
-    /// All writes were refused, if there were any.
-    #[default]
-    None,
-    /// A write was answered with success or with a fault of the server.
-    Possible,
-    /// A write went out and got no answer.
-    Unanswered,
 }
 
 /// Something that the guest was not granted and cannot go on without.
@@ -139,7 +144,7 @@ impl Guest {
         let mut table = ResourceTable::new();
         table.set_max_capacity(shared.limits.size(Limit::Handles));
         let memory = Memory { limit: shared.limits.size(Limit::Memory), used: 0, last: 0, refused: false };
-        let wasi = wasi(&shared.grants, &output);
+        let wasi = wasi(&shared.grants, &output, &shared.run.environment);
         Self { shared, call: Call::default(), memory, output, slept: 0, wasi, table }
     }
 
@@ -156,12 +161,12 @@ impl Guest {
     }
 }
 
-fn wasi(grants: &Grants, output: &Tail) -> WasiCtx {
+fn wasi(grants: &Grants, output: &Tail, environment: &Environment) -> WasiCtx {
     let mut builder = WasiCtxBuilder::new();
     builder.stdout(output.clone()).stderr(output.clone()).max_random_size(MAX_RANDOM);
     builder.allow_tcp(false).allow_udp(false).allow_ip_name_lookup(false);
     for name in &grants.env {
-        if let Ok(value) = std::env::var(name.as_str()) {
+        if let Some(value) = environment.get(name.as_str()).and_then(|value| value.to_str()) {
             builder.env(name.as_str(), value);
         }
     }

@@ -12,6 +12,7 @@
 mod bindings;
 mod cache;
 mod clock;
+mod compat;
 mod component;
 mod convert;
 mod engine;
@@ -36,9 +37,9 @@ mod tests;
 
 use pravo_model::{limits, text};
 
-pub use cache::default_cache_directory;
+pub use cache::cache_directory_in;
+pub use compat::{Cassette, CredentialFiles, KubeContext, KubeconfigError, Proxies, default_cache_directory, expand_variables, paths_in};
 pub use component::{HostOptions, LoadedComponent, WasmHost};
 pub use files::Protected;
 pub use limits::{Exceeded, Limit, LimitError, Limits};
 pub use manifest::{Inspection, LoadError, Manifest, WORLD, inspect};
-pub use net::{Cassette, CredentialFiles, KubeContext, KubeconfigError, Proxies, expand_variables, paths_in};

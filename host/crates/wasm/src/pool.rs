@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use futures::future::BoxFuture;
 use pravo_model::provider::{FailureKind, Progress, ProviderFailure};
+use pravo_net::egress::Phase;
 use tokio::sync::Semaphore;
 use wasmtime::component::ResourceAny;
 use wasmtime::{Store, UpdateDeadline};
@@ -15,7 +16,7 @@ use wasmtime::{Store, UpdateDeadline};
 use crate::bindings::ProviderWorld;
 use crate::bindings::provider::ConfigureOutcome;
 use crate::failure::{self, Refused};
-use crate::guest::{Call, Guest, Phase, Shared};
+use crate::guest::{Call, Guest, Shared};
 use crate::limits::{Limit, Limits};
 use crate::machine::Loaded;
 use crate::meter::{Meter, Metered};
@@ -153,7 +154,13 @@ impl Pool {
             ready.store.data_mut().call.phase = phase;
             run(ready).await
         });
-        let outcome = self.shared.egress.logins().timeout(limits.time(Limit::WallClock), call).await.ok_or_else(|| limits.exceeded(Limit::WallClock));
+        let outcome = self
+            .shared
+            .run
+            .network
+            .timeout_excluding_logins(limits.time(Limit::WallClock), call)
+            .await
+            .ok_or_else(|| limits.exceeded(Limit::WallClock));
         drop(ticking);
         instance.store.data_mut().report_left_out();
         match outcome {

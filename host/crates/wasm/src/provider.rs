@@ -17,11 +17,11 @@ use pravo_model::provider::{
 use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::Kind;
 use pravo_model::{Type, Value};
+use pravo_net::egress::Effect;
 
 use crate::bindings::types;
 use crate::convert::{decode, diagnostics, encode, outcome, path};
 use crate::failure;
-use crate::guest::Effect;
 use crate::pool::{Applying, Pool, Run};
 use crate::schema::TypedSchema;
 
@@ -163,7 +163,7 @@ impl Provider for WasmProvider {
         let typed = self.typed().await?;
         let shared = &self.pool.shared;
         if shared.grants.kubeconfig {
-            let selected = shared.egress.select_cluster(ClusterSelector::of(config), &shared.grants);
+            let selected = shared.egress.select_cluster(ClusterSelector::of(config));
             selected.map_err(|error| failure::plain(shared, "configure itself", FailureKind::Denied, &error.to_string()))?;
         }
         let config = self.encode("configure itself", config, &typed.provider)?;
@@ -244,7 +244,7 @@ impl Provider for WasmProvider {
             Effect::None => false,
             // With other types, the search could adopt a foreign object or need the operator.
             Effect::Possible => schema.is_some_and(|schema| schema.findable && schema.repeatable),
-            Effect::Unanswered => true,
+            _ => true,
         };
         // The guest cannot know that nothing was made. As a failed call, the create keeps its intent, and the next run looks for the object.
         let may_exist = is_in_doubt && request.prior.is_null() && reply.value.as_ref().is_none_or(|object| object.value.is_null());

@@ -22,7 +22,7 @@ use reqwest::blocking::{self, ClientBuilder, RequestBuilder, Response};
 use reqwest::{Certificate, redirect};
 use url::Url;
 
-use crate::{USER_AGENT, system};
+use crate::{DEFAULT_USER_AGENT, system};
 
 const MAX_CERTIFICATE_BUNDLE: u64 = 16 << 20;
 const MAX_REDIRECTS: usize = 5;
@@ -192,7 +192,7 @@ impl Client {
     }
 
     fn build(&self) -> Result<blocking::Client, String> {
-        let builder = ClientBuilder::new().user_agent(USER_AGENT).redirect(redirect::Policy::none()).timeout(self.timeout).no_proxy();
+        let builder = ClientBuilder::new().user_agent(DEFAULT_USER_AGENT).redirect(redirect::Policy::none()).timeout(self.timeout).no_proxy();
         let proxies = system::proxies(&self.environment).map_err(|error| format!("cannot use the proxy: {}", root_cause(&error.without_url())))?;
         let mut builder = proxies.into_iter().fold(builder, ClientBuilder::proxy);
         if let Some(path) = self.environment.path("SSL_CERT_FILE") {

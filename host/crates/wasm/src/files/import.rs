@@ -34,8 +34,8 @@ impl Guest {
     /// Counts what was made. The one that goes beyond the limit is there already.
     fn count_made(&mut self, outcome: Outcome<u64>) -> Outcome<()> {
         let outcome = outcome?;
-        self.call.made = self.call.made.saturating_add(*outcome.as_ref().unwrap_or(&0));
-        if self.call.made > self.shared.limits.get(Limit::Files) {
+        self.call.created = self.call.created.saturating_add(*outcome.as_ref().unwrap_or(&0));
+        if self.call.created > self.shared.limits.get(Limit::Files) {
             return Err(self.exceeded(Limit::Files));
         }
         Ok(outcome.map(|_| ()))

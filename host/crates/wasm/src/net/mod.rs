@@ -1,145 +1,85 @@
-//! HTTP for guests: the one door to the network.
-//!
-//! A request passes [`policy`] (grants, read-only plans) before anything is looked up, then [`send`] (throttle, credential,
-//! retries), a [`client`] that [`dial`]s only a checked [`address`], and [`response`] (bounds, hidden credentials). Only a
-//! [`policy::Checked`] request can be sent.
+//! The imports that world 0.2 adds: HTTP, the project's ID and sleeping. `pravo_net` checks and sends the requests.
 
-mod address;
-mod aws;
-mod cassette;
-mod client;
-mod credential;
-mod credential_files;
-mod dial;
-mod error;
-mod import;
-mod kubeconfig;
-mod policy;
-mod proof;
-mod proxy;
-mod request;
-mod response;
-mod retry;
-mod route;
-mod secret;
-mod send;
-mod stopwatch;
-mod stream;
+mod convert;
+mod files;
 #[cfg(test)]
 pub(crate) mod tests;
-mod throttle;
-mod tls;
 
-use std::collections::HashMap;
-use std::fmt;
-use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::time::Duration;
 
-use pravo_files::Scope;
-use pravo_model::capability::{ClusterSelector, Denial, Grants, Host};
+use futures::future::BoxFuture;
+use futures::{FutureExt, StreamExt};
+use pravo_net::egress::{Cassette, Sender, Usage};
 
-pub use cassette::Cassette;
-pub use credential_files::{CredentialFiles, expand_variables, paths_in};
-use error::{Error, ErrorCode};
-pub use kubeconfig::{KubeContext, KubeconfigError};
-pub use proxy::Proxies;
-use route::Route;
+use crate::bindings::http::{self, Cluster, Error, Request, Response};
+use crate::bindings::{project, transport, wait};
+use crate::guest::Guest;
+use crate::limits::Limit;
 
-/// The default `User-Agent`.
-const PRODUCT: http::HeaderValue = http::HeaderValue::from_static(concat!("pravo/", env!("CARGO_PKG_VERSION")));
+type Outcome<T> = wasmtime::Result<Result<T, Error>>;
 
-/// How many bytes of a body are read at once.
-const CHUNK: usize = 64 << 10;
-
-/// What all providers of a host share, so that connections, tokens and limits per host outlive a provider.
-pub(crate) struct Network {
-    pub(crate) sources: secret::Sources,
-    proxies: Proxies,
-    clients: client::Clients,
-    throttles: throttle::Throttles,
-    routes: Mutex<HashMap<Host, Arc<Route>>>,
-    clusters: Mutex<HashMap<ClusterSelector, Arc<Route>>>,
-    pub(crate) cassette: OnceLock<Cassette>,
-    pub(crate) scope: OnceLock<Scope>,
-    project: Mutex<Option<String>>,
-}
-
-impl Network {
-    pub(crate) fn new(root: &Path, proxies: Proxies) -> Self {
-        Self {
-            sources: secret::Sources { root: root.to_owned(), command_directory: OnceLock::new(), logins: Default::default() },
-            proxies,
-            clients: client::Clients::default(),
-            throttles: throttle::Throttles::default(),
-            routes: Mutex::default(),
-            clusters: Mutex::default(),
-            cassette: OnceLock::new(),
-            scope: OnceLock::new(),
-            project: Mutex::default(),
-        }
-    }
-
-    pub(crate) fn scope(&self) -> Scope {
-        self.scope.get().cloned().unwrap_or_default()
-    }
-
-    pub(crate) fn set_project(&self, id: String) {
-        *lock(&self.project) = Some(id);
+impl Guest {
+    /// Runs the requests of one host call, and charges them to the guest's call.
+    async fn with_sender<T>(&mut self, run: impl for<'s> FnOnce(&'s Sender<'s>) -> BoxFuture<'s, T>) -> T {
+        let (call, mut usage) = (&mut self.call, Usage::default());
+        (usage.written, usage.created, usage.effect) = (call.written, call.created, call.effect);
+        let sender = Sender::new(&self.shared.egress, call.phase, usage);
+        let outcome = run(&sender).await;
+        call.waiting.note_io();
+        Usage { written: call.written, created: call.created, effect: call.effect, .. } = sender.usage();
+        outcome
     }
 }
 
-/// One provider's access to the network.
-pub(crate) struct Egress {
-    network: Arc<Network>,
-    cluster: Mutex<Option<Arc<Route>>>,
-}
+impl http::Host for Guest {
+    async fn send(&mut self, request: Request) -> Outcome<Response> {
+        Ok(convert::outcome(self.with_sender(|sender| sender.send(convert::request(request)).boxed()).await))
+    }
 
-impl fmt::Debug for Egress {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Egress").finish_non_exhaustive()
+    async fn send_all(&mut self, requests: Vec<Request>) -> wasmtime::Result<Vec<Result<Response, Error>>> {
+        let at_once = self.shared.limits.size(Limit::Requests);
+        let outcomes = self.with_sender(|sender| {
+            let sending = futures::stream::iter(requests).map(|request| sender.send(convert::request(request)).boxed());
+            sending.buffered(at_once).map(convert::outcome).collect().boxed()
+        });
+        Ok(outcomes.await)
+    }
+
+    async fn peer_certificates(&mut self, url: String, verify: bool) -> Outcome<Vec<Vec<u8>>> {
+        Ok(self.with_sender(|sender| sender.peer_certificates(url, verify, None).boxed()).await.map_err(convert::error))
+    }
+
+    async fn current_cluster(&mut self) -> wasmtime::Result<Option<Cluster>> {
+        let context = self.shared.egress.cluster();
+        Ok(context.map(|context| Cluster { server: context.cluster().server.clone(), namespace: context.namespace().map(str::to_owned) }))
     }
 }
 
-impl Egress {
-    pub(crate) fn new(network: Arc<Network>) -> Self {
-        Self { network, cluster: Mutex::default() }
+impl transport::Host for Guest {
+    async fn send_encoded(&mut self, request: Request) -> Outcome<Response> {
+        let mut request = convert::request(request);
+        request.keep_encoding = true;
+        Ok(convert::outcome(self.with_sender(|sender| sender.send(request).boxed()).await))
     }
 
-    /// Runs while a command for a credential does.
-    pub(crate) fn logins(&self) -> &stopwatch::Stopwatch {
-        &self.network.sources.logins
-    }
-
-    /// Opens the way to the cluster that a configuration selects, if it is as it was approved. No exec plugin runs before that.
-    pub(crate) fn select_cluster(&self, selector: Option<ClusterSelector>, grants: &Grants) -> Result<(), KubeconfigError> {
-        *lock(&self.cluster) = None;
-        let Some(selector) = selector else { return Ok(()) };
-        let context = KubeContext::load_within(&selector, &self.network.sources.root, grants, &self.network.scope())?;
-        context.check(grants)?;
-        let mut clusters = lock(&self.network.clusters);
-        let known = clusters.get(&selector).filter(|route| route.cluster.as_ref() == Some(&context)).cloned();
-        let route = known.unwrap_or_else(|| Arc::new(Route::cluster(context)));
-        clusters.insert(selector, route.clone());
-        *lock(&self.cluster) = Some(route);
-        Ok(())
-    }
-
-    /// The route to a host: the selected cluster's, or that of its grant.
-    fn route(&self, host: &Host, grants: &Grants) -> Result<Arc<Route>, Denial> {
-        if let Some(route) = lock(&self.cluster).as_ref().filter(|route| route.host.includes(host)) {
-            host.address().map_or(Ok(()), |address| host.check_address(address, true))?;
-            return Ok(route.clone());
-        }
-        let grant = grants.grant_for(host)?;
-        Ok(lock(&self.network.routes).entry(grant.clone()).or_insert_with(|| Arc::new(Route::granted(grant))).clone())
+    async fn peer_certificates_via(&mut self, proxy: String, url: String, verify: bool) -> Outcome<Vec<Vec<u8>>> {
+        let chain = self.with_sender(|sender| async move { sender.peer_certificates(url, verify, Some(&proxy)).await }.boxed());
+        Ok(chain.await.map_err(convert::error))
     }
 }
 
-/// What these locks guard is replaced whole: a panic leaves nothing half done.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+impl project::Host for Guest {
+    async fn id(&mut self) -> wasmtime::Result<Option<String>> {
+        let run = &self.shared.run;
+        // A recording is played back with a different state, and the requests must still match.
+        Ok(if run.network.cassette().is_some() { Some("recorded".to_owned()) } else { run.project() })
+    }
 }
 
-async fn blocking<T: Send + 'static, E: Into<Error>>(run: impl FnOnce() -> Result<T, E> + Send + 'static) -> Result<T, Error> {
-    tokio::task::spawn_blocking(|| run().map_err(Into::into)).await.map_err(|error| ErrorCode::Other.because(error.to_string()))?
+impl wait::Host for Guest {
+    async fn sleep(&mut self, milliseconds: u64) -> wasmtime::Result<bool> {
+        self.note_sleep(milliseconds.saturating_mul(1_000_000));
+        let is_playing = self.shared.run.network.cassette().is_some_and(Cassette::is_playing);
+        Ok(self.shared.sleep(Duration::from_millis(if is_playing { 0 } else { milliseconds })).await)
+    }
 }

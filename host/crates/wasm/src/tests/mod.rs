@@ -20,7 +20,7 @@
 //! | is a core module, native code, cut off, changed, too large, of another world, a compile bomb | is not loaded, or compiled in bounded time | [`components`] |
 //! | finds a poisoned, foreign, open cache | is compiled anew | [`cache`] |
 //! | writes during a plan, waits | a refusal, the time of its type | [`calls`] |
-//! | asks for other hosts, addresses, credentials; meets broken servers | an error that names the request | `net::tests` |
+//! | asks for other hosts, addresses, credentials; meets broken servers | an error that names the request | the tests of `pravo-net` |
 
 mod cache;
 mod calls;

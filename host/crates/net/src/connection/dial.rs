@@ -1,0 +1,140 @@
+//! Making a connection: TCP to a checked address, a proxy's tunnel, TLS. A proxy has a handshake of its own, without the client certificate.
+
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::{BoxFuture, FutureExt, TryFutureExt};
+use http::Uri;
+use http::header::{HeaderMap, PROXY_AUTHORIZATION, USER_AGENT};
+use hyper_util::client::legacy::connect::HttpConnector;
+use hyper_util::client::legacy::connect::proxy::{SocksV5, Tunnel};
+use hyper_util::rt::TokioIo;
+use pravo_model::capability::Host;
+use rustls::pki_types::ServerName;
+use tokio_rustls::TlsConnector;
+use tokio_rustls::client::TlsStream;
+use tower::{ServiceExt, service_fn};
+
+use super::address;
+use super::proxy::Proxy;
+use super::stream::{Connection, Stream};
+use super::tls::{HTTP1, HTTP2, Probe, Settings, SystemRoots, Trust};
+use crate::DEFAULT_USER_AGENT;
+use crate::error::{Error, ErrorCode};
+
+const CONNECT_TIME: Duration = Duration::from_secs(10);
+
+/// Probes keep gateways from forgetting a connection, and find a dead one before the request's time is up.
+const TCP_KEEPALIVE: Duration = Duration::from_secs(15);
+const TCP_PROBES: u32 = 3;
+
+/// The terms of a connection.
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) struct Connector {
+    pub(crate) host: Host,
+    pub(crate) private: bool,
+    /// With the authorities that may vouch for it.
+    pub(crate) proxy: Option<(Proxy, Trust)>,
+    pub(crate) tls: Settings,
+}
+
+/// Makes connections on the terms of a [`Connector`].
+pub(crate) struct Dialer {
+    pub(crate) terms: Connector,
+    tls: TlsConnector,
+    roots: Arc<SystemRoots>,
+}
+
+impl Dialer {
+    pub(crate) fn new(terms: Connector, roots: Arc<SystemRoots>, probe: Option<Arc<Probe>>) -> Result<Self, Error> {
+        Ok(Self { tls: terms.tls.connector(&roots, probe)?, terms, roots })
+    }
+
+    /// The proxy that is handed whole requests. All others carry a tunnel.
+    pub(crate) fn forwarder(&self, target: &Uri) -> Option<&Proxy> {
+        self.terms.proxy.as_ref().map(|(proxy, _)| proxy).filter(|proxy| !proxy.is_socks() && !is_https(target))
+    }
+
+    pub(crate) async fn dial(&self, target: Uri) -> Result<Connection, Error> {
+        let late = |_| Err(ErrorCode::Connect.because(format!("cannot connect: timed out after {CONNECT_TIME:?}")));
+        tokio::time::timeout(CONNECT_TIME, self.connect(target)).await.unwrap_or_else(late).map_err(|error| match &self.terms.proxy {
+            Some((proxy, _)) => error.about(&format!("through the proxy {}", proxy.host)),
+            None => error,
+        })
+    }
+
+    async fn connect(&self, target: Uri) -> Result<Connection, Error> {
+        let is_forwarded = self.forwarder(&target).is_some();
+        let stream = match &self.terms.proxy {
+            None => tcp(&self.terms.host, self.terms.private, &target).await?,
+            Some((proxy, trust)) if is_forwarded => reach(proxy, trust, &self.roots).await?,
+            Some((proxy, trust)) => tunnel(reach(proxy, trust, &self.roots).await?, proxy, target.clone()).await?,
+        };
+        if !is_https(&target) {
+            return Ok(Connection { stream, is_forwarded, is_http2: false });
+        }
+        let name = self.terms.tls.server_name.clone().map_or_else(|| server_name(&self.terms.host), Ok)?;
+        let stream = handshake(&self.tls, name, stream).await?;
+        Ok(Connection { is_http2: stream.get_ref().1.alpn_protocol() == Some(HTTP2), stream: Box::new(stream), is_forwarded })
+    }
+}
+
+fn is_https(uri: &Uri) -> bool {
+    uri.scheme_str() == Some("https")
+}
+
+async fn tcp(host: &Host, private: bool, target: &Uri) -> Result<Stream, Error> {
+    let host = host.clone();
+    let mut connector = HttpConnector::new_with_resolver(service_fn(move |name| address::resolve(name, host.clone(), private)));
+    connector.enforce_http(false);
+    connector.set_nodelay(true);
+    connector.set_keepalive(Some(TCP_KEEPALIVE));
+    connector.set_keepalive_interval(Some(TCP_KEEPALIVE));
+    connector.set_keepalive_retries(Some(TCP_PROBES));
+    #[cfg(target_os = "linux")]
+    connector.set_tcp_user_timeout(Some(TCP_KEEPALIVE * TCP_PROBES));
+    // The addresses of a name share this time, so that a dead one does not use it up.
+    connector.set_connect_timeout(Some(CONNECT_TIME));
+    Ok(Box::new(connector.oneshot(target.clone()).await.map_err(Error::connecting)?.into_inner()))
+}
+
+async fn reach(proxy: &Proxy, trust: &Trust, roots: &Arc<SystemRoots>) -> Result<Stream, Error> {
+    let stream = tcp(&proxy.host, true, &proxy.uri).await?;
+    if !is_https(&proxy.uri) {
+        return Ok(stream);
+    }
+    let anonymous = Settings { trust: trust.clone(), identity: None, server_name: None, protocols: &[HTTP1] };
+    Ok(Box::new(handshake(&anonymous.connector(roots, None)?, server_name(&proxy.host)?, stream).await?))
+}
+
+/// Asks a proxy for the target by name; a SOCKS proxy too, as kubectl does.
+fn tunnel(stream: Stream, proxy: &Proxy, target: Uri) -> BoxFuture<'static, Result<Stream, Error>> {
+    let mut stream = Some(TokioIo::new(stream));
+    let connected = service_fn(move |_| std::future::ready(stream.take().ok_or(io::Error::from(io::ErrorKind::NotConnected))));
+    if proxy.is_socks() {
+        let mut socks = SocksV5::new(proxy.uri.clone(), connected);
+        if let Some((user, password)) = proxy.login() {
+            socks = socks.with_auth(user, password);
+        }
+        socks.oneshot(target).map_ok(TokioIo::into_inner).map_err(no_tunnel).boxed()
+    } else {
+        let mut headers = HeaderMap::from_iter([(USER_AGENT, DEFAULT_USER_AGENT)]);
+        headers.extend(proxy.authorization().map(|login| (PROXY_AUTHORIZATION, login)));
+        Tunnel::new(proxy.uri.clone(), connected).with_headers(headers).oneshot(target).map_ok(TokioIo::into_inner).map_err(no_tunnel).boxed()
+    }
+}
+
+fn no_tunnel(error: impl std::error::Error + 'static) -> Error {
+    let Error { code, message } = Error::connecting(error);
+    code.because(format!("{message}; check the proxy's login, and that it allows and reaches this host"))
+}
+
+async fn handshake(tls: &TlsConnector, name: ServerName<'static>, stream: Stream) -> Result<TlsStream<Stream>, Error> {
+    tls.connect(name, stream).await.map_err(Error::connecting)
+}
+
+fn server_name(host: &Host) -> Result<ServerName<'static>, Error> {
+    let name = host.name().trim_matches(['[', ']']);
+    name.to_owned().try_into().map_err(|_| ErrorCode::Invalid.because(format!("no certificate can have the name {name}")))
+}

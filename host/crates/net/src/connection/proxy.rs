@@ -1,0 +1,171 @@
+//! Proxies. One looks names up itself, so no address can be checked behind it: the operator approves the proxy instead.
+
+use std::fmt;
+
+use http::{HeaderValue, Uri};
+use hyper_util::client::proxy::matcher::Matcher;
+use percent_encoding::percent_decode_str;
+use pravo_files::Environment;
+use pravo_model::capability::{Capability, Grants, Host};
+use url::Url;
+
+use crate::credential::resolved::basic_token;
+use crate::error::{Error, ErrorCode};
+
+const SOCKS_PORT: u16 = 1080;
+
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) struct Proxy {
+    /// With its user and password.
+    pub(crate) url: Url,
+    /// Where to connect.
+    pub(crate) uri: Uri,
+    pub(crate) host: Host,
+}
+
+impl Proxy {
+    /// Errors do not quote the text, which may hold a password.
+    pub(crate) fn parse(text: &str) -> Result<Self, String> {
+        let malformed = "it is not an http, https or socks5 URL";
+        let url = if text.contains("://") { Url::parse(text) } else { Url::parse(&format!("http://{text}")) };
+        let url = url.ok().filter(|url| matches!(url.scheme(), "http" | "https" | "socks5" | "socks5h")).ok_or(malformed)?;
+        let (name, port) = (url.host_str().unwrap_or_default().trim_end_matches('.'), url.port_or_known_default().unwrap_or(SOCKS_PORT));
+        let host = format!("{name}:{port}").parse().ok().filter(|host: &Host| !host.is_wildcard()).ok_or(malformed)?;
+        host.address().map_or(Ok(()), |address| host.check_address(address, true)).map_err(|denial| denial.to_string())?;
+        let uri = format!("{}://{host}", url.scheme()).parse().map_err(|_| malformed)?;
+        Ok(Self { url, uri, host })
+    }
+
+    /// Its URL without user and password.
+    pub(crate) fn origin(&self) -> String {
+        format!("{}://{}", self.url.scheme(), &self.url[url::Position::BeforeHost..url::Position::AfterPort])
+    }
+
+    /// A proxy that a component names, which must be approved.
+    pub(crate) fn chosen(text: &str, grants: &Grants) -> Result<Self, Error> {
+        let proxy = Self::parse(text).map_err(|reason| ErrorCode::Invalid.because(format!("cannot use the proxy: {reason}")))?;
+        if !proxy.is_approved(grants) {
+            let (host, allow) = (&proxy.host, Capability::Proxy(proxy.host.clone()).allow_text());
+            return Err(ErrorCode::Denied.because(format!("the proxy {host} is not approved; add {allow} and run pravo init")));
+        }
+        Ok(proxy)
+    }
+
+    fn is_approved(&self, grants: &Grants) -> bool {
+        grants.proxies.iter().any(|approved| approved.includes(&self.host))
+    }
+
+    pub(crate) fn is_socks(&self) -> bool {
+        self.url.scheme().starts_with("socks")
+    }
+
+    /// Its user and password.
+    pub(crate) fn login(&self) -> Option<(String, String)> {
+        let decoded = |text| percent_decode_str(text).decode_utf8_lossy().into_owned();
+        let (user, password) = (self.url.username(), self.url.password());
+        (!user.is_empty() || password.is_some()).then(|| (decoded(user), decoded(password.unwrap_or_default())))
+    }
+
+    /// The login as basic authentication spells it.
+    pub(crate) fn token(&self) -> Option<String> {
+        self.login().map(|(user, password)| basic_token(&user, &password))
+    }
+
+    /// The value of `Proxy-Authorization`.
+    pub(crate) fn authorization(&self) -> Option<HeaderValue> {
+        let mut value = HeaderValue::try_from(format!("Basic {}", self.token()?)).ok()?;
+        value.set_sensitive(true);
+        Some(value)
+    }
+}
+
+/// Which proxy leads to which host.
+pub struct Proxies {
+    http: Option<Result<Proxy, String>>,
+    https: Option<Result<Proxy, String>>,
+    exceptions: String,
+}
+
+impl fmt::Debug for Proxies {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Proxies").finish_non_exhaustive()
+    }
+}
+
+impl Proxies {
+    /// Reads `HTTPS_PROXY`, `HTTP_PROXY`, `ALL_PROXY` and `NO_PROXY`. Lowercase names work too.
+    pub fn new(environment: &Environment) -> Self {
+        let value =
+            |name: &str| [name, &name.to_lowercase()].into_iter().filter_map(|name| environment.text(name)).find(|value| !value.trim().is_empty());
+        let proxy = |name| value(name).map(|text| Proxy::parse(text.trim()).map_err(|reason| format!("cannot use the proxy in {name}: {reason}")));
+        let [http, https] = ["HTTP_PROXY", "HTTPS_PROXY"].map(|name| proxy(name).or_else(|| proxy("ALL_PROXY")));
+        Self { http, https, exceptions: value("NO_PROXY").unwrap_or_default().to_owned() }
+    }
+
+    /// The proxies that requests to a host would pass.
+    pub fn before(&self, host: &Host) -> Vec<Host> {
+        ["https", "http"].into_iter().filter_map(|scheme| Some(self.find(scheme, host)?.ok()?.host)).collect()
+    }
+
+    fn find(&self, scheme: &str, host: &Host) -> Option<Result<Proxy, String>> {
+        let (proxy, port) = if scheme == "https" { (&self.https, 443) } else { (&self.http, 80) };
+        let is_local = host.name() == "localhost" || host.address().is_some_and(|address| address.is_loopback() || address.is_unspecified());
+        proxy.clone().filter(|_| !is_local && !self.is_exception(host.name(), host.port().unwrap_or(port)))
+    }
+
+    /// The matcher knows domains, addresses and networks. Ports and `*.domain` are read as Go reads them.
+    fn is_exception(&self, name: &str, port: u16) -> bool {
+        let port = format!(":{port}");
+        let entries = self.exceptions.split([',', ' ']).map(|entry| match entry {
+            "*" => "*,0.0.0.0/0,::/0",
+            _ => entry.strip_suffix(&port).unwrap_or(entry).trim_matches(['*', '[', ']']),
+        });
+        let matcher = Matcher::builder().all("proxy.invalid").no(entries.collect::<Vec<_>>().join(",")).build();
+        format!("http://{}", name.replace('*', "any")).parse().is_ok_and(|uri| matcher.intercept(&uri).is_none())
+    }
+
+    /// The proxy before a host, which must be approved.
+    pub(crate) fn approved(&self, scheme: &str, host: &Host, grants: &Grants) -> Result<Option<Proxy>, Error> {
+        match self.find(scheme, host).transpose().map_err(|reason| ErrorCode::Invalid.because(reason))? {
+            Some(proxy) if !proxy.is_approved(grants) => Err(ErrorCode::Denied.because(format!(
+                "the environment's proxy {} is not approved; run pravo init (if $allow lists proxies, add it there first), or add {} to NO_PROXY",
+                proxy.host,
+                host.name()
+            ))),
+            proxy => Ok(proxy),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn found(variables: &[(&str, &str)], host: &str) -> Option<Result<String, String>> {
+        let proxies = Proxies::new(&variables.iter().copied().collect());
+        Some(proxies.find("https", &host.parse().unwrap())?.map(|proxy| proxy.host.to_string()))
+    }
+
+    #[test]
+    fn exceptions_are_read_as_other_tools_read_them() {
+        let is_direct = |exceptions, host| found(&[("https_proxy", "p:1"), ("no_proxy", exceptions)], host).is_none();
+        for exceptions in ["a.example", "x, .EXAMPLE", "*.example", "x example", "a.example:443", "*"] {
+            assert!(is_direct(exceptions, "a.example"), "{exceptions}");
+        }
+        for exceptions in ["", "ample", "a.example:80", "b.a.example", "10.0.0.0/8"] {
+            assert!(!is_direct(exceptions, "a.example"), "{exceptions}");
+        }
+        for (exceptions, host) in [("10.0.0.0/8", "10.1.1.1"), ("*", "10.1.1.1"), ("[fc00::1]:1", "[fc00::1]:1"), ("", "localhost"), ("", "[::1]")] {
+            assert!(is_direct(exceptions, host), "{exceptions} {host}");
+        }
+    }
+
+    #[test]
+    fn a_proxy_that_cannot_be_used_is_not_passed_over() {
+        assert_eq!(found(&[("HTTPS_PROXY", ""), ("HTTP_PROXY", "x"), ("all_proxy", "socks5://me:a@b@p")], "a"), Some(Ok("p:1080".to_owned())));
+        for text in ["ftp://me:word@p", "http://me:word@p:x", "169.254.0.1:3128"] {
+            let error = found(&[("HTTPS_PROXY", text)], "a").unwrap().unwrap_err();
+            assert!(error.contains("HTTPS_PROXY") && !error.contains("word"), "{error}");
+        }
+    }
+}

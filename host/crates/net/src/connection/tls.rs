@@ -1,0 +1,227 @@
+//! Whom a connection trusts, and as whom it presents itself.
+
+use std::sync::{Arc, LazyLock, OnceLock};
+
+use pravo_files::Environment;
+use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
+use rustls::crypto::{self, CryptoProvider};
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
+use rustls::server::ParsedCertificate;
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
+use rustls::{CertificateError, ClientConfig, DigitallySignedStruct, InconsistentKeys, RootCertStore, SignatureScheme};
+use tokio_rustls::TlsConnector;
+
+use crate::error::{Error, ErrorCode};
+
+pub(crate) const HTTP1: &[u8] = b"http/1.1";
+pub(crate) const HTTP2: &[u8] = b"h2";
+
+static CRYPTO: LazyLock<Arc<CryptoProvider>> = LazyLock::new(|| Arc::new(crypto::aws_lc_rs::default_provider()));
+
+/// The certificate authorities of the system. They are loaded when a connection first needs them.
+#[derive(Debug)]
+pub(crate) struct SystemRoots {
+    environment: Environment,
+    loaded: OnceLock<RootCertStore>,
+}
+
+impl SystemRoots {
+    pub(crate) fn new(environment: &Environment) -> Self {
+        Self { environment: environment.clone(), loaded: OnceLock::new() }
+    }
+
+    fn get(&self) -> &RootCertStore {
+        self.loaded.get_or_init(|| {
+            let mut roots = RootCertStore::empty();
+            roots.add_parsable_certificates(crate::system::authorities(&self.environment));
+            roots
+        })
+    }
+}
+
+/// The authorities that may vouch for a server; texts are PEM.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Trust {
+    System,
+    SystemAnd(Arc<str>),
+    Only(Arc<str>),
+    Anybody,
+}
+
+impl Trust {
+    pub(crate) fn with_system(self) -> Self {
+        if let Self::Only(pem) = self { Self::SystemAnd(pem) } else { self }
+    }
+}
+
+/// A client certificate with its chain, and its key.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Identity {
+    certificate: Arc<str>,
+    key: Arc<str>,
+}
+
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) struct Settings {
+    pub(crate) trust: Trust,
+    pub(crate) identity: Option<Identity>,
+    /// The name that is announced and that the certificate must have, where it is not the URL's.
+    pub(crate) server_name: Option<ServerName<'static>>,
+    /// What is offered by ALPN.
+    pub(crate) protocols: &'static [&'static [u8]],
+}
+
+/// Takes the server's chain, and ends the handshake once the server's signature is accepted.
+#[derive(Debug, Default)]
+pub(crate) struct Probe {
+    presented: OnceLock<Vec<Vec<u8>>>,
+    proved: OnceLock<()>,
+}
+
+impl Probe {
+    pub(crate) fn chain(&self) -> Option<Vec<Vec<u8>>> {
+        self.proved.get().and(self.presented.get()).cloned()
+    }
+}
+
+impl Settings {
+    pub(crate) fn connector(&self, roots: &Arc<SystemRoots>, probe: Option<Arc<Probe>>) -> Result<TlsConnector, Error> {
+        let verifier = Verifier { authorities: Authorities::new(&self.trust, roots)?, probe };
+        let builder = ClientConfig::builder_with_provider(CRYPTO.clone()).with_safe_default_protocol_versions();
+        let builder =
+            builder.map_err(|error| ErrorCode::Tls.because(error.to_string()))?.dangerous().with_custom_certificate_verifier(Arc::new(verifier));
+        let mut config = match &self.identity {
+            Some(identity) => builder.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(identity.certified()?))),
+            None => builder.with_no_client_auth(),
+        };
+        config.alpn_protocols = self.protocols.iter().map(|name| name.to_vec()).collect();
+        Ok(Arc::new(config).into())
+    }
+}
+
+impl Identity {
+    /// Takes both in PEM. They are parsed when a connection is opened.
+    pub fn new(certificate: &str, key: &str) -> Self {
+        Self { certificate: certificate.into(), key: key.into() }
+    }
+
+    fn certified(&self) -> Result<CertifiedKey, Error> {
+        let key = PrivateKeyDer::from_pem_slice(&tidy(&self.key)).ok().and_then(|key| CRYPTO.key_provider.load_private_key(key).ok());
+        let key = key.ok_or_else(|| ErrorCode::Invalid.because("the client's key is not an unencrypted RSA, ECDSA or Ed25519 key in PEM"))?;
+        let certified = CertifiedKey::new(certificates(&self.certificate, "client certificate")?, key);
+        // Other faults are for the server to judge: many take X.509 version 1, which rustls cannot parse.
+        if certified.keys_match() == Err(InconsistentKeys::KeyMismatch.into()) {
+            return Err(ErrorCode::Invalid.because("the client's certificate and key are no pair: private key does not match public key"));
+        }
+        Ok(certified)
+    }
+}
+
+/// PEM as it comes out of YAML, variables and joined files: indented, with `\n` for line ends, or without one between two blocks.
+fn tidy(pem: &str) -> Vec<u8> {
+    let pem = pem.replace("\\n", "\n").replace("-----BEGIN", "\n-----BEGIN");
+    pem.split(['\r', '\n']).map(str::trim).collect::<Vec<_>>().join("\n").into_bytes()
+}
+
+pub(crate) fn certificates(pem: &str, what: &str) -> Result<Vec<CertificateDer<'static>>, Error> {
+    let found = CertificateDer::pem_slice_iter(&tidy(pem)).collect::<Result<Vec<_>, _>>().ok().filter(|found| !found.is_empty());
+    found.ok_or_else(|| ErrorCode::Invalid.because(format!("the {what} is not a certificate in PEM")))
+}
+
+/// A [`Trust`], parsed.
+#[derive(Debug)]
+struct Authorities {
+    trust: Trust,
+    certificates: Vec<CertificateDer<'static>>,
+    roots: RootCertStore,
+    system: Arc<SystemRoots>,
+}
+
+impl Authorities {
+    fn new(trust: &Trust, system: &Arc<SystemRoots>) -> Result<Self, Error> {
+        let certificates = match trust {
+            Trust::SystemAnd(pem) | Trust::Only(pem) => certificates(pem, "certificate authority")?,
+            Trust::System | Trust::Anybody => Vec::new(),
+        };
+        let mut roots = RootCertStore::empty();
+        roots.add_parsable_certificates(certificates.iter().cloned());
+        Ok(Self { trust: trust.clone(), certificates, roots, system: system.clone() })
+    }
+
+    fn verify(
+        &self,
+        leaf: &CertificateDer<'_>,
+        chain: &[CertificateDer<'_>],
+        name: &ServerName<'_>,
+        now: UnixTime,
+    ) -> Result<ServerCertVerified, rustls::Error> {
+        if self.trust == Trust::Anybody {
+            return Ok(ServerCertVerified::assertion());
+        }
+        let parsed = ParsedCertificate::try_from(leaf)?;
+        let signed_by = |roots| verify_server_cert_signed_by_trust_anchor(&parsed, roots, chain, now, CRYPTO.signature_verification_algorithms.all);
+        // webpki checks dates first. Its `Other` is mostly a server's certificate that is marked as an authority, as `openssl req -x509` makes them.
+        let lacks_issuer = |error: &rustls::Error| {
+            matches!(
+                error,
+                rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer | CertificateError::BadSignature | CertificateError::Other(_))
+            )
+        };
+        let outcome = match signed_by(&self.roots) {
+            Err(error) if lacks_issuer(&error) && self.certificates.iter().any(|pinned| pinned == leaf) => Ok(()),
+            Err(error) if lacks_issuer(&error) && !matches!(self.trust, Trust::Only(_)) => signed_by(self.system.get()),
+            outcome => outcome,
+        };
+        outcome.map_err(|error| if lacks_issuer(&error) { CertificateError::UnknownIssuer.into() } else { error })?;
+        verify_server_name(&parsed, name)?;
+        Ok(ServerCertVerified::assertion())
+    }
+}
+
+#[derive(Debug)]
+struct Verifier {
+    authorities: Authorities,
+    probe: Option<Arc<Probe>>,
+}
+
+type Signed = Result<HandshakeSignatureValid, rustls::Error>;
+
+impl Verifier {
+    fn proved(&self, signed: Signed) -> Signed {
+        // Where any certificate will do, a signature proves nothing, and those of X.509 version 1 and short keys cannot be checked.
+        let valid = if self.authorities.trust == Trust::Anybody { HandshakeSignatureValid::assertion() } else { signed? };
+        let Some(probe) = &self.probe else { return Ok(valid) };
+        probe.proved.get_or_init(|| ());
+        Err(CertificateError::ApplicationVerificationFailure.into())
+    }
+}
+
+impl ServerCertVerifier for Verifier {
+    fn verify_server_cert(
+        &self,
+        leaf: &CertificateDer<'_>,
+        chain: &[CertificateDer<'_>],
+        name: &ServerName<'_>,
+        _ocsp: &[u8],
+        now: UnixTime,
+    ) -> Result<ServerCertVerified, rustls::Error> {
+        if let Some(probe) = &self.probe {
+            probe.presented.get_or_init(|| std::iter::once(leaf).chain(chain).map(|certificate| certificate.to_vec()).collect());
+        }
+        self.authorities.verify(leaf, chain, name, now)
+    }
+
+    fn verify_tls12_signature(&self, message: &[u8], leaf: &CertificateDer<'_>, signature: &DigitallySignedStruct) -> Signed {
+        self.proved(crypto::verify_tls12_signature(message, leaf, signature, &CRYPTO.signature_verification_algorithms))
+    }
+
+    fn verify_tls13_signature(&self, message: &[u8], leaf: &CertificateDer<'_>, signature: &DigitallySignedStruct) -> Signed {
+        self.proved(crypto::verify_tls13_signature(message, leaf, signature, &CRYPTO.signature_verification_algorithms))
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        CRYPTO.signature_verification_algorithms.supported_schemes()
+    }
+}

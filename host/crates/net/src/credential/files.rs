@@ -1,0 +1,94 @@
+//! The files behind a provider's credentials, which its file grants must not reach.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use pravo_files::Environment;
+use pravo_model::capability::{Credential, Grants, SecretSource};
+
+use super::source::locate;
+use crate::kubeconfig::KubeContext;
+
+/// The files that pravo reads or runs for some grants. Paths are absolute.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct CredentialFiles {
+    /// Tokens, keys and kubeconfigs.
+    pub secrets: Vec<PathBuf>,
+    /// Certificate authorities, apart from those of clusters, which are pinned.
+    pub authorities: Vec<PathBuf>,
+    /// What commands name. Whoever can write one may run code outside the sandbox.
+    pub scripts: Vec<PathBuf>,
+    /// Where commands may find further code: the directories that they name, and those of `PATH`.
+    pub directories: Vec<PathBuf>,
+}
+
+impl CredentialFiles {
+    /// Those of the hosts and clusters among grants. Runs no command.
+    pub fn of(grants: &Grants, root: &Path, environment: &Environment) -> Self {
+        let mut files = Self::default();
+        let file = |source: &SecretSource| if let SecretSource::File(path) = source { Some(locate(path, root, environment)) } else { None };
+        for terms in grants.net.iter().map(|host| host.terms()) {
+            files.secrets.extend(terms.credential.iter().flat_map(Credential::sources).filter_map(file));
+            files.authorities.extend(terms.authority.iter().filter_map(file));
+            for source in terms.sources() {
+                if let SecretSource::Command(words) = source {
+                    files.add_command(words, root, root, environment);
+                }
+            }
+        }
+        for context in grants.clusters.iter().filter_map(|cluster| KubeContext::load(&cluster.selector, root, environment).ok()) {
+            files.secrets.extend(context.secret_files());
+            if let Some((words, directory)) = context.plugin() {
+                files.add_command(&words, directory, root, environment);
+            }
+        }
+        files
+    }
+
+    /// Adds the program, whose path starts at `directory`, and what the other words name, also within a line for a shell.
+    fn add_command(&mut self, command: &[String], directory: &Path, root: &Path, environment: &Environment) {
+        let Some((program, arguments)) = command.split_first() else { return };
+        let search_path: Vec<_> = std::env::split_paths(environment.get("PATH").unwrap_or_default()).filter(|path| path.is_absolute()).collect();
+        if program.contains('/') {
+            self.scripts.push(locate(program, directory, environment));
+        } else {
+            self.scripts.extend(search_path.iter().map(|directory| directory.join(program)));
+        }
+        self.directories.extend(search_path);
+        for argument in arguments.iter().flat_map(|argument| [argument.clone(), expand_variables(argument, environment)]) {
+            let (directories, files): (Vec<_>, Vec<_>) = paths_in(&argument, root, environment).into_iter().partition(|path| path.is_dir());
+            self.directories.extend(directories);
+            self.scripts.extend(files);
+        }
+    }
+
+    /// The secrets, authorities and scripts.
+    pub fn all(&self) -> impl Iterator<Item = &PathBuf> {
+        self.secrets.iter().chain(&self.authorities).chain(&self.scripts)
+    }
+}
+
+/// The existing files and directories that a text may name: as a whole, in quotes, in a list or as a word of a line for a shell.
+/// Relative paths start at `directory`. A word without a slash is not taken for a directory.
+pub fn paths_in(text: &str, directory: &Path, environment: &Environment) -> Vec<PathBuf> {
+    let words = text.split(|c: char| c.is_whitespace() || "=:;,&|<>()'\"`".contains(c));
+    // As in `-I/path`.
+    let attached = words.clone().filter(|word| word.starts_with('-')).filter_map(|word| word.get(word.find('/')?..));
+    let with_spaces = text.split(['=', ':', '\'', '"']).map(str::trim);
+    let names: BTreeSet<&str> = words.chain(attached).chain(with_spaces).chain([text]).collect();
+    let existing = |name: &str| Some(locate(name, directory, environment)).filter(|path| path.is_file() || path.is_dir() && name.contains('/'));
+    names.into_iter().filter_map(existing).collect()
+}
+
+/// A text with the values of `$NAME` and `${NAME}`.
+pub fn expand_variables(text: &str, environment: &Environment) -> String {
+    let mut pieces = text.split('$');
+    let first = pieces.next().unwrap_or_default().to_owned();
+    pieces.fold(first, |expanded, piece| {
+        let braced = piece.strip_prefix('{').and_then(|inner| inner.split_once('}'));
+        let (name, rest) =
+            braced.unwrap_or_else(|| piece.split_at(piece.find(|c: char| !c.is_ascii_alphanumeric() && c != '_').unwrap_or(piece.len())));
+        expanded + environment.text(name).unwrap_or_default() + rest
+    })
+}

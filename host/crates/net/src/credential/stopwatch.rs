@@ -1,0 +1,79 @@
+//! The time spent waiting for logins, which does not count against the time of a provider's call.
+
+use std::sync::Mutex;
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use crate::lock;
+
+/// Runs while at least one [`Lap`] is alive.
+#[derive(Default)]
+pub(crate) struct Stopwatch(Mutex<State>);
+
+#[derive(Default)]
+struct State {
+    laps: usize,
+    running_since: Option<Instant>,
+    earlier: Duration,
+}
+
+pub(crate) struct Lap<'a>(&'a Stopwatch);
+
+impl Stopwatch {
+    pub(crate) fn start(&self) -> Lap<'_> {
+        let mut state = lock(&self.0);
+        state.laps += 1;
+        state.running_since.get_or_insert_with(Instant::now);
+        Lap(self)
+    }
+
+    fn elapsed(&self) -> Duration {
+        let state = lock(&self.0);
+        state.earlier + state.running_since.map(|since| since.elapsed()).unwrap_or_default()
+    }
+
+    /// Awaits a future for at most `limit`, not counting the time in which the stopwatch runs.
+    pub(crate) async fn timeout<T>(&self, limit: Duration, future: impl Future<Output = T>) -> Option<T> {
+        let (start, before) = (Instant::now(), self.elapsed());
+        let mut future = std::pin::pin!(future);
+        let mut left = limit;
+        loop {
+            if let Ok(output) = tokio::time::timeout(left, &mut future).await {
+                return Some(output);
+            }
+            left = (limit + self.elapsed().saturating_sub(before)).checked_sub(start.elapsed())?;
+        }
+    }
+}
+
+impl Drop for Lap<'_> {
+    fn drop(&mut self) {
+        let mut state = lock(&self.0.0);
+        state.laps -= 1;
+        if state.laps == 0 {
+            let ran = state.running_since.take().map(|since| since.elapsed());
+            state.earlier += ran.unwrap_or_default();
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn only_the_time_outside_of_logins_counts() {
+        let (stopwatch, limit) = (Stopwatch::default(), Duration::from_millis(100));
+        let login = || async {
+            let _lap = stopwatch.start();
+            tokio::time::sleep(3 * limit).await;
+        };
+        assert_eq!(stopwatch.timeout(limit, login()).await, Some(()));
+        let hangs_afterwards = async {
+            login().await;
+            std::future::pending::<()>().await;
+        };
+        assert_eq!(stopwatch.timeout(limit, hangs_afterwards).await, None);
+    }
+}

@@ -1,0 +1,77 @@
+//! Recorded exchanges, one JSON object a line. Headers of requests and cookies are left out; bodies are kept as the guest saw them.
+
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
+use serde::{Deserialize, Serialize};
+
+use crate::egress::{Error, ErrorCode, Response};
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Exchange {
+    pub(super) request: RecordedRequest,
+    #[serde(flatten)]
+    pub(super) outcome: Outcome,
+}
+
+#[derive(Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) struct RecordedRequest {
+    pub(super) method: String,
+    pub(super) url: String,
+    pub(super) body: Content,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) file: Option<String>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Outcome {
+    Response { status: u16, headers: Vec<(String, Content)>, body: Content },
+    Certificates(Vec<Content>),
+    Error { code: ErrorCode, message: String },
+}
+
+impl Outcome {
+    pub(super) fn of_response(response: &Response) -> Self {
+        let kept = response.headers.iter().filter(|(name, _)| name != "set-cookie");
+        let headers = kept.map(|(name, value)| (name.clone(), Content::of(value))).collect();
+        Self::Response { status: response.status, headers, body: Content::of(&response.body) }
+    }
+
+    pub(super) fn into_response(self) -> Result<Response, Error> {
+        let Self::Response { status, headers, body } = self else { return Err(self.into_error()) };
+        let headers = headers.into_iter().map(|(name, value)| Ok((name, value.into_bytes()?))).collect::<Result<_, Error>>()?;
+        Ok(Response { status, headers, body: body.into_bytes()? })
+    }
+
+    pub(super) fn into_certificates(self) -> Result<Vec<Vec<u8>>, Error> {
+        let Self::Certificates(chain) = self else { return Err(self.into_error()) };
+        chain.into_iter().map(Content::into_bytes).collect()
+    }
+
+    fn into_error(self) -> Error {
+        match self {
+            Self::Error { code, message } => Error { code, message },
+            _ => ErrorCode::Other.because("the recording has an answer of another kind; record again"),
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(untagged)]
+pub(super) enum Content {
+    Text(String),
+    Binary { base64: String },
+}
+
+impl Content {
+    pub(super) fn of(bytes: &[u8]) -> Self {
+        str::from_utf8(bytes).map_or_else(|_| Self::Binary { base64: BASE64_STANDARD.encode(bytes) }, |text| Self::Text(text.to_owned()))
+    }
+
+    fn into_bytes(self) -> Result<Vec<u8>, Error> {
+        match self {
+            Self::Text(text) => Ok(text.into_bytes()),
+            Self::Binary { base64 } => BASE64_STANDARD.decode(base64).map_err(|_| ErrorCode::Other.because("the recording has malformed base64")),
+        }
+    }
+}

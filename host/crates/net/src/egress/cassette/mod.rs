@@ -1,0 +1,132 @@
+//! Recording requests, and playing them back.
+
+mod format;
+
+use std::collections::{HashMap, VecDeque};
+use std::fs::File;
+use std::io::{self, Write};
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::Path;
+use std::sync::Mutex;
+
+use super::policy::{self, Checked};
+use super::{Body, Response};
+use crate::error::{Error, ErrorCode};
+use crate::lock;
+use format::{Content, Exchange, Outcome, RecordedRequest};
+
+const MAX_CASSETTE: u64 = 256 << 20;
+
+/// Stands for the method where only certificates were asked for.
+const HANDSHAKE: &str = "TLS";
+
+type Exchanges = HashMap<RecordedRequest, VecDeque<Outcome>>;
+
+/// Records requests and responses, or answers from a recording without a network, or both. Grants hold either way.
+#[derive(Debug)]
+pub struct Cassette {
+    playing: Option<Mutex<Exchanges>>,
+    recording: Option<Mutex<File>>,
+}
+
+impl Cassette {
+    /// Begins a recording in a file that only its owner can read.
+    ///
+    /// # Errors
+    /// Where the file cannot be made.
+    pub fn record(path: &Path) -> io::Result<Self> {
+        Self { playing: None, recording: None }.recording_to(path)
+    }
+
+    /// Opens a recording. Equal requests get their responses in the recorded order, and then the last one again.
+    ///
+    /// # Errors
+    /// Where the file cannot be read, or is no recording.
+    pub fn play(path: &Path) -> io::Result<Self> {
+        Ok(Self { playing: Some(Mutex::new(read(path)?)), recording: None })
+    }
+
+    /// Also records what is played back.
+    ///
+    /// # Errors
+    /// Where the file cannot be made.
+    pub fn recording_to(self, path: &Path) -> io::Result<Self> {
+        Ok(Self { recording: Some(Mutex::new(File::options().write(true).create(true).truncate(true).mode(0o600).open(path)?)), ..self })
+    }
+
+    /// The requests with a writing method that one recording has and another lacks.
+    ///
+    /// # Errors
+    /// As [`Cassette::play`].
+    pub fn missing_writes(recorded: &Path, played: &Path) -> io::Result<Vec<String>> {
+        let played = read(played)?;
+        let writes = read(recorded)?.into_keys().filter(|request| !matches!(&*request.method, "GET" | "HEAD" | "OPTIONS" | HANDSHAKE));
+        let mut missing: Vec<_> =
+            writes.filter(|write| !played.contains_key(write)).map(|write| policy::describe(&write.method, &write.url)).collect();
+        missing.sort();
+        Ok(missing)
+    }
+
+    /// Whether responses come from a recording.
+    pub fn is_playing(&self) -> bool {
+        self.playing.is_some()
+    }
+
+    /// The response to a request. `live` is not awaited in a playback.
+    pub(super) async fn exchange(&self, request: &Checked, live: impl Future<Output = Result<Response, Error>>) -> Result<Response, Error> {
+        let (body, file) = match &request.body {
+            Body::Bytes(bytes) => (Content::of(bytes), None),
+            Body::File(path) => (Content::of(&[]), Some(path.clone())),
+        };
+        let request = RecordedRequest { method: request.method.to_string(), url: request.url.to_string(), body, file };
+        let result = match self.next(&request)? {
+            Some(recorded) => recorded.into_response(),
+            None => live.await,
+        };
+        self.append(request, result.as_ref().map(Outcome::of_response)).and(result)
+    }
+
+    /// The same for a server's certificates.
+    pub(super) async fn certificates(
+        &self,
+        request: &Checked,
+        verify: bool,
+        live: impl Future<Output = Result<Vec<Vec<u8>>, Error>>,
+    ) -> Result<Vec<Vec<u8>>, Error> {
+        let body = Content::of(if verify { b"verified" } else { b"unverified" });
+        let request = RecordedRequest { method: HANDSHAKE.to_owned(), url: request.url.to_string(), body, file: None };
+        let result = match self.next(&request)? {
+            Some(recorded) => recorded.into_certificates(),
+            None => live.await,
+        };
+        self.append(request, result.as_ref().map(|chain| Outcome::Certificates(chain.iter().map(|der| Content::of(der)).collect()))).and(result)
+    }
+
+    /// `None` unless it plays back.
+    fn next(&self, request: &RecordedRequest) -> Result<Option<Outcome>, Error> {
+        let Some(mut exchanges) = self.playing.as_ref().map(lock) else { return Ok(None) };
+        if let Some(left) = exchanges.get_mut(request) {
+            return Ok(if left.len() > 1 { left.pop_front() } else { left.front().cloned() });
+        }
+        let has_url = exchanges.keys().any(|known| (&known.method, &known.url) == (&request.method, &request.url));
+        let difference = if has_url { "to this URL with this body" } else { "with this method and URL" };
+        Err(ErrorCode::Other.because(format!("the recording has no request {difference}; record again")))
+    }
+
+    fn append(&self, request: RecordedRequest, outcome: Result<Outcome, &Error>) -> Result<(), Error> {
+        let Some(file) = &self.recording else { return Ok(()) };
+        let outcome = outcome.unwrap_or_else(|error| Outcome::Error { code: error.code, message: error.message.clone() });
+        let write = || writeln!(lock(file), "{}", serde_json::to_string(&Exchange { request, outcome })?);
+        write().map_err(|error| ErrorCode::Other.because(format!("it cannot be recorded: {}", pravo_diag::reason(&error))))
+    }
+}
+
+fn read(path: &Path) -> io::Result<Exchanges> {
+    let mut exchanges = Exchanges::new();
+    for exchange in serde_json::Deserializer::from_str(&pravo_files::read_text(path, MAX_CASSETTE)?).into_iter() {
+        let Exchange { request, outcome } =
+            exchange.map_err(|error| io::Error::other(format!("each line must be one recorded exchange in JSON: {error}")))?;
+        exchanges.entry(request).or_default().push_back(outcome);
+    }
+    Ok(exchanges)
+}

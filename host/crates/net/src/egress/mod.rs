@@ -1,0 +1,185 @@
+//! Sends HTTP requests on behalf of a provider, within its grants.
+//!
+//! A run has one [`Network`]. Each provider gets an [`Egress`] on it, and a [`Sender`] for each batch of requests. A [`Request`] goes
+//! through these steps:
+//!
+//! 1. `policy` checks it against the grants and the [`Phase`], before any name is resolved. Only `policy` can create the `Checked`
+//!    request that the later steps require.
+//! 2. `send` waits for the host's `throttle`, obtains the credential, and asks `retry` whether to try again.
+//! 3. `request` adds the credential, and a client of `connection` sends the result to a permitted address.
+//! 4. `response` enforces the size limits and masks the credential.
+
+mod cassette;
+mod files;
+mod message;
+mod policy;
+mod request;
+mod response;
+mod retry;
+mod route;
+mod send;
+#[cfg(test)]
+mod tests;
+mod throttle;
+
+use std::collections::HashMap;
+use std::fmt;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Duration;
+
+use pravo_files::{Environment, Scope};
+use pravo_model::capability::{ClusterSelector, Denial, Grants, Host};
+use pravo_model::limits::Limits;
+use tokio_util::sync::CancellationToken;
+
+pub use self::cassette::Cassette;
+pub use self::files::{BodyFiles, PendingFile};
+pub use self::message::{Body, Headers, Request, Response, TlsOptions};
+pub use self::policy::Phase;
+pub use self::retry::Effect;
+use self::route::Route;
+pub use self::send::{Sender, Usage};
+use crate::connection::client::Clients;
+pub use crate::connection::proxy::Proxies;
+pub use crate::connection::tls::Identity;
+use crate::connection::tls::SystemRoots;
+use crate::credential::source::Sources;
+pub use crate::error::{Error, ErrorCode};
+use crate::kubeconfig::{KubeContext, KubeconfigError};
+use crate::lock;
+
+/// How many bytes of a body are read at a time.
+const CHUNK: usize = 64 << 10;
+
+/// What all providers of a run share: connections, credentials and the rate limits of hosts.
+pub struct Network {
+    sources: Sources,
+    proxies: Proxies,
+    roots: Arc<SystemRoots>,
+    clients: Clients,
+    throttles: throttle::Throttles,
+    routes: Mutex<HashMap<Host, Arc<Route>>>,
+    clusters: Mutex<HashMap<ClusterSelector, Arc<Route>>>,
+    cassette: OnceLock<Cassette>,
+    scope: OnceLock<Scope>,
+}
+
+impl Network {
+    /// Relative paths in grants are resolved against `root`. Nothing is read yet.
+    pub fn new(root: &Path, environment: &Environment) -> Self {
+        Self {
+            sources: Sources::new(root, environment),
+            proxies: Proxies::new(environment),
+            roots: Arc::new(SystemRoots::new(environment)),
+            clients: Clients::default(),
+            throttles: throttle::Throttles::default(),
+            routes: Mutex::default(),
+            clusters: Mutex::default(),
+            cassette: OnceLock::new(),
+            scope: OnceLock::new(),
+        }
+    }
+
+    /// Runs credential commands in this directory instead of the root. Only the first call has an effect.
+    pub fn set_command_directory(&self, directory: PathBuf) {
+        self.sources.command_directory.get_or_init(|| directory);
+    }
+
+    /// Refuses to read a kubeconfig outside this scope unless it is approved. Only the first call has an effect.
+    pub fn set_scope(&self, scope: Scope) {
+        self.scope.get_or_init(|| scope);
+    }
+
+    /// The scope that was set, or else one that includes all files.
+    pub fn scope(&self) -> Scope {
+        self.scope.get().cloned().unwrap_or_default()
+    }
+
+    /// Records or plays back all requests. Only the first call has an effect.
+    pub fn set_cassette(&self, cassette: Cassette) {
+        self.cassette.get_or_init(|| cassette);
+    }
+
+    /// The cassette that was set.
+    pub fn cassette(&self) -> Option<&Cassette> {
+        self.cassette.get()
+    }
+
+    /// Awaits a future for at most `limit`. The time that credential commands take does not count, because they may be waiting for a
+    /// person.
+    pub async fn timeout_excluding_logins<T>(&self, limit: Duration, future: impl Future<Output = T>) -> Option<T> {
+        self.sources.logins.timeout(limit, future).await
+    }
+}
+
+/// One provider's access to the network.
+pub struct Egress {
+    network: Arc<Network>,
+    /// The provider's name in logs.
+    name: String,
+    grants: Grants,
+    limits: Limits,
+    files: Arc<dyn BodyFiles>,
+    interrupt: CancellationToken,
+    cluster: Mutex<Option<Arc<Route>>>,
+}
+
+impl fmt::Debug for Egress {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Egress").finish_non_exhaustive()
+    }
+}
+
+impl Egress {
+    /// Access to the hosts in `grants`. `name` identifies the provider in logs.
+    pub fn new(network: Arc<Network>, name: &str, grants: Grants, limits: Limits) -> Self {
+        let (files, interrupt) = (Arc::new(files::NoFiles), CancellationToken::new());
+        Self { network, name: name.to_owned(), grants, limits, files, interrupt, cluster: Mutex::default() }
+    }
+
+    /// Lets requests read their bodies from files, and save responses to files.
+    #[must_use]
+    pub fn with_files(self, files: Arc<dyn BodyFiles>) -> Self {
+        Self { files, ..self }
+    }
+
+    /// Once this token is cancelled, requests no longer wait for their turn or for a retry. Those in flight are completed.
+    #[must_use]
+    pub fn with_interrupt(self, interrupt: CancellationToken) -> Self {
+        Self { interrupt, ..self }
+    }
+
+    /// Allows requests to the cluster that a provider's configuration selects. No exec plugin runs before this has succeeded.
+    ///
+    /// # Errors
+    /// If the kubeconfig cannot be read, or the cluster differs from the approved one. No cluster is selected afterwards.
+    pub fn select_cluster(&self, selector: Option<ClusterSelector>) -> Result<(), KubeconfigError> {
+        *lock(&self.cluster) = None;
+        let Some(selector) = selector else { return Ok(()) };
+        let sources = &self.network.sources;
+        let context = KubeContext::load_within(&selector, &sources.root, &self.grants, &self.network.scope(), &sources.environment)?;
+        context.check(&self.grants)?;
+        let mut clusters = lock(&self.network.clusters);
+        let known = clusters.get(&selector).filter(|route| route.cluster.as_ref() == Some(&context)).cloned();
+        let route = known.unwrap_or_else(|| Arc::new(Route::cluster(context)));
+        clusters.insert(selector, route.clone());
+        *lock(&self.cluster) = Some(route);
+        Ok(())
+    }
+
+    /// The kubeconfig context of the selected cluster.
+    pub fn cluster(&self) -> Option<KubeContext> {
+        lock(&self.cluster).as_ref()?.cluster.clone()
+    }
+
+    /// The route to a host: that of the selected cluster, or else that of the host's grant.
+    fn route(&self, host: &Host) -> Result<Arc<Route>, Denial> {
+        if let Some(route) = lock(&self.cluster).as_ref().filter(|route| route.host.includes(host)) {
+            host.address().map_or(Ok(()), |address| host.check_address(address, true))?;
+            return Ok(route.clone());
+        }
+        let grant = self.grants.grant_for(host)?;
+        Ok(lock(&self.network.routes).entry(grant.clone()).or_insert_with(|| Arc::new(Route::granted(grant))).clone())
+    }
+}

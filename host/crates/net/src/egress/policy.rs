@@ -1,0 +1,205 @@
+//! Whether a request may be sent. Nothing here touches the network, and the URL that is checked is the one that is sent.
+
+use std::net::Ipv4Addr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use http::Method;
+use http::header::{self, HeaderMap, HeaderName, HeaderValue};
+use pravo_model::capability::{Host, HttpRequest, masked_query};
+use url::Url;
+
+use super::route::Route;
+use super::{Body, Egress, Headers, Request, TlsOptions};
+use crate::connection::address::host_of;
+use crate::connection::client::{MAX_HEADER_BYTES, MAX_HEADERS};
+use crate::connection::dial::Connector;
+use crate::connection::proxy::Proxy;
+use crate::connection::tls::{HTTP1, HTTP2, Identity, Settings, Trust};
+use crate::error::{Error, ErrorCode};
+use pravo_model::text::one_line;
+
+const IDENTITY: &str = "identity";
+const MAX_URL: usize = 32 << 10;
+
+/// Whether requests may change anything.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Phase {
+    /// Only reads are sent. This applies to every call of a provider except `apply`.
+    #[default]
+    Plan,
+    /// Writes are sent too.
+    Apply,
+}
+
+/// A request that passed all rules.
+pub(super) struct Checked {
+    pub(super) route: Arc<Route>,
+    pub(super) host: Host,
+    pub(super) method: Method,
+    pub(super) url: Url,
+    pub(super) headers: HeaderMap,
+    pub(super) body: Body,
+    /// Whether it changes nothing.
+    pub(super) is_read: bool,
+    pub(super) timeout: Option<Duration>,
+    pub(super) retry: bool,
+    pub(super) save_to: Option<String>,
+    pub(super) tls: Option<TlsOptions>,
+    /// The component's own proxy.
+    proxy: Option<Proxy>,
+    /// Whether the host negotiates the response's encoding, and undoes it.
+    pub(super) decodes: bool,
+}
+
+impl Checked {
+    /// The terms of its connection. `identity` is the operator's client certificate.
+    pub(super) async fn connector(&self, egress: &Egress, identity: Option<Identity>) -> Result<Connector, Error> {
+        let (network, cluster) = (&egress.network, self.route.cluster.as_ref());
+        let trust = self.route.trust(&network.sources, &egress.limits).await?;
+        let proxy = self.proxy(egress, &trust)?;
+        let mut tls = Settings {
+            // HTTP/2 takes the host from the URL alone.
+            protocols: if self.headers.get(header::HOST).is_none_or(|host| host == self.url.authority()) { &[HTTP2, HTTP1] } else { &[HTTP1] },
+            server_name: cluster.and_then(|cluster| cluster.server_name.clone()),
+            trust,
+            identity,
+        };
+        if let Some(own) = &self.tls {
+            tls.trust = if own.insecure { Trust::Anybody } else { own.roots.as_deref().map_or(Trust::System, |pem| Trust::Only(pem.into())) };
+            tls.identity = own.identity.clone();
+        }
+        Ok(Connector { host: self.host.clone(), private: self.route.allows_private(), proxy, tls })
+    }
+
+    /// Its proxy, and who may vouch for that. `trust` is what the operator set for the host.
+    fn proxy(&self, egress: &Egress, trust: &Trust) -> Result<Option<(Proxy, Trust)>, Error> {
+        // A kubeconfig's proxy was approved with its cluster, and only that one goes unverified with it.
+        if let Some(own) = self.route.cluster.as_ref().and_then(|cluster| cluster.proxy.clone()) {
+            return Ok(Some((own, trust.clone().with_system())));
+        }
+        let proxy = match &self.proxy {
+            Some(chosen) => Some(chosen.clone()),
+            None => egress.network.proxies.approved(self.url.scheme(), &self.host, &egress.grants)?,
+        };
+        Ok(proxy.map(|proxy| (proxy, if *trust == Trust::Anybody { Trust::System } else { trust.clone().with_system() })))
+    }
+}
+
+fn denied<T>(reason: impl Into<String>) -> Result<T, Error> {
+    Err(ErrorCode::Denied.because(reason))
+}
+
+pub(super) fn check(egress: &Egress, phase: Phase, request: Request, proxy: Option<&str>) -> Result<Checked, Error> {
+    let method = method(&request.method)?;
+    let (url, host) = target(&request.url)?;
+    let route = egress.route(&host)?;
+    let Some(path) = route.relative_path(&url) else { return denied("the path is outside the approved URL of the cluster") };
+    let proxy = proxy.map(|text| Proxy::chosen(text, &egress.grants)).transpose()?;
+    if proxy.is_some() && host.name() == "localhost" {
+        host.check_address(Ipv4Addr::LOCALHOST.into(), route.allows_private())?;
+    }
+    // A credential could not be masked in an encoded body.
+    let decodes = !request.keep_encoding || route.authenticator.is_some();
+    let headers = headers(&request.headers, decodes)?;
+    let tls = Some(request.tls).filter(|tls| *tls != TlsOptions::default());
+    check_binding(egress, &route, &url, &headers, tls.is_some())?;
+    let bytes = if let Body::Bytes(bytes) = &request.body { Some(&**bytes) } else { None };
+    let query = url.query().unwrap_or_default();
+    let wire = HttpRequest { method: method.as_str(), host: &host, path, query, headers: &request.headers, body: bytes };
+    wire.check_sendable()?;
+    let is_read = match wire.check_read(&egress.grants) {
+        Err(denial) if phase == Phase::Plan => return Err(denial.into()),
+        verdict => verdict.is_ok(),
+    };
+    let Request { body, timeout, retry, save_to, .. } = request;
+    Ok(Checked { route, host, method, url, headers, body, is_read, timeout, retry, save_to, tls, proxy, decodes })
+}
+
+fn method(text: &str) -> Result<Method, Error> {
+    text.parse().ok().filter(|_| text.len() <= 32).ok_or_else(|| ErrorCode::Invalid.because("the method is malformed"))
+}
+
+fn target(text: &str) -> Result<(Url, Host), Error> {
+    let invalid = |reason: &str| ErrorCode::Invalid.because(reason);
+    if text.len() > MAX_URL {
+        return Err(ErrorCode::TooLarge.because(format!("a URL has at most {MAX_URL} bytes")));
+    }
+    let mut url = Url::parse(text).map_err(|error| invalid(&error.to_string()))?;
+    if !matches!(url.scheme(), "http" | "https") {
+        return Err(invalid("the scheme must be http or https"));
+    }
+    if !url.username().is_empty() || url.password().is_some() {
+        return Err(invalid("a URL must not hold a user name or a password"));
+    }
+    url.set_fragment(None);
+    let host = host_of(&url).ok_or_else(|| invalid("the host is malformed"))?;
+    Ok((url, host))
+}
+
+fn headers(written: &Headers, decodes: bool) -> Result<HeaderMap, Error> {
+    check_size(written)?;
+    let mut headers = HeaderMap::new();
+    for (name, value) in written {
+        let (Ok(name), Ok(value)) = (HeaderName::try_from(name), HeaderValue::from_bytes(value)) else {
+            return Err(ErrorCode::Invalid.because(format!("the header {:?} has a malformed name or value", one_line(name, 80))));
+        };
+        // The client sets these: it frames the body, and must be able to decode the response.
+        let is_clients = match name {
+            header::CONTENT_LENGTH | header::CONNECTION => true,
+            header::ACCEPT_ENCODING => decodes && value != IDENTITY,
+            _ => false,
+        };
+        if !is_clients {
+            headers.append(name, value);
+        }
+    }
+    // A part of a compressed body cannot be decoded.
+    if decodes && headers.contains_key(header::RANGE) {
+        headers.insert(header::ACCEPT_ENCODING, HeaderValue::from_static(IDENTITY));
+    }
+    Ok(headers)
+}
+
+pub(super) fn check_size(headers: &Headers) -> Result<(), Error> {
+    if headers.len() > MAX_HEADERS || size(headers) > u64::from(MAX_HEADER_BYTES) {
+        return Err(ErrorCode::TooLarge.because(format!("a message has at most {MAX_HEADERS} headers of {MAX_HEADER_BYTES} bytes together")));
+    }
+    Ok(())
+}
+
+pub(super) fn size(headers: &Headers) -> u64 {
+    headers.iter().map(|(name, value)| (name.len() + value.len()) as u64).sum()
+}
+
+/// Keeps a request, and the operator's credential with it, from reaching another party than the granted one.
+fn check_binding(egress: &Egress, route: &Route, url: &Url, headers: &HeaderMap, own_tls: bool) -> Result<(), Error> {
+    let has_credential = route.authenticator.is_some();
+    if has_credential && url.scheme() != "https" {
+        return denied("this host has a credential, which is sent over https only");
+    }
+    if own_tls && (has_credential || route.host.terms().authority.is_some()) {
+        return denied("a provider cannot change the TLS settings of a host that has a credential or an authority");
+    }
+    if route.cluster.is_some() && headers.keys().any(|name| name.as_str().starts_with("impersonate-")) {
+        return denied("only the kubeconfig can ask for impersonation");
+    }
+    // One address serves many names, and this header chooses among them.
+    for value in headers.get_all(header::HOST) {
+        let named = value.to_str().ok().and_then(|text| text.parse::<Host>().ok());
+        let is_granted = !has_credential && named.is_some_and(|named| egress.route(&named).is_ok());
+        if !is_granted && value != url.authority() {
+            return denied("the header Host must name a host that is granted with $allow: net, and the URL's own where there is a credential");
+        }
+    }
+    Ok(())
+}
+
+/// A request for logs and errors, without password and values of parameters.
+pub(super) fn describe(method: &str, url: &str) -> String {
+    let shown = |url: Url| {
+        format!("{}://{}{}", url.scheme(), &url[url::Position::BeforeHost..url::Position::AfterPath], masked_query(url.query().unwrap_or_default()))
+    };
+    one_line(&format!("{method} {}", Url::parse(url).map_or_else(|_| "(malformed URL)".to_owned(), shown)), 1_000)
+}

@@ -1,0 +1,76 @@
+//! A checked request as it goes on the wire: with its body, its credential and its signature.
+
+use std::io::{self, Seek};
+use std::sync::Arc;
+use std::time::SystemTime;
+
+use futures::TryStreamExt;
+use http::header::{ACCEPT_ENCODING, CONTENT_LENGTH, HOST, HeaderValue, USER_AGENT};
+use http::{Method, Uri};
+use http_body_util::{BodyExt, Full, StreamBody};
+use hyper::body::Frame;
+use sha2::{Digest, Sha256};
+use tokio_util::io::ReaderStream;
+use url::Url;
+
+use super::files::{blocking, file_error};
+use super::policy::Checked;
+use super::{Body, BodyFiles, CHUNK};
+use crate::DEFAULT_USER_AGENT;
+use crate::connection::client::RequestBody;
+use crate::credential::resolved::Resolved;
+use crate::error::{Error, ErrorCode};
+
+pub(super) async fn outgoing(request: &Checked, credential: &Resolved, files: &Arc<dyn BodyFiles>) -> Result<http::Request<RequestBody>, Error> {
+    let (body, length, digest) = payload(&request.body, credential.signer.is_some(), files).await?;
+    let (mut url, mut headers) = (request.url.clone(), request.headers.clone());
+    headers.extend(credential.headers.clone());
+    if length > 0 || matches!(request.method.as_str(), "POST" | "PUT" | "PATCH") {
+        headers.insert(CONTENT_LENGTH, length.into());
+    }
+    if let Some((signer, digest)) = credential.signer.as_ref().zip(digest) {
+        let signed = signer.sign(&request.method, &mut url, &mut headers, format!("{:x}", digest.finalize()), SystemTime::now());
+        signed.map_err(|error| ErrorCode::Credential.because(format!("it cannot be signed: {error}")))?;
+    }
+    // The client adds it for HTTP/1. In HTTP/2, nginx takes it for a duplicate.
+    if headers.get(HOST).is_some_and(|host| host == url.authority()) {
+        headers.remove(HOST);
+    }
+    // These are not signed, since gateways rewrite them.
+    headers.entry(USER_AGENT).or_insert(DEFAULT_USER_AGENT);
+    if request.decodes && request.method != Method::HEAD {
+        headers.entry(ACCEPT_ENCODING).or_insert(HeaderValue::from_static("gzip"));
+    }
+    let mut outgoing = http::Request::new(if length > 0 { body } else { RequestBody::default() });
+    *outgoing.method_mut() = request.method.clone();
+    *outgoing.uri_mut() = uri(&url)?;
+    *outgoing.headers_mut() = headers;
+    Ok(outgoing)
+}
+
+pub(super) fn uri(url: &Url) -> Result<Uri, Error> {
+    url.as_str().parse().map_err(|error| ErrorCode::Invalid.because(format!("the URL cannot be sent: {error}")))
+}
+
+/// A body, its length and, where it is to be signed, its hash.
+async fn payload(body: &Body, signed: bool, files: &Arc<dyn BodyFiles>) -> Result<(RequestBody, u64, Option<Sha256>), Error> {
+    let (path, files) = match body {
+        Body::Bytes(bytes) => {
+            let body = Full::new(bytes.clone()).map_err(|never| match never {}).boxed();
+            return Ok((body, bytes.len() as u64, signed.then(|| Sha256::new_with_prefix(bytes))));
+        }
+        Body::File(path) => (path.clone(), files.clone()),
+    };
+    blocking(move || {
+        let mut file = files.open(&path).map_err(file_error)?;
+        let mut digest = signed.then(Sha256::new);
+        if let Some(digest) = &mut digest {
+            io::copy(&mut file, digest)?;
+            file.rewind()?;
+        }
+        let length = file.metadata()?.len();
+        let chunks = ReaderStream::with_capacity(tokio::fs::File::from_std(file), CHUNK);
+        Ok((StreamBody::new(chunks.map_ok(Frame::data)).boxed(), length, digest))
+    })
+    .await
+}

@@ -1,0 +1,116 @@
+//! Reading a response: bounded after decoding, and with the credential masked where the server repeats it.
+
+use std::io;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use async_compression::tokio::bufread::GzipDecoder;
+use http::header::{CONTENT_ENCODING, CONTENT_LENGTH};
+use http_body_util::BodyExt;
+use hyper::body::Incoming;
+use tokio::io::{AsyncBufRead, AsyncBufReadExt, AsyncWrite, AsyncWriteExt, BufReader};
+use tokio_util::io::StreamReader;
+
+use super::{CHUNK, Headers, Response, policy};
+use crate::error::{Error, ErrorCode};
+use pravo_model::limits::{Exceeded, Limit, Limits};
+
+/// Bytes that the responses of one host call may take together.
+pub(super) struct Budget {
+    used: AtomicU64,
+    limit: Exceeded,
+}
+
+impl Budget {
+    pub(super) fn new(limits: &Limits, limit: Limit, used: u64) -> Self {
+        Self { used: AtomicU64::new(used), limit: limits.exceeded(limit) }
+    }
+
+    pub(super) fn take(&self, bytes: u64) -> Result<(), Error> {
+        let add = |used: u64| used.checked_add(bytes).filter(|sum| *sum <= self.limit.value);
+        let taken = self.used.fetch_update(Ordering::Relaxed, Ordering::Relaxed, add);
+        taken.map(drop).map_err(|_| ErrorCode::TooLarge.because(format!("the response is too large: {}", self.limit)))
+    }
+
+    pub(super) fn used(&self) -> u64 {
+        self.used.load(Ordering::Relaxed)
+    }
+}
+
+/// What one attempt has taken of a budget. It is given back unless the guest gets the response.
+pub(super) struct Share<'b> {
+    budget: &'b Budget,
+    taken: u64,
+}
+
+impl<'b> Share<'b> {
+    pub(super) fn of(budget: &'b Budget) -> Self {
+        Self { budget, taken: 0 }
+    }
+
+    fn take(&mut self, bytes: u64) -> Result<(), Error> {
+        self.budget.take(bytes).map(|()| self.taken += bytes)
+    }
+
+    pub(super) fn keep(mut self) {
+        self.taken = 0;
+    }
+}
+
+impl Drop for Share<'_> {
+    fn drop(&mut self) {
+        self.budget.used.fetch_sub(self.taken, Ordering::Relaxed);
+    }
+}
+
+fn mask(bytes: &mut [u8], hidden: &[String]) {
+    for secret in hidden {
+        let places: Vec<usize> = memchr::memmem::find_iter(bytes, secret).collect();
+        for at in places {
+            bytes.iter_mut().skip(at).take(secret.len()).for_each(|byte| *byte = b'*');
+        }
+    }
+}
+
+pub(super) type Reader = Box<dyn AsyncBufRead + Unpin + Send>;
+
+/// Makes the body readable. Where it is decoded, the headers that describe its encoded form go.
+pub(super) async fn open(response: http::Response<Incoming>, decodes: bool) -> Result<http::Response<Reader>, Error> {
+    let (mut head, body) = response.into_parts();
+    let mut body = StreamReader::new(body.map_err(io::Error::other).into_data_stream());
+    let codings = head.headers.get_all(CONTENT_ENCODING).iter().flat_map(|value| value.as_bytes().split(|byte| *byte == b','));
+    let is_gzip = codings.map(|name| name.trim_ascii().to_ascii_lowercase()).filter(|name| name != b"identity").eq([b"gzip"]);
+    if !decodes || !is_gzip || body.fill_buf().await.map_err(Error::receiving)?.is_empty() {
+        return Ok(http::Response::from_parts(head, Box::new(body)));
+    }
+    head.headers.remove(CONTENT_ENCODING);
+    head.headers.remove(CONTENT_LENGTH);
+    let mut decoder = GzipDecoder::new(body);
+    decoder.multiple_members(true);
+    Ok(http::Response::from_parts(head, Box::new(BufReader::with_capacity(CHUNK, decoder))))
+}
+
+/// Status and headers.
+pub(super) fn head(response: &http::Response<Reader>, hidden: &[String], budget: &mut Share<'_>) -> Result<Response, Error> {
+    let mut headers: Headers = response.headers().iter().map(|(name, value)| (name.to_string(), value.as_bytes().to_vec())).collect();
+    policy::check_size(&headers)?;
+    budget.take(policy::size(&headers))?;
+    headers.iter_mut().for_each(|(_, value)| mask(value, hidden));
+    Ok(Response { status: response.status().as_u16(), headers, body: Vec::new() })
+}
+
+pub(super) async fn body(mut source: Reader, hidden: &[String], budget: &mut Share<'_>, mut sink: impl AsyncWrite + Unpin) -> Result<(), Error> {
+    // The end of a chunk is held back, since a secret may go on in the next.
+    let held_back = hidden.iter().map(String::len).max().unwrap_or(0);
+    let mut window = Vec::new();
+    while let chunk @ [_, ..] = source.fill_buf().await.map_err(Error::receiving)? {
+        let length = chunk.len();
+        budget.take(length as u64)?;
+        window.extend_from_slice(chunk);
+        source.consume(length);
+        mask(&mut window, hidden);
+        let ready = window.drain(..window.len().saturating_sub(held_back));
+        sink.write_all(ready.as_slice()).await?;
+    }
+    sink.write_all(&window).await?;
+    Ok(sink.flush().await?)
+}

@@ -1,0 +1,58 @@
+//! A granted host with all that the operator bound to it.
+
+use std::sync::Arc;
+
+use pravo_model::capability::Host;
+use tokio::sync::OnceCell;
+use url::Url;
+
+use crate::connection::tls::Trust;
+use crate::credential::source::Sources;
+use crate::credential::{Authenticator, Login};
+use crate::error::Error;
+use crate::kubeconfig::KubeContext;
+use pravo_model::limits::Limits;
+
+pub(super) struct Route {
+    pub(super) host: Host,
+    pub(super) authenticator: Option<Authenticator>,
+    /// Set where the route comes from a kubeconfig.
+    pub(super) cluster: Option<KubeContext>,
+    authority: OnceCell<Arc<str>>,
+}
+
+impl Route {
+    pub(super) fn granted(host: &Host) -> Self {
+        let authenticator = host.terms().credential.clone().map(|credential| Authenticator::new(Login::Granted(credential)));
+        Self { host: host.clone(), authenticator, cluster: None, authority: OnceCell::new() }
+    }
+
+    pub(super) fn cluster(context: KubeContext) -> Self {
+        // As with kubectl, a server without TLS (`kubectl proxy`) gets no credentials.
+        let authenticator = (context.server.scheme() == "https").then(|| Authenticator::new(Login::Cluster(Box::new(context.clone()))));
+        Self { host: context.host.clone(), authenticator, cluster: Some(context), authority: OnceCell::new() }
+    }
+
+    pub(super) fn allows_private(&self) -> bool {
+        self.cluster.is_some() || self.host.terms().private
+    }
+
+    /// The path below the cluster's URL, or `None` outside of it: gateways serve many clusters on one host.
+    pub(super) fn relative_path<'u>(&self, url: &'u Url) -> Option<&'u str> {
+        let base = self.cluster.as_ref().map_or("", |cluster| cluster.server.path().trim_end_matches('/'));
+        // A gateway may decode slashes before it resolves `..`.
+        let may_leave = |rest: &str| ["%2f", "%5c"].iter().any(|slash| rest.to_ascii_lowercase().contains(slash));
+        url.path().strip_prefix(base).filter(|rest| rest.starts_with('/') && (base.is_empty() || !may_leave(rest)))
+    }
+
+    pub(super) async fn trust(&self, sources: &Sources, limits: &Limits) -> Result<Trust, Error> {
+        match (&self.cluster, &self.host.terms().authority) {
+            (Some(cluster), _) => Ok(cluster.trust.clone()),
+            (None, Some(source)) => {
+                let read = || async { sources.read("certificate authority", source, limits).await.map(Arc::from) };
+                Ok(Trust::SystemAnd(self.authority.get_or_try_init(read).await?.clone()))
+            }
+            (None, None) => Ok(Trust::System),
+        }
+    }
+}

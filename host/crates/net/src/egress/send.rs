@@ -1,0 +1,236 @@
+//! Sending a request: its turn, its credential, its attempts.
+
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+use super::files::{blocking, file_error};
+use super::policy::{self, Checked};
+use super::request::{outgoing, uri};
+use super::response::{self, Budget, Share};
+use super::retry::{self, Retries};
+use super::{Effect, Egress, PendingFile, Phase, Request, Response};
+use crate::connection::dial::Dialer;
+use crate::connection::tls::{Probe, Trust};
+use crate::credential::resolved::{MIN_HIDDEN, Resolved};
+use crate::error::{Error, ErrorCode};
+use crate::lock;
+use pravo_model::limits::Limit;
+
+/// What requests have used up and done so far. A caller passes it from one [`Sender`] to the next, so that the limits span them all.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct Usage {
+    /// Bytes written to files.
+    pub written: u64,
+    /// Files created.
+    pub created: u64,
+    /// What the requests may have changed.
+    pub effect: Effect,
+}
+
+/// Sends a batch of requests, whose responses share the limit `transfer`.
+pub struct Sender<'a> {
+    egress: &'a Egress,
+    phase: Phase,
+    memory: Budget,
+    written: Budget,
+    created: Budget,
+    effect: Mutex<Effect>,
+}
+
+impl<'a> Sender<'a> {
+    /// Starts a batch that continues from an earlier usage.
+    pub fn new(egress: &'a Egress, phase: Phase, usage: Usage) -> Self {
+        let budget = |limit, used| Budget::new(&egress.limits, limit, used);
+        let (written, created) = (budget(Limit::Written, usage.written), budget(Limit::Files, usage.created));
+        Self { egress, phase, memory: budget(Limit::Transfer, 0), written, created, effect: usage.effect.into() }
+    }
+
+    /// The usage that this batch started with, plus its own.
+    pub fn usage(&self) -> Usage {
+        Usage { written: self.written.used(), created: self.created.used(), effect: *lock(&self.effect) }
+    }
+
+    /// Sends a request if the policy allows it. Redirects are not followed.
+    ///
+    /// # Errors
+    /// If the request is denied, or no complete response arrives. An error status is not an error.
+    pub async fn send(&self, request: Request) -> Result<Response, Error> {
+        let shown = policy::describe(&request.method, &request.url);
+        let outcome = async {
+            let mut request = self.check(request, None, &shown)?;
+            let Some(cassette) = self.egress.network.cassette.get() else { return self.attempts(&request, &shown).await };
+            // A cassette holds the body, so it passes through memory.
+            let file = self.destination(request.save_to.take()).await?;
+            let outcome = cassette.exchange(&request, self.attempts(&request, &shown)).await;
+            if cassette.is_playing() {
+                self.log(&shown, outcome.as_ref().ok(), outcome.as_ref().err(), Duration::ZERO);
+                self.note(&request, retry::effect(&outcome));
+            }
+            let mut response = outcome?;
+            if let Some(file) = file.filter(|_| response.is_success()) {
+                let body = std::mem::take(&mut response.body);
+                self.written.take(body.len() as u64)?;
+                self.created.take(blocking(move || file.commit(&body).map_err(file_error)).await?)?;
+            }
+            Ok(response)
+        };
+        outcome.await.map_err(|error: Error| error.about(&shown))
+    }
+
+    /// Returns the certificates that the server of an `https` URL presents, in DER and with its own first. No request is sent.
+    ///
+    /// # Errors
+    /// If the host or the proxy is not granted, or the handshake fails.
+    pub async fn peer_certificates(&self, url: String, verify: bool, proxy: Option<&str>) -> Result<Vec<Vec<u8>>, Error> {
+        let shown = policy::describe("TLS", &url);
+        let outcome = async {
+            let request = self.check(Request::new("HEAD", url), proxy, &shown)?;
+            if request.url.scheme() != "https" {
+                return Err(ErrorCode::Invalid.because("certificates need an https URL"));
+            }
+            match self.egress.network.cassette.get() {
+                Some(cassette) => cassette.certificates(&request, verify, self.handshake(&request, verify, &shown)).await,
+                None => self.handshake(&request, verify, &shown).await,
+            }
+        };
+        outcome.await.map_err(|error: Error| error.about(&shown))
+    }
+
+    fn check(&self, request: Request, proxy: Option<&str>, shown: &str) -> Result<Checked, Error> {
+        let log = |error: &Error| tracing::info!(target: "http", provider = %self.egress.name, refused = %error.message, "{shown}");
+        policy::check(self.egress, self.phase, request, proxy).inspect_err(log)
+    }
+
+    async fn handshake(&self, request: &Checked, verify: bool, shown: &str) -> Result<Vec<Vec<u8>>, Error> {
+        let mut connector = request.connector(self.egress, None).await?;
+        // The server may speak anything, and refuse HTTP.
+        connector.tls.protocols = &[];
+        if !verify {
+            connector.tls.trust = Trust::Anybody;
+        }
+        let probe = Arc::new(Probe::default());
+        let dialer = Dialer::new(connector, self.egress.network.roots.clone(), Some(probe.clone()))?;
+        let (ended, time) = self.in_turn(request, dialer.dial(uri(&request.url)?)).await;
+        let outcome = probe.chain().map_or_else(|| ended.map(|_| Vec::new()), Ok);
+        self.log(shown, None, outcome.as_ref().err(), time);
+        outcome
+    }
+
+    fn note(&self, request: &Checked, effect: Effect) {
+        if !request.is_read {
+            let mut greatest = lock(&self.effect);
+            *greatest = effect.max(*greatest);
+        }
+    }
+
+    fn log(&self, shown: &str, response: Option<&Response>, error: Option<&Error>, time: Duration) {
+        let (status, error) = (response.map(|response| response.status), error.map(|error| &error.message));
+        tracing::info!(target: "http", provider = %self.egress.name, status, error, time = %format_args!("{time:.1?}"), "{shown}");
+    }
+
+    async fn attempts(&self, request: &Checked, shown: &str) -> Result<Response, Error> {
+        let mut retries = Retries::default();
+        loop {
+            let credential = self.credential(request, None).await.inspect_err(|error| self.log(shown, None, Some(error), Duration::ZERO))?;
+            let mut memory = Share::of(&self.memory);
+            let (outcome, time) = self.in_turn(request, self.exchange(request, &credential, &mut memory)).await;
+            self.log(shown, outcome.as_ref().ok(), outcome.as_ref().err(), time);
+            self.note(request, retry::effect(&outcome));
+            if !self.await_retry(request, &credential, &outcome, &mut retries).await? {
+                return outcome.inspect(|_| memory.keep());
+            }
+        }
+    }
+
+    /// Waits for the next attempt; false if there is none.
+    async fn await_retry(
+        &self,
+        request: &Checked,
+        credential: &Resolved,
+        outcome: &Result<Response, Error>,
+        retries: &mut Retries,
+    ) -> Result<bool, Error> {
+        if outcome.as_ref().is_ok_and(|response| response.status == 401) {
+            return Ok(retries.next(Some(Duration::ZERO)).is_some() && *self.credential(request, Some(credential)).await? != *credential);
+        }
+        let asked = outcome.as_ref().ok().and_then(retry::asked_wait);
+        if let Some(asked) = asked.filter(|asked| *asked <= retry::MAX_TOTAL_WAIT) {
+            self.throttle(request).pause(asked);
+        }
+        Ok(match retries.next(asked).filter(|_| retry::may_repeat(request, outcome)) {
+            Some(wait) => tokio::time::timeout(wait, self.egress.interrupt.cancelled()).await.is_err(),
+            None => false,
+        })
+    }
+
+    async fn credential(&self, request: &Checked, refused: Option<&Resolved>) -> Result<Arc<Resolved>, Error> {
+        match &request.route.authenticator {
+            Some(authenticator) => authenticator.current(refused, &self.egress.network.sources, &self.egress.limits).await,
+            None => Ok(Arc::default()),
+        }
+    }
+
+    fn throttle(&self, request: &Checked) -> Arc<super::throttle::Throttle> {
+        self.egress.network.throttles.get(&request.host, self.egress.limits.size(Limit::Requests))
+    }
+
+    /// Runs one attempt when the host's throttle lets it, within its time. Also tells how long it took.
+    async fn in_turn<T>(&self, request: &Checked, attempt: impl Future<Output = Result<T, Error>>) -> (Result<T, Error>, Duration) {
+        let limits = &self.egress.limits;
+        let rate = u32::try_from(limits.get(Limit::RequestRate)).unwrap_or(u32::MAX);
+        let throttle = self.throttle(request);
+        let _in_flight = tokio::select! {
+            biased;
+            permit = tokio::task::coop::unconstrained(throttle.enter(request.route.host.terms().rate.map_or(rate, |own| own.get().min(rate)))) => permit,
+            () = self.egress.interrupt.cancelled() => return (Err(ErrorCode::Cancelled.because("interrupted before it was sent")), Duration::ZERO),
+        };
+        let most = limits.time(Limit::RequestTime);
+        let own = request.timeout.filter(|own| *own < most);
+        let start = Instant::now();
+        let outcome = tokio::time::timeout(own.unwrap_or(most), attempt).await.unwrap_or_else(|_| {
+            let limit = own.map_or_else(|| limits.exceeded(Limit::RequestTime).to_string(), |own| format!("the provider waits {own:?}"));
+            Err(ErrorCode::Timeout.because(format!("no complete response in time: {limit}")))
+        });
+        (outcome, start.elapsed())
+    }
+
+    async fn exchange(&self, request: &Checked, credential: &Resolved, memory: &mut Share<'_>) -> Result<Response, Error> {
+        let connector = request.connector(self.egress, credential.identity.clone()).await?;
+        let client = self.egress.network.clients.get(&connector, &self.egress.network.roots)?;
+        let file = self.destination(request.save_to.clone()).await?;
+        let incoming = client.send(|| outgoing(request, credential, &self.egress.files)).await?;
+        let mut hidden = credential.hidden.clone();
+        // The error page of a proxy may repeat the request.
+        hidden.extend(connector.proxy.iter().filter_map(|(proxy, _)| proxy.token()).filter(|token| token.len() >= MIN_HIDDEN));
+        let outcome = async { self.receive(response::open(incoming, request.decodes).await?, &hidden, file, memory).await }.await;
+        // Whatever fails now, the server has acted and the guest does not learn how.
+        outcome.inspect_err(|_| self.note(request, Effect::Unanswered))
+    }
+
+    async fn receive(
+        &self,
+        incoming: http::Response<response::Reader>,
+        hidden: &[String],
+        file: Option<Box<dyn PendingFile>>,
+        memory: &mut Share<'_>,
+    ) -> Result<Response, Error> {
+        let mut response = response::head(&incoming, hidden, memory)?;
+        match file.filter(|_| response.is_success()) {
+            Some(file) => {
+                let mut written = Share::of(&self.written);
+                response::body(incoming.into_body(), hidden, &mut written, tokio::fs::File::from_std(file.writer()?)).await?;
+                self.created.take(1)?;
+                blocking(move || file.commit(&[]).map_err(file_error)).await?;
+                written.keep();
+            }
+            None => response::body(incoming.into_body(), hidden, memory, &mut response.body).await?,
+        }
+        Ok(response)
+    }
+
+    async fn destination(&self, path: Option<String>) -> Result<Option<Box<dyn PendingFile>>, Error> {
+        let (Some(path), files) = (path, self.egress.files.clone()) else { return Ok(None) };
+        blocking(move || files.replace(&path).map_err(file_error)).await.map(Some)
+    }
+}

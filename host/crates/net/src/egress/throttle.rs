@@ -1,0 +1,90 @@
+//! How many requests a host gets at once and in a second, from all providers together.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use pravo_model::capability::Host;
+use tokio::sync::{Semaphore, SemaphorePermit};
+use tokio::time::Instant;
+
+use crate::lock;
+
+/// Beyond so many hosts, those that are not in use are forgotten.
+const MAX_HOSTS: usize = 1_024;
+
+/// A second's worth of requests may go at once.
+const BURST: Duration = Duration::from_secs(1);
+
+#[derive(Default)]
+pub(super) struct Throttles(Mutex<HashMap<Host, Arc<Throttle>>>);
+
+impl Throttles {
+    pub(super) fn get(&self, host: &Host, in_flight: usize) -> Arc<Throttle> {
+        let mut all = lock(&self.0);
+        if all.len() > MAX_HOSTS {
+            all.retain(|_, throttle| Arc::strong_count(throttle) > 1);
+        }
+        let new = || Arc::new(Throttle { in_flight: Semaphore::new(in_flight), schedule: Mutex::new(Schedule::new(Instant::now())) });
+        all.entry(host.clone()).or_insert_with(new).clone()
+    }
+}
+
+pub(super) struct Throttle {
+    in_flight: Semaphore,
+    schedule: Mutex<Schedule>,
+}
+
+impl Throttle {
+    /// Waits for a request's turn. It is in flight while the result is held.
+    pub(super) async fn enter(&self, rate: u32) -> Option<SemaphorePermit<'_>> {
+        let permit = self.in_flight.acquire().await.ok();
+        let mut wait = lock(&self.schedule).reserve(Instant::now(), rate);
+        while !wait.is_zero() {
+            tokio::time::sleep(wait).await;
+            // The host may have asked for a pause meanwhile.
+            wait = lock(&self.schedule).paused_until.saturating_duration_since(Instant::now());
+        }
+        permit
+    }
+
+    /// Holds back all further requests for a time.
+    pub(super) fn pause(&self, time: Duration) {
+        let mut schedule = lock(&self.schedule);
+        schedule.paused_until = schedule.paused_until.max(Instant::now() + time);
+    }
+}
+
+/// A leaky bucket, kept as the time at which it will be empty.
+struct Schedule {
+    empty_at: Instant,
+    paused_until: Instant,
+}
+
+impl Schedule {
+    fn new(now: Instant) -> Self {
+        Self { empty_at: now, paused_until: now }
+    }
+
+    /// Books a request, and tells how long it has to wait.
+    fn reserve(&mut self, now: Instant, rate: u32) -> Duration {
+        let earliest = now.max(self.paused_until);
+        self.empty_at = self.empty_at.max(earliest) + Duration::from_secs(1) / rate.max(1);
+        (self.empty_at - now).saturating_sub(BURST).max(earliest - now)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn requests_beyond_the_rate_wait() {
+        let now = Instant::now();
+        let mut schedule = Schedule::new(now);
+        assert_eq!([(); 4].map(|()| schedule.reserve(now, 2).as_millis()), [0, 0, 500, 1_000]);
+        schedule.paused_until = now + Duration::from_secs(7);
+        assert_eq!([(); 3].map(|()| schedule.reserve(now, 2).as_millis()), [7_000, 7_000, 7_500]);
+        assert_eq!(schedule.reserve(now + Duration::from_secs(60), 2), Duration::ZERO);
+    }
+}

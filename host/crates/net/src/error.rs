@@ -1,0 +1,161 @@
+//! Why a request failed.
+
+use std::error::Error as StdError;
+use std::io;
+
+use hyper_util::client::legacy;
+use pravo_model::capability::Denial;
+use pravo_model::text::one_line;
+use rustls::CertificateError;
+use rustls::pki_types::ServerName;
+use serde::{Deserialize, Serialize};
+
+/// What kind of failure it was, and so whether the server may have acted. Recordings store these names.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum ErrorCode {
+    /// A grant or a rule forbids the request. Nothing was sent.
+    Denied,
+    /// The method, the URL, a header or a TLS option is malformed. Nothing was sent.
+    Invalid,
+    /// The operator's credential could not be obtained. Nothing was sent.
+    Credential,
+    /// The name was not found, or no connection could be opened. Nothing was sent.
+    Connect,
+    /// The TLS handshake failed. Nothing was sent.
+    Tls,
+    /// No complete response arrived in time. The server may have acted.
+    Timeout,
+    /// The connection ended before a response arrived. The server may have acted.
+    Lost,
+    /// The body of the response was cut off or cannot be decoded.
+    Incomplete,
+    /// The request or the response exceeds a limit.
+    TooLarge,
+    /// The file of a body cannot be read or written.
+    File,
+    /// The run was interrupted while the request was waiting to be sent.
+    Cancelled,
+    /// Any other failure.
+    Other,
+}
+
+/// Why a request failed.
+#[derive(Clone, Debug, thiserror::Error)]
+#[error("{message}")]
+#[non_exhaustive]
+pub struct Error {
+    /// The kind of failure.
+    pub code: ErrorCode,
+    /// The explanation for the operator. It contains no credentials.
+    pub message: String,
+}
+
+impl ErrorCode {
+    pub(crate) fn because(self, reason: impl Into<String>) -> Error {
+        Error { code: self, message: reason.into() }
+    }
+}
+
+impl Error {
+    /// The same error with the request named in front.
+    pub(crate) fn about(self, request: &str) -> Self {
+        self.code.because(one_line(&format!("{request}: {}", self.message), 4_000))
+    }
+
+    /// A failure before there was a connection.
+    pub(crate) fn connecting(error: impl StdError + 'static) -> Self {
+        match (cause::<Self>(&error), cause(&error)) {
+            (Some(own), _) => own.clone(),
+            (_, Some(tls)) => ErrorCode::Tls.because(explain_tls(tls)),
+            _ => ErrorCode::Connect.because(format!("cannot connect: {}", root_cause(&error))),
+        }
+    }
+
+    /// A failure before the head of a response.
+    pub(crate) fn sending(error: legacy::Error) -> Self {
+        if is_unprocessed(&error) {
+            return ErrorCode::Connect.because("the server keeps turning the request away; it may be overloaded or shutting down");
+        }
+        if error.is_connect() || cause(&error).is_some_and(refuses_client) {
+            return Self::connecting(error);
+        }
+        ErrorCode::Lost.because(format!("the connection ended without a usable response: {}", root_cause(&error)))
+    }
+
+    /// A failure in the body of a response.
+    pub(crate) fn receiving(error: io::Error) -> Self {
+        ErrorCode::Incomplete.because(format!("the response is cut off or damaged: {}", root_cause(&error)))
+    }
+}
+
+impl From<Denial> for Error {
+    fn from(denial: Denial) -> Self {
+        ErrorCode::Denied.because(denial.to_string())
+    }
+}
+
+impl From<io::Error> for Error {
+    fn from(error: io::Error) -> Self {
+        ErrorCode::File.because(format!("the file of the body: {}", pravo_diag::reason(&error)))
+    }
+}
+
+/// An error and its causes, those too that `io::Error::source` skips.
+fn causes<'e>(error: &'e (dyn StdError + 'static)) -> impl Iterator<Item = &'e (dyn StdError + 'static)> {
+    std::iter::successors(Some(error), |&error| match error.downcast_ref::<io::Error>().and_then(io::Error::get_ref) {
+        Some(inner) => Some(inner),
+        None => error.source(),
+    })
+}
+
+fn cause<'e, E: StdError + 'static>(error: &'e (dyn StdError + 'static)) -> Option<&'e E> {
+    causes(error).find_map(|cause| cause.downcast_ref())
+}
+
+fn root_cause(error: &(dyn StdError + 'static)) -> String {
+    let root = causes(error).last().unwrap_or(error);
+    match root.downcast_ref::<io::Error>() {
+        Some(error) if error.kind() == io::ErrorKind::UnexpectedEof => "the server closed the connection".to_owned(),
+        other => other.map_or_else(|| root.to_string(), pravo_diag::reason),
+    }
+}
+
+/// Whether an HTTP/2 server guarantees that it has not acted on a request (RFC 9113, section 8.7).
+pub(crate) fn is_unprocessed(error: &(dyn StdError + 'static)) -> bool {
+    cause::<h2::Error>(error).filter(|error| error.is_remote()).is_some_and(|error| match error.reason() {
+        Some(h2::Reason::NO_ERROR) => error.is_go_away(),
+        Some(h2::Reason::REFUSED_STREAM) => error.is_reset(),
+        _ => false,
+    })
+}
+
+/// In TLS 1.3 a server refuses a client's certificate after the client has connected. Other late alerts may follow a request.
+fn refuses_client(error: &rustls::Error) -> bool {
+    use rustls::AlertDescription::*;
+    let rustls::Error::AlertReceived(alert) = error else { return false };
+    matches!(alert, CertificateRequired | CertificateExpired | CertificateRevoked | CertificateUnknown | BadCertificate | UnsupportedCertificate)
+        || matches!(alert, UnknownCA | AccessDenied | DecryptError | HandshakeFailure)
+}
+
+fn explain_tls(error: &rustls::Error) -> String {
+    match error {
+        rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer | CertificateError::BadSignature) => {
+            "certificate signed by unknown authority; check the authority of the grant or the kubeconfig".to_owned()
+        }
+        rustls::Error::InvalidCertificate(CertificateError::ExpiredContext { .. } | CertificateError::NotValidYetContext { .. }) => {
+            "the server's certificate has expired or is not yet valid".to_owned()
+        }
+        rustls::Error::InvalidCertificate(reason @ CertificateError::NotValidForNameContext { expected: ServerName::IpAddress(_), .. }) => {
+            format!("the server's certificate does not fit, it doesn't contain any IP SANs for this address: {reason}")
+        }
+        rustls::Error::AlertReceived(rustls::AlertDescription::CertificateRequired) => "the server says: client certificate required".to_owned(),
+        rustls::Error::InvalidCertificate(reason) => format!("the server's certificate does not fit: {reason}"),
+        rustls::Error::AlertReceived(rustls::AlertDescription::HandshakeFailure | rustls::AlertDescription::ProtocolVersion) => {
+            format!("the TLS handshake failed: {error}; the server may want a client certificate, or lack TLS 1.2 with a modern cipher")
+        }
+        rustls::Error::InvalidMessage(_) => "the server does not speak TLS on this port: its answer does not look like a TLS handshake".to_owned(),
+        other => format!("the TLS handshake failed: {other}"),
+    }
+}

@@ -1,0 +1,256 @@
+//! A context of a kubeconfig as a grant. The host reads the file; the guest learns the server and the namespace.
+
+mod file;
+mod login;
+mod pod;
+
+use std::path::{Path, PathBuf};
+
+use pravo_files::{Environment, Scope};
+use pravo_model::capability::{Cluster, ClusterSelector, Grants, Host};
+use rustls::pki_types::ServerName;
+use sha2::{Digest, Sha256};
+use url::Url;
+
+use crate::connection::address::host_of;
+use crate::connection::proxy::Proxy;
+use crate::connection::tls::{self, Trust};
+use crate::credential::source::locate;
+use file::{Exec, Kubeconfig, Located, Server, User, find, set};
+pub(crate) use pod::Pod;
+
+/// Why a cluster cannot be used.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum KubeconfigError {
+    /// No file is there.
+    #[error("there is no kubeconfig at {0}; name one with kubeconfig: \"…\" on the provider, or with KUBECONFIG")]
+    Missing(String),
+    /// The file is broken, or lacks what is selected.
+    #[error("kubeconfig {path}: {reason}")]
+    Invalid {
+        /// The files that were read.
+        path: String,
+        /// What is wrong.
+        reason: String,
+    },
+    /// The lock file pins nothing for this selector.
+    #[error("the {0} is not approved; run pravo init to approve it")]
+    NotApproved(Box<Cluster>),
+    /// The lock file pins something else.
+    #[error("the kubeconfig's {part} changed since it was approved: it now selects the {found}; run pravo init to approve that")]
+    Changed {
+        /// The first part that differs.
+        part: &'static str,
+        /// What is selected now.
+        found: Box<Cluster>,
+    },
+}
+
+/// A context of a kubeconfig, with its cluster and its user.
+#[derive(Clone, PartialEq)]
+pub struct KubeContext {
+    cluster: Cluster,
+    files: Vec<PathBuf>,
+    user: Located<User>,
+    exec_config: Option<serde_json::Value>,
+    pub(crate) server: Url,
+    pub(crate) host: Host,
+    pub(crate) namespace: Option<String>,
+    pub(crate) trust: Trust,
+    pub(crate) server_name: Option<ServerName<'static>>,
+    pub(crate) proxy: Option<Proxy>,
+}
+
+impl KubeContext {
+    /// Reads the context that a selector names. If nothing names one and `~/.kube/config` is missing, it is that of the pod which
+    /// pravo runs in. Runs no command.
+    ///
+    /// # Errors
+    /// Where there is no kubeconfig, it is broken, or it lacks the context.
+    pub fn load(selector: &ClusterSelector, root: &Path, environment: &Environment) -> Result<Self, KubeconfigError> {
+        let paths: Vec<PathBuf> = match (set(&selector.kubeconfig), environment.path("KUBECONFIG")) {
+            (Some(path), _) => vec![locate(path, root, environment)],
+            (None, Some(list)) => std::env::split_paths(list).filter(|path| !path.as_os_str().is_empty()).map(|path| root.join(path)).collect(),
+            (None, None) => {
+                let pod = || Pod::find(Path::new(pod::MOUNT), environment);
+                return Self::read_default(selector, locate("~/.kube/config", root, environment), pod);
+            }
+        };
+        Self::read(selector, &paths)
+    }
+
+    /// As [`KubeContext::load`], but a file that the selector names must be in the scope, or that of an approved cluster.
+    ///
+    /// # Errors
+    /// Also if it is neither.
+    pub fn load_within(
+        selector: &ClusterSelector,
+        root: &Path,
+        approved: &Grants,
+        scope: &Scope,
+        environment: &Environment,
+    ) -> Result<Self, KubeconfigError> {
+        let is_approved = approved.clusters.iter().any(|cluster| cluster.selector.kubeconfig == selector.kubeconfig);
+        if let Some(path) = set(&selector.kubeconfig).filter(|_| !is_approved) {
+            scope
+                .check(&locate(path, root, environment))
+                .map_err(|error| KubeconfigError::Invalid { path: path.to_owned(), reason: error.to_string() })?;
+        }
+        Self::load(selector, root, environment)
+    }
+
+    pub(crate) fn read_default(selector: &ClusterSelector, path: PathBuf, pod: impl FnOnce() -> Option<Pod>) -> Result<Self, KubeconfigError> {
+        match Self::read(selector, &[path]) {
+            Err(missing @ KubeconfigError::Missing(_)) if set(&selector.context).is_none() => {
+                let pod = pod().ok_or(missing)?;
+                let invalid = |reason| KubeconfigError::Invalid { path: pod.mount.display().to_string(), reason };
+                Self::select(&pod.kubeconfig(), selector, &[]).map_err(invalid)
+            }
+            outcome => outcome,
+        }
+    }
+
+    pub(crate) fn read(selector: &ClusterSelector, paths: &[PathBuf]) -> Result<Self, KubeconfigError> {
+        let path = paths.iter().map(|path| path.display().to_string()).collect::<Vec<_>>().join(", ");
+        let kubeconfig = Kubeconfig::read(paths)?.ok_or_else(|| KubeconfigError::Missing(path.clone()))?;
+        Self::select(&kubeconfig, selector, paths).map_err(|reason| KubeconfigError::Invalid { path, reason })
+    }
+
+    fn select(kubeconfig: &Kubeconfig, selector: &ClusterSelector, files: &[PathBuf]) -> Result<Self, String> {
+        let name = set(&selector.context).or(set(&kubeconfig.current_context));
+        let name = name.ok_or("it has no current context; name one with context: \"…\" on the provider")?;
+        let context = &find(&kubeconfig.contexts, "context", name)?.entry;
+        let located = find(&kubeconfig.clusters, "cluster", set(&context.cluster).unwrap_or_default())?;
+        let user = set(&context.user).map(|name| find(&kubeconfig.users, "user", name)).transpose()?.cloned().unwrap_or_default();
+        if user.entry.auth_provider.as_ref().is_some_and(|provider| set(&provider.name) != Some("oidc")) {
+            return Err(format!(
+                "the user of the context {name:?} has an auth-provider other than oidc, which kubectl has dropped too; use an exec plugin"
+            ));
+        }
+        let (server, host) = server_url(set(&located.entry.server).unwrap_or_default())?;
+        if server.scheme() == "http" && set(&user.entry.as_user).is_some() {
+            return Err(format!(
+                "the user of the context {name:?} impersonates another, which needs an https server; give --as to kubectl proxy instead"
+            ));
+        }
+        let proxy = set(&located.entry.proxy_url).map(Proxy::parse).transpose().map_err(|reason| format!("proxy-url: {reason}"))?;
+        let exec_config =
+            located.entry.exec_config().filter(|_| user.entry.exec.as_ref().is_some_and(|exec| exec.provide_cluster_info == Some(true)));
+        let (trust, authority) = trust(located)?;
+        let server_name = set(&located.entry.tls_server_name);
+        let cluster = Cluster {
+            selector: selector.clone(),
+            server: format!("{}{}", server.origin().ascii_serialization(), server.path().trim_end_matches('/')),
+            authority: server_name.into_iter().fold(authority, |authority, name| format!("{authority} for {name}")),
+            proxy: proxy.as_ref().map(Proxy::origin),
+            exec: user.entry.exec.as_ref().map(|exec| pinned_exec(exec, exec_config.as_ref())),
+        };
+        let server_name = server_name.map(|name| ServerName::try_from(name.to_owned())).transpose().map_err(|_| "tls-server-name is no host name")?;
+        Ok(Self {
+            cluster,
+            files: files.to_vec(),
+            user,
+            exec_config,
+            server,
+            host,
+            namespace: set(&context.namespace).map(str::to_owned),
+            trust,
+            server_name,
+            proxy,
+        })
+    }
+
+    /// What is approved and pinned of it.
+    pub fn cluster(&self) -> &Cluster {
+        &self.cluster
+    }
+
+    /// The context's namespace.
+    pub fn namespace(&self) -> Option<&str> {
+        self.namespace.as_deref()
+    }
+
+    /// The kubeconfig's own files, and those with its user's secrets.
+    pub(crate) fn secret_files(&self) -> impl Iterator<Item = PathBuf> {
+        let named = [&self.user.entry.token_file, &self.user.entry.client_key].into_iter().filter_map(set);
+        named.map(|path| self.user.directory.join(path)).chain(self.files.iter().cloned()).filter_map(|path| std::path::absolute(path).ok())
+    }
+
+    /// The exec plugin's command, its arguments and the values of its variables, with the directory at which the command's path starts.
+    pub(crate) fn plugin(&self) -> Option<(Vec<String>, &Path)> {
+        let exec = self.user.entry.exec.as_ref()?;
+        let values = exec.env.iter().flatten().map(|variable| &variable.value);
+        Some(([&exec.command].into_iter().chain(exec.args.iter().flatten()).chain(values).cloned().collect(), &self.user.directory))
+    }
+
+    /// The server, unless the kubeconfig names a proxy of its own for it.
+    pub fn direct_host(&self) -> Option<&Host> {
+        self.proxy.is_none().then_some(&self.host)
+    }
+
+    /// The exec plugin's environment, command and arguments for the operator to read, without values that are named as secrets.
+    pub fn command_line(&self) -> Option<Vec<String>> {
+        let exec = self.user.entry.exec.as_ref()?;
+        let is_secret = |name: &str| ["secret", "password", "token", "key"].iter().any(|word| name.to_ascii_lowercase().ends_with(word));
+        // Only plain words are left out, so that no script can hide behind such a name.
+        let is_plain = |word: &str| word.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_=+/.~".contains(&byte));
+        let variables = exec.env.iter().flatten().map(|variable| format!("{}={}", variable.name, variable.value));
+        let mut after_flag = false;
+        let shown = |word: String| {
+            let is_value = std::mem::replace(&mut after_flag, word.starts_with("--") && !word.contains('=') && is_secret(&word));
+            match word.split_once('=') {
+                _ if is_value && is_plain(&word) => "(hidden)".to_owned(),
+                Some((name, _)) if is_secret(name) && is_plain(&word) => format!("{name}=(hidden)"),
+                _ => word,
+            }
+        };
+        Some(variables.chain([exec.command.clone()]).chain(exec.args.iter().flatten().cloned()).map(shown).collect())
+    }
+
+    /// Checks that it is as it was approved.
+    ///
+    /// # Errors
+    /// Where it is not.
+    pub fn check(&self, approved: &Grants) -> Result<(), KubeconfigError> {
+        if approved.clusters.contains(&self.cluster) {
+            return Ok(());
+        }
+        let found = Box::new(self.cluster.clone());
+        let part = match approved.clusters.iter().find(|pinned| pinned.selector == found.selector) {
+            None => return Err(KubeconfigError::NotApproved(found)),
+            Some(pinned) if pinned.server != found.server => "server",
+            Some(pinned) if pinned.authority != found.authority => "certificate authority",
+            Some(pinned) if pinned.proxy != found.proxy => "proxy",
+            Some(_) => "exec command",
+        };
+        Err(KubeconfigError::Changed { part, found })
+    }
+}
+
+fn server_url(text: &str) -> Result<(Url, Host), &'static str> {
+    let url = if text.contains("://") { Url::parse(text) } else { Url::parse(&format!("https://{text}")) };
+    let url = url.ok().filter(|url| matches!(url.scheme(), "http" | "https"));
+    let host = url.as_ref().and_then(host_of);
+    url.zip(host).ok_or("the cluster's server is not an http or https URL")
+}
+
+/// Whom a cluster trusts, and how that is pinned.
+fn trust(cluster: &Located<Server>) -> Result<(Trust, String), String> {
+    let pem = cluster.pem("certificate-authority", &cluster.entry.certificate_authority_data, &cluster.entry.certificate_authority)?;
+    match (pem, cluster.entry.insecure_skip_tls_verify.unwrap_or(false)) {
+        (Some(_), true) => Err("the cluster has both a certificate-authority and insecure-skip-tls-verify".to_owned()),
+        (Some(pem), false) => {
+            let certificates = tls::certificates(&pem, "certificate-authority").map_err(|error| error.message)?;
+            let digest = certificates.iter().fold(Sha256::new(), Digest::chain_update).finalize();
+            Ok((Trust::Only(pem.into()), format!("sha256:{digest:x}")))
+        }
+        (None, true) => Ok((Trust::Anybody, "unverified".to_owned())),
+        (None, false) => Ok((Trust::System, "system".to_owned())),
+    }
+}
+
+fn pinned_exec(exec: &Exec, config: Option<&serde_json::Value>) -> String {
+    let rest = serde_json::json!([exec.args.as_deref().unwrap_or_default(), exec.env.as_deref().unwrap_or_default()]);
+    format!("{} sha256:{:x}", exec.command, Sha256::digest(rest.to_string() + &config.map(ToString::to_string).unwrap_or_default()))
+}

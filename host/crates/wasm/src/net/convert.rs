@@ -1,0 +1,48 @@
+//! Conversions between the types of the WIT interface `http` and those of `pravo_net`.
+
+use std::time::Duration;
+
+use pravo_net::egress::{Body, Error, ErrorCode, Identity, Request, Response};
+
+use crate::bindings::http;
+
+pub(super) fn request(from: http::Request) -> Request {
+    let mut request = Request::new(from.method, from.url);
+    request.headers = from.headers;
+    match from.body {
+        Some(http::Body::Bytes(bytes)) => request.body = Body::Bytes(bytes.into()),
+        Some(http::Body::File(path)) => request.body = Body::File(path),
+        None => {}
+    }
+    request.timeout = from.timeout_ms.map(Duration::from_millis);
+    request.retry = from.retry;
+    request.save_to = from.save_to;
+    if let Some(tls) = from.tls {
+        request.tls.roots = tls.roots;
+        request.tls.insecure = tls.insecure;
+        request.tls.identity = tls.identity.map(|identity| Identity::new(&identity.certificate, &identity.key));
+    }
+    request
+}
+
+pub(super) fn outcome(from: Result<Response, Error>) -> Result<http::Response, http::Error> {
+    from.map(|Response { status, headers, body, .. }| http::Response { status, headers, body }).map_err(error)
+}
+
+pub(super) fn error(from: Error) -> http::Error {
+    let code = match from.code {
+        ErrorCode::Denied => http::ErrorCode::Denied,
+        ErrorCode::Invalid => http::ErrorCode::Invalid,
+        ErrorCode::Credential => http::ErrorCode::Credential,
+        ErrorCode::Connect => http::ErrorCode::Connect,
+        ErrorCode::Tls => http::ErrorCode::Tls,
+        ErrorCode::Timeout => http::ErrorCode::Timeout,
+        ErrorCode::Lost => http::ErrorCode::Lost,
+        ErrorCode::Incomplete => http::ErrorCode::Incomplete,
+        ErrorCode::TooLarge => http::ErrorCode::TooLarge,
+        ErrorCode::File => http::ErrorCode::File,
+        ErrorCode::Cancelled => http::ErrorCode::Cancelled,
+        _ => http::ErrorCode::Other,
+    };
+    http::Error { code, message: from.message }
+}

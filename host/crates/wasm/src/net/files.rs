@@ -1,0 +1,28 @@
+//! Lets the bodies of requests and responses use the files that a provider is granted.
+
+use std::fs::File;
+use std::io;
+
+use pravo_net::egress::{BodyFiles, PendingFile};
+
+use crate::files::{Files, Replacement};
+
+impl BodyFiles for Files {
+    fn open(&self, path: &str) -> Result<File, String> {
+        Files::open(self, path).map_err(|error| error.message)
+    }
+
+    fn replace(&self, path: &str) -> Result<Box<dyn PendingFile>, String> {
+        Ok(Box::new(self.begin_replacement(path, 0o666).map_err(|error| error.message)?))
+    }
+}
+
+impl PendingFile for Replacement {
+    fn writer(&self) -> io::Result<File> {
+        Replacement::writer(self)
+    }
+
+    fn commit(self: Box<Self>, rest: &[u8]) -> Result<u64, String> {
+        Replacement::commit(*self, rest).map_err(|error| error.message)
+    }
+}
