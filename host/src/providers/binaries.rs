@@ -77,7 +77,8 @@ impl BinaryPackage {
     }
 
     pub(super) fn input_digest(&self, type_name: &str, config: &Value) -> Option<[u8; 32]> {
-        let inputs = self.inputs.get_or_init(|| Some(Inputs::new(&self.name, &self.root, self.schema().ok()?)));
+        let inputs =
+            self.inputs.get_or_init(|| Some(Inputs::new(&self.name, &self.root, self.schema().ok()?, &pravo_files::Environment::of_process())));
         inputs.as_ref()?.digest(type_name, config)
     }
 

@@ -15,17 +15,17 @@ pub(super) fn of(providers: &HostProviders, binding: &ProviderBinding, config: &
     let schema = providers.schema(&binding.package).ok()?;
     let allow = Allow::parse(&binding.allow).ok()?;
     if let Some(binary) = providers.binaries.get(&binding.package).ok()? {
-        return pravo_legacy::location(&binary.name, &allow, &providers.root, &schema.provider, config);
+        return pravo_legacy::location(&binary.name, &allow, &providers.root, &schema.provider, config, &pravo_files::Environment::of_process());
     }
     let locked = &providers.package(&binding.package).ok()?.pinned.locked;
     let grants = allow.effective(&locked.needs, &locked.approved).unwrap_or_else(|_| locked.approved.clone());
     let name = locked.package.short();
     if !locked.needs.kubeconfig {
-        return pravo_legacy::component_location(&name, &grants, &schema.provider, config);
+        return pravo_legacy::component_location(&name, &grants, &schema.provider, config, &pravo_files::Environment::of_process());
     }
     let mut others = schema.provider.clone();
     others.attributes.retain(|name, _| !CLUSTER_SETTINGS.contains(&name.as_str()));
-    let mut location = pravo_legacy::component_location(&name, &grants, &others, config).unwrap_or_default();
+    let mut location = pravo_legacy::component_location(&name, &grants, &others, config, &pravo_files::Environment::of_process()).unwrap_or_default();
     let context = ClusterSelector::of(config).and_then(|selector| trusted::select_cluster(&selector, &providers.root, &locked.approved).ok());
     location.address.extend(context.map(|context| ("server".to_owned(), context.cluster().server.clone())));
     Some(location)

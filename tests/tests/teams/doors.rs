@@ -122,7 +122,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
     (
         "It serves Terraform's binaries, which are refused.",
         &[
-            ("crates/legacy/src/confine/environment.rs", 1),
+            ("crates/legacy/src/confine/variables.rs", 1),
             ("crates/legacy/src/confine/helpers.rs", 1),
             ("crates/legacy/src/inputs/tree.rs", 1),
             ("crates/legacy/src/plugin/platform.rs", 1),

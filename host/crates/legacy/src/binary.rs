@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use pravo_files::Environment;
 use pravo_model::Value;
 use pravo_model::capability::{Allow, GrantPath};
 use pravo_model::provider::{Provider, ProviderFailure};
@@ -25,7 +26,14 @@ pub struct Binary {
 
 impl Binary {
     /// The executable of a package such as `hashicorp/aws`, to be run in the directory `root`. Starts nothing.
-    pub fn new(name: impl Into<String>, version: impl Into<String>, executable: impl Into<PathBuf>, root: impl Into<PathBuf>) -> Self {
+    #[doc(hidden)]
+    pub fn new_in(
+        name: impl Into<String>,
+        version: impl Into<String>,
+        executable: impl Into<PathBuf>,
+        root: impl Into<PathBuf>,
+        environment: &Environment,
+    ) -> Self {
         let absolute = |path: PathBuf| std::path::absolute(&path).unwrap_or(path);
         let program = Program {
             name: name.into(),
@@ -33,11 +41,13 @@ impl Binary {
             executable: absolute(executable.into()),
             root: absolute(root.into()),
             inputs: BTreeSet::new(),
+            environment: environment.clone(),
         };
         Self { sessions: Arc::new(Sessions::new(program)) }
     }
 
     /// The same executable with read access to the approved input files. It shares no process with this one.
+    #[doc(hidden)]
     #[must_use]
     pub fn with_inputs(&self, inputs: BTreeSet<GrantPath>) -> Self {
         Self { sessions: Arc::new(Sessions::new(Program { inputs, ..Program::clone(&self.sessions.program) })) }
@@ -60,7 +70,7 @@ impl Binary {
         let program = &self.sessions.program;
         let plugin = Plugin::start(program, &Policy::new(program, allow, &Value::Null)?).await?;
         let ask = async { Ok((plugin.call(rpc::SCHEMA, ()).await?, plugin.call_optional(rpc::IDENTITY_SCHEMAS, ()).await?.unwrap_or_default())) };
-        let answered = while_starting(ask).await;
+        let answered = while_starting(program, ask).await;
         plugin.shutdown().await;
         let (types, identities) = answered.map_err(|reason| program.cannot_start(&reason))??;
         reply::require_success(&types.diagnostics, "did not tell its schema")?;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use pravo_model::schema::{Attribute, AttributeKind, Block, Nesting};
 use pravo_model::{Name, Path, PathStep, Type, Value};
 
-use crate::selectors::{SECRET, has_word, is_among, is_connection_string};
+use crate::words::{SECRET, has_word, is_among, is_connection_string};
 
 /// How many elements of a list of blocks get paths when there is only a schema to go by.
 const LISTED: u64 = 16;

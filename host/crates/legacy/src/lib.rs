@@ -9,6 +9,7 @@
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
 
 mod binary;
+mod compat;
 mod confine;
 mod credentials;
 mod dynamic;
@@ -24,14 +25,20 @@ mod schema;
 mod selectors;
 mod session;
 mod wire;
+mod words;
 
 pub use binary::Binary;
-pub use confine::{confinement, default_grants};
-pub use credentials::{credentials, credentials_in, looks_like_credential};
+pub use compat::{confinement, is_reattached, selectors};
+pub use confine::{confinement_in, default_grants};
+pub use credentials::credentials;
+#[doc(hidden)]
+pub use credentials::{credentials_in, looks_like_credential};
+#[doc(hidden)]
 pub use inputs::{Inputs, Proposal, Proposals};
+#[doc(hidden)]
 pub use location::{component_location, location};
-pub use plugin::{is_reattached, shutdown};
-pub use selectors::selectors;
+pub use plugin::{is_reattached_in, shutdown};
+pub use selectors::selectors_in;
 
 /// The messages of the provider service. Public for servers in tests only.
 #[doc(hidden)]

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
+use pravo_files::Environment;
 use pravo_model::capability::GrantPath;
 
 use crate::error::Error;
@@ -16,6 +17,8 @@ pub(crate) struct Program {
     pub(crate) root: PathBuf,
     /// The input files that were approved for reading.
     pub(crate) inputs: BTreeSet<GrantPath>,
+    /// The operator's environment, of which a process gets only what its policy allows.
+    pub(crate) environment: Environment,
 }
 
 impl Program {

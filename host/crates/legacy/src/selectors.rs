@@ -2,47 +2,26 @@
 //!
 //! Providers do not declare which is which, so the words in a name decide.
 
+use pravo_files::Environment;
 use pravo_model::capability::Allow;
 
-use crate::confine::environment::{Environment, read_settings, setting};
+use crate::confine::variables::{expand_tilde, granted, read_settings, setting};
+use crate::words::{has_word, is_secret_or_transient};
 
 const SELECTING: &str = "account addr address arn cluster context ctx database datacenter domain endpoint environment host hostname kubeconfig location \
     namespace org organization owner pgdatabase pghost pgport port profile project region server site subscription tags tenancy tenant url workspace zone";
-pub(crate) const SECRET: &str = "apikey certificate credentials jwt key passphrase password secret token";
-/// Words in the names of what changes from one login to the next.
-const TRANSIENT: &str = "identity metadata msi oidc session";
-
-pub(crate) fn is_among(word: &str, list: &str) -> bool {
-    list.split_whitespace().any(|known| known.eq_ignore_ascii_case(word))
-}
-
-/// Whether a name such as `api_url` or `assume_role.role_arn` has one of the words of a list.
-pub(crate) fn has_word(name: &str, list: &str) -> bool {
-    name.split(['_', '.']).any(|word| is_among(word, list))
-}
-
-pub(crate) fn is_secret_or_transient(name: &str) -> bool {
-    has_word(name, SECRET) || has_word(name, TRANSIENT)
-}
-
-/// Such a setting names a server and holds its password.
-pub(crate) fn is_connection_string(name: &str) -> bool {
-    ["dsn", "connection_string", "conn_str"].iter().any(|end| name.ends_with(end))
-}
 
 fn is_selector(name: &str) -> bool {
     (has_word(name, SELECTING) || name.starts_with("KUBE_CONFIG")) && !is_secret_or_transient(name)
 }
 
 /// What selects the account and the region of a package such as `hashicorp/aws` outside its configuration, as sorted names and values.
-pub fn selectors(name: &str, allow: &Allow) -> Vec<(String, String)> {
-    selectors_in(&Environment::current(), name, allow)
-}
-
-fn selectors_in(environment: &Environment, name: &str, allow: &Allow) -> Vec<(String, String)> {
-    let granted = environment.granted(name, allow).into_iter().filter(|(name, value)| is_selector(name) && !value.is_empty());
+#[doc(hidden)]
+pub fn selectors_in(name: &str, allow: &Allow, environment: &Environment) -> Vec<(String, String)> {
+    let granted = granted(environment, name, allow).into_iter().filter(|(name, value)| is_selector(name) && !value.is_empty());
     let mut found: Vec<_> = granted.map(|(name, value)| (name, without_password(&value.to_string_lossy()))).collect();
-    let file = |variable, usual| environment.expand(environment.text(variable).unwrap_or(usual)).map(|path| read_settings(&path)).unwrap_or_default();
+    let file =
+        |variable, usual| expand_tilde(environment, environment.text(variable).unwrap_or(usual)).map(|path| read_settings(&path)).unwrap_or_default();
     let owned = |(key, value): (&str, &str)| (key.to_owned(), value.to_owned());
     match name.rsplit('/').next() {
         Some("aws" | "awscc") => {
@@ -92,9 +71,46 @@ mod tests {
             ("AWS_SESSION_TOKEN", "t"),
             ("GOOGLE_REGION", "g"),
         ];
-        let environment = Environment(variables.map(|(name, value)| (name.to_owned(), value.into())).into());
-        let found = selectors_in(&environment, "hashicorp/aws", &Allow::default());
+        let environment = Environment::from_iter(variables);
+        let found = selectors_in("hashicorp/aws", &Allow::default(), &environment);
         let shown: Vec<String> = found.iter().map(|(name, value)| format!("{name}={value}")).collect();
         assert_eq!(shown, ["AWS_ENDPOINT_URL_S3=https://s3.example", "AWS_PROFILE=work", "region=b"]);
+    }
+
+    fn selected(package: &str, file: &str, contents: &str, variables: &[(&str, &str)]) -> String {
+        let home = tempfile::tempdir().unwrap();
+        std::fs::create_dir_all(home.path().join(file).parent().unwrap()).unwrap();
+        std::fs::write(home.path().join(file), contents).unwrap();
+        let environment = Environment::from_iter(variables.iter().copied()).with_variable("HOME", home.path());
+        let found = selectors_in(package, &Allow::default(), &environment);
+        found.iter().map(|(name, value)| format!("{name}={value}")).collect::<Vec<_>>().join(" | ")
+    }
+
+    /// These values are in stored fingerprints, quotes and comments included.
+    #[test]
+    fn the_current_context_counts_as_it_is_written() {
+        for (kubeconfig, expected) in [
+            ("kind: Config\r\ncurrent-context: prod\r\n", "current-context=prod"),
+            ("current-context: \"arn:aws:eks:a=b\" # ours\n", "current-context=\"arn:aws:eks:a=b\" # ours"),
+            ("{\n  \"current-context\": \"prod\",\n  \"kind\": \"Config\"\n}", "current-context=\"prod\","),
+            ("# current-context: old\ncurrent-context: a\ncurrent-context: b\nclusters: [", "current-context=a"),
+            ("current-context:\n  prod\n", "current-context="),
+            ("{\"current-context\": \"prod\"}", ""),
+        ] {
+            assert_eq!(selected("hashicorp/kubernetes", ".kube/config", kubeconfig, &[]), expected);
+        }
+        let moved = [("KUBE_CONFIG_PATH", "~/a/b")];
+        assert_eq!(selected("hashicorp/helm", "a/b", "current-context: c", &moved), "KUBE_CONFIG_PATH=~/a/b | current-context=c");
+    }
+
+    /// These values are in stored fingerprints too.
+    #[test]
+    fn the_first_section_of_a_profile_counts_as_it_is_written() {
+        let config = "region = none\n[default] ; ours\n\"region\": 'a' # near\n# region = old\ns3 =\n  endpoint_url = http://s3\n[broken\nRole_ARN=r\n\
+            \x20 [ work ]\nregion = b\n[profile work]\nregion = c\n[profile  \"quoted\"]\nregion = d\n[default]\nregion = e\n";
+        let of = |variables| selected("hashicorp/aws", ".aws/config", config, variables);
+        assert_eq!(of(&[]), "Role_ARN=r | endpoint_url=http://s3 | region='a' # near");
+        assert_eq!(of(&[("AWS_DEFAULT_PROFILE", "work")]), "AWS_DEFAULT_PROFILE=work | region=b");
+        assert_eq!(of(&[("AWS_PROFILE", "quoted"), ("AWS_DEFAULT_PROFILE", "work")]), "AWS_DEFAULT_PROFILE=work | AWS_PROFILE=quoted");
     }
 }

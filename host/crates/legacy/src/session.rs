@@ -82,7 +82,7 @@ pub(crate) struct Running {
 impl Session {
     pub(crate) fn new(program: Arc<Program>, schema: Arc<ProviderSchema>, allow: Allow, config: Value) -> Self {
         let slot = tokio::sync::Mutex::default();
-        let inputs = Inputs::new(&program.name, &program.root, Arc::clone(&schema));
+        let inputs = Inputs::new(&program.name, &program.root, Arc::clone(&schema), &program.environment);
         Self { program, schema, inputs, allow, config, slot, ephemerals: Mutex::default(), legacy_types: Mutex::default(), types: Mutex::default() }
     }
 
@@ -196,7 +196,7 @@ impl Session {
         let policy = Policy::new(&self.program, &self.allow, &self.config)?;
         let plugin = Plugin::start(&self.program, &policy).await?;
         if !self.schema.terraform.as_ref().is_some_and(|features| features.schema_optional) {
-            while_starting(plugin.call(rpc::SCHEMA_UNREAD, ())).await.map_err(|reason| self.program.cannot_start(&reason))??;
+            while_starting(&self.program, plugin.call(rpc::SCHEMA_UNREAD, ())).await.map_err(|reason| self.program.cannot_start(&reason))??;
         }
         let running = slot.running.insert(Arc::new(Running { plugin, policy, configured: OnceCell::new(), validated: OnceCell::new() }));
         tokio::spawn(stop_when_idle(Arc::downgrade(self), Arc::downgrade(running), Arc::clone(&running.plugin)));

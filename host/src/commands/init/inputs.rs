@@ -105,7 +105,10 @@ impl<'a> Search<'a> {
         let locked = self.resolution.binaries.iter().map(|one| &one.binary.locked).find(|locked| locked.package.to_string() == *package);
         let schema = self.workspace.providers.schema(package).ok()?;
         let name = locked.map_or_else(|| package.clone(), |locked| locked.package.short());
-        let inputs = self.packages.entry(package.clone()).or_insert_with(|| Arc::new(Inputs::new(&name, &self.context.directory, schema)));
+        let inputs = self
+            .packages
+            .entry(package.clone())
+            .or_insert_with(|| Arc::new(Inputs::new(&name, &self.context.directory, schema, &pravo_files::Environment::of_process())));
         match locked {
             Some(locked) => self.proposals.add_binary(Arc::clone(inputs), &locked.inputs, instance),
             None => self.proposals.add_component(Arc::clone(inputs), instance),

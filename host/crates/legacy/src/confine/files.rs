@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 
 use pravo_model::capability::{Access, FileGrant};
 
-use super::environment::{Environment, Variables, credential_files, helper_words};
 use super::helpers::Helpers;
 use super::places::{Places, real};
 use super::profile::{self, Profile, SYSTEM_READ, SYSTEM_WRITE};
+use super::variables::{Variables, credential_files, find_programs, helper_words, matching};
 use crate::error::{Error, Result};
 use crate::inputs::is_safe_grant;
 use crate::program::Program;
@@ -21,7 +21,6 @@ const FILE_ENDINGS: [&str; 8] = ["FILE", "PATH", "PATHS", "CONFIG", "CREDENTIALS
 /// Collects grants, and changes nothing on the disk. Reading includes running.
 pub(super) struct Files<'a> {
     program: &'a Program,
-    environment: &'a Environment,
     pub(super) places: Places,
     pub(super) grants: Vec<(PathBuf, Access)>,
     /// Paths that an apply may create or replace while the process runs.
@@ -33,12 +32,12 @@ pub(super) struct Files<'a> {
 
 impl<'a> Files<'a> {
     /// What every binary gets: the system and its own package.
-    pub(super) fn new(program: &'a Program, environment: &'a Environment) -> Self {
-        let places = Places::new(&program.root, environment);
-        let mut files = Self { program, environment, places, grants: Vec::new(), watched: Vec::new(), caches: Vec::new(), has_shims: false };
+    pub(super) fn new(program: &'a Program) -> Self {
+        let places = Places::new(&program.root, &program.environment);
+        let mut files = Self { program, places, grants: Vec::new(), watched: Vec::new(), caches: Vec::new(), has_shims: false };
         files.add_listed(SYSTEM_READ, Access::Read);
         files.add_listed(SYSTEM_WRITE, Access::Write);
-        files.add_named_by(&environment.matching(profile::CERTIFICATE_VARIABLES));
+        files.add_named_by(&matching(&program.environment, profile::CERTIFICATE_VARIABLES));
         if let Some(package) = program.executable.parent() {
             files.grants.push((program.executable.clone(), Access::Read));
             files.add_derived(package, Access::Read);
@@ -48,7 +47,7 @@ impl<'a> Files<'a> {
 
     /// The usual places of the package's credentials, and the programs that fetch them.
     pub(super) fn add_credentials(&mut self, settings: &str) {
-        let mut helpers = Helpers::new(self.environment);
+        let mut helpers = Helpers::new(&self.program.environment);
         for (index, profile) in profile::profiles(&self.program.name).iter().enumerate() {
             let first = self.grants.len();
             self.add_listed(profile.read, Access::Read);
@@ -130,7 +129,7 @@ impl<'a> Files<'a> {
 
     fn is_in_use(&self, profile: &Profile) -> bool {
         profile.read.split_whitespace().filter_map(|path| self.places.resolve(path)).any(|path| path.exists())
-            || profile.helpers.split_whitespace().any(|command| !self.environment.find_programs(command).is_empty())
+            || profile.helpers.split_whitespace().any(|command| !find_programs(&self.program.environment, command).is_empty())
     }
 
     fn add_listed(&mut self, paths: &str, access: Access) {

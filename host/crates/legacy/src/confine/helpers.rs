@@ -5,7 +5,9 @@ use std::io::Read as _;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
-use super::environment::Environment;
+use pravo_files::Environment;
+
+use super::variables::{expand_tilde, find_programs, search_path};
 
 /// What a program in a `bin` directory needs of the installation around it.
 const INSTALLATION: [&str; 5] = ["lib", "lib64", "libexec", "platform", "pyvenv.cfg"];
@@ -43,7 +45,7 @@ impl<'a> Helpers<'a> {
         if self.seen.len() >= MAX_COMMANDS || !self.seen.insert(command.to_owned()) {
             return;
         }
-        for file in self.environment.find_programs(command) {
+        for file in find_programs(self.environment, command) {
             let is_shim = file.parent().is_some_and(|directory| self.add_manager(directory));
             if let Ok(real) = file.canonicalize() {
                 self.add_file(real);
@@ -57,7 +59,7 @@ impl<'a> Helpers<'a> {
 
     /// Every directory of `PATH`, and the programs that links in the user's own ones lead to. A checkout's links grant nothing.
     pub(super) fn add_search_path(&mut self, root: &Path) {
-        for directory in self.environment.search_path().filter(|directory| directory.is_absolute() && !directory.starts_with(root)) {
+        for directory in search_path(self.environment).filter(|directory| directory.is_absolute() && !directory.starts_with(root)) {
             self.add_manager(&directory);
             self.add_directory(&directory);
             if !SYSTEM_PROGRAMS.iter().any(|system| directory == Path::new(system)) {
@@ -70,13 +72,13 @@ impl<'a> Helpers<'a> {
 
     pub(super) fn into_paths(mut self, root: &Path) -> BTreeSet<PathBuf> {
         if self.has_shims {
-            let home = self.environment.expand("~/");
+            let home = expand_tilde(self.environment, "~/");
             let directories = root.ancestors().chain(home.as_deref());
             let files = directories.flat_map(|directory| VERSION_FILES.split_whitespace().map(|name| directory.join(name)));
             // A checkout must not be able to turn one of these into a grant for another file.
             let is_operators = |file: &Path| file.parent() == home.as_deref();
             self.paths.extend(files.filter(|file| file.is_file() && (!file.is_symlink() || is_operators(file))));
-            self.paths.extend(MANAGER_SETTINGS.split_whitespace().filter_map(|path| self.environment.expand(path)));
+            self.paths.extend(MANAGER_SETTINGS.split_whitespace().filter_map(|path| expand_tilde(self.environment, path)));
         }
         self.paths
     }

@@ -2,7 +2,6 @@
 
 #![cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "only Linux enforces files and ports"))]
 
-pub(crate) mod environment;
 mod files;
 mod helpers;
 #[cfg(target_os = "linux")]
@@ -15,12 +14,14 @@ mod profile;
 mod seccomp;
 #[cfg(test)]
 mod tests;
+pub(crate) mod variables;
 mod watch;
 
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use self::environment::Environment;
+use pravo_files::Environment;
+
 #[cfg(target_os = "linux")]
 use self::landlock::support;
 pub(crate) use self::policy::Policy;
@@ -60,7 +61,8 @@ fn restrict_thread(policy: &Policy, private: &Path) -> Result<(), String> {
 }
 
 /// One line on what this system confines of a binary provider, and what it cannot.
-pub fn confinement() -> String {
+#[doc(hidden)]
+pub fn confinement_in(environment: &Environment) -> String {
     let (system, confined, open) = match support() {
         Support::Sockets => ("Linux with landlock", "environment, files, Unix sockets and TCP ports", "hosts or UDP"),
         Support::Ports => ("Linux with landlock", "environment, files and TCP ports", "hosts, UDP or Unix sockets"),
@@ -68,7 +70,7 @@ pub fn confinement() -> String {
         Support::None if cfg!(target_os = "linux") => ("Linux without landlock", "environment", "files, ports or hosts"),
         Support::None => (std::env::consts::OS, "environment", "files, ports or hosts"),
     };
-    let exempt = Environment::current().text(UNCONFINED).map(|names| format!(" {UNCONFINED} exempts {names}.")).unwrap_or_default();
+    let exempt = environment.text(UNCONFINED).map(|names| format!(" {UNCONFINED} exempts {names}.")).unwrap_or_default();
     format!("On this system ({system}) binary providers are confined in {confined}, but not in {open}.{exempt}")
 }
 
@@ -93,6 +95,6 @@ pub(crate) fn is_revoked<T>(list: Option<&BTreeSet<T>>) -> bool {
     list.is_some_and(BTreeSet::is_empty)
 }
 
-pub(crate) fn is_unconfined(outer: &Environment, package: &str) -> bool {
-    outer.text(UNCONFINED).is_some_and(|names| names.split(',').any(|name| name.trim().eq_ignore_ascii_case(package)))
+pub(crate) fn is_unconfined(environment: &Environment, package: &str) -> bool {
+    environment.text(UNCONFINED).is_some_and(|names| names.split(',').any(|name| name.trim().eq_ignore_ascii_case(package)))
 }

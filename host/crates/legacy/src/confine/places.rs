@@ -2,7 +2,7 @@
 
 use std::path::{Component, Path, PathBuf};
 
-use super::environment::Environment;
+use pravo_files::Environment;
 
 /// The two directories at which paths begin.
 #[derive(Clone)]

@@ -5,13 +5,14 @@ use std::fs::DirBuilder;
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 
+use pravo_files::Environment;
 use pravo_model::Value;
 use pravo_model::capability::{Access, Allow};
 
-use super::environment::{Environment, Variables, read_settings};
 use super::files::{Files, names_a_file, refused};
 use super::helpers::is_manager_variable;
 use super::places::{Places, real};
+use super::variables::{Variables, granted, matching, read_settings, select};
 use super::watch::Watch;
 use super::{Support, is_revoked, is_unconfined, ports, profile, restrict_thread, support};
 use crate::error::Result;
@@ -20,7 +21,7 @@ use crate::program::Program;
 const DNS: u16 = 53;
 
 pub(crate) struct Policy {
-    pub(crate) environment: Variables,
+    pub(crate) variables: Variables,
     /// The operator's variables that it does not get.
     pub(crate) withheld: BTreeSet<String>,
     /// The files that its variables name, with those variables.
@@ -40,53 +41,54 @@ impl Policy {
     /// The policy of a process that is about to start. Creates the directories that it may write: the kernel attaches a rule to a
     /// directory, not to a name.
     pub(crate) fn new(program: &Program, allow: &Allow, config: &Value) -> Result<Self> {
-        Self::within(&Environment::current(), program, allow, config)?.prepared(allow)
+        Self::unprepared(program, allow, config)?.prepared(allow)
     }
 
     /// Changes nothing on the disk.
-    pub(crate) fn within(outer: &Environment, program: &Program, allow: &Allow, config: &Value) -> Result<Self> {
-        let mut files = Files::new(program, outer);
-        if is_unconfined(outer, &program.name) {
-            return Ok(Self { is_exempt: true, ..Self::of(outer, outer.0.clone(), files) });
+    pub(crate) fn unprepared(program: &Program, allow: &Allow, config: &Value) -> Result<Self> {
+        let (environment, mut files) = (&program.environment, Files::new(program));
+        if is_unconfined(environment, &program.name) {
+            return Ok(Self { is_exempt: true, ..Self::of(environment, select(environment, |_| true), files) });
         }
-        let mut environment = outer.granted(&program.name, allow);
-        let proxies = outer.matching(profile::PROXY_VARIABLES);
+        let mut variables = granted(environment, &program.name, allow);
+        let proxies = matching(environment, profile::PROXY_VARIABLES);
 
-        let settings = settings(&program.name, &environment, &files);
+        let settings = settings(&program.name, &variables, &files);
         if !is_revoked(allow.fs.as_ref()) {
             files.add_credentials(&settings);
-            files.add_named_by(&environment);
+            files.add_named_by(&variables);
             files.add_inputs();
         }
         allow.fs.iter().flatten().try_for_each(|grant| files.add_allowed(grant))?;
-        let named_by_variables = named_files(&environment, &files);
+        let named_by_variables = named_files(&variables, &files);
 
         let mut ports: Option<BTreeSet<u16>> = match &allow.net {
             Some(hosts) => hosts.iter().map(|host| host.port()).collect(),
             None => profile::ports(&program.name).map(|usual| {
-                usual.into_iter().chain(ports::in_value("", config)).chain(named_ports(&environment)).chain(ports::in_text(&settings)).collect()
+                usual.into_iter().chain(ports::in_value("", config)).chain(named_ports(&variables)).chain(ports::in_text(&settings)).collect()
             }),
         };
         if let Some(ports) = ports.as_mut().filter(|ports| !ports.is_empty()) {
             ports.extend(named_ports(&proxies).chain([DNS]));
         }
 
-        environment
-            .extend([proxies, outer.matching(profile::SYSTEM_VARIABLES), outer.matching(profile::CERTIFICATE_VARIABLES)].into_iter().flatten());
+        variables.extend(
+            [proxies, matching(environment, profile::SYSTEM_VARIABLES), matching(environment, profile::CERTIFICATE_VARIABLES)].into_iter().flatten(),
+        );
         if files.has_shims {
-            environment.extend(outer.0.clone().into_iter().filter(|(name, _)| is_manager_variable(name)));
+            variables.extend(select(environment, is_manager_variable));
         }
-        tracing::debug!(provider = program.name, variables = ?environment.keys(), ?ports, files = ?files.grants, "confining a provider");
-        Ok(Self { ports, named_by_variables, ..Self::of(outer, environment, files) })
+        tracing::debug!(provider = program.name, variables = ?variables.keys(), ?ports, files = ?files.grants, "confining a provider");
+        Ok(Self { ports, named_by_variables, ..Self::of(environment, variables, files) })
     }
 
-    fn of(outer: &Environment, environment: Variables, files: Files<'_>) -> Self {
+    fn of(environment: &Environment, variables: Variables, files: Files<'_>) -> Self {
         let Files { places, mut grants, watched, caches, .. } = files;
         // Of two grants for one path, the wider one comes last and stays.
         grants.sort_by_key(|(_, access)| *access);
         Self {
-            withheld: outer.0.keys().filter(|name| !environment.contains_key(*name)).cloned().collect(),
-            environment,
+            withheld: select(environment, |name| !variables.contains_key(name)).into_keys().collect(),
+            variables,
             named_by_variables: Vec::new(),
             places,
             files: grants.into_iter().map(|(path, access)| (real(&path), access)).collect(),
@@ -154,10 +156,10 @@ impl Policy {
 }
 
 /// The text of the package's files of settings, in their usual places and where its variables move them.
-fn settings(package: &str, granted: &Variables, files: &Files<'_>) -> String {
+fn settings(package: &str, variables: &Variables, files: &Files<'_>) -> String {
     let moved = ["AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE", "KUBECONFIG", "KUBE_CONFIG_PATH", "KUBE_CONFIG_PATHS"];
     let mut lists: Vec<&str> = profile::words(package, |profile| profile.settings).collect();
-    lists.extend(moved.into_iter().filter_map(|name| granted.get(name)?.to_str()));
+    lists.extend(moved.into_iter().filter_map(|name| variables.get(name)?.to_str()));
     lists.into_iter().flat_map(|list| files.paths_in(list)).map(|path| read_settings(&path) + "\n").collect()
 }
 

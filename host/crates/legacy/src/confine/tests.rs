@@ -27,17 +27,16 @@ impl Home {
     }
 
     fn policy(&self, name: &str, variables: &[(&str, &str)], allow: &str, config: &Value) -> Result<Policy> {
-        let mut outer = Environment(variables.iter().map(|(name, value)| ((*name).to_owned(), value.into())).collect());
-        outer.0.insert("HOME".to_owned(), self.path("").into());
         let program = Program {
             name: name.to_owned(),
             version: String::new(),
             executable: self.path("root/provider"),
             root: self.path("root"),
             inputs: BTreeSet::new(),
+            environment: Environment::from_iter(variables.iter().copied()).with_variable("HOME", self.path("")),
         };
         let allow = Allow::parse(allow).unwrap();
-        Policy::within(&outer, &program, &allow, config)?.prepared(&allow)
+        Policy::unprepared(&program, &allow, config)?.prepared(&allow)
     }
 
     fn is_readable(&self, policy: &Policy, name: &str) -> bool {
@@ -49,7 +48,7 @@ impl Home {
 fn a_package_gets_its_own_variables() {
     let variables = ["AWS_REGION", "GITHUB_TOKEN", "LANG", "PRAVO_KEY", "TF_TOKEN_host"].map(|name| (name, "x"));
     let names =
-        |package, allow| Vec::from_iter(Home::new().policy(package, &variables, allow, &Value::Null).unwrap().environment.into_keys()).join(" ");
+        |package, allow| Vec::from_iter(Home::new().policy(package, &variables, allow, &Value::Null).unwrap().variables.into_keys()).join(" ");
     assert_eq!(names("hashicorp/aws", ""), "AWS_REGION HOME LANG");
     assert_eq!(names("hashicorp/aws", r#"{"env":["GITHUB_TOKEN"]}"#), "AWS_REGION GITHUB_TOKEN HOME LANG");
     assert_eq!(names("hashicorp/aws", r#"{"env":[]}"#), "HOME LANG");

@@ -4,6 +4,7 @@ use pravo_model::schema::{Attribute, AttributeKind, Block, Nesting};
 use pravo_model::{Name, Type};
 
 use super::named::{ANY_KEY, Evidence, Role, Rule};
+use crate::words::is_among;
 
 /// The last word in the name of a file, and in that of a directory.
 const FILE: &str = "file files filename filenames filepath keyfile";
@@ -45,10 +46,6 @@ impl Description<'_> {
     fn says(&self, phrases: &[&str]) -> bool {
         phrases.iter().any(|phrase| self.text.contains(phrase))
     }
-}
-
-fn is_among(word: &str, words: &str) -> bool {
-    words.split(' ').any(|known| known == word)
 }
 
 pub(super) fn of_body(block: &Block) -> Vec<Rule> {

@@ -19,6 +19,7 @@ use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
+use pravo_files::Environment;
 use pravo_model::Value;
 use pravo_model::schema::{Block, Kind, ProviderSchema};
 
@@ -27,7 +28,6 @@ use self::digest::Hashes;
 use self::named::{Named, Rule};
 pub(crate) use self::propose::is_safe_grant;
 pub use self::propose::{Proposal, Proposals};
-use crate::confine::environment::Environment;
 use crate::confine::places::Places;
 use crate::lock;
 
@@ -53,14 +53,18 @@ pub struct Inputs {
 
 impl Inputs {
     /// For a package such as `hashicorp/aws` that runs in the directory `root`.
-    pub fn new(package: &str, root: &Path, schema: Arc<ProviderSchema>) -> Self {
-        Self::within(Environment::current(), package, root, schema)
-    }
-
-    fn within(environment: Environment, package: &str, root: &Path, schema: Arc<ProviderSchema>) -> Self {
+    pub fn new(package: &str, root: &Path, schema: Arc<ProviderSchema>, environment: &Environment) -> Self {
         let root = std::path::absolute(root).unwrap_or_else(|_| root.to_owned());
-        let places = Places::new(&root, &environment);
-        Self { package: package.to_owned(), root, schema, environment, places, of_resources: Mutex::default(), hashes: Hashes::default() }
+        let places = Places::new(&root, environment);
+        Self {
+            package: package.to_owned(),
+            root,
+            schema,
+            environment: environment.clone(),
+            places,
+            of_resources: Mutex::default(),
+            hashes: Hashes::default(),
+        }
     }
 
     /// A hash of the contents of the files that a resource reads, the same in every clone. `None` if it names none.

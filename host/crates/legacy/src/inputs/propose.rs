@@ -66,11 +66,11 @@ impl Proposals {
 
     /// Adds an instance of a binary, with the inputs that are approved already.
     pub fn add_binary(&mut self, inputs: Arc<Inputs>, approved: &BTreeSet<GrantPath>, instance: &Instance) {
-        let (name, root) = (inputs.package.clone(), inputs.root.clone());
-        let program = Program { name, version: String::new(), executable: PathBuf::new(), root, inputs: approved.clone() };
+        let (name, root, environment) = (inputs.package.clone(), inputs.root.clone(), inputs.environment.clone());
+        let program = Program { name, version: String::new(), executable: PathBuf::new(), root, inputs: approved.clone(), environment };
         // The plan reports an `$allow` that cannot be granted.
         let allow = Allow::parse(&instance.binding.allow).ok().filter(|allow| !is_revoked(allow.fs.as_ref()));
-        let policy = allow.and_then(|allow| Policy::within(&inputs.environment, &program, &allow, &instance.config).ok());
+        let policy = allow.and_then(|allow| Policy::unprepared(&program, &allow, &instance.config).ok());
         self.instances.insert(instance.id, Subject { inputs, policy });
         let hidden = [&instance.sensitive[..], &instance.ephemeral].concat();
         self.add(instance.id, Owner::Provider, &instance.address.to_string(), &instance.config, &hidden);

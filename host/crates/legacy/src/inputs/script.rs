@@ -54,7 +54,7 @@ pub(super) fn lost_variables<'p>(command: &Value, config: &Value, policy: &'p Po
 
 /// The user's own command of this name. Those of the system and the shims of version managers are not searched.
 fn on_search_path(command: &str, policy: &Policy) -> Option<PathBuf> {
-    let mut files = std::env::split_paths(policy.environment.get("PATH")?).map(|directory| directory.join(command));
+    let mut files = std::env::split_paths(policy.variables.get("PATH")?).map(|directory| directory.join(command));
     files
         .find(|file| file.is_file())
         .filter(|file| !file.starts_with("/usr") && !file.starts_with("/bin") && !file.iter().any(|step| step == "shims"))

@@ -9,7 +9,6 @@ use pravo_model::schema::Kind;
 
 use super::settings::{Settings, blocks};
 use super::{aws, kubernetes, without_registry};
-use crate::confine::environment::Environment;
 use crate::program::Program;
 
 /// Providers retry a server that does not answer for many minutes.
@@ -27,7 +26,7 @@ struct Probe {
 
 /// `None` if the provider has no way to ask, or its login is not allowed to.
 pub(crate) async fn account(provider: &dyn Provider, program: &Program, allow: &Allow, config: &Value) -> Called<Option<String>> {
-    let probe = probe(&program.name, &Settings::of_binary(&Environment::current(), &program.name, allow, &program.root, config));
+    let probe = probe(&program.name, &Settings::of_binary(&program.environment, &program.name, allow, &program.root, config));
     let schema = provider.schema().await?;
     let offered = |probe: Probe| Some((*probe.data_sources.iter().find(|name| schema.get(Kind::Data, name).is_some())?, probe));
     let Some((data_source, probe)) = probe.and_then(offered) else { return Ok(Reply::of(None)) };

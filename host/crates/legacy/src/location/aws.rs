@@ -6,7 +6,7 @@ use pravo_model::Location;
 
 use super::settings::{Settings, blocks, is_true, text};
 use super::{at, server};
-use crate::confine::environment::setting;
+use crate::confine::variables::setting;
 use crate::selectors::ini_lines;
 
 /// Stands for all services that have no endpoint of their own.
@@ -93,8 +93,8 @@ fn endpoints(settings: &Settings<'_>, files: &SharedFiles) -> BTreeMap<String, S
             found.extend(services.into_iter().filter_map(|(key, url)| Some((service(key.strip_suffix(".endpoint_url")?), url))));
         }
         found.extend(from_variable.or_else(|| files.profile.get("endpoint_url").cloned()).map(|url| (ANY_SERVICE.to_owned(), url)));
-        let own = |name: &String| Some((service(name.strip_prefix("AWS_ENDPOINT_URL_")?), settings.variable(&[name])?));
-        found.extend(settings.variables.0.keys().filter_map(own));
+        let own = |name: &str| Some((service(name.strip_prefix("AWS_ENDPOINT_URL_")?), settings.variable(&[name])?));
+        found.extend(settings.variable_names().filter_map(own));
     }
     for name in ["DYNAMODB", "IAM", "S3", "STS"] {
         let older = [format!("AWS_ENDPOINT_URL_{name}"), format!("TF_AWS_{name}_ENDPOINT"), format!("AWS_{name}_ENDPOINT")];

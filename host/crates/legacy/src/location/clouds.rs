@@ -8,7 +8,7 @@ use super::{at, server};
 
 pub(super) fn google(settings: &Settings<'_>) -> Location {
     let attributes = settings.config.as_map().into_iter().flat_map(|entries| entries.iter().map(|(name, _)| name.to_string()));
-    let variables = settings.variables.0.keys().filter_map(|name| Some(name.strip_prefix("GOOGLE_")?.to_lowercase()));
+    let variables = settings.variable_names().filter_map(|name| Some(name.strip_prefix("GOOGLE_")?.to_lowercase()));
     let overrides = attributes.chain(variables).filter(|name| name.ends_with("_custom_endpoint"));
     let endpoints = overrides.filter_map(|name| settings.get(&name, &[&format!("GOOGLE_{}", name.to_uppercase())]));
     at([

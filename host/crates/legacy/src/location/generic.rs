@@ -8,7 +8,7 @@ use pravo_model::{Location, Name, Type, Value};
 use super::settings::{Settings, blocks, text};
 use super::{digest, kubernetes, server};
 use crate::confine::variable_prefix;
-use crate::selectors::{has_word, is_among, is_connection_string, is_secret_or_transient};
+use crate::words::{has_word, is_among, is_connection_string, is_secret_or_transient};
 
 /// Words for the address of a server.
 const SERVER: &str = "addr address addresses brokers dsn endpoint endpoints host hostname hosts server servers uri uris url urls";
@@ -122,7 +122,7 @@ fn texts(value: &Value, found: &mut Vec<String>) {
 /// provider's prefix and no such attribute counts under its own name.
 fn add_variables(package: &str, settings: &Settings<'_>, selectors: &mut BTreeMap<String, Selector>) {
     let own = format!("{}_", variable_prefix(package));
-    for name in settings.variables.0.keys() {
+    for name in settings.variable_names() {
         let unprefixed = name.strip_prefix(&own).map(canonical);
         let mut endings = name.match_indices('_').filter_map(|(at, _)| name.get(at + 1..)).map(canonical);
         // What stands in front of the ending may give it another meaning, as in `ACME_PROXY_URL`.

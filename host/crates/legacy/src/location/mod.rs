@@ -16,24 +16,25 @@ mod tests;
 
 use std::path::Path;
 
+use pravo_files::Environment;
 use pravo_model::capability::{Allow, Grants};
 use pravo_model::schema::Block;
 use pravo_model::{Location, Value};
 
 pub(crate) use self::account::account;
 use self::settings::Settings;
-use crate::confine::environment::Environment;
+use crate::confine::variables::matching;
 
 /// The location that an instance of a binary such as `hashicorp/aws` selects when it runs in the directory `root`.
 /// `None` if nothing in the `schema` of its configuration selects one.
-pub fn location(name: &str, allow: &Allow, root: &Path, schema: &Block, config: &Value) -> Option<Location> {
-    locate(name, schema, &Settings::of_binary(&Environment::current(), name, allow, root, config))
+pub fn location(name: &str, allow: &Allow, root: &Path, schema: &Block, config: &Value, environment: &Environment) -> Option<Location> {
+    locate(name, schema, &Settings::of_binary(environment, name, allow, root, config))
 }
 
 /// The same for a component, which is judged by the names of its settings alone.
-pub fn component_location(name: &str, grants: &Grants, schema: &Block, config: &Value) -> Option<Location> {
+pub fn component_location(name: &str, grants: &Grants, schema: &Block, config: &Value, environment: &Environment) -> Option<Location> {
     let patterns: Vec<&str> = grants.env.iter().map(|variable| variable.as_str()).collect();
-    let variables = Environment(Environment::current().matching(&patterns.join(" ")));
+    let variables = matching(environment, &patterns.join(" "));
     generic::location(name, schema, &Settings::without_files(variables, config))
 }
 

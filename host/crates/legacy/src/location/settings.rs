@@ -2,11 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
+use pravo_files::Environment;
 use pravo_model::Value;
 use pravo_model::capability::Allow;
 
-use crate::confine::environment::{Environment, read_settings};
+use crate::confine::variables::{Variables, expand_tilde, granted, matching, read_settings, select};
 use crate::confine::{is_revoked, is_unconfined};
+use crate::plugin::is_reattached_in;
 
 /// Stands for a setting that is not known yet, so that no variable or default is taken for it.
 const UNKNOWN: &str = "(unknown)";
@@ -14,7 +16,7 @@ const UNKNOWN: &str = "(unknown)";
 #[derive(Clone)]
 pub(super) struct Settings<'a> {
     pub(super) config: &'a Value,
-    pub(super) variables: Environment,
+    variables: Environment,
     /// Where relative paths start; `None` if the provider reads no files.
     root: Option<&'a Path>,
     /// Whether it may read the usual files in the home directory.
@@ -22,15 +24,15 @@ pub(super) struct Settings<'a> {
 }
 
 impl<'a> Settings<'a> {
-    pub(super) fn of_binary(outer: &Environment, name: &str, allow: &Allow, root: &'a Path, config: &'a Value) -> Self {
-        let is_free = is_unconfined(outer, name) || crate::is_reattached(name);
-        let mut variables = if is_free { outer.0.clone() } else { outer.granted(name, allow) };
-        variables.extend(outer.matching("HOME"));
-        Self { config, variables: Environment(variables), root: Some(root), has_usual_files: is_free || !is_revoked(allow.fs.as_ref()) }
+    pub(super) fn of_binary(environment: &Environment, name: &str, allow: &Allow, root: &'a Path, config: &'a Value) -> Self {
+        let is_free = is_unconfined(environment, name) || is_reattached_in(name, environment);
+        let mut variables = if is_free { select(environment, |_| true) } else { granted(environment, name, allow) };
+        variables.extend(matching(environment, "HOME"));
+        Self { config, variables: Environment::from_iter(variables), root: Some(root), has_usual_files: is_free || !is_revoked(allow.fs.as_ref()) }
     }
 
-    pub(super) fn without_files(variables: Environment, config: &'a Value) -> Self {
-        Self { config, variables, root: None, has_usual_files: false }
+    pub(super) fn without_files(variables: Variables, config: &'a Value) -> Self {
+        Self { config, variables: Environment::from_iter(variables), root: None, has_usual_files: false }
     }
 
     /// The same with a nested block as the configuration.
@@ -46,6 +48,11 @@ impl<'a> Settings<'a> {
     /// The first of these variables that is set.
     pub(super) fn variable(&self, names: &[&str]) -> Option<String> {
         names.iter().find_map(|name| self.variables.text(name)).map(str::to_owned)
+    }
+
+    /// The names of its variables, in sorted order.
+    pub(super) fn variable_names(&self) -> impl Iterator<Item = &str> {
+        self.variables.variables().filter_map(|(name, _)| name.to_str())
     }
 
     /// As [`Settings::get`], for a truth value as Go spells it.
@@ -64,7 +71,7 @@ impl<'a> Settings<'a> {
     }
 
     pub(super) fn path(&self, path: &str) -> Option<PathBuf> {
-        Some(self.root?.join(self.variables.expand(path)?))
+        Some(self.root?.join(expand_tilde(&self.variables, path)?))
     }
 
     /// The text of a file; empty if it cannot be read.

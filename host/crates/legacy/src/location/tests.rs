@@ -25,9 +25,9 @@ impl Machine {
 
     /// `variables` are `NAME=value`, separated by blanks.
     fn settings<'a>(&'a self, package: &str, config: &'a Value, variables: &str) -> Settings<'a> {
-        let variables = variables.split_whitespace().map(|pair| pair.split_once('=').unwrap()).map(|(name, value)| (name.to_owned(), value.into()));
-        let outer = Environment(variables.chain([("HOME".to_owned(), self.directory.path().into())]).collect());
-        Settings::of_binary(&outer, package, &self.allow, self.directory.path(), config)
+        let variables = variables.split_whitespace().map(|pair| pair.split_once('=').unwrap());
+        let environment = Environment::from_iter(variables).with_variable("HOME", self.directory.path());
+        Settings::of_binary(&environment, package, &self.allow, self.directory.path(), config)
     }
 
     /// The address, then the login in brackets.
@@ -138,6 +138,36 @@ fn kubernetes_is_the_server_that_the_settings_lead_to() {
     machine.expect("hashicorp/helm", json!({}), "KUBE_HOST=e HELM_DRIVER=sql", "driver=sql server=https://e");
     machine.expect("alekc/kubectl", json!({}), "", "server=https://a");
     machine.expect("alekc/kubectl", json!({"load_config_file": false}), "", "");
+}
+
+/// Components refuse all of these. The results are in stored locations.
+#[test]
+fn a_kubeconfig_is_read_as_leniently_as_providers_read_it() {
+    let base = "current-context: one\ncontexts: [{name: one, context: {cluster: a, user: gone}}]\n";
+    let cluster = |server: &str| format!("{{name: a, cluster: {{server: '{server}', certificate-authority: gone}}}}");
+    let (first, last) = (cluster("first"), cluster("last"));
+    for (rest, expected) in [
+        (format!("clusters: [{first}, {last}]"), "server=https://last"),
+        (format!("clusters: [{first}]\nclusters: [{last}]"), "server=https://last"),
+        (format!("clusters: [{first}]\n---\nclusters: [{last}]"), "server=https://first"),
+        (format!("clusters: [{first}, {{cluster: {{}}}}]\nusers: [{{user: {{exec: 1, auth-provider: {{name: gcp}}}}}}]"), "server=https://first"),
+        (format!("clusters: [{first}, {{name: a}}]"), "server=https://other"),
+        (format!("clusters: [{}]", cluster("")), ""),
+    ] {
+        let machine = Machine::with(&[("ours", &format!("{base}{rest}")), ("other", &format!("clusters: [{}]", cluster("other")))]);
+        machine.expect("hashicorp/kubernetes", json!({"config_paths": ["ours", "other"]}), "", expected);
+    }
+}
+
+/// The results are in stored locations.
+#[test]
+fn a_malformed_aws_config_is_read_as_far_as_it_goes() {
+    let config = "region = none\n [profile \"a\"] ; ours\n\"REGION\": 'x' y\n[broken\n; role_arn = arn:aws:iam::1:role/a\nsso_account_id = # none\n\
+        aws_account_id=2\n[profile b]\nregion = old\n[profile b]\nregion = new\n";
+    let machine = Machine::with(&[(".aws/config", config)]);
+    machine.expect("hashicorp/aws", json!({}), "", "");
+    machine.expect("hashicorp/aws", json!({}), "AWS_PROFILE=a", "region=x [account=2]");
+    machine.expect("hashicorp/aws", json!({}), "AWS_DEFAULT_PROFILE=b", "region=new [profile=b]");
 }
 
 #[test]

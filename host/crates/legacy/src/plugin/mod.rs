@@ -24,7 +24,7 @@ use self::goplugin::grpc_controller_client::GrpcControllerClient;
 use self::goplugin::grpc_stdio_client::GrpcStdioClient;
 use self::handshake::Handshake;
 use self::process::{GRACE, Process};
-pub use self::reattach::is_reattached;
+pub use self::reattach::is_reattached_in;
 use self::transport::Identity;
 use crate::confine::Policy;
 use crate::error::{Error, Result};
@@ -54,7 +54,7 @@ pub(crate) struct Plugin {
 impl Plugin {
     pub(crate) async fn start(program: &Program, policy: &Policy) -> Result<Arc<Self>> {
         let not_reattached = |reason| Error::unavailable(format!("cannot be reached through {}: {reason}", reattach::VARIABLE));
-        let plugin = Arc::new(match reattach::find(&program.name).map_err(not_reattached)? {
+        let plugin = Arc::new(match reattach::find(&program.name, &program.environment).map_err(not_reattached)? {
             Some(Handshake { protocol, address, .. }) => {
                 Self { protocol, channel: transport::connect(address, None).await.map_err(not_reattached)?, process: None }
             }
@@ -68,11 +68,11 @@ impl Plugin {
     }
 
     async fn launch(program: &Program, policy: &Policy) -> Result<Self> {
-        let wants_tls = std::env::var_os("TF_DISABLE_PLUGIN_TLS").is_none_or(|value| value.is_empty());
+        let wants_tls = program.environment.get("TF_DISABLE_PLUGIN_TLS").is_none_or(|value| value.is_empty());
         let identity = wants_tls.then(Identity::generate).transpose().map_err(|reason| program.cannot_start(&reason))?;
         let (process, first_line) =
             Process::spawn(program, policy, identity.as_ref().map(Identity::pem)).map_err(|reason| program.cannot_start(&reason))?;
-        match while_starting(connect(&process, first_line, identity)).await.flatten() {
+        match while_starting(program, connect(&process, first_line, identity)).await.flatten() {
             Ok((protocol, channel)) => Ok(Self { protocol, channel, process: Some(process) }),
             Err(reason) => {
                 process.kill().await;
@@ -109,9 +109,9 @@ impl Plugin {
 }
 
 /// Limits the time of a step of the start. Later calls have no limit: the provider's own timeouts govern them.
-pub(crate) async fn while_starting<T>(step: impl Future<Output = T>) -> Result<T, String> {
-    let limit = match std::env::var(START_TIMEOUT_VARIABLE).ok().filter(|text| !text.is_empty()) {
-        Some(text) => humantime::parse_duration(&text).map_err(|_| format!("{START_TIMEOUT_VARIABLE} is {text:?}, not a duration such as 90s"))?,
+pub(crate) async fn while_starting<T>(program: &Program, step: impl Future<Output = T>) -> Result<T, String> {
+    let limit = match program.environment.text(START_TIMEOUT_VARIABLE) {
+        Some(text) => humantime::parse_duration(text).map_err(|_| format!("{START_TIMEOUT_VARIABLE} is {text:?}, not a duration such as 90s"))?,
         None => START_TIMEOUT,
     };
     let late = |_| format!("it did not answer within {}; {START_TIMEOUT_VARIABLE} sets the limit", humantime::format_duration(limit));

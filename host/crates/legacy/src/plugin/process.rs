@@ -1,11 +1,12 @@
 //! A plugin's process, from its start to the removal of what it leaves.
 
 use std::os::unix::fs::PermissionsExt as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Stdio;
 use std::sync::Arc;
 use std::time::Duration;
 
+use pravo_files::Environment;
 use rustix::process::{Pid, Signal, kill_process_group};
 use tempfile::TempDir;
 use tokio::io::BufReader;
@@ -38,7 +39,7 @@ pub(super) struct Process {
 impl Process {
     /// Starts a process. The receiver gets the first line of its standard output.
     pub(super) fn spawn(program: &Program, policy: &Policy, certificate: Option<String>) -> Result<(Self, oneshot::Receiver<String>), String> {
-        let directory = private_directory()?;
+        let directory = private_directory(&program.environment)?;
         let mut command = command(program, policy, directory.path());
         command.envs(certificate.map(|pem| ("PLUGIN_CLIENT_CERT", pem)));
         let runtime = tokio::runtime::Handle::current();
@@ -82,10 +83,10 @@ impl Drop for Process {
     }
 }
 
-fn private_directory() -> Result<TempDir, String> {
-    let usual = Some(std::env::temp_dir()).filter(|path| path.is_absolute() && path.as_os_str().len() <= MAX_TEMPORARY);
-    let parent = usual.unwrap_or_else(|| PathBuf::from("/tmp"));
-    let made = tempfile::Builder::new().prefix("pravo-plugin-").permissions(std::fs::Permissions::from_mode(0o700)).tempdir_in(&parent);
+fn private_directory(environment: &Environment) -> Result<TempDir, String> {
+    let usual = environment.path("TMPDIR").filter(|path| path.is_absolute() && path.as_os_str().len() <= MAX_TEMPORARY);
+    let parent = usual.unwrap_or(Path::new("/tmp"));
+    let made = tempfile::Builder::new().prefix("pravo-plugin-").permissions(std::fs::Permissions::from_mode(0o700)).tempdir_in(parent);
     made.map_err(|error| format!("no directory can be made in {}: {}; set TMPDIR", parent.display(), error.kind()))
 }
 
@@ -95,7 +96,7 @@ fn command(program: &Program, policy: &Policy, directory: &Path) -> Command {
     command
         .env_clear()
         .envs(["TF_LOG_SDK", "TF_LOG_PROVIDER", &own_log].map(|name| (name, wanted_level())))
-        .envs(&policy.environment)
+        .envs(&policy.variables)
         .envs([("TF_PLUGIN_MAGIC_COOKIE", MAGIC_COOKIE), ("PLUGIN_PROTOCOL_VERSIONS", "5,6")])
         .envs([("PLUGIN_UNIX_SOCKET_DIR", directory), ("TMPDIR", directory)])
         .current_dir(&program.root)

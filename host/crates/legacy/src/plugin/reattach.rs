@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use pravo_files::Environment;
 use serde::Deserialize;
 
 use super::handshake::{Address, Handshake, protocol};
@@ -25,15 +26,16 @@ struct Addr {
 }
 
 /// Whether `TF_REATTACH_PROVIDERS` names a package, such as `hashicorp/aws`. It is then neither installed nor locked nor confined.
-pub fn is_reattached(name: &str) -> bool {
-    matches!(find(name), Ok(Some(_)))
+#[doc(hidden)]
+pub fn is_reattached_in(name: &str, environment: &Environment) -> bool {
+    matches!(find(name, environment), Ok(Some(_)))
 }
 
-pub(super) fn find(name: &str) -> Result<Option<Handshake>, String> {
-    find_in(&std::env::var(VARIABLE).unwrap_or_default(), name)
+pub(super) fn find(name: &str, environment: &Environment) -> Result<Option<Handshake>, String> {
+    find_entry(environment.text(VARIABLE).unwrap_or_default(), name)
 }
 
-fn find_in(json: &str, name: &str) -> Result<Option<Handshake>, String> {
+fn find_entry(json: &str, name: &str) -> Result<Option<Handshake>, String> {
     if json.trim().is_empty() {
         return Ok(None);
     }
@@ -59,9 +61,9 @@ mod tests {
     fn a_source_is_found_in_each_of_its_forms() {
         let json = |source: &str| format!(r#"{{"{source}":{{"Protocol":"grpc","Pid":1,"Test":true,"Addr":{{"Network":"unix","String":"/s"}}}}}}"#);
         for source in ["aws", "HashiCorp/aws", "example.com/hashicorp/aws"] {
-            assert_eq!(find_in(&json(source), "hashicorp/aws").unwrap().unwrap().protocol, Protocol::V5);
+            assert_eq!(find_entry(&json(source), "hashicorp/aws").unwrap().unwrap().protocol, Protocol::V5);
         }
-        assert_eq!(find_in(&json("other/aws"), "hashicorp/aws"), Ok(None));
-        assert!(find_in("{", "hashicorp/aws").is_err());
+        assert_eq!(find_entry(&json("other/aws"), "hashicorp/aws"), Ok(None));
+        assert!(find_entry("{", "hashicorp/aws").is_err());
     }
 }

@@ -40,16 +40,25 @@ impl Home {
         std::os::unix::fs::symlink(target, self.path(name)).unwrap();
     }
 
+    fn environment(&self) -> Environment {
+        Environment::from_iter(self.variables.iter().copied()).with_variable("HOME", self.path(".."))
+    }
+
     fn inputs(&self, package: &str) -> Inputs {
-        let mut environment = Environment(self.variables.iter().map(|(name, value)| ((*name).to_owned(), value.into())).collect());
-        environment.0.insert("HOME".to_owned(), self.path("..").into());
-        Inputs::within(environment, package, &self.path(""), Arc::new(schema()))
+        Inputs::new(package, &self.path(""), Arc::new(schema()), &self.environment())
     }
 
     fn policy(&self, package: &str, allow: &str, approved: &[&str]) -> Policy {
         let inputs: BTreeSet<_> = approved.iter().map(|path| path.parse().unwrap()).collect();
-        let program = Program { name: package.to_owned(), version: String::new(), executable: PathBuf::new(), root: self.path(""), inputs };
-        Policy::within(&self.inputs(package).environment, &program, &Allow::parse(allow).unwrap(), &Value::Null).unwrap()
+        let program = Program {
+            name: package.to_owned(),
+            version: String::new(),
+            executable: PathBuf::new(),
+            root: self.path(""),
+            inputs,
+            environment: self.environment(),
+        };
+        Policy::unprepared(&program, &Allow::parse(allow).unwrap(), &Value::Null).unwrap()
     }
 }
 

@@ -1,0 +1,77 @@
+//! The variables that a provider gets from the operator's environment, and the files and programs that they refer to.
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+
+use pravo_files::Environment;
+use pravo_model::capability::Allow;
+
+use super::profile;
+
+/// The size limit of a settings file, in bytes.
+const MAX_SETTINGS: u64 = 8 << 20;
+
+/// A selection of the operator's variables.
+pub(crate) type Variables = BTreeMap<String, OsString>;
+
+/// The variables whose names pass a test. Names that are not Unicode never do.
+pub(crate) fn select(environment: &Environment, is_selected: impl Fn(&str) -> bool) -> Variables {
+    let named = environment.variables().filter_map(|(name, value)| Some((name.to_str()?, value)));
+    named.filter(|(name, _)| is_selected(name)).map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
+}
+
+/// The variables that match one of these patterns, which are separated by spaces.
+pub(crate) fn matching(environment: &Environment, patterns: &str) -> Variables {
+    select(environment, |name| patterns.split_whitespace().any(|pattern| profile::matches(pattern, name)))
+}
+
+/// The variables that a provider instance gets in addition to those that every process needs.
+pub(crate) fn granted(environment: &Environment, package: &str, allow: &Allow) -> Variables {
+    let mut patterns = if super::is_revoked(allow.env.as_ref()) { Vec::new() } else { profile::variables(package) };
+    patterns.extend(allow.env.iter().flatten().map(|variable| variable.as_str().to_owned()));
+    matching(environment, &patterns.join(" "))
+}
+
+/// Expands a leading `~/` as a provider would: only if `HOME` is set. Returns `None` if it is needed and is not set.
+pub(crate) fn expand_tilde(environment: &Environment, path: &str) -> Option<PathBuf> {
+    if path.starts_with("~/") { environment.text("HOME").map(|_| environment.expand_home(path)) } else { Some(path.into()) }
+}
+
+pub(super) fn search_path(environment: &Environment) -> impl Iterator<Item = PathBuf> {
+    std::env::split_paths(environment.text("PATH").unwrap_or("/usr/bin"))
+}
+
+/// The files that a command name may refer to, in the order of `PATH`.
+pub(super) fn find_programs(environment: &Environment, command: &str) -> Vec<PathBuf> {
+    let Some(command) = expand_tilde(environment, command) else { return Vec::new() };
+    search_path(environment).map(|directory| directory.join(&command)).filter(|file| file.is_absolute() && file.is_file()).collect()
+}
+
+/// The text of a file of settings; empty if it cannot be read.
+pub(crate) fn read_settings(path: &Path) -> String {
+    // A pipe could be read only once, and the provider needs it.
+    if path.is_file() { pravo_files::read_text(path, MAX_SETTINGS).unwrap_or_default() } else { String::new() }
+}
+
+/// The key and the value of a line of INI or YAML.
+pub(crate) fn setting(line: &str) -> Option<(&str, &str)> {
+    let (key, value) = line.split_once(['=', ':'])?;
+    Some((key.trim().trim_matches('"'), value.trim()))
+}
+
+/// The tokens, keys and certificates that AWS's settings and kubeconfigs keep in other files.
+pub(super) fn credential_files(settings: &str) -> impl Iterator<Item = &str> {
+    let keys = ["web_identity_token_file", "ca_bundle", "certificate-authority", "client-certificate", "client-key", "tokenFile"];
+    let values = settings.lines().filter_map(setting).filter(move |(key, _)| keys.contains(key));
+    values.map(|(_, path)| path.trim_matches(['"', '\'', ','])).filter(|path| path.starts_with(['/', '~']))
+}
+
+/// The words of the commands that AWS's settings and kubeconfigs run for credentials: programs, and the scripts that those are given.
+pub(super) fn helper_words(settings: &str) -> impl Iterator<Item = &str> {
+    let commands = settings.lines().filter_map(setting).filter(|(key, _)| matches!(*key, "credential_process" | "command"));
+    commands.flat_map(|(_, command)| {
+        let parts = command.split(['"', '\'']).zip([false, true].into_iter().cycle());
+        parts.flat_map(|(part, is_quoted)| part.split(move |c: char| !is_quoted && c.is_whitespace())).filter(|word| !word.is_empty())
+    })
+}
