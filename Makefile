@@ -1,19 +1,24 @@
-# pravo. `make demo` shows it at work, `make test` tests it; both do all set-up that a bare Debian machine needs.
+# `make demo` shows pravo at work and `make test` tests it. Every target installs what it needs, even on a bare Debian machine.
 
 SHELL := /bin/bash
 export PATH := $(or $(CARGO_HOME),$(HOME)/.cargo)/bin:$(PATH)
 TARGET_DIR := $(abspath $(or $(CARGO_TARGET_DIR),target))
-# In front of every command: set-up, and what it says about the environment.
+# Goes in front of a command: installs the toolchain if necessary, and sets the variables that it needs.
 ENVIRONMENT = environment="$$(.ci/setup)" && eval "$$environment" &&
+CHECKS = advisories bans licenses sources
 
-.PHONY: package help demo test build lint clean
+.PHONY: help demo test build package lint api audit docs clean
 
 help:
-	@echo "make demo     a real init, plan and apply in a scratch directory"
-	@echo "make test     all tests"
-	@echo "make build    the binary, optimised: $(TARGET_DIR)/release/pravo"
-	@echo "make package  an archive and a Debian package in $(TARGET_DIR)/dist; BINARY=FILE packs that binary"
-	@echo "make lint     formatting and clippy"
+	@echo "make demo     run init, plan and apply in a temporary directory"
+	@echo "make test     run all tests"
+	@echo "make build    build the optimised binary, $(TARGET_DIR)/release/pravo"
+	@echo "make package  build an archive and a Debian package in $(TARGET_DIR)/dist; BINARY=FILE packs an existing binary"
+	@echo "make lint     check formatting and run clippy"
+	@echo "make api      check that the released Rust API is intact and that nothing internal has become public"
+	@echo "make audit    check the dependencies for advisories, duplicates, licences and sources; CHECKS=licenses runs one check"
+	@echo "make docs     build the manual as a searchable site, $(TARGET_DIR)/book/index.html"
+	@echo "make clean    remove $(TARGET_DIR)"
 
 demo:
 	@$(ENVIRONMENT) cargo build --locked --workspace --bin pravo && .ci/demo "$(TARGET_DIR)/debug/pravo"
@@ -29,6 +34,15 @@ package: $(if $(BINARY),,build)
 
 lint:
 	@$(ENVIRONMENT) cargo fmt --all --check && cargo clippy --locked --workspace --all-targets -- -D warnings
+
+api:
+	@$(ENVIRONMENT) .ci/api
+
+audit:
+	@$(ENVIRONMENT) deny="$$(.ci/tool cargo-deny)" && "$$deny" --workspace --locked check $(CHECKS)
+
+docs:
+	@$(ENVIRONMENT) mdbook="$$(.ci/tool mdbook)" && "$$mdbook" build .ci/book --dest-dir "$(TARGET_DIR)/book"
 
 clean:
 	rm -rf "$(TARGET_DIR)"
