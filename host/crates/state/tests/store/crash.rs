@@ -15,8 +15,9 @@ const CHILD: &str = "PRAVO_STATE_TEST_CHILD";
 
 /// Not a test of its own: the process that is killed. It commits pairs, and says which ones are durable.
 #[test]
+#[ignore = "what_was_acknowledged_survives_a_kill runs it as a child process"]
 fn child() {
-    let Ok(path) = std::env::var(CHILD) else { return };
+    let path = std::env::var(CHILD).unwrap();
     let store = RedbStore::new(path).unwrap();
     let first = store.view().unwrap().last_transaction().unwrap().map_or(0, |last| last.id) * 1_000_000;
     let writer = writer(&store);
@@ -43,7 +44,7 @@ fn what_was_acknowledged_survives_a_kill() {
             break;
         }
         let mut child = Command::new(std::env::current_exe().unwrap())
-            .args(["crash::child", "--exact", "--nocapture", "--test-threads=1"])
+            .args(["crash::child", "--exact", "--ignored", "--nocapture", "--test-threads=1"])
             .env(CHILD, &path)
             .stdout(Stdio::piped())
             .spawn()

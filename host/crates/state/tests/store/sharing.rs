@@ -72,12 +72,11 @@ fn a_writer_waits_for_readers_that_copy_the_file() {
     let (directory, store) = store();
     let lock = std::fs::File::create(directory.path().join("pravo.state.lock")).unwrap();
     lock.lock_shared().unwrap();
-    let copying = std::thread::spawn(move || {
-        std::thread::sleep(std::time::Duration::from_millis(600));
-        drop(lock);
-    });
-    drop(store.write("pravo apply").unwrap());
-    copying.join().unwrap();
+    let writing = std::thread::spawn(move || store.write("pravo apply").map(drop));
+    std::thread::sleep(std::time::Duration::from_millis(600));
+    assert!(!writing.is_finished(), "the writer did not wait for the reader");
+    drop(lock);
+    writing.join().unwrap().unwrap();
 }
 
 #[test]
