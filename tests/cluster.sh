@@ -4,7 +4,7 @@
 set -euo pipefail
 cd "$1"
 etcd=http://127.0.0.1:$2 peer=http://127.0.0.1:$3
-trap 'kill -9 $(jobs -p)' EXIT
+trap '{ kill -9 $(jobs -p); wait; } 2>/dev/null' EXIT
 
 openssl genrsa -out accounts.key 2048 2>/dev/null
 token=$(openssl rand -hex 16)

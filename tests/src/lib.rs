@@ -1,7 +1,6 @@
-//! Integration tests, conformance runners and page runner.
+//! Support code for the integration tests, and the runner for the providers' conformance cases. `tests/README.md` is the guide.
 //!
-//! Kept true here: `tests/tests/main.rs` is the one integration binary, since each links wasmtime again; nothing depends on
-//! programs that a machine may lack, and nothing reaches the network.
+//! Tests only contact servers that they have started. A test that needs something that the machine lacks calls [`support::skip`].
 
 pub mod provider_conformance;
 pub mod support;

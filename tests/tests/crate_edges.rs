@@ -1,13 +1,12 @@
-//! The crates depend on each other along the arrows of ARCHITECTURE.md, and on nothing else; a library that belongs to one crate
-//! is seen by no other.
+//! The crates depend on each other only as ARCHITECTURE.md describes, and some third-party libraries are confined to one crate.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
 
-use pravo_tests::support::sandbox::repository;
+use pravo_tests::support::sandbox::{Ran, repository};
 use serde_json::Value;
 
-/// Each crate with the ones of the workspace that it may depend on.
+/// Each crate with the workspace crates that it may depend on.
 const ALLOWED: &[(&str, &[&str])] = &[
     ("pravo-diag", &[]),
     ("pravo-files", &[]),
@@ -78,22 +77,46 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ),
 ];
 
-/// Libraries that one crate hides from the others.
+/// Libraries that only one crate may use.
 const OWNED: [(&str, &str); 5] =
     [("wasmtime", "pravo-wasm"), ("wasmtime-wasi", "pravo-wasm"), ("tonic", "pravo-legacy"), ("redb", "pravo-state"), ("clap", "pravo")];
 
-fn packages() -> BTreeMap<String, BTreeSet<String>> {
+/// Libraries for parsing command lines or talking to a terminal. Crates whose names start with one of these and `_` or `-` count too.
+const TERMINAL: &[&str] = &[
+    "anstream",
+    "clap",
+    "colored",
+    "console",
+    "crossterm",
+    "dialoguer",
+    "indicatif",
+    "inquire",
+    "is-terminal",
+    "ratatui",
+    "reedline",
+    "rpassword",
+    "rustyline",
+    "termcolor",
+    "terminal",
+    "termion",
+];
+
+/// Runs cargo in the repository and returns what it prints.
+fn cargo(line: &str) -> String {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-    let output = Command::new(cargo).args(["metadata", "--format-version", "1", "--no-deps", "--offline"]).current_dir(repository()).output();
-    let output = output.expect("cargo runs");
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    let metadata: Value = serde_json::from_slice(&output.stdout).expect("cargo writes JSON");
+    let output = Command::new(cargo).args(line.split(' ')).current_dir(repository()).output().expect("cargo runs");
+    Ran::from(output).exits(0).stdout
+}
+
+/// Each crate of the workspace with its direct dependencies.
+fn packages() -> BTreeMap<String, BTreeSet<String>> {
+    let metadata: Value = serde_json::from_str(&cargo("metadata --format-version 1 --no-deps --offline")).expect("cargo writes JSON");
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let packages = metadata["packages"].as_array().expect("there are packages").iter();
     packages
         .map(|package| {
             let dependencies = package["dependencies"].as_array().into_iter().flatten();
-            // Tests of a crate may use what its code may not.
+            // The rules do not apply to a crate's tests.
             let ordinary = dependencies.filter(|dependency| dependency["kind"].as_str() != Some("dev"));
             (text(&package["name"]), ordinary.map(|dependency| text(&dependency["name"])).collect())
         })
@@ -101,20 +124,20 @@ fn packages() -> BTreeMap<String, BTreeSet<String>> {
 }
 
 #[test]
-fn crates_depend_along_the_arrows() {
+fn crates_have_only_the_allowed_dependencies() {
     let packages = packages();
     let own: BTreeSet<&String> = packages.keys().collect();
     let mut wrong = Vec::new();
     for (package, dependencies) in &packages {
         let allowed = ALLOWED.iter().find(|(name, _)| name == package).map(|(_, allowed)| *allowed);
-        // Components for tests stand on the SDK, as those of third parties do.
+        // All other providers depend only on the SDK, as third-party providers do.
         let allowed = allowed.unwrap_or(&["pravo-sdk"]);
         let edges = dependencies.iter().filter(|name| own.contains(name) && !allowed.contains(&name.as_str()));
         wrong.extend(edges.map(|edge| format!("{package} -> {edge}")));
     }
-    assert!(wrong.is_empty(), "edges that ARCHITECTURE.md does not have: {}", wrong.join(", "));
+    assert!(wrong.is_empty(), "dependencies that ARCHITECTURE.md does not allow: {}", wrong.join(", "));
     for &(package, _) in ALLOWED {
-        assert!(packages.contains_key(package), "{package} is gone: this list is old");
+        assert!(packages.contains_key(package), "{package} no longer exists; remove it from the list");
     }
 }
 
@@ -124,6 +147,17 @@ fn libraries_stay_in_their_crate() {
     for (library, owner) in OWNED {
         let users: Vec<&String> =
             packages.iter().filter(|(name, dependencies)| *name != owner && dependencies.contains(library)).map(|(name, _)| name).collect();
-        assert!(users.is_empty(), "{library} belongs to {owner}, and is used by {users:?}");
+        assert!(users.is_empty(), "{library} may only be used by {owner}, but is used by {users:?}");
     }
+}
+
+/// This includes indirect dependencies.
+#[test]
+fn the_workspace_crate_needs_no_terminal() {
+    let tree = cargo("tree --package pravo-workspace --edges normal --prefix none --locked --offline");
+    let names: BTreeSet<&str> = tree.lines().filter_map(|line| line.split(' ').next()).collect();
+    assert!(names.contains("pravo-workspace"), "{tree}");
+    let is_part_of = |name: &str, library: &str| name.strip_prefix(library).is_some_and(|rest| rest.is_empty() || rest.starts_with(['-', '_']));
+    let found: Vec<&str> = names.into_iter().filter(|name| TERMINAL.iter().any(|library| is_part_of(name, library))).collect();
+    assert!(found.is_empty(), "pravo-workspace must work without a terminal, but depends on {found:?}");
 }

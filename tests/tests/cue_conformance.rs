@@ -1,28 +1,24 @@
-//! The conformance folders for CUE, where they lie beside the repository. Exactly the assertions in `cue_conformance.txt` fail;
-//! docs/reference/cue-differences.md says why.
+//! The conformance data for CUE in `tests/conformance`. Exactly the assertions listed in `cue_conformance.txt` must fail;
+//! `docs/reference/cue-differences.md` explains why they do.
 
 use std::collections::BTreeSet;
 use std::process::Command;
 
-use pravo_tests::support::sandbox::repository;
+use pravo_tests::support::conformance::Corpus;
 
-fn holds(folder: &str) {
-    let directory = repository().join("../shared/conformance").join(folder);
-    if !directory.is_dir() {
-        eprintln!("skipped: there is no {}", directory.display());
-        return;
-    }
-    let output = Command::new(env!("CARGO_BIN_EXE_cue-conformance")).arg(&directory).output().expect("the runner starts");
+fn conforms(folder: &str) {
+    let corpus = Corpus::open(folder);
+    let output = Command::new(env!("CARGO_BIN_EXE_cue-conformance")).arg(corpus.path()).output().expect("the runner starts");
     let report = String::from_utf8_lossy(&output.stdout);
-    let sum = report.lines().last().unwrap_or_default();
-    assert!(sum.starts_with("passed ") && !sum.starts_with("passed 0 "), "nothing was run: {output:?}");
+    let summary = report.lines().last().unwrap_or_default();
+    assert!(summary.starts_with("passed ") && !summary.starts_with("passed 0 "), "nothing was run: {output:?}");
     let failed: BTreeSet<&str> = report.lines().filter_map(assertion).collect();
     let known: BTreeSet<&str> = include_str!("cue_conformance.txt").lines().filter_map(|line| line.strip_prefix(folder)?.strip_prefix('/')).collect();
-    let (new, mended): (Vec<_>, Vec<_>) = (failed.difference(&known).collect(), known.difference(&failed).collect());
-    assert!(new.is_empty() && mended.is_empty(), "{report}\nnew failures: {new:#?}\nlisted, but passing: {mended:#?}");
+    let (new, fixed): (Vec<_>, Vec<_>) = (failed.difference(&known).collect(), known.difference(&failed).collect());
+    assert!(new.is_empty() && fixed.is_empty(), "{report}\nnew failures: {new:#?}\nlisted, but passing: {fixed:#?}");
 }
 
-/// The file and path that a line of the report tells a failure of.
+/// The file and path of the assertion, if this line of the report is about a failed one.
 fn assertion(line: &str) -> Option<&str> {
     let (name, _) = line.split_once(": another order gives").or_else(|| line.split_once(": expected "))?;
     Some(name.trim_end())
@@ -30,20 +26,20 @@ fn assertion(line: &str) -> Option<&str> {
 
 #[test]
 fn evaluator() {
-    holds("cue");
+    conforms("cue");
 }
 
 #[test]
 fn standard_packages() {
-    holds("cue-pkg");
+    conforms("cue-pkg");
 }
 
 #[test]
 fn formatter() {
-    holds("cue-fmt");
+    conforms("cue-fmt");
 }
 
 #[test]
 fn commands() {
-    holds("cue-cli");
+    conforms("cue-cli");
 }

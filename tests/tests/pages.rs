@@ -1,69 +1,194 @@
-//! Every page of the documentation does what it shows, and every link leads somewhere.
+//! The examples on every page work as shown, every link has a target, and the site includes every page.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
-use std::sync::atomic::{AtomicUsize, Ordering};
 
-use pravo_tests::support::links::{Placed, broken};
+use pravo_tests::support::links::{Document, broken};
 use pravo_tests::support::page::{Page, pages_below};
-use pravo_tests::support::sandbox::{environment, repository};
+use pravo_tests::support::sandbox::{Sandbox, environment, repository};
 
-/// Pages beside docs/ where they exist: those that come with the product's definition, and those that the caller names.
-fn other_pages() -> Vec<PathBuf> {
-    let beside = repository().join("../shared/acceptance");
-    let named = std::env::var_os("PRAVO_PAGES").map(|value| std::env::split_paths(&value).collect::<Vec<_>>()).unwrap_or_default();
-    std::iter::once(beside).filter(|directory| directory.is_dir()).chain(named).collect()
+/// Defines a module for each directory and a test for each page. The test `quick_start` runs `quick-start.md`.
+///
+/// A build script could generate this list, but every edit of a page would then rebuild and link all test programs.
+macro_rules! pages {
+    ($($module:ident in $directory:literal: [$($page:ident,)*],)*) => {
+        const LISTED: &[(&str, &str)] = &[$($(($directory, stringify!($page)),)*)*];
+
+        $(mod $module {
+            $(#[test]
+            fn $page() {
+                super::run(&super::listed_page($directory, stringify!($page)), &super::environment());
+            })*
+        })*
+    };
 }
 
-fn pages(directory: &Path) -> Vec<PathBuf> {
-    pages_below(directory).unwrap_or_else(|error| panic!("{}: {error}", directory.display()))
+pages! {
+    manual in "docs": [
+        from_terraform,
+        pipelines,
+        quick_start,
+    ],
+    concepts in "docs/concepts": [
+        encryption,
+        history,
+        missing_states,
+        network,
+        organising,
+        parts,
+        plans,
+        providers,
+        pull_requests,
+        remote_state,
+        roots,
+        sandbox,
+        secrets,
+        state,
+    ],
+    reference in "docs/reference": [
+        apply,
+        bundled_providers,
+        completions,
+        console,
+        cue_diagnostics,
+        cue_packages,
+        destroy,
+        drift,
+        eval,
+        exit_codes,
+        fmt,
+        graph,
+        import,
+        init,
+        json,
+        manual,
+        output,
+        plan,
+        policies_writing,
+        provider,
+        show,
+        spec_data_sources,
+        spec_meta_fields,
+        spec_moves_and_imports,
+        spec_providers,
+        spec_references,
+        spec_resources,
+        spec_settings,
+        state,
+        undo,
+        validate,
+        version,
+        why,
+    ],
+    details in "tests/pages": [
+        files,
+        habits,
+        modules,
+        spellings,
+        tags,
+    ],
+    acceptance in "tests/acceptance": [
+        data_flow,
+        identity,
+        meta_fields,
+        moves_and_drift,
+    ],
+}
+
+fn listed_page(directory: &str, test: &str) -> PathBuf {
+    repository().join(directory).join(test.replace('_', "-")).with_extension("md")
+}
+
+fn pages(directory: impl AsRef<Path>) -> Vec<PathBuf> {
+    let directory = repository().join(directory);
+    pages_below(&directory).unwrap_or_else(|error| panic!("{}: {error}", directory.display()))
+}
+
+fn read(path: &Path) -> String {
+    std::fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+}
+
+fn load(path: &Path) -> Page {
+    Page::load(path).unwrap_or_else(|failure| panic!("{failure}"))
+}
+
+/// Runs the examples of a page in an empty directory.
+pub fn run(path: &Path, environment: &[(String, String)]) {
+    let page = load(path);
+    assert!(!page.blocks.is_empty(), "{} has no examples to run", path.display());
+    page.run(Sandbox::new().path(), environment).unwrap_or_else(|failure| panic!("{failure}"));
+}
+
+/// Pages outside the repository: those in the directories of `PRAVO_PAGES`, and those in `../shared/acceptance`, if it exists, of which
+/// `tests/acceptance` has no identical copy.
+fn external_pages() -> Vec<PathBuf> {
+    let mut found: Vec<PathBuf> = std::env::var_os("PRAVO_PAGES").iter().flat_map(std::env::split_paths).flat_map(pages).collect();
+    let originals = repository().join("../shared/acceptance");
+    if originals.is_dir() {
+        let copies: BTreeSet<String> = pages("tests/acceptance").iter().map(|path| read(path)).collect();
+        found.extend(pages(originals).into_iter().filter(|path| !copies.contains(&read(path))));
+    }
+    found
+}
+
+fn has_examples(path: &Path) -> bool {
+    !load(path).blocks.is_empty()
+}
+
+/// A page in the repository must have a test of its own. External pages cannot, so they are run here.
+#[test]
+fn every_page_is_run() {
+    let mut tested: BTreeSet<PathBuf> = LISTED.iter().map(|(directory, test)| listed_page(directory, test)).collect();
+    tested.insert(repository().join(crate::kubernetes::GUIDE));
+    let all = ["docs", "tests/pages", "tests/acceptance"].into_iter().flat_map(pages);
+    let untested: Vec<PathBuf> = all.filter(|path| has_examples(path) && !tested.contains(path)).collect();
+    assert!(untested.is_empty(), "add these pages to the list in {}: {untested:#?}", file!());
+    for path in external_pages().iter().filter(|path| has_examples(path)) {
+        run(path, &environment());
+    }
+}
+
+fn document(path: &Path) -> Document {
+    Document { text: read(path), path: path.strip_prefix(repository()).expect("the page is in the repository").to_owned() }
+}
+
+fn manual_documents() -> Vec<Document> {
+    pages("docs").iter().map(|path| document(path)).collect()
 }
 
 #[test]
-fn pages_do_what_they_show() {
-    let directories = ["docs", "tests/pages"].into_iter().map(|name| repository().join(name)).chain(other_pages());
-    let paths: Vec<PathBuf> = directories.flat_map(|directory| pages(&directory)).filter(|path| !path.ends_with(crate::kubernetes::GUIDE)).collect();
-    assert!(paths.len() > 3, "there are pages");
-    let environment = environment();
-    let failures = Mutex::new(Vec::new());
-    let next = AtomicUsize::new(0);
-    let workers = std::thread::available_parallelism().map_or(2, usize::from);
-    std::thread::scope(|scope| {
-        for _ in 0..workers {
-            scope.spawn(|| {
-                while let Some(path) = paths.get(next.fetch_add(1, Ordering::Relaxed)) {
-                    let directory = tempfile::tempdir().expect("a directory can be made");
-                    if let Err(failure) = Page::load(path).and_then(|page| page.run(directory.path(), &environment)) {
-                        failures.lock().expect("no test panics with the lock").push(format!("{}: {}", failure.place, failure.message));
-                    }
-                }
-            });
+fn links_have_targets() {
+    let mut documents = manual_documents();
+    let others = ["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "tests/README.md", "tests/conformance/README.md"];
+    documents.extend(others.map(|name| document(&repository().join(name))));
+    // These pages link to others as if they were part of the reference.
+    for page in pages("tests/acceptance").into_iter().chain(external_pages()) {
+        let path = Path::new("docs/reference").join(page.file_name().expect("a page has a name"));
+        if documents.iter().all(|document| document.path != path) {
+            documents.push(Document { text: read(&page), path });
         }
-    });
-    let mut failures = failures.into_inner().expect("no test panics with the lock");
-    failures.sort();
-    assert!(failures.is_empty(), "{} of {} pages fail:\n\n{}", failures.len(), paths.len(), failures.join("\n\n"));
+    }
+    let broken = broken(&documents, &|path| repository().join(path).exists());
+    assert!(broken.is_empty(), "broken links:\n{}", broken.join("\n"));
 }
 
 #[test]
-fn links_lead_somewhere() {
+fn the_site_has_every_page() {
     let docs = repository().join("docs");
-    let mut placed = Vec::new();
-    for path in pages(&docs) {
-        let text = std::fs::read_to_string(&path).expect("a page can be read");
-        placed.push(Placed { text, place: Path::new("docs").join(path.strip_prefix(&docs).expect("a page lies in docs")) });
+    let summary = read(&docs.join("SUMMARY.md"));
+    let mut missing = pages("docs");
+    missing.retain(|path| !path.ends_with("SUMMARY.md") && !summary.contains(&format!("]({})", path.strip_prefix(&docs).unwrap().display())));
+    assert!(missing.is_empty(), "add these pages to docs/SUMMARY.md: {missing:#?}");
+}
+
+/// The site has nothing but the pages in `docs/`, and mdBook renames `README.md` without changing the links to it.
+#[test]
+fn links_work_on_the_site() {
+    let mut documents = manual_documents();
+    documents.retain(|document| !document.path.ends_with("SUMMARY.md"));
+    for readme in documents.iter_mut().filter(|document| document.path.ends_with("README.md")) {
+        readme.path.set_file_name("index.md");
     }
-    for name in ["README.md", "ARCHITECTURE.md", "CHANGELOG.md"] {
-        let text = std::fs::read_to_string(repository().join(name)).expect("a page can be read");
-        placed.push(Placed { text, place: name.into() });
-    }
-    // Other pages are written as if they lay among the reference.
-    for path in other_pages().iter().flat_map(|directory| pages(directory)) {
-        let place = Path::new("docs/reference").join(path.file_name().expect("a page has a name"));
-        if placed.iter().all(|page| page.place != place) {
-            placed.push(Placed { text: std::fs::read_to_string(&path).expect("a page can be read"), place });
-        }
-    }
-    let wrong = broken(&placed, &|place| repository().join(place).exists());
-    assert!(wrong.is_empty(), "links lead nowhere:\n{}", wrong.join("\n"));
+    let broken = broken(&documents, &|_| false);
+    assert!(broken.is_empty(), "the site does not have these files; name them without a link:\n{}", broken.join("\n"));
 }

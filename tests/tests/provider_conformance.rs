@@ -1,20 +1,18 @@
-//! The cases that were recorded from the real providers, where `../shared` has them.
+//! The bundled providers behave as Terraform's did in the recordings in `tests/conformance`.
 
 use std::collections::BTreeSet;
 
-use pravo_tests::provider_conformance::{Programs, case, hosts, run_all};
+use pravo_tests::provider_conformance::{Programs, case, run_all};
+use pravo_tests::support::conformance::Corpus;
 use pravo_tests::support::{guest, parts, sandbox};
 
-/// The names of the cases that are known to come out otherwise.
+/// The names of the cases that are known to have a different result.
 const DEVIATIONS: &str = include_str!("provider_deviations.txt");
 
 fn conforms(provider: &str) {
-    let directory = sandbox::repository().join("../shared/conformance/providers").join(provider);
-    if !directory.is_dir() {
-        return println!("skipped: there is no {}", directory.display());
-    }
-    let mut cases = case::read_all(&directory).expect("the cases can be read");
-    cases.retain(|case| hosts::foreign(case).is_none());
+    let corpus = Corpus::open("providers");
+    let cases = case::read_all(&corpus.path().join(provider)).expect("the cases can be read");
+    assert!(!cases.is_empty(), "there are no cases for {provider}");
     let known: BTreeSet<_> = DEVIATIONS.lines().collect();
     let verdicts = run_all(&cases, Programs { pravo: sandbox::binary(), trace: guest::component("trace"), provider_dir: None });
     let surprises = verdicts.into_iter().filter_map(|(case, result)| match (result, known.contains(case.name.as_str())) {

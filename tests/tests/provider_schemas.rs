@@ -1,4 +1,4 @@
-//! The bundled providers offer what the real ones do, by the schemas in `../shared`.
+//! The bundled providers have the same schemas as Terraform's, which are in `tests/conformance/schemas`.
 
 use std::collections::BTreeSet;
 
@@ -47,7 +47,7 @@ fn real(schema: &Json) -> Facts {
     let mut facts = Facts::new();
     real_block("provider", &schema["provider"]["block"], &mut facts);
     for kind in KINDS {
-        // A sandbox runs no commands.
+        // A sandboxed provider cannot run commands.
         for (name, one) in entries(&schema[kind]).filter(|(name, _)| *name != "local_command") {
             real_block(&format!("{kind} {name} v{}", one["version"]), &one["block"], &mut facts);
         }
@@ -80,10 +80,7 @@ fn own(provider: &str) -> Facts {
 
 #[test]
 fn names_types_flags_and_versions_are_those_of_the_real_providers() {
-    let directory = repository().join("../shared/data");
-    if !directory.is_dir() {
-        return println!("skipped: there is no {}", directory.display());
-    }
+    let directory = repository().join("tests/conformance/schemas");
     let mut differences = Vec::new();
     for provider in ["http", "local", "null", "random", "time", "tls"] {
         let file: Json = std::fs::read_to_string(directory.join(format!("{provider}.schema.json"))).unwrap().parse().unwrap();

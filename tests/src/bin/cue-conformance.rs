@@ -1,10 +1,10 @@
 //! Runs conformance data for CUE: `cue-conformance [--mutate] [--shuffle SEED] [--binary PATH] DIRECTORY…`.
 //!
-//! With `--shuffle`, archives are not judged by what they assert: everything in them that may stand in another order does, and must have the
-//! value that it had.
+//! With `--shuffle`, the assertions are ignored. Instead, everything in an archive that can be reordered is shuffled, and the values
+//! must stay the same.
 //!
-//! The product is part of this program: without `--binary`, commands run this program again, which then is the product. Each file of data
-//! runs in a process of its own (see [`isolate`]).
+//! This program includes pravo: without `--binary`, it runs itself for the commands. Each data file runs in its own process (see
+//! [`isolate`]).
 
 #[path = "../conformance_cue/mod.rs"]
 mod conformance_cue;
@@ -34,7 +34,7 @@ fn main() -> ExitCode {
     }
     if let (Some(_), [directory, file]) = (std::env::var_os(isolate::PART), directories.as_slice()) {
         let (directory, file) = (directory.clone(), file.clone());
-        // A stack of its own, so that deep values do not depend on the shell's limits.
+        // A separate stack, so that deeply nested values do not depend on the shell's limits.
         let thread = std::thread::Builder::new().stack_size(64 << 20).spawn(move || isolate::part(&directory, &file, &options));
         return if thread.is_ok_and(|thread| thread.join().is_ok()) { ExitCode::SUCCESS } else { ExitCode::FAILURE };
     }

@@ -1,17 +1,17 @@
-//! Compares the product with the real `cue`: `cue-differential [OPTION]… [DIRECTORY|FILE]…`.
+//! Compares pravo with the real `cue`: `cue-differential [OPTION]… [DIRECTORY|FILE]…`.
 //!
 //! | option | |
 //! |---|---|
-//! | `--cue PATH` | the real `cue`; without it, the one that is found in `PATH` |
-//! | `--binary PATH` | the product; without it, this program itself, which holds it |
-//! | `--count N` | programs that are made for each feature (200); 0 for none |
-//! | `--seed S` | what they are made from (1) |
-//! | `--errors P` | how many percent of them may be errors (30) |
+//! | `--cue PATH` | the real `cue`; by default the one in `PATH` |
+//! | `--binary PATH` | pravo; by default this program, which includes it |
+//! | `--count N` | how many programs to generate for each feature (200); 0 for none |
+//! | `--seed S` | the seed for generating them (1) |
+//! | `--errors P` | the percentage of them that may be invalid (30) |
 //! | `--feature NAME`, `--command NAME` | only these; repeatable |
 //! | `--keep DIRECTORY` | programs that differ are copied there |
 //!
-//! Each difference is a line; then there are sums for each feature or folder, and in the last line for all. Where files are named, nothing is
-//! generated unless `--count` says so.
+//! Prints a line for each difference, the totals for each feature or folder, and the overall totals. If files are given, no programs
+//! are generated unless `--count` is given too.
 
 #[path = "../conformance_cue/mod.rs"]
 #[allow(dead_code, reason = "the runner uses the rest")]
@@ -53,7 +53,7 @@ fn main() -> ExitCode {
     if report.different() > 0 { ExitCode::FAILURE } else { ExitCode::SUCCESS }
 }
 
-/// What stands at the head of this file.
+/// The usage text, taken from the top of this file.
 fn usage() -> String {
     let head = include_str!("cue-differential.rs").lines().map_while(|line| line.strip_prefix("//!"));
     head.map(|line| format!("{}\n", line.strip_prefix(' ').unwrap_or(line))).collect()
@@ -76,7 +76,7 @@ fn arguments() -> Result<(Tools, Options, Vec<PathBuf>), String> {
             "--feature" => options.features.push(value()?),
             "--command" => options.commands.push(value()?),
             "--keep" => options.keep = Some(absolute(&value()?)?),
-            other if other.starts_with('-') => return Err(format!("{other} is no option")),
+            other if other.starts_with('-') => return Err(format!("{other} is not an option")),
             path => paths.push(PathBuf::from(path)),
         }
     }
@@ -90,7 +90,7 @@ fn arguments() -> Result<(Tools, Options, Vec<PathBuf>), String> {
 }
 
 fn number(text: &str) -> Result<usize, String> {
-    text.parse().map_err(|_| format!("{text:?} is no number"))
+    text.parse().map_err(|_| format!("{text:?} is not a number"))
 }
 
 fn absolute(text: &str) -> Result<PathBuf, String> {

@@ -1,5 +1,5 @@
-//! The `pravo` binary as the integration tests run it: built by the very `cargo test` that builds them, so that no other set of features
-//! makes a second wasmtime.
+//! The `pravo` binary that the integration tests run. The same `cargo test` builds both, so wasmtime is not built a second time with
+//! other features.
 
 fn main() -> std::process::ExitCode {
     pravo::main()

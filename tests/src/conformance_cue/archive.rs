@@ -1,11 +1,11 @@
-//! Archives of text files.
+//! The txtar format: several text files in one.
 
 /// A comment, then sections that start with a line `-- NAME --`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Archive {
-    /// What stands in front of the first section.
+    /// The text before the first section.
     pub comment: String,
-    /// Names and texts.
+    /// The name and contents of each section.
     pub sections: Vec<(String, String)>,
 }
 

@@ -3,7 +3,7 @@
 /// An argument: `key=value` or a value.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Argument {
-    /// The key; empty where there is none.
+    /// The key, or an empty string if there is none.
     pub key: String,
     /// The value as it is written.
     pub text: String,
@@ -21,8 +21,8 @@ impl Argument {
 pub struct Directive {
     /// `eq`, `err`, `kind` and others.
     pub name: String,
-    /// Whether the project's own evaluator does not do this yet, or does it and is held to be wrong; or whether another
-    /// version of it is meant: one field of the data has the value of `eq`, and beside it another for `eq:unknown`.
+    /// Whether CUE's own evaluator does not support this yet or is known to get it wrong, or whether it is meant for another
+    /// version of that evaluator, as `eq:unknown` is, which one field in the data has in addition to `eq`.
     pub todo: bool,
     /// The value of a directive that is written `name=value`.
     pub value: Option<String>,

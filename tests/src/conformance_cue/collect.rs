@@ -9,13 +9,13 @@ use super::attribute::Directive;
 /// A step of a path.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {
-    /// A field, by its name without quotation marks; whether it was written as an identifier.
+    /// A field: its name without quotation marks, and whether it was written as an identifier.
     Field(String, bool),
     /// An element.
     Index(usize),
 }
 
-/// A path as text.
+/// A path as a string.
 pub fn path_text(path: &[Step]) -> String {
     let mut out = String::new();
     for step in path {
@@ -35,11 +35,11 @@ pub fn path_text(path: &[Step]) -> String {
 /// An assertion.
 #[derive(Clone, Debug)]
 pub struct Assertion {
-    /// What it is about.
+    /// The path of the value that it checks.
     pub path: Vec<Step>,
-    /// What it says.
+    /// What it checks.
     pub directive: Directive,
-    /// From where the lines of its places are counted.
+    /// The line that its positions are relative to.
     pub base: Span,
     /// Whether it is a declaration in a struct, not an attribute of a field.
     pub declaration: bool,
@@ -47,7 +47,7 @@ pub struct Assertion {
     pub file: usize,
 }
 
-/// The step that a label is; `None` for dynamic labels and patterns.
+/// The step for a label, or `None` for a dynamic label or a pattern.
 pub fn step(label: &Label) -> Option<Step> {
     match label {
         Label::Identifier(name) => Some(Step::Field(name.name.clone(), true)),

@@ -1,4 +1,4 @@
-//! What commands print and how they end.
+//! Compares the output and exit code of commands with golden files.
 
 use std::path::Path;
 use std::process::Command;
@@ -6,7 +6,7 @@ use std::process::Command;
 use super::Options;
 use super::report::Report;
 
-/// The golden's name and the command line of this tool.
+/// The name of each golden file, and the pravo command that corresponds to it.
 const COMMANDS: &[(&str, &[&str])] = &[
     ("eval", &["eval"]),
     ("eval-a", &["eval", "--all"]),
@@ -17,10 +17,10 @@ const COMMANDS: &[(&str, &[&str])] = &[
     ("vet-c", &["validate", "--concrete"]),
 ];
 
-/// The names of the goldens.
+/// The names of the golden files.
 pub const NAMES: &[&str] = &["eval", "eval-a", "export", "export-yaml", "def", "vet", "vet-c"];
 
-/// How many assertions the goldens of a package are: exit code and output of each command.
+/// The number of assertions for a package: one for the exit code and one for the output of each command.
 pub fn count(directory: &Path) -> usize {
     2 * NAMES.iter().filter(|name| directory.join(format!("{name}.exit")).exists()).count()
 }
@@ -49,7 +49,7 @@ pub fn run(directory: &Path, options: &Options, report: &mut Report) {
                 continue;
             }
         };
-        // With mutation, no way to end is right.
+        // With mutation, every exit code is wrong.
         let wanted = if options.mutate { None } else { Some(exit.trim() == "0") };
         let ended = if Some(output.status.success()) == wanted {
             Ok(())
@@ -75,7 +75,7 @@ pub fn run(directory: &Path, options: &Options, report: &mut Report) {
     }
 }
 
-/// Runs a command to its end, or for as long as it may take.
+/// Runs a command until it exits or times out.
 fn finished(mut command: Command) -> Result<std::process::Output, String> {
     use std::process::Stdio;
     let child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().map_err(|error| error.to_string())?;

@@ -1,4 +1,4 @@
-//! Compares an expected value, as it is written, with a value after evaluation. The expectation is not evaluated.
+//! Compares an evaluated value with the syntax of the expected one. The expectation is not evaluated.
 
 use pravo_cue::export::tree::{Class, Code, Constraint, Content, Openness, Problem, Tree};
 use pravo_cue::syntax::ast::{
@@ -10,33 +10,33 @@ use pravo_cue::{Kinds, Number, Value};
 use super::attribute::Directive;
 use super::collect::{Step, step};
 
-/// Whether it is so, or what is there instead.
+/// `Ok` if the value matches, otherwise a description of what was found.
 pub type Verdict = Result<(), String>;
 
 /// What an `err` directive asks for.
 #[derive(Clone, Debug, Default)]
 pub struct Wanted {
-    /// The codes that are right; any where it is empty.
+    /// The accepted codes. If this is empty, any code is accepted.
     pub codes: Vec<String>,
-    /// Whether some value below may have the error.
+    /// Whether the error may be in a nested value.
     pub any: bool,
 }
 
 impl Wanted {
-    /// From the arguments of a directive.
+    /// Reads it from the arguments of a directive.
     pub fn of(directive: &Directive) -> Self {
         let codes = directive.get("code").unwrap_or_default();
         let codes = codes.trim_start_matches('(').trim_end_matches(')').split('|').map(|code| code.trim().to_owned());
         Self { codes: codes.filter(|code| !code.is_empty()).collect(), any: directive.has("any") }
     }
 
-    /// Whether a code is right.
+    /// Whether a code is accepted.
     pub fn accepts(&self, code: Code) -> bool {
         self.codes.is_empty() || self.codes.iter().any(|wanted| wanted == code.name())
     }
 }
 
-/// The error of a value: its own, or the first error for good below it.
+/// The error of a value: its own, or the first permanent error nested in it.
 pub fn problem(tree: &Tree) -> Option<&Problem> {
     if let Content::Bottom(problem) = &tree.content {
         return Some(problem);
@@ -44,7 +44,7 @@ pub fn problem(tree: &Tree) -> Option<&Problem> {
     children(tree).find_map(|child| problem(child).filter(|problem| !problem.code.is_incomplete()))
 }
 
-/// The fields and elements of a value, those left out that are constraints only.
+/// The fields and elements of a value, except for those that are only constraints.
 pub fn children(tree: &Tree) -> impl Iterator<Item = &Tree> {
     let elements = match &tree.content {
         Content::List { elements, .. } => elements.as_slice(),
@@ -59,7 +59,7 @@ fn has_error_below(tree: &Tree, wanted: &Wanted) -> bool {
     own || children(tree).any(|child| has_error_below(child, wanted))
 }
 
-/// Whether a value is the error that is wanted.
+/// Checks that a value is the expected error.
 pub fn error(tree: &Tree, wanted: &Wanted) -> Verdict {
     if wanted.any {
         return if has_error_below(tree, wanted) { Ok(()) } else { Err("no such error below".to_owned()) };
@@ -71,7 +71,7 @@ pub fn error(tree: &Tree, wanted: &Wanted) -> Verdict {
     }
 }
 
-/// A value in short, for messages.
+/// A short description of a value, for messages.
 pub fn show(tree: &Tree) -> String {
     match &tree.content {
         Content::Scalar(value) => show_scalar(value),
@@ -132,7 +132,7 @@ fn differs(wanted: &str, tree: &Tree) -> Verdict {
     Err(format!("{} (expected {wanted})", show(tree)))
 }
 
-/// Whether a value is what an expression says.
+/// Checks that a value matches an expression.
 pub fn equal(expected: &Expression, tree: &Tree) -> Verdict {
     match expected {
         Expression::Parenthesised(node) => equal(&node.inner, tree),
@@ -162,7 +162,7 @@ fn only_plain(tree: &Tree) -> Verdict {
     }
 }
 
-/// An expectation that is neither struct, disjunction nor conjunction.
+/// Compares with an expectation that is not a struct, a disjunction or a conjunction.
 fn plain(expected: &Expression, tree: &Tree) -> Verdict {
     match expected {
         Expression::List(list) => elements(&list.elements, tree),
@@ -309,7 +309,7 @@ fn disjunction(expected: &Expression, tree: &Tree) -> Verdict {
         return differs(&text(expected), tree);
     };
     let wanted_defaults = wanted.iter().filter(|(_, default)| *default).count();
-    // Branches that are all defaults are as none.
+    // If all branches are defaults, that is the same as if none were.
     let defaults = if *defaults == branches.len() && wanted_defaults == 0 { 0 } else { *defaults };
     if branches.len() != wanted.len() || defaults != wanted_defaults {
         return differs(&text(expected), tree);
@@ -339,7 +339,7 @@ fn conjunction(node: &Binary, tree: &Tree) -> Verdict {
     bounds(&parts, tree)
 }
 
-/// Bounds, validators and kinds that hold together, in any order.
+/// Compares a conjunction of bounds, validators and kinds, in any order.
 fn bounds(wanted: &[&Expression], tree: &Tree) -> Verdict {
     let show_wanted = || wanted.iter().map(|part| text(part)).collect::<Vec<_>>().join(" & ");
     let (kinds, constraints) = match &tree.content {
@@ -376,7 +376,7 @@ fn bounds(wanted: &[&Expression], tree: &Tree) -> Verdict {
     if rest.is_empty() && kinds_fit { Ok(()) } else { differs(&show_wanted(), tree) }
 }
 
-/// `>=0`, which `uint` says of an integer.
+/// `>=0`, the bound that `uint` adds to an integer.
 fn is_not_negative(constraint: &Constraint) -> bool {
     let is_zero = |tree: &Tree| matches!(&tree.content, Content::Scalar(Value::Number(number)) if *number == Number::Int(0));
     matches!(constraint, Constraint::Bound { operator: UnaryOperator::GreaterOrEqual, operand } if is_zero(operand))
@@ -400,7 +400,7 @@ fn is_constraint(expected: &Expression, constraint: &Constraint) -> bool {
     }
 }
 
-/// What the directives on a field of an expected struct say.
+/// Checks the directives on a field of an expected struct.
 #[derive(Default)]
 struct Flags {
     is_final: bool,
@@ -476,9 +476,9 @@ fn structure(node: &Struct, tree: &Tree) -> Verdict {
     Ok(())
 }
 
-/// Whether a value is a struct, or one that is incomplete: then the fields known so far are compared. An expected struct
-/// says nothing of an error that the struct itself has: the data writes `{d: string}` for `{d: string, if d != "c" {…}}`
-/// and asserts the error beside it, with `err`, or within, with an embedded `_|_`.
+/// Whether a value is a struct. It may be incomplete, and then the fields known so far are compared. An expected struct does
+/// not cover an error of the struct itself: the data writes `{d: string}` for `{d: string, if d != "c" {…}}`, and asserts
+/// the error separately, either with `err` or with an embedded `_|_`.
 fn is_struct(tree: &Tree) -> bool {
     match &tree.content {
         Content::Struct => true,
@@ -487,7 +487,7 @@ fn is_struct(tree: &Tree) -> bool {
     }
 }
 
-/// An embedded value: the scalar or list that the struct is.
+/// Compares an embedded value: the scalar or list that the struct evaluates to.
 fn embedded(expected: &Expression, tree: &Tree) -> Verdict {
     let bare = Tree { fields: Vec::new(), ..tree.clone() };
     match expected {
@@ -498,13 +498,13 @@ fn embedded(expected: &Expression, tree: &Tree) -> Verdict {
     }
 }
 
-/// Compares a field, and answers its name.
+/// Compares a field, and returns its name.
 fn expected_field(field: &Field, tree: &Tree, all_final: bool) -> Result<Option<(String, Option<Mark>)>, String> {
     let (name, identifier) = match step(&field.label) {
         Some(Step::Field(name, identifier)) => (name, identifier),
         _ => return Ok(None),
     };
-    // The package of a hidden field may be named behind a dollar sign.
+    // The name of a hidden field may be followed by a dollar sign and its package.
     let name = match name.split_once('$') {
         Some((name, _)) if name.starts_with('_') => name.to_owned(),
         _ => name,
@@ -530,7 +530,7 @@ fn expected_field(field: &Field, tree: &Tree, all_final: bool) -> Result<Option<
     Ok(wanted)
 }
 
-/// The attributes that are no assertions must be there, in any order.
+/// Attributes other than assertions must be present, in any order.
 fn attributes(field: &Field, found: &[std::sync::Arc<str>]) -> Verdict {
     for attribute in field.attributes.iter().filter(|attribute| attribute.name() != "test") {
         if !found.iter().any(|found| **found == *attribute.text) {

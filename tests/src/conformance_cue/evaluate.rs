@@ -1,4 +1,4 @@
-//! Evaluates the package that an archive is.
+//! Evaluates the package in an archive.
 
 use std::sync::Arc;
 
@@ -85,12 +85,12 @@ impl Loader for Module<'_> {
     }
 }
 
-/// Limits under which hostile archives end soon.
+/// Limits that stop pathological archives quickly.
 fn limits() -> Limits {
     Limits { steps: 50_000_000, nodes: 5_000_000, bytes: 256 << 20, ..Limits::default() }
 }
 
-/// Evaluates the files without a folder. `Err` says why nothing could be evaluated.
+/// Evaluates the archive's top-level files. `Err` says why nothing could be evaluated.
 pub fn archive(archive: &Archive) -> Result<Evaluated, String> {
     let mut module = Module::of(archive);
     let mut sources = SourceMap::new();
@@ -98,7 +98,7 @@ pub fn archive(archive: &Archive) -> Result<Evaluated, String> {
     evaluate(&mut module, files, sources)
 }
 
-/// The files without a folder, parsed, not evaluated.
+/// Parses the archive's top-level files without evaluating them.
 pub fn parsed(archive: &Archive) -> Vec<ast::File> {
     Module::of(archive).files("", &mut SourceMap::new()).0
 }

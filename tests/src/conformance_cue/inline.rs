@@ -14,12 +14,12 @@ use super::compare::{self, Verdict, Wanted, show};
 use super::evaluate::{self, Evaluated};
 use super::report::Report;
 
-/// Whether an archive is none of the tests.
+/// Whether an archive is marked as not being a test.
 fn is_excluded(archive: &Archive) -> bool {
     archive.comment.lines().any(|line| line.trim_start().starts_with("#inlinetest:exclude"))
 }
 
-/// The assertions of files that are to be judged.
+/// The assertions in these files that are checked.
 fn assertions(files: &[File]) -> Vec<Assertion> {
     let all: Vec<Assertion> = files.iter().enumerate().flat_map(|(number, file)| collect::file(number, file)).collect();
     let skipped: Vec<Assertion> = all.iter().filter(|assertion| assertion.directive.name == "skip").cloned().collect();
@@ -34,7 +34,7 @@ fn assertions(files: &[File]) -> Vec<Assertion> {
     all.into_iter().filter(|assertion| !is_skipped(assertion) && is_judged(assertion)).collect()
 }
 
-/// How many assertions an archive has, those that are not expected to hold left out.
+/// The number of assertions in an archive, not counting those that are expected to fail.
 pub fn count(archive: &Archive) -> usize {
     if is_excluded(archive) {
         return 0;
@@ -57,7 +57,7 @@ pub fn run(archive: &Archive, options: &Options, report: &mut Report) {
     }
 }
 
-/// The value at a path; defaults are taken on the way where a value has no such field.
+/// The value at a path. If a value on the way lacks the next field, its default is used.
 fn lookup<'t>(tree: &'t Tree, path: &[Step]) -> Option<&'t Tree> {
     let mut tree = tree;
     for step in path {
@@ -83,8 +83,8 @@ fn lookup<'t>(tree: &'t Tree, path: &[Step]) -> Option<&'t Tree> {
     Some(tree)
 }
 
-/// What looking up an optional field gives that is not there: nothing can be said of its value, and it is incomplete that
-/// there is none. The data asserts this where an assertion stands at such a field.
+/// The result of looking up an optional field that is not set: an incomplete error. The data expects this if an assertion
+/// is attached to such a field.
 fn absent(tree: &Tree, path: &[Step]) -> Option<Tree> {
     let (Step::Field(name, _), around) = path.split_last()? else { return None };
     let fields = lookup(tree, around)?.fields.iter().filter(|field| *field.name == **name);
@@ -180,7 +180,7 @@ fn judge(archive: &Archive, assertion: &Assertion, evaluated: &mut Evaluated, op
     report.judge(&shown, &expected, verdict);
 }
 
-/// Whether a directive says that it is so; with mutation neither, so that what fails today fails then, too.
+/// The boolean that a directive expects. With mutation it is `None`, so that an assertion that already fails does not start to pass.
 fn truth(directive: &Directive, options: &Options) -> Option<bool> {
     (!options.mutate).then(|| directive.value.as_deref() != Some("false"))
 }
@@ -200,7 +200,7 @@ fn equal(directive: &Directive, tree: &Tree, options: &Options) -> Verdict {
     let mut sources = SourceMap::new();
     let mut text = directive.positional().unwrap_or("").to_owned();
     if options.mutate {
-        // A field that is nowhere makes every expectation wrong.
+        // A field that does not exist makes every expectation fail.
         text = format!("{{{text}, \"no such field\": 1}}");
     }
     let plain = sources.add("expectation", format!("({text})"));
@@ -239,14 +239,14 @@ fn error(directive: &Directive, tree: &Tree, path: &[Step], options: &Options) -
     Ok(())
 }
 
-/// Whether an error is about a path, which may be written from the value on that the assertion is about.
+/// Whether an error is about a path, which may be relative to the value that the assertion checks.
 fn is_about(wanted: &str, got: &str, path: &[Step]) -> bool {
     let plain = |text: &str| text.replace(['"', '[', ']', '.'], " ").split_whitespace().collect::<Vec<_>>().join(".");
     let relative = got.strip_prefix(&path_text(path)).map(|rest| rest.trim_start_matches('.'));
     plain(wanted) == plain(got) || relative.is_some_and(|rest| plain(rest) == plain(wanted))
 }
 
-/// Every error at and below a value, with those that it is made of.
+/// Every error in a value, including nested errors and the causes of compound ones.
 fn every_problem<'t>(tree: &'t Tree, out: &mut Vec<&'t Problem>) {
     fn with_causes<'t>(problem: &'t Problem, out: &mut Vec<&'t Problem>) {
         out.push(problem);
@@ -308,7 +308,7 @@ fn allows(directive: &Directive, path: &[Step], evaluated: &mut Evaluated, optio
     if Some(got) == truth(directive, options) { Ok(()) } else { Err(format!("allows={got}")) }
 }
 
-/// Whether the places of an error are as many as expected, and the same.
+/// Checks that an error has exactly the expected positions.
 fn places_match(places: &str, assertion: &Assertion, tree: &Tree, evaluated: &Evaluated) -> bool {
     let Some(problem) = compare::problem(tree) else {
         return false;
@@ -346,14 +346,14 @@ fn places_match(places: &str, assertion: &Assertion, tree: &Tree, evaluated: &Ev
     got == wanted
 }
 
-/// Whether other orders of the marked fields give the same value.
+/// Checks that other orders of the marked fields produce the same value.
 fn permute(archive: &Archive, assertion: &Assertion, evaluated: &Evaluated, options: &Options) -> Verdict {
     let parent =
         if assertion.declaration { assertion.path.as_slice() } else { assertion.path.get(..assertion.path.len().saturating_sub(1)).unwrap_or(&[]) };
     let count = super::permute::fields(&evaluated.files, assertion, parent);
     let mut wanted = lookup(&evaluated.tree, parent).map(super::permute::canonical);
     if options.mutate {
-        // Even the order in which they stand must differ from this.
+        // Even the original order must differ from this.
         wanted = wanted.map(|text| format!("{text} and more"));
         let got = lookup(&evaluated.tree, parent).map(super::permute::canonical);
         if got != wanted {

@@ -1,7 +1,7 @@
-//! One file of data in a process of its own, so that a crash or a hang of one ends none of the others.
+//! Runs each data file in its own process, so that a crash or a hang does not affect the others.
 //!
-//! Kept true here: a file whose process does not come to an end in time, or not by itself, fails with every assertion in it. The process
-//! is this program once more, told by its environment what it is for.
+//! If a process times out or is killed, every assertion in its file fails. The process is another instance of this program, and an
+//! environment variable tells it what to do.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -15,19 +15,19 @@ use super::{File, Options, count, run_file};
 /// Set in a process that runs one file.
 pub const PART: &str = "CUE_CONFORMANCE_PART";
 
-/// Set in a process that is the product: what stands on its command line is meant for it.
+/// Set in a process that acts as `pravo` and takes its command line.
 pub const PRODUCT: &str = "CUE_CONFORMANCE_PRODUCT";
 
 /// How long one file may take.
 const TIME: Duration = Duration::from_secs(120);
 
-/// What stands in front of the counts that a process ends with.
+/// The prefix of the line with the counts, which a process prints last.
 const MARK: &str = "\u{1}counts";
 
 /// How many KiB of memory one file may take.
 const MEMORY: u64 = 12 << 20;
 
-/// Runs one file here, and prints what came of it for the process above.
+/// Runs one file in this process, and prints the result for the parent process.
 pub fn part(directory: &Path, file: &Path, options: &Options) {
     let mut report = Report::default();
     if let Some(file) = File::of(directory, file) {
@@ -40,7 +40,7 @@ pub fn part(directory: &Path, file: &Path, options: &Options) {
     println!("{MARK} {passed} {failed} {todo} {places} {wrong_places} {orders} {wrong_orders}");
 }
 
-/// Runs files, each in a process of its own, two at a time.
+/// Runs each file in its own process, two at a time.
 pub fn run(directory: &Path, files: &[File], options: &Options) -> Report {
     let next = AtomicUsize::new(0);
     let reports: Mutex<Vec<Option<Report>>> = Mutex::new(files.iter().map(|_| None).collect());
@@ -72,7 +72,7 @@ fn one(directory: &Path, file: &File, options: &Options) -> Report {
     match counted.and_then(|(lines, counts)| Some((lines, numbers(counts)?))) {
         Some((lines, counts)) => report.take(counts, lines.lines().map(str::to_owned)),
         None => {
-            let why = outcome.err().unwrap_or_else(|| "the run ended before it came to its sum".to_owned());
+            let why = outcome.err().unwrap_or_else(|| "the process exited before it printed its totals".to_owned());
             for _ in 0..count(file).max(1) {
                 report.fail("", "a run of the file that comes to an end", &why);
             }
@@ -95,10 +95,10 @@ fn numbers(text: &str) -> Option<Counts> {
     })
 }
 
-/// What the process for a file writes, or why it came to no end.
+/// The output of the process for a file, or the reason why it did not finish.
 fn output(directory: &Path, file: &File, options: &Options) -> Result<String, String> {
     let own = std::env::current_exe().map_err(|error| error.to_string())?;
-    // Where memory runs out, the process ends by itself.
+    // The process aborts if it runs out of memory.
     let mut command = Command::new("sh");
     command.arg("-c").arg(format!("ulimit -v {MEMORY}; exec \"$0\" \"$@\"")).arg(own).env(PART, "1");
     if options.mutate {

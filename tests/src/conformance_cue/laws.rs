@@ -1,7 +1,7 @@
-//! The law that order means nothing, over whole archives.
+//! Checks on whole archives that order does not affect the result.
 //!
-//! Everything that may stand in another order does: files, declarations, operands of `&`, branches of `|`. Then each field at the top must
-//! have the value that it had. What the data asserts does not matter here.
+//! Everything that can be reordered is shuffled: files, declarations, operands of `&` and branches of `|`. Each top-level field must
+//! keep its value. The assertions in the data are ignored.
 
 use pravo_cue::syntax::ast::{Binary, BinaryOperator, Declaration, Expression, Label};
 
@@ -10,7 +10,7 @@ use super::evaluate;
 use super::permute::canonical;
 use super::report::Report;
 
-/// Evaluates an archive as it is and shuffled, and compares the fields at the top.
+/// Evaluates an archive before and after shuffling, and compares the top-level fields.
 pub fn run(archive: &Archive, seed: u64, report: &mut Report) {
     let mut shuffle = Shuffle(fastrand::Rng::with_seed(seed));
     let shuffled = evaluate::changed(archive, |files| {
@@ -33,7 +33,7 @@ pub fn run(archive: &Archive, seed: u64, report: &mut Report) {
     }
 }
 
-/// Both texts from where they differ.
+/// Both strings, starting at their first difference.
 fn different(own: &str, other: &str) -> String {
     let same = own.chars().zip(other.chars()).take_while(|(a, b)| a == b).count().saturating_sub(20);
     let rest = |text: &str| text.chars().skip(same).take(70).collect::<String>();

@@ -1,4 +1,4 @@
-//! Pairs of a file and its usual layout.
+//! Formatter tests: pairs of an input file and its formatted version.
 
 use std::path::Path;
 

@@ -1,13 +1,11 @@
-//! Runs conformance data for CUE: archives with assertions in them, archives of standard packages, formatter pairs,
-//! and what commands print.
+//! Runs the conformance data for CUE: archives with inline assertions, archives for the standard packages, formatter pairs and the
+//! output of commands.
 //!
-//! Kept true here: an assertion passes only if what it says is so; an expected error must have the code at the place,
-//! an expected value is compared part by part. What cannot be read or judged fails. With mutation, every
-//! expectation is turned into one that must fail.
+//! An expected error must have the right code at the right path, and an expected value is compared part by part. Anything that cannot
+//! be read or checked fails. Mutation tests the runner itself: it turns every expectation into one that must fail.
 //!
-//! What counts is every assertion of the kinds `eq`, `err`, `kind`, `closed` and `allows` that is neither `todo` nor skipped; those within
-//! an expected value are part of the `eq` that has it, which fails with them. Places of errors, and whether the order of fields matters, are
-//! counted apart.
+//! Every `eq`, `err`, `kind`, `closed` and `allows` assertion counts, unless it is marked `todo` or skipped. Assertions within an
+//! expected value are part of the enclosing `eq`. Error positions and field permutations are counted separately.
 
 pub mod archive;
 pub mod attribute;
@@ -27,42 +25,42 @@ use std::path::{Path, PathBuf};
 
 use report::Report;
 
-/// What is run.
+/// How the data is run.
 #[derive(Clone, Debug, Default)]
 pub struct Options {
-    /// Whether expectations are turned around.
+    /// Whether expectations are changed so that they must fail.
     pub mutate: bool,
-    /// Where it is given, archives are compared with themselves in another order, made from this seed.
+    /// If set, each archive is compared with a version of itself that is shuffled with this seed.
     pub shuffle: Option<u64>,
-    /// The binary that command goldens are run with.
+    /// The binary that runs the commands.
     pub binary: Option<PathBuf>,
 }
 
-/// A file of data.
+/// A data file.
 #[derive(Clone, Debug)]
 pub struct File {
-    /// Where it lies.
+    /// Its path.
     pub path: PathBuf,
-    /// Its name in the directory that is run.
+    /// Its path relative to the directory that is run.
     pub name: String,
     /// The folder that it is counted under.
     pub folder: String,
     form: Form,
 }
 
-/// The forms of data.
+/// The formats of data files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Form {
     /// Assertions in an archive, inline or as `expect.json`.
     Archive,
     /// Formatter pairs.
     Layout,
-    /// What commands print.
+    /// The output of commands.
     Commands,
 }
 
 impl File {
-    /// A file, if it has one of the forms.
+    /// Returns `None` if the file is not in one of the formats.
     pub fn of(directory: &Path, path: &Path) -> Option<Self> {
         let file_name = path.file_name()?.to_str()?;
         let parent = path.parent().unwrap_or(directory);

@@ -91,7 +91,7 @@ impl Comparison<'_> {
         }
     }
 
-    /// Compares a node, without the fields in it, which are assertions of their own.
+    /// Compares a node without its fields, which are separate assertions.
     fn node(&self, expected: &Json, tree: &Tree) -> Result<(), String> {
         let is_default = expected.get("default") == Some(&Json::Bool(true));
         let undecided = matches!(&tree.content, Content::Disjunction { defaults, .. } if *defaults > 0);
@@ -117,7 +117,7 @@ impl Comparison<'_> {
     }
 }
 
-/// An expectation that no value meets.
+/// An expectation that no value matches.
 fn turned_around(expected: &Json) -> Json {
     let mut out = expected.clone();
     if let Json::Object(node) = &mut out {
@@ -202,7 +202,7 @@ fn decode(text: &str) -> Option<Vec<u8>> {
 }
 
 fn wrong(wanted: &str, expected: &Json, tree: &Tree) -> Result<(), String> {
-    // Where fields stand beside an error for good, these are compared, not the node.
+    // If a permanent error has fields, they are compared instead of the node.
     if expected.get("fields").is_some() {
         return Ok(());
     }
@@ -224,7 +224,7 @@ fn incomplete(source: &str, tree: &Tree) -> Result<(), String> {
     match tree.problem() {
         Some(problem) if problem.code.is_incomplete() => match &problem.source {
             Some(source) if source.split_whitespace().eq(normal.split_whitespace()) => Ok(()),
-            // Another text of the same expression cannot be told from here; that it is incomplete can.
+            // The same expression can be written in several ways, so only check that the value is incomplete.
             _ => Err(show(tree)),
         },
         _ => Err(show(tree)),

@@ -1,4 +1,4 @@
-//! Other orders of the fields of a struct.
+//! Permutes the fields of a struct.
 
 use pravo_cue::export::tree::{Content, Tree};
 use pravo_cue::syntax::ast::{Declaration, Expression, File};
@@ -6,8 +6,8 @@ use pravo_cue::syntax::ast::{Declaration, Expression, File};
 use super::collect::{Assertion, Step, step};
 use super::compare::show;
 
-/// A value as text that does not depend on the order of fields, constraints and branches. Whether a circle of references is called a cycle or
-/// incomplete is not told apart: the data asserts `cycle|incomplete` of what it permutes.
+/// A value as a string that does not depend on the order of fields, constraints and branches. It does not distinguish a reference
+/// cycle from an incomplete value, because the data accepts `cycle|incomplete` for what it permutes.
 pub fn canonical(tree: &Tree) -> String {
     fn sorted(tree: &Tree) -> Tree {
         let mut tree = tree.clone();
@@ -32,7 +32,7 @@ pub fn canonical(tree: &Tree) -> String {
         tree
     }
     let mut text = show(&sorted(tree));
-    // Messages of errors may name either side first.
+    // An error message may name either operand first.
     while let Some(at) = text.find("_|_ (") {
         let code = text.get(at + 5..).and_then(|rest| rest.split(':').next()).unwrap_or("").to_owned();
         let code = if code == "cycle" { "incomplete" } else { &code };
@@ -84,7 +84,7 @@ pub fn fields(files: &[File], assertion: &Assertion, parent: &[Step]) -> usize {
     body(&mut file.declarations, parent).map_or(0, |body| marked(body, assertion.declaration).len())
 }
 
-/// Orders of so many things: all of up to four, else reversed, rotated, and some that swap neighbours.
+/// Permutations of a number of items: all of them for up to four, otherwise the reverse, rotations and some swaps of neighbours.
 pub fn orders(count: usize) -> Vec<Vec<usize>> {
     if count < 2 {
         return Vec::new();

@@ -5,19 +5,19 @@ use std::collections::BTreeMap;
 /// Counts of assertions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts {
-    /// Those that hold.
+    /// Assertions that pass.
     pub passed: usize,
-    /// Those that do not.
+    /// Assertions that fail.
     pub failed: usize,
-    /// Those that the data says are not expected to hold, or hold wrongly.
+    /// Assertions that the data marks as unsupported or incorrect.
     pub todo: usize,
-    /// Places of errors that are as expected, counted apart.
+    /// Errors at the expected positions, counted separately.
     pub places: usize,
-    /// Places of errors that are not.
+    /// Errors at other positions.
     pub wrong_places: usize,
-    /// Structs whose value is the same in every order of their fields, counted apart.
+    /// Structs that have the same value in every order of their fields, counted separately.
     pub orders: usize,
-    /// Structs whose value is not.
+    /// Structs that do not.
     pub wrong_orders: usize,
 }
 
@@ -33,7 +33,7 @@ impl Counts {
     }
 }
 
-/// What a run came to.
+/// The result of a run.
 #[derive(Debug, Default)]
 pub struct Report {
     /// By folder.
@@ -53,7 +53,7 @@ fn shorten(text: &str) -> String {
 }
 
 impl Report {
-    /// The file that assertions are from.
+    /// Sets the file that the following assertions belong to.
     pub fn start(&mut self, folder: &str, file: &str) {
         folder.clone_into(&mut self.folder);
         file.clone_into(&mut self.file);
@@ -63,30 +63,30 @@ impl Report {
         self.folders.entry(self.folder.clone()).or_default()
     }
 
-    /// An assertion holds.
+    /// Records an assertion that passes.
     pub fn pass(&mut self) {
         self.counts().passed += 1;
     }
 
-    /// An assertion does not hold.
+    /// Records an assertion that fails.
     pub fn fail(&mut self, path: &str, expected: &str, got: &str) {
         self.counts().failed += 1;
         let line = format!("{}: {path}: expected {}, got {}", self.file, shorten(expected), shorten(got));
         self.lines.push(line);
     }
 
-    /// An assertion that is counted apart.
+    /// Records an assertion that is counted separately.
     pub fn todo(&mut self) {
         self.counts().todo += 1;
     }
 
-    /// The places of an error.
+    /// Records whether an error has the expected positions.
     pub fn place(&mut self, holds: bool) {
         let counts = self.counts();
         if holds { counts.places += 1 } else { counts.wrong_places += 1 }
     }
 
-    /// Whether other orders of fields give the same value.
+    /// Records whether other orders of fields produce the same value.
     pub fn order(&mut self, path: &str, verdict: Result<(), String>) {
         match verdict {
             Ok(()) => self.counts().orders += 1,
@@ -98,7 +98,7 @@ impl Report {
         }
     }
 
-    /// An assertion with a verdict.
+    /// Records the result of an assertion.
     pub fn judge(&mut self, path: &str, expected: &str, verdict: Result<(), String>) {
         match verdict {
             Ok(()) => self.pass(),
@@ -106,13 +106,13 @@ impl Report {
         }
     }
 
-    /// Counts and lines that another process came to.
+    /// Adds the counts and lines from another process.
     pub fn take(&mut self, counts: Counts, lines: impl Iterator<Item = String>) {
         self.counts().add(counts);
         self.lines.extend(lines.filter(|line| !line.is_empty()));
     }
 
-    /// Adds what another report came to.
+    /// Adds another report.
     pub fn add(&mut self, other: Self) {
         for (folder, counts) in other.folders {
             self.folders.entry(folder).or_default().add(counts);
@@ -127,7 +127,7 @@ impl Report {
         total
     }
 
-    /// The report as text; the last line has the sums.
+    /// The report as text, with the totals in the last line.
     pub fn text(&self) -> String {
         let mut out = self.lines.join("\n");
         if !out.is_empty() {

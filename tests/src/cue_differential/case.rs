@@ -8,17 +8,17 @@ use crate::conformance_cue::archive::Archive;
 /// A program in a directory, that both tools run in.
 #[derive(Debug)]
 pub struct Case {
-    /// What it is called in reports.
+    /// Its name in reports.
     pub name: String,
-    /// What it is counted under.
+    /// The group that it is counted in.
     pub group: String,
     /// Where the tools run.
     pub directory: PathBuf,
-    /// What stands behind each command.
+    /// The arguments to append to each command.
     pub arguments: Vec<String>,
     /// The files that are formatted.
     pub sources: Vec<PathBuf>,
-    /// Keeps a scratch directory for as long as it is needed.
+    /// Keeps the temporary directory alive.
     scratch: Option<tempfile::TempDir>,
 }
 
@@ -26,7 +26,7 @@ impl Case {
     /// Writes a generated program.
     ///
     /// # Errors
-    /// What goes wrong while writing.
+    /// If a file cannot be written.
     pub fn of(group: &str, number: usize, program: &Program) -> std::io::Result<Self> {
         let name = format!("{group}/{number}");
         Self::written(name, group.to_owned(), &program.files, program.arguments.clone())
@@ -47,7 +47,7 @@ impl Case {
         Ok(Self { name, group, directory, arguments, sources, scratch: Some(scratch) })
     }
 
-    /// A file that is there: CUE as it stands in its directory, or an archive.
+    /// An existing file: a CUE file in its own directory, or an archive.
     pub fn read(top: &Path, file: &Path) -> Option<Self> {
         let directory = file.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new(".")).to_owned();
         let shown = file.strip_prefix(top).ok().filter(|rest| !rest.as_os_str().is_empty()).unwrap_or(file);
@@ -72,7 +72,7 @@ impl Case {
         Some(case)
     }
 
-    /// Copies the program below a directory, where it can be looked at.
+    /// Copies the program into a directory for later inspection.
     pub fn keep(&self, below: &Path) {
         if self.scratch.is_none() {
             return;
@@ -94,7 +94,7 @@ impl Case {
     }
 }
 
-/// The `.cue` files and archives at and below a path; not the files of `cue.mod`.
+/// The `.cue` files and archives at or below a path, except for those in `cue.mod`.
 pub fn list(path: &Path, found: &mut Vec<PathBuf>) {
     let mut all = Vec::new();
     list_all(path, &mut all);
@@ -103,7 +103,7 @@ pub fn list(path: &Path, found: &mut Vec<PathBuf>) {
     found.extend(all.into_iter().filter(|path| is_meant(path) && !is_module(path)));
 }
 
-/// Every file at and below a path; not what lies in hidden directories.
+/// Every file at or below a path, except for those in hidden directories.
 fn list_all(path: &Path, found: &mut Vec<PathBuf>) {
     if path.is_file() {
         return found.push(path.to_owned());

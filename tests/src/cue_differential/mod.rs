@@ -1,8 +1,8 @@
-//! Compares the product with the real `cue`, on files and on generated programs.
+//! Compares pravo with the real `cue`, on existing files and on generated programs.
 //!
-//! Kept true here: both tools run in the same directory with the same arguments; what they print and how they end is compared byte for
-//! byte, and of what fails the paths of the errors. Texts of errors are never compared. A generated program that `cue` refuses counts only
-//! until [`Options::errors`] percent of a feature's programs are of that kind; then another is drawn.
+//! Both tools run in the same directory with the same arguments. Their output and exit status are compared byte for byte. For a failure,
+//! the paths of the errors are compared, but never the messages. At most [`Options::errors`] percent of a feature's programs may be
+//! ones that `cue` rejects; beyond that, another program is generated instead.
 
 pub mod case;
 pub mod generate;
@@ -22,15 +22,15 @@ use tool::{COMMANDS, Compared, Tools};
 /// What is compared.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// How many programs are made for each feature.
+    /// How many programs are generated for each feature.
     pub count: usize,
-    /// What they are made from.
+    /// The seed for generating them.
     pub seed: u64,
-    /// How many percent of them may be errors.
+    /// The percentage of them that may be invalid.
     pub errors: usize,
-    /// The names of the features; all where there are none.
+    /// The names of the features. If this is empty, all are used.
     pub features: Vec<String>,
-    /// The names of the commands; all where there are none.
+    /// The names of the commands. If this is empty, all are used.
     pub commands: Vec<String>,
     /// Where programs that differ are kept.
     pub keep: Option<PathBuf>,
@@ -58,7 +58,7 @@ pub fn generated(tools: &Tools, options: &Options, line: &(dyn Fn(&Line) + Sync)
     report
 }
 
-/// How many programs are drawn for each that is wanted, at most.
+/// The maximum number of attempts for each program.
 const DRAWN: usize = 8;
 
 fn one_feature(tools: &Tools, options: &Options, feature: &Feature, line: &(dyn Fn(&Line) + Sync)) -> Report {
@@ -88,7 +88,7 @@ fn one_feature(tools: &Tools, options: &Options, feature: &Feature, line: &(dyn 
     report.into_inner().unwrap_or_else(std::sync::PoisonError::into_inner)
 }
 
-/// Compares files: `.cue` files for themselves, archives as the package that they hold.
+/// Compares files: each `.cue` file on its own, and each archive as a package.
 pub fn files(tools: &Tools, options: &Options, path: &Path, line: &(dyn Fn(&Line) + Sync)) -> Report {
     let mut paths = Vec::new();
     case::list(path, &mut paths);

@@ -1,18 +1,18 @@
-//! The paths of errors in what `cue` prints, and in the product's JSON.
+//! Extracts the paths of errors from the output of `cue` and from pravo's JSON.
 //!
 //! `cue` writes the index of a list as a label, `a.0`; here it is `a[0]` on both sides.
 
 use std::collections::BTreeSet;
 
-/// The paths that lines such as `a.b[0]: conflicting values …` stand for.
+/// The paths in lines such as `a.b[0]: conflicting values …`.
 ///
-/// Where all branches of a disjunction fail, or `matchN` and `matchIf` do, `cue` has a line for the value and then one for each thing that
-/// it was compared with, in any order; only the first is about the value, the others say why.
+/// If all branches of a disjunction fail, or `matchN` or `matchIf` fails, `cue` prints a line for the value and then one for each
+/// alternative, in any order. Only the first line is about the value; the others are reasons.
 #[derive(Debug)]
 pub struct Told {
-    /// What the errors are about.
+    /// The paths of the errors.
     pub paths: BTreeSet<String>,
-    /// What says why, below those.
+    /// The paths of their reasons.
     reasons: BTreeSet<String>,
 }
 
@@ -27,8 +27,8 @@ impl Told {
         Self { paths: own.into_iter().map(indexed).collect(), reasons: reasons.into_iter().map(indexed).collect() }
     }
 
-    /// The product's paths as `cue` would tell them: what is wrong in the only branch that is left is told at the field by the product, and
-    /// as a reason by `cue`.
+    /// Converts pravo's paths to those that `cue` would report. If the only remaining branch has an error, pravo reports it at the field,
+    /// and `cue` reports it as a reason.
     pub fn seen(&self, ours: BTreeSet<String>) -> BTreeSet<String> {
         let top = |path: &String| self.paths.iter().find(|top| self.reasons.contains(path) && is_below(path, top)).cloned();
         ours.into_iter().map(|path| top(&path).unwrap_or(path)).collect()
@@ -39,7 +39,7 @@ fn is_below(path: &str, top: &str) -> bool {
     path.strip_prefix(top).is_some_and(|rest| rest.starts_with(['.', '[']))
 }
 
-/// Errors behind which `cue` explains what they are made of.
+/// Errors that `cue` follows with their reasons.
 const EXPLAINED: &[&str] = &["errors in empty disjunction", "does not satisfy matchN", "does not satisfy matchIf"];
 
 /// A path with indices in brackets.
@@ -59,10 +59,10 @@ fn indexed(path: &str) -> String {
     out
 }
 
-/// The paths of the diagnostics of a document; `None` where it is none.
+/// The paths of the diagnostics in a JSON document, or `None` if it is not one.
 ///
-/// The product tells in one run what is wrong, what is not concrete and what goes round; `cue` tells each of them only where there is
-/// nothing of those in front of it, and so it is here.
+/// pravo reports conflicts, values that are not concrete and cycles in one run. `cue` only reports each of these kinds if there are no
+/// errors of the kinds before it, so this function does the same.
 pub fn of_document(text: &str) -> Option<BTreeSet<String>> {
     let document: serde_json::Value = serde_json::from_str(text).ok()?;
     let diagnostics = document.get("diagnostics")?.as_array()?;
@@ -77,7 +77,7 @@ pub fn of_document(text: &str) -> Option<BTreeSet<String>> {
     Some(counted.map(|diagnostic| text(diagnostic, "path")).filter(|path| !path.is_empty()).collect())
 }
 
-/// The path in front of a colon, and what stands behind it.
+/// Splits a line into the path before the colon and the rest.
 fn path(line: &str) -> Option<(&str, &str)> {
     let mut at = 0;
     loop {
@@ -91,7 +91,7 @@ fn path(line: &str) -> Option<(&str, &str)> {
     }
 }
 
-/// How long a label or an index is.
+/// The length of a label or an index.
 fn label(text: &str) -> Option<usize> {
     if let Some(rest) = text.strip_prefix('"') {
         let mut escaped = false;

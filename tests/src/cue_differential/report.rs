@@ -1,4 +1,4 @@
-//! Sums of what was compared.
+//! The totals of a comparison.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ pub struct Line {
     pub command: &'static str,
     /// What differs.
     pub what: &'static str,
-    /// Ours and theirs.
+    /// pravo's result and that of `cue`.
     pub difference: String,
 }
 
@@ -21,7 +21,7 @@ impl std::fmt::Display for Line {
     }
 }
 
-/// The sums of a group.
+/// The totals of a group.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Sums {
     /// How many programs.
@@ -34,7 +34,7 @@ pub struct Sums {
     pub different: usize,
 }
 
-/// Sums by group.
+/// Totals by group.
 #[derive(Clone, Debug, Default)]
 pub struct Report {
     groups: BTreeMap<String, Sums>,
@@ -59,7 +59,7 @@ impl Report {
         self.groups.get(group).map_or(0, |sums| sums.programs)
     }
 
-    /// Adds another.
+    /// Adds another report.
     pub fn add(&mut self, other: Self) {
         for (group, more) in other.groups {
             let sums = self.groups.entry(group).or_default();
@@ -75,7 +75,7 @@ impl Report {
         self.groups.values().map(|sums| sums.different).sum()
     }
 
-    /// A line for each group; the last line has the sums.
+    /// A line for each group, and a last line with the overall totals.
     pub fn text(&self) -> String {
         let mut out = String::new();
         for (group, Sums { programs, refused, same, different }) in &self.groups {

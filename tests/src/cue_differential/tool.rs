@@ -56,11 +56,11 @@ pub struct Compared {
 pub struct Tools {
     /// The real `cue`.
     pub cue: PathBuf,
-    /// The product.
+    /// pravo.
     pub own: PathBuf,
 }
 
-/// What a run came to.
+/// The result of a run.
 struct Ended {
     success: bool,
     stdout: String,
@@ -103,13 +103,13 @@ impl Tools {
     fn layout(&self, case: &Case, command: &Command, source: &Path) -> Compared {
         let theirs = self.run(&self.cue, command.cue, case, Some(source));
         let ours = self.run(&self.own, command.own, case, Some(source));
-        // Where `...` stands first, `cue fmt -s` leaves the comma behind it, and cannot read what it wrote.
+        // If `...` comes first, `cue fmt -s` leaves a comma after it and cannot parse its own output.
         let readable = theirs.stdout.replace("{, ", "{");
         let difference = exit(&ours, &theirs).or_else(|| if theirs.success { texts(&ours.stdout, &readable) } else { None });
         Compared { what: "layout", difference }
     }
 
-    /// Runs a tool to its end, or for as long as it may take.
+    /// Runs a tool until it exits or times out.
     fn run(&self, tool: &Path, words: &[&str], case: &Case, input: Option<&Path>) -> Ended {
         let mut command = std::process::Command::new("timeout");
         command.arg(format!("{}s", TIME.as_secs())).arg(tool).args(words).current_dir(&case.directory);

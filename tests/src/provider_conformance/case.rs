@@ -8,7 +8,7 @@ use serde_json::{Map, Value as Json};
 /// One case.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Case {
-    /// Unique; before the slash stands the file.
+    /// A unique name. The part before the slash is the name of the file.
     pub name: String,
     /// `resource`, `data`, `ephemeral` or `function`.
     pub kind: String,
@@ -24,10 +24,10 @@ pub struct Case {
     /// Octal.
     #[serde(default = "default_umask")]
     pub umask: String,
-    /// The server that runs beside the case; null for none.
+    /// The server that runs during the case, or null.
     #[serde(default)]
     pub server: Json,
-    /// In order, in one directory, with one object.
+    /// The steps, which run in order in one directory and manage one object.
     pub steps: Vec<Step>,
     /// The name of the provider, such as `random`.
     #[serde(skip)]
@@ -86,7 +86,7 @@ impl Case {
 /// Reads every `*.json` below a directory, sorted by path.
 ///
 /// # Errors
-/// Where a file cannot be read or is no list of cases.
+/// If a file cannot be read or is not a list of cases.
 pub fn read_all(directory: &Path) -> Result<Vec<Case>, String> {
     let mut files = Vec::new();
     collect(directory, &mut files)?;
@@ -102,7 +102,7 @@ pub fn read_all(directory: &Path) -> Result<Vec<Case>, String> {
     Ok(cases)
 }
 
-/// A type begins with the name of its provider; a function does not.
+/// The name of a type starts with that of its provider; the name of a function does not.
 fn provider(case: &Case) -> &str {
     match case.type_name.as_str() {
         "direxists" => "local",

@@ -8,7 +8,7 @@ use pravo_model::specification::Kind;
 
 use super::case::Case;
 
-/// What the arguments of a case are of.
+/// The types of a case's arguments.
 #[derive(Clone, Debug, Default)]
 pub struct Kinds {
     object: Option<Type>,
@@ -16,7 +16,7 @@ pub struct Kinds {
 }
 
 impl Kinds {
-    /// Of the type or function of a case.
+    /// Looks them up for the type or function of a case.
     pub fn of(case: &Case, schema: &ProviderSchema) -> Self {
         let kind = match case.kind.as_str() {
             "data" => Kind::Data,
@@ -33,7 +33,7 @@ impl Kinds {
         element(self.object.as_ref(), name)
     }
 
-    /// The name and type of a parameter; one that the function does not have gets a name of its own.
+    /// The name and type of a parameter. A surplus argument gets a generated name.
     pub fn parameter(&self, index: usize) -> (String, Option<&Type>) {
         match self.parameters.get(index) {
             Some((name, kind)) => (name.clone(), Some(kind)),
@@ -51,7 +51,7 @@ pub fn element<'t>(kind: Option<&'t Type>, name: &str) -> Option<&'t Type> {
     }
 }
 
-/// A scalar as CUE, converted to the type that is asked for where Terraform converts; whether it needs `encoding/json`.
+/// A scalar as CUE, converted to the required type if Terraform would convert it, and whether that needs `encoding/json`.
 pub fn scalar(json: &Json, kind: Option<&Type>) -> (String, bool) {
     match (json, kind) {
         (Json::Number(_) | Json::Bool(_), Some(Type::String)) => (format!("\"\\({json})\""), false),

@@ -1,4 +1,4 @@
-//! Drives one case through the product, step by step.
+//! Runs one case through `pravo`, step by step.
 
 use std::time::Instant;
 
@@ -17,10 +17,10 @@ use super::source::{expand, mentions_unknown};
 /// The address of the object of every case.
 const OBJECT: &str = "it";
 
-/// Runs a case; the first difference, with the step's number.
+/// Runs a case, and reports the first difference with the number of its step.
 ///
 /// # Errors
-/// Where a step differs.
+/// If a step differs.
 pub fn drive(case: &Case, product: &Product<'_>) -> Result<(), String> {
     let mut before = Json::Null;
     for (number, step) in case.steps.iter().enumerate() {
@@ -72,7 +72,7 @@ fn run(case: &Case, product: &Product<'_>, number: usize, step: &Step) -> Result
     Ok(outcome)
 }
 
-/// Takes over what an answer says, once: a failed apply tells its errors as an event and again in the summary.
+/// Collects the diagnostics without duplicates: a failed apply reports its errors as an event and again in the summary.
 fn sort_diagnostics(outcome: &mut Outcome, answer: &Answer) {
     for diagnostic in answer.diagnostics() {
         let list = if diagnostic["severity"] == "error" { &mut outcome.errors } else { &mut outcome.warnings };
@@ -113,7 +113,7 @@ fn plan_and_apply(product: &Product<'_>, step: &Step) -> Result<Outcome, String>
     plan_facts(&mut outcome, &plan);
     outcome.action = named(&change(&plan)["action"]);
     let deferred = outcome.action == "read";
-    // A plan without an action does not tell what is recorded: applying it changes nothing but the record.
+    // A plan without changes does not show the record, so apply it. That changes nothing but the record.
     if step.op == "plan" && (!step.expect.contains_key("prior") || outcome.facts.contains_key("prior") || outcome.action != "no-op") {
         return Ok(outcome);
     }
@@ -166,7 +166,7 @@ fn after(product: &Product<'_>, outcome: &mut Outcome) -> Result<(), String> {
     Ok(())
 }
 
-/// The record of the object; null where there is none.
+/// The record of the object, or null if there is none.
 fn recorded(product: &Product<'_>) -> Result<Json, String> {
     let shown = product.run(&["show", "--json", "--show-sensitive"])?;
     let resources = shown.documents.first().map(|document| document["resources"].clone()).unwrap_or_default();
@@ -189,7 +189,7 @@ fn destroy(product: &Product<'_>, step: &Step) -> Result<Outcome, String> {
     Ok(outcome)
 }
 
-/// Ephemerals and function calls leave no record: an object of the `trace` provider, whose body reads them, tells what they gave.
+/// Ephemerals and function calls leave no record, so an object of the `trace` provider reads their result and reports it.
 fn through_sink(product: &Product<'_>, step: &Step) -> Result<Outcome, String> {
     let mut outcome = Outcome::default();
     let file = product.plan_file();
@@ -231,7 +231,7 @@ fn through_sink(product: &Product<'_>, step: &Step) -> Result<Outcome, String> {
     Ok(outcome)
 }
 
-/// Records and CUE leave attributes that are not set out where Terraform says null.
+/// Records and CUE omit unset attributes, whereas Terraform has null for them.
 fn add_unset(value: &mut Json, expected: &Json) {
     match (value, expected) {
         (Json::Object(attributes), Json::Object(expected)) => {

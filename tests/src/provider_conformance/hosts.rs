@@ -1,4 +1,4 @@
-//! Keeps every case on its own server.
+//! Keeps a case from contacting any host but its own server.
 
 use pravo_model::capability::Host;
 use regex::Regex;
@@ -7,7 +7,7 @@ use serde_json::Value as Json;
 use super::case::Case;
 use super::server::Server;
 
-/// A host other than the case's server that a URL or a redirect names. Such a case is not run.
+/// A host other than the case's server that a URL or a redirect names. Such a case fails without being run.
 pub fn foreign(case: &Case) -> Option<String> {
     let urls = case.steps.iter().filter_map(|step| step.config.get("url")).map(without_localhost);
     let redirects = case.server["answers"].as_array().into_iter().flatten().flat_map(|answer| headers(answer.get("headers"), "location"));
@@ -24,7 +24,7 @@ fn headers<'j>(all: Option<&'j Json>, wanted: &'j str) -> impl Iterator<Item = &
     all.and_then(Json::as_object).into_iter().flatten().filter(|(name, _)| name.eq_ignore_ascii_case(wanted)).map(|(_, value)| value)
 }
 
-/// `localhost` stands in URLs that must be refused. Should one be sent, it goes to the case's closed port.
+/// `localhost` appears in URLs that must be refused. If such a request is sent anyway, it goes to the case's closed port.
 fn without_localhost(url: &Json) -> String {
     url.to_string().replace("//localhost", "//{closed}")
 }
@@ -40,7 +40,7 @@ fn named_host(url: &str) -> Option<String> {
 /// The case with the addresses of its server.
 ///
 /// # Errors
-/// Where an address breaks the JSON, which it cannot.
+/// If an address makes the JSON invalid, which cannot happen.
 pub fn placed(case: &Case, server: &Server) -> serde_json::Result<Case> {
     let mut case = case.clone();
     for step in &mut case.steps {

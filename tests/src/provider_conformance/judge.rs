@@ -4,24 +4,24 @@ use serde_json::{Map, Value as Json};
 
 use super::matchers::{Context, difference};
 
-/// What a step did, in the words of the cases.
+/// What a step did, in the format of the cases.
 #[derive(Clone, Debug, Default)]
 pub struct Outcome {
     /// `create`, `update`, `replace`, `no-op`, `delete`, `read`, `open`, `call` or `error`.
     pub action: String,
-    /// Errors, as diagnostics of the product.
+    /// Errors, as pravo's diagnostics.
     pub errors: Vec<Json>,
     /// Warnings, likewise.
     pub warnings: Vec<Json>,
-    /// The other facts, under the names of the cases.
+    /// All other results, under the names that the cases use.
     pub facts: Map<String, Json>,
     /// How long the step took.
     pub seconds: f64,
-    /// Everything that the product printed.
+    /// Everything that `pravo` printed.
     pub text: String,
 }
 
-/// What is in `expect` but not compared as a fact of the same name.
+/// The keys of `expect` that are not compared with the result of the same name.
 const HANDLED: [&str; 9] = ["lasts_at_least", "action", "phase", "error_contains", "error_path", "errors", "warnings", "crash", "planned_action"];
 
 /// The first difference between an outcome and what is expected. With `core`, only success or failure and what is stored count.
@@ -64,7 +64,7 @@ fn judge_fact(name: &str, expected: &Json, outcome: &Outcome, before: &Json) -> 
     }
 }
 
-/// Texts of files that the case does not tell, and what the runner may not read, are not compared.
+/// File contents are not compared if the case omits them or the runner may not read them.
 fn forget_texts(expected: &Json, got: &mut Json) {
     let Some(files) = got.as_object_mut() else { return };
     for (name, file) in files {

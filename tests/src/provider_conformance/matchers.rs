@@ -1,4 +1,4 @@
-//! Whether a value is the expected one. Objects with `$` keys stand for values that are random.
+//! Compares a value with the expected one. Objects with `$` keys are matchers for random values.
 
 mod certificate;
 mod keys;
@@ -11,7 +11,7 @@ use pravo_model::Number;
 use serde_json::{Map, Value as Json};
 use sha2::{Digest, Sha256};
 
-/// What the matchers may look at beside the value.
+/// What the matchers can refer to in addition to the value.
 pub struct Context<'a> {
     /// The whole object.
     pub object: &'a Json,
@@ -74,7 +74,7 @@ fn holds(key: &str, argument: &Json, got: &Json, before: &Json, context: &Contex
         "$encodes" => encodes(argument, text, context),
         "$int" => Ok(got.as_i64().zip(argument[0].as_i64()).zip(argument[1].as_i64()).is_some_and(|((got, low), high)| (low..=high).contains(&got))),
         "$shuffle" => {
-            // Of an attribute, or of the list itself.
+            // The argument names an attribute, or is the list itself.
             let of = argument["of"].as_str().map_or(&argument["of"], |name| &context.object[name]);
             Ok(is_shuffle(of, argument["count"].as_u64(), got))
         }
@@ -147,7 +147,7 @@ fn encodes(argument: &Json, text: Option<&str>, context: &Context<'_>) -> Result
     Ok(text == encode(name("to")?, &bytes).map(|encoded| format!("{prefix}{encoded}")).as_deref())
 }
 
-/// Whole permutations one after the other, the last one cut.
+/// Matches a sequence of complete permutations, of which the last may be cut short.
 fn is_shuffle(of: &Json, count: Option<u64>, got: &Json) -> bool {
     let (Some(input), Some(got)) = (of.as_array(), got.as_array()) else { return false };
     if Some(got.len() as u64) != count {

@@ -1,10 +1,10 @@
-//! Recorded cases of real providers, driven through the components in the whole product.
+//! Runs cases that were recorded from Terraform's providers through `pravo` and its bundled components.
 //!
-//! A case becomes a directory with a CUE root; each step runs the `pravo` binary there and compares what it says, records and leaves
-//! behind. What is not known while planning comes from an object of the `trace` component that is created in the same apply.
-//! Whether an ephemeral was opened in the plan, too, leaves no trace outside and is taken from whether its configuration was known.
-//! Terraform's language turns numbers and texts into each other where the schema asks for the other; a CUE author writes that
-//! conversion down (`"\(n)"`, `json.Unmarshal(text)`), and so does a case's root: the product evaluates it.
+//! Each case becomes a directory with a CUE root. Each step runs `pravo` there and compares its output, the state and the files.
+//! Values that are unknown during the plan come from an object of the `trace` component that the same apply creates.
+//! Whether an ephemeral resource was also opened during the plan cannot be observed, so it is inferred from whether its configuration
+//! was known. Terraform converts between numbers and strings as the schema requires. A CUE author writes such conversions out
+//! (`"\(n)"`, `json.Unmarshal(text)`), and so does the generated root.
 
 pub mod case;
 pub mod conversion;
@@ -36,10 +36,10 @@ pub struct Programs<'a> {
     pub provider_dir: Option<&'a Path>,
 }
 
-/// A case and how it went.
+/// A case and its result.
 pub type Verdict<'a> = (&'a Case, Result<(), String>);
 
-/// Runs cases on all cores; verdicts in the order of the cases.
+/// Runs cases on all cores, and returns the results in the order of the cases.
 pub fn run_all<'a>(cases: &'a [Case], programs: Programs<'_>) -> Vec<Verdict<'a>> {
     let next = AtomicUsize::new(0);
     let verdicts = Mutex::new(BTreeMap::new());
@@ -71,7 +71,7 @@ fn run(case: &Case, programs: Programs<'_>) -> Result<(), String> {
     drive::drive(&case, &Product::new(&case, programs, Some(&server))?)
 }
 
-/// Sums per type: passed and all.
+/// For each type, the number of cases that passed and the total.
 pub fn sums(verdicts: &[Verdict<'_>]) -> BTreeMap<String, (usize, usize)> {
     let mut sums = BTreeMap::new();
     for (case, result) in verdicts {

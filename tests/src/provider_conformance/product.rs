@@ -1,4 +1,4 @@
-//! The product under test: the `pravo` binary on a case's directory.
+//! Runs the `pravo` binary in a case's directory.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
@@ -15,7 +15,7 @@ use super::server::Server;
 use super::source::{Source, instance, needs_trace};
 use crate::support::sandbox::repository;
 
-/// Files of the tool itself in a case's directory.
+/// pravo's own files in a case's directory.
 const OWN: [&str; 4] = ["main.cue", "pravo.lock", ".pravo", "pravo.state"];
 
 /// One case in its directory.
@@ -33,13 +33,13 @@ pub struct Product<'a> {
     user: Option<u32>,
 }
 
-/// What a command gave: its documents, parsed.
+/// The result of a command, with its JSON documents parsed.
 pub struct Answer {
-    /// Whether it ended well.
+    /// Whether it succeeded.
     pub succeeded: bool,
     /// The documents on stdout.
     pub documents: Vec<Json>,
-    /// Everything, for messages.
+    /// All of its output, for messages.
     pub text: String,
 }
 
@@ -56,7 +56,7 @@ impl Answer {
         self.documents.iter().find(|document| document["type"] == kind).cloned().unwrap_or_default()
     }
 
-    /// All diagnostics, wherever they stand.
+    /// The diagnostics from all documents.
     pub fn diagnostics(&self) -> Vec<Json> {
         let mut found = Vec::new();
         for document in &self.documents {
@@ -75,12 +75,12 @@ impl<'a> Product<'a> {
     /// A fresh directory, set up for the case's provider.
     ///
     /// # Errors
-    /// Where the system refuses, or `pravo init` fails.
+    /// If the directory cannot be set up, or `pravo init` fails.
     pub fn new(case: &'a Case, Programs { pravo, trace, provider_dir }: Programs<'_>, server: Option<&'a Server>) -> Result<Self, String> {
         let new_directory = || TempDir::new().map_err(|error| error.to_string());
         let user = (case.needs.iter().any(|need| need == "unprivileged") && is_root()).then_some(65_534);
         let outside = new_directory()?;
-        // Another user may not reach the directory of the build.
+        // Another user may not have access to the build directory.
         let reached = |file: &Path| match user {
             Some(_) => copied(file, outside.path()).map_err(|error| error.to_string()),
             None => Ok(file.to_owned()),
@@ -128,7 +128,7 @@ impl<'a> Product<'a> {
     /// Writes the configuration of a step.
     ///
     /// # Errors
-    /// Where the system refuses.
+    /// If the file cannot be written.
     pub fn configure(&self, number: usize, step: &Step) -> Result<(), String> {
         self.write(&Source::new(self.case, self.path(), &self.kinds, number).file(Some(step), &self.instance, self.trace.as_deref()))
     }
@@ -153,10 +153,10 @@ impl<'a> Product<'a> {
         command
     }
 
-    /// Runs the product.
+    /// Runs `pravo`.
     ///
     /// # Errors
-    /// Where it cannot be started.
+    /// If it cannot be started.
     pub fn run(&self, arguments: &[&str]) -> Result<Answer, String> {
         let mut command = self.command("sh");
         command.args(["-c", &format!("umask {}; exec \"$0\" \"$@\"", self.case.umask)]).arg(&self.pravo).args(arguments);
@@ -166,7 +166,7 @@ impl<'a> Product<'a> {
     /// Runs a shell command in the case's directory.
     ///
     /// # Errors
-    /// Where it fails.
+    /// If it fails.
     pub fn shell(&self, text: &str) -> Result<(), String> {
         let text = format!("umask {}; {}", self.case.umask, text.replace("{cwd}", &self.path().display().to_string()));
         let output = self.command("sh").args(["-c", &text]).output().map_err(|error| error.to_string())?;
@@ -183,10 +183,10 @@ impl<'a> Product<'a> {
         self.path().join("pravo.state")
     }
 
-    /// Everything below the directory but the tool's own files, as the cases describe it.
+    /// Everything in the directory except pravo's own files, in the format of the cases.
     ///
     /// # Errors
-    /// Where the system refuses.
+    /// If the directory cannot be read.
     pub fn files(&self) -> Result<Json, String> {
         let mut found = serde_json::Map::new();
         walk(self.path(), self.path(), &mut found).map_err(|error| error.to_string())?;
@@ -194,7 +194,7 @@ impl<'a> Product<'a> {
     }
 }
 
-/// A file in another directory: the same one where the system allows it.
+/// Hard-links a file into another directory, or copies it if that is not possible.
 fn copied(file: &Path, directory: &Path) -> std::io::Result<PathBuf> {
     let file = file.canonicalize()?;
     let to = directory.join(file.file_name().unwrap_or_default());

@@ -1,4 +1,4 @@
-//! The server of a case, on a loopback port. It writes exactly the recorded bytes, also where they are no valid HTTP.
+//! The server of a case, on a loopback port. It writes exactly the recorded bytes, even if they are not valid HTTP.
 
 use std::error::Error;
 use std::io::{self, BufRead, BufReader, Read, Write};
@@ -15,11 +15,11 @@ use rustls::{RootCertStore, ServerConfig, ServerConnection, StreamOwned};
 use serde_json::{Map, Value as Json, json};
 use tokio::net::TcpSocket;
 
-/// A running server; it ends when dropped.
+/// A running server. It stops when it is dropped.
 pub struct Server {
     /// Where it listens.
     pub address: SocketAddr,
-    /// A port that it holds without listening.
+    /// A port that it reserves without listening on it.
     pub closed: SocketAddr,
     scheme: &'static str,
     state: Arc<Mutex<State>>,
@@ -41,7 +41,7 @@ impl Server {
     /// Starts the server that a case describes.
     ///
     /// # Errors
-    /// Where the system refuses, or a certificate or key cannot be read.
+    /// If it cannot listen, or a certificate or key cannot be read.
     pub fn start(description: &Json) -> Result<Self, Box<dyn Error>> {
         let (listener, reserved) = (TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?, TcpSocket::new_v4()?);
         reserved.bind((Ipv4Addr::LOCALHOST, 0).into())?;
@@ -61,7 +61,7 @@ impl Server {
         Ok(server)
     }
 
-    /// A text with this server's addresses in place of `{server}`, `{host}` and `{closed}`.
+    /// Replaces `{server}`, `{host}` and `{closed}` with this server's addresses.
     pub fn fill_in(&self, text: &str) -> String {
         let text = text.replace("{server}", &format!("{}://{{host}}", self.scheme));
         text.replace("{host}", &self.address.to_string()).replace("{closed}", &self.closed.to_string())
@@ -130,7 +130,7 @@ fn read_request(stream: &mut impl BufRead) -> io::Result<Json> {
 }
 
 impl State {
-    /// Answers that fit are given in turn, the last one again and again.
+    /// Matching responses are used in turn, and the last one is repeated.
     fn answer(&mut self, request: &Json) -> Json {
         self.requests.push(request.clone());
         let fits = |answer: &Json| answer["path"] == request["path"] && answer.get("method").is_none_or(|method| *method == request["method"]);

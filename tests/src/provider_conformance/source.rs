@@ -21,12 +21,12 @@ pub struct Source<'a> {
     decodes: bool,
 }
 
-/// The parts of a root that needs the `trace` component: its path.
+/// Whether the root needs the `trace` component.
 pub fn needs_trace(case: &Case) -> bool {
     matches!(case.kind.as_str(), "ephemeral" | "function") || case.steps.iter().any(|step| mentions_unknown(&Json::Object(step.config.clone())))
 }
 
-/// The meta fields of the provider's instance. What a case reaches beyond its directory is granted as an operator would grant it.
+/// The meta fields of the provider instance. Access outside the case's directory is granted the way an operator would grant it.
 pub fn instance(case: &Case, server: Option<&Server>, is_binary: bool) -> Json {
     match server {
         _ if is_binary => json!({"$source": format!("terraform://hashicorp/{}", case.provider)}),
@@ -43,7 +43,7 @@ pub fn instance(case: &Case, server: Option<&Server>, is_binary: bool) -> Json {
     }
 }
 
-/// Whether something in it is not known while planning.
+/// Whether any part of it is unknown during the plan.
 pub fn mentions_unknown(json: &Json) -> bool {
     match json {
         Json::Object(entries) => entries.contains_key("$unknown") || entries.values().any(mentions_unknown),
@@ -53,12 +53,12 @@ pub fn mentions_unknown(json: &Json) -> bool {
 }
 
 impl<'a> Source<'a> {
-    /// For one step.
+    /// The configuration for one step.
     pub fn new(case: &'a Case, directory: &'a Path, kinds: &'a Kinds, step: usize) -> Self {
         Self { case, directory, kinds, step, echoes: String::new(), count: 0, decodes: false }
     }
 
-    /// The whole file. `trace` is the path of that component, where the case needs it.
+    /// The whole file. `trace` is the path of that component, if the case needs it.
     pub fn file(mut self, step: Option<&Step>, instance: &Json, trace: Option<&Path>) -> String {
         let body = step.map(|step| self.declarations(step)).unwrap_or_default();
         let mut text = String::from("package recorded\n\nimport (\n");

@@ -1,4 +1,4 @@
-//! Terraform providers for tests: `test/framework` (protocol 6) and `test/sdk` (protocol 5), built from `tests/binaries` where Go is present.
+//! Terraform providers for tests: `test/framework` (protocol 6) and `test/sdk` (protocol 5), built from `tests/binaries` with Go.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -9,10 +9,10 @@ use pravo_registry::binary::Platform;
 use super::parts::program;
 use super::sandbox::{binary, repository};
 
-/// A directory for `--provider-dir` that has both.
+/// A directory for `--provider-dir` that contains both providers.
 ///
 /// # Panics
-/// Where they cannot be built.
+/// If they cannot be built.
 pub fn mirror() -> Option<&'static Path> {
     static MIRROR: OnceLock<PathBuf> = OnceLock::new();
     let go = program("go")?;
@@ -20,7 +20,7 @@ pub fn mirror() -> Option<&'static Path> {
         let mirror = binary().with_file_name("mirror");
         for name in ["framework", "sdk"] {
             let mut build = Command::new(&go);
-            // Unoptimised, their libraries compile in half the time.
+            // Their libraries compile in half the time without optimisation.
             build.args(["build", "-trimpath", "-buildvcs=false", "-gcflags=all=-N -l", "-ldflags=-s -w", "-o"]).arg(executable(&mirror, name));
             build.arg(format!("./{name}")).env("CGO_ENABLED", "0").current_dir(repository().join("tests/binaries"));
             assert!(build.status().expect("go runs").success(), "the provider {name} could not be built");
@@ -29,7 +29,7 @@ pub fn mirror() -> Option<&'static Path> {
     }))
 }
 
-/// Where a mirror has version 1.0.0 of `test/NAME`.
+/// The path of version 1.0.0 of `test/NAME` in a mirror.
 pub fn executable(mirror: &Path, name: &str) -> PathBuf {
     mirror.join(format!("registry.terraform.io/test/{name}/1.0.0/{}/terraform-provider-{name}_v1.0.0", Platform::current()))
 }

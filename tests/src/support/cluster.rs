@@ -26,7 +26,9 @@ impl ApiServer {
         ["etcd", "kube-apiserver", "kube-controller-manager", "kubectl"].into_iter().try_for_each(|name| program(name).map(drop))?;
         let directory = Sandbox::new();
         let ports @ [_, _, port] = [(); 3].map(|()| free_port());
-        let mut command = Command::new(repository().join("tests/cluster.sh"));
+        // The shell removes the directory, because nothing is dropped if the test process ends while the cluster is running.
+        let mut command = Command::new("sh");
+        command.args(["-c", r#""$0" "$@"; rm -rf "$1""#]).arg(repository().join("tests/cluster.sh"));
         command.arg(directory.path()).args(ports.map(|port| port.to_string())).arg(controllers);
         Some(Self { _script: Script::start(&mut command).0, port, directory })
     }
@@ -39,7 +41,7 @@ impl ApiServer {
     /// The text of a kubeconfig with the contexts `admin`, which is current, and `nobody`, which may do nothing.
     ///
     /// # Panics
-    /// Where it has been removed.
+    /// If it has been removed.
     pub fn kubeconfig(&self) -> String {
         self.directory.read("kubeconfig").expect("the script wrote it")
     }
@@ -47,7 +49,7 @@ impl ApiServer {
     /// The token of the user `admin` or `nobody`.
     ///
     /// # Panics
-    /// Where there is no such user.
+    /// If there is no such user.
     pub fn token(&self, user: &str) -> String {
         let tokens = self.directory.read("tokens.csv").expect("the script wrote it");
         tokens.lines().filter_map(|line| line.split(',').next()).find(|token| token.starts_with(user)).expect("the user exists").to_owned()
@@ -58,7 +60,7 @@ impl ApiServer {
         format!("host: {:?}, token: {:?}, insecure: true", self.url(), self.token("admin"))
     }
 
-    /// A command of `kubectl` as the administrator; arguments are separated by blanks.
+    /// A `kubectl` command that runs as the administrator; arguments are separated by spaces.
     pub fn kubectl_command(&self, line: &str) -> Command {
         let mut command = Command::new("kubectl");
         command.args(["--kubeconfig=kubeconfig", "--cache-dir=cache"]).args(line.split_whitespace()).current_dir(self.directory.path());
@@ -68,7 +70,7 @@ impl ApiServer {
     /// Runs `kubectl` and returns what it prints.
     ///
     /// # Panics
-    /// Where it fails.
+    /// If it fails.
     #[track_caller]
     pub fn kubectl(&self, line: &str) -> String {
         Ran::from(self.kubectl_command(line).output().expect("kubectl starts")).exits(0).stdout

@@ -1,4 +1,4 @@
-//! Components that the tests bring along, built once per run from `tests/guests/NAME`.
+//! Components for tests, built once per run from `tests/guests/NAME`.
 
 #[path = "../../../host/crates/registry/build/remap.rs"]
 mod remap;
@@ -10,10 +10,10 @@ use std::sync::{Mutex, OnceLock};
 
 use super::sandbox::{binary, repository};
 
-/// The path of a guest's component, built where it is not there or older than its sources.
+/// The path of a guest's component, which is built first if it is missing or out of date.
 ///
 /// # Panics
-/// Where it cannot be built.
+/// If it cannot be built.
 pub fn component(name: &'static str) -> &'static Path {
     static BUILT: OnceLock<Mutex<BTreeMap<&'static str, &'static Path>>> = OnceLock::new();
     let mut built = BUILT.get_or_init(Mutex::default).lock().unwrap_or_else(std::sync::PoisonError::into_inner);
@@ -34,10 +34,10 @@ fn build(name: &str) -> PathBuf {
 
 /// Where guests are built: with the bundled providers, whose dependencies they share.
 fn target() -> PathBuf {
-    binary().ancestors().nth(3).expect("the binary lies in a target directory").join("components")
+    binary().ancestors().nth(3).expect("the binary is in a target directory").join("components")
 }
 
-/// Lets a command run cargo as if no cargo had run the tests; what it builds goes where guests are built.
+/// Removes the variables of the cargo that runs the tests from a command, and points it at the guests' target directory.
 pub fn outside_of_cargo(command: &mut Command) {
     for (variable, _) in std::env::vars_os() {
         let text = variable.to_string_lossy();

@@ -1,24 +1,24 @@
-//! Links between pages: files must exist, fragments must name a heading.
+//! Checks links between pages: the file must exist, and a fragment must name one of its headings.
 
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 
-/// A page that takes part: where it is read from, and where it stands as far as links are concerned.
+/// A page whose links are checked.
 #[derive(Clone, Debug)]
-pub struct Placed {
+pub struct Document {
     /// Its text.
     pub text: String,
-    /// Its place, relative to the root of the documentation.
-    pub place: PathBuf,
+    /// The path that its links are resolved against, relative to the repository.
+    pub path: PathBuf,
 }
 
-/// The fragment of a heading, as GitHub makes it: lower case, blanks to hyphens, letters, digits, hyphens and underscores only.
+/// The fragment of a heading, as GitHub derives it: in lower case, with hyphens for spaces and no punctuation except `-` and `_`.
 pub fn fragment(heading: &str) -> String {
     let kept = heading.trim().to_lowercase();
     kept.chars().filter(|c| c.is_alphanumeric() || matches!(c, ' ' | '-' | '_')).map(|c| if c == ' ' { '-' } else { c }).collect()
 }
 
-/// Lines outside of blocks, with their numbers from 1.
+/// The lines outside code blocks, numbered from 1.
 fn prose(text: &str) -> impl Iterator<Item = (usize, &str)> {
     let mut inside = false;
     text.lines().enumerate().filter_map(move |(index, line)| {
@@ -43,7 +43,7 @@ fn fragments(text: &str) -> Vec<String> {
     found
 }
 
-/// The targets of the inline links of a line, code spans left out.
+/// The targets of the inline links of a line, ignoring code spans.
 fn targets(line: &str) -> Vec<String> {
     let mut plain = String::new();
     for (index, part) in line.split('`').enumerate() {
@@ -74,9 +74,9 @@ fn normal(path: &Path) -> PathBuf {
     out
 }
 
-/// Every link that leads nowhere, as `page:line: target`.
-pub fn broken(pages: &[Placed], exists: &dyn Fn(&Path) -> bool) -> Vec<String> {
-    let known: BTreeMap<PathBuf, Vec<String>> = pages.iter().map(|page| (normal(&page.place), fragments(&page.text))).collect();
+/// Every broken link, as `page:line: target`. `exists` decides about targets that are not among the pages.
+pub fn broken(pages: &[Document], exists: &dyn Fn(&Path) -> bool) -> Vec<String> {
+    let known: BTreeMap<PathBuf, Vec<String>> = pages.iter().map(|page| (normal(&page.path), fragments(&page.text))).collect();
     let mut wrong = Vec::new();
     for page in pages {
         for (line, text) in prose(&page.text) {
@@ -85,14 +85,14 @@ pub fn broken(pages: &[Placed], exists: &dyn Fn(&Path) -> bool) -> Vec<String> {
                     continue;
                 }
                 let (file, fragment) = target.split_once('#').map_or((target.as_str(), None), |(file, fragment)| (file, Some(fragment)));
-                let place = if file.is_empty() { normal(&page.place) } else { normal(&page.place.parent().unwrap_or(Path::new("")).join(file)) };
-                let found = match (known.get(&place), fragment) {
+                let path = if file.is_empty() { normal(&page.path) } else { normal(&page.path.parent().unwrap_or(Path::new("")).join(file)) };
+                let found = match (known.get(&path), fragment) {
                     (Some(fragments), Some(fragment)) => fragments.iter().any(|known| known == fragment),
                     (Some(_), None) => true,
-                    (None, _) => exists(&place),
+                    (None, _) => exists(&path),
                 };
                 if !found {
-                    wrong.push(format!("{}:{line}: {target}", page.place.display()));
+                    wrong.push(format!("{}:{line}: {target}", page.path.display()));
                 }
             }
         }
@@ -105,7 +105,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn fragments_are_made_as_on_the_web() {
+    fn fragments_are_derived_as_on_github() {
         assert_eq!(fragment("Refresh age"), "refresh-age");
         assert_eq!(fragment("create_before_destroy"), "create_before_destroy");
         assert_eq!(fragment("What's new?"), "whats-new");
@@ -113,7 +113,7 @@ mod tests {
 
     #[test]
     fn broken_links_are_named() {
-        let page = |place: &str, text: &str| Placed { text: text.into(), place: place.into() };
+        let page = |path: &str, text: &str| Document { text: text.into(), path: path.into() };
         let pages = [
             page(
                 "a/one.md",

@@ -1,11 +1,15 @@
-//! What the integration tests share.
+//! Helpers for the integration tests.
 
 pub mod binaries;
 pub mod cluster;
+pub mod conformance;
 pub mod guest;
+pub mod landlock;
 pub mod links;
 pub mod page;
 pub mod parts;
 pub mod root;
 pub mod sandbox;
 pub mod services;
+pub mod skip;
+pub mod sources;

@@ -1,20 +1,20 @@
-//! Pages of documentation as tests: their blocks are run and what they print is compared.
+//! Runs the code blocks of a documentation page, and compares their output with what the page shows.
 //!
 //! | block | meaning |
 //! |---|---|
 //! | `cue file=NAME` | writes the file; other `cue` blocks are only shown |
-//! | `sh run [exit=N]` | runs in bash, without `-e`, stdout and stderr in one pipe; the exit code is N, else 0 |
-//! | `text out` | what the commands since the last `sh run` block printed |
+//! | `sh run [exit=N]` | runs in bash, without `-e`, stdout and stderr in one pipe; the exit code must be N, by default 0 |
+//! | `text out` | the expected output of the preceding `sh run` block |
 //!
 //! All blocks of a page share one directory, which is empty at first. The output of a `sh run` block is ignored unless a `text out`
-//! block follows. In expected output, `<word>` stands for anything on the line, and a line with only `…` for any number of lines.
-//! Blank lines at both ends and a missing last line break do not count.
+//! block follows. In expected output, `<word>` matches anything within a line, and a line with only `…` matches any number of lines.
+//! Leading and trailing blank lines and a missing final newline are ignored.
 
-use std::fmt::Write as _;
+use std::fmt::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// In expected output, a line that stands for any number of lines.
+/// In expected output, a line that matches any number of lines.
 const ELISION: &str = "…";
 
 /// What a block does.
@@ -28,7 +28,7 @@ pub enum Action {
     Output,
 }
 
-/// A block that does something.
+/// A block that the runner acts on.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Block {
     /// What it does.
@@ -42,7 +42,7 @@ pub struct Block {
 /// A page of documentation.
 #[derive(Clone, Debug)]
 pub struct Page {
-    /// Where it lies.
+    /// Its path.
     pub path: PathBuf,
     /// Its blocks, in order.
     pub blocks: Vec<Block>,
@@ -53,14 +53,20 @@ pub struct Page {
 pub struct Failure {
     /// Page and line.
     pub place: String,
-    /// What is wrong, with a diff where output differs.
+    /// What is wrong, with a diff if the output differs.
     pub message: String,
+}
+
+impl fmt::Display for Failure {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{}: {}", self.place, self.message)
+    }
 }
 
 /// Reads the blocks of a page.
 ///
 /// # Errors
-/// Where a fence is not closed, an information string is wrong, or an `out` block follows no `run` block.
+/// If a fence is not closed, its info string is invalid, or an `out` block does not follow a `run` block.
 pub fn parse(text: &str) -> Result<Vec<Block>, String> {
     let mut blocks: Vec<Block> = Vec::new();
     let mut lines = text.lines().enumerate();
@@ -85,7 +91,7 @@ pub fn parse(text: &str) -> Result<Vec<Block>, String> {
         }
         if let Some(action) = action {
             if action == Action::Output && !matches!(blocks.last(), Some(Block { action: Action::Run(_), .. })) {
-                return Err(format!("line {}: `text out` follows no `sh run`", index + 1));
+                return Err(format!("line {}: `text out` must follow a `sh run` block", index + 1));
             }
             blocks.push(Block { action, text, line: index + 1 });
         }
@@ -93,7 +99,7 @@ pub fn parse(text: &str) -> Result<Vec<Block>, String> {
     Ok(blocks)
 }
 
-/// What an information string asks for.
+/// The action for a fence's info string.
 fn action(info: &str) -> Result<Option<Action>, String> {
     let mut words = info.split_whitespace();
     let language = words.next().unwrap_or_default();
@@ -101,8 +107,8 @@ fn action(info: &str) -> Result<Option<Action>, String> {
     match (language, rest.as_slice()) {
         (_, [file]) if file.starts_with("file=") => {
             let name = &file["file=".len()..];
-            let sound = !name.is_empty() && !name.starts_with('/') && !name.split('/').any(|part| part == "..");
-            if sound { Ok(Some(Action::File(name.to_owned()))) } else { Err(format!("{name:?} is no file below the page's directory")) }
+            let is_valid = !name.is_empty() && !name.starts_with('/') && !name.split('/').any(|part| part == "..");
+            if is_valid { Ok(Some(Action::File(name.to_owned()))) } else { Err(format!("{name:?} is not a file in the page's directory")) }
         }
         ("sh", ["run"]) => Ok(Some(Action::Run(0))),
         ("sh", ["run", exit]) => {
@@ -111,7 +117,7 @@ fn action(info: &str) -> Result<Option<Action>, String> {
         }
         ("text", ["out"]) => Ok(Some(Action::Output)),
         (_, []) => Ok(None),
-        _ => Err(format!("the block's head {info:?} is not known")),
+        _ => Err(format!("unknown info string {info:?}")),
     }
 }
 
@@ -133,7 +139,7 @@ fn lines_match(expected: &[&str], printed: &[&str]) -> bool {
     expected.len() == printed.len() && expected.iter().zip(printed).all(|(expected, printed)| line_matches(expected, printed))
 }
 
-/// The lines without blank ones at both ends.
+/// The lines, without leading and trailing blank ones.
 fn trimmed(text: &str) -> Vec<&str> {
     let lines: Vec<&str> = text.lines().map(|line| line.trim_end_matches('\r')).collect();
     let blank = |line: &&str| line.trim().is_empty();
@@ -142,7 +148,7 @@ fn trimmed(text: &str) -> Vec<&str> {
     lines[start..end].to_vec()
 }
 
-/// Whether a line is as expected: `<word>` stands for anything.
+/// Whether a line is as expected: `<word>` matches anything.
 fn line_matches(expected: &str, printed: &str) -> bool {
     let parts = fixed_parts(expected);
     let [first, rest @ ..] = parts.as_slice() else { return false };
@@ -155,7 +161,7 @@ fn line_matches(expected: &str, printed: &str) -> bool {
     remaining.ends_with(last)
 }
 
-/// The texts between the placeholders.
+/// The text between the placeholders.
 fn fixed_parts(expected: &str) -> Vec<&str> {
     let mut parts = Vec::new();
     let (mut start, mut from) = (0, 0);
@@ -178,14 +184,14 @@ impl Page {
     /// Reads a page.
     ///
     /// # Errors
-    /// Where it cannot be read or its blocks are malformed.
+    /// If it cannot be read or its blocks are malformed.
     pub fn load(path: &Path) -> Result<Self, Failure> {
         let fail = |message: String| Failure { place: path.display().to_string(), message };
         let text = std::fs::read_to_string(path).map_err(|error| fail(error.to_string()))?;
         Ok(Self { path: path.to_owned(), blocks: parse(&text).map_err(fail)? })
     }
 
-    /// Runs the page in a directory with `environment` (an empty one, `pravo` on the PATH). Stops at the first failure: what follows rests on it.
+    /// Runs the page in an empty directory, with these extra variables. Stops at the first failure, because later blocks depend on earlier ones.
     ///
     /// # Errors
     /// The failure, with page, line and what differs.
@@ -214,7 +220,7 @@ impl Page {
     }
 }
 
-/// Runs a script with both streams in one pipe; 128 + signal where it was killed.
+/// Runs a script with stdout and stderr in one pipe. If a signal kills it, the exit code is 128 plus the signal.
 fn bash(script: &str, directory: &Path, environment: &[(String, String)]) -> std::io::Result<(i32, String)> {
     use std::io::Read as _;
     let (mut reader, writer) = std::io::pipe()?;
@@ -223,7 +229,7 @@ fn bash(script: &str, directory: &Path, environment: &[(String, String)]) -> std
     command.stdin(Stdio::null()).stdout(writer.try_clone()?).stderr(writer);
     command.envs(environment.iter().map(|(name, value)| (name, value)));
     let mut child = command.spawn()?;
-    // The command holds the last writing ends: without them the pipe ends with the script.
+    // The command still holds the pipe's write ends. Close them, so that reading stops when the script exits.
     drop(command);
     let mut output = Vec::new();
     reader.read_to_end(&mut output)?;
@@ -260,7 +266,7 @@ fn difference(expected: &str, printed: &str) -> String {
 /// Every page below a directory, sorted.
 ///
 /// # Errors
-/// Where the directory cannot be read.
+/// If the directory cannot be read.
 pub fn pages_below(directory: &Path) -> std::io::Result<Vec<PathBuf>> {
     let mut found = Vec::new();
     let mut open = vec![directory.to_owned()];
@@ -310,7 +316,7 @@ mod tests {
     }
 
     #[test]
-    fn blocks_are_found_by_their_heads() {
+    fn blocks_are_found_by_their_info_strings() {
         let page = "x\n```cue\na: 1\n```\n```cue file=d/main.cue\nb: 1\n\n```\n```sh run exit=2\nfalse\n```\n```text out\n```\n```sh\nshown\n```\n";
         let blocks = parse(page).unwrap();
         let actions: Vec<_> = blocks.iter().map(|block| (block.action.clone(), block.text.as_str(), block.line)).collect();

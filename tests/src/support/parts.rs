@@ -1,23 +1,24 @@
 //! The real programs that some tests run against. `.ci/parts` installs them.
 //!
-//! A test that lacks one is skipped and says so, unless `PRAVO_TEST_REAL_PARTS` is set: then it fails.
+//! A function that returns `None` has already reported the test as skipped (see [`skip`]), so the test only has to return.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use super::sandbox::repository;
+use super::skip::skip;
 
 /// How long a server may take to listen, on a busy machine.
-pub const PATIENCE: Duration = Duration::from_secs(180);
+pub const START_TIMEOUT: Duration = Duration::from_secs(180);
 
 /// A program on the PATH.
 pub fn program(name: &str) -> Option<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let found = std::env::split_paths(&path).map(|directory| directory.join(name)).find(|file| file.is_file());
-    found.or_else(|| skip(&format!("{name} is not on the PATH")))
+    found.or_else(|| skip(&format!("{name} is not on the PATH; see .ci/parts")))
 }
 
 /// A mirror in Terraform's layout that has the AWS provider.
@@ -30,21 +31,19 @@ pub fn service_provider_directory() -> Option<PathBuf> {
     directory("PRAVO_TEST_SERVICE_PROVIDER_DIR")
 }
 
+/// Linux's `/proc`, for tests that inspect other processes.
+pub fn proc_directory() -> Option<&'static Path> {
+    Some(Path::new("/proc")).filter(|directory| directory.join("self/status").exists()).or_else(|| skip("this system has no /proc"))
+}
+
 fn directory(variable: &str) -> Option<PathBuf> {
-    std::env::var_os(variable).map(PathBuf::from).or_else(|| skip(&format!("{variable} is not set")))
+    std::env::var_os(variable).map(PathBuf::from).or_else(|| skip(&format!("{variable} is not set; see .ci/parts")))
 }
 
-fn skip<T>(reason: &str) -> Option<T> {
-    assert!(std::env::var_os("PRAVO_TEST_REAL_PARTS").is_none(), "{reason}");
-    // Not `eprintln!`: the harness hides that of a test that passes.
-    let _ = writeln!(std::io::stderr(), "skipped {}: {reason}; see .ci/parts", std::thread::current().name().unwrap_or("a test"));
-    None
-}
-
-/// A loopback port on which nobody listens now.
+/// A loopback port that is currently unused.
 ///
 /// # Panics
-/// Where there is none.
+/// If there is none.
 pub fn free_port() -> u16 {
     TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).and_then(|listener| listener.local_addr()).expect("a port is free").port()
 }
@@ -58,23 +57,23 @@ pub struct Server {
 }
 
 impl Server {
-    /// Starts a command and waits until the port takes connections.
+    /// Starts a command and waits until the port accepts connections.
     ///
     /// # Panics
-    /// Where it ends before that, or never listens.
+    /// If it exits before that, or never listens.
     pub fn start(command: &mut Command, port: u16) -> Self {
         let child = command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().expect("the server starts");
         let mut server = Self { child, port };
         let started = Instant::now();
         while TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_err() {
-            assert!(matches!(server.child.try_wait(), Ok(None)), "{command:?} has ended");
-            assert!(started.elapsed() < PATIENCE, "{command:?} does not listen");
+            assert!(matches!(server.child.try_wait(), Ok(None)), "{command:?} exited before it was ready");
+            assert!(started.elapsed() < START_TIMEOUT, "{command:?} did not start listening in time");
             std::thread::sleep(Duration::from_millis(50));
         }
         server
     }
 
-    /// moto, which answers the API of AWS.
+    /// Starts moto, a mock of the AWS API.
     pub fn moto() -> Option<Self> {
         let port = free_port();
         Some(Self::start(Command::new(program("moto_server")?).args(["-H", "127.0.0.1", "-p", &port.to_string()]), port))
@@ -85,10 +84,10 @@ impl Server {
         format!("http://127.0.0.1:{}", self.port)
     }
 
-    /// Sends an HTTP request with one header of the caller's, and returns the status and the body of the answer.
+    /// Sends an HTTP request with one extra header, and returns the status and body of the response.
     ///
     /// # Panics
-    /// Where it gets no answer.
+    /// If there is no response.
     pub fn request(&self, method: &str, path: &str, header: &str, body: &str) -> (u16, String) {
         let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, self.port)).expect("the server listens");
         let head = format!("{method} {path} HTTP/1.0\r\nHost: 127.0.0.1:{}\r\n{header}\r\nContent-Length: {}", self.port, body.len());
@@ -107,7 +106,7 @@ impl Drop for Server {
     }
 }
 
-/// A script that runs servers until its standard input ends, which happens when this is dropped or the test is killed.
+/// A script that runs servers until its standard input is closed, which happens when this is dropped or the test is killed.
 #[derive(Debug)]
 pub struct Script(Child);
 
@@ -115,17 +114,17 @@ impl Script {
     /// Starts a script, and returns it with the line that it prints when its servers are ready.
     ///
     /// # Panics
-    /// Where it ends before that.
+    /// If it exits before that.
     pub fn start(command: &mut Command) -> (Self, String) {
         let mut script = Self(command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("the script starts"));
         let line = BufReader::new(script.0.stdout.as_mut().expect("it is piped")).lines().map_while(Result::ok).next();
-        (script, line.unwrap_or_else(|| panic!("{command:?} has ended")))
+        (script, line.unwrap_or_else(|| panic!("{command:?} exited before it was ready")))
     }
 
     /// Starts a store of `tests/bench/stores.py`, and returns it with its port. The store needs the program `needs`.
     ///
     /// # Panics
-    /// Where it does not start.
+    /// If it does not start.
     pub fn store(kind: &str, needs: &str) -> Option<(Self, u16)> {
         program(needs)?;
         let (script, port) = Self::start(Command::new(program("python3")?).arg("-B").arg(repository().join("tests/bench/stores.py")).arg(kind));

@@ -19,7 +19,7 @@ pub struct Root {
 }
 
 impl Root {
-    /// An empty one.
+    /// An empty root.
     pub fn new() -> Option<Self> {
         let mirrors = [service_provider_directory()?, provider_directory()?].map(|path| format!("  filesystem_mirror {{ path = {path:?} }}\n"));
         let home = Sandbox::new();
@@ -30,7 +30,7 @@ impl Root {
         Some(root)
     }
 
-    /// One with a `main.cue` as [`Root::declare`] writes it, after `pravo init`.
+    /// A root with a `main.cue` as [`Root::declare`] writes it, after `pravo init`.
     #[track_caller]
     pub fn initialised(providers: &[&str], declarations: &str) -> Option<Self> {
         let root = Self::new()?;
@@ -45,10 +45,10 @@ impl Root {
         self.write("main.cue", format!("package demo\n{imports}{declarations}\n"));
     }
 
-    /// Replaces a text in `main.cue` wherever it stands.
+    /// Replaces every occurrence of a string in `main.cue`.
     ///
     /// # Panics
-    /// Where it is not there.
+    /// If there is none.
     #[track_caller]
     pub fn edit(&self, old: &str, new: &str) {
         let text = self.read("main.cue").unwrap_or_default();
@@ -62,17 +62,17 @@ impl Root {
         self
     }
 
-    /// A command of `pravo` that is ready to be started here; arguments are separated by blanks.
+    /// A `pravo` command that runs in this directory; arguments are separated by spaces.
     pub fn command(&self, line: &str) -> Command {
         let mut command = self.sandbox.command(line);
         command.env_clear().envs(&self.variables);
         command
     }
 
-    /// Runs `pravo`; arguments are separated by blanks.
+    /// Runs `pravo`; arguments are separated by spaces.
     ///
     /// # Panics
-    /// Where it cannot be started.
+    /// If it cannot be started.
     pub fn pravo(&self, line: &str) -> Ran {
         self.command(line).output().expect("pravo can be started").into()
     }
@@ -83,7 +83,7 @@ impl Root {
         self.pravo("apply --auto-approve").exits(0)
     }
 
-    /// Fails the test unless a plan finds no changes, also when it reads every object.
+    /// Fails the test unless a plan finds no changes, even if it refreshes every resource.
     #[track_caller]
     pub fn assert_settled(&self) {
         self.pravo("plan --detailed-exitcode").exits(0);

@@ -1,4 +1,4 @@
-//! A directory of its own for a test, with the `pravo` binary on the PATH and an environment that does not depend on the machine.
+//! A temporary directory for a test, with the `pravo` binary on the PATH and an environment that does not depend on the machine.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
@@ -12,10 +12,10 @@ pub struct Sandbox {
     directory: TempDir,
 }
 
-/// What a command gave.
+/// The result of a command.
 #[derive(Clone, Debug)]
 pub struct Ran {
-    /// The exit code; -1 where it was killed.
+    /// The exit code, or -1 if it was killed.
     pub code: i32,
     /// Standard output.
     pub stdout: String,
@@ -45,7 +45,7 @@ impl Ran {
         self
     }
 
-    /// Fails the test unless standard error holds every text.
+    /// Fails the test unless standard error contains all of these strings.
     #[track_caller]
     pub fn says(self, texts: &[&str]) -> Self {
         for text in texts {
@@ -65,17 +65,17 @@ impl From<Output> for Ran {
     }
 }
 
-/// The `pravo` binary of this build, in a directory of its own where it has its name. Integration tests find it beside them, since cargo
-/// builds it with them; other programs have it built.
+/// The `pravo` binary of this build, linked under that name into a separate directory. Cargo builds it together with the integration
+/// tests; any other program builds it on first use.
 ///
 /// # Panics
-/// Where it cannot be built.
+/// If it cannot be built.
 pub fn binary() -> &'static Path {
     static BINARY: OnceLock<PathBuf> = OnceLock::new();
     BINARY.get_or_init(|| {
-        // Tests lie in target/PROFILE/deps, binaries in target/PROFILE.
+        // Tests are in target/PROFILE/deps, binaries in target/PROFILE.
         let own = std::env::current_exe().expect("a program has a path");
-        let profile = own.ancestors().find(|directory| directory.join("deps").is_dir()).expect("it lies in a target directory");
+        let profile = own.ancestors().find(|directory| directory.join("deps").is_dir()).expect("it is in a target directory");
         let is_test = own.parent().is_some_and(|directory| directory.ends_with("deps"));
         if !is_test {
             build(profile);
@@ -84,11 +84,11 @@ pub fn binary() -> &'static Path {
         let link = directory.join("pravo");
         let target = profile.join("pravo-under-test");
         if std::fs::read_link(&link).ok().as_deref() != Some(&target) {
-            std::fs::create_dir_all(&directory).expect("a directory can be made");
-            // In one step, over a link that came along with a copied target directory: another test process may make it at the same time.
-            let made = directory.join(format!("pravo.{}", std::process::id()));
-            std::os::unix::fs::symlink(&target, &made).expect("a link can be made");
-            std::fs::rename(&made, &link).expect("a link can be moved");
+            std::fs::create_dir_all(&directory).expect("a directory can be created");
+            // Replace the link atomically: a copied target directory has a stale one, and another test process may be doing the same.
+            let temporary = directory.join(format!("pravo.{}", std::process::id()));
+            std::os::unix::fs::symlink(&target, &temporary).expect("a link can be created");
+            std::fs::rename(&temporary, &link).expect("a link can be moved");
         }
         link
     })
@@ -101,7 +101,7 @@ fn build(profile: &Path) {
     if name != "debug" {
         cargo.args(["--profile", name]);
     }
-    cargo.arg("--target-dir").arg(profile.parent().expect("a profile lies in a target directory"));
+    cargo.arg("--target-dir").arg(profile.parent().expect("a profile is in a target directory"));
     let status = cargo.current_dir(repository()).status().expect("cargo runs");
     assert!(status.success(), "the binary could not be built");
 }
@@ -112,7 +112,7 @@ pub fn repository() -> PathBuf {
     tests.parent().unwrap_or(tests).to_owned()
 }
 
-/// The environment of every command: `pravo` on the PATH, compiled code cached in the target directory, nothing of the user's.
+/// The environment of every command: `pravo` on the PATH, compiled code cached in the target directory, and no settings of the user's.
 pub fn environment() -> Vec<(String, String)> {
     let binary = binary();
     let directory = binary.parent().unwrap_or(Path::new("."));
@@ -140,26 +140,26 @@ impl Sandbox {
     /// An empty directory.
     ///
     /// # Panics
-    /// Where none can be made.
+    /// If none can be created.
     pub fn new() -> Self {
-        Self { directory: TempDir::new().expect("a directory can be made") }
+        Self { directory: TempDir::new().expect("a directory can be created") }
     }
 
-    /// With a `main.cue`.
+    /// A directory with a `main.cue`.
     pub fn with(main: &str) -> Self {
         let sandbox = Self::new();
         sandbox.write("main.cue", main);
         sandbox
     }
 
-    /// With a `main.cue`, after `pravo init`.
+    /// A directory with a `main.cue`, after `pravo init`.
     pub fn initialised(main: &str) -> Self {
         let sandbox = Self::with(main);
         sandbox.pravo("init --approve").exits(0);
         sandbox
     }
 
-    /// Where it is.
+    /// Its path.
     pub fn path(&self) -> &Path {
         self.directory.path()
     }
@@ -167,21 +167,21 @@ impl Sandbox {
     /// Writes a file.
     ///
     /// # Panics
-    /// Where it cannot be written.
+    /// If it cannot be written.
     pub fn write(&self, name: &str, contents: impl AsRef<[u8]>) {
         let file = self.path().join(name);
         if let Some(parent) = file.parent() {
-            std::fs::create_dir_all(parent).expect("a directory can be made");
+            std::fs::create_dir_all(parent).expect("a directory can be created");
         }
         std::fs::write(file, contents).expect("a file can be written");
     }
 
-    /// Reads a file, if it is there.
+    /// Reads a file, if it exists.
     pub fn read(&self, name: &str) -> Option<String> {
         std::fs::read_to_string(self.path().join(name)).ok()
     }
 
-    /// A command of `pravo` that is ready to be started here; arguments are separated by blanks.
+    /// A `pravo` command that runs in this directory; arguments are separated by spaces.
     pub fn command(&self, line: &str) -> Command {
         let mut command = Command::new(binary());
         command.args(line.split_whitespace()).current_dir(self.path()).stdin(Stdio::null());
@@ -189,18 +189,18 @@ impl Sandbox {
         command
     }
 
-    /// Runs `pravo`; arguments are separated by blanks.
+    /// Runs `pravo`; arguments are separated by spaces.
     ///
     /// # Panics
-    /// Where it cannot be started.
+    /// If it cannot be started.
     pub fn pravo(&self, line: &str) -> Ran {
         self.command(line).output().expect("pravo can be started").into()
     }
 
-    /// Every file below the directory with its contents, but for caches: to show that nothing changed.
+    /// Every file in the directory with its contents, except for caches. Tests use this to show that nothing changed.
     ///
     /// # Panics
-    /// Where one cannot be read.
+    /// If one cannot be read.
     pub fn files(&self) -> Vec<(PathBuf, Vec<u8>)> {
         let mut found = Vec::new();
         let mut open = vec![self.path().to_owned()];

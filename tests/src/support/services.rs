@@ -1,13 +1,13 @@
 //! Vault, PostgreSQL and a mock of AWS on loopback, each stopped when it is dropped.
 //!
-//! `settings` gives the CUE fields with which an instance of the service's provider logs in as the administrator.
+//! `settings` returns the CUE fields with which an instance of the service's provider logs in as the administrator.
 
 use std::process::Command;
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
-use super::parts::{PATIENCE, Script, Server, free_port, program};
+use super::parts::{START_TIMEOUT, Script, Server, free_port, program};
 use super::sandbox::Ran;
 
 /// Vault in development mode. Its root token is `root`, and `secret/` is a key-value store of version 2.
@@ -35,7 +35,7 @@ impl Vault {
         let started = Instant::now();
         // Mounting `secret/` is the last step of its start.
         while vault.request("GET", "secret/config", "").0 != 200 {
-            assert!(started.elapsed() < PATIENCE, "Vault does not become ready");
+            assert!(started.elapsed() < START_TIMEOUT, "Vault did not become ready in time");
             std::thread::sleep(Duration::from_millis(50));
         }
         vault
@@ -54,7 +54,7 @@ impl Vault {
     /// The `data` at a path such as `sys/policies/acl?list=true`; null if nothing is there.
     ///
     /// # Panics
-    /// Where Vault refuses.
+    /// If Vault refuses.
     #[track_caller]
     pub fn read(&self, path: &str) -> Value {
         match self.request("GET", path, "") {
@@ -67,14 +67,14 @@ impl Vault {
     /// Writes to a path.
     ///
     /// # Panics
-    /// Where Vault refuses.
+    /// If Vault refuses.
     #[track_caller]
     pub fn write(&self, path: &str, data: &Value) {
         let (status, body) = self.request("POST", path, &data.to_string());
         assert!(matches!(status, 200 | 204), "writing {path}: {status} {body}");
     }
 
-    /// Any request below `/v1/` with the root token; the status and the body of the answer.
+    /// Sends a request below `/v1/` with the root token, and returns the status and body of the response.
     pub fn request(&self, method: &str, path: &str, body: &str) -> (u16, String) {
         self.0.request(method, &format!("/v1/{path}"), "X-Vault-Token: root", body)
     }
@@ -105,10 +105,10 @@ impl Postgres {
         format!(r#"host: "127.0.0.1", port: {}, sslmode: "disable""#, self.port)
     }
 
-    /// Runs a statement as the superuser in the database `postgres`, and returns its rows, one a line.
+    /// Runs a statement as the superuser in the database `postgres`, and returns its rows, one per line.
     ///
     /// # Panics
-    /// Where it fails.
+    /// If it fails.
     #[track_caller]
     pub fn sql(&self, statement: &str) -> String {
         self.psql("pravo", "test", "postgres", statement).exits(0).stdout.trim_end().to_owned()
@@ -122,7 +122,7 @@ impl Postgres {
     /// Runs a statement as any user in any database.
     ///
     /// # Panics
-    /// Where `psql` cannot be started.
+    /// If `psql` cannot be started.
     pub fn psql(&self, user: &str, password: &str, database: &str, statement: &str) -> Ran {
         let mut command = Command::new("psql");
         command.args(["-XqAt", "-h", "127.0.0.1", "-p", &self.port.to_string(), "-U", user, "-d", database, "-c", statement]);
@@ -130,7 +130,7 @@ impl Postgres {
     }
 }
 
-/// The fields, but for the region and the keys, that point `hashicorp/aws` at [`Server::moto`] for these services. STS and IAM are always among them.
+/// The fields, except for the region and the keys, that point `hashicorp/aws` at [`Server::moto`] for these services. STS and IAM are always included.
 pub fn aws_settings(moto: &Server, services: &[&str]) -> String {
     let endpoints: Vec<String> = ["iam", "sts"].iter().chain(services).map(|service| format!("{service}: {:?}", moto.url())).collect();
     format!("skip_metadata_api_check: true, s3_use_path_style: true, endpoints: {{{}}}", endpoints.join(", "))

@@ -1,22 +1,18 @@
-//! What a binary can reach, tried by the provider itself on files and listeners of the test.
+//! What a binary provider can access. The provider itself tries to open files and listeners that the test has set up.
 
-use std::io::Write as _;
 use std::net::TcpListener;
 use std::os::unix::fs::PermissionsExt as _;
 use std::os::unix::net::UnixListener;
 
 use pravo_registry::binary::Platform;
+use pravo_tests::support::landlock::Restriction;
 
 use super::*;
 
-/// Whether `init` promises on this system to confine something.
-fn confines(what: &str) -> bool {
-    let line = pravo_legacy::confinement();
-    let is_promised = line.split("but not").next().unwrap().contains(what);
-    if !is_promised {
-        let _ = writeln!(std::io::stderr(), "skipped the confinement of {what}: {line}");
-    }
-    is_promised
+/// An initialised root, or `None` if Go is missing or the kernel cannot enforce the restriction.
+fn confined(restriction: Restriction, instance: &str) -> Option<Sandbox> {
+    restriction.require()?;
+    fixture("framework", instance, "")
 }
 
 fn probe(sandbox: &Sandbox, attempt: &str) -> Command {
@@ -30,9 +26,18 @@ fn is_denied(sandbox: &Sandbox, attempt: &str, advice: &str) {
 }
 
 #[test]
+fn pravo_promises_what_the_kernel_can_enforce() {
+    let line = pravo_legacy::confinement();
+    let (promised, _) = line.split_once("but not").expect("the line also says what is not confined");
+    for (restriction, words) in [(Restriction::Files, "files"), (Restriction::Ports, "TCP ports"), (Restriction::UnixSockets, "Unix sockets")] {
+        assert_eq!(promised.contains(words), restriction.is_supported(), "{words}: {line}");
+    }
+}
+
+#[test]
 fn files_beyond_the_grants_are_denied() {
     let instance = r#"$p: $allow: fs: [{path: "in", access: "read"}, {path: "out", access: "write"}]"#;
-    let Some(sandbox) = fixture("framework", instance, "").filter(|_| confines("files")) else { return };
+    let Some(sandbox) = confined(Restriction::Files, instance) else { return };
     sandbox.write("in/file", "granted");
     sandbox.write("secret", "not granted");
     std::os::unix::fs::symlink("../secret", sandbox.path().join("in/link")).unwrap();
@@ -43,11 +48,15 @@ fn files_beyond_the_grants_are_denied() {
         is_denied(&sandbox, attempt, "$allow: fs:");
     }
     run(probe(&sandbox, "read secret").env("PRAVO_UNCONFINED", "test/framework")).exits(0);
-    if confines("Unix sockets") {
-        let _listeners = ["socket", "out/socket"].map(|name| UnixListener::bind(sandbox.path().join(name)).unwrap());
-        run(&mut probe(&sandbox, "socket out/socket")).exits(0);
-        is_denied(&sandbox, "socket socket", "$allow: fs:");
-    }
+}
+
+#[test]
+fn unix_sockets_beyond_the_grants_are_denied() {
+    let Some(sandbox) = confined(Restriction::UnixSockets, r#"$p: $allow: fs: [{path: "out", access: "write"}]"#) else { return };
+    std::fs::create_dir_all(sandbox.path().join("out")).unwrap();
+    let _listeners = ["socket", "out/socket"].map(|name| UnixListener::bind(sandbox.path().join(name)).unwrap());
+    run(&mut probe(&sandbox, "socket out/socket")).exits(0);
+    is_denied(&sandbox, "socket socket", "$allow: fs:");
 }
 
 #[test]
@@ -55,7 +64,7 @@ fn ports_beyond_the_grants_are_denied() {
     let listeners = [(); 2].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
     let [granted, other] = listeners.each_ref().map(|listener| listener.local_addr().unwrap().port());
     for instance in [format!("$p: $allow: net: [\"127.0.0.1:{granted}\"]"), format!("$p: region: \"http://127.0.0.1:{granted}\"")] {
-        let Some(sandbox) = fixture("framework", &instance, "").filter(|_| confines("TCP ports")) else { return };
+        let Some(sandbox) = confined(Restriction::Ports, &instance) else { return };
         run(&mut probe(&sandbox, &format!("port {granted}"))).exits(0);
         is_denied(&sandbox, &format!("port {other}"), "$allow: net:");
     }
@@ -74,7 +83,7 @@ fn the_environment_is_cut_down_and_a_wider_grant_needs_approval() {
 
 #[test]
 fn mptcp_and_fast_open_do_not_get_around_the_port_rule() {
-    let Some(sandbox) = fixture("framework", "", "").filter(|_| confines("TCP ports")) else { return };
+    let Some(sandbox) = confined(Restriction::Ports, "") else { return };
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     listener.set_nonblocking(true).unwrap();
     for (way, error) in [("mptcp", "protocol not supported"), ("fastopen", "operation not supported")] {
@@ -97,7 +106,7 @@ fn a_grant_in_the_home_directory_works_and_needs_its_own_approval() {
     assert_eq!(output(&sandbox, "out"), r#""at home""#);
 }
 
-/// Runs a shell script in place of a well-known provider. It gives no handshake, so pravo quotes its first line.
+/// Runs a shell script in place of a well-known provider. It does not complete the handshake, so pravo quotes its first line.
 fn stand_in(package: &str, script: &str, home: &Sandbox, variables: &[(&str, &str)]) -> Ran {
     let sandbox = Sandbox::with(&format!("package demo\n\nimport p \"pravo.dev/providers/{package}\"\n\n$p: p.#Provider\n"));
     let (mirror, name) = (Sandbox::new(), package.rsplit('/').next().unwrap());

@@ -6,6 +6,8 @@ use std::time::{Duration, Instant};
 
 use pravo_tests::support::binaries::executable;
 
+use pravo_tests::support::parts::proc_directory;
+
 use super::*;
 
 const OBJECT: &str = "it: $p.#Resource.trace_object & {name: \"a\"}";
@@ -70,9 +72,9 @@ fn waiting() -> Option<(Sandbox, Child)> {
     Some((sandbox, apply))
 }
 
-/// Whether a private directory or, where the system tells, a process is left.
+/// Whether a provider's process or its private directory is left.
 fn has_remains(sandbox: &Sandbox) -> bool {
-    let mut processes = std::fs::read_dir("/proc").into_iter().flatten().flatten();
+    let mut processes = proc_directory().into_iter().flat_map(|directory| directory.read_dir().unwrap()).flatten();
     let works_here = processes.any(|process| process.path().join("cwd").read_link().is_ok_and(|directory| directory == sandbox.path()));
     works_here || sandbox.path().join("tmp").read_dir().unwrap().next().is_some()
 }

@@ -4,6 +4,7 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use pravo_model::Path;
+use pravo_tests::support::parts::proc_directory;
 
 use super::*;
 
@@ -110,9 +111,8 @@ async fn a_process_has_its_own_group_and_gains_no_privileges() {
     let Some(it) = Tested::binary("framework").await else { return };
     let pid = probe(&it, "pid").await;
     assert_eq!(probe(&it, "group").await, pid);
-    if cfg!(target_os = "linux") {
-        assert!(std::fs::read_to_string(format!("/proc/{}/status", pid.as_str().unwrap())).unwrap().contains("NoNewPrivs:\t1"));
-    }
+    let Some(processes) = proc_directory() else { return };
+    assert!(std::fs::read_to_string(processes.join(pid.as_str().unwrap()).join("status")).unwrap().contains("NoNewPrivs:\t1"));
 }
 
 #[tokio::test]

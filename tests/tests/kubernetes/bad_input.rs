@@ -1,8 +1,10 @@
-//! Wrong kubeconfigs and wrong manifests.
+//! Invalid kubeconfigs and manifests.
 
 use super::cluster::{APPLY, Cluster, declare, object, run};
 
-pub fn kubeconfigs(cluster: &Cluster) {
+#[test]
+fn kubeconfigs() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let good = format!("a: {}, b: {}", object("ConfigMap", "bad", "manifest: data: a: \"1\""), object("ConfigMap", "worse", ""));
     let project = cluster.project(&good);
     for (old, new, words) in [
@@ -23,7 +25,9 @@ pub fn kubeconfigs(cluster: &Cluster) {
     run(&project, "plan", 1, &["certificate does not fit"]);
 }
 
-pub fn manifests(cluster: &Cluster) {
+#[test]
+fn manifests() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let project = cluster.project("");
     let cases = [
         (r#"apiVersion: "v1", metadata: name: "a""#, "The manifest has no kind"),

@@ -3,6 +3,8 @@
 use std::io::{BufRead, BufReader};
 use std::ops::Deref;
 use std::process::{Child, Stdio};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::time::Duration;
 
 use pravo_tests::support::cluster::ApiServer;
 use pravo_tests::support::sandbox::{Ran, Sandbox};
@@ -18,12 +20,38 @@ pub const APPLY: &str = "apply --auto-approve";
 pub const DESTROY: &str = "destroy --auto-approve --json";
 pub const CHECK: &str = "plan --refresh=all --detailed-exitcode";
 
-/// An API server with the controllers that the cases need.
+const CONTROLLERS: &str = "namespace,serviceaccount,garbagecollector,deployment,replicaset,statefulset";
+
+/// How long the cluster keeps running without a test, in case another one follows.
+const IDLE_SECONDS: u32 = 5;
+
+/// An API server with the controllers that the tests need.
 pub struct Cluster(ApiServer);
 
 impl Cluster {
-    pub fn start() -> Option<Self> {
-        ApiServer::with_controllers("namespace,serviceaccount,garbagecollector,deployment,replicaset,statefulset").map(Self)
+    /// The cluster that all tests share. The first test starts it. It stops soon after the last one, or when this process ends.
+    pub fn shared() -> Option<Arc<Self>> {
+        static RUNNING: Mutex<Weak<Cluster>> = Mutex::new(Weak::new());
+        let mut running = RUNNING.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(cluster) = running.upgrade() {
+            return Some(cluster);
+        }
+        let cluster = Arc::new(Self(ApiServer::with_controllers(CONTROLLERS)?));
+        // Compile the component once, rather than in every test that is waiting.
+        drop(cluster.project(""));
+        *running = Arc::downgrade(&cluster);
+        Arc::clone(&cluster).keep_until_idle();
+        Some(cluster)
+    }
+
+    fn keep_until_idle(self: Arc<Self>) {
+        std::thread::spawn(move || {
+            let mut idle = 0;
+            while idle < IDLE_SECONDS {
+                std::thread::sleep(Duration::from_secs(1));
+                idle = if Arc::strong_count(&self) == 1 { idle + 1 } else { 0 };
+            }
+        });
     }
 
     /// An initialised project with these declarations.
@@ -69,7 +97,7 @@ pub fn definition(kind: &str) -> String {
     )
 }
 
-/// A resource of such a kind.
+/// A resource of a kind that [`definition`] defines.
 pub fn custom(kind: &str, fields: &str) -> String {
     object(kind, "a", fields).replacen("v1", "example.net/v1", 1)
 }
@@ -79,7 +107,7 @@ fn await_line(child: &mut Child, words: &str) {
     assert!(lines.any(|line| line.contains(words)), "it ended without {words:?}");
 }
 
-/// Starts a command, and returns while it runs, once it has printed these words.
+/// Starts a command, and returns it, still running, once it has printed these words.
 pub fn run_until(project: &Sandbox, line: &str, words: &str) -> Child {
     let mut child = project.command(line).stdout(Stdio::piped()).spawn().expect("pravo starts");
     await_line(&mut child, words);
@@ -91,7 +119,7 @@ pub fn finish(command: Child) {
     Ran::from(command.wait_with_output().expect("it ends")).exits(0);
 }
 
-/// Runs a command, checks its exit code and some of its words, and gives all that it printed.
+/// Runs a command, checks its exit code and that it printed these words, and returns all of its output.
 #[track_caller]
 pub fn run(project: &Sandbox, line: &str, code: i32, words: &[&str]) -> String {
     let ran = project.pravo(line);

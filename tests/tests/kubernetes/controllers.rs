@@ -11,7 +11,7 @@ fn workload(kind: &str, name: &str, fields: &str) -> String {
     )
 }
 
-/// Does what the kubelet would for the only pod, and gives its name.
+/// Marks an app's only pod as ready, as the kubelet would, and returns its name.
 fn start_pod(cluster: &Cluster, app: &str) -> String {
     let pod = cluster.kubectl(&format!("get pods -l app={app} -o name"));
     let ready = r#"{"status":{"phase":"Running","conditions":[{"type":"Ready","status":"True"}]}}"#;
@@ -19,7 +19,9 @@ fn start_pod(cluster: &Cluster, app: &str) -> String {
     pod
 }
 
-pub fn rollout_and_orphans(cluster: &Cluster) {
+#[test]
+fn rollout_and_orphans() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let fields = r#"wait: rollout: true, deletion: "Orphan""#;
     let project = cluster.project(&format!("{}, ready: a.object.status.readyReplicas", workload("Deployment", "rolled", fields)));
     let applying = run_until(&project, "apply --auto-approve --json", "0 of 1 pods are available");
@@ -37,7 +39,9 @@ pub fn rollout_and_orphans(cluster: &Cluster) {
     assert_eq!(cluster.kubectl("get replicasets -l app=rolled -o jsonpath={..ownerReferences}"), "");
 }
 
-pub fn foreground_deletion(cluster: &Cluster) {
+#[test]
+fn foreground_deletion() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let project = cluster.project(&workload("StatefulSet", "held", r#"wait: rollout: true, deletion: "Foreground""#));
     let applying = run_until(&project, "apply --auto-approve --json", "0 of 1 pods are ready");
     start_pod(cluster, "held");
@@ -49,7 +53,9 @@ pub fn foreground_deletion(cluster: &Cluster) {
     assert_eq!(cluster.kubectl("get statefulset/held pod/held-0 --ignore-not-found"), "");
 }
 
-pub fn namespace_deletion(cluster: &Cluster) {
+#[test]
+fn namespace_deletion() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let project = cluster.project(&format!("a: {}", object("Namespace", "stuck", "")));
     run(&project, APPLY, 0, &[]);
     cluster.kubectl("-n stuck create configmap theirs");
@@ -61,7 +67,9 @@ pub fn namespace_deletion(cluster: &Cluster) {
     finish(destroying);
 }
 
-pub fn drift_during_a_wait(cluster: &Cluster) {
+#[test]
+fn drift_during_a_wait() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let project = cluster.project(&format!("a: {}", object("ConfigMap", "meanwhile", r#"manifest: data: a: "1", wait: fields: "data.done": "*""#)));
     let applying = run_until(&project, "apply --auto-approve --json", "data.done is not set");
     cluster.kubectl(r#"patch configmap meanwhile -p {"data":{"a":"theirs","done":"yes"}}"#);

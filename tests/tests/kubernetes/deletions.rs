@@ -1,8 +1,10 @@
-//! No apply deletes more than its plan shows, or an object that it is known not to bring back.
+//! An apply never deletes more than its plan shows, or an object whose replacement is known to fail.
 
 use super::cluster::{APPLY, CHECK, Cluster, DESTROY, custom, declare, definition, object, run};
 
-pub fn contents(cluster: &Cluster) {
+#[test]
+fn contents() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let (space, kind) = (object("Namespace", "box", ""), definition("Toy"));
     let toy = custom("Toy", r#"manifest: metadata: namespace: "box""#);
     let project = cluster.project(&format!("space: {space}, kind: {kind}, toy: {toy}"));
@@ -18,7 +20,9 @@ pub fn contents(cluster: &Cluster) {
     run(&project, "plan", 1, &["deleting kind would also delete toy", "$forget"]);
 }
 
-pub fn renames(cluster: &Cluster) {
+#[test]
+fn renames() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let service = |namespace: &str, name: &str| {
         let fields =
             format!(r#"manifest: {{metadata: namespace: "{namespace}", spec: {{type: "NodePort", ports: [{{port: 80, nodePort: 30009}}]}}}}"#);
@@ -42,7 +46,9 @@ pub fn renames(cluster: &Cluster) {
     }
 }
 
-pub fn timed_out(cluster: &Cluster) {
+#[test]
+fn timed_out() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let project =
         cluster.project(&format!("a: {}", object("ConfigMap", "late", r#"manifest: metadata: finalizers: ["a.example/b"], timeout: "1s""#)));
     run(&project, APPLY, 0, &[]);

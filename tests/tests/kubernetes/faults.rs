@@ -1,4 +1,4 @@
-//! A server that fails: the error names host and object, and nothing is lost.
+//! If the server fails, the error names the host and the object, and nothing is lost.
 
 use pravo_tests::support::sandbox::{Ran, Sandbox};
 
@@ -34,7 +34,9 @@ fn fails(project: &Sandbox, line: &str, fault: Fault, words: &[&str]) {
     Ran::from(project.command(line).envs(limit).output().expect("pravo starts")).exits(1).says(words);
 }
 
-pub fn failed_reads(cluster: &Cluster) {
+#[test]
+fn failed_reads() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let proxy = Proxy::start(cluster);
     let project = project_at(&proxy.kubeconfig(), &map("read", "1"));
     run(&project, APPLY, 0, &[]);
@@ -46,7 +48,9 @@ pub fn failed_reads(cluster: &Cluster) {
     run(&project, CHECK, 0, &[]);
 }
 
-pub fn failed_writes(cluster: &Cluster) {
+#[test]
+fn failed_writes() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let proxy = Proxy::start(cluster);
     let project = project_at(&proxy.kubeconfig(), &map("written", "1"));
     let object = format!("ConfigMap/default/written on {}", proxy.url);
@@ -65,7 +69,9 @@ pub fn failed_writes(cluster: &Cluster) {
     assert_eq!(cluster.kubectl("get configmap written -o jsonpath={.data.a}"), "1");
 }
 
-pub fn lost_answers(cluster: &Cluster) {
+#[test]
+fn lost_answers() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let proxy = Proxy::start(cluster);
     let project = project_at(&proxy.kubeconfig(), &map("lost", "1"));
     let mut once = Some(Fault::Lose);
@@ -83,7 +89,9 @@ pub fn lost_answers(cluster: &Cluster) {
     assert_eq!(cluster.kubectl("get configmap lost --ignore-not-found"), "");
 }
 
-pub fn misleading_answers(cluster: &Cluster) {
+#[test]
+fn misleading_answers() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let proxy = Proxy::start(cluster);
     let project = project_at(&proxy.kubeconfig(), &map("garbled", "1"));
     for (fault, found) in [(Fault::Garble(500), 1), (Fault::Garble(200), 1), (Fault::Answer(500, JSON, "{}"), 0)] {

@@ -2,13 +2,15 @@
 
 use super::cluster::{APPLY, CHECK, Cluster, DESTROY, custom, declare, definition, finish, object, run, run_until};
 
-pub fn twelve_kinds(cluster: &Cluster) {
+#[test]
+fn twelve_kinds() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let project = cluster.project("$settings: parallelism: 2");
     project.write("kinds.cue", include_str!("kinds.cue"));
     run(&project, APPLY, 0, &["not checked this: the namespace shop", "not checked this: the kind Widget", "12 added"]);
     run(&project, "output address", 0, &[&cluster.kubectl("-n shop get service web -o jsonpath={.spec.clusterIP}")]);
 
-    // Neither a status nor what others add is drift.
+    // Neither a new status nor fields that others add count as drift.
     cluster.kubectl(r#"-n shop patch deployment web --subresource=status -p {"status":{"collisionCount":1}}"#);
     cluster.kubectl(r#"-n shop patch deployment web -p {"spec":{"template":{"spec":{"containers":[{"name":"side","image":"x"}]}}}}"#);
     run(&project, "drift", 0, &[]);
@@ -27,7 +29,9 @@ pub fn twelve_kinds(cluster: &Cluster) {
     assert_eq!(cluster.kubectl("get namespace/shop crd/widgets.example.com --ignore-not-found"), "");
 }
 
-pub fn ownership(cluster: &Cluster) {
+#[test]
+fn ownership() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let taken = object("ConfigMap", "taken", r#"manifest: data: a: "1""#);
     let project = cluster.project(&format!("a: {taken}"));
     run(&project, "plan --out saved", 0, &[]);
@@ -56,7 +60,9 @@ pub fn ownership(cluster: &Cluster) {
     cluster.kubectl("get configmap taken");
 }
 
-pub fn interruptions(cluster: &Cluster) {
+#[test]
+fn interruptions() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let project = cluster.project(&format!("a: {}, done: a.object.data.done", object("ConfigMap", "slow", r#"wait: fields: "data.done": "*""#)));
     let mut killed = run_until(&project, "apply --auto-approve --json", "data.done is not set");
     killed.kill().and_then(|()| killed.wait()).expect("it ends");
@@ -75,7 +81,9 @@ pub fn interruptions(cluster: &Cluster) {
     }
 }
 
-pub fn imports(cluster: &Cluster) {
+#[test]
+fn imports() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let map = |address: &str, data: &str| {
         format!("{address}: {}", object("ConfigMap", "shared", &format!(r#"$import: "ConfigMap/shared", manifest: data: {{{data}}}"#)))
     };
@@ -96,7 +104,9 @@ pub fn imports(cluster: &Cluster) {
     assert_eq!(cluster.kubectl("get configmap shared -o jsonpath={.data}"), r#"{"a":"1"}"#);
 }
 
-pub fn interrupted_before_its_kind_was_known(cluster: &Cluster) {
+#[test]
+fn interrupted_before_its_kind_was_known() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let definition = &format!("kind: {}", definition("Gizmo"));
     let gizmo = custom("Gizmo", r#"wait: condition: "Ready""#);
     let project = cluster.project(&format!("{definition}, a: {gizmo}"));
@@ -108,7 +118,9 @@ pub fn interrupted_before_its_kind_was_known(cluster: &Cluster) {
     assert_eq!(cluster.kubectl("get gizmos.example.net -o name"), "");
 }
 
-pub fn forecast_that_turns_out_wrong(cluster: &Cluster) {
+#[test]
+fn forecast_that_turns_out_wrong() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let source = |value: &str| format!("a: {}", object("ConfigMap", "source", &format!("manifest: data: own: {value:?}")));
     let project = cluster.project(&source("1"));
     run(&project, APPLY, 0, &[]);

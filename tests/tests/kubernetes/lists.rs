@@ -4,7 +4,9 @@ use pravo_tests::support::sandbox::Ran;
 
 use super::cluster::{APPLY, CHECK, Cluster, object, run};
 
-pub fn many_objects(cluster: &Cluster) {
+#[test]
+fn many_objects() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let one = object("ConfigMap", r"many-\(i)", r#"manifest: data: text: "ü\u0085\u007f😀""#);
     let project = cluster.project(&format!(r#"m: {{for i in {:?} {{"\(i)": {one}}}}}"#, Vec::from_iter(0..40)));
     run(&project, APPLY, 0, &["40 added"]);
@@ -21,7 +23,9 @@ pub fn many_objects(cluster: &Cluster) {
     run(&project, CHECK, 2, &["1 to add, 0 to change"]);
 }
 
-pub fn pages(cluster: &Cluster) {
+#[test]
+fn pages() {
+    let Some(cluster) = &Cluster::shared() else { return };
     // kubectl's copy in an annotation doubles their size on the wire, so that the result fits into a transfer and the list does not.
     let item = |name| serde_json::json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": format!("m{name}")}, "data": {"a": "x".repeat(60_000)}});
     cluster.directory.write("paged.json", (0..12).map(|name| item(name).to_string()).collect::<String>());

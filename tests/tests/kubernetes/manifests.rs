@@ -1,4 +1,4 @@
-//! Manifests as people have them.
+//! Manifests from exported YAML and from Go types.
 
 use super::cluster::{APPLY, CHECK, Cluster, run};
 use super::secrets::{assert_hidden, through_a_file};
@@ -13,7 +13,9 @@ o: {for m in yaml.UnmarshalStream(_text) if m != null {(m.kind): $k8s.#Resource.
 o: Deployment: {sensitive: ["spec.template.spec.containers[0].env[0].value"], wait: condition: "Progressing"}
 "#;
 
-pub fn exported_yaml(cluster: &Cluster) {
+#[test]
+fn exported_yaml() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let project = cluster.project("");
     project.write("cue.mod/module.cue", r#"module: "example.com/demo", language: version: "v0.12.0""#);
     project.write("exported.yaml", include_str!("exported.yaml"));
@@ -29,7 +31,9 @@ pub fn exported_yaml(cluster: &Cluster) {
     assert_hidden(&run(&project, "drift --json", 2, &["o.Deployment"]));
 }
 
-pub fn go_types(cluster: &Cluster) {
+#[test]
+fn go_types() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let project = cluster.project("");
     project.write("types.cue", include_str!("go_types.cue"));
     for line in [APPLY, CHECK, "output"] {

@@ -12,13 +12,13 @@ use super::cluster::Cluster;
 pub enum Fault {
     Hang,
     Reset,
-    /// Forwards the request, and half of the answer.
+    /// Forwards the request, and only part of the response.
     Half,
-    /// Forwards the request, and nothing of the answer.
+    /// Forwards the request, but not the response.
     Lose,
-    /// Answers by itself with a status, a content type and a body.
+    /// Responds without forwarding, with a status, a content type and a body.
     Answer(u16, &'static str, &'static str),
-    /// Forwards the request, and answers with this status and a page.
+    /// Forwards the request, and responds with this status and an HTML page.
     Garble(u16),
 }
 
@@ -58,7 +58,7 @@ impl Proxy {
     }
 }
 
-/// One request a connection.
+/// Serves one request per connection.
 fn serve(mut client: TcpStream, upstream: u16, rule: &Mutex<Rule>) -> io::Result<()> {
     let mut start = [0; 1024];
     let length = client.peek(&mut start)?;

@@ -1,8 +1,10 @@
-//! What becomes of a refused dry run: a replacement, a step after another, or an error.
+//! A rejected dry run leads to a replacement, to a step that waits for another one, or to an error.
 
 use super::cluster::{APPLY, CHECK, Cluster, declare, object, run};
 
-pub fn immutable_fields(cluster: &Cluster) {
+#[test]
+fn immutable_fields() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let project = cluster.project("");
     project.write("immutable.cue", include_str!("immutable.cue"));
     run(&project, APPLY, 0, &["14 added"]);
@@ -10,7 +12,9 @@ pub fn immutable_fields(cluster: &Cluster) {
     run(&project, "apply --auto-approve -t n=1", 0, &["14 added, 0 changed, 14 destroyed"]);
 }
 
-pub fn data_is_not_replaced(cluster: &Cluster) {
+#[test]
+fn data_is_not_replaced() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let claim = |size: &str, more: &str| {
         let spec = format!(r#"manifest: spec: {{accessModes: ["ReadWriteOnce"], resources: requests: storage: "{size}"}}"#);
         format!("a: {}, {more}", object("PersistentVolumeClaim", "data", &spec))
@@ -30,7 +34,9 @@ pub fn data_is_not_replaced(cluster: &Cluster) {
     run(&project, "apply --auto-approve --replace a", 0, &["1 added, 0 changed, 1 destroyed"]);
 }
 
-pub fn admission(cluster: &Cluster) {
+#[test]
+fn admission() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let pod = object("Pod", "late", r#"manifest: spec: {serviceAccountName: "late", containers: [{name: "c", image: "i"}]}"#);
     let old = r#"manifest: spec: nodeSelector: "beta.kubernetes.io/os": "linux""#;
     let all = format!("a: {}, b: {pod}, b: {old}, c: {}", object("ConfigMap", "guarded", ""), object("ServiceAccount", "late", ""));
@@ -68,7 +74,9 @@ fn gadget(versions: &[&str], properties: &str, spec: &str) -> String {
     )
 }
 
-pub fn definitions(cluster: &Cluster) {
+#[test]
+fn definitions() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let project = cluster.project("");
     let size = r#"size: type: "integer""#;
     for (versions, properties, spec, code, words) in [

@@ -1,4 +1,4 @@
-//! No output and no plan file has the value of a Secret.
+//! A Secret's value never appears in the output or in a plan file.
 
 use pravo_tests::support::sandbox::Sandbox;
 
@@ -15,13 +15,15 @@ fn saved(project: &Sandbox) -> String {
     String::from_utf8_lossy(&std::fs::read(project.path().join("saved")).expect("it was saved")).into_owned()
 }
 
-/// Applies a saved plan, and gives the file with all that was printed.
+/// Applies a saved plan, and returns the contents of the file together with all output.
 pub fn through_a_file(project: &Sandbox) -> String {
     let printed = ["plan --refresh=all --json --out saved", "show saved", "apply saved", CHECK].map(|line| run(project, line, 0, &[])).concat();
     printed + &saved(project)
 }
 
-pub fn in_every_step(cluster: &Cluster) {
+#[test]
+fn in_every_step() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let declarations = |key: &str, label: &str| {
         let secret = object("Secret", "key", &format!(r#"manifest: stringData: {key}: "hunter-{key}""#));
         let marked = object("ConfigMap", "marked", &format!(r#"manifest: metadata: labels: x: "{label}", sensitive: ["metadata.labels.x"]"#));
@@ -51,7 +53,9 @@ pub fn in_every_step(cluster: &Cluster) {
     assert_hidden(&printed);
 }
 
-pub fn from_a_tag(cluster: &Cluster) {
+#[test]
+fn from_a_tag() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let secret = object("Secret", r"\(_name)", r#"manifest: stringData: url: "db://app:\(_password)@db""#);
     let project = cluster.project(&format!("_name: string @tag(name)\n_password: string @tag(password)\na: {secret}"));
     for summary in ["1 added", "0 added"] {
@@ -72,7 +76,9 @@ pub fn from_a_tag(cluster: &Cluster) {
     assert_hidden(&saved(&project));
 }
 
-pub fn moved_in_a_list(cluster: &Cluster) {
+#[test]
+fn moved_in_a_list() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let spec = r#"manifest: template: spec: containers: [{name: "c", image: "i", env: [{name: "A"}, {name: "B", value: _password}]}], force: true"#;
     let project = cluster.project(&format!("_password: \"hunter-moved\" @sensitive()\na: {}", object("PodTemplate", "moved", spec)));
     assert_hidden(&through_a_file(&project));
@@ -82,7 +88,9 @@ pub fn moved_in_a_list(cluster: &Cluster) {
     assert_hidden(&through_a_file(&project));
 }
 
-pub fn misspelt(cluster: &Cluster) {
+#[test]
+fn misspelt() {
+    let Some(cluster) = &Cluster::shared() else { return };
     let project = cluster.project("");
     for (kind, fields, code, words) in [
         ("Secret", r#"manifest: stringdata: a: "hunter1""#, 1, "no field stringdata"),

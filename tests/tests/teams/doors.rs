@@ -4,9 +4,8 @@
 //! `host/src/approval/guard.rs`, and add a case to `pull_requests.rs` and a line to `docs/concepts/pull-requests.md`. Then list it here.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 
-use pravo_tests::support::sandbox::repository;
+use pravo_tests::support::sources::host_code;
 
 /// What opens a file or starts a program, by itself or in a library.
 const CALLS: &[&str] = &[
@@ -154,24 +153,15 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
     ),
 ];
 
-fn count_calls(directory: &Path, top: &Path, found: &mut BTreeMap<String, usize>) {
-    for path in directory.read_dir().unwrap().map(|entry| entry.unwrap().path()).filter(|path| path.file_stem().is_some_and(|name| name != "tests")) {
-        let name = path.strip_prefix(top).unwrap();
-        if path.is_dir() {
-            count_calls(&path, top, found);
-        } else if name.iter().any(|step| step == "src") && name.extension().is_some_and(|extension| extension == "rs") {
-            let text = std::fs::read_to_string(&path).unwrap();
-            let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap().lines().filter(|line| !line.trim_start().starts_with("//"));
-            let calls: usize = code.flat_map(|line| CALLS.iter().map(move |call| line.matches(call).count())).sum();
-            found.extend((calls > 0).then(|| (name.display().to_string(), calls)));
-        }
-    }
+/// The number of calls in each file that has any.
+fn count_calls() -> BTreeMap<String, usize> {
+    let counts = host_code().into_iter().map(|(file, code)| (file, CALLS.iter().map(|call| code.matches(call).count()).sum()));
+    counts.filter(|(_, calls)| *calls > 0).collect()
 }
 
 #[test]
 fn every_place_that_reads_a_file_or_starts_a_program_is_accounted_for() {
-    let (host, mut found) = (repository().join("host"), BTreeMap::new());
-    count_calls(&host, &host, &mut found);
+    let mut found = count_calls();
     let mut wrong = Vec::new();
     for (reason, files) in DOORS {
         for (file, listed) in *files {

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use pravo_tests::support::parts::{PATIENCE, program};
+use pravo_tests::support::parts::{START_TIMEOUT, program};
 use pravo_tests::support::sandbox::{Ran, Sandbox, environment};
 use pravo_tests::support::services::Postgres;
 
@@ -145,7 +145,7 @@ fn present(server: &Postgres, checkout: &Checkout, name: &str) {
     server.sql("select pg_reload_conf()");
     let started = Instant::now();
     while server.sql("show ssl_cert_file") != format!("{name}.crt") {
-        assert!(started.elapsed() < PATIENCE, "PostgreSQL does not load its settings");
+        assert!(started.elapsed() < START_TIMEOUT, "PostgreSQL does not load its settings");
         std::thread::sleep(Duration::from_millis(20));
     }
 }

@@ -42,7 +42,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     }
 }
 
-/// A TLS server, and its certificate as the handshake has it.
+/// A TLS server, and its certificate in the form that the handshake uses.
 fn identity() -> Result<(TlsAcceptor, String), Box<dyn Error>> {
     let own = rcgen::generate_simple_self_signed(["localhost".to_owned()])?;
     let config = rustls::ServerConfig::builder_with_provider(Arc::new(rustls::crypto::aws_lc_rs::default_provider()))

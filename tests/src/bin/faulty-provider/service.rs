@@ -1,4 +1,4 @@
-//! The answers for `faulty_object`. It also has the kinds of blocks that neither of Terraform's SDKs can declare: group and map.
+//! The responses for `faulty_object`. It also has the kinds of blocks that neither of Terraform's SDKs can declare: group and map.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -11,7 +11,7 @@ use crate::start_fault;
 
 static HAS_TOLD_SCHEMA: AtomicBool = AtomicBool::new(false);
 
-/// The frame that answers a request; `None` for a method that it does not have.
+/// The response frame for a request, or `None` for an unknown method.
 pub fn answer(method: &str, request: &[u8]) -> Option<Vec<u8>> {
     Some(match method {
         "GetProviderSchema" => schema(),
@@ -85,7 +85,7 @@ fn encode(object: &Value) -> Option<DynamicValue> {
     Some(DynamicValue { msgpack: msgpack::encode(object, &object_type()).ok()?, json: Vec::new() })
 }
 
-/// The object to answer with, or a broken frame. A fault is written `STEP KIND`, such as `apply crash`.
+/// The object to respond with, or a broken frame. A fault is written `STEP KIND`, such as `apply crash`.
 fn object(step: &str, given: DynamicValue) -> Result<Option<DynamicValue>, Vec<u8>> {
     let decoded = msgpack::decode(&given.msgpack, &object_type(), Limits::default()).expect("pravo sends a valid object");
     let Value::Map(mut entries) = decoded.clone() else { return Ok(Some(given)) };

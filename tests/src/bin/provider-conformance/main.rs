@@ -1,4 +1,4 @@
-//! `provider-conformance [--provider-dir MIRROR] DIR [FILTER]`: drives recorded cases of real providers through the whole product.
+//! `provider-conformance [--provider-dir MIRROR] DIR [FILTER]`: runs cases that were recorded from real providers through `pravo`.
 
 use std::path::Path;
 use std::process::ExitCode;

@@ -42,7 +42,7 @@ pub fn nested_default(generator: &mut Generator) -> String {
     }
 }
 
-/// Bounds and what they come to together.
+/// Bounds and their combinations.
 pub fn bound(generator: &mut Generator) -> String {
     let name = generator.name();
     let low = generator.integer() - 10;
@@ -65,7 +65,7 @@ pub fn bound(generator: &mut Generator) -> String {
     format!("{name}: {value}")
 }
 
-/// Functions that constrain.
+/// Validator functions.
 pub fn validator(generator: &mut Generator) -> String {
     let name = generator.name();
     let small = generator.below(4);
@@ -112,7 +112,7 @@ pub fn validator(generator: &mut Generator) -> String {
     format!("{name}: {value}")
 }
 
-/// References that go round.
+/// Reference cycles.
 pub fn reference_cycle(generator: &mut Generator) -> String {
     let (a, b, c) = (generator.name(), generator.name(), generator.name());
     let value = generator.integer();

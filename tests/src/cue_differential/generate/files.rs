@@ -1,4 +1,4 @@
-//! What is said about files: conditions, tags, experiments, packages and modules.
+//! File-level features: conditions, tags, experiments, packages and modules.
 
 use super::{Generator, Program};
 
@@ -6,7 +6,7 @@ fn file(name: &str, text: String) -> (String, String) {
     (name.to_owned(), text)
 }
 
-/// `@if(…)` at the head of files.
+/// `@if(…)` at the top of a file.
 pub fn condition(generator: &mut Generator) -> Program {
     let names = ["prod", "dev", "eu"];
     let mut files = vec![file("base.cue", format!("package p\n\nbase: {}\nport: int | *80\n", generator.any(1)))];

@@ -19,7 +19,7 @@ pub fn literal(generator: &mut Generator) -> String {
     format!("{name}: {value}")
 }
 
-/// A number as it may be written; a long one has so many times ten digits at most.
+/// A number literal. A long one has at most `longest` times ten digits.
 fn numeral(generator: &mut Generator, longest: usize) -> String {
     let small = generator.integer();
     let sign = generator.pick(&["", "", "-", "+"]);
@@ -71,7 +71,7 @@ fn multi_line(generator: &mut Generator) -> String {
 /// Arithmetic and comparisons.
 pub fn number(generator: &mut Generator) -> String {
     let name = generator.name();
-    // What is made of them has no more digits than `cue` computes with.
+    // Keep the results within the precision that `cue` computes with.
     let (left, right) = (numeral(generator, 1), numeral(generator, 1));
     let (small, other) = (generator.integer() - 10, generator.integer() + 1);
     let value = match generator.below(8) {

@@ -1,12 +1,12 @@
-//! Definitions and what is made of them, layer upon layer: references, embeddings, patterns, comprehensions. A field has the same value
-//! wherever it is, so that most programs evaluate, and what shows is which fields there are and in which order.
+//! Layers of definitions built with references, embeddings, patterns and comprehensions. A field has the same value everywhere, so
+//! most programs are valid, and the comparison shows which fields exist and in which order.
 
 use super::{Generator, Program};
 
 const SCALARS: &[&str] = &["a", "b", "c", "d", "e", "f", "kind", "name"];
 const STRUCTS: &[&str] = &["s", "t", "u"];
 
-/// Definitions, and fields that are made of them.
+/// Definitions, and fields that use them.
 pub fn layers(generator: &mut Generator) -> Program {
     let (mut known, mut lines): (Vec<String>, Vec<String>) = (Vec::new(), Vec::new());
     for number in 0..1 + generator.below(4) {
@@ -71,7 +71,7 @@ fn part(generator: &mut Generator, depth: usize, known: &[String]) -> String {
     }
 }
 
-/// The value of a field by its number, or something that it meets.
+/// The value of the field with this number, or a constraint that it satisfies.
 fn scalar(generator: &mut Generator, value: usize) -> String {
     match generator.below(10) {
         0..4 => value.to_string(),

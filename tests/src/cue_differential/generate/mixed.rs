@@ -1,4 +1,4 @@
-//! Everything together: declarations inside each other that refer to what stands in front of them.
+//! All features together: nested declarations that refer to earlier ones.
 
 use super::{Generator, Program};
 
@@ -88,7 +88,7 @@ fn small(generator: &mut Generator, known: &[Known]) -> Written {
     }
 }
 
-/// A path to a field in front, or a scalar where there is none.
+/// A path to an earlier field, or a scalar if there is none.
 fn reference(generator: &mut Generator, known: &[Known]) -> String {
     let (mut path, mut fields) = (String::new(), known);
     while let Some(field) = fields.get(generator.below(fields.len())) {

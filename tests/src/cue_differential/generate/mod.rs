@@ -1,7 +1,7 @@
-//! Programs by language feature, made from a seed.
+//! Generates programs for each language feature from a seed.
 //!
-//! Kept true here: a seed, a feature and a number give the same program everywhere. Programs are small, and each declaration stands for
-//! itself, so that one that is wrong says what is wrong.
+//! The same seed, feature and number produce the same program on every machine. Programs are small and their declarations are
+//! independent, so a difference is easy to trace.
 
 mod choices;
 mod files;
@@ -19,7 +19,7 @@ pub use values::Generator;
 pub struct Program {
     /// Its files, by their path below its directory.
     pub files: Vec<(String, String)>,
-    /// What stands behind the command.
+    /// The arguments to append to the command.
     pub arguments: Vec<String>,
 }
 
@@ -30,7 +30,7 @@ impl Program {
     }
 }
 
-/// A feature of the language and what makes programs that use it.
+/// A language feature and the generator of programs that use it.
 pub struct Feature {
     /// Its name.
     pub name: &'static str,

@@ -1,4 +1,4 @@
-//! Names and what they stand for: lets, aliases, computed labels, patterns, hidden fields.
+//! Names and references: lets, aliases, computed labels, patterns, hidden fields.
 
 use super::Generator;
 
@@ -90,7 +90,7 @@ pub fn hidden(generator: &mut Generator) -> String {
     }
 }
 
-/// Fields, elements and parts of lists by values.
+/// Fields, elements and slices that are selected by a value.
 pub fn selector(generator: &mut Generator) -> String {
     let (name, key) = (generator.name(), generator.name());
     let (value, second, third) = (generator.any(1), generator.scalar(), generator.scalar());

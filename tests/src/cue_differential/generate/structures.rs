@@ -71,7 +71,7 @@ pub fn close(generator: &mut Generator) -> String {
     }
 }
 
-/// Values that stand in braces without a label.
+/// Embedded values.
 pub fn embedding(generator: &mut Generator) -> String {
     let (name, key) = (generator.name(), generator.name());
     let kind = generator.kind();

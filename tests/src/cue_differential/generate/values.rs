@@ -1,4 +1,4 @@
-//! Pieces that every generator is made of: names, values, types and constraints that agree.
+//! The building blocks of all generators: names, and values, types and constraints that are compatible.
 
 use super::Program;
 
@@ -15,7 +15,7 @@ pub enum Kind {
     Float,
 }
 
-/// Draws programs.
+/// Generates random programs.
 pub struct Generator {
     random: fastrand::Rng,
     next: usize,
@@ -36,12 +36,12 @@ impl Generator {
         self.random.usize(..limit.max(1))
     }
 
-    /// Whether something that is so in `percent` of all cases is so.
+    /// Returns true in `percent` percent of all calls.
     pub fn chance(&mut self, percent: usize) -> bool {
         self.below(100) < percent
     }
 
-    /// One of several texts.
+    /// One of several strings.
     pub fn pick<'t>(&mut self, texts: &[&'t str]) -> &'t str {
         texts.get(self.below(texts.len())).copied().unwrap_or("")
     }
@@ -121,7 +121,7 @@ impl Generator {
         }
     }
 
-    /// A constraint that most values of a kind meet.
+    /// A constraint that most values of a kind satisfy.
     pub fn constraint(&mut self, kind: Kind) -> String {
         match (kind, self.below(4)) {
             (Kind::Int, 0) => format!(">={}", self.integer() - 15),
@@ -134,7 +134,7 @@ impl Generator {
         }
     }
 
-    /// A value, struct or list, at most so deep.
+    /// A scalar, struct or list, up to this depth.
     pub fn any(&mut self, depth: usize) -> String {
         match self.below(if depth == 0 { 4 } else { 7 }) {
             0..4 => self.scalar(),

@@ -1,4 +1,4 @@
-//! What a certificate or a request says, in the words of the cases.
+//! The contents of a certificate or a certificate request, in the format of the cases.
 
 use std::net::IpAddr;
 

@@ -1,4 +1,4 @@
-//! Matchers of keys and signatures. `openssl` and `ssh-keygen` judge them, not the provider's own libraries.
+//! Matchers for keys and signatures. They use `openssl` and `ssh-keygen` rather than the provider's own libraries.
 
 use std::io::Write;
 use std::process::Command;
@@ -16,7 +16,7 @@ use x509_cert::spki::SubjectPublicKeyInfoOwned;
 
 use super::{certificate, hex, time};
 
-/// `None` where the matcher or a value is not understood.
+/// Returns `None` if the matcher or a value is not understood.
 pub(super) fn holds(key: &str, argument: &Json, got: &str, object: &Json) -> Option<bool> {
     let named = || object[argument.get("of").unwrap_or(argument).as_str()?].as_str();
     Some(match key {

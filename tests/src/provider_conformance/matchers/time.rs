@@ -7,7 +7,7 @@ pub(super) fn parse(json: &Json) -> Option<DateTime<FixedOffset>> {
     DateTime::parse_from_rfc3339(json.as_str()?).ok()
 }
 
-/// `None` where the matcher or a value is not understood.
+/// Returns `None` if the matcher or a value is not understood.
 pub(super) fn holds(key: &str, argument: &Json, got: &Json, object: &Json) -> Option<bool> {
     if key == "$time_within_seconds" {
         return Some((parse(got)?.timestamp() - Utc::now().timestamp()).abs() <= argument.as_i64()?);
