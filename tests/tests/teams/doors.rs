@@ -79,10 +79,9 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("crates/state/src/remote/aws/fetch.rs", 5),
             ("crates/state/src/remote/azure.rs", 1),
             ("crates/state/src/remote/google/library.rs", 2),
-            ("crates/state/src/remote/transport.rs", 1),
             ("crates/state/src/remote/variables.rs", 1),
             ("crates/state/src/remote/postgres/files.rs", 2),
-            ("crates/state/src/remote/postgres/tls.rs", 2),
+            ("crates/state/src/remote/postgres/tls.rs", 1),
         ],
     ),
     (

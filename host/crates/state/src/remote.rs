@@ -9,6 +9,7 @@ mod google;
 mod http;
 mod login;
 mod names;
+mod network;
 mod postgres;
 mod process;
 mod refusal;

@@ -21,7 +21,7 @@ use super::bucket::{Prefix, no_retries};
 use super::http::Connector;
 use super::login::{self, LoginClient};
 use super::names::{endpoint, label, without_credentials};
-use super::transport::Network;
+use super::network::Network;
 use super::variables::{Variables as _, is_true};
 use super::{Objects, Store};
 

@@ -17,7 +17,7 @@ use super::bucket::{Prefix, no_retries};
 use super::http::Connector;
 use super::login::{self, Issued, Login, LoginClient, LoginConnector, LoginError};
 use super::names::{endpoint, label, without_credentials};
-use super::transport::Network;
+use super::network::Network;
 use super::variables::{Variables as _, check_credential, is_true};
 use super::{Fault, Objects, Store, process, root_cause};
 

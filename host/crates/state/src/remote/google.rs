@@ -21,7 +21,7 @@ use super::bucket::{Prefix, no_retries};
 use super::http::Connector;
 use super::login::{self, Issued, Login, LoginClient, LoginConnector, OAuthToken, without_quotes};
 use super::names::{endpoint, without_credentials};
-use super::transport::Network;
+use super::network::Network;
 use super::variables::Variables as _;
 use super::{Fault, Objects, Store, root_cause};
 

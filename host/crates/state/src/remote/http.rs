@@ -9,8 +9,9 @@ use object_store::ClientOptions;
 use object_store::client::{HttpClient, HttpConnector, HttpError, HttpRequest, HttpResponse, HttpService};
 
 use super::Fault;
+use super::network::Network;
 use super::refusal::Refusal;
-use super::transport::{Network, Transport, failed};
+use super::transport::{Transport, failed};
 
 const MAX_ERROR_BODY: usize = 64 << 10;
 

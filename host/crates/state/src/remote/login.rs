@@ -18,8 +18,9 @@ use serde::de::DeserializeOwned;
 
 pub(super) use cache::{Issued, Login, provider};
 
+use super::network::Network;
 use super::refusal::Refusal;
-use super::transport::{Network, Transport, UNKNOWN_AUTHORITY, failed, is_certificate_error};
+use super::transport::{Transport, UNKNOWN_AUTHORITY, failed, is_certificate_error};
 use super::variables::check_credential;
 use super::{Fault, causes, root_cause};
 use crate::system::MAX_SECRET;

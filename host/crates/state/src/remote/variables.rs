@@ -78,6 +78,10 @@ pub(super) fn is_true(text: &str) -> bool {
     ["true", "1", "yes", "y", "on"].iter().any(|word| word.eq_ignore_ascii_case(text))
 }
 
+pub(super) fn is_false(text: &str) -> bool {
+    ["false", "0", "no", "n", "off"].iter().any(|word| word.eq_ignore_ascii_case(text))
+}
+
 /// Checks that a credential can be sent in a header. `object_store` panics if it cannot.
 pub(super) fn check_credential(what: &str, text: &str) -> Result<(), String> {
     match text.chars().find(|c| c.is_control()) {

@@ -60,7 +60,7 @@ fn connector(parameters: &mut Parameters, check: Check, authority: Option<PathBu
     let (own, system) = match (check, authority) {
         (Check::Nothing, _) => (Vec::new(), Vec::new()),
         (_, Some(path)) => (certificates(&path, &parameters.environment)?, Vec::new()),
-        (Check::Full, None) => (Vec::new(), rustls_native_certs::load_native_certs().certs),
+        (Check::Full, None) => (Vec::new(), pravo_net::system::authorities(&parameters.environment)),
         (Check::Authority, None) => return Err("without sslmode=verify-full, sslrootcert must name a file".into()),
     };
     let provider = Arc::new(aws_lc_rs::default_provider());
