@@ -1,19 +1,11 @@
 //! The options of every command that evaluates a specification.
 
-use std::path::Path;
 use std::str::FromStr;
 
 use clap::{Args, ValueHint};
-use pravo_files::Scope;
-use pravo_specification::load::{Reader, Tags};
-use pravo_specification::{Options, Root};
+use pravo_workspace::Parameters;
 
-use crate::approval::guard;
-use crate::exit::Failure;
-use crate::tags::{self, TagFile, overlay, system_variables};
-
-/// What a node of an evaluation takes at most, with what belongs to it.
-const BYTES_PER_NODE: u64 = 128;
+use crate::tags::TagFile;
 
 /// Options of commands that evaluate a specification.
 #[derive(Clone, Debug, Default, Args)]
@@ -36,60 +28,13 @@ pub struct Evaluation {
 }
 
 impl Evaluation {
-    /// The tags of the command line and of its files.
-    pub(crate) fn given_tags(&self) -> Result<Tags, Failure> {
-        let mut tags = Tags::default();
-        for file in &self.tag_files {
-            tags = overlay(tags, file.tags()?);
-        }
-        Ok(overlay(tags, options(self).tags))
+    pub(crate) fn parameters(&self) -> Parameters {
+        let mut parameters = Parameters::default();
+        parameters.tags.clone_from(&self.tags);
+        parameters.tag_files.extend(self.tag_files.iter().map(|file| file.0.clone()));
+        (parameters.inject_variables, parameters.step_limit, parameters.memory_limit) = (self.inject_vars, self.eval_steps, self.eval_memory);
+        parameters
     }
-
-    /// The same options with the tags of a saved plan, where they give no others.
-    ///
-    /// # Errors
-    /// Where a file of tags cannot be read.
-    pub fn with_saved_tags(&self, saved: &[String]) -> Result<Self, Failure> {
-        let tags = overlay(Tags::parse(saved.iter().map(String::as_str)), self.given_tags()?);
-        Ok(Self { tags: tags.arguments(), ..self.clone() })
-    }
-
-    /// A reader of a directory, with the tags of all sources.
-    ///
-    /// # Errors
-    /// Where a file of tags or the module cannot be read.
-    pub fn reader(&self, directory: &Path) -> Result<Reader, Failure> {
-        self.reader_within(directory, guard::scope(directory))
-    }
-
-    pub(crate) fn reader_within(&self, directory: &Path, scope: Scope) -> Result<Reader, Failure> {
-        let mut defaults = tags::from_environment()?;
-        if self.inject_vars {
-            defaults.variables = system_variables(directory);
-        }
-        Ok(Reader::within(directory, self.given_tags()?, scope)?.with_defaults(defaults))
-    }
-
-    /// Reads the root in a directory, with the tags of all sources.
-    ///
-    /// # Errors
-    /// What cannot be read or parsed.
-    pub fn load_root(&self, directory: &Path) -> Result<Root, Failure> {
-        Ok(Root::load_with(self.reader(directory)?, &options(self))?)
-    }
-}
-
-/// How the specification is read.
-pub fn options(evaluation: &Evaluation) -> Options {
-    let mut limits = pravo_cue::session::Limits::default();
-    if let Some(steps) = evaluation.eval_steps {
-        limits.steps = steps;
-    }
-    if let Some(bytes) = evaluation.eval_memory {
-        limits.bytes = usize::try_from(bytes).unwrap_or(usize::MAX);
-        limits.nodes = u32::try_from(bytes / BYTES_PER_NODE).unwrap_or(u32::MAX).min(limits.nodes);
-    }
-    Options { tags: Tags::parse(evaluation.tags.iter().map(String::as_str)), limits }
 }
 
 /// A number of bytes with an optional unit: `512MiB`, `2GB`, `1000`.

@@ -2,7 +2,8 @@
 
 use std::process::ExitCode;
 
-use pravo_diag::{Diagnostic, SourceMap, reason};
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_workspace::Error;
 
 /// The exit code of a process that a signal ended at once.
 pub const INTERRUPTED: i32 = 130;
@@ -45,25 +46,37 @@ impl Failure {
 
     /// A file that could not be read or written.
     pub fn file(what: &str, path: &std::path::Path, error: &std::io::Error) -> Self {
-        Self::message("file", format!("cannot {what} {}: {}", path.display(), reason(error)))
+        Error::file(what, path, error).into()
+    }
+}
+
+impl From<Error> for Failure {
+    fn from(error: Error) -> Self {
+        Self::new(error.diagnostics, error.sources)
     }
 }
 
 impl From<pravo_engine::Failure> for Failure {
-    fn from(failure: pravo_engine::Failure) -> Self {
-        Self { diagnostics: failure.diagnostics, sources: failure.sources }
+    fn from(error: pravo_engine::Failure) -> Self {
+        Error::from(error).into()
+    }
+}
+
+impl From<pravo_specification::Rejected> for Failure {
+    fn from(error: pravo_specification::Rejected) -> Self {
+        Error::from(error).into()
     }
 }
 
 impl From<pravo_model::state::StateError> for Failure {
     fn from(error: pravo_model::state::StateError) -> Self {
-        Self::of(pravo_engine::state_diagnostic(&error))
+        Error::from(error).into()
     }
 }
 
 impl From<pravo_model::provider::ProviderFailure> for Failure {
-    fn from(failure: pravo_model::provider::ProviderFailure) -> Self {
-        Self::of(Diagnostic::error("provider", failure.message).with_detail(failure.detail))
+    fn from(error: pravo_model::provider::ProviderFailure) -> Self {
+        Error::from(error).into()
     }
 }
 
@@ -81,19 +94,5 @@ pub fn code(outcome: &Outcome) -> ExitCode {
 
 /// An error of the registry as the end of a command.
 pub fn registry_failure(error: &pravo_registry::Error) -> Failure {
-    let (code, help) = (registry_code(error), error.help());
-    let diagnostic = Diagnostic::error(code, error.to_string()).with_help(help);
-    Failure::of(diagnostic)
-}
-
-fn registry_code(error: &pravo_registry::Error) -> &'static str {
-    use pravo_registry::Error;
-    match error {
-        Error::NotInitialised { .. } => "init.needed",
-        Error::NotApproved { .. } => "init.not_approved",
-        Error::Tampered { .. } => "provider.tampered",
-        Error::Binary { error, .. } if matches!(**error, pravo_registry::binary::BinaryError::Tampered { .. }) => "provider.tampered",
-        Error::Unknown { .. } | Error::NotFound { .. } => "provider.unknown",
-        _ => "provider.registry",
-    }
+    Error::registry(error).into()
 }

@@ -1,45 +1,46 @@
-//! The `pravo` binary as a library, so that tests can use its parts.
+//! The `pravo` command: arguments, prompts, rendering and exit codes.
 //!
-//! Kept true here: this is the only crate that sees all others, and the only one that prints, asks and ends the process.
-//! Deliberately absent: decisions. What a plan is, what a specification means and what a provider may do is decided below.
+//! This is the only crate that prints, prompts, handles signals or exits the process. Each command is a short sequence of calls to
+//! `pravo-workspace`, which makes the decisions. Use that crate to run pravo from another program.
+//!
+//! | Question | Module |
+//! |---|---|
+//! | Which options does a command have, and what does it print? | `commands`, one file each; [`args`] |
+//! | How does `PRAVO_APPROVALS` become a trust level? | `context` |
+//! | How is a plan or a value shown as text, JSON or Markdown? | [`render`] |
+//! | Which stream does a line go to? | [`terminal`], [`observer`] |
+//! | Which exit code does a result have? | [`exit`] |
+//! | Which files do the arguments of `pravo eval` name? | [`cue`] |
 
-pub mod approval;
+mod absolute_paths;
 pub mod args;
 pub mod commands;
+mod compat;
+mod context;
 pub mod cue;
 pub mod elsewhere;
 mod evaluation;
 pub mod exit;
 pub mod logging;
-mod missing;
 pub mod observer;
-mod operator;
-mod protected;
-mod provenance;
-pub mod providers;
-mod published;
-pub mod records;
 pub mod render;
-mod roots;
 pub mod tags;
 pub mod terminal;
-pub mod tfstate;
-pub mod workspace;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
 use clap::{CommandFactory as _, FromArgMatches as _};
-use pravo_engine::Interrupt;
+use pravo_workspace::{Environment, Interrupt};
 use tokio::signal::unix::{SignalKind, signal};
 
-use crate::approval::guard::Guard;
-use crate::approval::working_directory;
+use crate::absolute_paths::with_absolute_paths;
 use crate::args::{Cli, Command};
+pub use crate::compat::{approval, providers, records, tfstate, workspace};
+use crate::context::Startup;
 use crate::exit::{Failure, Outcome};
 use crate::terminal::Terminal;
-use crate::workspace::Context;
 
 /// Runs the command line of this process.
 pub fn main() -> ExitCode {
@@ -62,7 +63,7 @@ pub fn main() -> ExitCode {
             return ExitCode::FAILURE;
         }
     };
-    let terminal = Arc::new(Terminal::new(cli.global.no_color).with_lock_timeout(cli.global.wait));
+    let terminal = Arc::new(Terminal::new(cli.global.no_color));
     let outcome = run(cli, &terminal).and_then(|done| match terminal.lost() {
         Some(error) => Err(Failure::file("write to", "stdout".as_ref(), error)),
         None => Ok(done),
@@ -76,29 +77,25 @@ pub fn main() -> ExitCode {
 
 fn run(cli: Cli, terminal: &Arc<Terminal>) -> Outcome {
     logging::begin(cli.global.log.as_deref(), terminal.err.color)?;
-    // The shell's `PWD` has the links that were followed.
+    // Unlike the working directory, the shell's `PWD` still contains the links that were followed.
     let starts = [std::env::current_dir().ok(), std::env::var_os("PWD").map(PathBuf::from)];
     if let Some(directory) = &cli.global.directory {
         std::env::set_current_dir(directory).map_err(|error| Failure::file("work in", directory, &error))?;
     }
-    let here = std::path::Path::new(".");
+    let here = Path::new(".");
     let directory = std::env::current_dir().map_err(|error| Failure::file("work in", here, &error))?;
-    let command = match Guard::from_environment(&directory) {
-        Some(guard) => {
-            let named = cli.global.directory.as_deref().unwrap_or(here);
-            starts.iter().flatten().try_for_each(|start| guard.check_way_to_root(&start.join(named).components().collect::<PathBuf>()))?;
-            command_with_absolute_paths()?
-        }
-        None => cli.command,
-    };
-    let context = Context { terminal: terminal.clone(), directory, interrupt: Interrupt::new() };
+    let environment = Environment::of_process();
+    let (trust, named) = (context::trust(&environment), cli.global.directory.as_deref().unwrap_or(here));
+    starts.iter().flatten().try_for_each(|start| trust.check_path_to_root(&start.join(named).components().collect::<PathBuf>(), &directory))?;
+    let command = if trust.is_reviewed() { cli.command } else { command_with_absolute_paths(&directory)? };
+    let startup = Startup { terminal: terminal.clone(), directory, environment, interrupt: Interrupt::new(), lock_timeout: cli.global.wait };
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
     let runtime = runtime.map_err(|error| Failure::message("runtime", format!("no threads can be started: {error}")))?;
     let outcome = runtime.block_on(async {
         // With a handler, a write beyond the file size limit fails like any other, and does not end the process.
         let _file_too_large = signal(SignalKind::from_raw(rustix::process::Signal::XFSZ.as_raw()));
-        let signals = tokio::spawn(hear(context.clone(), listens(&command)));
-        let outcome = commands::run(&context, command).await;
+        let signals = tokio::spawn(handle_signals(terminal.clone(), startup.interrupt.clone(), stops_gracefully(&command)));
+        let outcome = commands::dispatch(&startup, command).await;
         pravo_legacy::shutdown().await;
         signals.abort();
         outcome
@@ -109,33 +106,33 @@ fn run(cli: Cli, terminal: &Arc<Terminal>) -> Outcome {
 }
 
 /// The command of this process, for a run that may leave its working directory.
-fn command_with_absolute_paths() -> Result<Command, Failure> {
-    let matches = working_directory::with_absolute_paths(Cli::command()).try_get_matches_from(args::rewrite(std::env::args_os()));
+fn command_with_absolute_paths(directory: &Path) -> Result<Command, Failure> {
+    let matches = with_absolute_paths(Cli::command(), directory).try_get_matches_from(args::rewrite(std::env::args_os()));
     matches.and_then(|matches| Command::from_arg_matches(&matches)).map_err(|error| Failure::message("arguments", error.to_string()))
 }
 
 /// Whether a command ends gracefully when it is asked to; others have nothing to lose.
-fn listens(command: &Command) -> bool {
+fn stops_gracefully(command: &Command) -> bool {
     matches!(command, Command::Plan(_) | Command::Apply(_) | Command::Destroy(_) | Command::Undo(_) | Command::Drift(_))
 }
 
 /// Turns signals into wishes to end: the first starts nothing new, the second shortens the wait, the third ends the process. In
 /// commands that do not listen, the first one does.
-async fn hear(context: Context, listens: bool) {
+async fn handle_signals(terminal: Arc<Terminal>, interrupt: Interrupt, stops_gracefully: bool) {
     let (Ok(mut interrupts), Ok(mut terminations)) = (signal(SignalKind::interrupt()), signal(SignalKind::terminate())) else { return };
     // Whoever runs it with nohup wants it to go on.
     let mut hangups = if ignores_hangups() { None } else { signal(SignalKind::hangup()).ok() };
-    for heard in 1_u8.. {
+    for count in 1_u8.. {
         tokio::select! {
             _ = interrupts.recv() => {}
             _ = terminations.recv() => {}
             Some(_) = async { hangups.as_mut()?.recv().await } => {}
         }
-        if heard >= 3 || !listens {
-            context.terminal.live("");
+        if count >= 3 || !stops_gracefully {
+            terminal.live("");
             std::process::exit(exit::INTERRUPTED);
         }
-        context.interrupt.raise();
+        interrupt.raise();
     }
 }
 

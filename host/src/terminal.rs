@@ -7,10 +7,9 @@
 
 use std::io::{BufRead as _, ErrorKind, IsTerminal, Read as _, Write};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
-use std::time::Duration;
 
 use pravo_diag::{Diagnostic, SourceMap, Style, render_all};
-use pravo_engine::Interrupt;
+use pravo_workspace::{Interrupt, Reporter};
 
 use crate::render::document::own_first;
 use crate::render::paint::Paint;
@@ -36,8 +35,6 @@ pub struct Terminal {
     drawn: Mutex<String>,
     /// Why text that was meant for stdout is lost.
     lost: OnceLock<std::io::Error>,
-    /// How long the user is willing to wait for a locked state.
-    pub(crate) lock_timeout: Option<Duration>,
 }
 
 impl Terminal {
@@ -53,12 +50,7 @@ impl Terminal {
             live: err && !dumb,
             drawn: Mutex::default(),
             lost: OnceLock::new(),
-            lock_timeout: None,
         }
-    }
-
-    pub(crate) fn with_lock_timeout(self, lock_timeout: Option<Duration>) -> Self {
-        Self { lock_timeout, ..self }
     }
 
     fn lock(&self) -> MutexGuard<'_, String> {
@@ -169,5 +161,15 @@ impl Terminal {
             () = interrupt.reached(1) => None,
         };
         answer.filter(|line| !line.is_empty())
+    }
+}
+
+impl Reporter for Terminal {
+    fn warn(&self, diagnostics: &[Diagnostic], sources: &SourceMap) {
+        self.report(diagnostics, sources);
+    }
+
+    fn note(&self, text: &str) {
+        Terminal::note(self, text);
     }
 }

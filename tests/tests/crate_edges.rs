@@ -47,6 +47,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "pravo-diag",
             "pravo-files",
             "pravo-model",
+            "pravo-net",
             "pravo-cue",
             "pravo-specification",
             "pravo-engine",

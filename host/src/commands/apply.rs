@@ -1,33 +1,24 @@
 //! `pravo apply`, `pravo destroy` and `pravo import`: plan, ask, apply.
-//!
-//! The lock is held from before the plan to the end, so that what is approved can be done. The plan is made on a plain view: where it is
-//! refused, by pravo or by its operator, there is no state file that was not there before.
 
-mod publishing;
-mod rounds;
 pub(crate) mod undo;
 
 use std::io::IsTerminal as _;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use async_trait::async_trait;
 use clap::{Args, ValueHint};
-use pravo_engine::{Applied, ApplyRequest, Conversations, Observer, Plan};
-use pravo_model::Address;
-use pravo_model::state::{StateLock, StateStore as _};
+use pravo_workspace::{Address, Applied, CheckedPlan, FollowUp, Loader, Observer, Operation, PendingApply, Reviewer};
 use serde_json::json;
 
-use self::rounds::Review;
-use super::planning::Planning;
-use super::planning::{Planned, failed_document, make, policy_paths, with_sources};
-use super::publisher::Publisher;
+use super::planning::{self, Planning, failed_document};
+use crate::context::CommandContext;
 use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
 use crate::observer::{JsonObserver, LineObserver};
 use crate::render::document::{Phase, applied_json, write_diagnostics};
 use crate::render::paint::{Color, Paint};
 use crate::render::text::some_of;
-use crate::workspace::{Context, Workspace};
 
 /// `pravo apply`
 #[derive(Clone, Debug, Args)]
@@ -99,20 +90,20 @@ pub(super) struct Arguments {
     destroy: bool,
     auto_approve: bool,
     json: bool,
-    command: &'static str,
+    operation: Operation,
 }
 
 impl From<Apply> for Arguments {
     fn from(apply: Apply) -> Self {
         let Apply { file, planning, destroy, auto_approve, json } = apply;
-        Self { file, planning, destroy, auto_approve, json, command: "apply" }
+        Self { file, planning, destroy, auto_approve, json, operation: Operation::Apply }
     }
 }
 
 impl From<Destroy> for Arguments {
     fn from(destroy: Destroy) -> Self {
         let Destroy { planning, auto_approve, json } = destroy;
-        Self { file: None, planning, destroy: true, auto_approve, json, command: "destroy" }
+        Self { file: None, planning, destroy: true, auto_approve, json, operation: Operation::Destroy }
     }
 }
 
@@ -121,11 +112,11 @@ impl From<Import> for Arguments {
         let Import { address, id, evaluation, policies, auto_approve, json, show_sensitive } = import;
         let planning =
             Planning { evaluation, targets: vec![address.clone()], policies, show_sensitive, import: Some((address, id)), ..Planning::default() };
-        Self { file: None, planning, destroy: false, auto_approve, json, command: "import" }
+        Self { file: None, planning, destroy: false, auto_approve, json, operation: Operation::Import }
     }
 }
 
-pub(super) async fn run(context: &Context, arguments: &Arguments) -> Outcome {
+pub(super) async fn run(context: &CommandContext, arguments: &Arguments) -> Outcome {
     let outcome = plan_and_apply(context, arguments).await;
     if let (Err(failure), true) = (&outcome, arguments.json) {
         for diagnostic in write_diagnostics(&failure.diagnostics, &failure.sources, Phase::Apply) {
@@ -136,91 +127,64 @@ pub(super) async fn run(context: &Context, arguments: &Arguments) -> Outcome {
     outcome
 }
 
-async fn plan_and_apply(context: &Context, arguments: &Arguments) -> Outcome {
-    let observer = observer(context, arguments);
-    let evaluation = &arguments.planning.evaluation;
-    let mut saved = arguments.file.as_deref().map(|file| super::saved::read(context, file, evaluation)).transpose()?;
-    let workspace = match &mut saved {
-        Some(plan) => super::saved::tags::open(context, evaluation, plan).await?,
-        None => context.open_for(evaluation, arguments.destroy)?,
-    };
-    let state_check = workspace.state_check(context).importing(arguments.planning.import.is_some());
-    if saved.is_none() {
-        // Taking the lock writes to the store. The plan repeats the check, and carries its warnings.
-        state_check.check(&*workspace.view()?)?;
+async fn plan_and_apply(context: &CommandContext, arguments: &Arguments) -> Outcome {
+    let loader = loader(context, arguments);
+    if let Some(file) = &arguments.file {
+        let mut plan = loader.read_plan(file)?;
+        let workspace = loader.open_for_plan(&mut plan).await?;
+        return carry_out(context, arguments, workspace.lock_for_saved_plan(plan, &arguments.planning.policies)?).await;
     }
-    let lock = workspace.store.lock(arguments.command)?;
-    let planned = match saved {
-        Some(plan) => {
-            workspace.check()?;
-            if let Some(provenance) = plan.provenance() {
-                provenance.check_state(&*workspace.view()?, &crate::provenance::place(context, &workspace))?;
-            }
-            state_check.report(&*workspace.view()?)?;
-            Planned::saved(plan, &policy_paths(context, &workspace, &arguments.planning))?
-        }
-        None => match make(context, &workspace, &arguments.planning, arguments.destroy, observer.clone()).await {
-            Ok(planned) => planned,
-            Err(failure) => {
-                if arguments.json {
-                    context.terminal.line(&failed_document(&failure).to_string());
-                }
-                return Err(failure);
-            }
-        },
-    };
-    let may_act = !planned.is_refused() && !planned.plan.is_empty();
-    let conversations: Box<dyn Conversations> = if may_act { Box::new(workspace.conversation_ahead()) } else { Box::new(workspace.conversations()) };
-    carry_out(&Review { context, arguments, first: &planned, undo: None }, &workspace, &*conversations, lock, observer).await
+    let workspace = loader.open_with(arguments.destroy)?;
+    let pending = workspace.lock_for(arguments.operation)?.plan(&arguments.planning.options()).await.map_err(Failure::from);
+    context.terminal.live("");
+    if let (Err(failure), true) = (&pending, arguments.json) {
+        context.terminal.line(&failed_document(failure).to_string());
+    }
+    carry_out(context, arguments, pending?).await
 }
 
-fn observer(context: &Context, arguments: &Arguments) -> Arc<dyn Observer> {
-    if arguments.json { Arc::new(JsonObserver::new(context.terminal.clone())) } else { Arc::new(LineObserver::new(context.terminal.clone())) }
+fn loader(context: &CommandContext, arguments: &Arguments) -> Loader {
+    let observer: Arc<dyn Observer> =
+        if arguments.json { Arc::new(JsonObserver::new(context.terminal.clone())) } else { Arc::new(LineObserver::new(context.terminal.clone())) };
+    context.loader(&arguments.planning.evaluation).with_observer(observer)
 }
 
-/// Shows a plan, asks, and applies it.
-async fn carry_out(
-    review: &Review<'_>,
-    workspace: &Workspace,
-    conversations: &dyn Conversations,
-    lock: Box<dyn StateLock>,
-    observer: Arc<dyn Observer>,
-) -> Outcome {
-    let Review { context, arguments, first: planned, .. } = *review;
-    show(context, arguments, planned);
-    if planned.is_refused() {
+/// Shows a plan, asks for approval, and applies it.
+async fn carry_out(context: &CommandContext, arguments: &Arguments, pending: PendingApply<'_>) -> Outcome {
+    let plan = pending.plan();
+    show(context, arguments, plan);
+    if plan.is_refused() {
         return Ok(Done::Failed);
     }
-    if !approved(context, arguments, &planned.plan).await {
+    if !approved(context, arguments, plan).await {
         if arguments.json {
-            let skipped = planned.plan.document.changes.iter().map(|change| change.address.clone()).collect();
+            let skipped = plan.document().changes.iter().map(|change| change.address.clone()).collect();
             context.terminal.line(&applied_json(&Applied { skipped, ..Applied::default() }).to_string());
         } else {
             context.terminal.line(if arguments.destroy { "Destroy cancelled." } else { "Apply cancelled." });
         }
         return Ok(Done::Failed);
     }
-    let applied = apply(review, workspace, conversations, lock, observer).await?;
-    if !applied.errors.iter().any(|error| error.code.starts_with("state.")) {
-        workspace.state_check(context).accept();
-    }
-    finish(context, arguments, planned, &applied)
+    let is_destroy = plan.inner().is_destroy();
+    let applied = pending.apply(&Prompt { context, arguments }).await;
+    context.terminal.live("");
+    finish(context, arguments, is_destroy, &applied?)
 }
 
-fn show(context: &Context, arguments: &Arguments, planned: &Planned) {
+fn show(context: &CommandContext, arguments: &Arguments, plan: &CheckedPlan) {
     if arguments.json {
-        context.terminal.line(&planned.document(arguments.planning.show_sensitive).to_string());
-    } else if arguments.file.is_none() || planned.is_refused() {
-        planned.show(context, arguments.planning.show_sensitive);
+        context.terminal.line(&planning::document(plan, arguments.planning.show_sensitive).to_string());
+    } else if arguments.file.is_none() || plan.is_refused() {
+        planning::show(&context.terminal, plan, arguments.planning.show_sensitive);
     }
 }
 
-/// A plan file asks nothing, nor does a plan that changes nothing.
-async fn approved(context: &Context, arguments: &Arguments, plan: &Plan) -> bool {
+/// Asks for approval, unless the plan is a saved one or changes nothing.
+async fn approved(context: &CommandContext, arguments: &Arguments, plan: &CheckedPlan) -> bool {
     if arguments.auto_approve || arguments.file.is_some() || plan.is_empty() {
         return true;
     }
-    let (question, explanation) = if plan.is_destroy() {
+    let (question, explanation) = if plan.inner().is_destroy() {
         (
             "Do you really want to destroy all of these resources?",
             "pravo will destroy what is shown above. There is no undo.\nOnly 'yes' will be accepted to confirm.",
@@ -235,45 +199,39 @@ async fn approved(context: &Context, arguments: &Arguments, plan: &Plan) -> bool
     approved
 }
 
-async fn apply(
-    review: &Review<'_>,
-    workspace: &Workspace,
-    conversations: &dyn Conversations,
-    lock: Box<dyn StateLock>,
-    observer: Arc<dyn Observer>,
-) -> Result<Applied, Failure> {
-    let Review { context, arguments, first, .. } = *review;
-    let publisher = Publisher::new(lock.write()?);
-    let request = ApplyRequest {
-        plan: &first.plan,
-        conversations,
-        providers: workspace.providers.clone(),
-        store: &*workspace.store,
-        writer: publisher.clone(),
-        command: arguments.command.to_owned(),
-        lock: workspace.lock.clone(),
-        observer,
-        interrupt: context.interrupt.clone(),
-    };
-    let applied = pravo_engine::apply_in_rounds(request, &first.policies(), review).await;
-    context.terminal.live("");
-    let published = publishing::run(review, workspace, &publisher, applied.as_ref().is_ok_and(Applied::is_complete)).await;
-    let concluded = publisher.conclude().await.and(published);
-    let mut applied = applied.map_err(|failure| with_sources(failure.into(), workspace))?;
-    if let Err(failure) = concluded {
-        if applied.errors.is_empty() {
-            applied.sources = failure.sources;
+/// Shows the follow-up plans of an apply, and asks about each.
+struct Prompt<'a> {
+    context: &'a CommandContext,
+    arguments: &'a Arguments,
+}
+
+#[async_trait]
+impl Reviewer for Prompt<'_> {
+    fn show(&self, reason: FollowUp, plan: &CheckedPlan) {
+        let (terminal, arguments) = (&self.context.terminal, self.arguments);
+        let round = if let FollowUp::Round(round) = reason { Some(round) } else { None };
+        terminal.live("");
+        if arguments.json {
+            let mut document = planning::document(plan, arguments.planning.show_sensitive);
+            if let Some(round) = round {
+                document["round"] = round.into();
+            }
+            terminal.line(&document.to_string());
+        } else {
+            let subject = round.map_or_else(|| "This change of $publish".to_owned(), |round| format!("Round {round}"));
+            let what = if arguments.file.is_some() { "is not part of the saved plan, and is left to do" } else { "follows from the changes so far" };
+            terminal.line(&format!("\n{subject} {what}:\n"));
+            planning::show(terminal, plan, arguments.planning.show_sensitive);
         }
-        applied.errors.extend(failure.diagnostics);
     }
-    // A state that fails does so for every step.
-    let mut told = std::collections::HashSet::new();
-    applied.errors.retain(|error| !error.code.starts_with("state.") || told.insert(error.summary.clone()));
-    Ok(applied)
+
+    async fn approve(&self, plan: &CheckedPlan) -> bool {
+        approved(self.context, self.arguments, plan).await
+    }
 }
 
 /// Says what was done, and ends the command.
-fn finish(context: &Context, arguments: &Arguments, planned: &Planned, applied: &Applied) -> Outcome {
+fn finish(context: &CommandContext, arguments: &Arguments, is_destroy: bool, applied: &Applied) -> Outcome {
     let terminal = &context.terminal;
     if arguments.json {
         for diagnostic in write_diagnostics(&applied.errors, &applied.sources, Phase::Apply) {
@@ -282,7 +240,7 @@ fn finish(context: &Context, arguments: &Arguments, planned: &Planned, applied: 
         terminal.line(&applied_json(applied).to_string());
     } else {
         terminal.report(&applied.errors, &applied.sources);
-        terminal.line(&summary(applied, planned.plan.is_destroy(), terminal.out));
+        terminal.line(&summary(applied, is_destroy, terminal.out));
     }
     Ok(if applied.is_complete() { Done::Success } else { Done::Failed })
 }

@@ -6,14 +6,13 @@ use std::sync::Arc;
 use clap::{Arg, Args};
 use clap_complete::env::Shells;
 use clap_complete::{ArgValueCandidates, CompleteEnv, CompletionCandidate};
-use pravo_model::provider::Providers as _;
 use pravo_model::specification::Kind;
+use pravo_workspace::{Environment, Interrupt, Workspace};
 
-use crate::approval::guard::{self, Guard};
+use crate::context::Startup;
 use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
 use crate::terminal::Terminal;
-use crate::workspace::{Context, Workspace};
 
 /// The environment variable by which the script asks.
 const VARIABLE: &str = "PRAVO_COMPLETE";
@@ -27,13 +26,13 @@ pub struct Completions {
     pub shell: clap_complete::Shell,
 }
 
-pub(super) fn run(context: &Context, arguments: &Completions) -> Outcome {
+pub(super) fn run(terminal: &Terminal, arguments: &Completions) -> Outcome {
     let (shells, mut script) = (Shells::builtins(), Vec::new());
     let written = shells
         .completer(&arguments.shell.to_string())
         .and_then(|shell| shell.write_registration(VARIABLE, "pravo", "pravo", "pravo", &mut script).ok());
     written.ok_or_else(|| Failure::message("completions", format!("there is no completion for {}", arguments.shell)))?;
-    context.terminal.print(&String::from_utf8_lossy(&script));
+    terminal.print(&String::from_utf8_lossy(&script));
     Ok(Done::Success)
 }
 
@@ -68,9 +67,9 @@ fn candidates(names: fn(&Workspace) -> BTreeSet<String>) -> Option<Vec<Completio
     std::env::set_current_dir(values("-C").last().as_deref().unwrap_or(".")).ok()?;
     let tag_files = values("--tag-file").map(|path| std::ffi::OsString::from(path).into()).collect();
     let evaluation = Evaluation { tags: values("-t").chain(values("--tag")).collect(), tag_files, ..Evaluation::default() };
-    let context =
-        Context { terminal: Arc::new(Terminal::new(true)), directory: std::env::current_dir().ok()?, interrupt: pravo_engine::Interrupt::new() };
-    guard::check(&context.directory, Guard::enter).ok()?;
+    let (terminal, directory) = (Arc::new(Terminal::new(true)), std::env::current_dir().ok()?);
+    let startup = Startup { terminal, directory, environment: Environment::of_process(), interrupt: Interrupt::new(), lock_timeout: None };
+    let context = startup.enter().ok()?;
     let found = tokio::runtime::Runtime::new().ok()?.block_on(async { context.open(&evaluation).map(|workspace| names(&workspace)) }).ok()?;
     Some(found.into_iter().map(CompletionCandidate::new).collect())
 }
@@ -85,7 +84,7 @@ fn addresses(workspace: &Workspace) -> BTreeSet<String> {
 /// The types of the providers that the root imports.
 fn types(workspace: &Workspace) -> BTreeSet<String> {
     let mut names = BTreeSet::new();
-    for schema in workspace.root().requirements().iter().filter_map(|requirement| workspace.providers.schema(&requirement.package).ok()) {
+    for schema in workspace.root().requirements().iter().filter_map(|requirement| workspace.providers().schema(&requirement.package).ok()) {
         names.extend([Kind::Resource, Kind::Data, Kind::Ephemeral].into_iter().flat_map(|kind| schema.type_names(kind)).map(str::to_owned));
     }
     names

@@ -3,16 +3,13 @@
 use std::sync::Arc;
 
 use clap::Args;
-use pravo_engine::DriftRequest;
-use pravo_model::state::StateStore as _;
 
-use super::planning::with_sources;
+use crate::context::CommandContext;
 use crate::evaluation::Evaluation;
 use crate::exit::{Done, Outcome};
 use crate::observer::QuietObserver;
 use crate::render::document::{Phase, drift_document, write_diagnostics};
 use crate::render::plan::{View, write_drift};
-use crate::workspace::Context;
 
 /// `pravo drift`
 #[derive(Clone, Debug, Args)]
@@ -32,7 +29,7 @@ pub struct Drift {
     pub show_sensitive: bool,
 }
 
-pub(super) async fn run(context: &Context, arguments: &Drift) -> Outcome {
+pub(super) async fn run(context: &CommandContext, arguments: &Drift) -> Outcome {
     let outcome = drift(context, arguments).await;
     if let (Err(failure), true) = (&outcome, arguments.json) {
         let diagnostics = write_diagnostics(&failure.diagnostics, &failure.sources, Phase::Plan);
@@ -41,32 +38,11 @@ pub(super) async fn run(context: &Context, arguments: &Drift) -> Outcome {
     outcome
 }
 
-async fn drift(context: &Context, arguments: &Drift) -> Outcome {
+async fn drift(context: &CommandContext, arguments: &Drift) -> Outcome {
     let terminal = &context.terminal;
-    let workspace = context.open(&arguments.evaluation)?;
-    workspace.check()?;
-    let mut view = workspace.view()?;
-    workspace.state_check(context).report(&*view)?;
-    let mut accept = None;
-    // A state that does not exist has no drift, and is not created for that.
-    if arguments.accept && view.last_transaction()?.is_some() {
-        drop(view);
-        accept = Some(Arc::from(workspace.store.write("drift --accept")?));
-        view = workspace.view()?;
-    }
-    let conversations = workspace.conversations();
-    let request = DriftRequest {
-        conversations: &conversations,
-        providers: workspace.providers.clone(),
-        state: &*view,
-        accept,
-        command: "drift --accept".to_owned(),
-        observer: Arc::new(QuietObserver::new(terminal.clone())),
-        interrupt: context.interrupt.clone(),
-    };
-    let report = pravo_engine::drift(request).await;
+    let workspace = context.loader(&arguments.evaluation).with_observer(Arc::new(QuietObserver::new(terminal.clone()))).open()?;
+    let report = workspace.drift(arguments.accept).await?;
     terminal.live("");
-    let report = report.map_err(|failure| with_sources(failure.into(), &workspace))?;
     let shown = View { paint: terminal.out, show_sensitive: arguments.show_sensitive };
     if arguments.json {
         let mut diagnostics = write_diagnostics(&report.warnings, &report.sources, Phase::Plan);

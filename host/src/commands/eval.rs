@@ -14,12 +14,12 @@ use pravo_cue::syntax::ast::{Expression, File};
 use pravo_cue::syntax::format_expression;
 use pravo_diag::Diagnostic;
 
+use crate::context::CommandContext;
 use crate::cue::Placing;
 use crate::cue::shown::{Shown, is_left_to_provider, retain_fields};
 use crate::cue::{Data, Evaluated, Loaded};
 use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
-use crate::workspace::Context;
 
 /// `pravo eval`
 #[derive(Clone, Debug, Args)]
@@ -80,8 +80,8 @@ pub enum EvalForm {
     Def,
 }
 
-pub(super) fn run(context: &Context, arguments: &Eval) -> Outcome {
-    let loaded = Loaded::read_tagged(&context.directory, &arguments.files, &arguments.evaluation, Data::Merged, &arguments.placing)?;
+pub(super) fn run(context: &CommandContext, arguments: &Eval) -> Outcome {
+    let loaded = Loaded::from_arguments(&context.loader(&arguments.evaluation), &arguments.files, Data::Merged, &arguments.placing)?;
     if !arguments.show_sensitive && loaded.iter().any(|loaded| loaded.has_sensitive_tag) {
         let error = Diagnostic::error("cue.tag", "a tag sets a sensitive field, and pravo eval hides nothing");
         return Err(Failure::of(error.with_help("pravo output hides sensitive values; --show-sensitive prints them here")));
@@ -159,7 +159,7 @@ impl Package {
 
 /// Prints values one after the other.
 struct Printer<'a> {
-    context: &'a Context,
+    context: &'a CommandContext,
     arguments: &'a Eval,
     form: EvalForm,
     several: bool,

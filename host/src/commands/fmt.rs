@@ -7,9 +7,9 @@ use pravo_cue::syntax::{Format, Options, format_file, parse_file};
 use pravo_diag::SourceMap;
 use pravo_specification::load::{Encoding, MAXIMUM_BYTES};
 
+use crate::context::CommandContext;
 use crate::cue::arguments::is_left_out;
 use crate::exit::{Done, Failure, Outcome};
-use crate::workspace::Context;
 
 /// `pravo fmt`
 #[derive(Clone, Debug, Args)]
@@ -26,7 +26,7 @@ pub struct Fmt {
     pub simplify: bool,
 }
 
-pub(super) fn run(context: &Context, arguments: &Fmt) -> Outcome {
+pub(super) fn run(context: &CommandContext, arguments: &Fmt) -> Outcome {
     let here = [PathBuf::from(".")];
     let named = if arguments.files.is_empty() { here.as_slice() } else { arguments.files.as_slice() };
     let mut differing = Vec::new();
@@ -53,7 +53,7 @@ pub(super) fn run(context: &Context, arguments: &Fmt) -> Outcome {
 }
 
 /// Names the files that differ, where they are only looked at.
-fn checked(context: &Context, arguments: &Fmt, differing: &[PathBuf]) -> Done {
+fn checked(context: &CommandContext, arguments: &Fmt, differing: &[PathBuf]) -> Done {
     if !arguments.check || differing.is_empty() {
         return Done::Success;
     }
@@ -99,7 +99,7 @@ fn shown(file: &Path) -> &Path {
     file.strip_prefix(".").unwrap_or(file)
 }
 
-fn stdin(context: &Context, arguments: &Fmt) -> Outcome {
+fn stdin(context: &CommandContext, arguments: &Fmt) -> Outcome {
     let path = Path::new("-");
     let text = crate::cue::standard_input()?;
     let formatted = formatted(path, &text, arguments.simplify)?;

@@ -6,13 +6,14 @@ use std::fmt::Write as _;
 use clap::{Args, ValueEnum};
 use pravo_model::Address;
 use pravo_model::specification::Kind;
+use pravo_workspace::Workspace;
 use serde_json::{Value as Json, json};
 
+use crate::context::CommandContext;
 use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
 use crate::render::document::head;
 use crate::render::text::quote;
-use crate::workspace::{Context, Workspace};
 
 /// `pravo graph` and `pravo state graph`
 #[derive(Clone, Debug, Args)]
@@ -48,7 +49,7 @@ pub struct Edges {
     pub edges: BTreeSet<(Address, Address)>,
 }
 
-pub(super) fn run(context: &Context, arguments: &Graph) -> Outcome {
+pub(super) fn run(context: &CommandContext, arguments: &Graph) -> Outcome {
     let workspace = context.open(&arguments.evaluation)?;
     context.terminal.print(&text(&edges(&workspace)?, arguments.format));
     Ok(Done::Success)
@@ -57,7 +58,7 @@ pub(super) fn run(context: &Context, arguments: &Graph) -> Outcome {
 /// The graph of a specification. Neither the state nor a provider is asked.
 pub(super) fn edges(workspace: &Workspace) -> Result<Edges, Failure> {
     let mut graph = Edges::default();
-    pravo_engine::bodies(&workspace.conversations(), |body| {
+    pravo_engine::bodies(&workspace.loaded().conversations(), |body| {
         if body.kind != Kind::Ephemeral {
             let dependencies = body.references.into_iter().chain(body.depends_on);
             graph.edges.extend(dependencies.map(|dependency| (body.address.clone(), dependency)));

@@ -1,4 +1,4 @@
-//! The commands, one file each, with what the command line may say to it. Every one takes a [`Context`] and its arguments, and gives an [`Outcome`].
+//! The commands. Each has a file with its arguments and a `run` function that returns an [`Outcome`].
 
 pub(crate) mod apply;
 pub(crate) mod completions;
@@ -13,9 +13,7 @@ pub(crate) mod output;
 pub(crate) mod plan;
 pub(crate) mod planning;
 pub(crate) mod provider;
-mod publisher;
 pub(crate) mod query;
-mod saved;
 pub(crate) mod show;
 pub(crate) mod state;
 pub(crate) mod validate;
@@ -23,50 +21,46 @@ pub(crate) mod version;
 pub(crate) mod why;
 
 use clap::CommandFactory as _;
+use pravo_workspace::{Error, Trust};
 
-use crate::approval::guard::{self, Guard};
-use crate::approval::trusted;
 use crate::args::{Cli, Command};
-use crate::exit::{Failure, Outcome};
-use crate::workspace::Context;
+pub use crate::compat::run;
+use crate::context::{self, Startup};
+use crate::exit::Outcome;
 
-/// Runs a command.
-///
-/// # Errors
-/// Where the command could not do what it was asked for.
-pub async fn run(context: &Context, command: Command) -> Outcome {
-    check_unreviewed(context, &command)?;
+pub(crate) async fn dispatch(startup: &Startup, command: Command) -> Outcome {
+    check_allowed(&context::trust(&startup.environment), &command)?;
     match command {
-        Command::Init(arguments) => init::run(context, &arguments).await,
-        Command::Plan(arguments) => plan::run(context, &arguments).await,
-        Command::Apply(arguments) => apply::run(context, &arguments.into()).await,
-        Command::Destroy(arguments) => apply::run(context, &arguments.into()).await,
-        Command::Import(arguments) => apply::run(context, &arguments.into()).await,
-        Command::Query(arguments) => query::run(context, &arguments).await,
-        Command::Undo(arguments) => apply::undo::run(context, arguments).await,
-        Command::Drift(arguments) => drift::run(context, &arguments).await,
-        Command::Show(arguments) => show::run(context, &arguments),
-        Command::Output(arguments) => output::run(context, &arguments).await,
-        Command::Validate(arguments) => validate::run(context, &arguments).await,
-        Command::Graph(arguments) => graph::run(context, &arguments),
-        Command::Console(arguments) => console::run(context, &arguments).await,
-        Command::Why(arguments) => why::run(context, &arguments).await,
-        Command::State(command) => state::run(context, command).await,
-        Command::Provider(command) => provider::run(context, &command).await,
-        Command::Completions(arguments) => completions::run(context, &arguments),
+        Command::Init(arguments) => init::run(&startup.enter()?, &arguments).await,
+        Command::Plan(arguments) => plan::run(&startup.enter()?, &arguments).await,
+        Command::Apply(arguments) => apply::run(&startup.enter()?, &arguments.into()).await,
+        Command::Destroy(arguments) => apply::run(&startup.enter()?, &arguments.into()).await,
+        Command::Import(arguments) => apply::run(&startup.enter()?, &arguments.into()).await,
+        Command::Query(arguments) => query::run(&startup.enter()?, &arguments).await,
+        Command::Undo(arguments) => apply::undo::run(&startup.enter()?, arguments).await,
+        Command::Drift(arguments) => drift::run(&startup.enter()?, &arguments).await,
+        Command::Show(arguments) => show::run(&startup.enter()?, &arguments),
+        Command::Output(arguments) => output::run(&startup.enter()?, &arguments).await,
+        Command::Validate(arguments) => validate::run(&startup.enter()?, &arguments).await,
+        Command::Graph(arguments) => graph::run(&startup.enter()?, &arguments),
+        Command::Console(arguments) => console::run(&startup.enter()?, &arguments).await,
+        Command::Why(arguments) => why::run(&startup.enter()?, &arguments).await,
+        Command::State(command) => state::run(&startup.enter()?, command).await,
+        Command::Provider(command) => provider::run(&startup.enter()?, &command).await,
+        Command::Completions(arguments) => completions::run(&startup.terminal, &arguments),
         Command::Manual(arguments) => manual::run(Cli::command(), &arguments),
-        Command::Version(arguments) => Ok(version::run(context, &arguments)),
-        Command::Fmt(arguments) => fmt::run(context, &arguments),
-        Command::Eval(arguments) => eval::run(context, &arguments),
+        Command::Version(arguments) => Ok(version::run(&startup.terminal, &arguments)),
+        Command::Fmt(arguments) => fmt::run(&startup.enter()?, &arguments),
+        Command::Eval(arguments) => eval::run(&startup.enter()?, &arguments),
     }
 }
 
-/// What each command may do with code that nobody has read. There is no default, so that a new command needs a decision.
-fn check_unreviewed(context: &Context, command: &Command) -> Result<(), Failure> {
+/// Refuses a command that a pull request may not run, before it reads anything. There is no default, so a new command needs a decision.
+fn check_allowed(trust: &Trust, command: &Command) -> Result<(), Error> {
     match command {
-        Command::Apply(_) | Command::Destroy(_) | Command::Import(_) | Command::Undo(_) => trusted::forbid("apply changes"),
-        Command::Drift(drift) if drift.accept => trusted::forbid("change the state"),
-        Command::State(state) if !state.only_reads() => trusted::forbid("change the state"),
+        Command::Apply(_) | Command::Destroy(_) | Command::Import(_) | Command::Undo(_) => trust.allow_apply(),
+        Command::Drift(drift) if drift.accept => trust.allow_state_changes(),
+        Command::State(state) if !state.only_reads() => trust.allow_state_changes(),
         Command::Provider(provider::Provider::Docs { .. } | provider::Provider::Inspect { .. })
         | Command::Init(_)
         | Command::Plan(_)
@@ -80,8 +74,10 @@ fn check_unreviewed(context: &Context, command: &Command) -> Result<(), Failure>
         | Command::Why(_)
         | Command::State(_)
         | Command::Fmt(_)
-        | Command::Eval(_) => guard::check(&context.directory, Guard::enter),
-        Command::Provider(_) => trusted::forbid("make, build or publish providers"),
-        Command::Completions(_) | Command::Manual(_) | Command::Version(_) => Ok(()),
+        | Command::Eval(_)
+        | Command::Completions(_)
+        | Command::Manual(_)
+        | Command::Version(_) => Ok(()),
+        Command::Provider(_) => trust.require_review("make, build or publish providers"),
     }
 }

@@ -9,14 +9,14 @@ use pravo_model::provider::ListRequest;
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Entries, Segment, Value};
 use pravo_specification::package::{Import, import_file, literal};
+use pravo_workspace::Workspace;
 use serde_json::json;
 
-use super::planning::with_sources;
+use crate::context::CommandContext;
 use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
 use crate::render::json::value_to_json;
 use crate::render::text::plain_line;
-use crate::workspace::{Context, Workspace};
 
 /// `pravo query`
 #[derive(Clone, Debug, Args)]
@@ -45,10 +45,10 @@ pub struct Query {
     pub evaluation: Evaluation,
 }
 
-pub(super) async fn run(context: &Context, arguments: &Query) -> Outcome {
+pub(super) async fn run(context: &CommandContext, arguments: &Query) -> Outcome {
     let workspace = context.open(&arguments.evaluation)?;
     let config = match &arguments.filter {
-        Some(fields) => super::output::read(&workspace, &workspace.asking(&format!("{{{fields}}}")), None).await?.value,
+        Some(fields) => workspace.evaluate(&format!("{{{fields}}}")).await?.value,
         None => Value::Map(Entries::new()),
     };
     if !config.is_wholly_known() {
@@ -56,16 +56,16 @@ pub(super) async fn run(context: &Context, arguments: &Query) -> Outcome {
     }
     let limit = arguments.limit as usize;
     let request = QueryRequest {
-        conversations: &workspace.conversations(),
-        providers: workspace.providers.clone(),
+        conversations: &workspace.loaded().conversations(),
+        providers: workspace.providers(),
         state: &*workspace.view()?,
         type_name: &arguments.type_name,
         instance: arguments.provider.as_ref(),
         list: ListRequest { config, include_objects: arguments.import, limit },
     };
-    let listing = pravo_engine::query(request).await.map_err(|failure| with_sources(failure.into(), &workspace))?;
+    let listing = pravo_engine::query(request).await.map_err(|failure| workspace.loaded().with_sources(failure))?;
     let terminal = &context.terminal;
-    terminal.report(&listing.warnings, &workspace.sources());
+    terminal.report(&listing.warnings, workspace.loaded().sources());
     if arguments.import {
         terminal.print(&as_cue(&workspace, &listing, &arguments.type_name)?);
     } else if arguments.json {
@@ -97,7 +97,7 @@ fn as_cue(workspace: &Workspace, listing: &Listing, type_name: &str) -> Result<S
     let new = listing.objects.iter().filter(|(_, address)| address.is_none());
     let named: Vec<_> = new.map(|(object, _)| (unique(&object.name, &mut taken), object)).collect();
     let imports: Vec<_> = named.iter().map(|(name, object)| Import { name, identity: &object.identity, value: &object.value }).collect();
-    let text = import_file(workspace.package_name(), &listing.instance, type_name, &schema.block, &imports);
+    let text = import_file(&workspace.root().package().name, &listing.instance, type_name, &schema.block, &imports);
     super::fmt::formatted(Path::new("query"), &text, false)
 }
 

@@ -4,15 +4,16 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
 use pravo_model::state::{Record, StateStore as _, Status};
+use pravo_workspace::CheckedPlan;
+use pravo_workspace::records::Schemas;
 
-use super::planning::Planned;
+use super::planning;
+use crate::context::CommandContext;
 use crate::exit::{Done, Outcome};
-use crate::records::Schemas;
 use crate::render::document::{attributes, state_document};
 use crate::render::paint::{Color, Paint};
 use crate::render::plan::View;
 use crate::render::value::members_text;
-use crate::workspace::Context;
 
 /// `pravo show`
 #[derive(Clone, Debug, Args)]
@@ -35,29 +36,28 @@ pub struct Show {
     pub show_sensitive: bool,
 }
 
-pub(super) fn run(context: &Context, arguments: &Show) -> Outcome {
+pub(super) fn run(context: &CommandContext, arguments: &Show) -> Outcome {
     match &arguments.file {
         Some(file) => plan(context, arguments, file),
         None => state(context, arguments),
     }
 }
 
-fn plan(context: &Context, arguments: &Show, file: &std::path::Path) -> Outcome {
-    let plan = super::saved::read(context, file, &arguments.evaluation)?;
-    let planned = Planned::saved(plan, &[])?;
+fn plan(context: &CommandContext, arguments: &Show, file: &std::path::Path) -> Outcome {
+    let plan = CheckedPlan::without_policies(context.loader(&arguments.evaluation).read_plan(file)?);
     if arguments.json {
-        context.terminal.line(&planned.document(arguments.show_sensitive).to_string());
+        context.terminal.line(&planning::document(&plan, arguments.show_sensitive).to_string());
     } else if arguments.markdown {
-        context.terminal.print(&crate::render::markdown::full_markdown(&planned.plan, arguments.show_sensitive));
+        context.terminal.print(&crate::render::markdown::full_markdown(plan.inner(), arguments.show_sensitive));
     } else {
-        planned.show(context, arguments.show_sensitive);
+        planning::show(&context.terminal, &plan, arguments.show_sensitive);
     }
     Ok(Done::Success)
 }
 
-fn state(context: &Context, arguments: &Show) -> Outcome {
-    let view = context.state(&arguments.evaluation)?.view()?;
-    let schemas = Schemas::new(&context.directory);
+fn state(context: &CommandContext, arguments: &Show) -> Outcome {
+    let view = context.loader(&arguments.evaluation).open_state()?.store().view()?;
+    let schemas = Schemas::new(&context.base);
     let records: Vec<Record> = view.records()?.into_iter().map(|record| schemas.mark(record)).collect();
     let shown = View { paint: context.terminal.out, show_sensitive: arguments.show_sensitive };
     if arguments.json {

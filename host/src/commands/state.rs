@@ -2,32 +2,31 @@
 
 mod backup;
 mod copies;
-mod create;
 mod edit;
-pub(super) mod history;
+mod history;
 mod import_tfstate;
-mod other_root;
 mod prune;
 mod store;
 
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand, ValueHint};
-use pravo_diag::Diagnostic;
 use pravo_model::Address;
-use pravo_model::state::{Change, StateStore as _, StateView, TransactionRecord};
+use pravo_model::state::StateView;
+use pravo_workspace::Loader;
+use pravo_workspace::records::Schemas;
+use pravo_workspace::state::addresses;
+use pravo_workspace::state::history::record;
 use serde_json::{Value as Json, json};
 
-use self::history::{known, record_at};
 use super::graph::GraphForm;
 use super::graph::{Edges, text};
 use super::show::record_text;
+use crate::context::CommandContext;
 use crate::evaluation::Evaluation;
-use crate::exit::{Done, Failure, Outcome};
-use crate::records::Schemas;
+use crate::exit::{Done, Outcome};
 use crate::render::document::{head, record_json, state_document};
 use crate::render::plan::View;
-use crate::workspace::Context;
 
 /// `pravo state …`
 #[derive(Clone, Debug, Args)]
@@ -200,49 +199,43 @@ impl State {
     }
 }
 
-pub(super) async fn run(context: &Context, State { command, evaluation }: State) -> Outcome {
-    let settings = context.state_settings(&evaluation)?;
-    let state = &context.store(&settings)?;
-    // What an empty state prints looks like an answer.
-    let noted_view = || {
-        let view = state.view()?;
-        crate::missing::note_absence(context, &settings, state, &*view).map(|()| view)
-    };
+pub(super) async fn run(context: &CommandContext, State { command, evaluation }: State) -> Outcome {
+    let loader = &context.loader(&evaluation);
+    let state = &loader.open_state()?;
     match command {
-        Command::List { addresses, json } => list(context, &*noted_view()?, &addresses, json),
-        Command::Show { address, at, json, show_sensitive } => show(context, &*noted_view()?, &address, at, json, show_sensitive),
-        Command::Graph { format } => graph(context, &*noted_view()?, format),
+        Command::List { addresses, json } => list(context, &*state.view()?, &addresses, json),
+        Command::Show { address, at, json, show_sensitive } => show(context, &*state.view()?, &address, at, json, show_sensitive),
+        Command::Graph { format } => graph(context, &*state.view()?, format),
         Command::Mv { from, to, to_root: None, .. } => edit::mv(context, state, &from, &to).await,
         Command::Mv { from, to, to_root: Some(root), to_tags } => {
-            edit::mv_between(context, state, &from, &other_root::state(context, &root, to_tags)?, &to).await
+            edit::mv_between(context, state, &from, &state.of_other_root(&root, to_tags)?, &to).await
         }
         Command::Rm { addresses } => edit::rm(context, state, &addresses).await,
-        Command::Log { addresses, all, json } => history::log(context, &*noted_view()?, &addresses, all, json),
-        Command::Diff { from, to, show_sensitive } => history::diff(context, &*noted_view()?, from, to, show_sensitive),
-        Command::Create => create::run(context, &evaluation).await,
-        Command::ImportTfstate { file } => import_tfstate::run(context, &file, &evaluation).await,
-        Command::Pull => pull(context, &*noted_view()?),
-        Command::Lock { r#break: true, .. } => store::break_lock(context, state),
-        Command::Lock { json, .. } => store::lock(context, state, json),
+        Command::Log { addresses, all, json } => history::log(context, &*state.view()?, &addresses, all, json),
+        Command::Diff { from, to, show_sensitive } => history::diff(context, &*state.view()?, from, to, show_sensitive),
+        Command::Create => create(context, loader).await,
+        Command::ImportTfstate { file } => import_tfstate::run(context, loader, &file).await,
+        Command::Pull => pull(context, &*state.view()?),
+        Command::Lock { r#break: true, .. } => store::break_lock(context, state.writable()?),
+        Command::Lock { json, .. } => store::lock(context, state.store(), json),
         Command::Recover { discard, show_sensitive } => store::recover(context, state, discard, show_sensitive),
-        Command::Rekey { decrypt } => store::rekey(context, state, &settings, decrypt),
-        Command::MoveTo { store } => store::move_to(context, state, &settings, &store).await,
-        Command::Prune(arguments) => prune::run(context, state, &settings, &arguments),
-        Command::Backup { file } => backup::backup(context, state, &file),
-        Command::Restore { file } => backup::restore(context, state, &file),
-        Command::Unfreeze => store::unfreeze(context, state).await,
+        Command::Rekey { decrypt } => store::rekey(context, state, decrypt),
+        Command::MoveTo { store } => store::move_to(context, state, &store).await,
+        Command::Prune(arguments) => prune::run(context, state, &arguments),
+        Command::Backup { file } => backup::backup(context, state.store(), &file),
+        Command::Restore { file } => backup::restore(context, state.writable()?, &file),
+        Command::Unfreeze => store::unfreeze(context, state.writable()?).await,
     }
 }
 
-/// Addresses of the records, those below `wanted` where something is wanted.
-fn addresses(view: &dyn StateView, wanted: &[Address]) -> Result<Vec<Address>, Failure> {
-    let mut all: Vec<Address> = view.heads()?.into_iter().map(|(address, _)| address).collect();
-    all.sort();
-    all.retain(|address| wanted.is_empty() || wanted.iter().any(|wanted| wanted.contains(address)));
-    Ok(all)
+async fn create(context: &CommandContext, loader: &Loader) -> Outcome {
+    let workspace = loader.open()?;
+    let state = workspace.create_state().await?;
+    context.terminal.line(&format!("Created an empty state at {state}."));
+    Ok(Done::Success)
 }
 
-fn list(context: &Context, view: &dyn StateView, wanted: &[Address], json: bool) -> Outcome {
+fn list(context: &CommandContext, view: &dyn StateView, wanted: &[Address], json: bool) -> Outcome {
     let found = addresses(view, wanted)?;
     if json {
         context.terminal.line(&json!(found).to_string());
@@ -252,19 +245,8 @@ fn list(context: &Context, view: &dyn StateView, wanted: &[Address], json: bool)
     Ok(Done::Success)
 }
 
-fn no_record(address: &Address, when: &str) -> Failure {
-    Failure::of(
-        Diagnostic::error("state.address", format!("there is no record of {address}{when}")).with_help("pravo state list shows the addresses"),
-    )
-}
-
-fn show(context: &Context, view: &dyn StateView, address: &Address, at: Option<u64>, json: bool, show_sensitive: bool) -> Outcome {
-    let record = match at {
-        None => view.record(address)?,
-        Some(transaction) => record_at(view, address, known(view, transaction)?)?,
-    };
-    let when = at.map_or_else(String::new, |transaction| format!(" after transaction {transaction}"));
-    let record = Schemas::new(&context.directory).mark(record.ok_or_else(|| no_record(address, &when))?);
+fn show(context: &CommandContext, view: &dyn StateView, address: &Address, at: Option<u64>, json: bool, show_sensitive: bool) -> Outcome {
+    let record = Schemas::new(&context.base).mark(record(view, address, at)?);
     let shown = View { paint: context.terminal.out, show_sensitive };
     if json {
         let mut document = head("record");
@@ -276,7 +258,7 @@ fn show(context: &Context, view: &dyn StateView, address: &Address, at: Option<u
     Ok(Done::Success)
 }
 
-fn graph(context: &Context, view: &dyn StateView, format: GraphForm) -> Outcome {
+fn graph(context: &CommandContext, view: &dyn StateView, format: GraphForm) -> Outcome {
     let mut edges = Edges::default();
     for (address, head) in view.heads()? {
         for dependency in head.dependencies {
@@ -288,20 +270,7 @@ fn graph(context: &Context, view: &dyn StateView, format: GraphForm) -> Outcome 
     Ok(Done::Success)
 }
 
-/// What the log says of a command that touches no object.
-fn outcome(command: &str) -> TransactionRecord {
-    TransactionRecord { command: command.to_owned(), ..TransactionRecord::default() }
-}
-
-/// Writes changes, and ends the transaction also where that fails.
-async fn finish(writer: &dyn pravo_model::state::StateWriter, changes: Vec<Change>, outcome: TransactionRecord) -> Result<(), Failure> {
-    let done = writer.commit(changes).await;
-    let failed = u64::from(done.is_err());
-    writer.finish(TransactionRecord { id: writer.transaction().0, failed, ..outcome }).await?;
-    Ok(done?)
-}
-
-fn pull(context: &Context, view: &dyn StateView) -> Outcome {
+fn pull(context: &CommandContext, view: &dyn StateView) -> Outcome {
     let shown = View { show_sensitive: true, ..View::default() };
     let document = state_document(&view.records()?, view.last_transaction()?.as_ref(), shown);
     let text = serde_json::to_string_pretty(&document).unwrap_or_default();

@@ -4,15 +4,14 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
 use pravo_diag::{Diagnostic, SourceMap};
-use pravo_engine::{EvaluateRequest, Known, Validated, Wanted};
+use pravo_workspace::Loader;
 
-use super::planning::with_sources;
+use crate::context::CommandContext;
 use crate::cue::Placing;
 use crate::cue::{Data, Loaded};
 use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
 use crate::render::document::{Phase, head, write_diagnostics};
-use crate::workspace::Context;
 
 /// `pravo validate`
 #[derive(Clone, Debug, Args)]
@@ -38,7 +37,7 @@ pub struct Validate {
     pub json: bool,
 }
 
-pub(super) async fn run(context: &Context, arguments: &Validate) -> Outcome {
+pub(super) async fn run(context: &CommandContext, arguments: &Validate) -> Outcome {
     let checked = check(context, arguments).await;
     if arguments.json {
         let mut document = head("validate");
@@ -72,42 +71,33 @@ enum Checked {
     Open,
 }
 
-async fn check(context: &Context, arguments: &Validate) -> Result<Checked, Failure> {
-    let read = || Loaded::read_tagged(&context.directory, &arguments.files, &arguments.evaluation, Data::Apart, &arguments.placing);
+async fn check(context: &CommandContext, arguments: &Validate) -> Result<Checked, Failure> {
+    let loader = context.loader(&arguments.evaluation);
+    let read = || Loaded::from_arguments(&loader, &arguments.files, Data::Apart, &arguments.placing);
     let directory = match arguments.files.as_slice() {
-        [] => Some(context.directory.clone()),
+        [] => Some(context.directory().to_owned()),
         // Another directory is a root if it has a lock file; else it is a package that uses this root's providers.
-        [only] => only.canonicalize().ok().filter(|path| *path == context.directory || path.join(pravo_registry::lock::FILE).is_file()),
+        [only] => only.canonicalize().ok().filter(|path| path == context.directory() || path.join(pravo_registry::lock::FILE).is_file()),
         _ => None,
     };
     let Some(directory) = directory else { return plain(context, arguments, read()?) };
     // What cannot be read as plain CUE may lack `pravo init`, which the specification's own way says better.
     match read() {
         Ok(loaded) if loaded.iter().all(|loaded| !loaded.is_specification) => plain(context, arguments, loaded),
-        _ => specification(&Context { directory, ..context.clone() }, arguments).await,
+        _ => specification(context, &loader.for_directory(&directory), arguments).await,
     }
 }
 
 /// A root, with its providers.
-async fn specification(context: &Context, arguments: &Validate) -> Result<Checked, Failure> {
-    let workspace = context.open(&arguments.evaluation)?;
+async fn specification(context: &CommandContext, loader: &Loader, arguments: &Validate) -> Result<Checked, Failure> {
+    let workspace = loader.open()?;
     context.terminal.report(&workspace.root().warnings(), workspace.root().sources());
-    let view = pravo_state::empty()?;
-    let conversations = workspace.conversations();
-    let (providers, wanted) = (workspace.providers.clone(), Wanted::All);
-    let request = EvaluateRequest { conversations: &conversations, providers, state: &*view, known: Known::Nothing, wanted };
-    let Validated { specification, warnings, .. } =
-        pravo_engine::validate(request).await.map_err(|failure| with_sources(failure.into(), &workspace))?;
-    let open = if arguments.concrete == Some(true) { specification.not_concrete() } else { Vec::new() };
-    if open.is_empty() {
-        Ok(Checked::Specification(warnings, specification.sources().clone()))
-    } else {
-        Err(Failure::new(open, specification.sources().clone()))
-    }
+    let (warnings, sources) = workspace.loaded().validate_resources(arguments.concrete == Some(true)).await?;
+    Ok(Checked::Specification(warnings, sources))
 }
 
 /// Packages and files as CUE alone. Where nothing says whether all must be concrete, what is not is told in one sentence, and is a failure.
-fn plain(context: &Context, arguments: &Validate, loaded: Vec<Loaded>) -> Result<Checked, Failure> {
+fn plain(context: &CommandContext, arguments: &Validate, loaded: Vec<Loaded>) -> Result<Checked, Failure> {
     let mut open = false;
     for package in loaded {
         let has_data = package.has_data();

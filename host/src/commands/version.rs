@@ -4,7 +4,7 @@ use clap::Args;
 
 use crate::exit::Done;
 use crate::render::document::head;
-use crate::workspace::Context;
+use crate::terminal::Terminal;
 
 /// `pravo version`
 #[derive(Clone, Debug, Args)]
@@ -18,14 +18,14 @@ pub struct Version {
 /// The version of the CUE language that is evaluated.
 const CUE: &str = "v0.17.1";
 
-pub(super) fn run(context: &Context, arguments: &Version) -> Done {
+pub(super) fn run(terminal: &Terminal, arguments: &Version) -> Done {
     if arguments.json {
         let mut document = head("version");
         document.insert("cue_version".into(), CUE.into());
         document.insert("provider_world".into(), pravo_wasm::WORLD.into());
-        context.terminal.line(&serde_json::Value::Object(document).to_string());
+        terminal.line(&serde_json::Value::Object(document).to_string());
     } else {
-        context.terminal.line(&format!("pravo {}\ncue {CUE}\nprovider world {}", env!("CARGO_PKG_VERSION"), pravo_wasm::WORLD));
+        terminal.line(&format!("pravo {}\ncue {CUE}\nprovider world {}", env!("CARGO_PKG_VERSION"), pravo_wasm::WORLD));
     }
     Done::Success
 }

@@ -6,12 +6,11 @@ use clap::Args;
 use pravo_model::Address;
 
 use super::planning::Planning;
-use super::planning::make;
+use crate::context::CommandContext;
 use crate::exit::{Done, Outcome};
 use crate::observer::LineObserver;
 use crate::render::plan::View;
 use crate::render::why::why_text;
-use crate::workspace::Context;
 
 /// `pravo why`
 #[derive(Clone, Debug, Args)]
@@ -25,17 +24,19 @@ pub struct Why {
     pub planning: Planning,
 }
 
-pub(super) async fn run(context: &Context, arguments: &Why) -> Outcome {
-    let workspace = context.open(&arguments.planning.evaluation)?;
-    let mut planning = arguments.planning.clone();
-    planning.targets.push(arguments.address.clone());
-    let planned = make(context, &workspace, &planning, false, Arc::new(LineObserver::new(context.terminal.clone()))).await?;
-    let view = View { paint: context.terminal.out, show_sensitive: planning.show_sensitive };
-    if planned.plan.is_empty() {
+pub(super) async fn run(context: &CommandContext, arguments: &Why) -> Outcome {
+    let observer = Arc::new(LineObserver::new(context.terminal.clone()));
+    let workspace = context.loader(&arguments.planning.evaluation).with_observer(observer).open()?;
+    let mut options = arguments.planning.options();
+    options.targets.push(arguments.address.clone());
+    let checked = workspace.plan(&options).await?;
+    context.terminal.live("");
+    let (plan, view) = (checked.inner(), View { paint: context.terminal.out, show_sensitive: arguments.planning.show_sensitive });
+    if plan.is_empty() {
         context.terminal.line(&format!("Nothing is planned for {}, nor for what it depends on.", arguments.address));
     } else {
-        context.terminal.print(&why_text(&planned.plan, view));
+        context.terminal.print(&why_text(plan, view));
     }
-    context.terminal.report(&planned.plan.blocked, &planned.plan.sources);
-    Ok(if planned.plan.blocked.is_empty() { Done::Success } else { Done::Failed })
+    context.terminal.report(&plan.blocked, &plan.sources);
+    Ok(if plan.blocked.is_empty() { Done::Success } else { Done::Failed })
 }

@@ -7,9 +7,9 @@
 use std::path::{Path, PathBuf};
 
 use pravo_cue::data::Format;
+use pravo_files::Scope;
 use pravo_specification::load::{Encoding, Reader, Tags, is_package_file, package_name};
 
-use crate::approval::guard;
 use crate::exit::Failure;
 
 const JSON_SCHEMA: &str = "jsonschema";
@@ -57,11 +57,8 @@ pub struct Inputs {
 }
 
 impl Inputs {
-    /// Reads arguments; without any, the package of the directory is meant.
-    ///
-    /// # Errors
-    /// Patterns that match nothing.
-    pub fn parse(directory: &Path, arguments: &[PathBuf]) -> Result<Self, Failure> {
+    /// Classifies the arguments. No arguments means the package in `directory`. `readable` limits where its module is read from.
+    pub(crate) fn parse_within(directory: &Path, arguments: &[PathBuf], readable: &Scope) -> Result<Self, Failure> {
         let mut inputs = Self::default();
         let (mut form, mut is_schema) = (None, false);
         for argument in arguments {
@@ -94,7 +91,7 @@ impl Inputs {
                     let help = "write the form in front of it, as in `json: NAME`; there are cue, json, jsonl, yaml, toml, csv, text and binary";
                     return Err(Failure::of(pravo_diag::Diagnostic::error("file", summary).with_help(help)));
                 }
-                None => inputs.packages.extend(packages(directory, &path)?),
+                None => inputs.packages.extend(packages(directory, &path, readable)?),
             }
             if scope.is_some() {
                 form = None;
@@ -120,13 +117,13 @@ fn is_form(word: &str) -> bool {
 }
 
 /// The packages of a directory, pattern or import path.
-fn packages(directory: &Path, path: &Path) -> Result<Vec<Named>, Failure> {
+fn packages(directory: &Path, path: &Path, scope: &Scope) -> Result<Vec<Named>, Failure> {
     let text = path.to_str().unwrap_or("");
     let (place, name) = match text.rsplit_once(':') {
         Some((place, name)) if !place.is_empty() => (place, Some(name.to_owned())),
         _ => (text, None),
     };
-    let imported = if place.starts_with(['.', '/']) { None } else { of_module(directory, place) };
+    let imported = if place.starts_with(['.', '/']) { None } else { of_module(directory, place, scope) };
     let last = imported.as_ref().and_then(|_| place.split('@').next()?.rsplit('/').next());
     let place = imported.unwrap_or_else(|| PathBuf::from(place));
     if place.file_name().is_none_or(|last| last != "...") {
@@ -146,8 +143,8 @@ fn packages(directory: &Path, path: &Path) -> Result<Vec<Named>, Failure> {
 }
 
 /// The directory of an import path of the module.
-fn of_module(directory: &Path, path: &str) -> Option<PathBuf> {
-    Reader::within(directory, Tags::default(), guard::scope(directory)).ok()?.module()?.package_directory(path)
+fn of_module(directory: &Path, path: &str, scope: &Scope) -> Option<PathBuf> {
+    Reader::within(directory, Tags::default(), scope.clone()).ok()?.module()?.package_directory(path)
 }
 
 /// Whether a pattern goes past a directory of this name.

@@ -8,27 +8,25 @@ mod placing;
 mod reading;
 pub mod shown;
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
-use pravo_cue::program::{LoadedPackage, Loader, Main, build_main};
+use pravo_cue::program::{self, LoadedPackage, Main, build_main};
 use pravo_cue::session::{Limits, Session};
 use pravo_cue::syntax::ast::{Declaration, Expression, File, Label};
 use pravo_diag::{Diagnostic, SourceMap};
 pub use pravo_specification::load::MAXIMUM_BYTES;
 use pravo_specification::load::{Package, Reader, TagUsage};
 use pravo_specification::{Options, Root};
+use pravo_workspace::Loader;
+use pravo_workspace::providers::ProviderSet;
 
 use self::arguments::Inputs;
 use self::evaluated::Checked;
 pub use self::evaluated::{Evaluated, told};
 pub use self::placing::Placing;
 pub use self::reading::standard_input;
-use crate::approval::guard;
-use crate::evaluation::Evaluation;
-use crate::evaluation::options;
 use crate::exit::Failure;
-use crate::providers::HostProviders;
 
 /// Files that were read, with everything that they import.
 #[derive(Clone)]
@@ -61,38 +59,24 @@ pub enum Data {
 }
 
 impl Loaded {
-    /// Reads what arguments name: packages, or files of one package, and data. Without arguments it is the package of the directory.
-    ///
-    /// # Errors
-    /// What cannot be read or parsed.
-    pub fn read(directory: &Path, arguments: &[PathBuf], options: &Options, data: Data, placing: &Placing) -> Result<Vec<Self>, Failure> {
-        Self::read_with(Reader::within(directory, options.tags.clone(), guard::scope(directory))?, directory, arguments, options, data, placing)
+    /// Reads the packages, files and data that the arguments name. Without arguments, it reads the package in the root.
+    pub(crate) fn from_arguments(loader: &Loader, arguments: &[PathBuf], data: Data, placing: &Placing) -> Result<Vec<Self>, Failure> {
+        Self::read_with(loader.reader()?, loader, arguments, &loader.parameters().options(), data, placing)
     }
 
-    /// As [`Loaded::read`], with the tags of the command line, its tag files and the environment.
-    pub(crate) fn read_tagged(
-        directory: &Path,
-        arguments: &[PathBuf],
-        evaluation: &Evaluation,
-        data: Data,
-        placing: &Placing,
-    ) -> Result<Vec<Self>, Failure> {
-        Self::read_with(evaluation.reader(directory)?, directory, arguments, &options(evaluation), data, placing)
-    }
-
-    fn read_with(
+    pub(crate) fn read_with(
         reader: Reader,
-        directory: &Path,
+        loader: &Loader,
         arguments: &[PathBuf],
         options: &Options,
         data: Data,
         placing: &Placing,
     ) -> Result<Vec<Self>, Failure> {
-        let inputs = Inputs::parse(directory, arguments)?;
+        let inputs = Inputs::parse_within(loader.directory(), arguments, &loader.scope())?;
         placing.check(inputs.data.len())?;
         let reader = inputs.places().fold(reader, Reader::allowing);
         if arguments.is_empty() {
-            return Self::here(directory, reader, options).map(|loaded| vec![loaded]);
+            return Self::here(loader, reader, options).map(|loaded| vec![loaded]);
         }
         if inputs.packages.len() > 1 && inputs.files.len() + inputs.data.len() > 0 {
             let help = "name one package with files and data, or several packages";
@@ -106,7 +90,7 @@ impl Loaded {
             usage.merge(reader.tag_usage());
             // A root has its providers pinned beside it.
             let home = named.map(|named| named.directory.as_path()).filter(|home| home.join(pravo_registry::lock::FILE).is_file());
-            let one = Self::of(home.unwrap_or(directory), Root::of(reader, package, options)?, options)?;
+            let one = Self::of(&loader.for_directory(home.unwrap_or(loader.directory())), Root::of(reader, package, options)?, options)?;
             loaded.extend(Self { by_files, ..one }.with(documents, data, placing)?);
         }
         let unused = usage.unused(reader.tags());
@@ -114,13 +98,13 @@ impl Loaded {
     }
 
     /// The package of the directory.
-    fn here(directory: &Path, mut reader: Reader, options: &Options) -> Result<Self, Failure> {
+    fn here(loader: &Loader, mut reader: Reader, options: &Options) -> Result<Self, Failure> {
         let root = Root::load_with(reader.clone(), options)?;
         if root.requirements().is_empty() && root.package().name.is_empty() {
-            let package = reader.package(directory, None).map_err(|diagnostics| Failure::new(diagnostics, reader.sources().clone()))?;
-            return Self::of(directory, Root::of(reader, package, options)?, options);
+            let package = reader.package(loader.directory(), None).map_err(|diagnostics| Failure::new(diagnostics, reader.sources().clone()))?;
+            return Self::of(loader, Root::of(reader, package, options)?, options);
         }
-        Self::of(directory, root, options)
+        Self::of(loader, root, options)
     }
 
     /// The package with the documents of its data files where they belong; with each for itself, if that is wanted.
@@ -143,13 +127,13 @@ impl Loaded {
         Ok(placed.into_iter().map(|value| Self { data: vec![value].into(), ..self.clone() }).collect())
     }
 
-    fn of(directory: &Path, root: Root, options: &Options) -> Result<Self, Failure> {
+    fn of(loader: &Loader, root: Root, options: &Options) -> Result<Self, Failure> {
         let mut sources = root.sources().clone();
         let imported = if root.requirements().is_empty() {
             root.packages(&mut sources, &|_| Ok(Arc::default()))
         } else {
-            let providers = HostProviders::load(directory, root.requirements())?;
-            root.packages(&mut sources, &|package| pravo_model::provider::Providers::schema(&providers, package))
+            let providers = ProviderSet::load(loader, root.requirements())?;
+            root.packages(&mut sources, &|package| providers.schema(package))
         };
         let imported = imported.map_err(|diagnostics| Failure::new(diagnostics, sources.clone()))?;
         let Package { import_path, files, .. } = root.package().clone();
@@ -215,7 +199,7 @@ fn is_setting(declaration: &Declaration) -> bool {
 /// Packages that were read.
 struct Packages(Vec<Package>);
 
-impl Loader for Packages {
+impl program::Loader for Packages {
     fn package(&mut self, path: &str, _: &mut SourceMap) -> Result<LoadedPackage, Box<Diagnostic>> {
         if let Some(package) = self.0.iter().find(|package| package.import_path == path) {
             let canonical = path.split_once(':').map_or(path, |(path, _)| path).to_owned();

@@ -182,22 +182,7 @@ pub fn applied_json(applied: &Applied) -> Json {
 
 /// An object's attributes as a value: for showing only, without its schema.
 pub fn attributes(object: &Object) -> Value {
-    pravo_model::json::parse(&object.attributes).map_or(Value::Null, |json| json_to_value(&json, 0))
-}
-
-/// JSON as a value; what is nested too deep becomes null.
-pub(crate) fn json_to_value(json: &Json, depth: usize) -> Value {
-    if depth > 256 {
-        return Value::Null;
-    }
-    match json {
-        Json::Null => Value::Null,
-        Json::Bool(truth) => Value::Bool(*truth),
-        Json::Number(number) => number.to_string().parse().map_or(Value::Null, Value::Number),
-        Json::String(text) => Value::String(text.clone()),
-        Json::Array(elements) => Value::List(elements.iter().map(|element| json_to_value(element, depth + 1)).collect()),
-        Json::Object(entries) => Value::Map(entries.iter().map(|(name, value)| (name.into(), json_to_value(value, depth + 1))).collect()),
-    }
+    pravo_workspace::values::attributes(object)
 }
 
 /// A record as JSON.

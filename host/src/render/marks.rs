@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use pravo_model::{Path, PathStep, Value};
+use pravo_workspace::values;
 use serde_json::{Map, Value as Json};
 
 /// A set of paths below one place.
@@ -68,11 +69,11 @@ impl Marks {
 }
 
 /// What stands in the place of a value that must not be shown.
-pub const SENSITIVE: &str = "(sensitive value)";
+pub const SENSITIVE: &str = values::SENSITIVE;
 
 /// A value as JSON. An unknown member of a struct is left out; an unknown element of a list, or an unknown as a whole, is null.
 pub fn value_to_json(value: &Value) -> Json {
-    redacted(value, &Marks::default())
+    values::to_json(value)
 }
 
 /// A value as JSON with [`SENSITIVE`] in the place of every marked part.
@@ -81,15 +82,12 @@ pub fn redacted(value: &Value, hidden: &Marks) -> Json {
         return Json::String(SENSITIVE.to_owned());
     }
     match value {
-        Value::Null | Value::Unknown => Json::Null,
-        Value::Bool(truth) => Json::Bool(*truth),
-        Value::Number(number) => number.to_string().parse().map_or(Json::Null, Json::Number),
-        Value::String(text) => Json::String(text.clone()),
         Value::List(elements) => Json::Array(elements.iter().enumerate().map(|(i, element)| redacted(element, hidden.element(i, element))).collect()),
         Value::Map(entries) => {
             let known = entries.iter().filter(|(_, value)| !value.is_unknown());
             Json::Object(known.map(|(name, value)| (name.to_string(), redacted(value, hidden.member(name)))).collect::<Map<_, _>>())
         }
+        scalar => value_to_json(scalar),
     }
 }
 

@@ -13,8 +13,9 @@ pub mod plan;
 pub(crate) mod published;
 pub mod run;
 pub(crate) mod schema;
-pub mod sensitive;
 pub mod text;
 pub mod time;
 pub mod value;
 pub mod why;
+
+pub use crate::compat::sensitive;

@@ -37,7 +37,7 @@ pub fn plan_text(plan: &PlanDocument, view: View) -> String {
 pub(crate) fn heading(Provenance { state, tags, .. }: &Provenance) -> Option<String> {
     let state_line = format!("State: {}", plain_line(state));
     match tags.as_slice() {
-        [] => (state != crate::workspace::STATE).then_some(state_line),
+        [] => (state != pravo_workspace::DEFAULT_STATE).then_some(state_line),
         tags => Some(format!("{state_line}\nTags: {}", plain_line(&tags.join(", ")))),
     }
 }

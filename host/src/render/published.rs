@@ -3,8 +3,8 @@
 use std::fmt::Write as _;
 
 use pravo_engine::{PUBLISH, PublishAction, PublishedChange};
-use pravo_model::specification::Output;
-use pravo_model::{Path, PathStep, Value};
+use pravo_model::Value;
+use pravo_workspace::values::marks_below;
 use serde_json::{Value as Json, json};
 
 use super::diff::{Body, write_body};
@@ -30,7 +30,7 @@ pub(super) fn write_change(out: &mut String, change: &PublishedChange, view: Vie
     write_header(out, &format!("{} {what}", path(change)), view.paint);
     if change.before != change.after {
         let [before, after] = [&change.before, &change.after].map(|value| Value::object([(change.name.as_str(), value.clone())]));
-        let hidden = view.hidden(&marks_below(&[&change.name], change));
+        let hidden = view.hidden(&marks_below(&[&change.name], &change.sensitive));
         write_body(out, Body { before: &before, after: &after, hidden: &hidden, forces: &Marks::default() }, 2, view.paint);
     }
     out.push('\n');
@@ -60,20 +60,4 @@ pub(crate) fn to_json(change: &PublishedChange, view: View) -> Json {
         "after_unknown": unknown_paths(&change.after),
         "sensitive": change.sensitive.iter().map(path_to_json).collect::<Json>(),
     })
-}
-
-/// The value of `plan.published`; `None` if nothing changes.
-pub(crate) fn for_policies(changes: &[PublishedChange]) -> Option<Output> {
-    let entry = |change: &PublishedChange| {
-        let fields = [("action", change.action.name().into()), ("before", change.before.clone()), ("after", change.after.clone())];
-        (change.name.clone(), Value::object(fields))
-    };
-    let marks = |change: &PublishedChange| ["before", "after"].map(|side| marks_below(&[&change.name, side], change)).concat();
-    (!changes.is_empty()).then(|| Output { value: Value::object(changes.iter().map(entry)), sensitive: changes.iter().flat_map(marks).collect() })
-}
-
-/// The marks of a change, for a struct that holds its value under these names.
-fn marks_below(names: &[&str], change: &PublishedChange) -> Vec<Path> {
-    let above = || names.iter().map(|name| PathStep::Attribute((*name).into()));
-    change.sensitive.iter().map(|mark| Path(above().chain(mark.steps().iter().cloned()).collect())).collect()
 }

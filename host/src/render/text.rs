@@ -2,9 +2,10 @@
 
 use pravo_model::Value;
 use pravo_model::text::turns_direction;
+use pravo_workspace::values;
 
 /// What stands in the place of an unknown.
-pub const UNKNOWN: &str = "(known after apply)";
+pub const UNKNOWN: &str = values::UNKNOWN;
 
 /// The deepest nesting that is written out; deeper parts are shown as an ellipsis.
 pub const MAX_DEPTH: usize = 64;
@@ -59,12 +60,7 @@ pub fn scalar(value: &Value) -> Option<String> {
 
 /// `a, b and 3 more`.
 pub fn some_of(all: impl IntoIterator<Item: ToString>, most: usize) -> String {
-    let mut all = all.into_iter();
-    let named = all.by_ref().take(most).map(|one| one.to_string()).collect::<Vec<_>>().join(", ");
-    match all.count() {
-        0 => named,
-        more => format!("{named} and {more} more"),
-    }
+    values::some_of(all, most)
 }
 
 #[cfg(test)]

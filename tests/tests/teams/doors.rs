@@ -1,7 +1,7 @@
 //! Every place where pravo reads a file or starts a program, with the reason why a pull request cannot misuse it.
 //!
 //! If this test fails, decide who chooses the path or the program at the new place. If the checkout can, route it through
-//! `host/src/approval/guard.rs`, and add a case to `pull_requests.rs` and a line to `docs/concepts/pull-requests.md`. Then list it here.
+//! `host/crates/workspace/src/trust/guard.rs`, and add a case to `pull_requests.rs` and a line to `docs/concepts/pull-requests.md`. Then list it here.
 
 use std::collections::BTreeMap;
 
@@ -35,8 +35,11 @@ const CALLS: &[&str] = &[
     "KubeContext::load(",
     " State::new(",
     "(State::new(",
+    "(State::new_in(",
     "RedbStore::new(",
+    "RedbStore::new_in(",
     "WasmHost::new(",
+    "WasmHost::new_in(",
 ];
 
 /// Each reason with its files below `host`, and the number of calls in each.
@@ -67,11 +70,11 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("crates/wasm/src/files/entry.rs", 1),
             ("crates/wasm/src/files/mod.rs", 2),
             ("crates/wasm/src/files/operations.rs", 1),
-            ("src/providers.rs", 2),
+            ("crates/workspace/src/providers.rs", 2),
         ],
     ),
     (
-        "It is a login or the operator's configuration, which `approval/logins.rs` checks before.",
+        "It is a login or the operator's configuration, which `trust/logins.rs` checks before.",
         &[
             ("crates/net/src/aws/files.rs", 1),
             ("crates/net/src/system.rs", 1),
@@ -96,13 +99,14 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("crates/state/src/log/unrecorded.rs", 1),
             ("crates/state/src/open.rs", 2),
             ("crates/state/src/state.rs", 1),
-            ("src/workspace.rs", 2),
+            ("crates/workspace/src/loader.rs", 1),
+            ("crates/workspace/src/workspace.rs", 1),
         ],
     ),
     ("It has a fixed name in the root, which cannot be a link.", &[("crates/registry/src/lock.rs", 2), ("src/commands/console/editor.rs", 1)]),
     (
         "It looks for signs of another state, and shows no contents. A guarded run reads only fixed names in the root for that.",
-        &[("src/missing.rs", 1), ("src/missing/known.rs", 1), ("src/missing/terraform.rs", 1)],
+        &[("crates/workspace/src/missing.rs", 1), ("crates/workspace/src/missing/known.rs", 1), ("crates/workspace/src/missing/terraform.rs", 1)],
     ),
     ("It is the cache of compiled code, which is not used if it is in the checkout.", &[("crates/wasm/src/cache.rs", 3)]),
     (
@@ -110,11 +114,10 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
         &[
             ("crates/net/src/egress/cassette/mod.rs", 2),
             ("src/commands/fmt.rs", 1),
-            ("src/commands/plan.rs", 1),
             ("src/commands/provider/inspect.rs", 1),
-            ("src/commands/saved.rs", 1),
+            ("crates/workspace/src/saved.rs", 2),
             ("src/lib.rs", 1),
-            ("src/tags.rs", 2),
+            ("crates/workspace/src/tags.rs", 2),
         ],
     ),
     (
@@ -148,7 +151,12 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
     ),
     (
         "It is the guard itself.",
-        &[("src/approval/checkout.rs", 1), ("src/approval/guard.rs", 1), ("src/approval/logins.rs", 1), ("src/approval/trusted.rs", 1)],
+        &[
+            ("crates/workspace/src/trust/checkout.rs", 1),
+            ("crates/workspace/src/trust/guard.rs", 1),
+            ("crates/workspace/src/trust/logins.rs", 1),
+            ("crates/workspace/src/trust/approvals.rs", 1),
+        ],
     ),
 ];
 

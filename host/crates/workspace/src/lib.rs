@@ -1,1 +1,93 @@
-//! Opens a root with its providers and its state, as a library call.
+//! Opens a pravo root with its providers and its state, then plans and applies it.
+//!
+//! The `pravo` command is built on this crate, so a program that uses it gets the same safety checks. The crate never prints, prompts or
+//! handles signals, and it takes environment variables and the working directory from the [`Environment`] that it is given.
+//!
+//! ```no_run
+//! use pravo_workspace::{AutoApprove, Environment, Error, Loader, PlanOptions, Trust};
+//!
+//! async fn deploy() -> Result<(), Error> {
+//!     let loader = Loader::new("infra", Trust::Reviewed, Environment::of_process())?;
+//!     let workspace = loader.with_tag("stage=prod").open()?;
+//!
+//!     // The state stays locked from before the plan until the end of the apply.
+//!     let pending = workspace.lock()?.plan(&PlanOptions::default()).await?;
+//!     println!("{} to destroy", pending.plan().document().summary.destroy);
+//!
+//!     let applied = pending.apply(&AutoApprove).await?;
+//!     if applied.is_complete() { Ok(()) } else { Err(Error::new(applied.errors, applied.sources)) }
+//! }
+//! ```
+//!
+//! The asynchronous functions need Tokio's multi-threaded runtime. Only the items that appear in this documentation are stable.
+//!
+//! # Where to look
+//!
+//! | Question | Module |
+//! |---|---|
+//! | How is a root read, and which state is opened? | `loader`, `root`, `workspace` |
+//! | Where do tags come from, and which source wins? | `parameters`, `tags` |
+//! | What may the code of a pull request read, start or approve? | `trust` |
+//! | Which providers may run, and with which grants? | `providers` |
+//! | Which files are components not allowed to change? | `protected` |
+//! | Is an empty state really a new one? | `missing` |
+//! | What is checked before and after the engine plans? | `plan` |
+//! | When is the state locked, and when is `$publish` written? | `apply` |
+//! | What is read from other roots, and what if they are gone? | `roots`, `published` |
+//! | Does a saved plan belong to this state and these tags? | `plan::provenance`, `saved` |
+//! | What does `pravo init` install, and what needs approval? | `init` |
+//! | What do the `pravo state` commands check? | `state` |
+//! | Which parts of a record are hidden when it is shown? | `records` |
+//! | How is a Terraform state read? | `tfstate` |
+
+#![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
+#![deny(clippy::print_stdout, clippy::print_stderr, clippy::exit)]
+
+mod apply;
+mod drift;
+mod error;
+mod loader;
+mod missing;
+mod parameters;
+mod plan;
+mod protected;
+mod published;
+mod reporter;
+mod root;
+mod roots;
+mod saved;
+mod tags;
+mod trust;
+mod workspace;
+
+// What the CLI needs in addition to the documented API. It may change in any release.
+#[doc(hidden)]
+pub mod init;
+#[doc(hidden)]
+pub mod providers;
+#[doc(hidden)]
+pub mod records;
+#[doc(hidden)]
+pub mod state;
+#[doc(hidden)]
+pub mod tfstate;
+#[doc(hidden)]
+pub mod values;
+#[doc(hidden)]
+pub use self::{apply::Operation, apply::Undo, loader::DEFAULT_STATE, parameters::Parameters, saved::check_plan_destination, tags::TagFile};
+
+pub use pravo_diag::{Diagnostic, SourceMap};
+pub use pravo_engine::{Applied, Interrupt, Observer, Refresh, RunEvent};
+pub use pravo_files::Environment;
+pub use pravo_model::Address;
+pub use pravo_model::plan::PlanDocument;
+pub use pravo_model::provider::Providers;
+
+pub use self::apply::{AutoApprove, FollowUp, LockedWorkspace, PendingApply, Reviewer};
+pub use self::error::Error;
+pub use self::loader::Loader;
+pub use self::plan::{CheckedPlan, PlanOptions};
+pub use self::reporter::Reporter;
+pub use self::root::LoadedRoot;
+pub use self::trust::Trust;
+pub use self::workspace::Workspace;

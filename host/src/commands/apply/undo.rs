@@ -3,15 +3,13 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
-use pravo_engine::{PlanOptions, PlanRequest};
-use pravo_model::state::{StateLock, StateStore as _};
+use pravo_workspace::{LockedWorkspace, Operation};
 
-use super::{Arguments, Review, carry_out, observer, show};
-use crate::commands::planning::{Planned, Planning, policy_paths};
-use crate::commands::state::history::undoable;
+use super::{Arguments, carry_out, loader, show};
+use crate::commands::planning::Planning;
+use crate::context::CommandContext;
 use crate::evaluation::Evaluation;
 use crate::exit::{Done, Outcome};
-use crate::workspace::{Context, Workspace};
 
 /// `pravo undo`
 #[derive(Clone, Debug, Args)]
@@ -39,52 +37,35 @@ pub struct Undo {
     show_sensitive: bool,
 }
 
-pub(crate) async fn run(context: &Context, undo: Undo) -> Outcome {
+pub(crate) async fn run(context: &CommandContext, undo: Undo) -> Outcome {
     let Undo { transaction, evaluation, policies, dry_run, auto_approve, json, show_sensitive } = undo;
-    let workspace = context.open(&evaluation)?;
-    workspace.check()?;
     let planning = Planning { evaluation, policies, show_sensitive, ..Planning::default() };
-    let arguments = Arguments { file: None, planning, destroy: false, auto_approve, json, command: "undo" };
-    let lock = if dry_run { None } else { Some(workspace.store.lock(&format!("undo {transaction}"))?) };
-    let view = workspace.view()?;
-    workspace.state_check(context).report(&*view)?;
-    let undo = pravo_engine::Undo::prepare(&workspace.conversations(), workspace.providers.clone(), &*view, undoable(&*view, transaction)?).await?;
-    drop(view);
-    let outcome = plan_and_apply(context, &arguments, &workspace, &undo, lock).await;
-    context.terminal.report(&undo.close().await, &workspace.sources());
+    let arguments = Arguments { file: None, planning, destroy: false, auto_approve, json, operation: Operation::Undo(transaction) };
+    let workspace = loader(context, &arguments).open()?;
+    let locked = if dry_run { None } else { Some(workspace.lock_for(arguments.operation)?) };
+    let undo = workspace.prepare_undo(transaction).await?;
+    let outcome = plan_and_apply(context, &arguments, &undo, locked).await;
+    undo.close().await;
     outcome
 }
 
 async fn plan_and_apply(
-    context: &Context,
+    context: &CommandContext,
     arguments: &Arguments,
-    workspace: &Workspace,
-    undo: &pravo_engine::Undo,
-    lock: Option<Box<dyn StateLock>>,
+    undo: &pravo_workspace::Undo<'_>,
+    locked: Option<LockedWorkspace<'_>>,
 ) -> Outcome {
-    let (observer, policies) = (observer(context, arguments), policy_paths(context, workspace, &arguments.planning));
-    let mut plan = pravo_engine::plan(PlanRequest {
-        conversations: undo,
-        providers: workspace.providers.clone(),
-        state: &*workspace.view()?,
-        options: PlanOptions { departures: undo.departures.clone(), lock: workspace.lock.clone(), ..PlanOptions::default() },
-        policies: &[],
-        observer: observer.clone(),
-        interrupt: context.interrupt.clone(),
-    })
-    .await?;
-    undo.review(&mut plan)?;
-    let planned = Planned::saved(plan, &policies)?;
-    if planned.plan.is_empty() && planned.plan.blocked.is_empty() && !arguments.json {
-        context.terminal.report(&planned.plan.document.warnings, &planned.plan.sources);
+    let plan = undo.plan(&arguments.planning.policies).await?;
+    if plan.is_empty() && plan.blocked().is_empty() && !arguments.json {
+        context.terminal.report(&plan.document().warnings, plan.sources());
         context.terminal.line("There is nothing that can be undone.");
         return Ok(Done::Success);
     }
-    let Some(lock) = lock else {
-        show(context, arguments, &planned);
-        return Ok(if planned.is_refused() { Done::Failed } else { Done::Success });
+    let Some(locked) = locked else {
+        show(context, arguments, &plan);
+        return Ok(if plan.is_refused() { Done::Failed } else { Done::Success });
     };
-    let done = carry_out(&Review { context, arguments, first: &planned, undo: Some(undo) }, workspace, undo, lock, observer).await?;
+    let done = carry_out(context, arguments, undo.pending(locked, plan)).await?;
     if done == Done::Success {
         context.terminal.note("\nNote: the specification is unchanged; revert it too, or the next apply redoes what was undone.");
     }

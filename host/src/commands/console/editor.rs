@@ -3,14 +3,13 @@
 use std::path::{Path, PathBuf};
 
 use pravo_model::Value;
+use pravo_workspace::Workspace;
 use rustyline::error::ReadlineError;
 use rustyline::history::DefaultHistory;
 use rustyline::validate::{ValidationContext, ValidationResult, Validator};
 use rustyline::{Behavior, CompletionType, Config, Editor};
 
 use super::input::Nesting;
-use crate::commands::output::read;
-use crate::workspace::Workspace;
 
 /// How many entries are remembered.
 const HISTORY: usize = 1_000;
@@ -55,7 +54,7 @@ impl Names<'_> {
 
     /// The fields of a value, or the functions of a standard package.
     fn below(&self, operand: &str) -> Vec<String> {
-        match tokio::runtime::Handle::current().block_on(read(self.0, &self.0.asking(operand), None)) {
+        match tokio::runtime::Handle::current().block_on(self.0.evaluate(operand)) {
             // The names of a sensitive value's fields are part of the secret.
             Ok(found) if found.sensitive.contains(&pravo_model::Path::root()) => Vec::new(),
             Ok(found) => match &found.value {

@@ -1,6 +1,6 @@
 //! Where an expression of several lines ends.
 
-use crate::workspace::Context;
+use crate::context::CommandContext;
 
 /// An entry ends here, whatever is open.
 const MAXIMUM_BYTES: usize = 16 << 20;
@@ -72,7 +72,7 @@ fn skip_character(text: &str) -> &str {
 }
 
 /// The next entry of a script; `None` at its end.
-pub(super) async fn read_piped(context: &Context) -> Option<String> {
+pub(super) async fn read_piped(context: &CommandContext) -> Option<String> {
     let (mut entry, mut nesting) = (String::new(), Nesting::default());
     while let Some(line) = context.terminal.ask("", &context.interrupt).await {
         entry.push_str(&line);

@@ -6,14 +6,14 @@ mod input;
 use std::io::IsTerminal as _;
 
 use clap::Args;
+use pravo_workspace::Workspace;
 
-use super::output::read;
+use crate::context::CommandContext;
 use crate::cue::told;
 use crate::evaluation::Evaluation;
 use crate::exit::{Done, Outcome};
 use crate::render::plan::View;
 use crate::render::value::value_text;
-use crate::workspace::{Context, Workspace};
 use editor::LineEditor;
 
 const HELP: &str = "\
@@ -36,11 +36,11 @@ pub struct Console {
     pub show_sensitive: bool,
 }
 
-pub(super) async fn run(context: &Context, arguments: &Console) -> Outcome {
+pub(super) async fn run(context: &CommandContext, arguments: &Console) -> Outcome {
     let workspace = context.open(&arguments.evaluation)?;
     let view = View { paint: context.terminal.out, show_sensitive: arguments.show_sensitive };
     let is_typed = std::io::stdin().is_terminal();
-    let mut editor = is_typed.then(|| LineEditor::new(&workspace, &context.directory)).flatten();
+    let mut editor = is_typed.then(|| LineEditor::new(&workspace, context.directory())).flatten();
     if is_typed {
         context.terminal.note("Type an expression, help, or exit.");
     }
@@ -62,8 +62,8 @@ pub(super) async fn run(context: &Context, arguments: &Console) -> Outcome {
 }
 
 /// Prints the value of an expression, or why it has none. Returns whether it has one.
-async fn show(context: &Context, workspace: &Workspace, view: View, expression: &str) -> bool {
-    let found = read(workspace, &workspace.asking(expression), None).await;
+async fn show(context: &CommandContext, workspace: &Workspace, view: View, expression: &str) -> bool {
+    let found = workspace.evaluate(expression).await;
     match &found {
         Ok(found) => context.terminal.print(&value_text(&found.value, &view.hidden(&found.sensitive), view.paint)),
         Err(failure) => context.terminal.report(&failure.diagnostics.iter().cloned().map(told).collect::<Vec<_>>(), &failure.sources),

@@ -1,25 +1,21 @@
-//! `pravo init`: resolve, show, ask, learn the schemas, and write.
+//! `pravo init`: finds the providers, asks for approval, and writes the lock file.
 
-mod inputs;
 mod report;
-mod resolution;
 
-use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
-use pravo_model::capability::{Allow, Capabilities};
-use pravo_model::schema::ProviderSchema;
-use pravo_registry::binary::{Binary, Platform};
-use pravo_registry::{Cache, Lock, Resolved};
-use pravo_wasm::WasmHost;
+use pravo_registry::Lock;
+use pravo_registry::binary::Platform;
+use pravo_workspace::Loader;
+use pravo_workspace::init::connections::{self, Connections};
+use pravo_workspace::init::{InitOptions, Installation, Resolution, inputs};
 
-use self::resolution::Resolution;
-use crate::approval::{environment, trusted};
+use crate::context::CommandContext;
 use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
-use crate::providers::{registry_failure, wasm_host};
-use crate::workspace::Context;
+
+const ONLY_YES: &str = "Only 'yes' will be accepted; pravo init --approve approves without asking.";
 
 /// `pravo init`
 #[derive(Clone, Debug, Args)]
@@ -45,37 +41,30 @@ pub struct Init {
     pub platforms: Vec<Platform>,
 }
 
-pub(super) async fn run(context: &Context, arguments: &Init) -> Outcome {
-    let Context { terminal, directory, .. } = context;
-    let failed = |error| registry_failure(&error);
-    let root = arguments.evaluation.load_root(directory)?;
-    let file = Lock::read(directory).map_err(failed)?;
-    let before = file.clone().unwrap_or_default();
-    let resolution = Resolution::new(context, arguments, &root, &before).await?;
-    let mut approved = resolution.clone().approved();
-    let lock = approved.lock();
-    trusted::check(&lock, directory)?;
+pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
+    let (terminal, loader) = (&context.terminal, &context.loader(&arguments.evaluation));
+    let mut options = InitOptions::default();
+    (options.upgrade, options.provider_dirs, options.platforms) = (arguments.upgrade, arguments.provider_dirs.clone(), arguments.platforms.clone());
+    let mut installation = Installation::resolve(loader, &options).await?;
+    let (before, lock) = (installation.previous.clone().unwrap_or_default(), installation.approved.lock());
     if arguments.check && lock != before {
-        return Err(report::outdated(file.as_ref(), &lock));
+        return Err(report::outdated(installation.previous.as_ref(), &lock));
     }
-    terminal.print(&report::describe(if arguments.approve { &approved } else { &resolution }, &before));
-    if !arguments.approve && !confirm(context, &resolution).await {
+    terminal.print(&report::describe(if arguments.approve { &installation.approved } else { &installation.found }, &before, loader.environment()));
+    if !arguments.approve && !confirm_needs(context, &installation.found).await {
         terminal.note("Nothing was approved, and pravo.lock was not written.");
         return Ok(Done::Failed);
     }
-    fill_cache(directory, &approved).await?;
+    installation.fill_cache(loader).await?;
     if arguments.check
-        && let lines @ [_, ..] = &*environment::unapproved(context, &arguments.evaluation, &lock).await
+        && let lines @ [_, ..] = &*connections::unapproved(loader, &lock).await
     {
         return Err(report::needs_init(report::OUTDATED, lines));
     }
-    let writes = !arguments.check && file.as_ref() != Some(&lock);
-    if writes {
-        lock.write(directory).map_err(failed)?;
-    }
-    let has_new_inputs = inputs::approve(context, arguments, &mut approved).await?;
-    let extended = !arguments.check && environment::approve(context, &arguments.evaluation, &approved.lock(), arguments.approve).await?;
-    terminal.line(match (root.requirements().is_empty() && lock == Lock::default(), writes || has_new_inputs || extended) {
+    let has_new_providers = !arguments.check && installation.write_lock(loader)?;
+    let has_new_inputs = approve_inputs(context, loader, arguments, &mut installation.approved).await?;
+    let has_new_connections = !arguments.check && approve_connections(context, loader, &installation.approved.lock(), arguments.approve).await?;
+    terminal.line(match (!installation.has_imports && lock == Lock::default(), has_new_providers || has_new_inputs || has_new_connections) {
         (true, _) => "The specification imports no providers.",
         (false, true) => "\npravo.lock was written. Keep it in version control.",
         (false, false) => "\npravo.lock is up to date.",
@@ -83,43 +72,39 @@ pub(super) async fn run(context: &Context, arguments: &Init) -> Outcome {
     Ok(Done::Success)
 }
 
-/// Asks for what nobody has approved yet.
-async fn confirm(context: &Context, resolution: &Resolution) -> bool {
-    let open = report::unapproved(resolution);
-    let explanation = format!("{}\nOnly 'yes' will be accepted; pravo init --approve approves without asking.", open.join("\n"));
-    open.is_empty() || context.terminal.confirm("Do you approve what these providers need?", &explanation, &context.interrupt).await
+/// Asks about the capabilities that are not approved yet.
+async fn confirm_needs(context: &CommandContext, resolution: &Resolution) -> bool {
+    let unapproved = report::unapproved(resolution);
+    let explanation = format!("{}\n{ONLY_YES}", unapproved.join("\n"));
+    unapproved.is_empty() || context.terminal.confirm("Do you approve what these providers need?", &explanation, &context.interrupt).await
 }
 
-/// Learns the missing schemas and fills `.pravo`. Providers are started first, so that nothing is written if one cannot run.
-async fn fill_cache(root: &Path, resolution: &Resolution) -> Result<(), Failure> {
-    let (host, cache) = (wasm_host(root)?, Cache::new(root));
-    let (mut of_components, mut of_binaries) = (Vec::new(), Vec::new());
-    for one in resolution.components.iter().filter(|one| cache.schema(one.locked.hash).is_none()) {
-        of_components.push((one.locked.hash, component_schema(&host, one).await?));
+/// Asks about the input files that are not granted yet, and adds them to the lock file. Returns whether it has changed.
+async fn approve_inputs(context: &CommandContext, loader: &Loader, arguments: &Init, resolution: &mut Resolution) -> Result<bool, Failure> {
+    let proposals = inputs::propose(loader, resolution);
+    let is_required = proposals.iter().any(|proposal| proposal.is_required);
+    let lines: Vec<String> =
+        proposals.iter().map(|one| format!("{} needs fs read on {} (named by {})", one.package, one.path, one.named_by)).collect();
+    if arguments.check && is_required {
+        return Err(report::needs_init(report::OUTDATED, &lines));
     }
-    for one in resolution.binaries.iter().filter(|one| one.binary.schema().is_none()) {
-        of_binaries.push((&one.binary, binary_schema(root, &one.binary).await?));
+    if arguments.check || proposals.is_empty() {
+        return Ok(false);
     }
-    let store = || {
-        pravo_registry::store_components(&resolution.components, root)?;
-        of_components.into_iter().try_for_each(|(hash, schema)| cache.store_schema(hash, &schema))?;
-        of_binaries.into_iter().try_for_each(|(binary, schema)| binary.store_schema(schema))?;
-        resolution.binaries.iter().try_for_each(|one| one.binary.register())
-    };
-    store().map_err(|error| registry_failure(&error))
+    context.terminal.line(&format!("\n{}", lines.join("\n")));
+    if !arguments.approve && !context.terminal.confirm("May these providers read these files?", ONLY_YES, &context.interrupt).await {
+        let refusal = Failure::message("init.not_approved", "the input files were not approved, and pravo.lock does not have them");
+        return if is_required { Err(refusal) } else { Ok(false) };
+    }
+    Ok(inputs::grant(loader, resolution, &proposals)?)
 }
 
-/// Starts a component once, without any grant.
-async fn component_schema(host: &WasmHost, one: &Resolved) -> Result<Arc<ProviderSchema>, Failure> {
-    let name = one.locked.package.short();
-    let loaded = tokio::task::block_in_place(|| host.load(one.component.bytes(), &one.locked.hash.hex()));
-    let loaded = loaded.map_err(|error| Failure::message("provider.component", format!("provider {name}: {error}")))?;
-    Ok(loaded.provider(&name, &Capabilities::default()).schema().await?)
-}
-
-/// Starts a binary once, with the default grants.
-async fn binary_schema(root: &Path, binary: &Binary) -> Result<ProviderSchema, Failure> {
-    let executable = tokio::task::block_in_place(|| binary.executable()).map_err(|error| registry_failure(&error))?;
-    let program = pravo_legacy::Binary::new(binary.locked.package.short(), binary.locked.version.to_string(), executable, root);
-    Ok(program.schema(&Allow::default()).await?)
+/// Asks about the clusters and proxies that are not approved yet, and adds them to the lock file. Returns whether it has changed.
+pub(crate) async fn approve_connections(context: &CommandContext, loader: &Loader, lock: &Lock, without_asking: bool) -> Result<bool, Failure> {
+    let Some(connections) = Connections::propose(loader, lock).await? else { return Ok(false) };
+    context.terminal.line(&format!("\n{}", connections.lines().join("\n")));
+    if !without_asking && !context.terminal.confirm("Do you approve these connections?", ONLY_YES, &context.interrupt).await {
+        return Err(Failure::message("init.not_approved", "the connections were not approved, and pravo.lock does not have them"));
+    }
+    Ok(connections.grant(loader)?)
 }

@@ -6,8 +6,9 @@ use pravo_diag::Diagnostic;
 use pravo_model::capability::{Capabilities, Grants};
 use pravo_registry::binary::{ProviderAddress, ResolvedBinary};
 use pravo_registry::{Lock, Package, Resolved};
+use pravo_workspace::Environment;
+use pravo_workspace::init::Resolution;
 
-use super::resolution::Resolution;
 use crate::exit::Failure;
 
 pub(super) const OUTDATED: &str = "pravo.lock is out of date";
@@ -16,10 +17,10 @@ pub(super) const OUTDATED: &str = "pravo.lock is out of date";
 type Need = (String, bool);
 
 /// What was chosen, from where, and what it needs.
-pub(super) fn describe(resolution: &Resolution, before: &Lock) -> String {
+pub(super) fn describe(resolution: &Resolution, before: &Lock, environment: &Environment) -> String {
     let components = resolution.components.iter().map(component);
     let binaries = resolution.binaries.iter().map(|one| binary(one, before));
-    let confinement = resolution.binaries.first().map(|_| format!("\n{}\n", pravo_legacy::confinement()));
+    let confinement = resolution.binaries.first().map(|_| format!("\n{}\n", pravo_legacy::confinement_in(environment)));
     components.chain(binaries).chain(confinement).collect()
 }
 

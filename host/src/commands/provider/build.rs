@@ -8,26 +8,26 @@ use pravo_diag::Diagnostic;
 use serde::Deserialize;
 
 use super::{inspect, scenarios};
+use crate::context::CommandContext;
 use crate::exit::{Failure, Outcome};
-use crate::workspace::Context;
 
 /// What components are built for.
 const TARGET: &str = "wasm32-wasip2";
 
-pub(super) async fn run(context: &Context, directory: &Path) -> Outcome {
-    show(context, &build(&context.directory.join(directory))?).await
+pub(super) async fn run(context: &CommandContext, directory: &Path) -> Outcome {
+    show(context, &build(&context.directory().join(directory))?).await
 }
 
-pub(super) async fn test(context: &Context, directory: &Path, record: bool) -> Outcome {
-    let directory = context.directory.join(directory);
+pub(super) async fn test(context: &CommandContext, directory: &Path, record: bool) -> Outcome {
+    let directory = context.directory().join(directory);
     cargo(Command::new("cargo").arg("test").current_dir(&directory))?;
     let component = build(&directory)?;
     scenarios::run(context, &directory, &component, record)?;
     show(context, &component).await
 }
 
-async fn show(context: &Context, component: &Path) -> Outcome {
-    let shown = component.strip_prefix(&context.directory).unwrap_or(component);
+async fn show(context: &CommandContext, component: &Path) -> Outcome {
+    let shown = component.strip_prefix(context.directory()).unwrap_or(component);
     let outcome = inspect::run(context, &component.to_string_lossy(), false, false).await?;
     context.terminal.line(&format!("\ncomponent {}", shown.display()));
     Ok(outcome)

@@ -5,8 +5,8 @@ use std::path::Path;
 use pravo_diag::Diagnostic;
 use pravo_registry::Package;
 
+use crate::context::CommandContext;
 use crate::exit::{Done, Failure, Outcome};
-use crate::workspace::Context;
 
 /// The provider that the guide explains and the tests run.
 const SOURCE: &str = include_str!("../../../../sdk/template/lib.rs");
@@ -17,9 +17,9 @@ const NAME: &str = "greeting";
 /// Where its manifest looks for the SDK.
 const SDK: &str = "../pravo/sdk";
 
-pub(super) fn run(context: &Context, package: &Package, sdk: Option<&Path>) -> Outcome {
-    let directory = context.directory.join(package.name());
-    let folder = context.directory.join(sdk.unwrap_or(Path::new("pravo/sdk")));
+pub(super) fn run(context: &CommandContext, package: &Package, sdk: Option<&Path>) -> Outcome {
+    let directory = context.directory().join(package.name());
+    let folder = context.directory().join(sdk.unwrap_or(Path::new("pravo/sdk")));
     let written = if sdk.is_some() { folder.canonicalize().unwrap_or_else(|_| folder.clone()) } else { SDK.into() };
     if !folder.join("Cargo.toml").is_file() {
         let help = "the SDK is the folder `sdk` of pravo's sources: name it with --sdk";

@@ -5,20 +5,20 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use pravo_diag::{Diagnostic, nearest};
-use pravo_model::provider::{PlanRequest, Provider, ProviderBinding, Providers};
+use pravo_model::provider::{PlanRequest, Provider, ProviderBinding};
 use pravo_model::schema::{Attribute, Block, Nesting, ProviderSchema};
 use pravo_model::specification::Kind;
 use pravo_model::{Name, PathStep, Type, Value};
 
 use super::inspect;
+use crate::context::CommandContext;
 use crate::exit::{Done, Failure, Outcome};
 use crate::render::schema::{Page, offers};
-use crate::workspace::Context;
 
 /// How long the provider may take to say what forces a replacement.
 const PROBE_TIME: Duration = Duration::from_secs(20);
 
-pub(super) async fn run(context: &Context, name: &str, topic: Option<&str>) -> Outcome {
+pub(super) async fn run(context: &CommandContext, name: &str, topic: Option<&str>) -> Outcome {
     let (title, schema, provider) = open(context, name).await?;
     let mut page = Page::new(&schema);
     match topic.map(|topic| topic.split('.').collect::<Vec<_>>()).as_deref() {
@@ -39,10 +39,10 @@ pub(super) async fn run(context: &Context, name: &str, topic: Option<&str>) -> O
 }
 
 /// A provider's name, its schema, and an instance without the root's configuration.
-async fn open(context: &Context, name: &str) -> Result<(String, Arc<ProviderSchema>, Arc<dyn Provider>), Failure> {
+async fn open(context: &CommandContext, name: &str) -> Result<(String, Arc<ProviderSchema>, Arc<dyn Provider>), Failure> {
     if let Some((package, providers)) = inspect::binary(context, name)? {
         let binding = ProviderBinding { package: package.to_string(), allow: String::new() };
-        return Ok((package.short(), providers.schema(&binding.package)?, providers.start(&binding).await?));
+        return Ok((package.short(), providers.schema(&binding.package)?, providers.shared().start(&binding).await?));
     }
     let (manifest, provider) = inspect::start(context, name, &inspect::component(context, name)?)?;
     let schema = provider.schema().await?;

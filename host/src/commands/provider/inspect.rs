@@ -3,22 +3,22 @@
 use std::sync::Arc;
 
 use pravo_model::capability::Capabilities;
-use pravo_model::provider::{Provider, Providers};
+use pravo_model::provider::Provider;
 use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::Kind;
 use pravo_registry::{ContentHash, Manifest, Package, bundled};
 use pravo_specification::ProviderRequirement;
 use pravo_specification::package::{Selection, provider_package};
+use pravo_workspace::providers::{ProviderSet, requirements, wasm_host};
 use serde_json::{Value as Json, json};
 
-use crate::exit::{Done, Failure, Outcome};
-use crate::providers::{HostProviders, registry_failure, requirements, wasm_host};
+use crate::context::CommandContext;
+use crate::exit::{Done, Failure, Outcome, registry_failure};
 use crate::render::document::head;
 use crate::render::schema::offers;
 use crate::render::text::plain_line;
-use crate::workspace::Context;
 
-pub(super) async fn run(context: &Context, provider: &str, json: bool, cue: bool) -> Outcome {
+pub(super) async fn run(context: &CommandContext, provider: &str, json: bool, cue: bool) -> Outcome {
     if let Some((package, providers)) = binary(context, provider)? {
         let schema = providers.schema(&package.to_string())?;
         context.terminal.print(&match (json, cue) {
@@ -41,19 +41,19 @@ pub(super) async fn run(context: &Context, provider: &str, json: bool, cue: bool
 }
 
 /// What a component says of itself, and the schema that it gives when it runs.
-pub(super) async fn look(context: &Context, name: &str, bytes: &[u8]) -> Result<(Manifest, Arc<ProviderSchema>), Failure> {
+pub(super) async fn look(context: &CommandContext, name: &str, bytes: &[u8]) -> Result<(Manifest, Arc<ProviderSchema>), Failure> {
     let (manifest, provider) = start(context, name, bytes)?;
     Ok((manifest, provider.schema().await?))
 }
 
 /// An instance of a component, without any grant.
-pub(super) fn start(context: &Context, name: &str, bytes: &[u8]) -> Result<(Manifest, Arc<dyn Provider>), Failure> {
+pub(super) fn start(context: &CommandContext, name: &str, bytes: &[u8]) -> Result<(Manifest, Arc<dyn Provider>), Failure> {
     let manifest = Manifest::read(bytes).map_err(|error| {
         let diagnostic = pravo_diag::Diagnostic::error("provider.component", format!("{name}: {error}"));
         Failure::of(diagnostic.with_help(error.help()))
     })?;
     let hash = ContentHash::of(bytes).hex();
-    let loaded = tokio::task::block_in_place(|| wasm_host(&context.directory).map(|host| host.load(bytes, &hash)))?;
+    let loaded = tokio::task::block_in_place(|| wasm_host(&context.base).map(|host| host.load(bytes, &hash)))?;
     let loaded = loaded.map_err(|error| Failure::message("provider.component", format!("{name}: {error}")))?;
     let provider = loaded.provider(&manifest.package.short(), &Capabilities::default());
     Ok((manifest, provider))
@@ -65,19 +65,19 @@ fn package(name: &str) -> Option<Package> {
 }
 
 /// The package of a name, with the root's providers, if the root has it as a Terraform binary.
-pub(super) fn binary(context: &Context, name: &str) -> Result<Option<(Package, HostProviders)>, Failure> {
-    let Some(package) = package(name).filter(|_| !context.directory.join(name).is_file()) else { return Ok(None) };
+pub(super) fn binary(context: &CommandContext, name: &str) -> Result<Option<(Package, ProviderSet)>, Failure> {
+    let Some(package) = package(name).filter(|_| !context.directory().join(name).is_file()) else { return Ok(None) };
     let wanted = [ProviderRequirement { package: package.to_string(), ..ProviderRequirement::default() }];
-    let binaries = pravo_registry::binary::load(&requirements(&wanted), &context.directory).map_err(|error| registry_failure(&error))?;
-    if binaries.iter().all(|(found, _)| *found != package) && !pravo_legacy::is_reattached(&package.short()) {
+    let binaries = pravo_registry::binary::load(&requirements(&wanted), context.directory()).map_err(|error| registry_failure(&error))?;
+    if binaries.iter().all(|(found, _)| *found != package) && !pravo_legacy::is_reattached_in(&package.short(), context.base.environment()) {
         return Ok(None);
     }
-    Ok(Some((package, HostProviders::load(&context.directory, &wanted)?)))
+    Ok(Some((package, ProviderSet::load(&context.base, &wanted)?)))
 }
 
 /// The bytes of a component file, of a package that the lock file has, or of a bundled one.
-pub(super) fn component(context: &Context, provider: &str) -> Result<Vec<u8>, Failure> {
-    let path = context.directory.join(provider);
+pub(super) fn component(context: &CommandContext, provider: &str) -> Result<Vec<u8>, Failure> {
+    let path = context.directory().join(provider);
     if path.is_file() {
         return std::fs::read(&path).map_err(|error| Failure::file("read", &path, &error));
     }
@@ -90,9 +90,9 @@ pub(super) fn component(context: &Context, provider: &str) -> Result<Vec<u8>, Fa
         )
     };
     let package = package(provider).ok_or_else(unknown)?;
-    let lock = pravo_registry::Lock::read(&context.directory).map_err(|error| registry_failure(&error))?;
+    let lock = pravo_registry::Lock::read(context.directory()).map_err(|error| registry_failure(&error))?;
     if let Some(locked) = lock.as_ref().and_then(|lock| lock.get(&package)).filter(|locked| locked.source != pravo_registry::Source::Bundled)
-        && let Some(Ok(bytes)) = pravo_registry::Cache::new(&context.directory).component(locked.hash)
+        && let Some(Ok(bytes)) = pravo_registry::Cache::new(context.directory()).component(locked.hash)
     {
         return Ok(bytes);
     }

@@ -11,8 +11,8 @@ use std::path::PathBuf;
 
 use clap::{Subcommand, ValueHint};
 
+use crate::context::CommandContext;
 use crate::exit::Outcome;
-use crate::workspace::Context;
 
 /// `pravo provider …`
 #[derive(Clone, Debug, Subcommand)]
@@ -81,7 +81,7 @@ pub enum Provider {
     },
 }
 
-pub(super) async fn run(context: &Context, command: &Provider) -> Outcome {
+pub(super) async fn run(context: &CommandContext, command: &Provider) -> Outcome {
     match command {
         Provider::New { package, sdk } => create::run(context, package, sdk.as_deref()),
         Provider::Build { source } => build::run(context, source).await,

@@ -7,17 +7,17 @@ use std::process::{Command, Stdio};
 use std::{fs, io};
 
 use pravo_diag::Diagnostic;
-use pravo_wasm::Cassette;
+use pravo_net::egress::Cassette;
+use pravo_workspace::providers::{RECORD, REPLAY};
 
+use crate::context::CommandContext;
 use crate::exit::Failure;
-use crate::providers::{RECORD, REPLAY};
-use crate::workspace::Context;
 
 const APPLY: &[&str] = &["apply", "--auto-approve"];
 const PLAN: &[&str] = &["plan", "--refresh=all", "--detailed-exitcode"];
 const DESTROY: &[&str] = &["destroy", "--auto-approve"];
 
-pub(super) fn run(context: &Context, source: &Path, component: &Path, record: bool) -> Result<(), Failure> {
+pub(super) fn run(context: &CommandContext, source: &Path, component: &Path, record: bool) -> Result<(), Failure> {
     let directory = source.join("scenarios");
     let entries = match fs::read_dir(&directory) {
         Err(error) if error.kind() == io::ErrorKind::NotFound && !record => return Ok(()),

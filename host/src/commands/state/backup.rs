@@ -4,13 +4,13 @@ use std::path::Path;
 
 use pravo_state::State;
 
+use crate::context::CommandContext;
 use crate::exit::{Done, Failure, Outcome};
-use crate::workspace::Context;
 
 /// The largest backup that is written or read.
 const MAX_BYTES: u64 = 4 << 30;
 
-pub(super) fn backup(context: &Context, state: &State, file: &Path) -> Outcome {
+pub(super) fn backup(context: &CommandContext, state: &State, file: &Path) -> Outcome {
     let (bytes, last) = state.backup()?;
     let written = match u64::try_from(bytes.len()) {
         Ok(..=MAX_BYTES) => pravo_files::create_new_private(file, &bytes),
@@ -22,7 +22,7 @@ pub(super) fn backup(context: &Context, state: &State, file: &Path) -> Outcome {
     Ok(Done::Success)
 }
 
-pub(super) fn restore(context: &Context, state: &State, file: &Path) -> Outcome {
+pub(super) fn restore(context: &CommandContext, state: &State, file: &Path) -> Outcome {
     let bytes = pravo_files::read_bytes(file, MAX_BYTES).map_err(|error| Failure::file("read the backup", file, &error))?;
     let last = state.restore(&bytes, &file.to_string_lossy())?;
     context.terminal.line(&format!("The state {state} is restored, up to transaction {last}."));

@@ -2,57 +2,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pravo_diag::Diagnostic;
-use pravo_model::specification::Kind;
 use pravo_model::state::{Origin, Record, StateView, TransactionId, TransactionRecord};
 use pravo_model::{Address, Value};
+use pravo_workspace::records::Schemas;
+use pravo_workspace::state::history::existing;
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
+use crate::context::CommandContext;
 use crate::exit::{Done, Failure, Outcome};
-use crate::records::Schemas;
 use crate::render::diff::{Body, write_body};
 use crate::render::document::{attributes, head};
 use crate::render::marks::Marks;
 use crate::render::plan::View;
 use crate::render::text::some_of;
 use crate::render::time::utc;
-use crate::workspace::Context;
-
-/// A transaction that the command line names; 0 is the empty state.
-pub(crate) fn known(view: &dyn StateView, transaction: u64) -> Result<TransactionId, Failure> {
-    let last = view.last_transaction()?.map_or(0, |last| last.id);
-    if transaction <= last {
-        // This fails if the history does not reach back that far.
-        view.moves(TransactionId(transaction), TransactionId(u64::MAX))?;
-        return Ok(TransactionId(transaction));
-    }
-    let text = format!("there is no transaction {transaction}: the last one is {last}");
-    Err(Failure::of(Diagnostic::error("state.transaction", text).with_help("pravo state log lists them")))
-}
-
-/// A transaction that can be undone: no record that it would restore has lost a value to a purge.
-pub(crate) fn undoable(view: &dyn StateView, transaction: u64) -> Result<TransactionId, Failure> {
-    let (transaction, before) = (known(view, transaction)?, TransactionId(transaction.saturating_sub(1)));
-    for address in view.history(before, TransactionId(u64::MAX))?.into_iter().map(|entry| entry.address).collect::<BTreeSet<_>>() {
-        if view.record_at(&address, before)?.is_some_and(|record| record.head.kind == Kind::Resource && pravo_state::is_purged(&record)) {
-            let text = format!("transaction {transaction} cannot be undone: a secret was purged from what {address} was before it");
-            return Err(Failure::of(Diagnostic::error("undo.purged", text).with_help("revert the specification and apply it instead")));
-        }
-    }
-    Ok(transaction)
-}
-
-/// A record as it was after a transaction, by the address that it has now or by the one that it had then.
-pub(super) fn record_at(view: &dyn StateView, address: &Address, transaction: TransactionId) -> Result<Option<Record>, Failure> {
-    if let Some(record) = view.record_at(address, transaction)? {
-        return Ok(Some(record));
-    }
-    let last = view.last_transaction()?.map_or(transaction, |last| TransactionId(last.id));
-    let moves = view.moves(transaction, last)?;
-    let Some((_, now)) = moves.into_iter().find(|(before, _)| before == address) else { return Ok(None) };
-    Ok(view.record_at(&now, transaction)?)
-}
 
 /// A transaction as the log shows it.
 #[derive(Serialize)]
@@ -94,7 +58,7 @@ impl Logged {
     }
 }
 
-pub(super) fn log(context: &Context, view: &dyn StateView, wanted: &[Address], all: bool, json: bool) -> Outcome {
+pub(super) fn log(context: &CommandContext, view: &dyn StateView, wanted: &[Address], all: bool, json: bool) -> Outcome {
     let mut log: Vec<Logged> = view.transactions()?.into_iter().rev().map(|record| Logged::read(view, record)).collect::<Result<_, _>>()?;
     log.retain(|logged| wanted.is_empty() || logged.addresses.iter().any(|address| wanted.iter().any(|wanted| wanted.contains(address))));
     if json {
@@ -125,16 +89,16 @@ fn count(view: &dyn StateView, transaction: &mut TransactionRecord) -> Result<()
 }
 
 /// The records that were written or moved between two transactions, first and last, by address.
-pub(super) fn diff(context: &Context, view: &dyn StateView, from: u64, to: u64, show_sensitive: bool) -> Outcome {
+pub(super) fn diff(context: &CommandContext, view: &dyn StateView, from: u64, to: u64, show_sensitive: bool) -> Outcome {
     if from > to {
         return Err(Failure::message("state.transaction", format!("transaction {from} is later than {to}: name the earlier one first")));
     }
-    let (from, to) = (known(view, from)?, known(view, to)?);
+    let (from, to) = (existing(view, from)?, existing(view, to)?);
     let moved: BTreeMap<Address, Address> = view.moves(from, to)?.into_iter().map(|(before, now)| (now, before)).collect();
     let mut touched: BTreeSet<Address> = moved.keys().cloned().collect();
     touched.extend(view.history(from, to)?.into_iter().map(|entry| entry.address));
     let shown = View { paint: context.terminal.out, show_sensitive };
-    let schemas = Schemas::new(&context.directory);
+    let schemas = Schemas::new(&context.base);
     for address in touched {
         let before = view.record_at(&address, from)?.map(|record| schemas.mark(record));
         let after = view.record_at(&address, to)?.map(|record| schemas.mark(record));

@@ -5,13 +5,14 @@ use std::time::Duration;
 
 use clap::{ArgGroup, Args, ValueHint};
 use pravo_diag::{Diagnostic, SourceMap};
-use pravo_model::settings::{Location, StateSettings};
-use pravo_state::{Prune, Pruned, Secret, State};
+use pravo_model::settings::Location;
+use pravo_state::{Prune, Pruned, Secret};
+use pravo_workspace::state::RootState;
 
 use super::copies::copies;
+use crate::context::CommandContext;
 use crate::exit::{Done, Failure, Outcome};
 use crate::render::text::some_of;
-use crate::workspace::Context;
 
 const MAX_SECRET_BYTES: u64 = 1 << 20;
 /// How many addresses a line names.
@@ -42,17 +43,14 @@ fn age(text: &str) -> Result<Duration, String> {
     humantime::parse_duration(text).map_err(|error| error.to_string())
 }
 
-pub(super) fn run(context: &Context, state: &State, settings: &StateSettings, arguments: &Arguments) -> Outcome {
+pub(super) fn run(context: &CommandContext, state: &RootState, arguments: &Arguments) -> Outcome {
     let mut request = Prune::default();
     (request.before, request.older_than, request.dry_run) = (arguments.before, arguments.older_than, arguments.dry_run);
     request.secret = arguments.purge.as_deref().map(read_secret).transpose()?;
-    request.outdated_annotations = vec![pravo_engine::EXPOSED_ANNOTATION.to_owned()];
-    let pruned = state.prune(&request)?;
-    context.terminal.line(&summary(&request, &pruned, &settings.location).join("\n"));
+    let (pruned, location) = (state.prune(&mut request)?, &state.settings().location);
+    context.terminal.line(&summary(&request, &pruned, location).join("\n"));
     if request.secret.is_some() && !request.dry_run {
-        context
-            .terminal
-            .line(&format!("\nRotate the secret: it may have been read, and these copies are out of reach:{}", copies(&settings.location)));
+        context.terminal.line(&format!("\nRotate the secret: it may have been read, and these copies are out of reach:{}", copies(location)));
     }
     context.terminal.report(&warnings(&pruned), &SourceMap::new());
     Ok(Done::Success)

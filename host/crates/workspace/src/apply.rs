@@ -1,0 +1,183 @@
+//! Applying: lock, plan, apply, publish.
+//!
+//! The lock is held from before the plan until the end, so the state cannot change while the plan is being approved. Nothing is written
+//! until [`PendingApply::apply`], so a plan that is refused or declined does not leave a new state file behind.
+
+mod publisher;
+mod publishing;
+mod rounds;
+mod undo;
+
+use std::collections::HashSet;
+use std::path::PathBuf;
+
+use pravo_engine::{Applied, ApplyRequest, Conversations, Plan};
+use pravo_model::state::{StateLock, StateStore as _};
+
+use self::publisher::Publisher;
+use self::rounds::Review;
+pub use self::rounds::{AutoApprove, FollowUp, Reviewer};
+pub use self::undo::Undo;
+use crate::plan::policies::Policies;
+use crate::plan::provenance;
+use crate::{CheckedPlan, Error, PlanOptions, Workspace};
+
+/// What the state is locked for. The lock and the state's history name it.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Operation {
+    Apply,
+    Destroy,
+    Import,
+    /// Rolls back this transaction and all later ones.
+    Undo(u64),
+}
+
+impl Operation {
+    fn name(self) -> &'static str {
+        match self {
+            Self::Apply => "apply",
+            Self::Destroy => "destroy",
+            Self::Import => "import",
+            Self::Undo(_) => "undo",
+        }
+    }
+}
+
+/// A workspace whose state is locked. Dropping it releases the lock.
+#[must_use = "the lock is released when this is dropped"]
+pub struct LockedWorkspace<'w> {
+    workspace: &'w Workspace,
+    lock: Box<dyn StateLock>,
+    operation: Operation,
+}
+
+/// A plan that can be applied, together with the lock on the state. Dropping it releases the lock and changes nothing.
+#[must_use = "nothing is changed until `apply` is called"]
+pub struct PendingApply<'w> {
+    locked: LockedWorkspace<'w>,
+    plan: CheckedPlan,
+    origin: Origin<'w>,
+}
+
+/// Where a plan came from, and what its apply evaluates.
+enum Origin<'w> {
+    Planned(Box<dyn Conversations>),
+    Saved(Box<dyn Conversations>),
+    Undo(&'w pravo_engine::Undo),
+}
+
+impl Workspace {
+    /// Locks the state, which is the first step of an apply.
+    ///
+    /// # Errors
+    /// If the root is a pull request, if the state appears to be missing, or if another run holds the lock.
+    pub fn lock(&self) -> Result<LockedWorkspace<'_>, Error> {
+        self.lock_for(if self.is_destroy { Operation::Destroy } else { Operation::Apply })
+    }
+
+    #[doc(hidden)]
+    pub fn lock_for(&self, operation: Operation) -> Result<LockedWorkspace<'_>, Error> {
+        self.loader.trust().allow_apply()?;
+        match operation {
+            Operation::Undo(_) => self.loaded.verify_providers()?,
+            // Taking the lock writes to the store, so the state is checked first. The plan checks it again under the lock.
+            _ => drop(self.state_check().importing(operation == Operation::Import).check(&*self.view()?)?),
+        }
+        self.take_lock(operation)
+    }
+
+    /// Locks the state and checks a saved plan against it. The workspace must come from [`Loader::open_for_plan`](crate::Loader::open_for_plan).
+    #[doc(hidden)]
+    pub fn lock_for_saved_plan(&self, plan: Plan, policies: &[PathBuf]) -> Result<PendingApply<'_>, Error> {
+        let locked = self.take_lock(Operation::Apply)?;
+        self.loaded.verify_providers()?;
+        if let Some(provenance) = plan.provenance() {
+            provenance.check_state(&*self.view()?, &provenance::place(self))?;
+        }
+        self.state_check().report(&*self.view()?)?;
+        let plan = CheckedPlan::new(plan, Policies::load(&self.loader, &self.protect_policies(policies))?);
+        Ok(PendingApply { locked, origin: Origin::Saved(self.conversations_for_apply(&plan)), plan })
+    }
+
+    fn take_lock(&self, operation: Operation) -> Result<LockedWorkspace<'_>, Error> {
+        self.loader.trust().allow_apply()?;
+        let lock = match operation {
+            Operation::Undo(transaction) => self.store.lock(&format!("undo {transaction}"))?,
+            _ => self.store.lock(operation.name())?,
+        };
+        Ok(LockedWorkspace { workspace: self, lock, operation })
+    }
+
+    /// Evaluation starts right away, unless there will be nothing to do.
+    fn conversations_for_apply(&self, plan: &CheckedPlan) -> Box<dyn Conversations> {
+        if plan.is_refused() || plan.is_empty() { Box::new(self.loaded.conversations()) } else { Box::new(self.loaded.conversation_ahead()) }
+    }
+}
+
+impl<'w> LockedWorkspace<'w> {
+    /// Computes the plan to apply.
+    ///
+    /// # Errors
+    /// The same as [`Workspace::plan`].
+    pub async fn plan(self, options: &PlanOptions) -> Result<PendingApply<'w>, Error> {
+        let plan = self.workspace.plan(options).await?;
+        Ok(PendingApply { origin: Origin::Planned(self.workspace.conversations_for_apply(&plan)), locked: self, plan })
+    }
+}
+
+impl PendingApply<'_> {
+    /// The plan that [`PendingApply::apply`] will carry out.
+    pub fn plan(&self) -> &CheckedPlan {
+        &self.plan
+    }
+
+    /// Applies the plan, publishes `$publish` and releases the lock. Calling this approves the plan; `reviewer` approves any follow-ups.
+    ///
+    /// An apply in which some changes fail still returns `Ok`, because the others are recorded. Check [`Applied::is_complete`].
+    ///
+    /// # Errors
+    /// If the apply could not start, for example because the plan violates a policy.
+    pub async fn apply(self, reviewer: &dyn Reviewer) -> Result<Applied, Error> {
+        let Self { locked: LockedWorkspace { workspace, lock, operation }, plan, origin } = self;
+        if let Some((violation, sources)) = plan.violations().next() {
+            return Err(Error::new(vec![violation.clone()], sources.clone()));
+        }
+        let review = Review { workspace, reviewer, first: &plan, origin: &origin };
+        let publisher = Publisher::new(lock.write()?);
+        let request = ApplyRequest {
+            plan: &plan.plan,
+            conversations: match &origin {
+                Origin::Planned(conversations) | Origin::Saved(conversations) => &**conversations,
+                Origin::Undo(undo) => *undo,
+            },
+            providers: workspace.providers(),
+            store: &workspace.store,
+            writer: publisher.clone(),
+            command: operation.name().to_owned(),
+            lock: workspace.lock_file_hash.clone(),
+            observer: workspace.loader.observer.clone(),
+            interrupt: workspace.loader.interrupt.clone(),
+        };
+        let applied = pravo_engine::apply_in_rounds(request, &plan.policies.for_engine(), &review).await;
+        let published = publishing::run(&review, &publisher, applied.as_ref().is_ok_and(Applied::is_complete)).await;
+        let concluded = publisher.conclude().await.and(published);
+        // Releases the lock.
+        drop(publisher);
+        let mut applied = applied.map_err(|failure| workspace.loaded.with_sources(failure))?;
+        if let Err(error) = concluded {
+            if applied.errors.is_empty() {
+                applied.sources = error.sources;
+            }
+            applied.errors.extend(error.diagnostics);
+        }
+        // If the state fails, it fails in the same way for every step, so each of its errors is reported once.
+        let mut state_errors = HashSet::new();
+        applied.errors.retain(|error| !error.code.starts_with("state.") || state_errors.insert(error.summary.clone()));
+        if state_errors.is_empty() {
+            workspace.state_check().accept();
+        }
+        Ok(applied)
+    }
+}

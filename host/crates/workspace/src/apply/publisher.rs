@@ -1,0 +1,83 @@
+//! `$publish`: an apply leaves values in the state for other roots.
+
+use std::sync::{Arc, OnceLock};
+
+use async_trait::async_trait;
+use pravo_model::Address;
+use pravo_model::specification::Output;
+use pravo_model::state::{Annotation, Change, StateError, StateWriter, TransactionId, TransactionRecord};
+
+use crate::published::{self, PUBLISHED};
+use crate::{Error, Workspace};
+
+/// A writer whose transaction stays open after the engine has finished, so that values are published in it and under its lock.
+pub(super) struct Publisher {
+    writer: Box<dyn StateWriter>,
+    outcome: OnceLock<TransactionRecord>,
+}
+
+impl Publisher {
+    pub(super) fn new(writer: Box<dyn StateWriter>) -> Arc<Self> {
+        Arc::new(Self { writer, outcome: OnceLock::new() })
+    }
+
+    /// Whether the engine has begun and finished a transaction.
+    pub(super) fn has_transaction(&self) -> bool {
+        self.outcome.get().is_some()
+    }
+
+    /// Replaces the published values, if they differ.
+    pub(super) async fn publish(&self, workspace: &Workspace, values: Option<&Output>) -> Result<(), Error> {
+        let bytes = values.map(published::encode).transpose()?;
+        if bytes != workspace.view()?.annotation(PUBLISHED)? {
+            self.writer.commit_annotated(Vec::new(), vec![(PUBLISHED.to_owned(), bytes)]).await?;
+        }
+        Ok(())
+    }
+
+    /// Remembers what was read from other roots, for a destroy that comes after theirs.
+    pub(super) async fn remember_roots(&self, workspace: &Workspace) -> Result<(), Error> {
+        if workspace.settings().roots.is_empty() {
+            return Ok(());
+        }
+        let annotation = workspace.roots.annotation(&*workspace.view()?)?;
+        if let Some(annotation) = annotation {
+            self.writer.commit_annotated(Vec::new(), vec![annotation]).await?;
+        }
+        Ok(())
+    }
+
+    /// Ends the transaction, if there is one.
+    pub(super) async fn conclude(&self) -> Result<(), Error> {
+        let Some(outcome) = self.outcome.get() else { return Ok(()) };
+        Ok(self.writer.finish(outcome.clone()).await?)
+    }
+}
+
+#[async_trait]
+impl StateWriter for Publisher {
+    fn transaction(&self) -> TransactionId {
+        self.writer.transaction()
+    }
+
+    async fn commit(&self, changes: Vec<Change>) -> Result<(), StateError> {
+        self.writer.commit(changes).await
+    }
+
+    async fn commit_annotated(&self, changes: Vec<Change>, annotations: Vec<Annotation>) -> Result<(), StateError> {
+        self.writer.commit_annotated(changes, annotations).await
+    }
+
+    fn calling(&self, address: &Address) -> Result<(), StateError> {
+        self.writer.calling(address)
+    }
+
+    fn commits(&self) -> u64 {
+        self.writer.commits()
+    }
+
+    async fn finish(&self, outcome: TransactionRecord) -> Result<(), StateError> {
+        self.outcome.get_or_init(|| outcome);
+        Ok(())
+    }
+}

@@ -1,0 +1,60 @@
+//! The last step of an apply: what it leaves in the state for other roots, and what it has read from them.
+
+use pravo_diag::Diagnostic;
+use pravo_engine::{PUBLISH, Plan, Publication, PublishAction};
+use pravo_model::specification::Output;
+
+use super::Origin;
+use super::publisher::Publisher;
+use super::rounds::Review;
+use crate::values::{require_known, some_of};
+use crate::{Error, Workspace};
+
+/// After an apply that is not complete, the new values may not be true, so the old ones stay.
+pub(super) async fn run(review: &Review<'_>, publisher: &Publisher, is_complete: bool) -> Result<(), Error> {
+    let (workspace, plan) = (review.workspace, &review.first.plan);
+    if !publisher.has_transaction() || matches!(review.origin, Origin::Undo(_)) {
+        return Ok(());
+    }
+    if !plan.is_destroy() {
+        publisher.remember_roots(workspace).await?;
+    }
+    // A plan file of format 1 does not say what it publishes.
+    let publishes = plan.publication().is_some() || plan.provenance().is_none() && !plan.is_partial();
+    if !is_complete || !publishes {
+        if is_complete && !plan.is_empty() {
+            workspace.loader.warn(outdated(workspace).await?.as_slice());
+        }
+        return Ok(());
+    }
+    let values = if plan.is_destroy() { None } else { evaluate(workspace).await? };
+    if plan.publication().is_some_and(|planned| !planned.matches(values.as_ref())) {
+        let before = crate::published::read(&*workspace.view()?)?;
+        let actual = Plan::of_publication(Publication::between(before.as_ref(), values.as_ref()));
+        if !actual.is_empty() && !review.approve_publication(actual).await {
+            let error = Diagnostic::error("apply.incomplete", "the values of $publish are not those that were planned, and were not published");
+            return Err(Error::of(error.with_help("all other changes are recorded; plan and apply again to publish them")));
+        }
+    }
+    publisher.publish(workspace, values.as_ref()).await
+}
+
+/// Evaluates `$publish` against the state.
+async fn evaluate(workspace: &Workspace) -> Result<Option<Output>, Error> {
+    if !workspace.settings().publishes {
+        return Ok(None);
+    }
+    let values = workspace.field(PUBLISH).await?;
+    require_known(&values.value, PUBLISH)?;
+    Ok(Some(values))
+}
+
+/// A warning if other roots still read values that a partial apply has made untrue.
+async fn outdated(workspace: &Workspace) -> Result<Option<Diagnostic>, Error> {
+    let Some(published) = crate::published::read(&*workspace.view()?)?.filter(|_| workspace.settings().publishes) else { return Ok(None) };
+    let Ok(current) = workspace.field(PUBLISH).await else { return Ok(None) };
+    let publication = Publication::between(Some(&published), Some(&current));
+    let names: Vec<&str> = publication.changes().iter().filter(|change| change.action == PublishAction::Update).map(|change| &*change.name).collect();
+    let warning = || Diagnostic::warning("publish.outdated", format!("other roots still read the old value of {}", some_of(&names, 10)));
+    Ok((!names.is_empty()).then(|| warning().with_help("only an apply of the whole specification publishes values")))
+}

@@ -1,0 +1,73 @@
+//! Approval of the plans that follow the first one within an apply.
+
+use async_trait::async_trait;
+use pravo_engine::Plan;
+
+use super::Origin;
+use crate::{CheckedPlan, Workspace};
+
+/// Why an apply has another plan after the first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum FollowUp {
+    /// A later round plans what could not be planned before. Rounds are counted from 1.
+    Round(usize),
+    /// The values of `$publish` differ from the planned ones, which a later round can cause.
+    Publication,
+}
+
+/// Decides whether the follow-up plans of an apply are applied too.
+#[async_trait]
+pub trait Reviewer: Send + Sync {
+    /// Receives every follow-up plan, including one that cannot be approved because it violates a policy.
+    fn show(&self, _reason: FollowUp, _plan: &CheckedPlan) {}
+
+    /// Returns whether to apply the plan that was just shown. If not, the apply ends as incomplete.
+    async fn approve(&self, plan: &CheckedPlan) -> bool;
+}
+
+/// Approves every follow-up plan that the policies allow, like `--auto-approve`.
+#[derive(Clone, Copy, Debug)]
+pub struct AutoApprove;
+
+#[async_trait]
+impl Reviewer for AutoApprove {
+    async fn approve(&self, _plan: &CheckedPlan) -> bool {
+        true
+    }
+}
+
+/// Applies the rules that hold whatever the [`Reviewer`] says.
+pub(super) struct Review<'a> {
+    pub(super) workspace: &'a Workspace,
+    pub(super) reviewer: &'a dyn Reviewer,
+    pub(super) first: &'a CheckedPlan,
+    pub(super) origin: &'a Origin<'a>,
+}
+
+impl Review<'_> {
+    pub(super) async fn approve_publication(&self, plan: Plan) -> bool {
+        self.ask(FollowUp::Publication, &CheckedPlan::new(plan, self.first.policies.clone())).await
+    }
+
+    /// A saved plan is applied exactly, so it has no follow-ups.
+    async fn ask(&self, reason: FollowUp, plan: &CheckedPlan) -> bool {
+        self.reviewer.show(reason, plan);
+        !matches!(self.origin, Origin::Saved(_)) && !plan.is_refused() && self.reviewer.approve(plan).await
+    }
+}
+
+#[async_trait]
+impl pravo_engine::Reviewer for Review<'_> {
+    async fn approve(&self, round: usize, plan: &Plan) -> bool {
+        // An undo checks `prevent_destroy` itself.
+        if let Origin::Undo(undo) = self.origin
+            && let Err(refusal) = undo.review(&mut plan.clone())
+        {
+            self.workspace.loader.reporter.warn(&refusal.diagnostics, &refusal.sources);
+            return false;
+        }
+        // The engine has already checked this plan against the policies.
+        self.ask(FollowUp::Round(round), &CheckedPlan { plan: plan.clone(), policies: self.first.policies.clone() }).await
+    }
+}

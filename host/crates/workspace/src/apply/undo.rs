@@ -1,0 +1,74 @@
+//! Rolls back transactions by planning towards the records that the state held before them.
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
+use pravo_diag::Diagnostic;
+use pravo_engine::{PlanOptions, PlanRequest};
+use pravo_model::specification::Kind;
+use pravo_model::state::{StateView, TransactionId};
+
+use super::{LockedWorkspace, Origin, PendingApply};
+use crate::plan::policies::Policies;
+use crate::state::history::existing;
+use crate::{CheckedPlan, Error, Workspace};
+
+/// A rollback that can be planned. Call [`Undo::close`] when it is no longer needed.
+#[doc(hidden)]
+pub struct Undo<'w> {
+    workspace: &'w Workspace,
+    inner: pravo_engine::Undo,
+}
+
+impl Workspace {
+    /// Prepares to roll back a transaction and all later ones. Unless this is a dry run, lock the state first.
+    #[doc(hidden)]
+    pub async fn prepare_undo(&self, transaction: u64) -> Result<Undo<'_>, Error> {
+        self.loaded.verify_providers()?;
+        let view = self.view()?;
+        self.state_check().report(&*view)?;
+        let inner = pravo_engine::Undo::prepare(&self.loaded.conversations(), self.providers(), &*view, undoable(&*view, transaction)?).await?;
+        Ok(Undo { workspace: self, inner })
+    }
+}
+
+impl Undo<'_> {
+    pub async fn plan(&self, policies: &[PathBuf]) -> Result<CheckedPlan, Error> {
+        let Self { workspace, inner } = self;
+        let policies = workspace.protect_policies(policies);
+        let mut plan = pravo_engine::plan(PlanRequest {
+            conversations: inner,
+            providers: workspace.providers(),
+            state: &*workspace.view()?,
+            options: PlanOptions { departures: inner.departures.clone(), lock: workspace.lock_file_hash.clone(), ..PlanOptions::default() },
+            policies: &[],
+            observer: workspace.loader.observer.clone(),
+            interrupt: workspace.loader.interrupt.clone(),
+        })
+        .await?;
+        inner.review(&mut plan)?;
+        Ok(CheckedPlan::new(plan, Policies::load(&workspace.loader, &policies)?))
+    }
+
+    /// Combines the plan from [`Undo::plan`] with the lock.
+    pub fn pending<'a>(&'a self, locked: LockedWorkspace<'a>, plan: CheckedPlan) -> PendingApply<'a> {
+        PendingApply { locked, plan, origin: Origin::Undo(&self.inner) }
+    }
+
+    /// Closes the ephemeral resources that were opened, and reports any problems.
+    pub async fn close(self) {
+        self.workspace.loader.reporter.warn(&self.inner.close().await, self.workspace.loaded.sources());
+    }
+}
+
+/// Checks that a transaction exists, and that none of the records to restore has lost a value to a purge.
+fn undoable(view: &dyn StateView, transaction: u64) -> Result<TransactionId, Error> {
+    let (transaction, before) = (existing(view, transaction)?, TransactionId(transaction.saturating_sub(1)));
+    for address in view.history(before, TransactionId(u64::MAX))?.into_iter().map(|entry| entry.address).collect::<BTreeSet<_>>() {
+        if view.record_at(&address, before)?.is_some_and(|record| record.head.kind == Kind::Resource && pravo_state::is_purged(&record)) {
+            let text = format!("transaction {transaction} cannot be undone: a secret was purged from what {address} was before it");
+            return Err(Error::of(Diagnostic::error("undo.purged", text).with_help("revert the specification and apply it instead")));
+        }
+    }
+    Ok(transaction)
+}

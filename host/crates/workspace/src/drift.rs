@@ -1,0 +1,40 @@
+//! Compares all records with the infrastructure.
+
+use std::sync::Arc;
+
+use pravo_engine::{DriftReport, DriftRequest};
+use pravo_model::state::StateStore as _;
+
+use crate::{Error, Workspace};
+
+const COMMAND: &str = "drift --accept";
+
+impl Workspace {
+    /// Reads every object. With `accept`, the differences are recorded in the state.
+    #[doc(hidden)]
+    pub async fn drift(&self, accept: bool) -> Result<DriftReport, Error> {
+        if accept {
+            self.loader.trust().allow_state_changes()?;
+        }
+        self.loaded.verify_providers()?;
+        let mut view = self.view()?;
+        self.state_check().report(&*view)?;
+        let mut writer = None;
+        // A state that does not exist has no drift, so it is not created.
+        if accept && view.last_transaction()?.is_some() {
+            drop(view);
+            writer = Some(Arc::from(self.store.write(COMMAND)?));
+            view = self.view()?;
+        }
+        let request = DriftRequest {
+            conversations: &self.loaded.conversations(),
+            providers: self.providers(),
+            state: &*view,
+            accept: writer,
+            command: COMMAND.to_owned(),
+            observer: self.loader.observer.clone(),
+            interrupt: self.loader.interrupt.clone(),
+        };
+        pravo_engine::drift(request).await.map_err(|failure| self.loaded.with_sources(failure))
+    }
+}

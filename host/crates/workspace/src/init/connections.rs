@@ -1,0 +1,109 @@
+//! Clusters and proxies: grants that come from the operator's environment.
+//!
+//! `init` asks for them last, since it takes the providers' schemas to evaluate which cluster an instance selects. Other machines
+//! and other tags select others, so an approval stays until its selector leads to another cluster.
+
+use pravo_engine::{EvaluateRequest, Known, Wanted};
+use pravo_model::capability::{Capabilities, ClusterSelector, Grants};
+use pravo_model::specification::Instance;
+use pravo_net::egress::Proxies;
+use pravo_net::kubeconfig::{KubeContext, KubeconfigError};
+use pravo_registry::{Lock, Locked};
+
+use crate::{Error, Loader};
+
+/// Clusters and proxies that a lock file does not approve yet.
+pub struct Connections {
+    /// The lock with all of them approved.
+    lock: Lock,
+    lines: Vec<String>,
+}
+
+impl Connections {
+    /// Returns `None` if nothing is missing. For a pull request, this fails unless the target branch approves them.
+    pub async fn propose(loader: &Loader, lock: &Lock) -> Result<Option<Self>, Error> {
+        let (lock, lines) = extended(loader, lock).await?;
+        if lines.is_empty() {
+            return Ok(None);
+        }
+        loader.check_lock(&lock)?;
+        Ok(Some(Self { lock, lines }))
+    }
+
+    /// One line for each change to the lock file.
+    pub fn lines(&self) -> &[String] {
+        &self.lines
+    }
+
+    /// Writes the approvals to the lock file. Returns whether it has changed.
+    pub fn grant(self, loader: &Loader) -> Result<bool, Error> {
+        Ok(self.lock.write(loader.directory())?)
+    }
+}
+
+/// A line for each cluster and proxy that a lock file lacks. None where that cannot be told: a job that only installs may lack the
+/// credentials of the state.
+pub async fn unapproved(loader: &Loader, lock: &Lock) -> Vec<String> {
+    extended(loader, lock).await.map(|(_, lines)| lines).unwrap_or_default()
+}
+
+/// The lock with this environment's clusters and proxies, and a line for each change.
+async fn extended(loader: &Loader, lock: &Lock) -> Result<(Lock, Vec<String>), Error> {
+    let mut entries = lock.providers().to_vec();
+    let instances = if entries.iter().any(|entry| entry.needs.kubeconfig) { instances(loader).await? } else { Vec::new() };
+    let (mut lines, proxies) = (Vec::new(), Proxies::new(loader.environment()));
+    for entry in &mut entries {
+        let contexts = selected(loader, entry, &instances)?;
+        lines.extend(extend(&mut entry.approved, &contexts, &proxies).into_iter().map(|line| format!("{} {line}", entry.package.short())));
+        for unused in entry.approved.clusters.iter().filter(|cluster| contexts.iter().all(|selected| selected.cluster() != *cluster)) {
+            loader
+                .reporter
+                .note(&format!("Note: pravo.lock also approves the {unused}, which this run does not use; delete its entry to withdraw that."));
+        }
+    }
+    Ok((Lock::new(entries).with_binaries(lock.binaries().cloned()).with_pins_of(lock), lines))
+}
+
+async fn instances(loader: &Loader) -> Result<Vec<Instance>, Error> {
+    let workspace = loader.open()?;
+    let (view, conversations, providers) = (workspace.view()?, workspace.loaded.conversations(), workspace.providers());
+    let request = EvaluateRequest { conversations: &conversations, providers, state: &*view, known: Known::Records, wanted: Wanted::Nothing };
+    Ok(pravo_engine::instances(request).await)
+}
+
+/// The contexts that the instances of a provider select. A kubeconfig may be missing: an apply may have to make it first.
+fn selected(loader: &Loader, entry: &Locked, instances: &[Instance]) -> Result<Vec<KubeContext>, Error> {
+    let mut contexts = Vec::new();
+    for instance in instances.iter().filter(|instance| entry.needs.kubeconfig && instance.binding.package == entry.package.to_string()) {
+        let later = |reason: &str| loader.reporter.note(&format!("{}: {reason}; then run pravo init again", instance.address));
+        match ClusterSelector::of(&instance.config).map(|selector| loader.select_cluster(&selector, &entry.approved)) {
+            Some(Ok(found)) => contexts.push(found),
+            Some(Err(missing @ KubeconfigError::Missing(_))) => later(&missing.to_string()),
+            Some(Err(error)) => return Err(Error::message("init.kubeconfig", format!("{}: {error}", instance.address))),
+            None => later("its cluster is not known yet; apply what it depends on"),
+        }
+    }
+    Ok(contexts)
+}
+
+/// Adds these clusters, and the proxies before all hosts. Gives a line for each thing that is new.
+fn extend(approved: &mut Grants, contexts: &[KubeContext], configured: &Proxies) -> Vec<String> {
+    let mut lines = Vec::new();
+    for context in contexts {
+        let new = context.cluster();
+        if approved.clusters.insert(new.clone()) {
+            lines.push(format!("needs {new}"));
+            lines.extend(context.command_line().map(|words| format!("needs pravo to run {words:?}")));
+            // People reach one cluster with different plugins and proxies: those approvals stand side by side.
+            let moved = approved
+                .clusters
+                .extract_if(.., |old| old.selector == new.selector && (&old.server, &old.authority) != (&new.server, &new.authority));
+            lines.extend(moved.map(|old| format!("no longer uses {old}")));
+        }
+    }
+    let hosts = approved.net.iter().chain(contexts.iter().filter_map(KubeContext::direct_host));
+    let proxies = Capabilities { proxies: hosts.flat_map(|host| configured.before(host)).collect(), ..Capabilities::default() }.beyond(approved);
+    lines.extend(proxies.iter().map(|proxy| format!("needs {proxy}")));
+    approved.proxies.extend(proxies.proxies);
+    lines
+}

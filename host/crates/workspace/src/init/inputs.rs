@@ -1,0 +1,98 @@
+//! Read grants for the local files that the specification gives to binary providers.
+//!
+//! They are asked for after the rest, since it takes the providers' schemas to evaluate the specification. Other tags may name other
+//! files, so an approval stays until it is deleted from the lock file.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use pravo_engine::Conversations as _;
+use pravo_legacy::{Inputs, Proposal, Proposals};
+use pravo_model::specification::{Answer, Demand, Event, Instance};
+use pravo_wasm::Protected;
+
+use super::Resolution;
+use crate::{Error, Loader, Workspace, protected};
+
+/// Grants the proposed files and writes the lock file. Returns whether it has changed.
+pub fn grant(loader: &Loader, resolution: &mut Resolution, proposals: &[Proposal]) -> Result<bool, Error> {
+    for one in &mut resolution.binaries {
+        let package = one.binary.locked.package.short();
+        one.binary.locked.inputs.extend(proposals.iter().filter(|proposal| proposal.package == package).map(|proposal| proposal.path.clone()));
+        // The approvals of a development override are in its receipt.
+        one.binary.register()?;
+    }
+    Ok(resolution.lock().write(loader.directory())?)
+}
+
+/// Finds the input files that are not granted yet.
+///
+/// Errors in the specification do not fail `init`: the plan reports them, and refuses any file that is not granted.
+pub fn propose(loader: &Loader, resolution: &Resolution) -> Vec<Proposal> {
+    if resolution.binaries.is_empty() {
+        return Vec::new();
+    }
+    let mut search = loader.open().ok().map(|workspace| Search::new(workspace, resolution));
+    if search.as_mut().and_then(Search::run).is_none() {
+        loader.reporter.note("Note: the specification cannot be evaluated in full, so input files may lack grants. pravo validate says why.");
+    }
+    let (proposals, notes) = search.map(|search| search.proposals.finish()).unwrap_or_default();
+    notes.iter().for_each(|note| loader.reporter.note(&format!("Note: {note}")));
+    proposals
+}
+
+/// An evaluation in which nothing is known of the state, so that it finds the same files before and after an apply.
+struct Search<'a> {
+    workspace: Workspace,
+    resolution: &'a Resolution,
+    packages: HashMap<String, Arc<Inputs>>,
+    proposals: Proposals,
+}
+
+impl<'a> Search<'a> {
+    fn new(workspace: Workspace, resolution: &'a Resolution) -> Self {
+        let protected = protected::states(workspace.loader.directory(), workspace.settings());
+        let proposals = Proposals::new(protected.map(|(Protected::Path(path) | Protected::Package(path))| path));
+        Self { workspace, resolution, packages: HashMap::new(), proposals }
+    }
+
+    /// `None` if the specification has an error.
+    fn run(&mut self) -> Option<()> {
+        let mut specification = self.workspace.loaded.conversations().begin().ok()?;
+        specification.demand(Demand::Nothing);
+        loop {
+            let progress = specification.advance().ok()?;
+            let mut goes_on = progress.more;
+            for event in progress.events {
+                match event {
+                    Event::Instance(instance) => self.add_instance(&instance)?,
+                    Event::Body(body) => self.proposals.add_body(&body),
+                    Event::Question(question) => {
+                        specification.answer(question.id, Answer::Unknown { sensitive: false, ephemeral: false });
+                        goes_on = true;
+                    }
+                    Event::Group(_) => {}
+                }
+            }
+            specification.take_actions().iter().for_each(|action| self.proposals.add_action(action));
+            if progress.done || !goes_on {
+                return Some(());
+            }
+        }
+    }
+
+    fn add_instance(&mut self, instance: &Instance) -> Option<()> {
+        let package = &instance.binding.package;
+        let locked = self.resolution.binaries.iter().map(|one| &one.binary.locked).find(|locked| locked.package.to_string() == *package);
+        let schema = self.workspace.loaded.providers.schema(package).ok()?;
+        let name = locked.map_or_else(|| package.clone(), |locked| locked.package.short());
+        let loader = &self.workspace.loader;
+        let inputs =
+            self.packages.entry(package.clone()).or_insert_with(|| Arc::new(Inputs::new(&name, loader.directory(), schema, loader.environment())));
+        match locked {
+            Some(locked) => self.proposals.add_binary(Arc::clone(inputs), &locked.inputs, instance),
+            None => self.proposals.add_component(Arc::clone(inputs), instance),
+        }
+        Some(())
+    }
+}

@@ -1,0 +1,270 @@
+//! Everything that is needed to open a root, and the steps of opening it.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+use std::{fmt, io};
+
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_engine::{Interrupt, Observer, Silent};
+use pravo_files::{Environment, Scope};
+use pravo_model::provider::Providers;
+use pravo_model::settings::{RootSettings, StateSettings};
+use pravo_specification::Root;
+use pravo_specification::load::Reader;
+use pravo_state::State;
+
+use crate::providers::ProviderSet;
+use crate::reporter::{LogReporter, StateOperator};
+use crate::trust::{Admission, Guard, OUTSIDE};
+use crate::{Error, Parameters, Reporter, TagFile, Trust};
+
+/// The state file that is used unless `$settings.state` names another.
+#[doc(hidden)]
+pub const DEFAULT_STATE: &str = "pravo.state";
+
+type Chdir = dyn Fn(&Path) -> io::Result<()> + Send + Sync;
+
+/// Describes how to open a root: its directory, trust level, environment, tags and providers. Clones are cheap.
+#[derive(Clone)]
+pub struct Loader {
+    directory: PathBuf,
+    environment: Environment,
+    trust: Trust,
+    /// Present if and only if `trust` is [`Trust::PullRequest`].
+    guard: Option<Arc<Guard>>,
+    pub(crate) parameters: Parameters,
+    pub(crate) custom_providers: Option<Arc<dyn Providers>>,
+    pub(crate) reporter: Arc<dyn Reporter>,
+    pub(crate) observer: Arc<dyn Observer>,
+    pub(crate) interrupt: Interrupt,
+    lock_timeout: Option<Duration>,
+    chdir: Option<Arc<Chdir>>,
+}
+
+impl Loader {
+    /// Creates a loader for the root in `directory`.
+    ///
+    /// Relative paths start at the working directory of `environment`. If it has none, `directory` must be absolute and is used instead.
+    ///
+    /// # Errors
+    /// If the directory does not exist, or if it is a pull request's checkout that is not safe to read. The checkout is inspected only
+    /// here, so create a new loader after it has changed.
+    pub fn new(directory: impl AsRef<Path>, trust: Trust, mut environment: Environment) -> Result<Self, Error> {
+        let named: PathBuf = environment.working_directory().join(directory).components().collect();
+        if named.is_relative() {
+            let error =
+                Diagnostic::error("file", format!("the path of the root {named:?} is relative, and the environment has no working directory"));
+            return Err(Error::of(error.with_help("pass an absolute path, or set one with Environment::with_working_directory")));
+        }
+        let directory = named.canonicalize().map_err(|error| Error::file("find the root", &named, &error))?;
+        if environment.working_directory().is_relative() {
+            environment = environment.with_working_directory(&directory);
+        }
+        trust.check_path_to_root(&named, &directory)?;
+        let guard = trust.guard(&directory, &environment);
+        guard.as_deref().map_or(Ok(()), Guard::enter)?;
+        Ok(Self {
+            directory,
+            environment,
+            trust,
+            guard,
+            parameters: Parameters::default(),
+            custom_providers: None,
+            reporter: Arc::new(LogReporter),
+            observer: Arc::new(Silent),
+            interrupt: Interrupt::new(),
+            lock_timeout: None,
+            chdir: None,
+        })
+    }
+
+    /// Adds a tag, written as for `-t`: `NAME=VALUE`, or `NAME` to select files that are marked `@if(NAME)`.
+    #[must_use]
+    pub fn with_tag(mut self, tag: impl Into<String>) -> Self {
+        self.parameters.tags.push(tag.into());
+        self
+    }
+
+    /// Adds the tags in a file, like `--tag-file`.
+    #[must_use]
+    pub fn with_tag_file(mut self, path: impl Into<PathBuf>) -> Self {
+        self.parameters.tag_files.push(TagFile::new(path.into()));
+        self
+    }
+
+    /// Limits the number of evaluation steps, like `--eval-steps`.
+    #[must_use]
+    pub fn with_step_limit(mut self, steps: u64) -> Self {
+        self.parameters.step_limit = Some(steps);
+        self
+    }
+
+    /// Limits the memory for evaluation, like `--eval-memory`.
+    #[must_use]
+    pub fn with_memory_limit(mut self, bytes: u64) -> Self {
+        self.parameters.memory_limit = Some(bytes);
+        self
+    }
+
+    /// Uses these providers instead of those in `pravo.lock`, which then need not exist.
+    ///
+    /// pravo does not sandbox them: grants and protected files apply only to the providers that it runs itself.
+    #[must_use]
+    pub fn with_providers(self, providers: Arc<dyn Providers>) -> Self {
+        Self { custom_providers: Some(providers), ..self }
+    }
+
+    /// Sets the receiver of warnings and notes that are not part of a result. By default, they are logged with `tracing`.
+    #[must_use]
+    pub fn with_reporter(self, reporter: Arc<dyn Reporter>) -> Self {
+        Self { reporter, ..self }
+    }
+
+    /// Sets the receiver of progress events from plans and applies. By default, they are discarded.
+    #[must_use]
+    pub fn with_observer(self, observer: Arc<dyn Observer>) -> Self {
+        Self { observer, ..self }
+    }
+
+    /// Sets the handle that stops a plan or an apply gracefully when it is raised.
+    #[must_use]
+    pub fn with_interrupt(self, interrupt: Interrupt) -> Self {
+        Self { interrupt, ..self }
+    }
+
+    /// Waits this long for a locked state instead of failing immediately, like `--wait`.
+    #[must_use]
+    pub fn with_lock_timeout(self, timeout: Duration) -> Self {
+        Self { lock_timeout: Some(timeout), ..self }
+    }
+
+    /// Allows a [pull request](Trust::PullRequest) to use a state in S3, Google Cloud Storage or Azure, which is otherwise refused.
+    ///
+    /// Cloud libraries can start login programs in the working directory of the process, where the pull request may have put code. So
+    /// `chdir` is called before such a state is opened, and it must move the process to the given directory, as
+    /// [`std::env::set_current_dir`] does. Those libraries also read the variables of the process, but only the loader's environment is
+    /// checked, so that must be [`Environment::of_process`].
+    #[must_use]
+    pub fn with_chdir(self, chdir: impl Fn(&Path) -> io::Result<()> + Send + Sync + 'static) -> Self {
+        Self { chdir: Some(Arc::new(chdir)), ..self }
+    }
+
+    /// The absolute path of the root, with symbolic links resolved.
+    pub fn directory(&self) -> &Path {
+        &self.directory
+    }
+}
+
+#[doc(hidden)]
+impl Loader {
+    #[must_use]
+    pub fn with_parameters(self, parameters: Parameters) -> Self {
+        Self { parameters, ..self }
+    }
+
+    /// The same loader for another root that the operator has named. `directory` must be absolute.
+    #[must_use]
+    pub fn for_directory(&self, directory: &Path) -> Self {
+        if directory == self.directory {
+            return self.clone();
+        }
+        Self { directory: directory.to_owned(), guard: self.trust.guard(directory, &self.environment), ..self.clone() }
+    }
+
+    pub fn environment(&self) -> &Environment {
+        &self.environment
+    }
+
+    pub fn parameters(&self) -> &Parameters {
+        &self.parameters
+    }
+
+    /// The files that the root may import and embed.
+    pub fn scope(&self) -> Scope {
+        self.guard().map(Guard::scope).unwrap_or_default()
+    }
+
+    /// Returns a reader of the root's directory, with the tags from all sources.
+    pub fn reader(&self) -> Result<Reader, Error> {
+        self.parameters.reader(&self.directory, self.scope(), &self.environment)
+    }
+
+    /// Reads and parses the root's files.
+    pub fn parse(&self) -> Result<Root, Error> {
+        Ok(Root::load_with(self.reader()?, &self.parameters.options())?)
+    }
+}
+
+impl Loader {
+    pub(crate) fn trust(&self) -> &Trust {
+        &self.trust
+    }
+
+    pub(crate) fn guard(&self) -> Option<&Guard> {
+        self.guard.as_deref()
+    }
+
+    /// Runs a check if the root is a pull request.
+    pub(crate) fn guarded(&self, check: impl FnOnce(&Guard) -> Result<(), Error>) -> Result<(), Error> {
+        self.guard().map_or(Ok(()), check)
+    }
+
+    /// Resolves a path that the operator has given.
+    pub(crate) fn resolve(&self, path: &Path) -> PathBuf {
+        self.environment.working_directory().join(path)
+    }
+
+    /// Reports warnings that do not refer to a source file.
+    pub(crate) fn warn(&self, warnings: &[Diagnostic]) {
+        self.reporter.warn(warnings, &SourceMap::new());
+    }
+
+    /// Opens the store that the settings name. Every state is opened here, so that the guard sees all of them.
+    pub(crate) fn store(&self, settings: &StateSettings) -> Result<State, Error> {
+        let environment = match self.guard().map(|guard| guard.admit_state(settings)).transpose()? {
+            Some(Admission::OutsideCheckout) => self.leave_checkout()?,
+            Some(Admission::InPlace) | None => self.environment.clone(),
+        };
+        let operator = StateOperator::new(self.reporter.clone(), self.interrupt.clone(), self.lock_timeout);
+        Ok(State::new_in(settings, &self.directory, Arc::new(operator), &environment)?)
+    }
+
+    /// Moves the process out of the checkout, and returns an environment whose programs start there too.
+    fn leave_checkout(&self) -> Result<Environment, Error> {
+        let Some(chdir) = &self.chdir else {
+            let error = Diagnostic::error("approvals.forbidden", "cannot open a bucket for a pull request: a login could run code from its checkout");
+            return Err(Error::of(error.with_help("let pravo change the working directory of the process with Loader::with_chdir")));
+        };
+        chdir(OUTSIDE.as_ref()).map_err(|error| Error::file("work in", OUTSIDE.as_ref(), &error))?;
+        Ok(self.environment.clone().with_working_directory(OUTSIDE))
+    }
+
+    /// Finds the state's settings. If the specification has errors, the default state file is used, unless the files might name another.
+    pub(crate) fn state_settings(&self) -> Result<StateSettings, Error> {
+        let settings = self.settings().or_else(|error| {
+            let texts = || error.sources.iter().filter(|(_, source)| !source.path().starts_with("pravo.dev")).map(|(_, source)| source.text());
+            let may_name_another = texts().any(|text| text.contains("$settings")) && texts().any(|text| text.contains("state"));
+            if may_name_another || !self.directory.join(DEFAULT_STATE).exists() { Err(error) } else { Ok(RootSettings::default()) }
+        })?;
+        self.guarded(|guard| guard.check_settings(&settings, &self.parameters))?;
+        Ok(settings.state)
+    }
+
+    /// Evaluates `$settings`, with the providers' schemas if they are installed.
+    pub(crate) fn settings(&self) -> Result<RootSettings, Error> {
+        let root = self.parse()?;
+        let (_, settings) = match ProviderSet::load(self, root.requirements()) {
+            Ok(providers) => root.all_settings(&|package| providers.schema(package))?,
+            Err(_) => root.all_settings(&|_| Ok(Arc::default()))?,
+        };
+        Ok(settings)
+    }
+}
+
+/// Leaves out the tags, because their values may be secrets.
+impl fmt::Debug for Loader {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Loader").field("directory", &self.directory).field("trust", &self.trust).finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,221 @@
+//! Tells a new state from one that is missing, left behind, replaced or Terraform's.
+//!
+//! A store answers all of these alike, with an empty state, and a plan from that creates everything a second time. Evidence that no
+//! correct use can explain is an error, which `pravo state create` overrides. Other evidence is a warning. For a state with transactions,
+//! the only cost is one small file.
+
+mod known;
+mod terraform;
+
+use pravo_diag::{Diagnostic, Severity, SourceMap};
+use pravo_model::settings::{RootSettings, StateSettings};
+use pravo_model::state::{StateError, StateStore as _, StateView, TransactionRecord};
+use pravo_specification::Root;
+use pravo_state::{KeptFiles, RedbStore, State, Trace};
+
+use self::known::{Known, KnownPlace, KnownStates, Stage};
+use crate::{Error, Loader, Workspace};
+
+const START_EMPTY: &str = "to start with an empty state, run pravo state create";
+
+/// Checks that the state which the settings and tags of a root name is the one that was meant.
+#[derive(Clone, Copy)]
+pub(crate) struct StateCheck<'a> {
+    pub(crate) loader: &'a Loader,
+    pub(crate) root: &'a Root,
+    pub(crate) settings: &'a RootSettings,
+    pub(crate) state: &'a State,
+    /// Whether the command adopts existing objects, which is the right answer to a state of Terraform.
+    pub(crate) is_importing: bool,
+}
+
+impl Workspace {
+    pub(crate) fn state_check(&self) -> StateCheck<'_> {
+        StateCheck { loader: &self.loader, root: self.root(), settings: self.settings(), state: &self.store, is_importing: false }
+    }
+}
+
+impl StateCheck<'_> {
+    pub(crate) fn importing(self, is_importing: bool) -> Self {
+        Self { is_importing, ..self }
+    }
+
+    /// The warnings about the state, or the refusal to take it for a new one.
+    pub(crate) fn check(self, view: &dyn StateView) -> Result<Vec<Diagnostic>, Error> {
+        let mut known = KnownStates::read(self.loader);
+        let Some(last) = view.last_transaction()? else {
+            let (errors, warnings): (Vec<_>, Vec<_>) = self.examine_empty(&known).into_iter().partition(Diagnostic::is_error);
+            return if errors.is_empty() { self.with_kept_files(warnings) } else { Err(Error::new(errors, SourceMap::new())) };
+        };
+        // A warning stays until a command has written to this state.
+        if let Some(warning) = self.examine_used(&known, view, &last)? {
+            return self.with_kept_files(vec![warning]);
+        }
+        known.remember(self.place(), self.root, view)?;
+        Ok(Vec::new())
+    }
+
+    /// For a state that is empty or replaced. Results that it does not take may have been kept for the one that was there before.
+    fn with_kept_files(self, mut warnings: Vec<Diagnostic>) -> Result<Vec<Diagnostic>, Error> {
+        warnings.extend(foreign_results(self.state, &self.state.kept_files()?));
+        Ok(warnings)
+    }
+
+    /// The same for a command that has no plan to carry the warnings.
+    pub(crate) fn report(self, view: &dyn StateView) -> Result<(), Error> {
+        self.loader.warn(&self.check(view)?);
+        note_absence(self.loader, &self.settings.state, self.state, view)
+    }
+
+    /// Notes that this checkout has written to the state.
+    pub(crate) fn accept(self) {
+        let noted = self.state.view().and_then(|view| KnownStates::read(self.loader).remember(self.place(), self.root, &*view));
+        if let Err(error) = noted {
+            tracing::debug!(%error, "the state was not noted");
+        }
+    }
+
+    /// Notes that the states which these tags led to earlier are left behind on purpose.
+    pub(crate) fn start_over(self) {
+        KnownStates::read(self.loader).forget(&Stage::of(self.root));
+        self.accept();
+    }
+
+    fn place(self) -> KnownPlace {
+        KnownPlace::of(&self.settings.state, self.state)
+    }
+
+    fn examine_used(self, known: &KnownStates, view: &dyn StateView, last: &TransactionRecord) -> Result<Option<Diagnostic>, StateError> {
+        let (place, state, id, transaction) = (self.place(), self.state.place(), view.project_id(), last.id);
+        let (summary, help) = match known.at(&place) {
+            Some(earlier) if earlier.id != id && earlier.has_records => (
+                format!("the state {state} is not the one that this checkout saw there: it has been replaced"),
+                "if nobody has started over on purpose, restore the earlier state before you apply",
+            ),
+            Some(earlier) if earlier.id == id && earlier.transaction > transaction => (
+                format!("the state {state} ends at transaction {transaction}, but this checkout has seen transaction {}", earlier.transaction),
+                "an older copy has taken its place, so objects that were created since have no records",
+            ),
+            Some(earlier) if earlier.id == id && earlier.is_superseded(view, last)? => (
+                format!("transaction {} of the state {state} is not the one that this checkout has seen", earlier.transaction),
+                "an older copy has taken its place and was used, so objects that were created in between have no records",
+            ),
+            Some(_) => return Ok(None),
+            None => {
+                let stage = Stage::of(self.root);
+                let Some(earlier) = known.iter().find(|earlier| earlier.has_records && earlier.id != id && earlier.stage == stage) else {
+                    return Ok(None);
+                };
+                (
+                    format!("this checkout has used the state {} so far, and {state} is another one", earlier.place),
+                    "check $settings.state before you apply",
+                )
+            }
+        };
+        Ok(Some(Diagnostic::warning("state.replaced", summary).with_help(help)))
+    }
+
+    fn examine_empty(self, known: &KnownStates) -> Vec<Diagnostic> {
+        if let Some(earlier) = known.at(&self.place()) {
+            return Vec::from_iter(earlier.has_records.then(|| self.vanished(&earlier.place)));
+        }
+        let stage = Stage::of(self.root);
+        let mut found: Vec<Diagnostic> = self.earlier_states(known, &stage);
+        let mut traces = self.state.traces();
+        traces.dedup_by_key(|trace| std::mem::discriminant(trace));
+        for trace in traces {
+            found.extend(match trace {
+                Trace::Snapshot(name) => Some(self.remains(&name)),
+                // Earlier versions kept no note. Other stages and other roots have their caches in the same directory.
+                Trace::Cache if known.is_empty() && stage.is_only_one() && self.settings.roots.is_empty() => Some(self.cached()),
+                Trace::TerraformKey(name) if !self.is_importing => Some(self.terraform(&name, Severity::Error)),
+                Trace::TerraformNearby(name) if !self.is_importing => Some(self.terraform(&name, Severity::Warning)),
+                _ => None,
+            });
+        }
+        if !self.is_importing {
+            found.extend(terraform::in_directory(self.loader.directory()).map(|name| self.terraform(&name, Severity::Warning)));
+        }
+        found
+    }
+
+    /// The states that this root used before its settings changed.
+    fn earlier_states(self, known: &KnownStates, stage: &Stage) -> Vec<Diagnostic> {
+        let (place, default) = (self.place(), KnownPlace::default_file());
+        let relevant = known.iter().filter(|earlier| earlier.has_records && earlier.stage.applies_to(self.root));
+        // If the name is the same, the environment has chosen another server. If other tags count now, this may be a new stage.
+        let is_certain = |earlier: &Known| earlier.stage == *stage && earlier.place.name != place.name;
+        let mut found: Vec<Diagnostic> = relevant
+            .filter_map(|earlier| match (&earlier.place, earlier.place.file()) {
+                (place, Some(file)) if !self.loader.directory().join(file).exists() => Some(self.vanished(place)),
+                (place, _) => self.left_behind(place, is_certain(earlier)),
+            })
+            .collect();
+        if place != default && known.at(&default).is_none() {
+            found.extend(self.left_behind(&default, stage.is_only_one()));
+        }
+        found
+    }
+
+    /// `None` for a file without records. A remote state is taken to be as it was last seen.
+    fn left_behind(self, earlier: &KnownPlace, is_certain: bool) -> Option<Diagnostic> {
+        if earlier.file().is_some_and(|file| has_no_records(self.loader, file)) {
+            return None;
+        }
+        let warning =
+            Diagnostic::warning("state.left_behind", format!("there is no state at {}, but this root has one at {earlier}", self.state.place()))
+                .with_detail("An apply would create its objects a second time.");
+        let advice = "check $settings.state; to take that state along, name it there again and run pravo state move-to";
+        Some(if is_certain { refusal(warning, advice) } else { warning.with_help(advice) })
+    }
+
+    fn vanished(self, earlier: &KnownPlace) -> Diagnostic {
+        Diagnostic::warning("state.missing", format!("the state {earlier} is gone, and it had records when this checkout last saw it"))
+            .with_help("unless you mean to start over, restore it before you apply: its objects would be created a second time")
+    }
+
+    fn remains(self, snapshot: &str) -> Diagnostic {
+        let summary = format!("the state {} has lost its manifest and its log, and only {snapshot} is left", self.state.place());
+        refusal(Diagnostic::warning("state.missing", summary), "restore it from earlier versions of its objects, or from a backup")
+    }
+
+    fn cached(self) -> Diagnostic {
+        Diagnostic::warning("state.missing", format!("there is no state at {}, but this checkout has read a remote state before", self.state.place()))
+            .with_help("check $settings.state before you apply: the objects of that state would be created a second time")
+    }
+
+    fn terraform(self, name: &str, severity: Severity) -> Diagnostic {
+        let warning = Diagnostic::warning("state.terraform", format!("there is no state at {}, but Terraform has one in {name}", self.state.place()))
+            .with_detail("pravo does not read it, so an apply would create its objects a second time.");
+        let advice = "to take them over, run terraform state pull | pravo state import-tfstate -";
+        if severity == Severity::Error { refusal(warning, advice) } else { warning.with_help(advice) }
+    }
+}
+
+fn refusal(finding: Diagnostic, advice: &str) -> Diagnostic {
+    Diagnostic { severity: Severity::Error, ..finding }.with_help(format!("{advice}; {START_EMPTY}"))
+}
+
+/// Names the kept results that a state does not take.
+pub(crate) fn foreign_results(state: &State, files: &KeptFiles) -> Option<Diagnostic> {
+    (!files.foreign.is_empty()).then(|| {
+        Diagnostic::warning("state.unrecorded", format!("the results in {} were kept for another state than {state}", files.foreign.join(", ")))
+            .with_detail("Their objects may exist without a record.")
+            .with_help("for another stage, run pravo state recover with its tags; if their state was deleted, restore it first, or import the objects and delete the file")
+    })
+}
+
+/// A file that is encrypted or damaged may have some.
+fn has_no_records(loader: &Loader, file: &str) -> bool {
+    let is_empty = |view: Box<dyn StateView>| Ok(view.heads()?.is_empty() && view.intents()?.is_empty());
+    RedbStore::new_in(loader.directory().join(file), loader.environment()).and_then(|store| store.view()).and_then(is_empty).unwrap_or(false)
+}
+
+/// Says so if the settings name a place without a state, which is all that a fresh checkout can know about a mistyped key.
+/// The default file is not mentioned: nobody can have mistyped it.
+pub(crate) fn note_absence(loader: &Loader, settings: &StateSettings, state: &State, view: &dyn StateView) -> Result<(), Error> {
+    if settings.location != StateSettings::default().location && view.last_transaction()?.is_none() {
+        loader.reporter.note(&format!("Note: there is no state at {}; an apply creates a new one.", state.place()));
+    }
+    Ok(())
+}

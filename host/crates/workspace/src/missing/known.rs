@@ -1,0 +1,188 @@
+//! The states that a checkout has seen: `.pravo/known-states.json`.
+//!
+//! It is only evidence, and may be deleted like the rest of that directory. A file that cannot be read or written counts as empty.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::path::PathBuf;
+
+use pravo_model::settings::{Location, StateSettings};
+use pravo_model::state::{StateError, StateView, TransactionRecord};
+use pravo_registry::ContentHash;
+use pravo_specification::Root;
+use pravo_state::State;
+use serde::{Deserialize, Serialize};
+
+use crate::Loader;
+
+const FILE: &str = ".pravo/known-states.json";
+const FORMAT: u32 = 1;
+const MAX_BYTES: u64 = 1 << 20;
+/// The states that were noted longest ago are dropped beyond this number.
+const MAX_STATES: usize = 256;
+
+/// Where a state is.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct KnownPlace {
+    /// What the settings say. A file's path stays relative, so that a checkout can be moved.
+    pub(super) name: String,
+    /// The full location of a remote state, a part of which may come from the environment.
+    remote: Option<String>,
+}
+
+impl KnownPlace {
+    pub(super) fn of(settings: &StateSettings, state: &State) -> Self {
+        match &settings.location {
+            Location::File(path) => Self { name: path.clone(), remote: None },
+            _ => Self { name: state.to_string(), remote: Some(state.place()) },
+        }
+    }
+
+    pub(super) fn default_file() -> Self {
+        Self { name: crate::DEFAULT_STATE.to_owned(), remote: None }
+    }
+
+    pub(super) fn file(&self) -> Option<&str> {
+        self.remote.is_none().then_some(&self.name)
+    }
+}
+
+impl fmt::Display for KnownPlace {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.remote.as_ref().unwrap_or(&self.name))
+    }
+}
+
+/// The tags that can choose the state, each with a short hash of its value: one may hold a password for the store.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Stage(BTreeMap<String, String>);
+
+impl Stage {
+    pub(super) fn of(root: &Root) -> Self {
+        Self(root.state_tags().into_iter().flatten().map(|name| (name.clone(), value_hash(root, &name))).collect())
+    }
+
+    /// Whether no tag can choose another.
+    pub(super) fn is_only_one(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Whether a root has the same values for these tags, even if other tags choose its state now.
+    pub(super) fn applies_to(&self, root: &Root) -> bool {
+        self.0.iter().all(|(name, hash)| value_hash(root, name) == *hash)
+    }
+}
+
+fn value_hash(root: &Root, tag: &str) -> String {
+    let values: Vec<_> = root.tags().values.iter().filter(|(name, _)| name == tag).map(|(_, value)| value).collect();
+    format!("{:.8}", ContentHash::of(serde_json::json!(values).to_string().as_bytes()).hex())
+}
+
+/// A state as it was last seen.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Known {
+    pub(super) place: KnownPlace,
+    pub(super) stage: Stage,
+    pub(super) id: String,
+    pub(super) transaction: u64,
+    /// When that transaction began. After a restore, its number may belong to another one.
+    #[serde(default)]
+    pub(super) begun: Option<u64>,
+    pub(super) has_records: bool,
+}
+
+impl Known {
+    /// Whether another transaction has the number of the one that was seen. A pruned one cannot be compared. No store is asked.
+    pub(super) fn is_superseded(&self, view: &dyn StateView, last: &TransactionRecord) -> Result<bool, StateError> {
+        let differs = |now: &TransactionRecord| now.id == self.transaction && self.begun.is_some_and(|begun| begun != now.begun);
+        Ok(if last.id > self.transaction { view.transactions()?.iter().any(differs) } else { differs(last) })
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+struct Document {
+    format: u32,
+    states: Vec<Known>,
+}
+
+pub(super) struct KnownStates {
+    /// `None` for code that nobody has reviewed, which may have brought the file along.
+    file: Option<PathBuf>,
+    /// Oldest first.
+    states: Vec<Known>,
+}
+
+impl KnownStates {
+    pub(super) fn read(loader: &Loader) -> Self {
+        let file = loader.trust().is_reviewed().then(|| loader.directory().join(FILE));
+        let bytes = file.as_ref().and_then(|file| pravo_files::read_bytes(file, MAX_BYTES).ok());
+        let document = bytes.and_then(|bytes| serde_json::from_slice::<Document>(&bytes).ok()).filter(|document| document.format == FORMAT);
+        Self { file, states: document.map(|document| document.states).unwrap_or_default() }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.states.is_empty()
+    }
+
+    /// Newest first.
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Known> {
+        self.states.iter().rev()
+    }
+
+    pub(super) fn at(&self, place: &KnownPlace) -> Option<&Known> {
+        self.iter().find(|known| known.place == *place)
+    }
+
+    /// Notes a state if it has transactions and has changed since it was noted.
+    pub(super) fn remember(&mut self, place: KnownPlace, root: &Root, view: &dyn StateView) -> Result<(), StateError> {
+        let Some(last) = view.last_transaction()?.filter(|_| self.file.is_some()) else { return Ok(()) };
+        let (id, begun) = (view.project_id(), Some(last.begun));
+        // A transaction that is still running may add the first record, or remove the last.
+        if self.at(&place).is_some_and(|known| known.id == id && (known.transaction, known.begun) == (last.id, begun) && known.has_records) {
+            return Ok(());
+        }
+        let seen = Known { place, stage: Stage::of(root), id, transaction: last.id, begun, has_records: !view.heads()?.is_empty() };
+        if self.at(&seen.place) != Some(&seen) {
+            let has_moved_here = |known: &Known| known.id == seen.id && known.stage.applies_to(root);
+            self.states.retain(|known| known.place != seen.place && !has_moved_here(known));
+            self.states.push(seen);
+            self.states.drain(..self.states.len().saturating_sub(MAX_STATES));
+            self.write();
+        }
+        Ok(())
+    }
+
+    /// Stops treating the states of a stage as ones that could be left behind.
+    pub(super) fn forget(&mut self, stage: &Stage) {
+        self.states.iter_mut().filter(|known| known.stage == *stage).for_each(|known| known.has_records = false);
+        self.write();
+    }
+
+    fn write(&self) {
+        let Some(file) = &self.file else { return };
+        let bytes = serde_json::to_vec(&Document { format: FORMAT, states: self.states.clone() }).map_err(std::io::Error::from);
+        if let Err(error) = bytes.and_then(|bytes| pravo_files::replace_private(file, &bytes)) {
+            tracing::debug!(%error, file = %file.display(), "the known states were not written");
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn format_1_is_read_and_anything_else_counts_as_empty() {
+        let stored = r#"{"format":1,"states":[{"place":{"name":"pravo.state","remote":null},"stage":{"stage":"0a1b2c3d"},"id":"00ff","transaction":3,"has_records":true}]}"#;
+        let directory = tempfile::tempdir().unwrap();
+        std::fs::create_dir(directory.path().join(".pravo")).unwrap();
+        let loader = Loader::new(directory.path(), crate::Trust::Reviewed, crate::Environment::default()).unwrap();
+        let read = |text: &str| {
+            std::fs::write(directory.path().join(FILE), text).unwrap();
+            KnownStates::read(&loader).at(&KnownPlace::default_file()).map(|known| known.transaction)
+        };
+        assert_eq!(read(stored), Some(3));
+        assert_eq!(read(&stored.replace(r#""format":1"#, r#""format":2"#)), None);
+        assert_eq!(read(&stored[..40]), None);
+    }
+}

@@ -1,0 +1,66 @@
+//! The tags and limits that a specification is evaluated with.
+
+use std::path::Path;
+
+use pravo_files::{Environment, Scope};
+use pravo_specification::Options;
+use pravo_specification::load::{Reader, Tags};
+
+use crate::Error;
+use crate::tags::{self, TagFile, overlay};
+
+/// An upper bound on the memory that one node of an evaluation takes, including the data that belongs to it.
+const BYTES_PER_NODE: u64 = 128;
+
+#[doc(hidden)]
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Parameters {
+    /// Each is `NAME=VALUE` or `NAME`.
+    pub tags: Vec<String>,
+    pub tag_files: Vec<TagFile>,
+    /// Whether `@tag(NAME,var=…)` fields are set from the system.
+    pub inject_variables: bool,
+    pub step_limit: Option<u64>,
+    /// In bytes.
+    pub memory_limit: Option<u64>,
+}
+
+impl Parameters {
+    /// The limits, and the tags that were given directly.
+    pub fn options(&self) -> Options {
+        let mut limits = pravo_cue::session::Limits::default();
+        if let Some(steps) = self.step_limit {
+            limits.steps = steps;
+        }
+        if let Some(bytes) = self.memory_limit {
+            limits.bytes = usize::try_from(bytes).unwrap_or(usize::MAX);
+            limits.nodes = u32::try_from(bytes / BYTES_PER_NODE).unwrap_or(u32::MAX).min(limits.nodes);
+        }
+        Options { tags: Tags::parse(self.tags.iter().map(String::as_str)), limits }
+    }
+
+    /// The tags that were given directly or in files.
+    pub(crate) fn given_tags(&self, environment: &Environment) -> Result<Tags, Error> {
+        let mut tags = Tags::default();
+        for file in &self.tag_files {
+            tags = overlay(tags, file.tags(environment)?);
+        }
+        Ok(overlay(tags, self.options().tags))
+    }
+
+    /// Adds the tags of a saved plan. Tags that are given now take precedence.
+    pub fn with_saved_tags(&self, saved: &[String], environment: &Environment) -> Result<Self, Error> {
+        let tags = overlay(Tags::parse(saved.iter().map(String::as_str)), self.given_tags(environment)?);
+        Ok(Self { tags: tags.arguments(), ..self.clone() })
+    }
+
+    /// Returns a reader of a directory, with the tags from all sources.
+    pub(crate) fn reader(&self, directory: &Path, scope: Scope, environment: &Environment) -> Result<Reader, Error> {
+        let mut defaults = tags::from_environment(environment)?;
+        if self.inject_variables {
+            defaults.variables = tags::system_variables(directory, environment);
+        }
+        Ok(Reader::within(directory, self.given_tags(environment)?, scope)?.with_defaults(defaults))
+    }
+}

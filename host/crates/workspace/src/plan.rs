@@ -1,0 +1,168 @@
+//! Planning: everything that is checked before and after the engine computes a plan.
+
+pub(crate) mod policies;
+pub(crate) mod provenance;
+mod roots;
+
+use std::path::PathBuf;
+
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_engine::{Departures, Plan, PlanRequest, Refresh};
+use pravo_model::Address;
+use pravo_model::plan::PlanDocument;
+use pravo_model::state::{IntentAction, StateView, Status};
+
+use self::policies::Policies;
+use crate::{Error, Workspace, missing, published};
+
+/// What to plan. The fields correspond to the options of `pravo plan`, and the default plans the whole specification.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct PlanOptions {
+    /// Which records to refresh. `None` follows `$settings`.
+    pub refresh: Option<Refresh>,
+    /// Include only these addresses and their dependencies (their dependents, when destroying).
+    pub targets: Vec<Address>,
+    /// Skip these addresses and their dependents (their dependencies, when destroying).
+    pub excludes: Vec<Address>,
+    /// Replace the resources at these addresses.
+    pub replace: Vec<Address>,
+    /// Treat these uncertain addresses as if their objects did not exist.
+    pub retry: Vec<Address>,
+    /// Treat every uncertain address as if its object did not exist.
+    pub retry_all: bool,
+    /// Confirm that the objects at these addresses are in their provider's current location.
+    pub relocate: Vec<Address>,
+    /// Run these provider actions and nothing else.
+    pub invoke: Vec<Address>,
+    /// Check the plan against these policies in addition to those in `$settings`. Relative paths start at the root.
+    pub policies: Vec<PathBuf>,
+    /// The address and the ID for `pravo import`.
+    #[doc(hidden)]
+    pub import: Option<(Address, String)>,
+}
+
+/// A plan that has been checked against the policies.
+pub struct CheckedPlan {
+    pub(crate) plan: Plan,
+    /// They also check the later rounds of the apply.
+    pub(crate) policies: Policies,
+}
+
+impl CheckedPlan {
+    pub(crate) fn new(mut plan: Plan, policies: Policies) -> Self {
+        policies.check(&mut plan);
+        Self { plan, policies }
+    }
+
+    /// The planned changes, the drift and the warnings. Sensitive values are marked, but they are not removed.
+    pub fn document(&self) -> &PlanDocument {
+        &self.plan.document
+    }
+
+    /// Whether an apply would change nothing.
+    pub fn is_empty(&self) -> bool {
+        self.plan.is_empty()
+    }
+
+    /// Errors about addresses that could not be planned. The rest of the plan can still be applied.
+    pub fn blocked(&self) -> &[Diagnostic] {
+        &self.plan.blocked
+    }
+
+    /// The source files that the warnings and [`CheckedPlan::blocked`] refer to.
+    pub fn sources(&self) -> &SourceMap {
+        &self.plan.sources
+    }
+
+    /// Whether the plan violates a policy. Such a plan cannot be applied.
+    pub fn is_refused(&self) -> bool {
+        !self.plan.violations.is_empty()
+    }
+
+    /// The violations, each with the source files of its policy.
+    pub fn violations(&self) -> impl Iterator<Item = (&Diagnostic, &SourceMap)> {
+        self.plan.violations.iter().filter_map(|violation| Some((&violation.diagnostic, self.policies.sources(violation.policy)?)))
+    }
+}
+
+#[doc(hidden)]
+impl CheckedPlan {
+    /// For showing a saved plan.
+    pub fn without_policies(plan: Plan) -> Self {
+        Self::new(plan, Policies::default())
+    }
+
+    pub fn inner(&self) -> &Plan {
+        &self.plan
+    }
+}
+
+impl Workspace {
+    /// Computes a plan without locking or changing the state. To apply a plan, use [`Workspace::lock`] instead.
+    ///
+    /// # Errors
+    /// If the specification, a policy file or a provider reports an error, if the providers do not match the lock file, or if the state
+    /// appears to be missing.
+    pub async fn plan(&self, options: &PlanOptions) -> Result<CheckedPlan, Error> {
+        let policies = Policies::load(&self.loader, &self.protect_policies(&options.policies))?;
+        let view = self.view()?;
+        let state_warnings = self.state_check().importing(options.import.is_some()).check(&*view)?;
+        missing::note_absence(&self.loader, &self.settings().state, &self.store, &*view)?;
+        let conversations = self.loaded.conversations();
+        let request = PlanRequest {
+            conversations: &conversations,
+            providers: self.providers(),
+            state: &*view,
+            options: self.engine_options(options, &*view)?,
+            policies: &[],
+            observer: self.loader.observer.clone(),
+            interrupt: self.loader.interrupt.clone(),
+        };
+        let published = published::read(&*view)?;
+        let plan = pravo_engine::plan_publishing(request, &options.relocate, self.settings().publishes, published.as_ref()).await;
+        // A lock-file mismatch takes precedence over plan errors.
+        self.loaded.verify_providers()?;
+        let mut plan = plan.map_err(|mut failure| {
+            failure.diagnostics.extend(self.roots.warnings.iter().cloned());
+            self.loaded.with_sources(failure)
+        })?;
+        if !self.roots.are_known() {
+            roots::check_protection_is_known(self, &plan)?;
+        }
+        if !self.is_destroy {
+            roots::check_own_state(self, &plan, published.as_ref())?;
+            plan.document.warnings.extend(roots::defaults_in_use(self, &*view).await?);
+        }
+        plan.document.warnings.extend(self.roots.warnings.iter().cloned());
+        plan.document.warnings.extend(self.root().warnings().into_iter().chain(state_warnings));
+        plan.set_provenance(provenance::of(self, &*view, &plan)?);
+        Ok(CheckedPlan::new(plan, policies))
+    }
+
+    fn engine_options(&self, options: &PlanOptions, state: &dyn StateView) -> Result<pravo_engine::PlanOptions, Error> {
+        let mut departures = Departures::default();
+        departures.forget.clone_from(&self.settings().forget);
+        Ok(pravo_engine::PlanOptions {
+            refresh: options.refresh.unwrap_or(if self.settings().refresh_all { Refresh::All } else { Refresh::Aged }),
+            destroy: self.is_destroy,
+            departures,
+            targets: options.targets.clone(),
+            excludes: options.excludes.clone(),
+            replace: options.replace.clone(),
+            retry: if options.retry_all { uncertain(state)? } else { options.retry.clone() },
+            invoke: options.invoke.clone(),
+            import: options.import.clone(),
+            lock: self.lock_file_hash.clone(),
+            tags: self.root().tags().arguments(),
+            ..pravo_engine::PlanOptions::default()
+        })
+    }
+}
+
+/// The addresses whose creation was interrupted.
+fn uncertain(state: &dyn StateView) -> Result<Vec<Address>, Error> {
+    let recorded = state.heads()?.into_iter().filter(|(_, head)| head.status == Status::Uncertain).map(|(address, _)| address);
+    let begun = state.abandoned()?.into_iter().filter(|intent| intent.action == IntentAction::Create).map(|intent| intent.address);
+    Ok(recorded.chain(begun).collect())
+}

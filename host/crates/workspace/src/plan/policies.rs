@@ -1,0 +1,85 @@
+//! Loads the policies that a plan is checked against.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use pravo_diag::SourceMap;
+use pravo_engine::{Plan, PublishedChange, Violation};
+use pravo_model::Value;
+use pravo_model::policy::Policy;
+use pravo_model::specification::Output;
+use pravo_specification::policy::CuePolicy;
+
+use crate::values::marks_below;
+use crate::{Error, Loader, Workspace, protected};
+
+/// Each policy with its sources, named as the user named the policy.
+#[derive(Clone, Default)]
+pub(crate) struct Policies(Vec<(Arc<CuePolicy>, SourceMap)>);
+
+impl Workspace {
+    /// Returns the policies in `$settings` followed by `extra`, without duplicates. Components can no longer change them.
+    pub(crate) fn protect_policies(&self, extra: &[PathBuf]) -> Vec<PathBuf> {
+        let mut paths: Vec<PathBuf> = self.settings().policies.iter().map(PathBuf::from).chain(extra.iter().cloned()).collect();
+        let mut absolute = BTreeSet::new();
+        paths.retain(|path| absolute.insert(self.loader.directory().join(path)));
+        self.loaded.providers.protect(absolute.into_iter().map(protected::policy));
+        paths
+    }
+}
+
+impl Policies {
+    pub(crate) fn load(loader: &Loader, paths: &[PathBuf]) -> Result<Self, Error> {
+        let load = |path: &PathBuf| {
+            let file = loader.directory().join(path);
+            let shown = if file.is_dir() { path } else { path.parent().unwrap_or(Path::new("")) };
+            let scope = loader.guard().map(|guard| guard.scope_of_policy(&file)).unwrap_or_default();
+            match pravo_specification::policy::load_within(&file, scope) {
+                Ok(policy) => {
+                    let sources = below(shown, policy.sources());
+                    Ok((Arc::new(policy), sources))
+                }
+                Err(rejected) => Err(Error::new(rejected.diagnostics, below(shown, &rejected.sources))),
+            }
+        };
+        paths.iter().map(load).collect::<Result<_, _>>().map(Self)
+    }
+
+    /// Adds the violations to a plan.
+    pub(crate) fn check(&self, plan: &mut Plan) {
+        let published = published_value(plan.published());
+        for (index, (policy, _)) in self.0.iter().enumerate() {
+            let violations = policy.judge_publishing(&plan.document, published.as_ref());
+            plan.violations.extend(violations.into_iter().map(|diagnostic| Violation { policy: index, diagnostic }));
+        }
+    }
+
+    pub(crate) fn sources(&self, policy: usize) -> Option<&SourceMap> {
+        self.0.get(policy).map(|(_, sources)| sources)
+    }
+
+    pub(crate) fn for_engine(&self) -> Vec<Arc<dyn Policy>> {
+        self.0.iter().map(|(policy, _)| Arc::clone(policy) as Arc<dyn Policy>).collect()
+    }
+}
+
+/// Prefixes the paths of source files with a directory. Generated files keep their paths.
+fn below(directory: &Path, sources: &SourceMap) -> SourceMap {
+    let mut renamed = SourceMap::new();
+    for (_, source) in sources.iter() {
+        let is_generated = source.path().starts_with("pravo.dev");
+        renamed.add(if is_generated { source.path().to_owned() } else { directory.join(source.path()) }, source.text().clone());
+    }
+    renamed
+}
+
+/// The value that a policy sees as `plan.published`, or `None` if nothing changes.
+fn published_value(changes: &[PublishedChange]) -> Option<Output> {
+    let entry = |change: &PublishedChange| {
+        let fields = [("action", change.action.name().into()), ("before", change.before.clone()), ("after", change.after.clone())];
+        (change.name.clone(), Value::object(fields))
+    };
+    let marks = |change: &PublishedChange| ["before", "after"].map(|side| marks_below(&[&change.name, side], &change.sensitive)).concat();
+    (!changes.is_empty()).then(|| Output { value: Value::object(changes.iter().map(entry)), sensitive: changes.iter().flat_map(marks).collect() })
+}

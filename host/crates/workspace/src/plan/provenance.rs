@@ -1,0 +1,61 @@
+//! Names the state and the stage that a plan is for.
+
+use std::path::{Component, Path, PathBuf};
+
+use pravo_engine::{Place, Plan, Provenance};
+use pravo_model::settings::Location;
+use pravo_model::state::StateView;
+
+use crate::values::SENSITIVE;
+use crate::{Error, Workspace};
+
+/// A longer tag is data rather than the name of a stage.
+const LONGEST_TAG: usize = 100;
+
+/// Shorter secrets cannot be told from parts of a state's name.
+const SHORTEST_SECRET: usize = 8;
+
+/// Where the state of a workspace is.
+pub(crate) fn place(workspace: &Workspace) -> Place {
+    let full = workspace.store.place();
+    let is_file = matches!(workspace.settings().state.location, Location::File(_));
+    let relative = is_file.then(|| relative_to(workspace.loader.directory(), Path::new(&full)).display().to_string());
+    Place::new(full, relative)
+}
+
+/// The provenance of a plan that was just made from `state`.
+pub(crate) fn of(workspace: &Workspace, state: &dyn StateView, plan: &Plan) -> Result<Provenance, Error> {
+    let mut id = [0; 16];
+    getrandom::fill(&mut id).map_err(|error| Error::message("plan.id", format!("the system gives no random numbers: {error}")))?;
+    let mut provenance = Provenance::new(u128::from_le_bytes(id), state, place(workspace))?;
+    for tag in plan.tags() {
+        let (name, value) = tag.split_once('=').unwrap_or((tag, ""));
+        let is_marked = workspace.root().tag_usage().may_be_sensitive(name);
+        if is_marked && value.len() >= SHORTEST_SECRET {
+            provenance.state = provenance.state.replace(value, SENSITIVE);
+        }
+        let is_secret =
+            is_marked || plan.secret_tags().contains(tag) || pravo_legacy::looks_like_credential(name, value) || logs_in(workspace, value);
+        if !is_secret && tag.len() <= LONGEST_TAG && !tag.contains(char::is_control) {
+            provenance.tags.push(tag.clone());
+        }
+    }
+    Ok(provenance)
+}
+
+/// Whether a text is in the URL of a state, but not in its place, which leaves out the credentials.
+fn logs_in(workspace: &Workspace, text: &str) -> bool {
+    let settings = workspace.settings();
+    let mut states = settings.roots.values().chain([&settings.state]);
+    states.any(|state| matches!(&state.location, Location::Postgres { url: Some(url), .. } if url.contains(text)))
+        && !workspace.store.place().contains(text)
+}
+
+/// The path that leads from a directory to a file, which need not exist.
+fn relative_to(directory: &Path, file: &Path) -> PathBuf {
+    let resolved = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
+    let (directory, file) =
+        (resolved(directory), file.parent().zip(file.file_name()).map_or_else(|| file.into(), |(parent, name)| resolved(parent).join(name)));
+    let shared = directory.components().zip(file.components()).take_while(|(one, other)| one == other).count();
+    directory.components().skip(shared).map(|_| Component::ParentDir).chain(file.components().skip(shared)).collect()
+}

@@ -1,0 +1,51 @@
+//! Chooses between the providers in the lock file and those that the caller supplies.
+
+use std::sync::Arc;
+
+use pravo_model::provider::{ProviderFailure, Providers};
+use pravo_model::schema::ProviderSchema;
+use pravo_specification::ProviderRequirement;
+use pravo_wasm::Protected;
+
+use super::LockedProviders;
+use crate::{Error, Loader};
+
+/// The providers of a root. Clones are cheap.
+#[derive(Clone)]
+pub struct ProviderSet {
+    providers: Arc<dyn Providers>,
+    /// The same providers, unless the caller has supplied its own.
+    locked: Option<Arc<LockedProviders>>,
+}
+
+impl ProviderSet {
+    pub fn load(loader: &Loader, required: &[ProviderRequirement]) -> Result<Self, Error> {
+        // This also keeps the specification from embedding credential files, so it applies whoever supplies the providers.
+        loader.check_lock_file()?;
+        if let Some(providers) = &loader.custom_providers {
+            return Ok(Self { providers: providers.clone(), locked: None });
+        }
+        let locked = Arc::new(LockedProviders::load(loader, required)?);
+        Ok(Self { providers: locked.clone(), locked: Some(locked) })
+    }
+
+    pub fn shared(&self) -> Arc<dyn Providers> {
+        self.providers.clone()
+    }
+
+    pub fn schema(&self, package: &str) -> Result<Arc<ProviderSchema>, ProviderFailure> {
+        self.providers.schema(package)
+    }
+
+    /// Prevents components from changing these files.
+    pub fn protect(&self, files: impl IntoIterator<Item = Protected>) {
+        if let Some(locked) = &self.locked {
+            locked.protect(files);
+        }
+    }
+
+    /// Waits until the required components have been verified against the lock file.
+    pub fn verify(&self, required: &[ProviderRequirement]) -> Result<(), Error> {
+        self.locked.as_ref().map_or(Ok(()), |locked| locked.verify(required))
+    }
+}

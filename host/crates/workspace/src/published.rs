@@ -1,0 +1,22 @@
+//! The values that a root has left in its state for other roots.
+
+pub(crate) use pravo_engine::PUBLISHED;
+use pravo_model::specification::Output;
+use pravo_model::state::{Object, StateView};
+
+use crate::Error;
+use crate::values::{attributes, to_json};
+
+/// What the root of a state has published.
+pub(crate) fn read(state: &dyn StateView) -> Result<Option<Output>, Error> {
+    let Some(bytes) = state.annotation(PUBLISHED)? else { return Ok(None) };
+    let object: Object = serde_json::from_slice(&bytes).map_err(|_| Error::message("state.damaged", "the published values cannot be read"))?;
+    Ok(Some(Output { value: attributes(&object), sensitive: object.sensitive }))
+}
+
+/// The annotation [`PUBLISHED`] for some values: an [`Object`] as JSON.
+pub(crate) fn encode(values: &Output) -> Result<Vec<u8>, Error> {
+    let attributes = to_json(&values.value).to_string().into_bytes();
+    let object = Object { attributes, schema_version: 0, private: Vec::new(), sensitive: values.sensitive.clone() };
+    serde_json::to_vec(&object).map_err(|error| Error::message("specification.publish", error.to_string()))
+}

@@ -1,0 +1,104 @@
+//! Records as they may be shown: with the marks of their schemas, which the state does not hold.
+//!
+//! Kept true here: where a schema is not at hand, nothing of an object is shown.
+
+mod sensitive;
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use pravo_model::schema::ProviderSchema;
+use pravo_model::state::{Object, Record};
+use pravo_model::{Path, PathStep, Type, json};
+use pravo_registry::{Cache, Lock, Package, Requirement, binary};
+use serde_json::Value as Json;
+
+pub use self::sensitive::marked;
+use crate::Loader;
+use crate::providers::{schema, wasm_host};
+use crate::values::attributes;
+
+/// Schemas of the providers that a root has.
+#[derive(Default)]
+pub struct Schemas {
+    /// `None` if the root has no lock file that can be read.
+    source: Option<(Loader, Lock)>,
+    known: RefCell<BTreeMap<String, Option<Arc<ProviderSchema>>>>,
+}
+
+impl Schemas {
+    /// Those of a root; nothing is read yet but the lock file.
+    pub fn new(loader: &Loader) -> Self {
+        Self { source: Lock::read(loader.directory()).ok().flatten().map(|lock| (loader.clone(), lock)), known: RefCell::default() }
+    }
+
+    fn get(&self, package: &str) -> Option<Arc<ProviderSchema>> {
+        let mut known = self.known.borrow_mut();
+        known.entry(package.to_owned()).or_insert_with(|| self.read(package)).clone()
+    }
+
+    fn read(&self, package: &str) -> Option<Arc<ProviderSchema>> {
+        let name: Package = package.parse().ok()?;
+        let (loader, lock) = self.source.as_ref()?;
+        if let Some(locked) = lock.get(&name) {
+            return schema::of_component(locked, &Cache::new(loader.directory()), &wasm_host(loader).ok()?).ok();
+        }
+        let binaries = binary::load(&[Requirement { package: package.to_owned(), ..Requirement::default() }], loader.directory()).ok()?;
+        binaries.into_iter().find(|(found, _)| *found == name)?.1.ok()?.schema().map(Arc::new)
+    }
+
+    /// The record for showing, not for storing: with all its marks, and with plain values in attributes of any type.
+    pub fn mark(&self, mut record: Record) -> Record {
+        let schema = self.get(&record.binding.package);
+        let schema = schema.as_ref().and_then(|schema| schema.get(record.head.kind, &record.type_name));
+        let objects = record.object.iter_mut().chain(record.deposed.iter_mut().map(|deposed| &mut deposed.object));
+        for object in objects {
+            let more = match schema {
+                Some(schema) => {
+                    if let Ok(mut stored) = json::parse(&object.attributes) {
+                        unwrap_dynamic(&mut stored, &schema.block.value_type());
+                        object.attributes = stored.to_string().into_bytes();
+                    }
+                    let value = attributes(object);
+                    [marked(&schema.block, &value), schema.sensitive_by_rule(&value)].concat()
+                }
+                None => every_attribute(object),
+            };
+            object.sensitive.extend(more);
+            object.sensitive.sort();
+            object.sensitive.dedup();
+        }
+        record
+    }
+}
+
+fn every_attribute(object: &Object) -> Vec<Path> {
+    let value = attributes(object);
+    let names = value.as_map().into_iter().flat_map(|entries| entries.keys().cloned());
+    names.map(|name| Path(vec![PathStep::Attribute(name)])).collect()
+}
+
+/// Replaces each `{"value": V, "type": T}`, as which an attribute of any type is stored, by `V`.
+fn unwrap_dynamic(stored: &mut Json, kind: &Type) {
+    match (kind, &mut *stored) {
+        (Type::Dynamic, Json::Object(wrapper)) => {
+            if let Some(Ok(kind)) = wrapper.get("type").map(json::decode_type)
+                && let Some(value) = wrapper.remove("value")
+            {
+                *stored = value;
+                unwrap_dynamic(stored, &kind);
+            }
+        }
+        (Type::Object(kinds), Json::Object(entries)) => {
+            entries
+                .iter_mut()
+                .filter_map(|(name, entry)| Some((entry, kinds.get(name.as_str())?)))
+                .for_each(|(entry, kind)| unwrap_dynamic(entry, kind));
+        }
+        (Type::Map(kind), Json::Object(entries)) => entries.values_mut().for_each(|entry| unwrap_dynamic(entry, kind)),
+        (Type::List(kind) | Type::Set(kind), Json::Array(elements)) => elements.iter_mut().for_each(|element| unwrap_dynamic(element, kind)),
+        (Type::Tuple(kinds), Json::Array(elements)) => elements.iter_mut().zip(kinds).for_each(|(element, kind)| unwrap_dynamic(element, kind)),
+        _ => {}
+    }
+}

@@ -1,0 +1,108 @@
+//! Warnings and notes that come up during an operation, including those from the state.
+
+use std::sync::{Arc, OnceLock};
+use std::time::{Duration, Instant};
+
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_engine::Interrupt;
+use pravo_model::state::{Intent, IntentAction, StateError};
+use pravo_state::{Notice, Operator, Warning};
+
+use crate::values::some_of;
+
+/// How many addresses a notice names.
+const NAMED: usize = 20;
+
+/// Receives the messages that are not part of an operation's result, such as a warning that a lapsed lock was taken over.
+pub trait Reporter: Send + Sync {
+    /// Receives diagnostics that the user should see. The list may be empty.
+    fn warn(&self, diagnostics: &[Diagnostic], sources: &SourceMap);
+
+    /// Receives a line of information, such as the progress of a download.
+    fn note(&self, text: &str);
+}
+
+/// The default reporter.
+pub(crate) struct LogReporter;
+
+impl Reporter for LogReporter {
+    fn warn(&self, diagnostics: &[Diagnostic], _: &SourceMap) {
+        for Diagnostic { code, summary, detail, help, .. } in diagnostics {
+            tracing::warn!(code, detail, help, "{summary}");
+        }
+    }
+
+    fn note(&self, text: &str) {
+        tracing::info!("{}", text.trim());
+    }
+}
+
+/// Passes the notices of one state to a reporter, and waits for its lock.
+pub(crate) struct StateOperator {
+    reporter: Arc<dyn Reporter>,
+    interrupt: Interrupt,
+    lock_timeout: Option<Duration>,
+    waits_since: OnceLock<Instant>,
+}
+
+impl StateOperator {
+    pub(crate) fn new(reporter: Arc<dyn Reporter>, interrupt: Interrupt, lock_timeout: Option<Duration>) -> Self {
+        Self { reporter, interrupt, lock_timeout, waits_since: OnceLock::new() }
+    }
+}
+
+impl Operator for StateOperator {
+    fn notice(&self, notice: Notice) {
+        self.reporter.warn(&[diagnostic(notice)], &SourceMap::new());
+    }
+
+    fn warn(&self, warning: Warning) {
+        self.reporter.warn(&[Diagnostic::warning(warning.code, warning.message).with_help(warning.help)], &SourceMap::new());
+    }
+
+    fn wait(&self, refusal: &StateError) -> bool {
+        let Some(timeout) = self.lock_timeout else { return false };
+        let since = self.waits_since.get_or_init(|| {
+            self.reporter.note(&format!("Waiting up to {}: {refusal}", humantime::format_duration(timeout)));
+            Instant::now()
+        });
+        let Some(left) = timeout.checked_sub(since.elapsed()) else { return false };
+        std::thread::sleep((since.elapsed() / 4).clamp(Duration::from_millis(100), Duration::from_secs(2)).min(left));
+        self.interrupt.level() == 0
+    }
+}
+
+fn diagnostic(notice: Notice) -> Diagnostic {
+    match notice {
+        Notice::TookOver { from, open } => {
+            let left = if open.is_empty() { "nothing".to_owned() } else { some_of(open.iter().map(intent), NAMED) };
+            Diagnostic::warning("state.taken_over", format!("took over the lapsed lock of {from}")).with_detail(format!("Left open: {left}."))
+        }
+        Notice::NotRecorded { addresses, kept } => {
+            let warning = Diagnostic::warning("state.unrecorded", format!("the result for {} could not be recorded", some_of(addresses, NAMED)));
+            warning.with_help(match kept {
+                Ok(file) => {
+                    format!("It is kept in {}. The next apply in this directory records it, and so does pravo state recover.", file.display())
+                }
+                Err(error) => format!("Nor could it be kept here ({error}). The next run looks for the object."),
+            })
+        }
+        Notice::Recovered(addresses) => {
+            Diagnostic::warning("state.recovered", format!("recorded the result that an earlier run kept for {}", some_of(addresses, NAMED)))
+        }
+        Notice::Overtaken(addresses) => {
+            let summary = format!("the result kept for {} is not recorded: another run has worked on it since", some_of(addresses, NAMED));
+            Diagnostic::warning("state.overtaken", summary)
+                .with_help("The object may exist without a record. pravo state recover shows it; --discard forgets it.")
+        }
+    }
+}
+
+fn intent(intent: &Intent) -> String {
+    let doing = match intent.action {
+        IntentAction::Create => "creating",
+        IntentAction::Update => "updating",
+        IntentAction::Delete | IntentAction::DeleteDeposed => "destroying",
+    };
+    format!("{doing} {}", intent.address)
+}

@@ -1,0 +1,147 @@
+//! What a root reads from the roots in `$settings.roots`.
+//!
+//! A root may outlive those that it reads. So each apply remembers their values in its own state, and a destroy falls back on these.
+//! What was not remembered is unknown to the destroy. It never takes a default instead, which could point a provider elsewhere.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use pravo_diag::{Diagnostic, Severity};
+use pravo_model::settings::RootSettings;
+use pravo_model::specification::Output;
+use pravo_model::state::{Annotation, StateStore as _, StateView};
+use pravo_model::{Path, Value};
+use pravo_specification::Root;
+use pravo_state::State;
+use serde::{Deserialize, Serialize};
+
+use crate::{Error, Loader, published, values};
+
+/// The annotation. It holds a [`Remembered`] for each root, as JSON.
+const REMEMBERED: &str = "values of other roots";
+
+/// What an apply read from one root.
+#[derive(Serialize, Deserialize)]
+struct Remembered {
+    values: BTreeMap<String, serde_json::Value>,
+    /// The names of the values that are sensitive, even in part.
+    withheld: BTreeSet<String>,
+}
+
+/// The values of other roots, by the root's name.
+#[derive(Default)]
+pub(crate) struct Roots {
+    values: BTreeMap<String, Output>,
+    encrypted: BTreeSet<String>,
+    /// About the roots whose values are no longer published.
+    pub(crate) warnings: Vec<Diagnostic>,
+}
+
+impl Roots {
+    /// For a root that is loaded without opening any state.
+    pub(crate) fn unknown(settings: &RootSettings) -> Self {
+        let unknown = |name: &String| (name.clone(), Output { value: Value::Unknown, sensitive: Vec::new() });
+        Self { values: settings.roots.keys().map(unknown).collect(), ..Self::default() }
+    }
+
+    /// Reads what each root publishes.
+    pub(crate) fn read(loader: &Loader, settings: &RootSettings) -> Result<Self, Error> {
+        let mut roots = Self::default();
+        for (name, settings) in &settings.roots {
+            let values = roots.published(name, &loader.store(settings)?.without_warnings())?;
+            roots.values.insert(name.clone(), values);
+        }
+        Ok(roots)
+    }
+
+    /// The same for a destroy, with what `own` remembers in place of values that are gone.
+    pub(crate) fn read_for_destroy(loader: &Loader, settings: &RootSettings, own: &State) -> Result<Self, Error> {
+        let mut roots = Self::default();
+        let mut remembered = if settings.roots.is_empty() { BTreeMap::new() } else { remembered(&*own.view()?)? };
+        for (name, settings) in &settings.roots {
+            let earlier = remembered.remove(name).map(Remembered::into_entries);
+            let values = match roots.published(name, &loader.store(settings)?.without_warnings()) {
+                Ok(Output { value, sensitive }) => {
+                    let mut entries = earlier.unwrap_or_default();
+                    entries.extend(value.as_map().into_iter().flatten().map(|(name, value)| (name.to_string(), value.clone())));
+                    Output { value: Value::object(entries), sensitive }
+                }
+                Err(failure) => {
+                    let what = if earlier.is_some() {
+                        "the destroy uses the values that the last apply read, except for sensitive ones"
+                    } else {
+                        "the destroy goes on without its values"
+                    };
+                    let help = format!("{what}; if it needs more, remove $settings.roots.{name} and write the values into $roots.{name}");
+                    let warning = |error| Diagnostic { severity: Severity::Warning, ..error }.with_help(help.as_str());
+                    roots.warnings.extend(failure.diagnostics.into_iter().map(warning));
+                    Output { value: earlier.map_or(Value::Unknown, Value::object), sensitive: Vec::new() }
+                }
+            };
+            roots.values.insert(name.clone(), values);
+        }
+        Ok(roots)
+    }
+
+    fn published(&mut self, name: &str, state: &State) -> Result<Output, Error> {
+        let view = state.view()?;
+        self.encrypted.extend(view.is_encrypted().then(|| name.to_owned()));
+        published::read(&*view)?.ok_or_else(|| {
+            let error = Diagnostic::error("specification.roots", format!("the root {name} has published nothing in the state {state}"));
+            Error::of(error.with_help(format!("apply that root with a $publish first, or check $settings.roots.{name}")))
+        })
+    }
+
+    /// Fills in the `$roots` of a specification.
+    pub(crate) fn give_to(&self, root: &mut Root) -> Result<(), Error> {
+        Ok(self.values.iter().try_for_each(|(name, values)| root.read_root(name, values))?)
+    }
+
+    /// For each root, the names of the values that the last apply read and that are no longer published.
+    pub(crate) fn withdrawn(&self, own: &dyn StateView) -> Result<BTreeMap<String, BTreeSet<String>>, Error> {
+        let mut withdrawn = BTreeMap::new();
+        for (root, earlier) in if self.values.is_empty() { BTreeMap::new() } else { remembered(own)? } {
+            let Some(now) = self.values.get(&root).and_then(|values| values.value.as_map()) else { continue };
+            let names: BTreeSet<String> = earlier.into_entries().into_keys().filter(|name| !now.contains_key(name.as_str())).collect();
+            withdrawn.extend((!names.is_empty()).then_some((root, names)));
+        }
+        Ok(withdrawn)
+    }
+
+    /// Whether every value is known.
+    pub(crate) fn are_known(&self) -> bool {
+        self.values.values().all(|values| values.value.is_wholly_known())
+    }
+
+    /// What an apply has to write, unless `own` has it already. Nothing is copied from an encrypted state to an unencrypted one.
+    pub(crate) fn annotation(&self, own: &dyn StateView) -> Result<Option<Annotation>, Error> {
+        let copied = self.values.iter().filter(|(name, _)| own.is_encrypted() || !self.encrypted.contains(*name));
+        let roots: BTreeMap<&String, Remembered> = copied.map(|(name, values)| (name, Remembered::of(values))).collect();
+        let bytes = serde_json::to_vec(&roots).ok().filter(|_| !roots.is_empty());
+        Ok((own.annotation(REMEMBERED)? != bytes).then(|| (REMEMBERED.to_owned(), bytes)))
+    }
+}
+
+impl Remembered {
+    fn of(values: &Output) -> Self {
+        let mut remembered = Self { values: BTreeMap::new(), withheld: BTreeSet::new() };
+        for (name, value) in values.value.as_map().into_iter().flatten() {
+            let path = Path::attribute(name.clone());
+            if values.sensitive.iter().any(|mark| mark.contains(&path) || path.contains(mark)) {
+                remembered.withheld.insert(name.to_string());
+            } else {
+                remembered.values.insert(name.to_string(), values::to_json(value));
+            }
+        }
+        remembered
+    }
+
+    fn into_entries(self) -> BTreeMap<String, Value> {
+        let known = self.values.into_iter().map(|(name, value)| (name, values::from_json(&value)));
+        known.chain(self.withheld.into_iter().map(|name| (name, Value::Unknown))).collect()
+    }
+}
+
+/// What cannot be decoded counts as not remembered.
+fn remembered(state: &dyn StateView) -> Result<BTreeMap<String, Remembered>, Error> {
+    Ok(state.annotation(REMEMBERED)?.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default())
+}

@@ -1,0 +1,138 @@
+//! The tags of a saved plan's apply. They are those of the plan, except that credentials may differ.
+//!
+//! A tag supplies credentials if its new value changes how a state is reached or how a provider logs in, and nothing else. That is found
+//! out by evaluating the specification with both values.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use pravo_diag::Diagnostic;
+use pravo_engine::{Difference, EvaluateRequest, Known, Outline, PUBLISH, Plan, Wanted};
+use pravo_model::settings::StateSettings;
+use pravo_specification::Root;
+use pravo_specification::load::{TagDefaults, Tags};
+
+use crate::{Error, LoadedRoot, Loader, Parameters, Workspace};
+
+impl Loader {
+    /// Opens the root with the tags of a saved plan. The loader's own tags may differ from those only if they supply credentials.
+    #[doc(hidden)]
+    pub async fn open_for_plan(&self, plan: &mut Plan) -> Result<Workspace, Error> {
+        if plan.provenance().is_some() { open(self, plan).await } else { with_saved_tags(self, plan.tags())?.open_with(plan.is_destroy()) }
+    }
+}
+
+fn with_saved_tags(loader: &Loader, saved: &[String]) -> Result<Loader, Error> {
+    Ok(loader.clone().with_parameters(loader.parameters.with_saved_tags(saved, loader.environment())?))
+}
+
+async fn open(loader: &Loader, plan: &mut Plan) -> Result<Workspace, Error> {
+    let (mut saved, variables) = (Tags::parse(plan.tags().iter().map(String::as_str)), crate::tags::from_environment(loader.environment())?);
+    let current =
+        |(name, value): &(String, Option<String>)| (name.clone(), value.as_ref().map(|value| variables.named(name).unwrap_or(value).clone()));
+    let tags = Tags { values: saved.values.iter().map(current).collect() }.arguments();
+    let mut workspace = with_saved_tags(loader, &tags)?.open_with(plan.is_destroy())?;
+
+    // A tag without a value, such as `-t prod`, may set the same field as a variable.
+    let given = loader.parameters.given_tags(loader.environment())?;
+    if let Some(tag) = workspace.root().tag_usage().overriding().find(|tag| given.values.iter().all(|(name, _)| name != tag)) {
+        return Err(refusal(tag, "A PRAVO_TAG_ variable gives its field another value."));
+    }
+    // The plan has only a hash of a tag that it withholds, and the apply checks that.
+    let now = workspace.root().tags().clone();
+    let is_withheld =
+        |name: &str| saved.values.iter().all(|(saved, _)| saved != name) && plan.inputs().iter().any(|input| input.name == format!("tag:{name}"));
+    let withheld: Vec<_> = now.values.iter().filter(|(name, _)| is_withheld(name)).cloned().collect();
+    saved.values.extend(withheld);
+
+    let changed: BTreeSet<String> = saved.values.symmetric_difference(&now.values).map(|(name, _)| name.clone()).collect();
+    if changed.is_empty() {
+        return Ok(workspace);
+    }
+    let (changed, comparison) = (Vec::from_iter(changed), Comparison { workspace: &workspace, plan });
+    comparison.check(&saved, &now, &changed).await?;
+    // The marks stay on, for what the apply can evaluate only once its unknowns are known.
+    workspace.loaded.root = comparison.load(&now, &changed)?.root;
+    plan.allow_other_credentials(changed);
+    Ok(workspace)
+}
+
+struct Comparison<'a> {
+    workspace: &'a Workspace,
+    plan: &'a Plan,
+}
+
+impl Comparison<'_> {
+    /// Checks each changed tag on its own, so that a credential does not cover for another tag.
+    async fn check(&self, saved: &Tags, now: &Tags, changed: &[String]) -> Result<(), Error> {
+        let planned = self.load(saved, &[])?;
+        // Old records may break a constraint that the planned values will satisfy.
+        let (known, outline) = match self.outline(&planned, Known::Records).await {
+            Ok(outline) => (Known::Records, outline),
+            Err(_) => (Known::Nothing, self.outline(&planned, Known::Nothing).await?),
+        };
+        for tag in changed {
+            let value = Tags { values: now.values.iter().filter(|(name, _)| name == tag).cloned().collect() };
+            let variant = self.load(&crate::tags::overlay(saved.clone(), value), std::slice::from_ref(tag))?;
+            let of_settings = self.compare_settings(&planned, &variant)?;
+            let of_providers = match self.outline(&variant, known).await {
+                Ok(other) => outline.compare(&other, self.plan, &*self.workspace.providers()),
+                Err(failure) => {
+                    let path = failure.diagnostics.into_iter().map(|error| error.path).find(|path| !path.is_empty());
+                    Difference::At(path.unwrap_or_else(|| "the resources or the published values".to_owned()))
+                }
+            };
+            match (of_settings, of_providers) {
+                (Difference::At(path), _) | (_, Difference::At(path)) => return Err(refusal(tag, &format!("It affects {path}."))),
+                (Difference::None, Difference::None) => return Err(refusal(tag, "It supplies no credentials.")),
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    /// Loads the root with exactly these tags, and marks some of them as ephemeral.
+    fn load(&self, tags: &Tags, marked: &[String]) -> Result<LoadedRoot, Error> {
+        let (loader, providers) = (&self.workspace.loader, self.workspace.loaded.providers.clone());
+        let loader = loader.clone().with_parameters(Parameters { tags: tags.arguments(), tag_files: Vec::new(), ..loader.parameters.clone() });
+        let reader = loader.reader()?.with_defaults(TagDefaults::default()).with_ephemeral_tags(marked);
+        let mut root = Root::load_with(reader, &loader.parameters.options())?;
+        let (settings, root_settings) = root.all_settings(&|package| providers.schema(package))?;
+        self.workspace.roots.give_to(&mut root)?;
+        Ok(LoadedRoot { root: Arc::new(root), providers, settings, root_settings })
+    }
+
+    async fn outline(&self, variant: &LoadedRoot, known: Known) -> Result<Outline, Error> {
+        let (providers, state) = (self.workspace.providers(), self.workspace.view()?);
+        let publishes = variant.root_settings.publishes && self.plan.publication().is_some() && !self.plan.is_destroy();
+        let wanted = if publishes { Wanted::Path(PUBLISH.to_owned()) } else { Wanted::Nothing };
+        let conversations = variant.conversations();
+        Ok(Outline::of(EvaluateRequest { conversations: &conversations, providers, state: &*state, known, wanted }).await?)
+    }
+
+    fn compare_settings(&self, planned: &LoadedRoot, variant: &LoadedRoot) -> Result<Difference, Error> {
+        let (then, now) = (&planned.root_settings, &variant.root_settings);
+        let mut rest = now.clone();
+        (rest.state, rest.roots) = (then.state.clone(), then.roots.clone());
+        if rest != *then || planned.settings != variant.settings || !then.roots.keys().eq(now.roots.keys()) {
+            return Ok(Difference::At("$settings".to_owned()));
+        }
+        let place = |state: &StateSettings| self.workspace.loader.store(state).map(|state| state.place());
+        let roots = then.roots.iter().zip(now.roots.values()).map(|((name, then), now)| (format!("$settings.roots.{name}"), then, now));
+        let mut difference = Difference::None;
+        for (path, then, now) in roots.chain([("$settings.state".to_owned(), &then.state, &now.state)]) {
+            if place(then)? != place(now)? {
+                return Ok(Difference::At(format!("the location of {path}")));
+            }
+            if (&then.location, &then.keys) != (&now.location, &now.keys) {
+                difference = Difference::Credentials;
+            }
+        }
+        Ok(difference)
+    }
+}
+
+fn refusal(tag: &str, detail: &str) -> Error {
+    let help = "only tags that supply credentials may differ; check -t, --tag-file and the PRAVO_TAG_ variables, or make a new plan";
+    Error::of(Diagnostic::error("plan.stale", format!("the plan is stale: the tag {tag} has another value")).with_detail(detail).with_help(help))
+}

@@ -1,0 +1,133 @@
+//! Operations on a root's state that need no plan.
+
+mod edit;
+pub mod history;
+mod import;
+mod other_root;
+
+use pravo_diag::Diagnostic;
+use pravo_model::Address;
+use pravo_model::settings::StateSettings;
+use pravo_model::state::{Change, Record, StateStore as _, StateView, StateWriter, TransactionRecord};
+use pravo_specification::Root;
+use pravo_state::{KeptFiles, Prune, Pruned, State};
+
+pub use self::edit::Removed;
+pub use self::import::Imported;
+use crate::{Error, Loader, Workspace, missing};
+
+/// The state of a root on its own. It can be opened even if the specification has errors or its providers are not installed.
+pub struct RootState {
+    loader: Loader,
+    settings: StateSettings,
+    store: State,
+}
+
+impl Loader {
+    #[doc(hidden)]
+    pub fn open_state(&self) -> Result<RootState, Error> {
+        let settings = self.state_settings()?;
+        Ok(RootState { store: self.store(&settings)?, settings, loader: self.clone() })
+    }
+}
+
+impl RootState {
+    pub fn settings(&self) -> &StateSettings {
+        &self.settings
+    }
+
+    pub fn store(&self) -> &State {
+        &self.store
+    }
+
+    pub fn into_store(self) -> State {
+        self.store
+    }
+
+    /// The store, for an operation that changes it.
+    pub fn writable(&self) -> Result<&State, Error> {
+        self.loader.trust().allow_state_changes().map(|()| &self.store)
+    }
+
+    /// Returns a view, and adds a note if the state does not exist: otherwise an empty result would look like an answer.
+    pub fn view(&self) -> Result<Box<dyn StateView>, Error> {
+        let view = self.store.view()?;
+        missing::note_absence(&self.loader, &self.settings, &self.store, &*view).map(|()| view)
+    }
+
+    /// Records the results that earlier runs saved locally. Returns the files that were found, and the results that cannot be recorded.
+    pub fn recover(&self, discard: bool) -> Result<(KeptFiles, Vec<Record>), Error> {
+        let store = self.writable()?;
+        let files = store.kept_files()?;
+        self.loader.warn(missing::foreign_results(store, &files).as_slice());
+        Ok((files, store.recover(discard)?))
+    }
+
+    pub fn prune(&self, request: &mut Prune) -> Result<Pruned, Error> {
+        request.outdated_annotations = vec![pravo_engine::EXPOSED_ANNOTATION.to_owned()];
+        Ok(self.writable()?.prune(request)?)
+    }
+
+    /// Moves the state to another store, written like `$settings.state`, and returns that. It keeps its keys unless others are given.
+    pub async fn move_to(&self, destination: &str) -> Result<State, Error> {
+        let store = self.writable()?;
+        let mut wanted = Root::state_settings(self.loader.directory(), destination).map_err(|mut rejected| {
+            for error in rejected.diagnostics.iter_mut().filter(|error| error.help.is_empty()) {
+                error.help = r#"a store is written in CUE: 's3: {bucket: "infra", key: "shop"}', 'redb: path: "pravo.state"'"#.to_owned();
+            }
+            rejected
+        })?;
+        if is_same_place(&wanted, &self.settings) {
+            let summary = format!("$settings.state names {store} already: move the state first, and change the settings afterwards");
+            return Err(Error::message("state.store", summary));
+        }
+        if wanted.keys.is_empty() {
+            wanted.keys.clone_from(&self.settings.keys);
+        }
+        let target = self.loader.store(&wanted)?;
+        store.move_to(&target).await?;
+        Ok(target)
+    }
+}
+
+impl Workspace {
+    /// Creates an empty state despite signs of another one. The decision is stored in the state, so it applies to every checkout.
+    #[doc(hidden)]
+    pub async fn create_state(&self) -> Result<&State, Error> {
+        self.loader.trust().allow_state_changes()?;
+        self.store.create().await?;
+        self.state_check().start_over();
+        Ok(&self.store)
+    }
+}
+
+/// Whether two settings name the same place, regardless of their keys and timeouts.
+pub(crate) fn is_same_place(one: &StateSettings, other: &StateSettings) -> bool {
+    (&one.location, &one.schema) == (&other.location, &other.schema)
+}
+
+/// The sorted addresses of the records at or below `wanted`, or of all records if that is empty.
+pub fn addresses(view: &dyn StateView, wanted: &[Address]) -> Result<Vec<Address>, Error> {
+    let mut all: Vec<Address> = view.heads()?.into_iter().map(|(address, _)| address).collect();
+    all.sort();
+    all.retain(|address| wanted.is_empty() || wanted.iter().any(|wanted| wanted.contains(address)));
+    Ok(all)
+}
+
+fn no_record(address: &Address, qualifier: &str) -> Error {
+    let error = Diagnostic::error("state.address", format!("there is no record of {address}{qualifier}"));
+    Error::of(error.with_help("pravo state list shows the addresses"))
+}
+
+/// The history entry of a command that changes no object.
+fn entry(command: &str) -> TransactionRecord {
+    TransactionRecord { command: command.to_owned(), ..TransactionRecord::default() }
+}
+
+/// Writes changes, and ends the transaction even if that fails.
+async fn commit(writer: &dyn StateWriter, changes: Vec<Change>, entry: TransactionRecord) -> Result<(), Error> {
+    let committed = writer.commit(changes).await;
+    let failed = u64::from(committed.is_err());
+    writer.finish(TransactionRecord { id: writer.transaction().0, failed, ..entry }).await?;
+    Ok(committed?)
+}

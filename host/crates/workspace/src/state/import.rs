@@ -1,0 +1,70 @@
+//! Imports the objects in a Terraform state.
+
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_engine::migrate::{Fate, ForeignRecord, Migration, migrate};
+use pravo_model::Address;
+use pravo_model::specification::Kind;
+use pravo_model::state::{StateStore as _, TransactionRecord};
+
+use super::{commit, entry};
+use crate::{Error, Workspace};
+
+const COMMAND: &str = "state import-tfstate";
+
+/// What became of the resources in a Terraform state. Data sources are not counted: a plan reads those that were not imported.
+#[non_exhaustive]
+pub struct Imported {
+    /// The Terraform address and the new address of each resource that was imported now.
+    pub imported: Vec<(String, Address)>,
+    /// How many had been imported earlier.
+    pub present: usize,
+    /// How many are left for a later run.
+    pub remaining: usize,
+    pub diagnostics: Vec<Diagnostic>,
+    pub sources: SourceMap,
+}
+
+impl Workspace {
+    #[doc(hidden)]
+    pub async fn import_records(&self, records: &[ForeignRecord]) -> Result<Imported, Error> {
+        self.loader.trust().allow_state_changes()?;
+        self.loaded.verify_providers()?;
+        let state_check = self.state_check().importing(true);
+        state_check.report(&*self.view()?)?;
+        let lock = self.store.lock(COMMAND)?;
+        let migration = migrate(&self.loaded.conversations(), self.providers(), &*self.view()?, records).await;
+        let Migration { changes, fates, diagnostics, sources, .. } = migration.map_err(|failure| self.loaded.with_sources(failure))?;
+        let mut result = Imported { imported: Vec::new(), present: 0, remaining: 0, diagnostics, sources };
+        let mut unplaced = Vec::new();
+        for (record, fate) in records.iter().zip(fates).filter(|(record, _)| record.kind == Kind::Resource) {
+            result.remaining += usize::from(matches!(fate, Fate::Unplaced | Fate::Refused(_)));
+            match fate {
+                Fate::Imported(address) => result.imported.push((record.name.clone(), address)),
+                Fate::Present(_) => result.present += 1,
+                Fate::Unplaced => unplaced.push(record),
+                Fate::Refused(reason) => result.diagnostics.push(reason),
+            }
+        }
+        result.diagnostics.extend(unplaced.chunk_by(|one, other| one.block == other.block).filter_map(left_out));
+        if !changes.is_empty() {
+            commit(&*lock.write()?, changes, TransactionRecord { imported: result.imported.len() as u64, ..entry(COMMAND) }).await?;
+            state_check.accept();
+        }
+        Ok(result)
+    }
+}
+
+/// One warning for the instances of a resource block that the specification has no place for.
+fn left_out(instances: &[&ForeignRecord]) -> Option<Diagnostic> {
+    let (ForeignRecord { name, places, type_name, .. }, others) = instances.split_first()?;
+    let (typed, plain) = (places.first()?, places.last()?);
+    let summary = format!("{name} was left out: the specification has no {} at {plain} or {typed}", type_name.escape_debug());
+    let others: Vec<String> = others.iter().map(|other| format!("{} was left out too", other.name)).collect();
+    let help = match type_name.as_str() {
+        "terraform_data" => {
+            "this type is built into Terraform and stands for no real object: a plain field or a null_resource takes its place".to_owned()
+        }
+        _ => format!("add the resource there, or anywhere with $from: {}, and import again", pravo_cue::session::quote(typed.as_str())),
+    };
+    Some(Diagnostic::warning("tfstate.left", summary).with_detail(others.join("\n")).with_help(help))
+}

@@ -1,0 +1,188 @@
+//! What the target branch of a pull request approves.
+//!
+//! A pull request can edit `pravo.lock` and `$settings`. With `PRAVO_APPROVALS` naming the same root on its target branch, only
+//! what that one approves counts, nothing is written, and nothing that the pull request can choose runs outside the sandbox.
+
+use std::io;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use pravo_diag::{Diagnostic, reason};
+use pravo_model::capability::{ClusterSelector, Grants};
+use pravo_model::settings::{KeySource, Location, RootSettings, StateSettings};
+use pravo_net::credential::CredentialFiles;
+use pravo_net::kubeconfig::{KubeContext, KubeconfigError};
+use pravo_registry::{Lock, Locked, Source};
+use pravo_specification::Root;
+use pravo_wasm::WasmHost;
+
+use super::OUTSIDE;
+use super::guard::{Guard, MAX_FILE, VARIABLE, needs_review};
+use crate::state::is_same_place;
+use crate::{Error, Loader, Parameters, TagFile};
+
+pub(super) fn binary_refusal(package: &str) -> Error {
+    needs_review(&format!("run the binary provider {}, whose requests it cannot check", package.trim_start_matches("pravo.dev/providers/")))
+}
+
+#[doc(hidden)]
+impl Loader {
+    /// For a pull request, checks that the root's lock file approves nothing beyond the target branch's.
+    pub fn check_lock_file(&self) -> Result<(), Error> {
+        self.guarded(|guard| guard.check_lock(&Lock::read(self.directory())?.unwrap_or_default()))
+    }
+
+    /// The same for a lock that has not been written yet.
+    pub fn check_lock(&self, lock: &Lock) -> Result<(), Error> {
+        self.guarded(|guard| guard.check_lock(lock))
+    }
+}
+
+impl Loader {
+    /// What the target branch approves for each component, including those that the pull request has removed.
+    pub(crate) fn target_approvals(&self) -> Result<Vec<Grants>, Error> {
+        let trusted = self.guard().map(Guard::trusted_lock).transpose()?;
+        Ok(trusted.iter().flat_map(Lock::providers).map(|entry| entry.approved.clone()).collect())
+    }
+
+    /// Reads the kubeconfig context that the specification selects.
+    pub(crate) fn select_cluster(&self, selector: &ClusterSelector, approved: &Grants) -> Result<KubeContext, KubeconfigError> {
+        let scope = self.guard().map(|guard| guard.checkout.scope.clone()).unwrap_or_default();
+        KubeContext::load_within(selector, self.directory(), approved, &scope, self.environment())
+    }
+}
+
+impl Guard {
+    /// Keeps components out of Git's files, and their commands for credentials out of the checkout.
+    pub(crate) fn confine(&self, host: &WasmHost) {
+        host.set_scope(self.checkout.scope.clone());
+        host.set_command_directory(OUTSIDE.into());
+    }
+
+    /// The trusted lock file, as messages name it.
+    fn lock_name(&self) -> PathBuf {
+        if self.target().is_dir() { self.approvals.join(pravo_registry::lock::FILE) } else { self.approvals.clone() }
+    }
+
+    fn trusted_lock(&self) -> Result<Lock, Error> {
+        let (target, name) = (self.target(), self.lock_name());
+        let path = if target.is_dir() { target.join(pravo_registry::lock::FILE) } else { target };
+        let text = pravo_files::read_text(&path, MAX_FILE).map_err(|error| self.unreadable(&error))?;
+        Ok(Lock::parse(&text, &name)?)
+    }
+
+    fn unreadable(&self, error: &io::Error) -> Error {
+        let help = if self.approvals.as_os_str().is_empty() {
+            format!("{VARIABLE} is empty: set it to this root's directory in a checkout of the target branch")
+        } else if error.kind() == io::ErrorKind::NotFound {
+            format!(
+                "the target branch has no such root yet, so it approves nothing: review and merge a new or renamed root with its pravo.lock first. \
+                 If the root is not new, check that the job checks out the target branch where {VARIABLE} points"
+            )
+        } else {
+            String::new()
+        };
+        let summary = format!("cannot read the approvals {}: {}", self.lock_name().display(), reason(error));
+        Error::of(Diagnostic::error("file", summary).with_help(help))
+    }
+
+    fn check_lock(&self, lock: &Lock) -> Result<(), Error> {
+        let trusted = self.trusted_lock()?;
+        if let Some(binary) = lock.binaries().next() {
+            return Err(binary_refusal(&binary.package.short()));
+        }
+        self.check_sources(lock.providers().iter().map(|entry| entry.source.clone()))?;
+        for entry in lock.providers() {
+            let beyond = entry.approved.beyond(&approved_for(entry, &trusted));
+            if !beyond.is_empty() {
+                let summary = format!("provider {} needs what {} does not approve: {beyond}", entry.package.short(), self.lock_name().display());
+                return Err(Error::of(Diagnostic::error("approvals.beyond", summary).with_help("review and merge the change of pravo.lock first")));
+            }
+            self.check_commands(&CredentialFiles::of(&entry.approved, &self.root, &self.environment))?;
+        }
+        let files = trusted.providers().iter().map(|entry| CredentialFiles::of(&entry.approved, &self.root, &self.environment));
+        files.flat_map(|files| files.secrets.into_iter().chain(files.authorities)).try_for_each(|file| self.check_unchanged(&file))
+    }
+
+    /// Checks that the files of components are in the checkout, or those that the target branch names.
+    pub(crate) fn check_sources(&self, sources: impl IntoIterator<Item = Source>) -> Result<(), Error> {
+        for source in sources {
+            let is_outside = source.file(&self.root).is_some_and(|file| !self.checkout.contains(&file));
+            if is_outside && self.trusted_lock()?.providers().iter().all(|entry| entry.source != source) {
+                return Err(needs_review(&format!("read the component {:?}, which is outside the checkout", source.to_string())));
+            }
+        }
+        Ok(())
+    }
+
+    fn check_commands(&self, files: &CredentialFiles) -> Result<(), Error> {
+        if let Some(directory) = files.directories.iter().find(|directory| self.checkout.contains(directory)) {
+            return Err(needs_review(&format!("run a command with {directory:?} in its arguments or in PATH: the change may have put code there")));
+        }
+        // The program of a command is among the scripts, whether it exists or not.
+        if let Some(script) = files.scripts.iter().find(|file| file.starts_with(&self.root) || self.checkout.contains(file)) {
+            let script = script.strip_prefix(&self.root).unwrap_or(script);
+            return Err(needs_review(&format!("run a command that names {script:?}, which the change may have edited")));
+        }
+        if files.scripts.is_empty() && files.directories.is_empty() { Ok(()) } else { self.check_programs() }
+    }
+
+    /// Checks that the states, keys and policies outside the checkout are the target branch's. A store gets the operator's
+    /// credentials, a key could be guessed from what it encrypts, and an error in a policy quotes its file.
+    pub(crate) fn check_settings(&self, settings: &RootSettings, parameters: &Parameters) -> Result<(), Error> {
+        let has_settings = self.target().is_dir();
+        let trusted = if has_settings { self.trusted_settings(parameters)? } else { RootSettings::default() };
+        let trusted_states = || trusted.roots.values().chain([&trusted.state]);
+        let trusted_keys = || trusted_states().flat_map(|state| &state.keys);
+        let is_inside = |file: &str| self.checkout.contains(&self.root.join(file));
+        let is_approved_key = |key: &KeySource| match key {
+            KeySource::File(file) if is_inside(file) => true,
+            // Refused in any case, with its own reason.
+            KeySource::Command(_) => true,
+            key => trusted_keys().any(|known| known == key),
+        };
+        let is_approved = |state: &StateSettings| {
+            matches!(&state.location, Location::File(file) if is_inside(file) && state.keys.iter().all(is_approved_key))
+                || trusted_states().any(|known| is_same_place(known, state) && known.keys == state.keys)
+        };
+        let state = (!is_approved(&settings.state)).then(|| "state".to_owned());
+        let other = settings.roots.iter().find(|(_, state)| !is_approved(state)).map(|(name, _)| format!("roots.{}", name.escape_debug()));
+        let policy = settings.policies.iter().any(|policy| !is_inside(policy) && !trusted.policies.contains(policy)).then(|| "policies".to_owned());
+        let Some(field) = state.or(other).or(policy) else {
+            let mut key_files = trusted_keys().filter_map(|key| if let KeySource::File(file) = key { Some(self.root.join(file)) } else { None });
+            return key_files.try_for_each(|file| self.check_unchanged(&file));
+        };
+        let summary = format!("$settings.{field} names a place outside the checkout that {} does not approve", self.approvals.display());
+        let help = if has_settings {
+            "review and merge the change of $settings first".to_owned()
+        } else {
+            // The path may be that of a root that the target branch does not have.
+            self.trusted_lock()?;
+            format!("a lock file has no settings: set {VARIABLE} to this root's directory in a checkout of the target branch")
+        };
+        Err(Error::of(Diagnostic::error("approvals.settings", summary).with_help(help)))
+    }
+
+    /// With the tags of this run, of which the target branch need not know all. A tag file in the checkout would let the change
+    /// choose what the target branch names, so that branch's own copy is read, if it has one.
+    fn trusted_settings(&self, parameters: &Parameters) -> Result<RootSettings, Error> {
+        let reviewed = |file: &TagFile| match self.on_target(&self.resolve(file.path())) {
+            Some(copy) => copy.is_file().then(|| TagFile::new(copy)),
+            None => Some(file.clone()),
+        };
+        let parameters = Parameters { tag_files: parameters.tag_files.iter().filter_map(reviewed).collect(), ..parameters.clone() };
+        let reader = parameters.reader(&self.target(), self.scope_of_target(), &self.environment)?;
+        let root = Root::load_with(reader.sharing_tags(), &parameters.options())?;
+        Ok(root.all_settings(&|_| Ok(Arc::default()))?.1)
+    }
+}
+
+/// A component sees the variables that it is granted, so those stay with the code that was reviewed.
+fn approved_for(entry: &Locked, trusted: &Lock) -> Grants {
+    let Some(reviewed) = trusted.get(&entry.package) else { return Grants::default() };
+    let mut approved = reviewed.approved.clone();
+    if reviewed.hash != entry.hash {
+        approved.env.clear();
+    }
+    approved
+}

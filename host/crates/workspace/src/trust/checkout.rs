@@ -1,0 +1,83 @@
+//! The files that a pull request can change.
+
+use std::io;
+use std::path::{Component, Path, PathBuf};
+
+use pravo_files::Scope;
+
+/// A file `.git` has one line with a path.
+const MAX_GIT_FILE: u64 = 64 << 10;
+
+/// The Git working tree around a root, with its submodules; without one the outermost CUE module, or else the root itself.
+pub(super) struct Checkout {
+    pub(super) top: PathBuf,
+    root: PathBuf,
+    pub(super) is_git: bool,
+    pub(super) scope: Scope,
+}
+
+impl Checkout {
+    pub(super) fn around(root: &Path) -> Self {
+        let root = root.canonicalize().unwrap_or_else(|_| root.to_owned());
+        let marked = |mark| root.ancestors().filter(move |directory| directory.join(mark).exists());
+        // A change can add a submodule or a module, which must not make the checkout smaller.
+        let tree = marked(".git").find(|tree| !is_submodule(tree)).or_else(|| marked(".git").last());
+        let top = tree.or_else(|| marked("cue.mod").last()).unwrap_or(&root).to_owned();
+        let scope = git_directory(&top).iter().fold(Scope::checkout(&top), |scope, directory| scope.without_git_directory(&top.join(directory)));
+        Self { is_git: tree.is_some(), top, scope, root }
+    }
+
+    /// Whether an absolute path ends inside, after links. Its last steps need not exist.
+    pub(super) fn contains(&self, path: &Path) -> bool {
+        self.scope.check(path).is_ok()
+    }
+
+    /// The way from the top to the root.
+    pub(super) fn path_to_root(&self) -> &Path {
+        self.root.strip_prefix(&self.top).unwrap_or(Path::new(""))
+    }
+
+    /// The way from the root to a file, if that exists inside.
+    pub(super) fn relative_to_root(&self, file: &Path) -> Option<PathBuf> {
+        // A link within the checkout is compared under its own name, since the change can redirect it.
+        let file = if file.starts_with(&self.top) { file.to_owned() } else { file.canonicalize().ok()? };
+        let (up, rest) = self.root.ancestors().enumerate().find_map(|(up, above)| Some((up, file.strip_prefix(above).ok()?)))?;
+        (file.exists() && self.contains(&file)).then(|| std::iter::repeat_n(Component::ParentDir, up).chain(rest.components()).collect())
+    }
+
+    /// A link that leads out or nowhere, or that stands where pravo writes. Through one, an approved path could reach any file of the machine.
+    ///
+    /// The target branch's own links are no exception: the change chooses the paths that go through them, and other checks take a path
+    /// that ends outside the checkout for the operator's.
+    pub(super) fn stray_link(&self) -> io::Result<Option<PathBuf>> {
+        let mut directories = vec![PathBuf::new()];
+        while let Some(directory) = directories.pop() {
+            for entry in self.top.join(&directory).read_dir()? {
+                let entry = entry?;
+                let (kind, relative) = (entry.file_type()?, directory.join(entry.file_name()));
+                if kind.is_symlink() && (is_written_by_pravo(&relative) || !entry.path().exists() || !self.contains(&entry.path())) {
+                    return Ok(Some(relative));
+                }
+                if kind.is_dir() && relative != Path::new(".git") {
+                    directories.push(relative);
+                }
+            }
+        }
+        Ok(None)
+    }
+}
+
+/// What the file `.git` of a worktree or a submodule names.
+fn git_directory(tree: &Path) -> Option<PathBuf> {
+    let text = pravo_files::read_text(&tree.join(".git"), MAX_GIT_FILE).ok()?;
+    Some(text.strip_prefix("gitdir:")?.trim().into())
+}
+
+/// Git keeps a submodule's repository below `modules` in that of its superproject. Only a worktree's has a file `commondir`.
+fn is_submodule(tree: &Path) -> bool {
+    git_directory(tree).is_some_and(|directory| directory.iter().any(|name| name == "modules") && !tree.join(directory).join("commondir").is_file())
+}
+
+fn is_written_by_pravo(path: &Path) -> bool {
+    path.iter().any(|name| [pravo_registry::cache::DIRECTORY, pravo_registry::lock::FILE].iter().any(|own| name.eq_ignore_ascii_case(own)))
+}

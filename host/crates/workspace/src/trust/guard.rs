@@ -1,0 +1,131 @@
+//! The pull request guard: what a run may read and start if nobody has reviewed its checkout.
+//!
+//! There are three kinds of access, and each has one check:
+//!
+//! - a file that the change names is read through a [`Scope`], or checked against the same scope before;
+//! - a file that gives a credential or a login is outside the checkout, or the target branch has the same (`check_unchanged`);
+//! - a program starts outside the checkout, and neither its words nor its variables lead there (`check_programs`).
+//!
+//! `tests/tests/teams/doors.rs` lists every place in the code that reads a file or starts a program, and fails if there is a new one.
+
+use std::path::{Path, PathBuf};
+
+use pravo_diag::Diagnostic;
+use pravo_files::{Environment, Scope};
+use pravo_specification::load::{Reader, Tags};
+
+use super::checkout::Checkout;
+use crate::{Error, Trust};
+
+pub(super) const VARIABLE: &str = Trust::VARIABLE;
+pub(super) const MAX_FILE: u64 = 4 << 20;
+
+/// The rules for one root. All that they depend on is in this value and in the file system.
+pub(crate) struct Guard {
+    /// The target branch's root or lock file, as the operator wrote it.
+    pub(super) approvals: PathBuf,
+    pub(super) root: PathBuf,
+    pub(super) checkout: Checkout,
+    /// The variables that programs inherit, and the directory that the operator's relative paths start at.
+    pub(super) environment: Environment,
+}
+
+/// Refuses a root that was entered through a link in a working tree, because the link would move every relative path that is approved.
+pub(super) fn check_path_to_root(path: &Path, root: &Path) -> Result<(), Error> {
+    let is_committed = |link: &&Path| link.is_symlink() && link.parent().is_some_and(|directory| Checkout::around(directory).is_git);
+    match path.ancestors().find(is_committed).filter(|_| path.canonicalize().is_ok_and(|real| real == root)) {
+        Some(link) => Err(refusal(&format!("enter the root through the link {link:?}, which the change may have set"), "name the root's real path")),
+        None => Ok(()),
+    }
+}
+
+pub(super) fn refusal(what: &str, help: &str) -> Error {
+    Error::of(Diagnostic::error("approvals.forbidden", format!("with {VARIABLE} set, pravo does not {what}")).with_help(help))
+}
+
+pub(super) fn needs_review(what: &str) -> Error {
+    refusal(what, &format!("review the change, then run without {VARIABLE}"))
+}
+
+impl Guard {
+    pub(super) fn new(approvals: PathBuf, root: &Path, environment: Environment) -> Self {
+        Self { approvals, root: root.to_owned(), checkout: Checkout::around(root), environment }
+    }
+
+    /// Resolves a path that the operator has given.
+    pub(super) fn resolve(&self, path: impl AsRef<Path>) -> PathBuf {
+        self.environment.working_directory().join(path)
+    }
+
+    /// The absolute path of the approvals; an empty one stays empty, and cannot be read.
+    pub(super) fn target(&self) -> PathBuf {
+        if self.approvals.as_os_str().is_empty() { PathBuf::new() } else { self.resolve(&self.approvals) }
+    }
+
+    /// The root on the target branch, or the directory of the lock file that stands for it.
+    pub(super) fn target_directory(&self) -> PathBuf {
+        Some(self.target()).filter(|target| target.is_dir()).unwrap_or_else(|| self.target().with_file_name("."))
+    }
+
+    /// Whether the change can write a file.
+    pub(crate) fn controls(&self, path: &Path) -> bool {
+        self.checkout.contains(&self.resolve(path))
+    }
+
+    /// The checkout, and the modules that the target branch uses.
+    pub(crate) fn scope(&self) -> Scope {
+        let target = Reader::within(&self.target(), Tags::default(), self.scope_of_target()).ok();
+        target.iter().flat_map(Reader::module_directories).fold(self.checkout.scope.clone(), Scope::with)
+    }
+
+    /// The same for a policy. A policy outside the checkout belongs to the operator or the target branch.
+    pub(crate) fn scope_of_policy(&self, policy: &Path) -> Scope {
+        if self.checkout.contains(policy) { self.scope() } else { self.scope().with_all_but_git() }
+    }
+
+    /// A target within the checkout must not take the change's module for its own.
+    pub(super) fn scope_of_target(&self) -> Scope {
+        let scope = Checkout::around(&self.target()).scope;
+        if self.checkout.contains(&self.target()) { scope } else { scope.with_all_but_git() }
+    }
+
+    /// What every command checks before it reads anything.
+    pub(crate) fn enter(&self) -> Result<(), Error> {
+        let link = self.checkout.stray_link().map_err(|error| Error::file("search the checkout of", &self.root, &error))?;
+        if let Some(link) = link {
+            let what = format!("accept the link {link:?}: it leads out of the checkout or nowhere, or stands for a file of pravo");
+            let help = "remove the link in the job before pravo runs, even if the target branch has it too; \
+                        create virtual environments and build directories outside the checkout";
+            return Err(refusal(&what, help));
+        }
+        let target = Checkout::around(&self.target_directory());
+        if self.checkout.is_git && target.is_git {
+            check_path_to_root(&self.checkout.top.join(target.path_to_root()), &self.root)?;
+        }
+        // Naming the root itself asks for a plan that only reads, with the approvals as they are.
+        let is_own = [self.root.clone(), self.root.join(pravo_registry::lock::FILE)].contains(&self.target());
+        if self.checkout.contains(&self.target()) && !is_own && (!target.is_git || target.top == self.checkout.top) {
+            let what = format!("take approvals from {:?}, which is in the checkout: the change may have written them", self.approvals);
+            return Err(refusal(&what, "check out the target branch elsewhere, as with git worktree add ../target origin/main"));
+        }
+        self.check_login_files()
+    }
+
+    /// The target branch's copy of a file, if the file is in the checkout. The copy need not exist.
+    pub(super) fn on_target(&self, file: &Path) -> Option<PathBuf> {
+        Some(self.target_directory().join(self.checkout.relative_to_root(file)?))
+    }
+
+    /// A change can edit and embed any file of its checkout. So a file there that gives a credential, a login or an authority must be
+    /// the target branch's, which its author knows anyway.
+    pub(super) fn check_unchanged(&self, file: &Path) -> Result<(), Error> {
+        let Some(relative) = self.checkout.relative_to_root(file) else { return Ok(()) };
+        let [own, reviewed] = [&self.root, &self.target_directory()].map(|root| pravo_files::read_bytes(&root.join(&relative), MAX_FILE).ok());
+        if own.is_some() && own == reviewed {
+            return Ok(());
+        }
+        let summary = format!("{relative:?} gives a credential or an authority, and the target branch does not have it with this content");
+        let help = "keep it outside the checkout, where the change can neither read nor edit it; or review and merge it first";
+        Err(Error::of(Diagnostic::error("approvals.credential_file", summary).with_help(help)))
+    }
+}

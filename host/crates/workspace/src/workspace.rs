@@ -1,0 +1,115 @@
+//! A root that is open, with its providers and its state.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use pravo_engine::{Conversations, EvaluateRequest, Known, Wanted};
+use pravo_model::provider::Providers;
+use pravo_model::settings::RootSettings;
+use pravo_model::specification::Output;
+use pravo_model::state::{StateStore as _, StateView};
+use pravo_specification::Root;
+use pravo_state::State;
+
+use crate::root::UnlinkedRoot;
+use crate::roots::Roots;
+use crate::{Error, LoadedRoot, Loader, missing};
+
+/// A root with its providers and its state, ready to be planned and applied. See [`Loader::open`].
+///
+/// The specification and the values of other roots are read once, when the workspace is opened. Open it again to pick up changes.
+pub struct Workspace {
+    pub(crate) loader: Loader,
+    pub(crate) loaded: LoadedRoot,
+    pub(crate) store: State,
+    pub(crate) roots: Roots,
+    /// A saved plan is stale if this has changed.
+    pub(crate) lock_file_hash: String,
+    /// Whether plans destroy everything. It is decided when the root is opened, because only a destroy may use remembered `roots`.
+    pub(crate) is_destroy: bool,
+}
+
+impl Loader {
+    /// Loads the root, opens its state and reads the values of other roots. No state is changed.
+    ///
+    /// # Errors
+    /// If the specification has errors, if `pravo init` has to run first, or if another root has published nothing.
+    pub fn open(&self) -> Result<Workspace, Error> {
+        self.open_with(false)
+    }
+
+    /// Like [`Loader::open`], but the workspace plans to destroy all objects in the state. Other roots may already be gone.
+    ///
+    /// # Errors
+    /// If the specification has errors, or if `pravo init` has to run first.
+    pub fn open_for_destroy(&self) -> Result<Workspace, Error> {
+        self.open_with(true)
+    }
+
+    #[doc(hidden)]
+    pub fn open_with(&self, is_destroy: bool) -> Result<Workspace, Error> {
+        let unlinked = UnlinkedRoot::read(self)?;
+        let settings = &unlinked.root_settings;
+        let store = self.store(&settings.state)?;
+        let roots = if is_destroy { Roots::read_for_destroy(self, settings, &store)? } else { Roots::read(self, settings)? };
+        let loaded = unlinked.link(self, &roots)?;
+        Ok(Workspace { loader: self.clone(), loaded, store, roots, lock_file_hash: lock_file_hash(self.directory()), is_destroy })
+    }
+}
+
+fn lock_file_hash(directory: &Path) -> String {
+    std::fs::read(directory.join(pravo_registry::lock::FILE)).map_or_else(|_| String::new(), |bytes| pravo_registry::ContentHash::of(&bytes).hex())
+}
+
+#[doc(hidden)]
+impl Workspace {
+    pub fn loaded(&self) -> &LoadedRoot {
+        &self.loaded
+    }
+
+    pub fn root(&self) -> &Root {
+        self.loaded.root()
+    }
+
+    pub fn providers(&self) -> Arc<dyn Providers> {
+        self.loaded.providers.shared()
+    }
+
+    pub fn view(&self) -> Result<Box<dyn StateView>, Error> {
+        Ok(self.store.view()?)
+    }
+
+    /// Returns the root, the state, and the hash of the lock file.
+    pub fn into_parts(self) -> (LoadedRoot, State, String) {
+        (self.loaded, self.store, self.lock_file_hash)
+    }
+
+    /// Evaluates a field, or the whole specification, against the state. Adds a note if the state does not exist.
+    pub async fn output(&self, path: Option<&str>) -> Result<Output, Error> {
+        let view = self.view()?;
+        missing::note_absence(&self.loader, &self.settings().state, &self.store, &*view)?;
+        self.evaluate_in(&*view, &self.loaded.conversations(), path).await
+    }
+
+    /// Evaluates an expression against the state.
+    pub async fn evaluate(&self, expression: &str) -> Result<Output, Error> {
+        self.evaluate_in(&*self.view()?, &self.loaded.conversations_for(expression), None).await
+    }
+}
+
+impl Workspace {
+    pub(crate) fn settings(&self) -> &RootSettings {
+        &self.loaded.root_settings
+    }
+
+    /// Evaluates a field against the state.
+    pub(crate) async fn field(&self, path: &str) -> Result<Output, Error> {
+        self.evaluate_in(&*self.view()?, &self.loaded.conversations(), Some(path)).await
+    }
+
+    async fn evaluate_in(&self, state: &dyn StateView, conversations: &dyn Conversations, path: Option<&str>) -> Result<Output, Error> {
+        let wanted = path.map_or(Wanted::All, |path| Wanted::Path(path.to_owned()));
+        let request = EvaluateRequest { conversations, providers: self.providers(), state, known: Known::Records, wanted };
+        pravo_engine::output(request, path).await.map_err(|failure| self.loaded.with_sources(failure))
+    }
+}

@@ -1,0 +1,63 @@
+//! What every command gets: the terminal, and a loader for the root.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use pravo_workspace::{Environment, Interrupt, Loader, Trust, Workspace};
+
+use crate::evaluation::Evaluation;
+use crate::exit::Failure;
+use crate::terminal::Terminal;
+
+/// What a run knows before it has looked at the root.
+pub(crate) struct Startup {
+    pub(crate) terminal: Arc<Terminal>,
+    /// The root directory, as an absolute path.
+    pub(crate) directory: PathBuf,
+    pub(crate) environment: Environment,
+    pub(crate) interrupt: Interrupt,
+    pub(crate) lock_timeout: Option<Duration>,
+}
+
+/// The context of a command that works on a root.
+pub(crate) struct CommandContext {
+    pub(crate) terminal: Arc<Terminal>,
+    pub(crate) interrupt: Interrupt,
+    /// It has no tags yet.
+    pub(crate) base: Loader,
+}
+
+/// An empty value counts as a path, so that a mistake in a pipeline does not turn the guard off.
+pub(crate) fn trust(environment: &Environment) -> Trust {
+    environment.get(Trust::VARIABLE).map_or(Trust::Reviewed, |approvals| Trust::PullRequest { approvals: approvals.into() })
+}
+
+impl Startup {
+    /// Creates the loader. For a pull request, this inspects the checkout.
+    pub(crate) fn enter(&self) -> Result<CommandContext, Failure> {
+        let mut base = Loader::new(&self.directory, trust(&self.environment), self.environment.clone())?
+            .with_reporter(self.terminal.clone())
+            .with_interrupt(self.interrupt.clone())
+            .with_chdir(|directory| std::env::set_current_dir(directory));
+        if let Some(timeout) = self.lock_timeout {
+            base = base.with_lock_timeout(timeout);
+        }
+        Ok(CommandContext { terminal: self.terminal.clone(), interrupt: self.interrupt.clone(), base })
+    }
+}
+
+impl CommandContext {
+    pub(crate) fn directory(&self) -> &Path {
+        self.base.directory()
+    }
+
+    /// A loader with the tags and limits of the command line.
+    pub(crate) fn loader(&self, evaluation: &Evaluation) -> Loader {
+        self.base.clone().with_parameters(evaluation.parameters())
+    }
+
+    pub(crate) fn open(&self, evaluation: &Evaluation) -> Result<Workspace, Failure> {
+        Ok(self.loader(evaluation).open()?)
+    }
+}
