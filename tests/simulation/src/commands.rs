@@ -4,10 +4,10 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use pravo_engine::{Applied, ApplyRequest, Failure, Plan, PlanOptions, PlanRequest, Reviewer, apply_in_rounds, plan_relocating};
+use pravo_engine::{Applied, Engine, Failure, FrontEnd, Plan, PlanOptions, Reviewer};
 use pravo_model::Address;
+use pravo_model::front_end::{Conversation, Purpose};
 use pravo_model::plan::ResourceChange;
-use pravo_model::specification::Specification;
 use pravo_model::state::{Change, StateView, StateWriter};
 
 use crate::describe;
@@ -16,11 +16,11 @@ use crate::history::{Options, Trouble};
 use crate::invariants::{Checked, Invariant, check_plan, check_rounds, check_state};
 use crate::inventory::Inventory;
 use crate::project::Project;
-use crate::specification::Conversation;
+use crate::specification::ProjectConversation;
 use crate::world::Shared;
 
 /// In simulated time.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The machine that pravo runs on.
 pub struct Machine {
@@ -52,25 +52,19 @@ impl Machine {
     }
 
     pub fn plan(&mut self, project: &Project, options: &Options) -> Checked<Result<Plan, Failure>> {
-        let conversations = conversations(project, self.parallelism);
-        let request = PlanRequest {
-            conversations: &conversations,
-            providers: Arc::new(self.world.clone()),
-            state: &**self.view.get_or_insert_with(|| self.disk.view().expect("the state opens")),
-            options: PlanOptions {
-                destroy: options.destroy,
-                refresh: options.refresh,
-                targets: options.target.iter().cloned().collect(),
-                excludes: options.exclude.iter().cloned().collect(),
-                replace: options.replace.iter().cloned().collect(),
-                retry: options.retry.clone(),
-                ..PlanOptions::default()
-            },
-            policies: &[],
-            observer: Arc::new(self.world.clone()),
-            interrupt: Default::default(),
+        let front_end = front_end(project, self.parallelism);
+        let engine = Engine::new(&front_end, Arc::new(self.world.clone())).with_observer(Arc::new(self.world.clone()));
+        let state = &**self.view.get_or_insert_with(|| self.disk.view().expect("the state opens"));
+        let plan_options = PlanOptions {
+            destroy: options.destroy,
+            refresh: options.refresh,
+            targets: options.target.iter().cloned().collect(),
+            excludes: options.exclude.iter().cloned().collect(),
+            replace: options.replace.iter().cloned().collect(),
+            retry: options.retry.clone(),
+            ..PlanOptions::default()
         };
-        let planned = runtime().block_on(patiently(plan_relocating(request, &options.relocate)))?;
+        let planned = runtime().block_on(with_timeout(engine.plan(state, plan_options).relocating(&options.relocate).run()))?;
         let mut world = self.world.lock();
         world.count("plans");
         world.log(|| format!("  plan{}: {}", describe::options(options), planned.as_ref().map_or_else(describe::failure, describe::plan)));
@@ -109,25 +103,17 @@ impl Machine {
     }
 
     fn run_apply(&self, project: &Project, plan: &Plan, reviewer: &dyn Reviewer) -> Checked<Option<Result<Applied, Failure>>> {
-        let (conversations, inner) = (conversations(project, self.parallelism), self.disk.write("apply").expect("the state can be written"));
+        let (front_end, inner) = (front_end(project, self.parallelism), self.disk.write("apply").expect("the state can be written"));
         let writer: Arc<dyn StateWriter> = Arc::new(MortalWriter { inner, world: self.world.clone() });
         let on_kill = Arc::clone(&self.world.lock().process.on_kill);
-        let request = ApplyRequest {
-            plan,
-            conversations: &conversations,
-            providers: Arc::new(self.world.clone()),
-            store: &*self.disk,
-            writer: Arc::clone(&writer),
-            command: "apply".to_owned(),
-            lock: String::new(),
-            observer: Arc::new(self.world.clone()),
-            interrupt: self.world.lock().process.interrupt.clone(),
-        };
-        let result = runtime().block_on(patiently(async {
+        let interrupt = self.world.lock().process.interrupt.clone();
+        let engine = Engine::new(&front_end, Arc::new(self.world.clone())).with_observer(Arc::new(self.world.clone())).with_interrupt(interrupt);
+        let apply = engine.apply(plan, &*self.disk, Arc::clone(&writer), "apply", "");
+        let result = runtime().block_on(with_timeout(async {
             tokio::select! {
                 biased;
                 () = on_kill.notified() => None,
-                result = apply_in_rounds(request, &[], reviewer) => Some(result),
+                result = apply.run_in_rounds(reviewer) => Some(result),
             }
         }))?;
         if result.is_none() {
@@ -137,16 +123,16 @@ impl Machine {
     }
 }
 
-fn conversations(project: &Project, parallelism: usize) -> impl Fn() -> Result<Box<dyn Specification>, Failure> {
-    move || Ok(Box::new(Conversation::new(project, parallelism)))
+fn front_end(project: &Project, parallelism: usize) -> impl FrontEnd {
+    move |_: &Purpose| Ok(Box::new(ProjectConversation::new(project, parallelism)) as Box<dyn Conversation>)
 }
 
 fn runtime() -> tokio::runtime::Runtime {
     tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().expect("a runtime can be built")
 }
 
-async fn patiently<T>(command: impl Future<Output = T>) -> Checked<T> {
-    tokio::time::timeout(PATIENCE, command).await.map_err(|_| Invariant::NothingPanicsOrHangs.violated("the command never ends"))
+async fn with_timeout<T>(command: impl Future<Output = T>) -> Checked<T> {
+    tokio::time::timeout(TIMEOUT, command).await.map_err(|_| Invariant::NothingPanicsOrHangs.violated("the command never ends"))
 }
 
 /// The operator in front of the plans of further rounds.

@@ -3,11 +3,10 @@
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use pravo_diag::{Diagnostic, SourceMap, Span};
+use pravo_model::front_end::{Batch, Conversation, Event, Inputs, Locator, ReplaceTrigger};
 use pravo_model::provider::ProviderBinding;
-use pravo_model::specification::{
-    Answer, Body, Demand, Event, Input, Instance, InstanceId, Kind, Meta, Move, Output, Progress, Question, QuestionId, QuestionKind, ReplaceTrigger,
-    Settings, Specification,
-};
+use pravo_model::settings::EngineSettings;
+use pravo_model::specification::{Answer, Body, Input, Instance, InstanceId, Kind, Meta, Move, Question, QuestionId, QuestionKind};
 use pravo_model::{Address, Dependencies, Path, Value};
 
 use crate::cloud::{ALIAS, FOREIGN_ACCOUNT, FOREIGN_REGION, token, with};
@@ -55,8 +54,8 @@ impl Draft {
     }
 }
 
-pub struct Conversation {
-    settings: Settings,
+pub struct ProjectConversation {
+    settings: EngineSettings,
     sources: SourceMap,
     span: Span,
     hash: u64,
@@ -67,17 +66,18 @@ pub struct Conversation {
     announced: Vec<(InstanceId, bool)>,
     questions: Vec<Event>,
     answers: Vec<Option<Answer>>,
-    triggers: Vec<ReplaceTrigger>,
 }
 
-impl Conversation {
+impl ProjectConversation {
     pub fn new(project: &Project, parallelism: usize) -> Self {
         let mut sources = SourceMap::new();
         let span = Span::new(sources.add("main.cue", "simulated\n"), 0, 1);
         let mut hasher = DefaultHasher::new();
         project.hash(&mut hasher);
+        let mut settings = EngineSettings::default();
+        settings.parallelism = parallelism;
         let mut conversation = Self {
-            settings: Settings { parallelism, ..Settings::default() },
+            settings,
             sources,
             span,
             hash: hasher.finish(),
@@ -86,7 +86,6 @@ impl Conversation {
             announced: Vec::new(),
             questions: Vec::new(),
             answers: Vec::new(),
-            triggers: Vec::new(),
         };
         project.present_instances().for_each(|(id, instance)| conversation.add_instance(project, id, instance));
         project.present_resources().for_each(|(_, resource)| conversation.add_resource(project, resource));
@@ -193,7 +192,8 @@ impl Conversation {
             let Some((_, instance_failed)) = self.announced.iter().find(|(id, _)| *id == body.instance) else { return true };
             let Some(Evaluated { config, sensitive, ephemeral, failed }) = draft.evaluate(&self.answers) else { return true };
             // Triggers are the only source of `depends_on`.
-            self.triggers.extend(body.depends_on.iter().map(|source| ReplaceTrigger::new(body.address.clone(), source.clone(), Path::root())));
+            let triggers = body.depends_on.iter().map(|source| ReplaceTrigger::new(body.address.clone(), source.clone(), Path::root()));
+            events.extend(triggers.map(Event::ReplaceTrigger));
             let (references, reads_failed) = (draft.references.iter().cloned().collect(), failed || *instance_failed);
             events.push(Event::Body(Box::new(Body { config, sensitive, ephemeral, references, reads_failed, ..body.clone() })));
             false
@@ -201,58 +201,48 @@ impl Conversation {
     }
 }
 
-impl Specification for Conversation {
-    fn settings(&self) -> &Settings {
-        &self.settings
+impl Conversation for ProjectConversation {
+    fn settings(&self) -> EngineSettings {
+        self.settings
     }
 
     fn sources(&self) -> &SourceMap {
         &self.sources
     }
 
-    fn advance(&mut self) -> Result<Progress, Vec<Diagnostic>> {
+    fn advance(&mut self) -> Result<Batch, Vec<Diagnostic>> {
         let mut events = Vec::new();
         self.announce_instances(&mut events);
         self.complete_bodies(&mut events);
         events.append(&mut self.questions);
-        Ok(Progress { events, more: false, done: self.instances.is_empty() && self.bodies.is_empty() })
-    }
-
-    fn take_replace_triggers(&mut self) -> Vec<ReplaceTrigger> {
-        std::mem::take(&mut self.triggers)
+        Ok(Batch::new(events, false, self.instances.is_empty() && self.bodies.is_empty()))
     }
 
     fn answer(&mut self, question: QuestionId, answer: Answer) {
         assert!(self.answers[question.0 as usize].replace(answer).is_none(), "a question is answered once");
     }
 
-    fn demand(&mut self, _: Demand) {}
-
-    fn want_output(&mut self, _: Option<&str>) -> Result<(), Vec<Diagnostic>> {
-        Ok(())
+    fn locator(&self) -> &dyn Locator {
+        self
     }
 
-    fn output(&mut self, _: Option<&str>) -> Result<Output, Vec<Diagnostic>> {
-        Ok(Output { value: Value::Null, sensitive: Vec::new() })
+    fn inputs(&self) -> &dyn Inputs {
+        self
     }
+}
 
-    fn not_concrete(&self) -> Vec<Diagnostic> {
-        Vec::new()
-    }
-
+impl Locator for ProjectConversation {
     fn locate(&self, _: &str) -> Option<Span> {
         Some(self.span)
-    }
-
-    fn originals(&self, _: &Address) -> Vec<Address> {
-        Vec::new()
     }
 
     fn waits(&self) -> Vec<(Address, Dependencies)> {
         self.bodies.iter().map(|(body, draft)| (body.address.clone(), draft.references.iter().cloned().collect())).collect()
     }
+}
 
-    fn inputs(&self) -> Vec<Input> {
+impl Inputs for ProjectConversation {
+    fn hashes(&self) -> Vec<Input> {
         vec![Input { name: "main.cue".to_owned(), hash: format!("{:x}", self.hash) }]
     }
 }

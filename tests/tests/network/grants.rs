@@ -46,6 +46,6 @@ fn a_stated_read_is_sent_once_it_is_approved() {
 fn a_wildcard_that_the_manifest_does_not_state_is_not_approved() {
     let project = Sandbox::new();
     declare(&project, "http", r#"$allow: net: ["*.api.invalid"]"#);
-    run(&project, "init --approve", &[]).exits(1).says(&["its manifest states no such wildcard"]);
+    run(&project, "init --approve", &[]).exits(1).says(&["its manifest does not declare this wildcard"]);
     assert_eq!(project.read("pravo.lock"), None);
 }

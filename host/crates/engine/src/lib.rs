@@ -8,7 +8,7 @@
 //!
 //! # Where to look
 //!
-//! Each directory starts with a guide to its modules.
+//! Every run starts from an `Engine` (in `run`). Each directory starts with a guide to its modules.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -47,20 +47,32 @@ mod undo;
 use pravo_model::contract::testing;
 use pravo_model::contract::{compatible, proposed, replacing, shape, validity};
 
-pub use apply::{Applied, ApplyRequest, Reviewer, apply, apply_in_rounds};
-pub use compat::adopt::{Adoption, Foreign, adopt};
-pub use inspect::drift::drift;
-pub use inspect::evaluate::{bodies, evaluate, instances};
-pub use inspect::outline::{Difference, Outline};
-pub use inspect::output::output;
-pub use inspect::query::{Listing, QueryRequest, query};
-pub use inspect::validate::{Validated, validate};
-pub use plan::{PUBLISH, PUBLISHED, Place, Plan, PlanFileError, Provenance, Publication, PublishAction, PublishedChange, Violation};
-pub use plan::{plan, plan_publishing, plan_relocating};
-pub use providers::instances::stored::EXPOSED as EXPOSED_ANNOTATION;
+pub use apply::Applied;
+pub use compat::{
+    Adoption, ApplyRequest, Conversations, DriftRequest, EvaluateRequest, Foreign, PlanRequest, QueryRequest, Validated, adopt, apply, bodies, drift,
+    evaluate, instances, plan, query, validate,
+};
+pub use front_end::survey::Known;
+pub use inspect::drift::DriftReport;
+pub use inspect::evaluate::Wanted;
+pub use inspect::query::Listing;
+pub use plan::{Plan, PlanFileError, Violation};
 pub use run::failure::{Failure, state_diagnostic};
 pub use run::interrupt::Interrupt;
 pub use run::observer::{InvocationEvent, Observer, Operation, RunEvent, Silent};
 pub use run::options::{Departures, PlanOptions, Refresh};
-pub use run::request::{Conversations, DriftReport, DriftRequest, EvaluateRequest, Known, PlanRequest, Wanted};
 pub use undo::Undo;
+
+// For pravo's own crates. None of this is part of the released API.
+#[doc(hidden)]
+pub use self::{
+    apply::{ApplyRun, Reviewer},
+    compat::transitional::{apply_in_rounds, output, plan_publishing},
+    front_end::{FrontEnd, ahead::EvaluatedAhead},
+    inspect::evaluate::{Evaluation, for_each_body},
+    inspect::outline::{Difference, Outline},
+    inspect::validate::Validation,
+    plan::{PUBLISH, PUBLISHED, Place, PlanRun, Provenance, Publication, PublishAction, PublishedChange},
+    providers::instances::stored::EXPOSED as EXPOSED_ANNOTATION,
+    run::engine::Engine,
+};

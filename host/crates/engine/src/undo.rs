@@ -12,22 +12,23 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
+use pravo_model::front_end::{Conversation, Purpose};
 use pravo_model::plan::{Action, ResourceChange};
-use pravo_model::provider::Providers;
-use pravo_model::specification::{Demand, Kind, Specification};
+use pravo_model::specification::Kind;
 use pravo_model::state::{Record, StateView, TransactionId};
 use pravo_model::{Address, Entries, Value};
 
 use self::remedy::Remedy;
 use self::replay::Replay;
+use crate::front_end::FrontEnd;
 use crate::front_end::provider_configs::Configuring;
 use crate::front_end::survey::Found;
 use crate::plan::Plan;
 use crate::providers::services::Services;
+use crate::run::engine::Engine;
 use crate::run::failure::Failure;
 use crate::run::observer::Silent;
 use crate::run::options::Departures;
-use crate::run::request::Conversations;
 
 /// Later than every transaction.
 const NOW: TransactionId = TransactionId(u64::MAX);
@@ -36,7 +37,7 @@ const NOW: TransactionId = TransactionId(u64::MAX);
 pub struct Undo {
     /// For the options of its plan.
     pub departures: Departures,
-    replay: Replay,
+    pub(crate) replay: Replay,
     /// The objects as they were.
     wanted: BTreeMap<Address, Value>,
     /// What the specification of today guards with `prevent_destroy`.
@@ -45,8 +46,8 @@ pub struct Undo {
     services: Arc<Services>,
 }
 
-impl Conversations for Undo {
-    fn begin(&self) -> Result<Box<dyn Specification>, Failure> {
+impl FrontEnd for Undo {
+    fn start(&self, _: &Purpose) -> Result<Box<dyn Conversation>, Failure> {
         Ok(Box::new(self.replay.clone()))
     }
 }
@@ -76,36 +77,35 @@ fn is_same_object(mut old: Record, mut new: Record) -> bool {
     old.object == new.object
 }
 
-impl Undo {
-    /// Providers are configured as the specification of today says. Call [`Undo::close`] at the end.
+impl Engine<'_> {
+    /// Prepares a rollback to the state before transaction `first`. Providers are configured from the current specification. Plan and
+    /// apply with the result as the front end, and call [`Undo::close`] at the end.
     ///
     /// # Errors
-    /// Where the specification or the history cannot be read.
-    pub async fn prepare(
-        today: &dyn Conversations,
-        providers: Arc<dyn Providers>,
-        state: &dyn StateView,
-        first: TransactionId,
-    ) -> Result<Self, Failure> {
-        let mut specification = today.begin()?;
-        let mut undo = Self {
+    /// If the specification or the history cannot be read.
+    pub async fn prepare_undo(&self, state: &dyn StateView, first: TransactionId) -> Result<Undo, Failure> {
+        let services = Services::new(&self.providers, &(Arc::new(Silent) as _));
+        let configuring = Configuring::new(self.front_end, state, &services);
+        let mut specification = configuring.start()?;
+        let mut undo = Undo {
             departures: Departures::default(),
             replay: Replay::new(specification.as_ref()),
             wanted: BTreeMap::new(),
             protected: HashSet::new(),
             warnings: Vec::new(),
-            services: Services::new(&providers, &(Arc::new(Silent) as _)),
+            services: Arc::clone(&services),
         };
         let read =
-            undo.survey(today, &mut specification, state).await.and_then(|()| undo.read_history(state, TransactionId(first.0.saturating_sub(1))));
+            undo.survey(configuring, &mut specification).await.and_then(|()| undo.read_history(state, TransactionId(first.0.saturating_sub(1))));
         if read.is_err() {
             undo.close().await;
         }
         read.map(|()| undo)
     }
+}
 
-    async fn survey(&mut self, today: &dyn Conversations, specification: &mut Box<dyn Specification>, state: &dyn StateView) -> Result<(), Failure> {
-        let configuring = Configuring { conversations: today, state, services: &self.services, demand: Demand::Nothing, reads_data: true };
+impl Undo {
+    async fn survey(&mut self, configuring: Configuring<'_>, specification: &mut Box<dyn Conversation>) -> Result<(), Failure> {
         let collect = |(instances, protected): &mut (Vec<_>, HashSet<_>), found| match found {
             Found::Instance(instance) if instance.config.is_wholly_known() => instances.push(instance),
             Found::Body(body) if body.meta.prevent_destroy => _ = protected.insert(body.address),

@@ -1,4 +1,4 @@
-//! Addresses: CUE paths of the structs that are resources.
+//! Addresses: the CUE paths that identify resources.
 
 use std::cmp::Ordering;
 use std::fmt;
@@ -7,19 +7,21 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-/// One step of an [`Address`]. The order is that of texts, quotes included, but for indexes: they come first, and are compared as numbers.
+use crate::label::{is_identifier, write_label};
+
+/// One step of an [`Address`]. Indexes sort first, as numbers. Labels sort as strings, including their quotes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Segment {
     /// An element of a list, from 0.
     Index(u64),
     /// A regular field, without quotes.
     Field(String),
-    /// A hidden field `_x`, with the import path of its package where that is another than the root's.
+    /// A hidden field `_x`, with the import path of its package if that is not the root's.
     Hidden(String, Option<String>),
 }
 
 impl Segment {
-    /// What the order goes by.
+    /// The sort key.
     fn key(&self) -> (u8, u64, &str, Option<&str>) {
         match self {
             Segment::Index(index) => (0, *index, "", None),
@@ -43,51 +45,24 @@ impl Ord for Segment {
 
 /// The CUE path of a resource, a data source, an ephemeral, a group or a provider instance: `pet`, `web."a-b"`, `servers[0]`, `note._pet`.
 ///
-/// The text is canonical: equal addresses have equal texts. The order is by segment, and list indexes are compared as numbers.
+/// The string form is canonical, so equal addresses have equal strings. Addresses sort by segment, and list indexes sort as numbers.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Address(Arc<str>);
 
-/// A text that is no address.
+/// A string that is not an address.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{text:?} is not an address: {reason}; an address is a CUE path such as web.server, web.\"a-b\" or servers[0]")]
 pub struct AddressError {
-    /// The text, cut.
+    /// The string, truncated.
     pub text: String,
     /// What is wrong with it.
     pub reason: &'static str,
 }
 
-/// The largest number of segments.
+/// The maximum number of segments.
 const MAX_SEGMENTS: usize = 256;
 
-fn is_identifier(text: &str) -> bool {
-    let mut chars = text.chars();
-    let body = |c: char| c == '_' || c == '$' || c.is_alphanumeric();
-    matches!(chars.next(), Some(c) if body(c) && !c.is_numeric()) && chars.all(body) && !text.starts_with('_')
-}
-
-/// Writes a label as a CUE path does: bare where it is an identifier, else quoted.
-pub(crate) fn write_label(f: &mut fmt::Formatter<'_>, label: &str) -> fmt::Result {
-    use fmt::Write as _;
-    if is_identifier(label) {
-        return f.write_str(label);
-    }
-    f.write_char('"')?;
-    for c in label.chars() {
-        match c {
-            '"' => f.write_str("\\\"")?,
-            '\\' => f.write_str("\\\\")?,
-            '\n' => f.write_str("\\n")?,
-            '\t' => f.write_str("\\t")?,
-            '\r' => f.write_str("\\r")?,
-            c if c.is_control() => write!(f, "\\u{:04x}", c as u32)?,
-            c => f.write_char(c)?,
-        }
-    }
-    f.write_char('"')
-}
-
-/// Segments behind an address, or without one.
+/// Displays segments, optionally after an address.
 struct Segments<'a>(Option<&'a Address>, &'a [Segment]);
 
 impl fmt::Display for Segments<'_> {
@@ -109,10 +84,10 @@ impl fmt::Display for Segments<'_> {
 }
 
 impl Address {
-    /// From segments, at least one.
+    /// Builds an address from one or more segments.
     ///
     /// # Errors
-    /// Where there is none, or too many.
+    /// If there are no segments, or too many.
     pub fn from_segments(segments: &[Segment]) -> Result<Self, AddressError> {
         let text = Segments(None, segments).to_string();
         if segments.is_empty() || segments.len() > MAX_SEGMENTS {
@@ -122,12 +97,12 @@ impl Address {
         Ok(Self(text.into()))
     }
 
-    /// The address of what is directly below.
+    /// The address of a direct child.
     pub fn below(&self, segment: &Segment) -> Self {
         Self(Segments(Some(self), std::slice::from_ref(segment)).to_string().into())
     }
 
-    /// The canonical text.
+    /// The canonical string.
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -145,7 +120,7 @@ impl Address {
         }
     }
 
-    /// `self` with the prefix `from` replaced by `to`; `None` where `from` does not contain it.
+    /// `self` with the prefix `from` replaced by `to`, or `None` if `from` does not contain it.
     pub fn rebase(&self, from: &Address, to: &Address) -> Option<Address> {
         if !from.contains(self) {
             return None;
@@ -154,7 +129,7 @@ impl Address {
     }
 }
 
-/// Whether a text is canonical as it stands: ASCII identifiers and indexes. Most are, and need no segments.
+/// Whether a string consists only of ASCII identifiers and indexes, and so is already canonical. Most are, and need no parsing.
 fn is_plain(mut rest: &[u8]) -> bool {
     let mut segments = 0;
     loop {
@@ -181,8 +156,8 @@ fn is_plain(mut rest: &[u8]) -> bool {
     }
 }
 
-/// Compares two different texts by the first place where they differ, without their segments. `None` where there are quotes or packages,
-/// which may hold separators.
+/// Compares two different addresses at their first difference, without parsing them. Returns `None` if either has quotes or a package, which
+/// may contain separators.
 fn compare(one: &str, other: &str) -> Option<Ordering> {
     let (one, other) = (one.as_bytes(), other.as_bytes());
     if one.iter().chain(other).any(|b| matches!(b, b'"' | b'(')) {
@@ -214,9 +189,9 @@ fn parse(text: &str) -> Result<Vec<Segment>, &'static str> {
         if let Some(after) = rest.strip_prefix('[') {
             let (digits, after) = after.split_once(']').ok_or("a bracket is not closed")?;
             if !digits.bytes().all(|b| b.is_ascii_digit()) || (digits.len() > 1 && digits.starts_with('0')) {
-                return Err("an index is a number from 0");
+                return Err("an index must be a non-negative integer");
             }
-            segments.push(Segment::Index(digits.parse().map_err(|_| "an index is a number from 0")?));
+            segments.push(Segment::Index(digits.parse().map_err(|_| "an index must be a non-negative integer")?));
             rest = after;
             continue;
         }
@@ -248,7 +223,7 @@ fn parse_label(rest: &str) -> Result<(Segment, &str), &'static str> {
         let segment = if name.starts_with('_') { Segment::Hidden(name.to_owned(), None) } else { Segment::Field(name.to_owned()) };
         return Ok((segment, after));
     }
-    Err("a label that is no identifier stands in double quotes")
+    Err("a label that is not an identifier must be in double quotes")
 }
 
 fn unquote(quoted: &str) -> Result<(String, &str), &'static str> {
@@ -267,7 +242,7 @@ fn unquote(quoted: &str) -> Result<(String, &str), &'static str> {
                     let code = u32::from_str_radix(&digits, 16).ok().and_then(char::from_u32);
                     name.push(code.ok_or("\\u takes four hexadecimal digits")?);
                 }
-                _ => return Err("an escape in a quoted label is unknown"),
+                _ => return Err("a quoted label has an unknown escape sequence"),
             },
             c => name.push(c),
         }

@@ -1,15 +1,16 @@
-//! Capabilities: what a component needs, what the operator approved, and what one provider instance is allowed.
+//! Capabilities: what a component needs, what the operator approved, and what one provider instance is allowed to do.
 //!
-//! Three words: *needs* are stated by the component in its manifest, *grants* were approved and stand in the lock file, and an
-//! [`Allow`] is what `$allow` on an instance says. What an instance may really do is [`Allow::effective`]; nothing else is asked.
-//! Kept true here: everything is normalised when it is made (paths, hosts, order), so that equal sets have equal texts;
-//! nothing is granted by default. The rules for requests are pure functions, which the host enforces and the SDK's test harness shares.
-//! Symlinks are left to the host, since only the opened directory can judge them.
+//! A component declares its *needs* in its manifest. *Grants* have been approved and are stored in the lock file. An [`Allow`] is the
+//! `$allow` field of an instance. [`Allow::effective`] alone determines what an instance may actually do.
 //!
-//! The one wildcard among hosts is `*.example.com`. It is sound because DNS delegates by suffix: every name below a domain is handed
-//! out by the domain's owner, so the approval still names one party. It matches whole labels, never an address or a top-level
-//! domain, and each name's address is checked on its own. An owner may lend names to anybody, as object stores do; so only a
-//! component's manifest can introduce a wildcard, and the operator sees it.
+//! Nothing is granted by default. Paths, hosts and their order are normalised on construction, so equal sets have equal strings. The rules
+//! for requests are pure functions, which the host enforces and the SDK's test harness shares. Symlinks are left to the host, since they can
+//! only be checked against an open directory.
+//!
+//! The only wildcard for hosts is `*.example.com`. It is sound because DNS delegates by suffix: the owner of a domain controls every name
+//! below it, so the approval still names a single party. It matches whole labels, never an IP address or a top-level domain, and the address
+//! of each name is checked separately. An owner may let anybody have a name, as object stores do, so only a component's manifest can
+//! introduce a wildcard, and the operator sees it.
 
 use std::fmt;
 
@@ -35,7 +36,7 @@ pub use set::{Capabilities, Grants, Needs};
 pub enum Capability {
     /// Files below a directory.
     Fs(FileGrant),
-    /// A host.
+    /// A network host.
     Net(Host),
     /// An environment variable.
     Env(Variable),
@@ -45,16 +46,16 @@ pub enum Capability {
     Random,
     /// A request that counts as a read.
     Read(ReadRule),
-    /// A proxy that the environment names.
+    /// A proxy that is set in the environment.
     Proxy(Host),
-    /// That pravo reads a kubeconfig for it. Each cluster is approved on its own.
+    /// Lets pravo read a kubeconfig for the provider. Each cluster is approved separately.
     Kubeconfig,
     /// A Kubernetes cluster.
     Cluster(Box<Cluster>),
 }
 
 impl Capability {
-    /// What to write on a provider instance to ask for it.
+    /// What to write on a provider instance to request this capability.
     pub fn allow_text(&self) -> String {
         match self {
             Capability::Fs(grant) => format!("$allow: fs: [{{path: {:?}, access: \"{}\"}}]", grant.path.as_str(), grant.access),

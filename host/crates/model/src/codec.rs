@@ -1,4 +1,4 @@
-//! What the codecs of values share: bounds, errors with a path, the normal form of texts.
+//! What the value codecs share: limits, errors with a path, and string normalisation.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -7,14 +7,14 @@ use unicode_normalization::{UnicodeNormalization, is_nfc_quick};
 
 use crate::{Entries, Name, Path, PathStep, Type, Value};
 
-/// Bounds of decoding bytes that come from outside.
+/// Limits for decoding untrusted bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// The largest number of bytes.
+    /// The maximum number of bytes.
     pub bytes: usize,
-    /// The deepest nesting.
+    /// The maximum nesting depth.
     pub depth: usize,
-    /// The largest number of values, inner ones counted.
+    /// The maximum number of values, including nested ones.
     pub count: usize,
 }
 
@@ -24,14 +24,14 @@ impl Default for Limits {
     }
 }
 
-/// The deepest nesting that any codec here writes, and by default reads.
+/// The maximum nesting depth that any codec writes and, by default, reads.
 pub const MAX_DEPTH: usize = 64;
 
-/// A value that cannot be encoded, or bytes that are no value of the type.
+/// A value that cannot be encoded, or bytes that are not a value of the expected type.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}{problem}", place(.path))]
 pub struct CodecError {
-    /// Where in the value; the root for the whole.
+    /// The position in the value. The root path means the whole value.
     pub path: Path,
     /// What is wrong, on one line.
     pub problem: String,
@@ -46,14 +46,14 @@ impl CodecError {
         Self { path: Path::root(), problem: problem.into() }
     }
 
-    /// The error seen from one level above.
+    /// Prepends a step to the path.
     pub(crate) fn below(mut self, step: PathStep) -> Self {
         self.path.0.insert(0, step);
         self
     }
 }
 
-/// A text in Unicode's normalisation form C: the form of Terraform's protocol. The codecs themselves keep texts as they are.
+/// A string in Unicode normalisation form C, which Terraform's protocol uses. The codecs themselves do not normalise.
 pub fn normalized(text: &str) -> Cow<'_, str> {
     if text.is_ascii() {
         return Cow::Borrowed(text);
@@ -64,28 +64,28 @@ pub fn normalized(text: &str) -> Cow<'_, str> {
     }
 }
 
-/// Goes through the attributes of an object type in their order, each with its value, null where it has none.
+/// Visits the attributes of an object type in order, each with its value, or with null if it has none.
 ///
 /// # Errors
-/// Where `each` fails, and where the object has an entry that is no attribute of the type.
+/// If `each` fails, or the object has an entry that is not an attribute of the type.
 pub(crate) fn attributes<'a>(
     entries: &'a Entries,
     kinds: &'a BTreeMap<Name, Type>,
     mut each: impl FnMut(&'a Name, &'a Value, &'a Type) -> Result<(), CodecError>,
 ) -> Result<(), CodecError> {
-    // Both come in the same order.
+    // Both are sorted the same way.
     let mut set = entries.iter().peekable();
     for (name, kind) in kinds {
         let value = set.next_if(|(set, _)| *set == name).map_or(&Value::Null, |(_, value)| value);
         each(name, value, kind).map_err(|error| error.below(PathStep::Attribute(name.clone())))?;
     }
     match set.next() {
-        Some((name, _)) => Err(CodecError::new(format!("{} is no attribute of the type", excerpt(name)))),
+        Some((name, _)) => Err(CodecError::new(format!("{} is not an attribute of the type", excerpt(name)))),
         None => Ok(()),
     }
 }
 
-/// At most 60 characters of a foreign text, escaped, for messages.
+/// At most 60 characters of an untrusted string, escaped, for messages.
 pub(crate) fn excerpt(text: &str) -> String {
     let short: String = text.chars().take(60).collect();
     let dots = if short.len() < text.len() { "…" } else { "" };

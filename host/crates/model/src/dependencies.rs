@@ -1,9 +1,9 @@
-//! What something depends on: a set of addresses, of which many share what they have in common.
+//! Sets of addresses that share their common parts, used for dependencies.
 //!
-//! Few addresses are a sorted list. More of them are a [`Junction`]: parted by the bits of their hashes into halves that are such sets
-//! again. The same addresses make the same junctions, however they came together, and what two sets have in common stands behind the same
-//! ones. Where 5,000 resources read the names of 5,000 others, all of them depend on one junction, and that on the others: the graph, the
-//! steps of a plan and the state have 10,000 edges, not 25 million.
+//! A small set is a sorted list. A larger one is a [`Junction`], which splits the addresses by the bits of their hashes into two halves that
+//! are again such sets. The same addresses always produce the same junctions, so two sets share the junctions for what they have in common.
+//! If 5,000 resources read the names of 5,000 others, they all depend on one junction, which depends on the others. The graph, the steps of a
+//! plan and the state then have 10,000 edges instead of 25 million.
 
 use std::collections::HashSet;
 use std::fmt;
@@ -13,24 +13,24 @@ use serde::{Deserialize, Serialize};
 
 use crate::Address;
 
-/// How many addresses need no junction.
+/// The largest set that does not need a junction.
 pub const FEW: usize = 16;
 
-/// Bits of the hash of an address.
+/// The number of bits in the hash of an address.
 const BITS: u32 = u64::BITS;
 
-/// What something depends on, without repetition.
+/// The set of addresses that something depends on.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Dependencies(Set);
 
 #[derive(Clone, PartialEq, Eq)]
 enum Set {
-    /// In the order of their texts.
+    /// Sorted as strings.
     Few(Arc<[Address]>),
     Many(Arc<Junction>),
 }
 
-/// More than [`FEW`] addresses, which many may depend on.
+/// A set of more than [`FEW`] addresses, which many resources can share.
 #[derive(Clone)]
 pub struct Junction {
     id: JunctionId,
@@ -38,17 +38,17 @@ pub struct Junction {
     halves: [Dependencies; 2],
 }
 
-/// What a junction is known by: a hash of its addresses.
+/// Identifies a junction. It is a hash of its addresses.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct JunctionId(pub [u8; 16]);
 
-/// How the addresses of a set are kept.
+/// The representation of a set.
 #[derive(Clone, Copy, Debug)]
 pub enum Parts<'a> {
-    /// On their own, in the order of their texts.
+    /// A plain list, sorted as strings.
     Addresses(&'a [Address]),
-    /// Behind a junction.
+    /// A junction.
     Junction(&'a Arc<Junction>),
 }
 
@@ -61,12 +61,12 @@ impl PartialEq for Junction {
 impl Eq for Junction {}
 
 impl Junction {
-    /// What it is known by.
+    /// Its id.
     pub fn id(&self) -> JunctionId {
         self.id
     }
 
-    /// What it leads to: itself it stands for all of it.
+    /// The two sets that it consists of.
     pub fn halves(&self) -> &[Dependencies; 2] {
         &self.halves
     }
@@ -78,14 +78,14 @@ fn short(hasher: &blake3::Hasher) -> [u8; 16] {
     short
 }
 
-/// The hash that says where an address belongs.
+/// The hash that determines an address's position in the tree.
 fn place(address: &Address) -> u64 {
     let mut hash = [0; 8];
     blake3::Hasher::new().update(address.as_str().as_bytes()).finalize_xof().fill(&mut hash);
     u64::from_be_bytes(hash)
 }
 
-/// Which half a place belongs to at a depth.
+/// The half that a hash belongs to at a depth.
 fn side(place: u64, depth: u32) -> usize {
     (place >> (BITS - 1 - depth.min(BITS - 1)) & 1) as usize
 }
@@ -94,14 +94,14 @@ fn is_in(addresses: &[Address], address: &Address) -> bool {
     addresses.binary_search_by(|other| other.as_str().cmp(address.as_str())).is_ok()
 }
 
-/// Parts addresses that are in order.
+/// Splits sorted addresses into two halves.
 fn parted(addresses: &[Address], depth: u32) -> [Vec<Address>; 2] {
     let (right, left) = addresses.iter().cloned().partition(|address| side(place(address), depth) == 1);
     [left, right]
 }
 
 impl Dependencies {
-    /// Of addresses in the order of their texts, without repetition.
+    /// Builds a set from addresses that are sorted as strings and have no duplicates.
     fn of(addresses: Vec<Address>, depth: u32) -> Self {
         if addresses.len() <= FEW || depth >= BITS {
             return Self(Set::Few(addresses.into()));
@@ -109,7 +109,7 @@ impl Dependencies {
         Self::joined(parted(&addresses, depth).map(|half| Self::of(half, depth + 1)))
     }
 
-    /// Two halves in one.
+    /// Joins two halves.
     pub fn joined(halves: [Self; 2]) -> Self {
         let length = halves.iter().map(Self::len).sum();
         if let [Self(Set::Few(one)), Self(Set::Few(other))] = &halves
@@ -141,7 +141,7 @@ impl Dependencies {
         }
     }
 
-    /// How the addresses are kept.
+    /// Its representation.
     pub fn parts(&self) -> Parts<'_> {
         match &self.0 {
             Set::Few(addresses) => Parts::Addresses(addresses),
@@ -149,7 +149,7 @@ impl Dependencies {
         }
     }
 
-    /// How many addresses there are.
+    /// The number of addresses.
     pub fn len(&self) -> usize {
         match &self.0 {
             Set::Few(addresses) => addresses.len(),
@@ -157,12 +157,12 @@ impl Dependencies {
         }
     }
 
-    /// Whether there is none.
+    /// Whether it is empty.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
-    /// Whether an address is among them.
+    /// Whether it contains an address.
     pub fn contains(&self, address: &Address) -> bool {
         let (mut at, mut place, mut depth) = (self, None, 0);
         loop {
@@ -178,7 +178,7 @@ impl Dependencies {
         }
     }
 
-    /// The addresses of both. What they have in common stays shared.
+    /// The union of two sets. Their common parts stay shared.
     #[must_use]
     pub fn union(&self, other: &Self) -> Self {
         self.union_at(other, 0)
@@ -201,12 +201,12 @@ impl Dependencies {
         }
         let ([left, right], [other_left, other_right]) = (self.halves(depth), other.halves(depth));
         let halves = [left.union_at(&other_left, depth + 1), right.union_at(&other_right, depth + 1)];
-        // What adds nothing leaves what is shared.
+        // If one side adds nothing, reuse the other so that it stays shared.
         let is = |set: &Self| matches!(&set.0, Set::Many(junction) if junction.halves == halves);
         [self, other].into_iter().find(|set| is(set)).cloned().unwrap_or_else(|| Self::joined(halves))
     }
 
-    /// All but one.
+    /// The set without one address.
     #[must_use]
     pub fn without(&self, address: &Address) -> Self {
         if self.contains(address) { self.without_at(address, place(address), 0) } else { self.clone() }
@@ -225,13 +225,13 @@ impl Dependencies {
         }
     }
 
-    /// The same with another address in the place of one of them.
+    /// The set with one address replaced by another.
     #[must_use]
     pub fn renamed(&self, from: &Address, to: &Address) -> Self {
         if self.contains(from) { self.without(from).union(&[to.clone()].into_iter().collect()) } else { self.clone() }
     }
 
-    /// The addresses that are not in another set. What both have in common costs nothing.
+    /// The addresses that are not in another set. Shared parts are skipped without being visited.
     pub fn difference(&self, other: &Self) -> Vec<Address> {
         let mut found = Vec::new();
         self.difference_at(other, 0, &mut found);
@@ -253,13 +253,12 @@ impl Dependencies {
         }
     }
 
-    /// The addresses, in no order that means anything.
+    /// The addresses, in no particular order.
     pub fn iter(&self) -> impl Iterator<Item = &Address> {
         self.unseen(&mut HashSet::new()).into_iter()
     }
 
-    /// The addresses but for those behind junctions that were gone through before: whoever goes through all sets of a graph comes by
-    /// each of its edges once.
+    /// The addresses, except those in junctions that are already in `seen`. A traversal of all sets in a graph thus visits each edge once.
     pub fn unseen(&self, seen: &mut HashSet<JunctionId>) -> Vec<&Address> {
         let mut found = Vec::new();
         let mut open = vec![self];
@@ -273,7 +272,7 @@ impl Dependencies {
         found
     }
 
-    /// The addresses in the order of their texts.
+    /// The addresses, sorted as strings.
     pub fn sorted(&self) -> Vec<Address> {
         let mut addresses: Vec<Address> = self.iter().cloned().collect();
         addresses.sort_unstable_by(|a, b| a.as_str().cmp(b.as_str()));
@@ -317,7 +316,7 @@ impl fmt::Debug for Junction {
     }
 }
 
-/// `=` and hexadecimal digits: no address is written so.
+/// `=` followed by hexadecimal digits, which is never a valid address.
 impl fmt::Display for JunctionId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("=")?;
@@ -370,7 +369,7 @@ mod tests {
             let plain = |indexes: &BTreeSet<u32>| indexes.iter().copied().map(address).collect::<BTreeSet<Address>>();
             prop_assert_eq!((a.len(), a.contains(&address(index))), (one.len(), one.contains(&index)));
             prop_assert_eq!(a.iter().cloned().collect::<BTreeSet<_>>(), plain(&one));
-            // Whatever way leads to the same addresses, the sets are the same, down to their junctions.
+            // Sets with the same addresses are identical, down to their junctions, however they were built.
             prop_assert_eq!(a.union(&b), set(&one.union(&other).copied().collect()));
             let mut rest = one.clone();
             rest.remove(&index);

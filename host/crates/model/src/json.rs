@@ -1,8 +1,7 @@
-//! Values as JSON: the form in which records are stored and old states are read (plugin protocol, JSON values).
+//! Values as JSON, in the form that Terraform's plugin protocol uses. Records are stored this way.
 //!
-//! Kept true here: numbers are exact at any size (JSON text to [`Number`] and back, never through a binary float), texts
-//! are kept byte for byte, sets in canonical order. Unknown has no JSON form: it is an error.
-//! The types of the protocol have a JSON form of their own, [`encode_type`].
+//! Numbers are exact at any size: they go from JSON to [`Number`] and back without passing through a float. Strings are kept byte for byte,
+//! and sets are in canonical order. An unknown has no JSON form, and is an error. Types have their own JSON form: see [`encode_type`].
 
 mod types;
 
@@ -16,46 +15,46 @@ use crate::{Name, Number, PathStep, Type, Value};
 pub(crate) use types::Spelled;
 pub use types::{decode_type, decode_type_bytes, encode_type};
 
-/// A value as JSON text. Attributes that are null are left out: wide objects of which little is set are small.
+/// Encodes a value as JSON. Null attributes are left out, which keeps wide but mostly unset objects small.
 ///
 /// # Errors
-/// Where something is unknown, does not fit the type or is nested too deep.
+/// If something is unknown, does not match the type or is nested too deeply.
 pub fn encode_bytes(value: &Value, kind: &Type) -> Result<Vec<u8>, CodecError> {
     let mut text = Vec::new();
     put(&mut text, value, kind, 0)?;
     Ok(text)
 }
 
-/// A value of a type from JSON. As lenient as the protocol asks: a text where a number or a truth value stands, numbers and
-/// truth values from their texts, null for what is missing in an object. An attribute that the type does not have is an error.
+/// Decodes JSON as a value of a type. It is as lenient as the protocol requires: numbers and booleans convert to and from strings, and a
+/// missing attribute is null. An attribute that the type does not have is an error.
 ///
 /// # Errors
-/// Where the JSON is no value of the type.
+/// If the JSON is not a value of the type.
 pub fn decode(json: &Json, kind: &Type) -> Result<Value, CodecError> {
     decode_at(json, kind, 0)
 }
 
-/// As [`decode`], from text.
+/// Like [`decode`], but from bytes.
 ///
 /// # Errors
-/// As [`decode`], and where the text is no JSON.
+/// As for [`decode`], and if the bytes are not JSON.
 pub fn decode_bytes(text: &[u8], kind: &Type) -> Result<Value, CodecError> {
     let json = parse(text).map_err(|error| CodecError::new(format!("not JSON: {error}")))?;
     decode(&json, kind)
 }
 
-/// Parses JSON whose keys users choose. `serde_json::from_slice` would take a key such as `$serde_json::private::Number` for one of
-/// its internal markers.
+/// Parses JSON whose keys users choose. `serde_json::from_slice` would mistake a key such as `$serde_json::private::Number` for one of its
+/// internal markers.
 ///
 /// # Errors
-/// Where the text is no JSON, or nested too deep.
+/// If the bytes are not JSON, or are nested too deeply.
 pub fn parse(text: &[u8]) -> serde_json::Result<Json> {
     parse_at(std::str::from_utf8(text).map_err(serde::de::Error::custom)?, 0)
 }
 
 fn parse_at(text: &str, depth: usize) -> serde_json::Result<Json> {
     if depth > 2 * MAX_DEPTH {
-        return Err(serde::de::Error::custom("nested too deep"));
+        return Err(serde::de::Error::custom("nested too deeply"));
     }
     // Every marker starts with `$s`, and either character may be escaped.
     let may_hold_marker = (text.contains('$') || text.contains('\\')) && ["\"$s", "\"$\\", "\"\\u0024"].iter().any(|start| text.contains(start));
@@ -73,7 +72,7 @@ fn put(out: &mut Vec<u8>, value: &Value, kind: &Type, depth: usize) -> Result<()
     check_depth(depth)?;
     match (value, kind) {
         (Value::Null, _) => out.extend(b"null"),
-        (Value::Unknown, _) => return Err(CodecError::new("a value that is not known cannot be stored")),
+        (Value::Unknown, _) => return Err(CodecError::new("an unknown value cannot be stored")),
         (value, Type::Dynamic) => {
             let implied = Type::implied(value);
             out.extend(b"{\"value\":");
@@ -166,7 +165,7 @@ fn decode_at(json: &Json, kind: &Type, depth: usize) -> Result<Value, CodecError
             Ok(Value::Map(entries.collect::<Result<_, _>>()?))
         }
         (Json::Object(entries), Type::Object(kinds)) => decode_object(entries, kinds, depth),
-        _ => Err(CodecError::new(format!("a {kind} is required, here is {}", describe(json)))),
+        _ => Err(CodecError::new(format!("expected {kind}, found {}", describe(json)))),
     }
 }
 
@@ -180,7 +179,7 @@ fn decode_elements<'a>(elements: &[Json], kind: impl Fn(usize) -> &'a Type, dept
 
 fn decode_object(entries: &Map<String, Json>, kinds: &BTreeMap<Name, Type>, depth: usize) -> Result<Value, CodecError> {
     if let Some(name) = entries.keys().find(|name| !kinds.contains_key(name.as_str())) {
-        return Err(CodecError::new(format!("{} is no attribute of the type", excerpt(name))));
+        return Err(CodecError::new(format!("{} is not an attribute of the type", excerpt(name))));
     }
     let attributes = kinds.iter().map(|(name, kind)| {
         let value = match entries.get(name.as_str()) {
@@ -195,7 +194,7 @@ fn decode_object(entries: &Map<String, Json>, kinds: &BTreeMap<Name, Type>, dept
 fn decode_dynamic(json: &Json, depth: usize) -> Result<Value, CodecError> {
     let wrapped = json.as_object().and_then(|object| Some((object.get("value")?, object.get("type")?)));
     let Some((value, kind)) = wrapped else {
-        return Err(CodecError::new(format!("an object with value and type is required, here is {}", describe(json))));
+        return Err(CodecError::new(format!("expected an object with value and type, found {}", describe(json))));
     };
     decode_at(value, &decode_type(kind)?, depth + 1)
 }
@@ -208,9 +207,9 @@ fn parse_number(text: &str) -> Result<Value, CodecError> {
 fn describe(json: &Json) -> &'static str {
     match json {
         Json::Null => "null",
-        Json::Bool(_) => "a truth value",
+        Json::Bool(_) => "a boolean",
         Json::Number(_) => "a number",
-        Json::String(_) => "a text",
+        Json::String(_) => "a string",
         Json::Array(_) => "an array",
         Json::Object(_) => "an object",
     }
@@ -260,12 +259,9 @@ mod tests {
     fn what_does_not_fit_is_an_error_with_its_place() {
         let kind = object(&[("a", Type::List(Box::new(Type::Number)))]);
         let error = decode_bytes(b"{\"a\":[1,true]}", &kind).unwrap_err();
-        assert_eq!(error.to_string(), "a[1]: a number is required, here is a truth value");
-        assert_eq!(decode_bytes(b"{\"b\":1}", &kind).unwrap_err().to_string(), "\"b\" is no attribute of the type");
-        assert_eq!(
-            encode_bytes(&Value::object([("a", Value::Unknown)]), &kind).unwrap_err().to_string(),
-            "a: a value that is not known cannot be stored"
-        );
+        assert_eq!(error.to_string(), "a[1]: expected number, found a boolean");
+        assert_eq!(decode_bytes(b"{\"b\":1}", &kind).unwrap_err().to_string(), "\"b\" is not an attribute of the type");
+        assert_eq!(encode_bytes(&Value::object([("a", Value::Unknown)]), &kind).unwrap_err().to_string(), "a: an unknown value cannot be stored");
         assert!(decode_bytes(b"\"yes\"", &Type::Bool).is_err());
         assert!(decode_bytes(b"[", &Type::Bool).is_err());
     }
@@ -295,7 +291,7 @@ mod tests {
         for text in
             ["[]", r#"["object"]"#, r#"["object",1]"#, r#"["object",{},1]"#, r#"["object",{},[],[]]"#, r#"["set","bool",[]]"#, &lists(MAX_DEPTH + 1)]
         {
-            assert!(decode_type_bytes(text.as_bytes()).unwrap_err().problem.contains("is no type"), "{text}");
+            assert!(decode_type_bytes(text.as_bytes()).unwrap_err().problem.contains("is not a type"), "{text}");
             assert!(decode_type(&parse(text.as_bytes()).unwrap()).is_err(), "{text}");
         }
         assert!(decode_type_bytes(lists(100_000).as_bytes()).is_err() && decode_type_bytes(br#""bool" 1"#).is_err());

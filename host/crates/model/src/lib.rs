@@ -1,21 +1,51 @@
-//! What crosses pravo's borders: values, types, schemas, addresses, plans, records and the traits between the parts.
+//! The types and traits that pravo's crates share: values, schemas, addresses, plans and records.
 //!
-//! Kept true here: everything is plain data or an object-safe trait; whatever comes from outside is decoded with bounds
-//! on size, depth and count. Deliberately absent: input and output, CUE, wasmtime, gRPC, redb. The crate builds for
-//! `wasm32-wasip2` too, since the provider SDK shares the values and the codec.
+//! Everything here is plain data or an object-safe trait. Data from outside is decoded with limits on its size, depth and number of
+//! elements. The crate does no I/O and does not depend on CUE, wasmtime, gRPC or redb.
+//!
+//! The provider SDK uses it too, so it builds for `wasm32-wasip2`. Whatever only the host needs is behind the feature `host`, so that
+//! changing it does not rebuild the bundled providers.
+//!
+//! # Where to look
+//!
+//! | Question | Module |
+//! |---|---|
+//! | What is a value, and what type does it have? | [`value`], [`types`], [`number`], [`path`] |
+//! | How are values encoded for providers and for the state? | [`msgpack`], [`json`], [`codec`] |
+//! | Strings are compared exactly, so what happens if a provider normalises them? | `normal` |
+//! | What does a provider offer, and which parts are sensitive? | [`schema`] |
+//! | How is a provider called, and what may it return? | [`provider`], [`contract`] |
+//! | What may a provider access, and how much may it use? | [`capability`], [`limits`], [`reserved`] |
+//! | How does the engine talk to a specification? | `front_end`, `specification` |
+//! | What does a root configure? | `settings`, `refresh` |
+//! | How is a resource named, and how do thousands share their dependencies? | `address`, `dependencies` |
+//! | Where does an object live? | `location` |
+//! | What does a plan show, and what may reject it? | `plan`, `policy` |
+//! | What does the state hold? | `state` |
+//! | How is untrusted text displayed safely? | [`text`] |
+//! | What exists only to keep the released API working? | `compat` |
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
 
+#[cfg(feature = "host")]
 pub mod address;
 pub mod capability;
 pub mod codec;
+#[cfg(feature = "host")]
+mod compat;
 pub mod contract;
 #[cfg(feature = "host")]
 pub mod dependencies;
+#[cfg(feature = "host")]
+#[doc(hidden)]
+pub mod front_end;
 pub mod json;
+mod label;
 pub mod limits;
-pub mod location;
+#[cfg(feature = "host")]
+mod location;
 pub mod msgpack;
+#[cfg(feature = "host")]
 pub mod normal;
 pub mod number;
 pub mod path;
@@ -38,9 +68,15 @@ pub mod text;
 pub mod types;
 pub mod value;
 
+#[cfg(feature = "host")]
 pub use address::{Address, AddressError, Segment};
 #[cfg(feature = "host")]
+#[doc(hidden)]
+pub use compat::{AsConversation, AsSpecification};
+#[cfg(feature = "host")]
 pub use dependencies::{Dependencies, Junction, JunctionId};
+#[cfg(feature = "host")]
+#[doc(hidden)]
 pub use location::Location;
 pub use number::Number;
 pub use path::{Path, PathStep};

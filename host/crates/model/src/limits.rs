@@ -1,43 +1,43 @@
-//! What a provider may use up, and what is said when it wants more.
+//! Limits on the resources that a provider may use, and the error for exceeding one.
 //!
-//! Kept true here: a limit exists only in [`Limit`]'s table; each has a name, a default, an environment variable that changes it
-//! and one text for being exceeded, so that no limit is parsed without being enforced or enforced without being raisable.
+//! Every limit is defined in [`Limit`]'s table, with a name, a default and an environment variable that changes it. So no limit is parsed
+//! without being enforced, or enforced without a way to raise it.
 
 use std::fmt;
 use std::time::Duration;
 
-/// One limit. It counts per call of a provider, unless it names something else.
+/// One limit. It applies to each call of a provider, unless stated otherwise.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Limit {
     /// Bytes of all linear memories and tables of one instance together.
     Memory,
     /// Bytes of the call stack.
     Stack,
-    /// Processor time that a call really used.
+    /// The CPU time that a call actually used.
     CpuTime,
-    /// Time that a call takes, blocked host calls included.
+    /// The elapsed time of a call, including time blocked in host calls.
     WallClock,
-    /// Bytes that cross the border at once: a result, or the arguments of one host call, a file that is read, a response.
+    /// Bytes in a single transfer between host and provider: a result, the arguments of one host call, a file that is read, or a response.
     Transfer,
     /// Live handles of one instance.
     Handles,
     /// Bytes of log and progress text of a call.
     Log,
-    /// Log and progress lines a second; what comes faster is left out.
+    /// Log and progress lines per second. Any more are dropped.
     LogRate,
     /// Bytes that a call writes to files.
     Written,
-    /// Files and directories that a call makes.
+    /// Files and directories that a call creates.
     Files,
     /// Bytes of a component.
     Component,
-    /// Instances of one provider at the same time; further calls wait.
+    /// Concurrent instances of one provider. Further calls wait.
     Instances,
-    /// Time of one attempt of a request up to the end of its response, and of a credential's command.
+    /// The time for one attempt at a request, until the end of its response. It also applies to a command that prints a credential.
     RequestTime,
     /// Requests in flight to one host; further ones wait.
     Requests,
-    /// Requests a second to one host; further ones wait.
+    /// Requests per second to one host. Further ones wait.
     RequestRate,
 }
 
@@ -69,7 +69,7 @@ impl Limit {
         Limit::RequestRate,
     ];
 
-    /// Its name, as messages and the documentation have it.
+    /// Its name in messages and in the documentation.
     pub fn name(self) -> &'static str {
         self.row().0
     }
@@ -79,7 +79,7 @@ impl Limit {
         format!("PRAVO_LIMIT_{}", self.name().to_ascii_uppercase().replace('-', "_"))
     }
 
-    /// Name, unit, default (milliseconds for times), largest value.
+    /// Its name, unit, default (in milliseconds for durations) and maximum.
     fn row(self) -> (&'static str, Unit, u64, u64) {
         const MIB: u64 = 1 << 20;
         match self {
@@ -112,24 +112,24 @@ impl Default for Limits {
     }
 }
 
-/// A value that is none for a limit.
+/// An invalid value for a limit.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{variable} is {text:?}, which is no value for the limit {name}: {reason}")]
+#[error("{variable} is {text:?}, which is not a valid value for the limit {name}: {reason}")]
 pub struct LimitError {
     /// The environment variable.
     pub variable: String,
     /// The limit.
     pub name: &'static str,
-    /// What stood there.
+    /// The value of the variable.
     pub text: String,
     /// What is expected.
     pub reason: String,
 }
 
 impl Limits {
-    /// The value of a limit; milliseconds where it is a time.
+    /// The value of a limit, in milliseconds if it is a duration.
     pub fn get(&self, limit: Limit) -> u64 {
-        // The array has one place for every limit, in the order of the declaration.
+        // The array has one element for each limit, in declaration order.
         self.0.get(limit as usize).copied().unwrap_or_default()
     }
 
@@ -138,12 +138,12 @@ impl Limits {
         usize::try_from(self.get(limit)).unwrap_or(usize::MAX)
     }
 
-    /// A value as a time.
+    /// A value as a duration.
     pub fn time(&self, limit: Limit) -> Duration {
         Duration::from_millis(self.get(limit))
     }
 
-    /// The same limits with another value for one; milliseconds where it is a time. Values beyond what can be had are cut.
+    /// Changes one limit, given in milliseconds if it is a duration. A value above the maximum is clamped.
     #[must_use]
     pub fn with(mut self, limit: Limit, value: u64) -> Self {
         if let Some(place) = self.0.get_mut(limit as usize) {
@@ -152,7 +152,7 @@ impl Limits {
         self
     }
 
-    /// The limits of an apply whose type asks for so many seconds. Processor time grows by the same factor over its default.
+    /// The limits for an apply whose type requests a timeout of `seconds`. The CPU time grows by the same factor over its default.
     #[must_use]
     pub fn for_apply(self, seconds: Option<u64>) -> Self {
         let (.., usual, most) = Limit::WallClock.row();
@@ -161,16 +161,16 @@ impl Limits {
         self.with(Limit::WallClock, wall_clock).with(Limit::CpuTime, cpu_time)
     }
 
-    /// Bytes of a data source's result, which often holds the file or response that it read in several encodings.
+    /// The maximum size of a data source's result, which often holds the file or response that it read in several encodings.
     pub fn data_result(&self) -> usize {
         self.size(Limit::Transfer).saturating_mul(4)
     }
 
-    /// The defaults with what the variables `PRAVO_LIMIT_<NAME>` say: bytes with an optional `KiB`, `MiB` or `GiB`, times with
-    /// an optional `ms`, `s` (the default) or `m`.
+    /// The defaults, overridden by the `PRAVO_LIMIT_<NAME>` variables. Sizes take an optional `KiB`, `MiB` or `GiB`, and durations an
+    /// optional `ms`, `s` (the default) or `m`.
     ///
     /// # Errors
-    /// A variable that holds no such value, or that names no limit.
+    /// If a variable has an invalid value or is not the name of a limit.
     pub fn from_environment(variables: impl IntoIterator<Item = (String, String)>) -> Result<Self, LimitError> {
         let mut limits = Self::default();
         for (variable, text) in variables {
@@ -179,7 +179,7 @@ impl Limits {
             }
             let Some(limit) = Limit::ALL.into_iter().find(|limit| limit.variable() == variable) else {
                 let known: Vec<_> = Limit::ALL.iter().map(|limit| limit.name()).collect();
-                return Err(LimitError { variable, name: "?", text, reason: format!("there is no such limit; there are {}", known.join(", ")) });
+                return Err(LimitError { variable, name: "?", text, reason: format!("there is no such limit; the limits are {}", known.join(", ")) });
             };
             let value = parse(limit, &text).map_err(|reason| LimitError { variable, name: limit.name(), text, reason })?;
             limits = limits.with(limit, value);
@@ -187,7 +187,7 @@ impl Limits {
         Ok(limits)
     }
 
-    /// What is said when a provider exceeds a limit.
+    /// The error for a provider that exceeds a limit.
     pub fn exceeded(&self, limit: Limit) -> Exceeded {
         Exceeded { limit, value: self.get(limit) }
     }
@@ -213,7 +213,7 @@ fn parse(limit: Limit, text: &str) -> Result<u64, String> {
         Some(_) => Err(format!("from 1 to {}", show(unit, most))),
         None => Err(match unit {
             Unit::Bytes => "a number of bytes, such as 1048576, 512KiB or 64MiB".to_owned(),
-            Unit::Seconds => "a time, such as 30, 500ms, 30s or 5m".to_owned(),
+            Unit::Seconds => "a duration, such as 30, 500ms, 30s or 5m".to_owned(),
             Unit::Count => "a number".to_owned(),
         }),
     }
@@ -233,9 +233,9 @@ fn show(unit: Unit, value: u64) -> String {
 /// A limit that was exceeded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub struct Exceeded {
-    /// Which.
+    /// The limit.
     pub limit: Limit,
-    /// Its value; milliseconds where it is a time.
+    /// Its value, in milliseconds if it is a duration.
     pub value: u64,
 }
 

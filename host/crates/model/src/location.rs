@@ -13,10 +13,10 @@ pub struct Location {
     /// file supplies it.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub address: BTreeMap<String, String>,
-    /// What selects the credentials, such as `profile`. Two logins may reach one account, so these count only if the account is not known.
+    /// What selects the credentials, such as `profile`. Two logins may lead to the same account, so these count only if the account is not known.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub login: BTreeMap<String, String>,
-    /// The account or cluster as the service names it. Only a running provider can tell.
+    /// The account or cluster as the service names it. Only a running provider knows it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub account: Option<String>,
 }

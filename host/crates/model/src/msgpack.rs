@@ -1,8 +1,8 @@
-//! Values as MessagePack: what crosses the border to providers, components and binary ones alike (plugin protocol, msgpack values).
+//! Values as MessagePack, in the form that Terraform's plugin protocol uses. Both components and binary providers exchange values this way.
 //!
-//! Kept true here: every value is encoded against its [`Type`] in the one form that Terraform writes, and decoding never
-//! trusts a length: nothing is allocated beyond what the input's size allows, depth and count are bounded, repeated keys,
-//! trailing bytes and foreign extension types are errors. Refinements of unknowns are read and dropped, never written.
+//! Every value is encoded according to its [`Type`], exactly as Terraform writes it. Decoding never trusts a length: allocations are limited
+//! by the size of the input, and depth and count are limited too. Duplicate keys, trailing bytes and other extension types are errors.
+//! Refinements of unknowns are read and dropped, and never written.
 
 mod decode;
 mod encode;
@@ -13,7 +13,7 @@ pub use encode::encode;
 /// The extension type of an unknown with refinements.
 const REFINED_UNKNOWN: i8 = 12;
 
-/// The most bytes that the refinements of an unknown may have.
+/// The maximum size of the refinements of an unknown, in bytes.
 const MAX_REFINEMENTS: usize = 1024;
 
 #[cfg(test)]

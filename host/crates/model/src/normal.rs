@@ -1,7 +1,7 @@
-//! The normal form in which Terraform compares values: text in Unicode's form C, and a binary float as its shortest decimal.
+//! The normal form in which Terraform compares values: strings in Unicode form C, and a float as its shortest decimal.
 //!
-//! The rest of pravo compares exactly. So requests are normalised, and where an answer repeats a part of its request, that part gets
-//! its original spelling back.
+//! The rest of pravo compares values exactly. So requests are normalised, and any part of a response that repeats its request gets the
+//! original spelling back.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -20,10 +20,10 @@ pub fn is_normal(value: &Value) -> bool {
     }
 }
 
-/// A value in the normal form.
+/// Converts a value to the normal form.
 ///
 /// # Errors
-/// Where two keys of a map become one.
+/// If two keys of a map become equal.
 pub fn normalize<'a>(value: &'a Value, kind: &Type) -> Result<Cow<'a, Value>, String> {
     if is_normal(value) {
         return Ok(Cow::Borrowed(value));
@@ -39,7 +39,7 @@ pub fn normalize<'a>(value: &'a Value, kind: &Type) -> Result<Cow<'a, Value>, St
             let mut normal = BTreeMap::new();
             for (key, value) in entries {
                 if normal.insert(Name::new(normalized(key)), normalize(value, entry_type(kind, key))?.into_owned()).is_some() {
-                    return Err(format!("the key {key:?} is there twice, in spellings that Unicode treats as equal"));
+                    return Err(format!("the key {key:?} appears twice, in spellings that Unicode treats as equal"));
                 }
             }
             Value::object(normal)
@@ -48,7 +48,7 @@ pub fn normalize<'a>(value: &'a Value, kind: &Type) -> Result<Cow<'a, Value>, St
     }))
 }
 
-/// Gives the parts of a normal answer the spelling that they have in the first of the `sent` values that equals them.
+/// Restores the spelling in a normalised response. Each part is spelled as in the first of the `sent` values that equals it.
 pub fn respell(answer: Value, kind: &Type, sent: &[&Value]) -> Value {
     if sent.iter().all(|value| is_normal(value)) {
         return answer;
@@ -76,7 +76,7 @@ pub fn respell(answer: Value, kind: &Type, sent: &[&Value]) -> Value {
 fn respell_elements(elements: Vec<Value>, kind: &Type, sent: &[&Value]) -> Value {
     let lists = sent.iter().filter_map(|value| value.as_list());
     if let Type::Set(element_type) = kind {
-        // Sets have no positions: an element may stem from any that was sent.
+        // Sets have no positions, so an element may come from any element that was sent.
         let sent: Vec<&Value> = lists.flatten().filter(|element| !is_normal(element)).collect();
         return Value::set(elements.into_iter().map(|element| respell(element, element_type, &sent)).collect());
     }
@@ -84,7 +84,7 @@ fn respell_elements(elements: Vec<Value>, kind: &Type, sent: &[&Value]) -> Value
     Value::List(elements.into_iter().enumerate().map(|(index, element)| respell(element, element_type(kind, index), &sent_at(index))).collect())
 }
 
-/// 0.1 for the binary float that is nearest to it; `None` for a number that is no such float or is already that short.
+/// The shortest decimal for a float, such as 0.1 for the float nearest to it. `None` if the number is not a float or is already that short.
 fn shortest(number: &Number) -> Option<Number> {
     if number.is_integer() {
         return None;
@@ -98,7 +98,7 @@ fn collection(kind: &Type, elements: Vec<Value>) -> Value {
     if matches!(kind, Type::Set(_)) { Value::set(elements) } else { Value::List(elements) }
 }
 
-/// The type of an element; dynamic where the type does not say.
+/// The type of an element, or dynamic if the type does not specify one.
 pub fn element_type(kind: &Type, index: usize) -> &Type {
     match kind {
         Type::List(element) | Type::Set(element) => element,
@@ -107,7 +107,7 @@ pub fn element_type(kind: &Type, index: usize) -> &Type {
     }
 }
 
-/// The type of an entry; dynamic where the type does not say.
+/// The type of an entry, or dynamic if the type does not specify one.
 pub fn entry_type<'a>(kind: &'a Type, key: &str) -> &'a Type {
     match kind {
         Type::Map(element) => element,

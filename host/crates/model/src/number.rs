@@ -8,8 +8,8 @@ use std::str::FromStr;
 use bigdecimal::BigDecimal;
 use num_traits::ToPrimitive;
 
-/// A number of any size and precision, exact: Terraform's `number`. Equal numbers are equal whatever their spelling
-/// (`1.0` is `1`); equality, order and hash agree.
+/// An exact number of any size and precision, like Terraform's `number`. Spelling does not matter (`1.0` equals `1`), and equality, ordering
+/// and hashing agree.
 #[derive(Clone, Debug, Eq)]
 pub struct Number(Form);
 
@@ -18,17 +18,17 @@ enum Form {
     Integer(i64),
     /// Normalised, and not an integer that fits `i64`.
     Decimal(BigDecimal),
-    /// A number in one of the other forms, and how many digits are shown behind its point.
+    /// A number in one of the other forms, and how many decimal places to show.
     Padded(Box<Number>, u16),
 }
 
-/// The largest absolute exponent that a text may have: `1e999999999` must not ask for memory.
+/// The largest absolute exponent that is parsed, so that `1e999999999` cannot exhaust memory.
 const MAX_EXPONENT: u64 = 10_000;
 
-/// The longest text that is read as a number: reading takes the square of the length.
+/// The longest string that is parsed as a number. Parsing takes quadratic time.
 const MAX_LENGTH: usize = 1 << 17;
 
-/// A text that is no number, or one out of bounds.
+/// A string that is not a number, or is out of range.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0:?} is not a number")]
 pub struct NumberError(pub String);
@@ -45,15 +45,15 @@ impl Number {
         Self(Form::Decimal(decimal))
     }
 
-    /// The same within bounds: `None` where the number, written out, has a digit more than 10,000 places away from the units.
+    /// Like [`Number::from_decimal`], but returns `None` if the number has a digit more than 10,000 places from the decimal point.
     pub fn bounded(decimal: BigDecimal) -> Option<Self> {
         let (digits, scale) = decimal.as_bigint_and_scale();
-        // Counting digits is slow for many; a digit takes less than four bits.
+        // Counting many digits is slow, so this uses the fact that a digit takes fewer than four bits.
         let is_short = digits.bits() <= 8 * MAX_EXPONENT && scale.unsigned_abs() <= MAX_EXPONENT;
         (is_short && decimal.digits().saturating_add_signed(-scale) <= MAX_EXPONENT + 1).then(|| Self::from_decimal(decimal))
     }
 
-    /// The same number, shown with zeros up to so many digits behind the point: `1.0` for 1. For output only.
+    /// The same number, padded with zeros to `places` decimal places, such as `1.0` for 1. For output only.
     #[must_use]
     pub fn with_decimal_places(&self, places: u16) -> Self {
         Self(Form::Padded(Box::new(self.unpadded().clone()), places))
@@ -131,7 +131,7 @@ impl FromStr for Number {
 }
 
 impl fmt::Display for Number {
-    /// Plain decimal, no exponent, no trailing zeros unless they were asked for.
+    /// Plain decimal, no exponent, no trailing zeros unless they were requested.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.0 {
             Form::Integer(integer) => integer.fmt(f),

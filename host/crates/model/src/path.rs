@@ -16,7 +16,7 @@ pub enum PathStep {
     Key(Name),
     /// An index of a list.
     Index(u64),
-    /// An element of a set, named by its value as JSON text, since sets have no positions.
+    /// An element of a set, identified by its value as JSON, since sets have no positions.
     Element(String),
 }
 
@@ -26,7 +26,7 @@ pub enum PathStep {
 pub struct Path(pub Vec<PathStep>);
 
 impl Path {
-    /// The path of the whole.
+    /// The path of the whole value.
     pub fn root() -> Self {
         Self::default()
     }
@@ -49,7 +49,7 @@ impl Path {
         &self.0
     }
 
-    /// Whether `self` is `other` or above it.
+    /// Whether `self` is `other` or an ancestor of it.
     pub fn contains(&self, other: &Path) -> bool {
         other.0.starts_with(&self.0)
     }
@@ -64,7 +64,7 @@ impl fmt::Display for Path {
                     if i > 0 {
                         f.write_str(".")?;
                     }
-                    crate::address::write_label(f, name)?;
+                    crate::label::write_label(f, name)?;
                 }
                 PathStep::Index(index) => write!(f, "[{index}]")?,
                 PathStep::Element(text) => write!(f, "[{text}]")?,

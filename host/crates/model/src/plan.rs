@@ -36,7 +36,7 @@ impl Action {
     }
 }
 
-/// Why something is done.
+/// The reason for a change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Reason {
@@ -44,25 +44,25 @@ pub enum Reason {
     Configuration,
     /// It has no record.
     New,
-    /// It left the specification.
+    /// It was removed from the specification.
     LeftSpecification,
-    /// Its creation failed half-way.
+    /// Its creation failed partway.
     Tainted,
     /// It was named by `--replace`.
     Requested,
-    /// Something that it depends on has an action.
+    /// Something that it depends on changes.
     Dependency,
     /// The object differs from its record.
     Drift,
     /// `--destroy` was given.
     Destroy,
-    /// A failed replacement left it.
+    /// A failed replacement left it behind.
     Deposed,
-    /// A data source with unknown inputs or dependencies with actions.
+    /// It is a data source whose inputs are unknown or whose dependencies change.
     Deferred,
     /// The configuration of its provider is not known.
     ProviderUnknown,
-    /// A create was cut off and `--retry` was given.
+    /// A create was interrupted, and `--retry` was given.
     Retry,
 }
 
@@ -71,9 +71,9 @@ pub enum Reason {
 pub struct ResourceChange {
     /// Its address.
     pub address: Address,
-    /// The address that its record had, where it moves.
+    /// The previous address of its record, if it moves.
     pub previous: Option<Address>,
-    /// What it is.
+    /// Its kind.
     pub kind: Kind,
     /// Its type.
     pub type_name: String,
@@ -81,15 +81,15 @@ pub struct ResourceChange {
     pub provider: String,
     /// What is done.
     pub action: Action,
-    /// Why.
+    /// The reason.
     pub reason: Reason,
     /// The id that it is imported by.
     pub import: Option<String>,
-    /// Key of the deposed object that it is about.
+    /// The key of the deposed object that the change applies to.
     pub deposed: Option<String>,
-    /// Attributes before; null where there is none.
+    /// The attributes before the change. Null if there is no object.
     pub before: Value,
-    /// Attributes after; null where there is none, unknowns where they are known after the apply.
+    /// The attributes after the change. Null if there is no object, and unknown if they are known only after the apply.
     pub after: Value,
     /// Attributes that force the replacement.
     pub replace_paths: Vec<Path>,
@@ -98,7 +98,7 @@ pub struct ResourceChange {
 }
 
 impl ResourceChange {
-    /// What is done, in one word, as documents and policies have it.
+    /// The one-word name of the change, as it appears in JSON documents and policies.
     pub fn action_name(&self) -> &'static str {
         match self.action {
             Action::NoOp if self.import.is_some() => "import",
@@ -131,18 +131,18 @@ pub struct Invocation {
     pub sensitive: Vec<Path>,
 }
 
-/// What a read showed to differ from the record.
+/// A difference between an object and its record, found by a refresh.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Drift {
     /// Its address.
     pub address: Address,
-    /// What it is.
+    /// Its kind.
     pub kind: Kind,
     /// Its type.
     pub type_name: String,
-    /// The record.
+    /// The recorded object.
     pub before: Value,
-    /// What is there; null where it is gone.
+    /// The actual object, or null if it is gone.
     pub after: Value,
     /// Paths that must not be shown.
     pub sensitive: Vec<Path>,
@@ -153,11 +153,11 @@ pub struct Drift {
 pub struct GraphCounts {
     /// P: reached.
     pub planned: u64,
-    /// N: addresses in the specification or the state, ephemerals not.
+    /// N: addresses in the specification or the state, excluding ephemerals.
     pub total: u64,
     /// R: records read in this run.
     pub refreshed: u64,
-    /// W: due by reach but young enough.
+    /// W: reached, but not read because they are within their refresh age.
     pub within_age: u64,
     /// K: records not read because nothing reached them.
     pub not_read: u64,
@@ -203,24 +203,24 @@ pub struct Summary {
 /// What a plan shows. The order is by address.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct PlanDocument {
-    /// Everything reached that has an action, a move or an import, by address.
+    /// Everything that is changed, moved or imported, sorted by address.
     pub changes: Vec<ResourceChange>,
     /// The actions that run.
     pub invocations: Vec<Invocation>,
-    /// What changed outside, by address.
+    /// What changed outside of pravo, sorted by address.
     pub drift: Vec<Drift>,
     /// Counts.
     pub graph: GraphCounts,
     /// Counts.
     pub summary: Summary,
-    /// Addresses that are left alone: uncertain or deferred ones, and what depends on them.
+    /// Addresses that the plan leaves alone: uncertain or deferred ones, and their dependents.
     pub held_back: Vec<Address>,
     /// Warnings.
     pub warnings: Vec<pravo_diag::Diagnostic>,
 }
 
 impl PlanDocument {
-    /// Whether there is an action, a move or an import: `--detailed-exitcode` 2.
+    /// Whether anything is changed, moved, imported or invoked. If so, `--detailed-exitcode` exits with 2.
     pub fn has_changes(&self) -> bool {
         !self.changes.is_empty() || !self.invocations.is_empty()
     }

@@ -1,13 +1,13 @@
-//! Policies: what may refuse a plan.
+//! Policies, which can reject a plan.
 
 use pravo_diag::{Diagnostic, SourceMap};
 
 use crate::plan::PlanDocument;
 
-/// A policy that is loaded and ready to judge.
+/// A loaded policy.
 pub trait Policy: Send + Sync {
-    /// Every violation, with the policy's file, line and message; empty where the plan may go on. What is not known yet
-    /// is abstract: a guard that needs it is a violation too.
+    /// Returns every violation, with the policy's file, line and message. The plan may proceed if there are none. A guard that depends on an
+    /// unknown value also counts as a violation.
     fn judge(&self, plan: &PlanDocument) -> Vec<Diagnostic>;
 
     /// The policy's sources, for the diagnostics.

@@ -11,13 +11,13 @@ pub enum RefreshAge {
     Always,
     /// No plan reads it.
     Never,
-    /// Read once its record is older.
+    /// It is read once its record is older than this.
     After(Duration),
 }
 
-/// A text that is no refresh age.
+/// A string that is not a refresh age.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is not a refresh age: it is \"always\", \"never\" or a number with a unit (ms, s, m, h, d), such as \"15m\"")]
+#[error("{0:?} is not a refresh age: use \"always\", \"never\" or a number with a unit (ms, s, m, h, d), such as \"15m\"")]
 pub struct RefreshAgeError(pub String);
 
 impl FromStr for RefreshAge {

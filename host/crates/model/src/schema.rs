@@ -1,7 +1,7 @@
-//! Schemas of providers: what resources, data sources, ephemerals and functions take and give.
+//! Provider schemas: the inputs and outputs of resources, data sources, ephemerals and functions.
 //!
-//! The serialised form is versioned by [`ProviderSchema::format`], so that it can grow without a new WIT version. Caches
-//! store fields by position: a new field goes last, has a default and is always written.
+//! The serialised form is versioned by [`ProviderSchema::format`], so that it can grow without a new WIT version. Caches store fields by
+//! position: a new field must go last, have a default and always be written.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -30,14 +30,14 @@ pub enum Kind {
     Ephemeral,
 }
 
-/// All that a provider offers.
+/// Everything that a provider offers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProviderSchema {
     /// Version of this serialised form, [`SCHEMA_FORMAT`].
     pub format: u32,
-    /// Version of the provider itself, as semver text.
+    /// The version of the provider itself, as a semver string.
     pub version: String,
-    /// What the provider's own configuration takes.
+    /// The schema of the provider's own configuration.
     #[serde(default)]
     pub provider: Block,
     /// Managed resources by type name.
@@ -61,12 +61,12 @@ pub struct ProviderSchema {
     /// Set if the provider is a Terraform binary.
     #[serde(default)]
     pub terraform: Option<TerraformFeatures>,
-    /// Resources, data sources and ephemerals beside those in the maps. [`Self::get`] and [`Self::type_names`] see both.
+    /// Resources, data sources and ephemerals in addition to those in the maps. [`Self::get`] and [`Self::type_names`] see both.
     #[serde(skip)]
     pub lazy: LazyTypes,
 }
 
-/// What a Terraform binary declares beside its types.
+/// What a binary provider declares in addition to its types.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TerraformFeatures {
@@ -82,7 +82,7 @@ pub struct TerraformFeatures {
     pub variadic: BTreeSet<String>,
 }
 
-/// The schema of an identity that is kept apart from the object's attributes.
+/// The schema of an identity that is stored separately from the object's attributes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct IdentitySchema {
@@ -95,7 +95,7 @@ pub struct IdentitySchema {
 /// Schema of one resource, data source or ephemeral.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ResourceSchema {
-    /// Version of the stored form; grows when old states need an upgrade.
+    /// The version of the stored form. It increases when old states need an upgrade.
     #[serde(default)]
     pub version: u64,
     /// The attributes.
@@ -103,7 +103,7 @@ pub struct ResourceSchema {
     /// Whether `read` and `plan` take more than one object in a call.
     #[serde(default)]
     pub bulk: bool,
-    /// Attributes that identify the real object, if the provider tells them; all are attributes of the block too.
+    /// The attributes that identify the real object, if the provider declares any. All of them are attributes of the block.
     #[serde(default)]
     pub identity: Vec<String>,
     /// Whether the provider is asked before a deletion.
@@ -115,16 +115,16 @@ pub struct ResourceSchema {
     /// Whether creating an object twice does no harm, so that an interrupted create can run again.
     #[serde(default)]
     pub repeatable: bool,
-    /// How many seconds a component's apply may take, in place of the default limit.
+    /// How many seconds a component's apply may take, instead of the default limit.
     #[serde(default)]
     pub apply_seconds: Option<u64>,
     /// Sensitive parts of dynamic attributes.
     #[serde(default)]
     pub sensitive_rules: Vec<SensitiveRule>,
-    /// Computed attributes that the service changes by itself. A change there is no drift, and their planned value is a forecast.
+    /// Computed attributes that the service changes on its own. A change to them is not drift, and their planned value is only a forecast.
     #[serde(default)]
     pub volatile: Vec<Name>,
-    /// Whether an object changes by the clock alone, so that every plan reads it.
+    /// Whether objects change as time passes, so that every plan reads them.
     #[serde(default)]
     pub expires: bool,
     /// Whether a read finds the object of an interrupted create by its configured attributes, while its identity is still null.
@@ -141,7 +141,7 @@ pub struct ResourceSchema {
     /// The pattern is their first segments, separated by `/`; `*` is any segment. It also names this object as a `prerequisite`.
     #[serde(default)]
     pub contains: Option<Name>,
-    /// The attributes of the identity that are file paths, so that `./a` and `a` name one object. See [`Self::is_path`].
+    /// The attributes of the identity that are file paths, so that `./a` and `a` identify the same object. See [`Self::is_path`].
     #[serde(default)]
     pub paths: Option<Vec<String>>,
 }
@@ -170,33 +170,33 @@ pub struct Block {
     pub deprecated: Option<String>,
 }
 
-/// How many of a nested thing there are.
+/// How a nested block or attribute is repeated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Nesting {
     /// One or none.
     Single,
-    /// One, made of nulls where it is not configured (blocks only).
+    /// Exactly one, filled with nulls if it is not configured (blocks only).
     Group,
-    /// In order.
+    /// An ordered list.
     List,
-    /// Without order.
+    /// An unordered set.
     Set,
-    /// By text.
+    /// A map with string keys.
     Map,
 }
 
 /// A nested block.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NestedBlock {
-    /// How many there are.
+    /// How it is repeated.
     pub nesting: Nesting,
-    /// What each holds.
+    /// The schema of each element.
     pub block: Block,
-    /// The least number.
+    /// The minimum number of elements.
     #[serde(default)]
     pub min_items: u64,
-    /// The largest number; 0 for any.
+    /// The maximum number of elements, or 0 for no limit.
     #[serde(default)]
     pub max_items: u64,
 }
@@ -207,7 +207,7 @@ pub struct NestedBlock {
 pub enum AttributeKind {
     /// A value of a type.
     Type(Type),
-    /// Objects with attributes of their own schema.
+    /// Objects that have their own schema.
     Nested(Nesting, BTreeMap<Name, Attribute>),
 }
 
@@ -222,13 +222,13 @@ pub struct Attribute {
     /// May be configured.
     #[serde(default)]
     pub optional: bool,
-    /// Set by the provider where it is not configured.
+    /// Set by the provider if it is not configured.
     #[serde(default)]
     pub computed: bool,
-    /// Hidden when shown.
+    /// Hidden in output.
     #[serde(default)]
     pub sensitive: bool,
-    /// Given to the provider, never stored; takes ephemeral values.
+    /// Passed to the provider but never stored. It accepts ephemeral values.
     #[serde(default)]
     pub write_only: bool,
     /// Documentation, Markdown.
@@ -258,7 +258,7 @@ pub struct Parameter {
     pub name: String,
     /// Its type.
     pub kind: Type,
-    /// Whether null is passed on.
+    /// Whether it accepts null.
     #[serde(default)]
     pub allow_null: bool,
     /// Documentation, Markdown.
@@ -267,7 +267,7 @@ pub struct Parameter {
 }
 
 impl Attribute {
-    /// An attribute that takes such values and has no marks: it is neither required, optional nor computed yet.
+    /// An attribute with no flags set: it is not yet required, optional or computed.
     pub fn new(kind: AttributeKind) -> Self {
         Self {
             kind,
@@ -303,8 +303,8 @@ fn nested_type(nesting: Nesting, object: Type) -> Type {
 }
 
 impl Block {
-    /// The object type of its values: every attribute and every nested block. Nested blocks in which a dynamic attribute
-    /// lies are dynamic themselves where they are lists or maps (plugin protocol, implied types).
+    /// The object type of its values, with every attribute and nested block. As in Terraform's plugin protocol, a list or map of nested
+    /// blocks is dynamic if it contains a dynamic attribute.
     pub fn value_type(&self) -> Type {
         let attributes = self.attributes.iter().map(|(name, attribute)| (name.clone(), attribute.value_type()));
         let blocks = self.blocks.iter().map(|(name, nested)| {

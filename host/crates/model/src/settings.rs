@@ -1,43 +1,68 @@
-//! What a root says about its surroundings: where its state is, which other roots it reads, how it is planned.
+//! The settings of a root: where its state is, which other roots it reads, and how it is planned.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use pravo_diag::Span;
 
-use crate::Address;
+use crate::specification::VersionConstraint;
+use crate::{Address, RefreshAge};
 
-/// The settings that commands act on. Those of the engine are [`Settings`](crate::specification::Settings).
+/// The settings of a root.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RootSettings {
     /// `$settings.state`.
     pub state: StateSettings,
-    /// `$settings.roots`: the states of other roots, by the name under which `$roots` has their values.
+    /// `$settings.roots`: the states of other roots, by their names in `$roots`.
     pub roots: BTreeMap<String, StateSettings>,
     /// `$settings.policies`, relative to the root.
     pub policies: Vec<String>,
     /// `$settings.refresh_all`: plans read every record unless the command line says otherwise.
     pub refresh_all: bool,
-    /// `$forget`: addresses whose objects live on when they leave the specification.
+    /// `$forget`: addresses whose objects are kept when they are removed from the specification.
     pub forget: Vec<(Address, Option<Span>)>,
     /// Whether there is a `$publish`.
     pub publishes: bool,
+    /// `$settings.pravo`: the versions of pravo that the specification requires.
+    #[doc(hidden)]
+    pub pravo: Option<VersionConstraint>,
+    /// The settings that affect the engine.
+    #[doc(hidden)]
+    pub engine: EngineSettings,
 }
 
-/// A state and how it is reached.
+/// The settings that affect the engine.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct EngineSettings {
+    /// `$settings.refresh`: the default refresh age.
+    pub refresh: RefreshAge,
+    /// `$settings.parallelism`: the maximum number of concurrent operations, at least 1.
+    pub parallelism: usize,
+}
+
+impl Default for EngineSettings {
+    fn default() -> Self {
+        Self { refresh: RefreshAge::Always, parallelism: 10 }
+    }
+}
+
+/// Where a state is, and how to access it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct StateSettings {
     /// Where it is.
     pub location: Location,
     /// The schema of the table, if the location is PostgreSQL and the settings name one.
+    #[doc(hidden)]
     pub schema: Option<String>,
     /// How long the lock of a remote state outlives its holder.
     pub lease: Duration,
-    /// How long a remote store may fail to answer.
+    /// How long to keep trying if a remote store does not respond.
     pub timeout: Duration,
-    /// Each of these opens the state; empty where it is not encrypted.
+    /// The encryption keys, any of which can open the state. Empty if it is not encrypted.
     pub keys: Vec<KeySource>,
 }
 
@@ -66,14 +91,14 @@ pub enum Location {
     Azure(Bucket),
     /// PostgreSQL.
     Postgres {
-        /// What it leaves open comes from the variables that psql reads.
+        /// The connection URL. Anything that it omits comes from the variables that psql reads.
         url: Option<String>,
-        /// Tells the states of one database apart.
+        /// Distinguishes the states within one database.
         name: String,
     },
 }
 
-/// A place in an object store.
+/// A location in an object store.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Bucket {
@@ -81,7 +106,7 @@ pub struct Bucket {
     pub name: String,
     /// The prefix of the state's objects.
     pub key: String,
-    /// Another URL than the cloud's own.
+    /// A URL to use instead of the cloud's own.
     pub endpoint: Option<String>,
     /// The region of an S3 bucket.
     pub region: Option<String>,
@@ -90,8 +115,10 @@ pub struct Bucket {
     /// Azure's storage account.
     pub account: Option<String>,
     /// How S3 is asked to encrypt each upload: `AES256`, `aws:kms` or `aws:kms:dsse`.
+    #[doc(hidden)]
     pub server_side_encryption: Option<String>,
     /// The KMS key with which S3 encrypts uploads.
+    #[doc(hidden)]
     pub kms_key_id: Option<String>,
 }
 
@@ -102,6 +129,6 @@ pub enum KeySource {
     Passphrase(String),
     /// The contents of a file, relative to the root.
     File(String),
-    /// What a program prints, with its arguments.
+    /// The output of a program, given with its arguments.
     Command(Vec<String>),
 }

@@ -1,7 +1,7 @@
-//! What the state holds, and the trait of the store.
+//! What the state holds, and the traits of a state store.
 //!
-//! Order of an apply, which the store makes durable step by step: intent → provider call → result → dependents. What
-//! [`StateWriter::commit`] acknowledged survives a kill at any moment.
+//! An apply goes from intent to provider call to result to dependents, and the store makes each stage durable in turn. Once
+//! [`StateWriter::commit`] has returned, the changes survive a kill at any moment.
 
 use std::time::SystemTime;
 
@@ -12,7 +12,7 @@ use crate::provider::ProviderBinding;
 use crate::specification::Kind;
 use crate::{Address, Dependencies, Path};
 
-/// Id of a transaction: every apply is one. Shown as it is; grows.
+/// The id of a transaction. Every apply is one transaction, and ids increase.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct TransactionId(pub u64);
@@ -23,7 +23,7 @@ impl std::fmt::Display for TransactionId {
     }
 }
 
-/// A keyed hash of a configured body, with the type and the provider's hash.
+/// A keyed hash of a body, its type and its provider's hash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Fingerprint(pub [u8; 16]);
@@ -34,30 +34,30 @@ pub struct Fingerprint(pub [u8; 16]);
 pub struct Timestamp(pub u64);
 
 impl Timestamp {
-    /// The present.
+    /// The current time.
     pub fn now() -> Self {
         let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
         Self(u64::try_from(since.as_millis()).unwrap_or(u64::MAX))
     }
 }
 
-/// What is known of the object of a record.
+/// The status of a record's object.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Status {
-    /// As recorded.
+    /// It exists as recorded.
     #[default]
     Ready,
-    /// Its creation failed half-way: the next plan replaces it.
+    /// Its creation failed partway, so the next plan replaces it.
     Tainted,
-    /// A create was cut off before its answer: the object may exist.
+    /// A create was interrupted before the provider responded, so the object may exist.
     Uncertain,
 }
 
-/// What a plan without changes needs of a record.
+/// The part of a record that a plan without changes needs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Head {
-    /// Of the body that was applied last; `None` where it must be compared by the provider.
+    /// The fingerprint of the last body that was applied. `None` if the provider has to compare the two.
     pub fingerprint: Option<Fingerprint>,
     /// When it was last read or written.
     pub read_at: Timestamp,
@@ -71,18 +71,18 @@ pub struct Head {
     pub dependencies: Dependencies,
 }
 
-/// An object of a provider as the state holds it.
+/// An object as the state stores it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Object {
-    /// The attributes as JSON of the schema version below.
+    /// The attributes as JSON, in the schema version below.
     #[serde(with = "serde_bytes_text")]
     pub attributes: Vec<u8>,
-    /// Schema version that wrote them.
+    /// The schema version that wrote them.
     pub schema_version: u64,
     /// The provider's private bytes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub private: Vec<u8>,
-    /// Paths that must not be shown (beside what the schema marks).
+    /// Paths that must not be shown (in addition to those that the schema marks).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub sensitive: Vec<Path>,
 }
@@ -109,32 +109,40 @@ pub struct Deposed {
     pub object: Object,
 }
 
-/// All that the state holds of one resource or data source.
+/// Everything that the state holds about one resource or data source.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Record {
     /// Its address.
     pub address: Address,
     /// Type in the provider's schema.
     pub type_name: String,
-    /// What a plan without changes needs.
+    /// The part that a plan without changes needs.
     pub head: Head,
     /// Which provider it belongs to.
     pub binding: ProviderBinding,
     /// Address of the provider instance.
     pub instance: Address,
-    /// The object; `None` where only deposed ones or an uncertain create are left.
+    /// The current object. `None` if only deposed objects or an uncertain create are left.
     pub object: Option<Object>,
-    /// Previous objects.
+    /// Previous objects that have not been deleted yet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub deposed: Vec<Deposed>,
-    /// `create_before_destroy` as it was applied last.
+    /// `create_before_destroy` as of the last apply.
     #[serde(default)]
     pub create_before_destroy: bool,
     /// The transaction that wrote it last.
     pub transaction: TransactionId,
 }
 
-/// The last configuration of a provider instance, so that it and its resources can leave the specification together.
+impl Record {
+    /// The current object and the deposed ones.
+    #[doc(hidden)]
+    pub fn objects(&self) -> impl Iterator<Item = &Object> {
+        self.object.iter().chain(self.deposed.iter().map(|deposed| &deposed.object))
+    }
+}
+
+/// The last configuration of a provider instance, so that it can be removed from the specification together with its resources.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InstanceRecord {
     /// Which provider it is.
@@ -147,7 +155,7 @@ pub struct InstanceRecord {
     pub dependencies: Dependencies,
 }
 
-/// What is about to be done with an object: written before the provider is called.
+/// The operation that an intent announces. It is written before the provider is called.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum IntentAction {
@@ -168,39 +176,39 @@ pub struct Intent {
     pub address: Address,
     /// What is about to be done.
     pub action: IntentAction,
-    /// Key of the deposed object that it is about.
+    /// The key of the deposed object that it applies to.
     #[serde(default)]
     pub deposed: Option<String>,
-    /// The record that a create will belong to: type, binding, dependencies; its object holds the planned identity where the plan knows it.
+    /// For a create, the future record with its type, binding and dependencies. Its object holds the planned identity, if the plan knows it.
     pub record: Option<Box<Record>>,
     /// The transaction.
     pub transaction: TransactionId,
 }
 
-/// One change of the state. All changes of a commit become durable together or not at all.
+/// One change to the state. The changes of a commit become durable together or not at all.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Change {
-    /// Writes a record (its transaction is set by the store) and closes no intent.
+    /// Writes a record. The store sets its transaction. This does not close an intent.
     Put(Box<Record>),
     /// Removes a record.
     Remove(Address),
-    /// Moves a record, its history and the edges that name it.
+    /// Moves a record, its history and the edges that point to it.
     Move {
         /// Old address.
         from: Address,
         /// New address.
         to: Address,
     },
-    /// Replaces the head of a record and leaves its object (and `has_deposed`); not a change of the resource, and in no history. Nothing
-    /// where there is no record.
+    /// Replaces the head of a record, but keeps its object and `has_deposed`. This does not count as a change to the resource, and does not
+    /// appear in the history. It does nothing if there is no record.
     Head(Address, Box<Head>),
     /// Opens an intent.
     Open(Box<Intent>),
-    /// Closes the intent of an address: that of the deposed object with a key where one is given, else that of the object itself.
+    /// Closes the intent of an address: that of the deposed object with the given key, or else that of the current object.
     Close(Address, Option<String>),
     /// Writes the configuration of a provider instance.
     PutInstance(Address, Box<InstanceRecord>),
-    /// Removes it.
+    /// Removes the configuration of a provider instance.
     RemoveInstance(Address),
 }
 
@@ -213,21 +221,21 @@ pub struct TransactionRecord {
     pub command: String,
     /// When it began.
     pub begun: u64,
-    /// When it ended; `None` where it was cut off or still runs.
+    /// When it ended. `None` if it was interrupted or is still running.
     pub ended: Option<u64>,
-    /// Counts of what was done.
+    /// The number of objects created.
     #[serde(default)]
     pub added: u64,
-    /// Updates.
+    /// The number of objects updated.
     #[serde(default)]
     pub changed: u64,
-    /// Deletions.
+    /// The number of objects deleted.
     #[serde(default)]
     pub destroyed: u64,
-    /// Imports.
+    /// The number of objects imported.
     #[serde(default)]
     pub imported: u64,
-    /// Failures.
+    /// The number of steps that failed.
     #[serde(default)]
     pub failed: u64,
 }
@@ -239,7 +247,7 @@ pub struct TransactionRecord {
 pub struct Origin {
     /// The random id of the run, hexadecimal.
     pub run: String,
-    /// The user; in CI, who started the job.
+    /// The user. In CI, the user who started the job.
     pub user: String,
     /// The machine.
     pub host: String,
@@ -257,11 +265,11 @@ pub struct HistoryEntry {
     pub transaction: TransactionId,
     /// The address.
     pub address: Address,
-    /// The record after it; `None` where it was removed.
+    /// The record after the transaction, or `None` if it was removed.
     pub record: Option<Record>,
 }
 
-/// An error of the store, with what to do.
+/// An error from the store, with advice.
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("{message}")]
 pub struct StateError {
@@ -273,7 +281,7 @@ pub struct StateError {
     pub help: String,
 }
 
-/// Kinds of errors of the store.
+/// The kinds of errors from the store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StateErrorKind {
     /// Another process holds the lock.
@@ -282,51 +290,52 @@ pub enum StateErrorKind {
     Damaged,
     /// A newer pravo wrote it.
     Newer,
-    /// The operating system refused: disk full, read-only, missing directory.
+    /// An operating system error, such as a full disk, a read-only file system or a missing directory.
     System,
 }
 
 /// A consistent view of the state at one moment. Never blocks on a writer.
 pub trait StateView: Send + Sync {
-    /// Key of the fingerprints of this state; random, made with the file.
+    /// The random key for this state's fingerprints. It is generated when the state is created.
     fn key(&self) -> [u8; 32];
 
-    /// A public name of this state, which stays the same once something is written.
+    /// A public id for this state. It is stable once anything has been written.
     fn project_id(&self) -> String {
         format!("{:.16}", blake3::Hash::from(blake3::derive_key("pravo lineage", &self.key())).to_hex())
     }
     /// Whether what is written to this state is encrypted.
+    #[doc(hidden)]
     fn is_encrypted(&self) -> bool {
         false
     }
     /// The last transaction, if any.
     fn last_transaction(&self) -> Result<Option<TransactionRecord>, StateError>;
-    /// Heads of all records in the order of their texts. Cost does not depend on the size of records.
+    /// The heads of all records, with the addresses sorted as strings. The cost does not depend on the size of the records.
     fn heads(&self) -> Result<Vec<(Address, Head)>, StateError>;
     /// One record.
     fn record(&self, address: &Address) -> Result<Option<Record>, StateError>;
-    /// The record that a head of this view belongs to: only the rest of it is read.
+    /// The record that a head from this view belongs to. Only the rest of the record is read.
     fn record_of(&self, address: &Address, head: &Head) -> Result<Option<Record>, StateError>;
     /// All records.
     fn records(&self) -> Result<Vec<Record>, StateError>;
-    /// Records with a stored edge to one of these addresses, with all that each depends on, in the order of their texts.
+    /// The records that have a stored edge to one of these addresses, each with all its dependencies, sorted as strings.
     fn dependents(&self, addresses: &[Address]) -> Result<Vec<(Address, Dependencies)>, StateError>;
     /// Open intents.
     fn intents(&self) -> Result<Vec<Intent>, StateError>;
-    /// Open intents of runs that were cut off; not those of a run that still goes on.
+    /// The open intents of interrupted runs, but not those of a run that is still in progress.
     fn abandoned(&self) -> Result<Vec<Intent>, StateError>;
-    /// Last configurations of provider instances.
+    /// The last configurations of the provider instances.
     fn instances(&self) -> Result<Vec<(Address, InstanceRecord)>, StateError>;
     /// All transactions, oldest first.
     fn transactions(&self) -> Result<Vec<TransactionRecord>, StateError>;
     /// What transactions after `after` up to and including `until` wrote, in order.
     fn history(&self, after: TransactionId, until: TransactionId) -> Result<Vec<HistoryEntry>, StateError>;
-    /// Records that moved in transactions after `after` up to and including `until`: the address that each had before, and the one under
-    /// which its history is now, in the order of the latter.
+    /// The records that moved in transactions after `after`, up to and including `until`. Each pair has the earlier address and the address
+    /// that its history is under now, sorted by the latter.
     fn moves(&self, after: TransactionId, until: TransactionId) -> Result<Vec<(Address, Address)>, StateError>;
     /// One record as it was after a transaction.
     fn record_at(&self, address: &Address, transaction: TransactionId) -> Result<Option<Record>, StateError>;
-    /// Who ran a transaction; `None` where that was not recorded.
+    /// Who ran a transaction, or `None` if that was not recorded.
     fn origin(&self, _transaction: TransactionId) -> Result<Option<Origin>, StateError> {
         Ok(None)
     }
@@ -336,42 +345,42 @@ pub trait StateView: Send + Sync {
     }
 }
 
-/// The one writer of a state, in a transaction of its own.
+/// The single writer of a state, with its own transaction.
 #[async_trait]
 pub trait StateWriter: Send + Sync {
     /// The id of this transaction.
     fn transaction(&self) -> TransactionId;
-    /// Makes changes durable; resolves when they are. Calls at the same time share a commit.
+    /// Makes changes durable, and returns once they are. Concurrent calls share a commit.
     async fn commit(&self, changes: Vec<Change>) -> Result<(), StateError>;
     /// Makes changes and annotations durable together.
     async fn commit_annotated(&self, _changes: Vec<Change>, _annotations: Vec<Annotation>) -> Result<(), StateError> {
-        Err(StateError { kind: StateErrorKind::System, message: "this store keeps no annotations".to_owned(), help: String::new() })
+        Err(StateError { kind: StateErrorKind::System, message: "this store does not support annotations".to_owned(), help: String::new() })
     }
-    /// Notes that a provider is about to be called for an open intent. The note survives the end of this process: an intent without one did
-    /// nothing, and is gone for the next run. A store that keeps no notes takes each intent for called.
+    /// Notes that a provider is about to be called for an open intent. The note outlives this process. An intent without a note had no
+    /// effect, so the next run does not see it. A store that keeps no notes treats every intent as called.
     fn calling(&self, _address: &Address) -> Result<(), StateError> {
         Ok(())
     }
     /// Number of durable commits so far, for benchmarks.
     fn commits(&self) -> u64;
-    /// Ends the transaction with its counts and lets the lock go.
+    /// Ends the transaction with its counts, and releases the lock.
     async fn finish(&self, outcome: TransactionRecord) -> Result<(), StateError>;
 }
 
 /// The store.
 pub trait StateStore: Send + Sync {
-    /// A view; of an empty state where there is no file yet (which is not made).
+    /// Opens a view. If there is no file yet, the view is empty and no file is created.
     fn view(&self) -> Result<Box<dyn StateView>, StateError>;
-    /// Takes the lock: until it is dropped, nobody else writes. Makes no file and begins nothing yet.
+    /// Takes the lock, so that nobody else writes until it is dropped. This does not create a file or begin a transaction.
     fn lock(&self, command: &str) -> Result<Box<dyn StateLock>, StateError>;
-    /// Takes the lock and begins a transaction; makes the file (mode 0600) where there is none.
+    /// Takes the lock and begins a transaction. Creates the file (mode 0600) if there is none.
     fn write(&self, command: &str) -> Result<Box<dyn StateWriter>, StateError> {
         self.lock(command)?.write()
     }
 }
 
-/// The lock of a state, held by whoever may write it.
+/// The lock of a state. Only its holder may write.
 pub trait StateLock: Send {
-    /// Begins a transaction, which keeps the lock; makes the file (mode 0600) where there is none.
+    /// Begins a transaction, which keeps the lock. Creates the file (mode 0600) if there is none.
     fn write(self: Box<Self>) -> Result<Box<dyn StateWriter>, StateError>;
 }

@@ -1,16 +1,16 @@
-//! Text from outside, made safe to show: bounded, without control characters that a terminal would obey.
+//! Makes untrusted text safe to show: limited in length, and without control characters that a terminal would interpret.
 
 use std::fmt::Write;
 
-/// What is left of a text that is too long.
+/// Marks text that was truncated.
 const CUT: &str = "… (cut)";
 
-/// The text with control characters escaped, line feeds and tabs kept, at most `limit` bytes of it.
+/// Escapes control characters other than line feeds and tabs, and keeps at most `limit` bytes.
 pub fn printable(text: &str, limit: usize) -> String {
     escape(text, limit, |c| c == '\n' || c == '\t')
 }
 
-/// As [`printable`], but the end of a text that is too long is kept. The text itself must be of bounded length.
+/// Like [`printable`], but keeps the end of text that is too long. The caller must have limited the length of the input.
 pub fn printable_end(text: &str, limit: usize) -> String {
     let shown = printable(text, usize::MAX);
     let mut start = shown.len().saturating_sub(limit);
@@ -20,7 +20,7 @@ pub fn printable_end(text: &str, limit: usize) -> String {
     shown.get(start..).unwrap_or_default().to_owned()
 }
 
-/// The text with all control characters escaped, at most `limit` bytes of it.
+/// Escapes all control characters, and keeps at most `limit` bytes.
 pub fn one_line(text: &str, limit: usize) -> String {
     escape(text.trim_end(), limit, |_| false)
 }
@@ -33,7 +33,7 @@ fn escape(text: &str, limit: usize, keep: impl Fn(char) -> bool) -> String {
             break;
         }
         if (c.is_control() || is_direction(c)) && !keep(c) {
-            // Writing to a text cannot fail.
+            // Writing to a string cannot fail.
             let _ = write!(shown, "{}", c.escape_default());
         } else {
             shown.push(c);
@@ -42,12 +42,12 @@ fn escape(text: &str, limit: usize, keep: impl Fn(char) -> bool) -> String {
     shown
 }
 
-/// Whether a character turns the direction of writing: it makes a text look like another one.
+/// Whether a character changes the text direction, which can make one string look like another.
 pub fn turns_direction(c: char) -> bool {
     matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
-/// Characters that move what follows, to the other side or to another line: they make a text look like another one.
+/// Whether a character changes the text direction or starts a new line, which can make one string look like another.
 fn is_direction(c: char) -> bool {
     turns_direction(c) || matches!(c, '\u{2028}' | '\u{2029}')
 }

@@ -1,4 +1,4 @@
-//! Types of attribute values, as Terraform's protocol knows them (`facts` of the plugin protocol: cty types).
+//! The types of attribute values, which are those of Terraform's plugin protocol (cty types).
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -15,24 +15,24 @@ pub enum Type {
     Bool,
     /// A number of any size.
     Number,
-    /// A text.
+    /// A string.
     String,
-    /// A value that brings its type along.
+    /// A value that carries its own type.
     Dynamic,
     /// Elements in order.
     List(Box<Type>),
-    /// Elements without order or repetition; held as a [`Value::List`] in canonical order.
+    /// Unordered elements without duplicates, stored as a [`Value::List`] in canonical order.
     Set(Box<Type>),
-    /// Texts to elements.
+    /// A map from strings to elements.
     Map(Box<Type>),
-    /// Elements of a type each.
+    /// Elements that each have their own type.
     Tuple(Vec<Type>),
-    /// Attributes of a type each.
+    /// Attributes that each have their own type.
     Object(BTreeMap<Name, Type>),
 }
 
 impl Type {
-    /// The type that a value has by itself: objects for maps and tuples for lists, as no schema says otherwise; [`Type::Dynamic`] for null and unknown.
+    /// The type of a value without a schema. Maps are objects, lists are tuples, and null and unknown are [`Type::Dynamic`].
     pub fn implied(value: &Value) -> Type {
         match value {
             Value::Null | Value::Unknown => Type::Dynamic,

@@ -4,17 +4,17 @@ use std::cmp::Ordering;
 
 use crate::{Number, Path, PathStep};
 
-/// The name of an attribute or the key of a map. Every object of a type has the same names: short ones are copied, long ones shared.
+/// The name of an attribute or the key of a map. All objects of a type have the same names, so short ones are inlined and long ones shared.
 pub type Name = smol_str::SmolStr;
 
-/// The entries of a map or an object in the order of their names. A flat list: objects of wide types are made, copied and walked far more often
-/// than anything in them is looked up.
+/// The entries of a map or an object, sorted by name. This is a flat list, because wide objects are built, copied and iterated far more often
+/// than they are searched.
 pub type Entries = litemap::LiteMap<Name, Value>;
 
-/// A value of an attribute, or an object of attributes. Its [`crate::Type`] is known from the schema and not part of it.
+/// The value of an attribute, or an object of attributes. Its [`crate::Type`] comes from the schema and is not part of the value.
 ///
-/// Serialisation is by codec only ([`crate::provider`] bytes, state JSON): never by derive, since unknown has no
-/// place in most formats.
+/// Values are serialised only by the codecs ([`crate::msgpack`], [`crate::json`]) and never by a derive, since most formats cannot represent
+/// an unknown.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Value {
     /// Not set.
@@ -22,20 +22,20 @@ pub enum Value {
     Null,
     /// Not known before the apply.
     Unknown,
-    /// A truth value.
+    /// A boolean.
     Bool(bool),
     /// A number.
     Number(Number),
-    /// A text.
+    /// A string.
     String(String),
-    /// A list, a tuple, or a set in canonical order ([`Value`]'s own order, without repetitions).
+    /// A list, a tuple, or a set in canonical order ([`Value`]'s own order, without duplicates).
     List(Vec<Value>),
     /// A map or an object.
     Map(Entries),
 }
 
 impl Value {
-    /// A text.
+    /// A string.
     pub fn string(text: impl Into<String>) -> Self {
         Self::String(text.into())
     }
@@ -83,7 +83,7 @@ impl Value {
         }
     }
 
-    /// The text, if it is one.
+    /// The string, if it is one.
     pub fn as_str(&self) -> Option<&str> {
         match self {
             Value::String(text) => Some(text),
@@ -91,7 +91,7 @@ impl Value {
         }
     }
 
-    /// The truth value, if it is one.
+    /// The boolean, if it is one.
     pub fn as_bool(&self) -> Option<bool> {
         match self {
             Value::Bool(truth) => Some(*truth),
@@ -115,25 +115,25 @@ impl Value {
         }
     }
 
-    /// The attribute of an object; null where it is not set or `self` is no object.
+    /// An attribute of an object. It is null if it is not set or `self` is not an object.
     pub fn attribute(&self, name: &str) -> &Value {
         const NULL: &Value = &Value::Null;
         self.as_map().and_then(|entries| entries.get(name)).unwrap_or(NULL)
     }
 
-    /// Its attributes, for whoever goes through all of a type; null where `self` is no object.
+    /// Its attributes, for a caller that visits all attributes of a type in order. They are null if `self` is not an object.
     pub fn members(&self) -> Members<'_> {
         let rest = self.as_map().map_or(&[][..], |entries| entries.as_slice());
         Members { rest, absent: &Value::Null }
     }
 
-    /// As [`Value::members`], but below an unknown everything is unknown.
+    /// Like [`Value::members`], but every attribute of an unknown is unknown.
     pub fn parts(&self) -> Members<'_> {
         let absent = if self.is_unknown() { &Value::Unknown } else { &Value::Null };
         Members { absent, ..self.members() }
     }
 
-    /// The part at a path: `None` where the path leads nowhere; unknown below an unknown.
+    /// The value at a path, or `None` if the path does not exist. Everything inside an unknown is unknown.
     pub fn get(&self, path: &Path) -> Option<&Value> {
         let mut value = self;
         for step in path.steps() {
@@ -147,7 +147,7 @@ impl Value {
         Some(value)
     }
 
-    /// Brings a list into the canonical order of a set.
+    /// Builds a set by sorting the elements into canonical order and removing duplicates.
     pub fn set(mut elements: Vec<Value>) -> Self {
         elements.sort();
         elements.dedup_by(|a, b| a == b && a.is_wholly_known());
@@ -155,7 +155,7 @@ impl Value {
     }
 }
 
-/// The attributes of an object, asked for in the order of their names: each is found in a step or two, without a search.
+/// Looks up the attributes of an object in name order. Each takes a step or two instead of a search.
 #[derive(Clone, Debug)]
 pub struct Members<'v> {
     rest: &'v [(Name, Value)],
@@ -163,7 +163,7 @@ pub struct Members<'v> {
 }
 
 impl<'v> Members<'v> {
-    /// The attribute of a name, which comes after all names that were asked for; null where it is not set.
+    /// The attribute with this name, or null if it is not set. The name must sort after all names that were looked up before.
     pub fn next(&mut self, name: &str) -> &'v Value {
         while let [(own, value), rest @ ..] = self.rest {
             match own.as_str().cmp(name) {

@@ -215,7 +215,7 @@ fn what_allow_asks_beyond_the_approval_is_asked_for() {
     assert_eq!(root.resolve(&wider).unwrap().unapproved().to_string(), "fs write on /etc/app");
     root.init(&wider).unwrap();
     root.load(&wider).unwrap();
-    fails(root.load(&Requirement { allows: vec!["{\"shell\":true}".into()], ..from_file() }), "is no $allow: unknown field `shell`");
+    fails(root.load(&Requirement { allows: vec!["{\"shell\":true}".into()], ..from_file() }), "is not a valid $allow: unknown field `shell`");
 }
 
 #[test]

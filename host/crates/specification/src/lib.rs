@@ -26,6 +26,7 @@
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
 
 mod advice;
+mod compat;
 mod conversation;
 mod convert;
 mod cycle;

@@ -8,17 +8,17 @@ use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
+use pravo_model::front_end::Purpose;
 use pravo_model::provider::ProviderBinding;
 use pravo_model::specification::Demand;
 
-use super::request::ApplyRequest;
-use crate::front_end::survey::{Found, Survey};
+use super::request::ApplyRun;
+use crate::front_end::survey::{Found, Known, Survey};
 use crate::plan::{Content, Work};
 use crate::providers::instances::{self, Instances};
 use crate::providers::pool::{Pool, Slot};
 use crate::providers::services::Services;
 use crate::run::failure::Failure;
-use crate::run::request::Known;
 
 pub(super) struct Deleters<'a> {
     content: &'a Content,
@@ -35,7 +35,7 @@ impl<'a> Deleters<'a> {
     }
 
     /// Evaluates the configurations, unless no deletion needs that.
-    pub(super) async fn survey(&mut self, request: &ApplyRequest<'_>, services: &Services) -> Result<(), Failure> {
+    pub(super) async fn survey(&mut self, request: &ApplyRun<'_>, services: &Services) -> Result<(), Failure> {
         let content = self.content;
         let deletes = || content.steps.iter().flat_map(|step| &step.task).any(|task| matches!(task.work, Work::Delete | Work::DeleteDeposed(_)));
         let inputs: HashSet<Address> = match &content.deleters {
@@ -44,8 +44,7 @@ impl<'a> Deleters<'a> {
             None if deletes() => content.ephemerals.iter().cloned().collect(),
             None => return Ok(()),
         };
-        let (view, mut specification) = (request.store.view()?, request.conversations.begin()?);
-        specification.demand(Demand::Nothing);
+        let (view, mut specification) = (request.store.view()?, request.engine.front_end.start(&Purpose::inspect(Demand::Nothing))?);
         let survey = Survey::new(&*view, &services.pool, Known::Records).fetching(services, &inputs, &mut self.errors);
         let keep = |found| {
             if let Found::Instance(instance) = found {

@@ -3,27 +3,27 @@
 //! Existing objects carry their own locations. This check is for those that do not exist yet.
 
 use pravo_diag::Diagnostic;
+use pravo_model::front_end::Purpose;
 use pravo_model::specification::Demand;
 use pravo_model::{Address, Location};
 
-use super::request::ApplyRequest;
-use crate::front_end::survey::{Found, Survey};
+use super::request::ApplyRun;
+use crate::front_end::survey::{Found, Known, Survey};
 use crate::providers::diagnostics::Failed;
 use crate::providers::instances::slot_of;
 use crate::providers::pool::{Pool, Slot};
 use crate::providers::services::Services;
 use crate::records::location::{DISPLACED, Mismatch};
 use crate::run::failure::Failure;
-use crate::run::request::Known;
 
 /// Checks the instances whose configurations read nothing, before anything is changed. The others are checked before each of their steps.
-pub(super) async fn check_constant(request: &ApplyRequest<'_>, services: &Services) -> Result<(), Failure> {
+pub(super) async fn check_constant(request: &ApplyRun<'_>, services: &Services) -> Result<(), Failure> {
     let planned = &request.plan.content.locations;
     if planned.is_empty() {
         return Ok(());
     }
-    let (view, mut specification, mut instances) = (request.store.view()?, request.conversations.begin()?, Vec::new());
-    specification.demand(Demand::Nothing);
+    let (view, mut specification, mut instances) =
+        (request.store.view()?, request.engine.front_end.start(&Purpose::inspect(Demand::Nothing))?, Vec::new());
     let keep = |found| instances.extend(if let Found::Instance(instance) = found { Some(instance) } else { None });
     // The apply's own evaluation reports what is wrong with the specification.
     drop(Survey::new(&*view, &services.pool, Known::Nothing).run(specification.as_mut(), keep).await);

@@ -18,14 +18,14 @@ use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
-use pravo_model::specification::{Demand, Specification};
+use pravo_model::front_end::Conversation;
 use pravo_model::state::{Annotation, Change, StateView, Timestamp, TransactionRecord};
 use tokio::sync::Semaphore;
 
 use self::collateral::Collateral;
 use self::deleters::Deleters;
-pub use self::request::{Applied, ApplyRequest};
-pub use self::rounds::{Reviewer, apply_in_rounds};
+pub use self::request::{Applied, ApplyRun};
+pub use self::rounds::Reviewer;
 use self::run::Applier;
 pub(crate) use self::stale::stale;
 use self::step::StepContext;
@@ -40,15 +40,17 @@ use crate::run::failure::{Failure, state_diagnostic};
 use crate::run::observer::{Operation, RunEvent};
 use crate::secrets::REDACTED;
 
-/// Applies a plan. Whatever fails of it is in the result. The transaction is finished, unless nothing was written: then there is none.
-///
-/// What the plan could not include, and the reading of what its deletions may have affected, are left to the next plan.
-/// [`apply_in_rounds`] goes on with them.
-///
-/// # Errors
-/// Where nothing was begun: the plan is stale or refused, or the state cannot be written.
-pub async fn apply(request: ApplyRequest<'_>) -> Result<Applied, Failure> {
-    conclude(&request, async { round(&request).await.map(|round| round.applied) }).await
+impl ApplyRun<'_> {
+    /// Applies the plan in a single round. Failures of individual steps are in the result. If nothing was written, there is no transaction.
+    ///
+    /// Whatever the plan held back, and the refresh of what its deletions may have affected, is left to the next plan.
+    /// [`ApplyRun::run_in_rounds`] continues with those.
+    ///
+    /// # Errors
+    /// If nothing was started because the plan is stale or violates a policy, or because the state cannot be written.
+    pub async fn run(self) -> Result<Applied, Failure> {
+        conclude(&self, async { round(&self).await.map(|round| round.applied) }).await
+    }
 }
 
 /// What one round did.
@@ -59,7 +61,7 @@ struct AppliedRound {
 }
 
 /// Runs the rounds of an apply, and finishes their transaction.
-async fn conclude(request: &ApplyRequest<'_>, rounds: impl Future<Output = Result<Applied, Failure>>) -> Result<Applied, Failure> {
+async fn conclude(request: &ApplyRun<'_>, rounds: impl Future<Output = Result<Applied, Failure>>) -> Result<Applied, Failure> {
     let begun = Timestamp::now();
     let applied = rounds.await;
     if let (Err(_), 0) = (&applied, request.writer.commits()) {
@@ -68,7 +70,7 @@ async fn conclude(request: &ApplyRequest<'_>, rounds: impl Future<Output = Resul
     let counts = applied.as_ref().map(|applied| applied.transaction.clone()).unwrap_or_default();
     let transaction = TransactionRecord {
         id: request.writer.transaction().0,
-        command: request.command.clone(),
+        command: request.command.to_owned(),
         begun: begun.0,
         ended: Some(Timestamp::now().0),
         ..counts
@@ -82,28 +84,24 @@ async fn conclude(request: &ApplyRequest<'_>, rounds: impl Future<Output = Resul
     Ok(applied)
 }
 
-async fn round(request: &ApplyRequest<'_>) -> Result<AppliedRound, Failure> {
+async fn round(request: &ApplyRun<'_>) -> Result<AppliedRound, Failure> {
     let plan = request.plan;
     let content = &plan.content;
     if let Some(violation) = plan.violations.first() {
         let text = format!("the plan violates a policy: {}", violation.diagnostic.summary);
         return Err(Failure::of(Diagnostic::error("policy.violation", text)));
     }
-    let mut specification = request.conversations.begin()?;
-    specification.demand(Demand::Meta);
-    if content.destroy {
-        specification.makes_nothing();
-    }
+    let mut specification = request.engine.front_end.start(&plan.apply_purpose())?;
     let view = request.store.view()?;
-    let stale = stale::check(content, &*view, &request.lock, &specification.inputs())?;
-    if let Some(stale) = stale.or_else(|| stale::check_input_files(content, &*request.providers)) {
+    let stale = stale::check(content, &*view, request.lock, &specification.inputs().hashes())?;
+    if let Some(stale) = stale.or_else(|| stale::check_input_files(content, &*request.engine.providers)) {
         return Err(Failure::of(stale));
     }
     drop(view);
-    let services = Services::new(&request.providers, &request.observer);
+    let services = Services::new(&request.engine.providers, &request.engine.observer);
     let round = steps(request, &services, specification.as_mut()).await;
     for diagnostic in services.ephemerals.close().await {
-        request.observer.event(RunEvent::Warning { diagnostic: Box::new(diagnostic) });
+        request.engine.observer.event(RunEvent::Warning { diagnostic: Box::new(diagnostic) });
     }
     let AppliedRound { mut applied, has_marked } = round?;
     applied.failed.sort();
@@ -113,10 +111,10 @@ async fn round(request: &ApplyRequest<'_>) -> Result<AppliedRound, Failure> {
     Ok(AppliedRound { applied, has_marked })
 }
 
-async fn steps(request: &ApplyRequest<'_>, services: &Arc<Services>, specification: &mut dyn Specification) -> Result<AppliedRound, Failure> {
+async fn steps(request: &ApplyRun<'_>, services: &Arc<Services>, specification: &mut dyn Conversation) -> Result<AppliedRound, Failure> {
     let content = &request.plan.content;
     let view = request.store.view()?;
-    request.providers.set_project(view.project_id());
+    request.engine.providers.set_project(view.project_id());
     let (key, instances, mut deleters) = (view.key(), Instances::new(&*view)?, Deleters::new(content, Instances::new(&*view)?));
     let (annotations, is_encrypted) = (annotations(request, &*view)?, view.is_encrypted());
     let applied_mark = content.saved().map(|provenance| provenance.mark_applied(&*view, request.writer.transaction().0)).transpose()?;
@@ -137,7 +135,7 @@ async fn steps(request: &ApplyRequest<'_>, services: &Arc<Services>, specificati
     if !content.destroy {
         deleters.survey(request, services).await?;
     }
-    let (collateral, marks) = Collateral::find(content, &*request.store.view()?, &*request.providers)?;
+    let (collateral, marks) = Collateral::find(content, &*request.store.view()?, &*request.engine.providers)?;
     if !marks.is_empty() {
         request.writer.commit(marks).await?;
     }
@@ -151,7 +149,7 @@ async fn steps(request: &ApplyRequest<'_>, services: &Arc<Services>, specificati
         collateral,
         locations: content.saved().map(|_| content.locations.clone()).unwrap_or_default(),
         triggered: content.targets.iter().flat_map(|target| target.replaces.iter().cloned()).collect(),
-        observer: Arc::clone(&request.observer),
+        observer: Arc::clone(&request.engine.observer),
         writer: Arc::clone(&request.writer),
         preparing: Arc::new(Semaphore::new(parallelism)),
         turns: Turns::new(Arc::clone(&request.writer), parallelism),
@@ -174,9 +172,9 @@ async fn steps(request: &ApplyRequest<'_>, services: &Arc<Services>, specificati
 }
 
 /// What later runs have to know about the state as a whole, as far as it is new.
-fn annotations(request: &ApplyRequest<'_>, state: &dyn StateView) -> Result<Vec<Annotation>, Failure> {
+fn annotations(request: &ApplyRun<'_>, state: &dyn StateView) -> Result<Vec<Annotation>, Failure> {
     let mut annotations = Vec::from_iter(Ledger::annotation(request.plan, state, request.writer.transaction())?);
-    let (exposed, seen) = (stored::exposed(&*request.providers, state)?, &request.plan.content.renewing);
+    let (exposed, seen) = (stored::exposed(&*request.engine.providers, state)?, &request.plan.content.renewing);
     let listed = serde_json::to_vec(&exposed).ok();
     if !exposed.is_empty() && state.annotation(stored::EXPOSED)? != listed {
         annotations.push((stored::EXPOSED.to_owned(), listed));
@@ -189,7 +187,7 @@ fn annotations(request: &ApplyRequest<'_>, state: &dyn StateView) -> Result<Vec<
 }
 
 /// Writes what a plan found out, in one commit, before any step.
-async fn write_findings(request: &ApplyRequest<'_>, key: &[u8; 32], is_encrypted: bool) -> Result<(), Failure> {
+async fn write_findings(request: &ApplyRun<'_>, key: &[u8; 32], is_encrypted: bool) -> Result<(), Failure> {
     let content = &request.plan.content;
     let moves = content.moves.iter().map(|(from, to)| Change::Move { from: from.clone(), to: to.clone() });
     let removes = content.removes.iter().map(|address| Change::Remove(address.clone()));
@@ -197,7 +195,7 @@ async fn write_findings(request: &ApplyRequest<'_>, key: &[u8; 32], is_encrypted
     let heads = content.heads.iter().map(|(address, head)| Change::Head(address.clone(), Box::new(head.clone())));
     let closes = content.closes.iter().map(|(address, key)| Change::Close(address.clone(), key.clone()));
     // The plan file of an earlier version may hold credentials.
-    let instances = content.instances.iter().filter(|(_, record)| is_encrypted || !stored::has_secrets(&*request.providers, record));
+    let instances = content.instances.iter().filter(|(_, record)| is_encrypted || !stored::has_secrets(&*request.engine.providers, record));
     let instances = instances.map(|(address, record)| Change::PutInstance(address.clone(), Box::new(record.clone())));
     let changes: Vec<Change> = closes.chain(moves).chain(removes).chain(puts).chain(heads).chain(instances).collect();
     if !changes.is_empty() {
@@ -210,7 +208,7 @@ async fn write_findings(request: &ApplyRequest<'_>, key: &[u8; 32], is_encrypted
             elapsed: Default::default(),
             id: (id != REDACTED).then(|| id.clone()),
         };
-        request.observer.event(completed);
+        request.engine.observer.event(completed);
     }
     Ok(())
 }

@@ -4,50 +4,30 @@ use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::Address;
-use pravo_model::provider::Providers;
 use pravo_model::state::{StateStore, StateWriter, TransactionRecord};
 
 use crate::plan::Plan;
-use crate::run::interrupt::Interrupt;
-use crate::run::observer::Observer;
-use crate::run::request::Conversations;
+use crate::run::engine::Engine;
 
-/// What `apply` needs. The writer is taken (and with it the lock) before the plan is checked, so that nothing changes in between.
-pub struct ApplyRequest<'a> {
-    /// The plan; fresh or from a file, it is checked against the state all the same.
-    pub plan: &'a Plan,
-    /// The specification.
-    pub conversations: &'a dyn Conversations,
-    /// The providers.
-    pub providers: Arc<dyn Providers>,
-    /// The state, of which views are opened under the lock.
-    pub store: &'a dyn StateStore,
-    /// The transaction. It is finished by the apply, also where it fails.
-    pub writer: Arc<dyn StateWriter>,
-    /// The command, for the log of transactions.
-    pub command: String,
-    /// Hash of the lock file.
-    pub lock: String,
-    /// Where events go.
-    pub observer: Arc<dyn Observer>,
-    /// Signals Ctrl-C.
-    pub interrupt: Interrupt,
+/// An apply that is about to run.
+#[derive(Clone)]
+#[must_use]
+pub struct ApplyRun<'a> {
+    pub(super) engine: Engine<'a>,
+    pub(super) plan: &'a Plan,
+    pub(super) store: &'a dyn StateStore,
+    pub(super) writer: Arc<dyn StateWriter>,
+    pub(super) command: &'a str,
+    pub(super) lock: &'a str,
 }
 
-impl ApplyRequest<'_> {
-    /// The same request for the plan of a further round.
-    pub(super) fn with_plan<'p>(&'p self, plan: &'p Plan) -> ApplyRequest<'p> {
-        ApplyRequest {
-            plan,
-            conversations: self.conversations,
-            providers: Arc::clone(&self.providers),
-            store: self.store,
-            writer: Arc::clone(&self.writer),
-            command: self.command.clone(),
-            lock: self.lock.clone(),
-            observer: Arc::clone(&self.observer),
-            interrupt: self.interrupt.clone(),
-        }
+impl<'a> Engine<'a> {
+    /// Prepares the apply of a plan, which is checked against the state whether it is fresh or saved.
+    ///
+    /// `writer` already holds the lock on `store`, so nothing can change after that check. The apply finishes its transaction even if it
+    /// fails, and logs it as `command`. `lock` is the hash of the lock file.
+    pub fn apply(&self, plan: &'a Plan, store: &'a dyn StateStore, writer: Arc<dyn StateWriter>, command: &'a str, lock: &'a str) -> ApplyRun<'a> {
+        ApplyRun { engine: self.clone(), plan, store, writer, command, lock }
     }
 }
 

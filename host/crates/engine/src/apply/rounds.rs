@@ -3,22 +3,18 @@
 //! A round may leave work behind: resources that waited for their provider's configuration, and records that a deletion may have affected.
 //! That work is planned, shown and applied like the first plan, under the same policies and targets.
 
-use std::sync::Arc;
-
 use async_trait::async_trait;
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
-use pravo_model::policy::Policy;
 
-use super::request::{Applied, ApplyRequest};
+use super::request::{Applied, ApplyRun};
 use super::{conclude, round};
-use crate::plan::{Plan, Round, plan_round};
+use crate::plan::Plan;
 use crate::providers::diagnostics::some_of;
 use crate::records::record::is_unverified;
 use crate::run::failure::Failure;
 use crate::run::observer::RunEvent;
 use crate::run::options::PlanOptions;
-use crate::run::request::PlanRequest;
 
 /// Each layer of providers that are configured from another's resources takes a round, and so does re-creating what was lost.
 const MOST_ROUNDS: usize = 10;
@@ -30,27 +26,28 @@ pub trait Reviewer: Send + Sync {
     async fn approve(&self, round: usize, plan: &Plan) -> bool;
 }
 
-/// Applies a plan, then plans and applies what it has left, until nothing is left, something fails or the reviewer declines.
-///
-/// # Errors
-/// As for [`apply`](crate::apply). Whatever goes wrong in a further round is in the result.
-pub async fn apply_in_rounds(request: ApplyRequest<'_>, policies: &[Arc<dyn Policy>], reviewer: &dyn Reviewer) -> Result<Applied, Failure> {
-    let all = async {
-        let first = round(&request).await?;
-        let mut rounds = Rounds { request: &request, policies, reviewer, total: first.applied };
-        if let Err(failure) = rounds.follow(first.has_marked).await {
-            rounds.total.errors.extend(failure.diagnostics);
-            rounds.total.interrupted |= failure.interrupted;
-            rounds.total.sources = failure.sources;
-        }
-        Ok(rounds.total)
-    };
-    conclude(&request, all).await
+impl ApplyRun<'_> {
+    /// Applies the plan, then plans and applies the remaining work, until none is left, something fails or the reviewer declines.
+    ///
+    /// # Errors
+    /// As for [`ApplyRun::run`]. Errors in further rounds are in the result.
+    pub async fn run_in_rounds(self, reviewer: &dyn Reviewer) -> Result<Applied, Failure> {
+        let all = async {
+            let first = round(&self).await?;
+            let mut rounds = Rounds { request: &self, reviewer, total: first.applied };
+            if let Err(failure) = rounds.follow(first.has_marked).await {
+                rounds.total.errors.extend(failure.diagnostics);
+                rounds.total.interrupted |= failure.interrupted;
+                rounds.total.sources = failure.sources;
+            }
+            Ok(rounds.total)
+        };
+        conclude(&self, all).await
+    }
 }
 
 struct Rounds<'a> {
-    request: &'a ApplyRequest<'a>,
-    policies: &'a [Arc<dyn Policy>],
+    request: &'a ApplyRun<'a>,
     reviewer: &'a dyn Reviewer,
     total: Applied,
 }
@@ -72,7 +69,7 @@ impl Rounds<'_> {
             } else if !self.reviewer.approve(number, &plan).await {
                 return Err(self.leave(&plan, &format!("round {number} was not applied")));
             }
-            let done = round(&self.request.with_plan(&plan)).await?;
+            let done = round(&ApplyRun { plan: &plan, ..self.request.clone() }).await?;
             self.add(done.applied);
             (has_marked, latest) = (done.has_marked, Some(plan));
         }
@@ -98,16 +95,8 @@ impl Rounds<'_> {
     async fn plan(&self, previous: &Plan) -> Result<Plan, Failure> {
         let (request, remaining) = (self.request, previous.content.remaining.clone().unwrap_or_default());
         let view = request.store.view()?;
-        let next = PlanRequest {
-            conversations: request.conversations,
-            providers: Arc::clone(&request.providers),
-            state: &*view,
-            options: PlanOptions { lock: request.lock.clone(), tags: previous.tags().to_vec(), ..remaining.options() },
-            policies: self.policies,
-            observer: Arc::clone(&request.observer),
-            interrupt: request.interrupt.clone(),
-        };
-        match plan_round(next, Round { relocate: &remaining.relocate, remaining: Some(&remaining) }).await {
+        let options = PlanOptions { lock: request.lock.to_owned(), tags: previous.tags().to_vec(), ..remaining.options() };
+        match request.engine.plan(&*view, options).following(&remaining).run().await {
             // The plan's own message says that nothing was changed.
             Err(failure) if failure.interrupted => Err(Failure {
                 interrupted: true,
@@ -118,7 +107,7 @@ impl Rounds<'_> {
     }
 
     fn warn<'w>(&self, warnings: impl Iterator<Item = &'w Diagnostic>) {
-        warnings.for_each(|warning| self.request.observer.event(RunEvent::Warning { diagnostic: Box::new(warning.clone()) }));
+        warnings.for_each(|warning| self.request.engine.observer.event(RunEvent::Warning { diagnostic: Box::new(warning.clone()) }));
     }
 
     /// Ends the apply without a plan's changes.

@@ -11,14 +11,15 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use pravo_diag::Diagnostic;
-use pravo_model::specification::{Answer, Body, Event, Instance, Kind, Question, QuestionId, Specification};
+use pravo_model::front_end::Conversation;
+use pravo_model::specification::{Answer, Body, Instance, Kind, Question, QuestionId};
 use pravo_model::{Address, Value};
 use tokio::task::JoinSet;
 
 use super::deleters::Deleters;
 use super::overlay::Overlay;
 use super::pending::PendingFingerprints;
-use super::request::{Applied, ApplyRequest};
+use super::request::{Applied, ApplyRun};
 use super::results::{Produced, Results};
 use super::schedule::{Schedule, StepId};
 use super::step::{StepContext, StepResult};
@@ -39,7 +40,7 @@ enum FinishedStep {
 }
 
 pub(super) struct Applier<'a> {
-    request: &'a ApplyRequest<'a>,
+    request: &'a ApplyRun<'a>,
     context: Arc<StepContext>,
     /// The state's key for fingerprints.
     key: [u8; 32],
@@ -65,17 +66,40 @@ pub(super) struct Applier<'a> {
 impl Participant for Applier<'_> {
     type Error = Infallible;
 
-    fn receive(&mut self, events: Vec<Event>, actions: Vec<Body>) -> Result<(), Infallible> {
-        for event in events {
-            match event {
-                Event::Instance(instance) => self.instance(*instance),
-                Event::Body(body) if body.kind == Kind::Ephemeral => self.ephemeral(body),
-                Event::Body(body) => self.body(body),
-                Event::Question(question) => self.question(question),
-                Event::Group(_) => {}
-            }
+    fn on_instance(&mut self, instance: Instance) {
+        match instances::fingerprint(&self.key, self.context.pool.providers(), &instance) {
+            Ok(fingerprint) => self.instances.add(instance, fingerprint),
+            Err(failure) => self.applied.errors.push(unavailable(failure)),
         }
-        self.bodies.extend(actions.into_iter().map(|action| (action.address.clone(), Box::new(action))));
+    }
+
+    fn on_body(&mut self, body: Box<Body>) {
+        if body.kind == Kind::Ephemeral { self.add_ephemeral(body) } else { self.add_body(body) }
+    }
+
+    fn on_action(&mut self, action: Box<Body>) {
+        self.bodies.insert(action.address.clone(), action);
+    }
+
+    fn on_question(&mut self, question: Question) {
+        let Some((question, owner, path)) = self.results.answers.route(question) else { return };
+        if self.results.is_resolved(&owner) || self.schedule.producer(&owner).is_some() {
+            return self.results.ask(question, &owner, path);
+        }
+        let answer = match self.overlay.get(&owner) {
+            Ok(Some(record)) if record.object.is_some() => answers::from_record(&self.context.pool, &record, &path),
+            // An ephemeral that is not open yet, or something that the plan left out.
+            Ok(_) => return self.results.ask(question, &owner, path),
+            Err(error) => Err(error),
+        };
+        let answer = answer.unwrap_or_else(|error| {
+            self.applied.errors.push(error);
+            Answer::Failed
+        });
+        self.results.answers.push(question, answer);
+    }
+
+    fn after_batch(&mut self) -> Result<(), Infallible> {
         self.start();
         Ok(())
     }
@@ -91,7 +115,7 @@ impl Participant for Applier<'_> {
 }
 
 impl<'a> Applier<'a> {
-    pub(super) fn new(request: &'a ApplyRequest<'a>, context: Arc<StepContext>, key: [u8; 32], instances: Instances, deleters: Deleters<'a>) -> Self {
+    pub(super) fn new(request: &'a ApplyRun<'a>, context: Arc<StepContext>, key: [u8; 32], instances: Instances, deleters: Deleters<'a>) -> Self {
         let content = &request.plan.content;
         Self {
             request,
@@ -119,11 +143,11 @@ impl<'a> Applier<'a> {
     }
 
     /// Takes all steps.
-    pub(super) async fn run(&mut self, specification: &mut dyn Specification) {
+    pub(super) async fn run(&mut self, specification: &mut dyn Conversation) {
         if let Ok(Ending::Invalid(errors)) = converse(specification, self, None).await {
             // A result broke a constraint. The steps that have their bodies still run.
             self.applied.errors.extend(errors);
-            for address in specification.invalid_bodies() {
+            for address in specification.locator().invalid_bodies() {
                 if let Some(step) = self.schedule.producer(&address).filter(|step| self.schedule.state(*step).is_pending()) {
                     self.fail(step);
                 }
@@ -140,18 +164,11 @@ impl<'a> Applier<'a> {
         {
             self.applied.errors.push(state_diagnostic(&error));
         }
-        locate(&mut self.applied.errors, specification);
+        locate(&mut self.applied.errors, specification.locator());
         self.applied.sources = specification.sources().clone();
     }
 
-    fn instance(&mut self, instance: Instance) {
-        match instances::fingerprint(&self.key, self.context.pool.providers(), &instance) {
-            Ok(fingerprint) => self.instances.add(instance, fingerprint),
-            Err(failure) => self.applied.errors.push(unavailable(failure)),
-        }
-    }
-
-    fn body(&mut self, body: Box<Body>) {
+    fn add_body(&mut self, body: Box<Body>) {
         match self.schedule.producer(&body.address) {
             Some(step) if body.reads_failed => self.skip(step),
             Some(_) => _ = self.bodies.insert(body.address.clone(), body),
@@ -170,7 +187,7 @@ impl<'a> Applier<'a> {
         provider.fingerprints(&self.context.pool, &self.key, provider.subject(&self.context.pool, body).ok()?.shape(), body)
     }
 
-    fn ephemeral(&mut self, body: Box<Body>) {
+    fn add_ephemeral(&mut self, body: Box<Body>) {
         let Some(provider) = self.instances.get(body.instance).filter(|_| !body.reads_failed) else {
             return self.results.resolve(&body.address, None);
         };
@@ -186,23 +203,5 @@ impl<'a> Applier<'a> {
             sensitive: Vec::new(),
         });
         self.results.resolve(&body.address, unopened.ok());
-    }
-
-    fn question(&mut self, question: Question) {
-        let Some((question, owner, path)) = self.results.answers.route(question) else { return };
-        if self.results.is_resolved(&owner) || self.schedule.producer(&owner).is_some() {
-            return self.results.ask(question, &owner, path);
-        }
-        let answer = match self.overlay.get(&owner) {
-            Ok(Some(record)) if record.object.is_some() => answers::from_record(&self.context.pool, &record, &path),
-            // An ephemeral that is not open yet, or something that the plan left out.
-            Ok(_) => return self.results.ask(question, &owner, path),
-            Err(error) => Err(error),
-        };
-        let answer = answer.unwrap_or_else(|error| {
-            self.applied.errors.push(error);
-            Answer::Failed
-        });
-        self.results.answers.push(question, answer);
     }
 }

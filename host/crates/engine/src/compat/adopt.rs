@@ -8,9 +8,9 @@ use pravo_model::provider::Providers;
 use pravo_model::specification::Kind;
 use pravo_model::state::{Change, Object, StateView};
 
-use crate::migrate::{Fate, ForeignRecord, Migration, Objects, migrate};
+use super::{Conversations, migrate};
+use crate::migrate::{Fate, ForeignRecord, Migration, Objects};
 use crate::run::failure::Failure;
-use crate::run::request::Conversations;
 
 /// An object that another program remembers.
 #[derive(Clone, Debug, PartialEq)]

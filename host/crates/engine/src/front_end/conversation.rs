@@ -1,31 +1,48 @@
-//! The loop that advances a specification, hands over what it finds, returns the answers and waits for more.
+//! The loop that advances a conversation, delivers its events, returns the answers and waits for more.
 //!
-//! A plan, an apply, a survey (`output`, `validate`, `drift`) and the graph differ only in their [`Participant`].
+//! Plans, applies, surveys and `pravo graph` all use this loop. They differ only in their [`Participant`].
 
 use std::thread;
 
 use pravo_diag::Diagnostic;
-use pravo_model::specification::{Answer, Body, Event, Progress, QuestionId, ReplaceTrigger, Specification};
+use pravo_model::front_end::{Batch, Conversation, Event, ReplaceTrigger};
+use pravo_model::specification::{Answer, Body, Group, Instance, Output, Question, QuestionId};
 use tokio::runtime::Handle;
 
-/// The engine's side of a conversation.
+use crate::run::failure::Failure;
+
+/// The engine's side of a conversation. It has one method for each kind of [`Event`].
 pub(crate) trait Participant: Send {
-    /// Why it breaks the conversation off.
+    /// Why it aborts the conversation.
     type Error: Send;
 
-    /// Whether [`Participant::receive`] runs on a second thread while the specification evaluates its next batch.
+    /// Whether it handles a batch on a second thread while the front end evaluates the next one.
     const CONCURRENT: bool = false;
 
-    /// Takes a batch, possibly empty, and does all that is possible without waiting.
-    fn receive(&mut self, events: Vec<Event>, actions: Vec<Body>) -> Result<(), Self::Error>;
+    fn on_instance(&mut self, instance: Instance);
 
-    /// Takes the `replace_triggered_by` entries of the batch that it is about to receive.
-    fn note_triggers(&mut self, _triggers: Vec<ReplaceTrigger>) {}
+    fn on_body(&mut self, body: Box<Body>);
 
-    /// The answers found since the last call.
+    fn on_action(&mut self, action: Box<Body>);
+
+    fn on_question(&mut self, question: Question);
+
+    /// Only a plan needs to know about moves.
+    fn on_group(&mut self, _group: Group) {}
+
+    /// Only a plan decides what is replaced.
+    fn on_replace_trigger(&mut self, _trigger: ReplaceTrigger) {}
+
+    /// Called after each batch, even an empty one. Does everything that is possible without waiting.
+    fn after_batch(&mut self) -> Result<(), Self::Error> {
+        Ok(())
+    }
+
+    /// The answers that have become available since the last call.
     fn take_answers(&mut self) -> Vec<(QuestionId, Answer)>;
 
-    /// Called when neither side has news. Waits for some, and returns `false` if none can come. `done`: there will be no further events.
+    /// Called when neither side has anything new. Waits for progress, and returns `false` if there can be none. `done` means that
+    /// no further events will come.
     async fn wait(&mut self, done: bool) -> Result<bool, Self::Error>;
 }
 
@@ -39,32 +56,33 @@ pub(crate) enum Ending {
     Invalid(Vec<Diagnostic>),
 }
 
-/// The result of one [`Specification::advance`], with the actions and the triggers that it completed.
-pub(crate) type Batch = Result<(Progress, Vec<Body>, Vec<ReplaceTrigger>), Vec<Diagnostic>>;
+/// The result of one [`Conversation::advance`].
+pub(crate) type Advanced = Result<Batch, Vec<Diagnostic>>;
 
-/// Runs a conversation to its end. `ahead` is a first batch that [`overlap`] has evaluated already.
+/// Runs a conversation to its end. `ahead` is a first batch that [`overlap`] has already evaluated.
 pub(crate) async fn converse<P: Participant>(
-    specification: &mut dyn Specification,
+    conversation: &mut dyn Conversation,
     participant: &mut P,
-    mut ahead: Option<Batch>,
+    mut ahead: Option<Advanced>,
 ) -> Result<Ending, P::Error> {
-    // Whether the batch ahead was evaluated before the latest answers were given.
+    // Whether the batch in `ahead` was evaluated before the latest answers were given.
     let mut outdated = false;
     loop {
-        let (Progress { events, more, done }, actions, triggers) = match ahead.take().unwrap_or_else(|| advance(specification)) {
+        let Batch { events, more, done, .. } = match ahead.take().unwrap_or_else(|| conversation.advance()) {
             Ok(batch) => batch,
             Err(errors) => return Ok(Ending::Invalid(errors)),
         };
-        participant.note_triggers(triggers);
-        let was_empty = events.is_empty() && actions.is_empty();
-        let (received, next) = overlap((P::CONCURRENT && more).then_some(&mut *specification), || participant.receive(events, actions));
-        received?;
+        let was_empty = events.is_empty();
+        let (delivered, next) = overlap((P::CONCURRENT && more).then_some(&mut *conversation), || deliver(events, participant));
+        if let Some(unsupported) = delivered? {
+            return Ok(Ending::Invalid(vec![unsupported]));
+        }
         ahead = next;
 
         let answers = participant.take_answers();
         let answered = !answers.is_empty();
         for (question, answer) in answers {
-            specification.answer(question, answer);
+            conversation.answer(question, answer);
         }
         let has_news = answered || more || outdated;
         outdated = answered && ahead.is_some();
@@ -74,28 +92,51 @@ pub(crate) async fn converse<P: Participant>(
         if done {
             return Ok(Ending::Complete);
         }
-        // A specification reports a cycle only in place of an empty batch, so it gets one more turn after a full one.
+        // A front end reports a cycle only instead of an empty batch, so it gets one more turn after a batch with events.
         if was_empty {
             return Ok(Ending::Stuck);
         }
     }
 }
 
-fn advance(specification: &mut dyn Specification) -> Batch {
-    Ok((specification.advance()?, specification.take_actions(), specification.take_replace_triggers()))
+/// Passes a batch to the participant. Stops with a diagnostic at a kind of event that the engine does not handle, since ignoring one
+/// could lead to a wrong plan.
+fn deliver<P: Participant>(events: Vec<Event>, participant: &mut P) -> Result<Option<Diagnostic>, P::Error> {
+    for event in events {
+        match event {
+            Event::Instance(instance) => participant.on_instance(*instance),
+            Event::Body(body) => participant.on_body(body),
+            Event::Action(action) => participant.on_action(action),
+            Event::Question(question) => participant.on_question(question),
+            Event::Group(group) => participant.on_group(group),
+            Event::ReplaceTrigger(trigger) => participant.on_replace_trigger(trigger),
+            _ => {
+                let error = Diagnostic::error("engine.event", "the specification produced an event that the engine does not support");
+                return Ok(Some(error.with_help("this is a bug in pravo; please report it")));
+            }
+        }
+    }
+    participant.after_batch().map(|()| None)
 }
 
-/// Runs `work` while the specification, if one is given, evaluates one batch. The results do not depend on which is faster.
-pub(crate) fn overlap<'s, T: Send>(specification: Option<&mut (dyn Specification + 's)>, work: impl FnOnce() -> T + Send) -> (T, Option<Batch>) {
-    let Some(specification) = specification else { return (work(), None) };
+/// Runs `work` while the conversation, if there is one, evaluates one batch. The results do not depend on which finishes first.
+pub(crate) fn overlap<'c, T: Send>(conversation: Option<&mut (dyn Conversation + 'c)>, work: impl FnOnce() -> T + Send) -> (T, Option<Advanced>) {
+    let Some(conversation) = conversation else { return (work(), None) };
     let runtime = Handle::current();
     thread::scope(|scope| {
-        // The specification stays on its thread, with its memory.
+        // The evaluation stays on this thread, which allocated its memory.
         let work = scope.spawn(move || {
             let _entered = runtime.enter();
             work()
         });
-        let batch = advance(specification);
+        let batch = conversation.advance();
         (work.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)), Some(batch))
     })
+}
+
+/// Reads an output of a conversation that has ended.
+pub(crate) fn read_output(conversation: &mut dyn Conversation, path: Option<&str>) -> Result<Output, Failure> {
+    let missing = || Err(vec![Diagnostic::error("specification.output", "this specification has no outputs")]);
+    let output = conversation.outputs().map_or_else(missing, |outputs| outputs.output(path));
+    output.map_err(|diagnostics| Failure::new(diagnostics, conversation.sources().clone()))
 }

@@ -3,11 +3,37 @@
 //! | Question | Module |
 //! |---|---|
 //! | How do batches and answers go back and forth, and what runs on a second thread? | `conversation` |
+//! | How does the evaluation for an apply start while the plan is being reviewed? | `ahead` |
 //! | Where does the answer to a question come from? | `answers` |
 //! | How is a specification evaluated without a plan? | `survey` |
 //! | How do `destroy`, `drift` and `undo` get provider configurations with current credentials? | `provider_configs` |
 
+pub(crate) mod ahead;
 pub(crate) mod answers;
 pub(crate) mod conversation;
 pub(crate) mod provider_configs;
 pub(crate) mod survey;
+
+use pravo_model::front_end::{Conversation, Purpose};
+
+use crate::run::failure::Failure;
+
+/// Starts conversations with one specification, which all see the same files.
+///
+/// A plan needs one conversation, or more if it has targets or has to open ephemerals. Its apply needs another.
+pub trait FrontEnd: Send + Sync {
+    /// Starts a conversation in which nothing has been answered yet.
+    ///
+    /// # Errors
+    /// If the evaluation cannot start, or the path of an output is malformed.
+    fn start(&self, purpose: &Purpose) -> Result<Box<dyn Conversation>, Failure>;
+}
+
+impl<F> FrontEnd for F
+where
+    F: Fn(&Purpose) -> Result<Box<dyn Conversation>, Failure> + Send + Sync,
+{
+    fn start(&self, purpose: &Purpose) -> Result<Box<dyn Conversation>, Failure> {
+        self(purpose)
+    }
+}

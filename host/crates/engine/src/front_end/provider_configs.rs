@@ -6,18 +6,19 @@
 use std::collections::{HashMap, HashSet};
 
 use pravo_diag::{Diagnostic, Severity};
-use pravo_model::specification::{Demand, Kind, Specification};
+use pravo_model::front_end::{Conversation, Purpose};
+use pravo_model::specification::{Demand, Kind};
 use pravo_model::state::StateView;
 use pravo_model::{Address, Dependencies};
 
-use crate::front_end::survey::{Found, Survey};
+use crate::front_end::FrontEnd;
+use crate::front_end::survey::{Found, Known, Survey};
 use crate::providers::services::Services;
 use crate::run::failure::Failure;
-use crate::run::request::{Conversations, Known};
 
 /// A survey that configures providers. Whoever runs it closes the ephemerals of `services`.
 pub(crate) struct Configuring<'a> {
-    pub(crate) conversations: &'a dyn Conversations,
+    pub(crate) front_end: &'a dyn FrontEnd,
     pub(crate) state: &'a dyn StateView,
     pub(crate) services: &'a Services,
     pub(crate) demand: Demand,
@@ -34,16 +35,24 @@ pub(crate) struct Configured<T> {
     pub(crate) warnings: Vec<Diagnostic>,
 }
 
-impl Configuring<'_> {
-    /// `specification` is a fresh conversation, and is replaced if a second one is needed.
+impl<'a> Configuring<'a> {
+    /// For a command that needs nothing but the provider instances.
+    pub(crate) fn new(front_end: &'a dyn FrontEnd, state: &'a dyn StateView, services: &'a Services) -> Self {
+        Self { front_end, state, services, demand: Demand::Nothing, reads_data: true }
+    }
+
+    pub(crate) fn start(&self) -> Result<Box<dyn Conversation>, Failure> {
+        self.front_end.start(&Purpose::inspect(self.demand.clone()))
+    }
+
+    /// `specification` is a new conversation like the one from [`Configuring::start`]. It is replaced if a second one is needed.
     pub(crate) async fn run<T: Default + Send>(
         self,
-        specification: &mut Box<dyn Specification>,
+        specification: &mut Box<dyn Conversation>,
         collect: impl Fn(&mut T, Found) + Sync,
     ) -> Result<Configured<T>, Failure> {
         let survey = || Survey::new(self.state, &self.services.pool, Known::Records);
         let (mut found, mut needs) = (T::default(), Needs::default());
-        specification.demand(self.demand.clone());
         let note = |item| {
             needs.note(&item, self.reads_data);
             collect(&mut found, item);
@@ -55,8 +64,7 @@ impl Configuring<'_> {
         }
 
         let (mut found, mut errors) = (T::default(), Vec::new());
-        *specification = self.conversations.begin()?;
-        specification.demand(self.demand.clone());
+        *specification = self.start()?;
         survey().fetching(self.services, &inputs, &mut errors).run(specification.as_mut(), |item| collect(&mut found, item)).await?;
         let warnings = errors.into_iter().map(|error| Diagnostic { severity: Severity::Warning, ..error }).collect();
         Ok(Configured { found, inputs, warnings })

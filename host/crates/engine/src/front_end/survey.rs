@@ -8,7 +8,8 @@ use std::convert::Infallible;
 use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
-use pravo_model::specification::{Answer, Body, Event, Instance, InstanceId, Kind, QuestionId, Specification};
+use pravo_model::front_end::Conversation;
+use pravo_model::specification::{Answer, Body, Instance, InstanceId, Kind, Question, QuestionId};
 use pravo_model::state::{Record, StateView};
 use pravo_model::{Address, Path, Value};
 
@@ -20,7 +21,15 @@ use crate::providers::pool::Pool;
 use crate::providers::services::Services;
 use crate::providers::subject::Subject;
 use crate::run::failure::{Failure, state_diagnostic};
-use crate::run::request::Known;
+
+/// Where the values of computed attributes come from when a specification is evaluated without a plan.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Known {
+    /// From the records: `output`, `console`.
+    Records,
+    /// Nothing is known: `validate`.
+    Nothing,
+}
 
 /// What a survey hands on as it is found.
 pub(crate) enum Found {
@@ -87,9 +96,8 @@ impl<'a> Survey<'a> {
         Self { fetcher: Some(Fetcher { services, wanted: Some((wanted, errors)) }), ..self }
     }
 
-    /// Runs a conversation to its end; returns the bodies of the actions.
-    pub(crate) async fn run(self, specification: &mut dyn Specification, found: impl FnMut(Found) + Send) -> Result<Vec<Body>, Failure> {
-        specification.makes_nothing();
+    /// Runs a conversation to its end, and returns the bodies of the actions. The conversation must have been started for inspection.
+    pub(crate) async fn run(self, specification: &mut dyn Conversation, found: impl FnMut(Found) + Send) -> Result<Vec<Body>, Failure> {
         let mut surveyor = Surveyor { survey: self, found, actions: Vec::new() };
         let Ok(ending) = converse(specification, &mut surveyor, None).await;
         let mut errors = surveyor.survey.errors;
@@ -97,32 +105,6 @@ impl<'a> Survey<'a> {
             errors.extend(invalid);
         }
         if errors.is_empty() { Ok(surveyor.actions) } else { Err(Failure::new(errors, specification.sources().clone())) }
-    }
-
-    fn event(&mut self, event: Event, found: &mut impl FnMut(Found)) {
-        match event {
-            Event::Instance(instance) => {
-                self.instances.insert(instance.id, (*instance).clone());
-                found(Found::Instance(*instance));
-            }
-            Event::Group(_) => {}
-            Event::Body(body) => {
-                if body.kind == Kind::Ephemeral {
-                    self.ephemerals.insert(body.address.clone());
-                }
-                if self.fetcher.as_ref().is_some_and(|fetcher| fetcher.is_wanted(&body)) {
-                    self.bodies.insert(body.address.clone(), (*body).clone());
-                }
-                found(Found::Body(body));
-            }
-            Event::Question(question) => {
-                let Some((question, owner, path)) = self.answers.route(question) else { return };
-                match self.recorded(&owner, &path) {
-                    Some(answer) => self.answers.push(question, answer),
-                    None => self.waiting.push((question, owner, path)),
-                }
-            }
-        }
     }
 
     fn recorded(&mut self, owner: &Address, path: &Path) -> Option<Answer> {
@@ -235,10 +217,33 @@ struct Surveyor<'a, F> {
 impl<F: FnMut(Found) + Send> Participant for Surveyor<'_, F> {
     type Error = Infallible;
 
-    fn receive(&mut self, events: Vec<Event>, actions: Vec<Body>) -> Result<(), Infallible> {
-        events.into_iter().for_each(|event| self.survey.event(event, &mut self.found));
-        self.actions.extend(actions);
-        Ok(())
+    fn on_instance(&mut self, instance: Instance) {
+        self.survey.instances.insert(instance.id, instance.clone());
+        (self.found)(Found::Instance(instance));
+    }
+
+    fn on_body(&mut self, body: Box<Body>) {
+        let survey = &mut self.survey;
+        if body.kind == Kind::Ephemeral {
+            survey.ephemerals.insert(body.address.clone());
+        }
+        if survey.fetcher.as_ref().is_some_and(|fetcher| fetcher.is_wanted(&body)) {
+            survey.bodies.insert(body.address.clone(), (*body).clone());
+        }
+        (self.found)(Found::Body(body));
+    }
+
+    fn on_action(&mut self, action: Box<Body>) {
+        self.actions.push(*action);
+    }
+
+    fn on_question(&mut self, question: Question) {
+        let survey = &mut self.survey;
+        let Some((question, owner, path)) = survey.answers.route(question) else { return };
+        match survey.recorded(&owner, &path) {
+            Some(answer) => survey.answers.push(question, answer),
+            None => survey.waiting.push((question, owner, path)),
+        }
     }
 
     fn take_answers(&mut self) -> Vec<(QuestionId, Answer)> {

@@ -6,11 +6,12 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
-use pravo_diag::Diagnostic;
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_model::plan::Drift;
 
 use pravo_model::provider::CurrentObject;
-use pravo_model::specification::{Body, Demand, Kind};
-use pravo_model::state::{Change, Record, Timestamp, TransactionRecord};
+use pravo_model::specification::{Body, Kind};
+use pravo_model::state::{Change, Record, StateView, StateWriter, Timestamp, TransactionRecord};
 use pravo_model::{Address, Value};
 use tokio::task::JoinSet;
 
@@ -24,9 +25,9 @@ use crate::providers::services::Services;
 use crate::providers::subject::Subject;
 use crate::records::location::{self, Mismatch};
 use crate::records::record;
+use crate::run::engine::Engine;
 use crate::run::failure::{Failure, drop_repetitions};
 use crate::run::observer::{Observer, RunEvent};
-use crate::run::request::{DriftReport, DriftRequest};
 use crate::secrets::marks;
 
 /// One record that is read.
@@ -41,29 +42,58 @@ struct ReadJob {
 /// What a read found: the recorded object and the present one.
 type Compared = (ReadJob, Result<(Value, CurrentObject), Failed>, Vec<Diagnostic>);
 
-/// Reads every record and compares.
-///
-/// # Errors
-/// If the specification or the state cannot be read, or the run is interrupted. No transaction is written then.
-pub async fn drift(request: DriftRequest<'_>) -> Result<DriftReport, Failure> {
-    let begun = Timestamp::now();
-    let (mut report, changes) = compare(&request).await?;
-    if let Some(writer) = &request.accept {
-        if !changes.is_empty() {
-            writer.commit(changes).await?;
-        }
-        finish(&request, begun, &mut report).await?;
-    }
-    Ok(report)
+/// What differs from the records.
+#[derive(Clone, Debug, Default)]
+pub struct DriftReport {
+    /// By address.
+    pub drift: Vec<Drift>,
+    /// Number of records that were read.
+    pub read: u64,
+    /// Reads that failed.
+    pub errors: Vec<Diagnostic>,
+    /// Warnings of providers.
+    pub warnings: Vec<Diagnostic>,
+    /// The sources that the diagnostics point into.
+    pub sources: SourceMap,
+    /// The transaction, where it was accepted.
+    pub transaction: Option<TransactionRecord>,
 }
 
-async fn finish(request: &DriftRequest<'_>, begun: Timestamp, report: &mut DriftReport) -> Result<(), Failure> {
+/// The arguments of [`Engine::drift`].
+struct DriftRun<'a> {
+    engine: &'a Engine<'a>,
+    state: &'a dyn StateView,
+    accept: Option<Arc<dyn StateWriter>>,
+    command: &'a str,
+}
+
+impl Engine<'_> {
+    /// Reads the object of every record and compares the two. With `accept`, the differences are recorded in a transaction that is logged
+    /// as `command`.
+    ///
+    /// # Errors
+    /// If the specification or the state cannot be read, or the run is interrupted. No transaction is written then.
+    pub async fn drift(&self, state: &dyn StateView, accept: Option<Arc<dyn StateWriter>>, command: &str) -> Result<DriftReport, Failure> {
+        let request = DriftRun { engine: self, state, accept, command };
+        let begun = Timestamp::now();
+        let (mut report, changes) = compare(&request).await?;
+        if let Some(writer) = &request.accept {
+            if !changes.is_empty() {
+                writer.commit(changes).await?;
+            }
+            finish(&request, begun, &mut report).await?;
+        }
+        Ok(report)
+    }
+}
+
+async fn finish(request: &DriftRun<'_>, begun: Timestamp, report: &mut DriftReport) -> Result<(), Failure> {
     let Some(writer) = &request.accept else {
         return Ok(());
     };
     let transaction = TransactionRecord {
         id: writer.transaction().0,
-        command: request.command.clone(),
+        command: request.command.to_owned(),
         begun: begun.0,
         ended: Some(Timestamp::now().0),
         ..TransactionRecord::default()
@@ -73,9 +103,9 @@ async fn finish(request: &DriftRequest<'_>, begun: Timestamp, report: &mut Drift
     Ok(())
 }
 
-async fn compare(request: &DriftRequest<'_>) -> Result<(DriftReport, Vec<Change>), Failure> {
-    request.providers.set_project(request.state.project_id());
-    let services = Services::new(&request.providers, &request.observer);
+async fn compare(request: &DriftRun<'_>) -> Result<(DriftReport, Vec<Change>), Failure> {
+    request.engine.providers.set_project(request.state.project_id());
+    let services = Services::new(&request.engine.providers, &request.engine.observer);
     let compared = compare_all(request, &services).await;
     let warnings = services.ephemerals.close().await;
     let (mut report, changes) = compared?;
@@ -83,10 +113,10 @@ async fn compare(request: &DriftRequest<'_>) -> Result<(DriftReport, Vec<Change>
     Ok((report, changes))
 }
 
-async fn compare_all(request: &DriftRequest<'_>, services: &Services) -> Result<(DriftReport, Vec<Change>), Failure> {
+async fn compare_all(request: &DriftRun<'_>, services: &Services) -> Result<(DriftReport, Vec<Change>), Failure> {
     let pool = &services.pool;
-    let mut specification = request.conversations.begin()?;
-    let configuring = Configuring { conversations: request.conversations, state: request.state, services, demand: Demand::Nothing, reads_data: true };
+    let configuring = Configuring::new(request.engine.front_end, request.state, services);
+    let mut specification = configuring.start()?;
     let collect = |(instances, bodies): &mut (Vec<_>, HashMap<Address, Body>), found| match found {
         Found::Instance(instance) => instances.push(instance),
         Found::Body(body) if body.kind == Kind::Data || !body.sensitive.is_empty() => _ = bodies.insert(body.address.clone(), *body),
@@ -102,9 +132,9 @@ async fn compare_all(request: &DriftRequest<'_>, services: &Services) -> Result<
     let mut reads: JoinSet<Compared> = JoinSet::new();
     loop {
         while let Some(read) = waiting.next_if(|read| reads.len() < read.subject.concurrency(parallelism)) {
-            reads.spawn(run(Arc::clone(pool), Arc::clone(&request.observer), read));
+            reads.spawn(run(Arc::clone(pool), Arc::clone(&request.engine.observer), read));
         }
-        let interrupt = request.interrupt.clone();
+        let interrupt = request.engine.interrupt.clone();
         let compared = tokio::select! {
             compared = reads.join_next() => compared,
             () = interrupt.reached(1) => {
@@ -144,7 +174,7 @@ fn is_doubtful(pool: &Pool, (read, compared, _): &Compared) -> bool {
 
 /// Everything that is to be read.
 fn reads(
-    request: &DriftRequest<'_>,
+    request: &DriftRun<'_>,
     pool: &Pool,
     instances: &Instances,
     bodies: &HashMap<Address, Body>,

@@ -10,12 +10,11 @@ use pravo_model::provider::Providers;
 use pravo_model::specification::{Body, Instance, InstanceId, Output};
 use pravo_model::{Address, Path, PathStep, Value};
 
+use crate::front_end::conversation::read_output;
 use crate::front_end::survey::Found;
-use crate::inspect::evaluate::evaluate_with;
+use crate::inspect::evaluate::{Evaluation, Wanted};
 use crate::plan::{PUBLISH, Plan};
-use crate::providers::pool::Pool;
 use crate::run::failure::Failure;
-use crate::run::request::{EvaluateRequest, Wanted};
 
 /// Attributes that say who logs in to a server.
 const USERS: [&str; 2] = ["user", "username"];
@@ -43,27 +42,30 @@ pub enum Difference {
     At(String),
 }
 
-impl Outline {
-    /// Evaluates a specification. It includes the published values if the request wants anything.
+impl Evaluation<'_> {
+    /// Evaluates the outline. It includes the published values unless nothing is wanted.
     ///
     /// # Errors
     /// Whatever is wrong with the specification.
-    pub async fn of(request: EvaluateRequest<'_>) -> Result<Self, Failure> {
+    pub async fn outline(self) -> Result<Outline, Failure> {
         let (mut instances, mut bodies) = (HashMap::new(), Vec::new());
         let keep = |found| match found {
             Found::Instance(instance) => _ = instances.insert(instance.id, instance),
             Found::Body(body) => bodies.push(*body),
         };
-        let (mut specification, actions) = evaluate_with(&request, &Pool::new(request.providers.clone()), keep).await?;
-        let published = (request.wanted != Wanted::Nothing).then(|| specification.output(Some(PUBLISH))).transpose();
+        let mut specification = self.start()?;
+        let actions = self.run(specification.as_mut(), &self.new_pool(), keep).await?;
+        let published = (self.wanted != Wanted::Nothing).then(|| read_output(specification.as_mut(), Some(PUBLISH))).transpose()?;
         let entry = |body: Body| (body.address.clone(), (instances.get(&body.instance).map(|instance| instance.address.clone()), comparable(body)));
-        Ok(Self {
-            published: published.map_err(|diagnostics| Failure::new(diagnostics, specification.sources().clone()))?,
+        Ok(Outline {
+            published,
             bodies: bodies.into_iter().chain(actions).map(entry).collect(),
             instances: instances.into_values().map(|instance| (instance.address.clone(), instance)).collect(),
         })
     }
+}
 
+impl Outline {
     /// How another outline differs from this one, from which `plan` was made.
     pub fn compare(&self, other: &Self, plan: &Plan, providers: &dyn Providers) -> Difference {
         if let Some(address) = self.bodies.keys().chain(other.bodies.keys()).find(|address| self.bodies.get(address) != other.bodies.get(address)) {

@@ -4,9 +4,9 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
-use pravo_model::provider::{ListRequest, ListedObject, Private, Providers};
+use pravo_model::provider::{ListRequest, ListedObject, Private};
 use pravo_model::schema::ProviderSchema;
-use pravo_model::specification::{Demand, Instance, Kind};
+use pravo_model::specification::{Instance, Kind};
 use pravo_model::state::{Record, StateError, StateView};
 use pravo_model::{Address, Value, json};
 
@@ -16,24 +16,17 @@ use crate::front_end::survey::Found;
 use crate::providers::diagnostics::{Failed, Phase};
 use crate::providers::pool::Pool;
 use crate::providers::services::Services;
+use crate::run::engine::Engine;
 use crate::run::failure::Failure;
 use crate::run::observer::Silent;
-use crate::run::request::Conversations;
 
-/// What is to be listed.
-pub struct QueryRequest<'a> {
-    /// The specification, for its provider instances.
-    pub conversations: &'a dyn Conversations,
-    /// The providers.
-    pub providers: Arc<dyn Providers>,
-    /// The state.
-    pub state: &'a dyn StateView,
-    /// The resource type.
-    pub type_name: &'a str,
-    /// The provider instance to ask; needed where several have the type.
-    pub instance: Option<&'a Address>,
-    /// Filter and limit. Included objects come as their configuration where the provider derives one.
-    pub list: ListRequest,
+/// The arguments of [`Engine::query`].
+struct Query<'a> {
+    engine: &'a Engine<'a>,
+    state: &'a dyn StateView,
+    type_name: &'a str,
+    instance: Option<&'a Address>,
+    list: ListRequest,
 }
 
 /// What a provider listed.
@@ -49,20 +42,24 @@ pub struct Listing {
     pub warnings: Vec<Diagnostic>,
 }
 
-/// Lists objects.
-///
-/// # Errors
-/// Where the specification is wrong, no single instance can list the type, or the provider refuses.
-pub async fn query(request: QueryRequest<'_>) -> Result<Listing, Failure> {
-    let services = Services::new(&request.providers, &(Arc::new(Silent) as _));
-    let listing = run(&request, &services).await;
-    let warnings = services.ephemerals.close().await;
-    listing.map(|listing| Listing { warnings: [listing.warnings, warnings].concat(), ..listing })
+impl Engine<'_> {
+    /// Lists the objects of a resource type. `instance` is needed if several provider instances have that type. If `list` asks for the
+    /// objects, they are returned as configurations whenever the provider can derive one.
+    ///
+    /// # Errors
+    /// If the specification is invalid, there is not exactly one instance that can list the type, or the provider fails.
+    pub async fn query(&self, state: &dyn StateView, type_name: &str, instance: Option<&Address>, list: ListRequest) -> Result<Listing, Failure> {
+        let request = Query { engine: self, state, type_name, instance, list };
+        let services = Services::new(&request.engine.providers, &(Arc::new(Silent) as _));
+        let listing = run(&request, &services).await;
+        let warnings = services.ephemerals.close().await;
+        listing.map(|listing| Listing { warnings: [listing.warnings, warnings].concat(), ..listing })
+    }
 }
 
-async fn run(request: &QueryRequest<'_>, services: &Services) -> Result<Listing, Failure> {
-    let mut specification = request.conversations.begin()?;
-    let configuring = Configuring { conversations: request.conversations, state: request.state, services, demand: Demand::Nothing, reads_data: true };
+async fn run(request: &Query<'_>, services: &Services) -> Result<Listing, Failure> {
+    let configuring = Configuring::new(request.engine.front_end, request.state, services);
+    let mut specification = configuring.start()?;
     let collect = |instances: &mut Vec<_>, found| instances.extend(if let Found::Instance(instance) = found { Some(instance) } else { None });
     let Configured { found: instances, warnings: mut diagnostics, .. } = configuring.run(&mut specification, collect).await?;
     let failure = |diagnostics| Failure::new(diagnostics, specification.sources().clone());
@@ -77,12 +74,12 @@ async fn run(request: &QueryRequest<'_>, services: &Services) -> Result<Listing,
 }
 
 /// The one instance that can list the type.
-fn choose(request: &QueryRequest<'_>, instances: Vec<Instance>) -> Result<(Instance, Arc<ProviderSchema>), Diagnostic> {
+fn choose(request: &Query<'_>, instances: Vec<Instance>) -> Result<(Instance, Arc<ProviderSchema>), Diagnostic> {
     let type_name = request.type_name;
     let refuse = |summary: String, help: &str| Err(Diagnostic::error("query.instance", summary).with_help(help));
     let mut found = Vec::new();
     for instance in instances.into_iter().filter(|instance| request.instance.is_none_or(|address| *address == instance.address)) {
-        let schema = request.providers.schema(&instance.binding.package).map_err(crate::providers::instances::unavailable)?;
+        let schema = request.engine.providers.schema(&instance.binding.package).map_err(crate::providers::instances::unavailable)?;
         found.extend(schema.get(Kind::Resource, type_name).is_some().then_some((instance, schema)));
     }
     if found.len() > 1 {
@@ -104,7 +101,7 @@ fn choose(request: &QueryRequest<'_>, instances: Vec<Instance>) -> Result<(Insta
 }
 
 async fn list(
-    request: &QueryRequest<'_>,
+    request: &Query<'_>,
     pool: &Pool,
     instance: &Instance,
     schema: &ProviderSchema,
@@ -129,7 +126,7 @@ async fn list(
 }
 
 /// The addresses of the type's records, by their identities.
-fn managed(request: &QueryRequest<'_>, instance: &Instance, schema: &ProviderSchema) -> Result<HashMap<Value, Address>, StateError> {
+fn managed(request: &Query<'_>, instance: &Instance, schema: &ProviderSchema) -> Result<HashMap<Value, Address>, StateError> {
     let identity = schema.get(Kind::Resource, request.type_name).and_then(|resource| resource.identity_schema.as_ref());
     let Some(kind) = identity.map(|identity| identity.block.value_type()) else { return Ok(HashMap::new()) };
     let entry = |record: Record| {

@@ -3,60 +3,70 @@
 use futures::{StreamExt, stream};
 use pravo_diag::Diagnostic;
 use pravo_model::Value;
+use pravo_model::front_end::Conversation;
 use pravo_model::provider::Subject as Checked;
-use pravo_model::specification::{Body, Instance, Specification};
+use pravo_model::specification::{Body, Instance};
 
 use crate::front_end::survey::Found;
-use crate::inspect::evaluate::evaluate_with;
+use crate::inspect::evaluate::Evaluation;
 use crate::providers::calls::Calls;
 use crate::providers::diagnostics::{Failed, Phase, locate};
 use crate::providers::instances::{self, Instances, ProviderInstance};
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::run::failure::Failure;
-use crate::run::request::EvaluateRequest;
 use crate::shape::Shape;
 
 /// A specification that its providers accept.
 #[non_exhaustive]
-pub struct Validated {
-    /// The evaluated specification.
-    pub specification: Box<dyn Specification>,
+pub struct Validation {
+    /// The finished conversation.
+    pub conversation: Box<dyn Conversation>,
     /// The providers' warnings.
     pub warnings: Vec<Diagnostic>,
 }
 
-/// Evaluates a specification and lets the providers check their configurations and every resource and action.
-///
-/// # Errors
-/// Whatever is wrong with the specification, or is rejected by a provider.
-pub async fn validate(request: EvaluateRequest<'_>) -> Result<Validated, Failure> {
-    let pool = Pool::new(request.providers.clone());
-    let (mut instances, mut ids, mut bodies) = (Instances::default(), Vec::new(), Vec::new());
-    let (specification, actions) = evaluate_with(&request, &pool, |found| match found {
-        Found::Instance(instance) => {
-            ids.push(instance.id);
-            instances.add(instance, None);
+impl Evaluation<'_> {
+    /// Evaluates the specification, and has the providers check their configurations and every resource and action.
+    ///
+    /// # Errors
+    /// If the specification is invalid or a provider rejects it.
+    pub async fn validate(self) -> Result<Validation, Failure> {
+        let mut conversation = self.start()?;
+        let warnings = self.run_validation(conversation.as_mut()).await?;
+        Ok(Validation { conversation, warnings })
+    }
+
+    /// Returns the warnings.
+    pub(crate) async fn run_validation(&self, specification: &mut dyn Conversation) -> Result<Vec<Diagnostic>, Failure> {
+        let pool = self.new_pool();
+        let (mut instances, mut ids, mut bodies) = (Instances::default(), Vec::new(), Vec::new());
+        let actions = self
+            .run(specification, &pool, |found| match found {
+                Found::Instance(instance) => {
+                    ids.push(instance.id);
+                    instances.add(instance, None);
+                }
+                Found::Body(body) => bodies.push((*body, false)),
+            })
+            .await?;
+
+        let mut diagnostics = specification.locator().incomplete_resources();
+        for provider in ids.into_iter().filter_map(|id| instances.get(id)) {
+            let _ = check_instance(&pool, provider, &mut diagnostics).await;
         }
-        Found::Body(body) => bodies.push((*body, false)),
-    })
-    .await?;
+        bodies.extend(actions.into_iter().map(|action| (action, true)));
+        bodies.retain(|(body, _)| !body.config.is_unknown());
+        bodies.sort_by(|(left, _), (right, _)| left.address.cmp(&right.address));
+        let checks = bodies.iter().filter_map(|(body, is_action)| Some(check_body(&pool, instances.get(body.instance)?, body, *is_action)));
+        diagnostics.extend(stream::iter(checks).buffered(specification.settings().parallelism.max(1)).concat().await);
 
-    let mut diagnostics = specification.incomplete_resources();
-    for provider in ids.into_iter().filter_map(|id| instances.get(id)) {
-        let _ = check_instance(&pool, provider, &mut diagnostics).await;
+        locate(&mut diagnostics, specification.locator());
+        if diagnostics.iter().any(Diagnostic::is_error) {
+            return Err(Failure::new(diagnostics, specification.sources().clone()));
+        }
+        Ok(diagnostics)
     }
-    bodies.extend(actions.into_iter().map(|action| (action, true)));
-    bodies.retain(|(body, _)| !body.config.is_unknown());
-    bodies.sort_by(|(left, _), (right, _)| left.address.cmp(&right.address));
-    let checks = bodies.iter().filter_map(|(body, is_action)| Some(check_body(&pool, instances.get(body.instance)?, body, *is_action)));
-    diagnostics.extend(stream::iter(checks).buffered(specification.settings().parallelism.max(1)).concat().await);
-
-    locate(&mut diagnostics, specification.as_ref());
-    if diagnostics.iter().any(Diagnostic::is_error) {
-        return Err(Failure::new(diagnostics, specification.sources().clone()));
-    }
-    Ok(Validated { specification, warnings: diagnostics })
 }
 
 async fn check_instance(pool: &Pool, provider: &ProviderInstance, diagnostics: &mut Vec<Diagnostic>) -> Result<(), Failed> {

@@ -15,16 +15,16 @@ use std::sync::Arc;
 use futures::StreamExt as _;
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::Address;
-use pravo_model::provider::Providers;
 use pravo_model::specification::{Body, Kind};
 use pravo_model::state::{Change, Deposed, Object, Record, StateView};
 
 use self::edges::Edges;
 use self::existing::Existing;
 use self::placement::Placement;
+pub use crate::compat::migrate;
 use crate::providers::pool::Pool;
+use crate::run::engine::Engine;
 use crate::run::failure::Failure;
-use crate::run::request::Conversations;
 
 /// How many records are upgraded at a time.
 const PARALLELISM: usize = 10;
@@ -88,40 +88,37 @@ pub struct Migration {
     pub sources: SourceMap,
 }
 
-/// Makes records of foreign ones, upgraded by their providers. Writes nothing.
-///
-/// # Errors
-/// If the specification is wrong or the state cannot be read. What is wrong with one record is its [`Fate`].
-pub async fn migrate(
-    conversations: &dyn Conversations,
-    providers: Arc<dyn Providers>,
-    state: &dyn StateView,
-    foreign: &[ForeignRecord],
-) -> Result<Migration, Failure> {
-    let pool = Pool::new(providers);
-    let placement = Placement::find(conversations, &pool, state, foreign).await?;
-    let (existing, edges) = (Existing::read(state, &placement)?, Edges::new(&placement));
-    let mut migration = Migration { sources: placement.sources.clone(), ..Migration::default() };
-    let conversions: Vec<_> = foreign.iter().map(|one| convert(&pool, &placement, one)).collect();
-    let mut conversions = futures::stream::iter(conversions).buffered(PARALLELISM).zip(futures::stream::iter(foreign));
-    while let Some((converted, one)) = conversions.next().await {
-        let fate = match converted {
-            Ok((body, mut record, warnings)) => existing.fate(one, body, &record).unwrap_or_else(|| {
-                record.head.dependencies = record.head.dependencies.union(&edges.of(one));
-                migration.changes.push(Change::Put(Box::new(record)));
-                migration.diagnostics.extend(warnings);
-                Fate::Imported(body.address.clone())
-            }),
-            Err(fate) => fate,
-        };
-        migration.fates.push(fate);
+impl Engine<'_> {
+    /// Converts foreign records into records, which their providers upgrade. Writes nothing.
+    ///
+    /// # Errors
+    /// If the specification is invalid or the state cannot be read. A problem with a single record is reported as its [`Fate`].
+    pub async fn migrate(&self, state: &dyn StateView, foreign: &[ForeignRecord]) -> Result<Migration, Failure> {
+        let pool = Pool::new(Arc::clone(&self.providers));
+        let placement = Placement::find(self.front_end, &pool, state, foreign).await?;
+        let (existing, edges) = (Existing::read(state, &placement)?, Edges::new(&placement));
+        let mut migration = Migration { sources: placement.sources.clone(), ..Migration::default() };
+        let conversions: Vec<_> = foreign.iter().map(|one| convert(&pool, &placement, one)).collect();
+        let mut conversions = futures::stream::iter(conversions).buffered(PARALLELISM).zip(futures::stream::iter(foreign));
+        while let Some((converted, one)) = conversions.next().await {
+            let fate = match converted {
+                Ok((body, mut record, warnings)) => existing.fate(one, body, &record).unwrap_or_else(|| {
+                    record.head.dependencies = record.head.dependencies.union(&edges.of(one));
+                    migration.changes.push(Change::Put(Box::new(record)));
+                    migration.diagnostics.extend(warnings);
+                    Fate::Imported(body.address.clone())
+                }),
+                Err(fate) => fate,
+            };
+            migration.fates.push(fate);
+        }
+        if !migration.changes.is_empty() {
+            migration
+                .changes
+                .extend(placement.instances.changed(&pool).into_iter().map(|(address, record)| Change::PutInstance(address, Box::new(record))));
+        }
+        Ok(migration)
     }
-    if !migration.changes.is_empty() {
-        migration
-            .changes
-            .extend(placement.instances.changed(&pool).into_iter().map(|(address, record)| Change::PutInstance(address, Box::new(record))));
-    }
-    Ok(migration)
 }
 
 /// The record that a foreign one would become, with its body and its provider's warnings.

@@ -5,15 +5,16 @@ use std::sync::Arc;
 
 use pravo_diag::SourceMap;
 use pravo_model::Address;
+use pravo_model::front_end::Purpose;
 use pravo_model::specification::{Body, Demand};
 use pravo_model::state::{Record, StateView};
 
 use super::{Fate, ForeignRecord, convert, refusal};
-use crate::front_end::survey::{Found, Survey};
+use crate::front_end::FrontEnd;
+use crate::front_end::survey::{Found, Known, Survey};
 use crate::providers::instances::{Instances, ProviderInstance};
 use crate::providers::pool::Pool;
 use crate::run::failure::Failure;
-use crate::run::request::{self, Conversations};
 
 #[derive(Default)]
 pub(super) struct Placement<'f> {
@@ -29,18 +30,12 @@ pub(super) struct Placement<'f> {
 impl<'f> Placement<'f> {
     /// Which resources exist may depend on the attributes of others. So the specification is evaluated again, with the records that
     /// have found their places, until no more do.
-    pub async fn find(
-        conversations: &dyn Conversations,
-        pool: &Arc<Pool>,
-        state: &dyn StateView,
-        foreign: &'f [ForeignRecord],
-    ) -> Result<Self, Failure> {
+    pub async fn find(front_end: &dyn FrontEnd, pool: &Arc<Pool>, state: &dyn StateView, foreign: &'f [ForeignRecord]) -> Result<Self, Failure> {
         let mut assumed = HashMap::new();
         loop {
-            let mut specification = conversations.begin()?;
-            specification.demand(Demand::Nothing);
+            let mut specification = front_end.start(&Purpose::inspect(Demand::Nothing))?;
             let mut placement = Self { instances: Instances::new(state)?, ..Self::default() };
-            let survey = Survey::new(state, pool, request::Known::Records).assuming(&assumed);
+            let survey = Survey::new(state, pool, Known::Records).assuming(&assumed);
             let surveyed = survey.run(specification.as_mut(), |found| placement.add(found)).await;
             for one in foreign {
                 for address in placement.candidates(one) {

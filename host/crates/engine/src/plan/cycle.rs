@@ -4,14 +4,14 @@ use std::collections::HashMap;
 
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
-use pravo_model::specification::Specification;
+use pravo_model::front_end::Locator;
 
 use super::graph::Graph;
 use super::node::Vertex;
 
 /// The error for a conversation in which everything waits.
-pub(crate) fn explain(graph: &Graph, specification: &dyn Specification) -> Diagnostic {
-    if let Some(diagnostic) = through(graph, specification) {
+pub(crate) fn explain(graph: &Graph, locator: &dyn Locator) -> Diagnostic {
+    if let Some(diagnostic) = through(graph, locator) {
         return diagnostic;
     }
     let mut waiting: Vec<String> = graph
@@ -26,7 +26,7 @@ pub(crate) fn explain(graph: &Graph, specification: &dyn Specification) -> Diagn
 }
 
 /// The error for a cycle in what is not decided, if there is one.
-pub(crate) fn through(graph: &Graph, specification: &dyn Specification) -> Option<Diagnostic> {
+pub(crate) fn through(graph: &Graph, locator: &dyn Locator) -> Option<Diagnostic> {
     let is_open = |vertex: &Vertex| !matches!(vertex, Vertex::Node(id) if graph.node(*id).outcome.is_some());
     let waits = |vertex: Vertex| -> Vec<Vertex> { graph.next(vertex).into_iter().filter(is_open).collect() };
     let cycle = find(graph.ids().map(Vertex::Node).filter(is_open), waits)?;
@@ -35,7 +35,7 @@ pub(crate) fn through(graph: &Graph, specification: &dyn Specification) -> Optio
         Vertex::Junction(_) => None,
     });
     let addresses: Vec<Address> = addresses.collect();
-    let places = addresses.iter().filter_map(|address| specification.locate(address.as_str()));
+    let places = addresses.iter().filter_map(|address| locator.locate(address.as_str()));
     Some(places.fold(diagnostic(&addresses), |diagnostic, span| diagnostic.at(span, "")))
 }
 

@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, SourceMap};
+use pravo_model::front_end::Purpose;
 use pravo_model::plan::{Action, PlanDocument, Reason};
 use pravo_model::policy::Policy;
 use pravo_model::provider::{ProviderBinding, Providers};
-use pravo_model::specification::{Input, Kind};
+use pravo_model::specification::{Demand, Input, Kind};
 use pravo_model::state::{Head, InstanceRecord, Record, TransactionId};
 use pravo_model::{Address, Dependencies, Location, Path, Value};
 use serde::{Deserialize, Serialize};
@@ -46,6 +47,7 @@ pub struct Plan {
 
 impl Plan {
     /// A plan that changes nothing but published values.
+    #[doc(hidden)]
     pub fn of_publication(publication: Publication) -> Self {
         Self { content: Content { publication: Some(publication), ..Content::default() }, ..Self::default() }
     }
@@ -56,31 +58,37 @@ impl Plan {
     }
 
     /// What it publishes; `None` if it leaves the published values alone, or is from a file of format 1.
+    #[doc(hidden)]
     pub fn publication(&self) -> Option<&Publication> {
         self.content.publication.as_ref()
     }
 
     /// The published values that change.
+    #[doc(hidden)]
     pub fn published(&self) -> &[PublishedChange] {
         self.publication().map(Publication::changes).unwrap_or_default()
     }
 
     /// The state and the stage that it is for; `None` in a file of format 1.
+    #[doc(hidden)]
     pub fn provenance(&self) -> Option<&Provenance> {
         self.content.provenance.as_ref()
     }
 
     /// Binds it to a state. Once it has been saved, it is applied at most once.
+    #[doc(hidden)]
     pub fn set_provenance(&mut self, provenance: Provenance) {
         self.content.provenance = Some(provenance);
     }
 
     /// The tags whose values the specification puts into sensitive attributes or credentials, as they were given; in no plan file.
+    #[doc(hidden)]
     pub fn secret_tags(&self) -> &[String] {
         &self.content.secret_tags
     }
 
     /// Lets the apply have other values for these tags. The caller has checked that they supply only credentials.
+    #[doc(hidden)]
     pub fn allow_other_credentials(&mut self, tags: Vec<String>) {
         self.content.credential_tags = tags;
     }
@@ -95,6 +103,11 @@ impl Plan {
             && content.removes.is_empty()
             && content.heads.is_empty()
             && content.instances.is_empty())
+    }
+
+    /// What the conversation of its apply is for.
+    pub(crate) fn apply_purpose(&self) -> Purpose {
+        if self.content.destroy { Purpose::inspect(Demand::Meta) } else { Purpose::provision(Demand::Meta) }
     }
 
     /// Whether it is not about the whole specification (`--target`, `--exclude`).

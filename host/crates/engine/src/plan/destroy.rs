@@ -2,29 +2,30 @@
 
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
-use pravo_model::specification::{Body, Demand, Kind, Specification};
+use pravo_model::front_end::Conversation;
+use pravo_model::specification::{Body, Kind};
 
 use super::named::check_relocated;
 use super::planner::Planner;
 use super::prior::Prior;
 use super::surveyed::Surveyed;
 use crate::front_end::provider_configs::{Configured, Configuring};
+use crate::plan::PlanRun;
 use crate::providers::services::Services;
 use crate::run::failure::Failure;
 use crate::run::options::Refresh;
-use crate::run::request::PlanRequest;
 use crate::secrets::ConfiguredSecrets;
 
 /// Plans the deletion of everything in the scope.
 pub(super) async fn destroy(
-    request: &PlanRequest<'_>,
+    request: &PlanRun<'_>,
     services: &Services,
     planner: &mut Planner<'_>,
-    specification: &mut Box<dyn Specification>,
+    specification: &mut Box<dyn Conversation>,
 ) -> Result<(), Failure> {
-    let PlanRequest { conversations, state, options, .. } = request;
+    let (front_end, options) = (request.engine.front_end, &request.options);
     let configuring =
-        Configuring { conversations: *conversations, state: *state, services, demand: Demand::Meta, reads_data: options.refresh != Refresh::Off };
+        Configuring { front_end, state: request.state, services, demand: request.demand(), reads_data: options.refresh != Refresh::Off };
     let collect = |(surveyed, secrets): &mut (Surveyed, ConfiguredSecrets), found| {
         secrets.add(services.pool.providers(), &found);
         surveyed.add(found);
@@ -32,7 +33,7 @@ pub(super) async fn destroy(
     let Configured { found: (surveyed, secrets), inputs, warnings } = configuring.run(specification, collect).await?;
     planner.secrets = Some(secrets);
     if options.is_limited() {
-        planner.dispatcher.scope = Some(surveyed.scope(&planner.draft.prior, options, specification.as_ref())?);
+        planner.dispatcher.scope = Some(surveyed.scope(&planner.draft.prior, options, specification.locator())?);
     }
     planner.dispatcher.provider_inputs.extend(inputs);
     planner.draft.report.warnings.clone_from(&warnings);

@@ -40,10 +40,13 @@ mod triggers;
 mod withheld;
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
-use pravo_model::specification::{Demand, Output, Specification};
+use pravo_model::front_end::{Conversation, Purpose};
+use pravo_model::specification::{Demand, Output};
+use pravo_model::state::StateView;
 
 pub(crate) use cycle::through as cycle_through;
 pub(crate) use data::{Basis, Content, Step, StepTarget, Work};
@@ -53,95 +56,126 @@ pub(crate) use finish::abandoned;
 pub(crate) use graph::Graph;
 pub use provenance::{Place, Provenance};
 pub use publication::{PUBLISH, PUBLISHED, Publication, PublishAction, PublishedChange};
-pub(crate) use round::Round;
 pub(crate) use scope::{Edges, dependents};
 
 use self::dispatch::invocations::PlannedInvocation;
 use self::planner::{Halt, Planner};
+use self::round::{Remaining, Round};
 use self::surveyed::{Surveyed, resolve_aliases};
-use crate::front_end::conversation::{Batch, overlap};
+use crate::front_end::conversation::{Advanced, overlap, read_output};
 use crate::providers::diagnostics::locate;
 use crate::providers::instances::stored;
 use crate::providers::services::Services;
+use crate::run::engine::Engine;
 use crate::run::failure::Failure;
-use crate::run::request::PlanRequest;
+use crate::run::options::PlanOptions;
 use crate::secrets::ConfiguredSecrets;
 
-/// Plans: finds out what is to be done, and writes nothing.
-///
-/// # Errors
-/// Whatever refuses the plan: a broken specification, a provider that rejects it, `prevent_destroy`, a state that cannot be read.
-pub async fn plan(request: PlanRequest<'_>) -> Result<Plan, Failure> {
-    plan_round(request, Round::default()).await
-}
-
-/// Plans, and looks for the objects of some provider instances, resources or groups where their providers point now, whatever location
-/// their records have.
-///
-/// # Errors
-/// As for [`plan`].
-pub async fn plan_relocating(request: PlanRequest<'_>, relocate: &[Address]) -> Result<Plan, Failure> {
-    plan_round(request, Round { relocate, remaining: None }).await
-}
-
-/// Like [`plan_relocating`], and a plan of the whole specification includes the changes of the published values. `publishes` says
-/// whether the specification has a [`PUBLISH`], and `published` is what the state holds.
-///
-/// # Errors
-/// As for [`plan`], and if a value to publish is incomplete.
-pub async fn plan_publishing(request: PlanRequest<'_>, relocate: &[Address], publishes: bool, published: Option<&Output>) -> Result<Plan, Failure> {
-    let options = &request.options;
-    let is_whole = !options.is_limited() && options.invoke.is_empty() && options.import.is_none();
-    let publishing = is_whole.then_some(Publishing { evaluates: publishes && !options.destroy, published });
-    plan_with(request, Round { relocate, remaining: None }, publishing).await
+/// A plan that is about to be computed.
+#[must_use]
+pub struct PlanRun<'a> {
+    engine: Engine<'a>,
+    state: &'a dyn StateView,
+    options: PlanOptions,
+    round: Round<'a>,
+    /// `None` if the plan leaves the published values alone.
+    publishing: Option<Publishing<'a>>,
 }
 
 /// How a plan treats published values.
 #[derive(Clone, Copy)]
 struct Publishing<'a> {
-    /// Otherwise all are removed.
+    /// Whether the new values are evaluated. If not, all values are removed.
     evaluates: bool,
     published: Option<&'a Output>,
 }
 
-pub(crate) async fn plan_round(request: PlanRequest<'_>, round: Round<'_>) -> Result<Plan, Failure> {
-    plan_with(request, round, None).await
+impl<'a> Engine<'a> {
+    /// Prepares a plan. Planning writes nothing.
+    pub fn plan(&self, state: &'a dyn StateView, options: PlanOptions) -> PlanRun<'a> {
+        PlanRun { engine: self.clone(), state, options, round: Round::default(), publishing: None }
+    }
 }
 
-async fn plan_with(request: PlanRequest<'_>, round: Round<'_>, publishing: Option<Publishing<'_>>) -> Result<Plan, Failure> {
-    if request.options.destroy && !request.options.invoke.is_empty() {
-        return Err(Failure::of(Diagnostic::error("plan.action", "--invoke runs actions and nothing else: it cannot be part of a destroy")));
+impl<'a> PlanRun<'a> {
+    /// `--relocate`: looks for the objects of these provider instances, resources or groups at the location that their providers point
+    /// to now, regardless of the location in their records.
+    pub fn relocating(mut self, addresses: &'a [Address]) -> Self {
+        self.round.relocate = addresses;
+        self
     }
-    request.providers.set_project(request.state.project_id());
-    let services = Services::new(&request.providers, &request.observer);
-    let planned = planned(&request, round, publishing, &services).await;
-    let warnings = services.ephemerals.close().await;
-    let mut plan = planned?;
-    plan.document.warnings.extend(warnings);
-    if round.remaining.is_none() {
-        plan.document.warnings.extend(stored::exposure_warning(&stored::exposed(&*request.providers, request.state)?));
+
+    /// Includes the changes to published values, provided that the plan covers the whole specification. `publishes` is whether the
+    /// specification has a [`PUBLISH`] field, and `published` is what the state holds.
+    pub fn publishing(self, publishes: bool, published: Option<&'a Output>) -> Self {
+        let options = &self.options;
+        let is_whole = !options.is_limited() && options.invoke.is_empty() && options.import.is_none();
+        Self { publishing: is_whole.then_some(Publishing { evaluates: publishes && !options.destroy, published }), ..self }
     }
-    plan.judge(request.policies);
-    Ok(plan)
+
+    /// Plans only the work that the previous round of an apply has left.
+    pub(crate) fn following(self, remaining: &'a Remaining) -> Self {
+        Self { round: Round { relocate: &remaining.relocate, remaining: Some(remaining) }, ..self }
+    }
+
+    /// Computes the plan.
+    ///
+    /// # Errors
+    /// If the specification is invalid, a provider rejects it, `prevent_destroy` forbids a change, the state cannot be read, or a value to
+    /// publish is incomplete.
+    pub async fn run(self) -> Result<Plan, Failure> {
+        if self.options.destroy && !self.options.invoke.is_empty() {
+            return Err(Failure::of(Diagnostic::error("plan.action", "--invoke runs actions and nothing else: it cannot be part of a destroy")));
+        }
+        self.engine.providers.set_project(self.state.project_id());
+        let services = Services::new(&self.engine.providers, &self.engine.observer);
+        let planned = planned(&self, &services).await;
+        let warnings = services.ephemerals.close().await;
+        let mut plan = planned?;
+        plan.document.warnings.extend(warnings);
+        if self.round.remaining.is_none() {
+            plan.document.warnings.extend(stored::exposure_warning(&stored::exposed(&*self.engine.providers, self.state)?));
+        }
+        plan.judge(self.engine.policies);
+        Ok(plan)
+    }
+
+    fn publishes(&self) -> bool {
+        self.publishing.is_some_and(|publishing| publishing.evaluates)
+    }
+
+    /// Whether a survey has to resolve `--target` and `--exclude` first. A further round reuses the scope of the first.
+    fn needs_scope(&self) -> bool {
+        self.options.is_limited() && self.round.remaining.is_none()
+    }
+
+    fn demand(&self) -> Demand {
+        match &self.options {
+            options if options.destroy => Demand::Meta,
+            options if options.is_limited() => Demand::Part { targets: options.targets.clone(), excludes: options.excludes.clone() },
+            _ => Demand::All,
+        }
+    }
+
+    /// The purpose of the first conversation. If that is a survey for the scope, another conversation follows.
+    fn first_purpose(&self) -> Purpose {
+        if self.options.destroy || self.needs_scope() {
+            return Purpose::inspect(self.demand());
+        }
+        let purpose = Purpose::provision(self.demand());
+        if self.publishes() { purpose.with_output(Some(PUBLISH)) } else { purpose }
+    }
 }
 
-async fn planned(
-    request: &PlanRequest<'_>,
-    round: Round<'_>,
-    publishing: Option<Publishing<'_>>,
-    services: &std::sync::Arc<Services>,
-) -> Result<Plan, Failure> {
-    let publishes = publishing.is_some_and(|publishing| publishing.evaluates);
+async fn planned(request: &PlanRun<'_>, services: &Arc<Services>) -> Result<Plan, Failure> {
+    let publishes = request.publishes();
     let mut needed = BTreeSet::new();
     loop {
-        let mut specification = request.conversations.begin()?;
-        if publishes {
-            specification.want_output(Some(PUBLISH)).map_err(|errors| Failure::new(errors, specification.sources().clone()))?;
-        }
-        let settings = specification.settings().clone();
+        let mut specification = request.engine.front_end.start(&request.first_purpose())?;
+        let settings = specification.settings();
         // The state is read while the first batch is evaluated.
         let is_whole = !request.options.is_limited() && !request.options.destroy;
-        let (planner, ahead) = overlap(is_whole.then_some(specification.as_mut()), || Planner::new(request, round, services, &settings));
+        let (planner, ahead) = overlap(is_whole.then_some(specification.as_mut()), || Planner::new(request, services, settings));
         let mut planner = planner?;
         planner.dispatcher.ephemerals.addresses = needed;
         planner.secrets = (publishes || !request.options.tags.is_empty()).then(ConfiguredSecrets::default);
@@ -154,19 +188,19 @@ async fn planned(
                 continue;
             }
         };
-        let (inputs, secrets) = (specification.inputs(), planner.secrets.take().unwrap_or_default());
+        let (inputs, secrets) = (specification.inputs().hashes(), planner.secrets.take().unwrap_or_default());
         let values = publishes.then(|| values_to_publish(specification.as_mut(), &secrets)).transpose()?;
         let mut plan = finish::finish(planner, invocations).map_err(|failure| located(failure, specification.as_ref()))?;
-        locate(&mut plan.document.warnings, specification.as_ref());
-        locate(&mut plan.blocked, specification.as_ref());
+        locate(&mut plan.document.warnings, specification.locator());
+        locate(&mut plan.blocked, specification.locator());
         plan.content.inputs = inputs;
-        plan.targets = resolve_aliases(&request.options.targets, &Edges::new(), specification.as_ref());
+        plan.targets = resolve_aliases(&request.options.targets, &Edges::new(), specification.locator());
         plan.content.tags.clone_from(&request.options.tags);
         let is_secret = |tag: &&String| {
             tag.split_once('=').is_some_and(|(_, value)| secrets.overlap(value) || withheld::may_be_withheld(specification.sources(), value))
         };
         plan.content.secret_tags = request.options.tags.iter().filter(is_secret).cloned().collect();
-        plan.content.publication = publishing.map(|publishing| Publication::between(publishing.published, values.as_ref()));
+        plan.content.publication = request.publishing.map(|publishing| Publication::between(publishing.published, values.as_ref()));
         plan.sources = specification.sources().clone();
         tracing::debug!(graph = %plan.document.graph, changes = plan.document.changes.len(), "planned");
         // Freeing a large one takes a while, and nobody has to wait for it.
@@ -175,36 +209,29 @@ async fn planned(
     }
 }
 
-fn values_to_publish(specification: &mut dyn Specification, secrets: &ConfiguredSecrets) -> Result<Output, Failure> {
-    let mut values = specification.output(Some(PUBLISH)).map_err(|errors| Failure::new(errors, specification.sources().clone()))?;
+fn values_to_publish(specification: &mut dyn Conversation, secrets: &ConfiguredSecrets) -> Result<Output, Failure> {
+    let mut values = read_output(specification, Some(PUBLISH))?;
     secrets.mark(&mut values);
     Ok(values)
 }
 
 /// Decides every address in the specification and in the state; returns the actions that are to run.
 async fn decide_all(
-    request: &PlanRequest<'_>,
+    request: &PlanRun<'_>,
     services: &Services,
     planner: &mut Planner<'_>,
-    specification: &mut Box<dyn Specification>,
-    ahead: Option<Batch>,
+    specification: &mut Box<dyn Conversation>,
+    ahead: Option<Advanced>,
 ) -> Result<Vec<PlannedInvocation>, Halt> {
     let options = &request.options;
-    let round = planner.dispatcher.rules.round;
     if options.destroy {
         destroy::destroy(request, services, planner, specification).await?;
         return Ok(Vec::new());
     }
-    if options.is_limited() {
-        let targeted = Demand::Part { targets: options.targets.clone(), excludes: options.excludes.clone() };
-        // A further round has the scope of the first.
-        if round.remaining.is_none() {
-            specification.demand(targeted.clone());
-            let surveyed = Surveyed::read(request, services, specification.as_mut()).await?;
-            planner.dispatcher.scope = Some(surveyed.scope(&planner.draft.prior, options, specification.as_ref())?);
-            *specification = request.conversations.begin()?;
-        }
-        specification.demand(targeted);
+    if request.needs_scope() {
+        let surveyed = Surveyed::read(request, services, specification.as_mut()).await?;
+        planner.dispatcher.scope = Some(surveyed.scope(&planner.draft.prior, options, specification.locator())?);
+        *specification = request.engine.front_end.start(&Purpose::provision(request.demand()))?;
     }
     // Kept records are decided first, since bodies may wait for them.
     options.departures.keep.iter().for_each(|address| planner.plan_deletion(address, false));
@@ -212,20 +239,20 @@ async fn decide_all(
     named::check_forgotten(&mut planner.draft, &options.departures);
     planner.dispatcher.check_retyped(&mut planner.draft);
     planner.plan_orphans();
-    let invocations = planner.dispatcher.plan_invocations(&mut planner.draft, specification.as_ref());
+    let invocations = planner.dispatcher.plan_invocations(&mut planner.draft, specification.locator());
     if planner.dispatcher.ephemerals.grew {
         return Err(Halt::Restart);
     }
     planner.wait_for_all().await?;
-    planner.draft.report.errors.extend(named::check_options(&planner.draft.graph, options, specification.as_ref()));
-    planner.draft.report.errors.extend(named::check_relocated(&planner.draft.graph, round));
+    planner.draft.report.errors.extend(named::check_options(&planner.draft.graph, options, specification.locator()));
+    planner.draft.report.errors.extend(named::check_relocated(&planner.draft.graph, request.round));
     planner.draft.report.check()?;
     Ok(invocations)
 }
 
 /// Adds source positions to a failure.
-fn located(mut failure: Failure, specification: &dyn Specification) -> Failure {
-    locate(&mut failure.diagnostics, specification);
+fn located(mut failure: Failure, specification: &dyn Conversation) -> Failure {
+    locate(&mut failure.diagnostics, specification.locator());
     failure.sources = specification.sources().clone();
     failure
 }

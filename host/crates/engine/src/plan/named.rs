@@ -2,7 +2,8 @@
 
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
-use pravo_model::specification::{Kind, Specification};
+use pravo_model::front_end::Locator;
+use pravo_model::specification::Kind;
 use pravo_model::state::Status;
 
 use super::draft::Draft;
@@ -11,15 +12,14 @@ use super::round::Round;
 use super::scope::names_nothing;
 use crate::run::options::{Departures, PlanOptions};
 
-pub(super) fn check_options(graph: &Graph, options: &PlanOptions, specification: &dyn Specification) -> Vec<Diagnostic> {
+pub(super) fn check_options(graph: &Graph, options: &PlanOptions, locator: &dyn Locator) -> Vec<Diagnostic> {
     let exists = |name: &Address| graph.find(name).map(|id| graph.node(id)).is_some_and(|node| node.walked || node.head.is_some());
     let covers_some = |name: &Address| graph.iter().any(|(_, node)| name.contains(&node.address) || name.contains(node.stored_address()));
     let unknown_retries = options.retry.iter().filter(|name| !exists(name) && !covers_some(name));
     let unknown = options.replace.iter().filter(|name| !exists(name)).chain(unknown_retries);
-    let mut errors: Vec<Diagnostic> =
-        unknown.map(|name| names_group_or_alias(graph, name, specification).unwrap_or_else(|| names_nothing(name))).collect();
+    let mut errors: Vec<Diagnostic> = unknown.map(|name| names_group_or_alias(graph, name, locator).unwrap_or_else(|| names_nothing(name))).collect();
     errors.extend(options.replace.iter().filter_map(|name| cannot_be_replaced(graph, name)));
-    errors.extend(options.import.as_ref().and_then(|(address, _)| cannot_be_imported(graph, address, specification)));
+    errors.extend(options.import.as_ref().and_then(|(address, _)| cannot_be_imported(graph, address, locator)));
     errors
 }
 
@@ -50,8 +50,8 @@ pub(super) fn check_forgotten(draft: &mut Draft<'_>, departures: &Departures) {
 }
 
 /// The error for a group or an alias where one resource is expected.
-fn names_group_or_alias(graph: &Graph, name: &Address, specification: &dyn Specification) -> Option<Diagnostic> {
-    match specification.originals(name).as_slice() {
+fn names_group_or_alias(graph: &Graph, name: &Address, locator: &dyn Locator) -> Option<Diagnostic> {
+    match locator.originals(name).as_slice() {
         [] => {
             let mut addresses = graph.ids().map(|id| &graph.node(id).address);
             addresses.any(|address| address != name && name.contains(address)).then(|| names_group(name))
@@ -69,10 +69,10 @@ fn cannot_be_replaced(graph: &Graph, name: &Address) -> Option<Diagnostic> {
     Some(Diagnostic::error("plan.address", format!("{name} is {what}: only resources can be replaced")))
 }
 
-fn cannot_be_imported(graph: &Graph, name: &Address, specification: &dyn Specification) -> Option<Diagnostic> {
+fn cannot_be_imported(graph: &Graph, name: &Address, locator: &dyn Locator) -> Option<Diagnostic> {
     let walked = graph.find(name).map(|id| graph.node(id)).filter(|node| node.walked);
     if walked.is_none()
-        && let Some(error) = names_group_or_alias(graph, name, specification)
+        && let Some(error) = names_group_or_alias(graph, name, locator)
     {
         return Some(error);
     }

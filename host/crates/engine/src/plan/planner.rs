@@ -6,7 +6,9 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, Severity};
-use pravo_model::specification::{Answer, Body, Event, Instance, InstanceId, Kind, Question, QuestionId, ReplaceTrigger, Settings, Specification};
+use pravo_model::front_end::{Conversation, ReplaceTrigger};
+use pravo_model::settings::EngineSettings;
+use pravo_model::specification::{Answer, Body, Group, Instance, InstanceId, Kind, Question, QuestionId};
 use pravo_model::{Address, Path, Value};
 
 use super::decide::Rules;
@@ -19,11 +21,11 @@ use super::jobs::{Finished, Job, JobResult, Jobs};
 use super::moves::{Moves, move_with_instance};
 use super::needed::NeededEphemerals;
 use super::node::{Hold, NodeId, NodeOutcome};
-use super::round::Round;
 use super::scope::Scope;
 use crate::bodies::deprecations::warnings;
 use crate::front_end::answers::{self, Answers, UNKNOWN};
-use crate::front_end::conversation::{Batch, Ending, Participant, converse};
+use crate::front_end::conversation::{Advanced, Ending, Participant, converse};
+use crate::plan::PlanRun;
 use crate::providers::diagnostics::{DEFERRED, Failed, Reporter};
 use crate::providers::functions::Functions;
 use crate::providers::instances::{self, Instances, ProviderInstance, unavailable};
@@ -34,7 +36,6 @@ use crate::records::location::{DISPLACED, Mismatch};
 use crate::records::renewal::{self, Observed};
 use crate::run::failure::Failure;
 use crate::run::options::Refresh;
-use crate::run::request::PlanRequest;
 use crate::secrets::ConfiguredSecrets;
 
 /// Why a conversation ends without a plan.
@@ -71,16 +72,34 @@ impl Participant for Planner<'_> {
     type Error = Halt;
     const CONCURRENT: bool = true;
 
-    fn receive(&mut self, events: Vec<Event>, actions: Vec<Body>) -> Result<(), Halt> {
-        for event in events {
-            match event {
-                Event::Instance(instance) => self.add_instance(*instance),
-                Event::Body(body) => self.add_body(body, false),
-                Event::Group(group) => self.moves.groups.push(group),
-                Event::Question(question) => self.add_question(question),
-            }
-        }
-        actions.into_iter().for_each(|action| self.add_body(Box::new(action), true));
+    fn on_instance(&mut self, instance: Instance) {
+        self.add_instance(instance);
+    }
+
+    fn on_body(&mut self, body: Box<Body>) {
+        self.add_body(body, false);
+    }
+
+    fn on_action(&mut self, action: Box<Body>) {
+        self.add_body(action, true);
+    }
+
+    fn on_question(&mut self, question: Question) {
+        let Some((question, owner, path)) = self.answers.route(question) else { return };
+        let id = self.draft.graph.enter(&owner, Kind::Resource);
+        let node = self.draft.graph.node_mut(id);
+        if node.outcome.is_some() { self.answer(id, question, &path) } else { node.questions.push((question, path)) }
+    }
+
+    fn on_group(&mut self, group: Group) {
+        self.moves.groups.push(group);
+    }
+
+    fn on_replace_trigger(&mut self, trigger: ReplaceTrigger) {
+        self.dispatcher.triggers.add(trigger);
+    }
+
+    fn after_batch(&mut self) -> Result<(), Halt> {
         self.answers.take_calls().into_iter().for_each(|call| self.dispatcher.jobs.push(None, Job::Call(call)));
         loop {
             while let Some(id) = self.ready.pop_front() {
@@ -96,10 +115,6 @@ impl Participant for Planner<'_> {
         }
     }
 
-    fn note_triggers(&mut self, triggers: Vec<ReplaceTrigger>) {
-        self.dispatcher.triggers.add(triggers);
-    }
-
     fn take_answers(&mut self) -> Vec<(QuestionId, Answer)> {
         self.answers.take()
     }
@@ -112,8 +127,8 @@ impl Participant for Planner<'_> {
 }
 
 impl<'a> Planner<'a> {
-    pub(super) fn new(request: &'a PlanRequest<'a>, round: Round<'a>, services: &Arc<Services>, settings: &Settings) -> Result<Self, Failure> {
-        let key = request.state.key();
+    pub(super) fn new(request: &'a PlanRun<'a>, services: &Arc<Services>, settings: EngineSettings) -> Result<Self, Failure> {
+        let (key, round) = (request.state.key(), request.round);
         let dispatcher = Dispatcher {
             rules: Rules { options: &request.options, round, default_age: settings.refresh },
             scope: round.remaining.map_or_else(|| (!request.options.invoke.is_empty()).then(Scope::default), |remaining| remaining.scope.clone()),
@@ -124,7 +139,7 @@ impl<'a> Planner<'a> {
             pending: HashMap::new(),
             provider_inputs: Default::default(),
             retyped: Vec::new(),
-            jobs: Jobs::new(Arc::clone(services), request.interrupt.clone(), plan_key(&key), settings.parallelism),
+            jobs: Jobs::new(Arc::clone(services), request.engine.interrupt.clone(), plan_key(&key), settings.parallelism),
         };
         let (draft, answers) = (Draft::new(request.state)?, Answers::new(Functions::new(plan_key(&key), &[])));
         let renewing = renewal::observed(request.state)?;
@@ -143,17 +158,17 @@ impl<'a> Planner<'a> {
     }
 
     /// Decides every body of the specification.
-    pub(super) async fn run(&mut self, specification: &mut dyn Specification, ahead: Option<Batch>) -> Result<(), Halt> {
+    pub(super) async fn run(&mut self, specification: &mut dyn Conversation, ahead: Option<Advanced>) -> Result<(), Halt> {
         match converse(specification, self, ahead).await? {
             Ending::Invalid(errors) => self.draft.report.errors.extend(errors),
             Ending::Complete if self.draft.graph.iter().all(|(_, node)| node.outcome.is_some() || !node.walked) => {}
             Ending::Complete | Ending::Stuck => {
                 self.draft.report.check()?;
-                for (address, dependencies) in specification.waits() {
+                for (address, dependencies) in specification.locator().waits() {
                     let id = self.draft.graph.enter(&address, Kind::Resource);
                     self.draft.graph.connect(id, dependencies);
                 }
-                self.draft.report.errors.push(super::cycle::explain(&self.draft.graph, specification));
+                self.draft.report.errors.push(super::cycle::explain(&self.draft.graph, specification.locator()));
             }
         }
         self.draft.report.check()?;
@@ -206,13 +221,6 @@ impl<'a> Planner<'a> {
                 self.dispatcher.instances.add(instance, None);
             }
         }
-    }
-
-    fn add_question(&mut self, question: Question) {
-        let Some((question, owner, path)) = self.answers.route(question) else { return };
-        let id = self.draft.graph.enter(&owner, Kind::Resource);
-        let node = self.draft.graph.node_mut(id);
-        if node.outcome.is_some() { self.answer(id, question, &path) } else { node.questions.push((question, path)) }
     }
 
     fn add_body(&mut self, mut body: Box<Body>, is_action: bool) {

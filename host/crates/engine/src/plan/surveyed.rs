@@ -4,15 +4,16 @@ use std::collections::HashMap;
 
 use pravo_diag::SourceMap;
 use pravo_model::Address;
-use pravo_model::specification::{Body, Instance, Specification};
+use pravo_model::front_end::{Conversation, Locator};
+use pravo_model::specification::{Body, Instance};
 
 use super::prior::Prior;
 use super::scope::{Edges, Scope, Selection, scope};
-use crate::front_end::survey::{Found, Survey};
+use crate::front_end::survey::{Found, Known, Survey};
+use crate::plan::PlanRun;
 use crate::providers::services::Services;
 use crate::run::failure::Failure;
 use crate::run::options::PlanOptions;
-use crate::run::request::{Known, PlanRequest};
 
 /// The provider instances, and the bodies without their attributes.
 #[derive(Default)]
@@ -22,7 +23,7 @@ pub(super) struct Surveyed {
 }
 
 impl Surveyed {
-    pub(super) async fn read(request: &PlanRequest<'_>, services: &Services, specification: &mut dyn Specification) -> Result<Surveyed, Failure> {
+    pub(super) async fn read(request: &PlanRun<'_>, services: &Services, specification: &mut dyn Conversation) -> Result<Surveyed, Failure> {
         let mut surveyed = Surveyed::default();
         // Data sources are read, since they may decide which resources exist.
         let survey = Survey::new(request.state, &services.pool, Known::Records).reading(services);
@@ -57,19 +58,19 @@ impl Surveyed {
     }
 
     /// The addresses that `--target` and `--exclude` select.
-    pub(super) fn scope(&self, prior: &Prior<'_>, options: &PlanOptions, specification: &dyn Specification) -> Result<Scope, Failure> {
+    pub(super) fn scope(&self, prior: &Prior<'_>, options: &PlanOptions, locator: &dyn Locator) -> Result<Scope, Failure> {
         let edges = self.edges(prior, options);
         let left = prior.unclaimed.keys().filter(|address| !self.bodies.contains_key(*address)).collect();
-        let [targets, excludes] = [&options.targets, &options.excludes].map(|names| resolve_aliases(names, &edges, specification));
+        let [targets, excludes] = [&options.targets, &options.excludes].map(|names| resolve_aliases(names, &edges, locator));
         let named = Selection { targets: &targets, excludes: &excludes, destroy: options.destroy, left };
         scope(&edges, &named).map_err(|errors| Failure::new(errors, SourceMap::new()))
     }
 }
 
 /// Replaces aliases by their targets. An alias stays too if a record still has its address.
-pub(super) fn resolve_aliases(names: &[Address], edges: &Edges, specification: &dyn Specification) -> Vec<Address> {
+pub(super) fn resolve_aliases(names: &[Address], edges: &Edges, locator: &dyn Locator) -> Vec<Address> {
     let meant = |name: &Address| {
-        let originals = specification.originals(name);
+        let originals = locator.originals(name);
         let is_own = originals.is_empty() || edges.keys().any(|address| name.contains(address));
         Some(name.clone()).filter(|_| is_own).into_iter().chain(originals)
     };

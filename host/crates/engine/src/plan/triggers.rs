@@ -3,8 +3,8 @@
 use std::collections::HashMap;
 
 use pravo_model::Address;
+use pravo_model::front_end::ReplaceTrigger;
 use pravo_model::plan::Action;
-use pravo_model::specification::ReplaceTrigger;
 
 use super::graph::Graph;
 
@@ -13,8 +13,8 @@ use super::graph::Graph;
 pub(super) struct Triggers(HashMap<Address, Vec<ReplaceTrigger>>);
 
 impl Triggers {
-    pub(super) fn add(&mut self, triggers: Vec<ReplaceTrigger>) {
-        triggers.into_iter().for_each(|trigger| self.0.entry(trigger.resource.clone()).or_default().push(trigger));
+    pub(super) fn add(&mut self, trigger: ReplaceTrigger) {
+        self.0.entry(trigger.resource.clone()).or_default().push(trigger);
     }
 
     /// Whether a resource has to be replaced. Its dependencies must be decided.

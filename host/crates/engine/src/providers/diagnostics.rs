@@ -1,8 +1,8 @@
 //! What providers say, as diagnostics.
 
 use pravo_diag::{Diagnostic, Label};
+use pravo_model::front_end::Locator;
 use pravo_model::provider::{Called, FailureKind, ProviderDiagnostic, ProviderFailure};
-use pravo_model::specification::Specification;
 use pravo_model::{Address, Path, Value};
 
 use crate::secrets::Secrets;
@@ -57,12 +57,12 @@ impl Phase {
 pub(crate) struct Failed;
 
 /// Lets diagnostics that name a path, and no place, point at where the specification has it.
-pub(crate) fn locate(diagnostics: &mut [Diagnostic], specification: &dyn Specification) {
+pub(crate) fn locate(diagnostics: &mut [Diagnostic], locator: &dyn Locator) {
     for diagnostic in diagnostics.iter_mut().filter(|diagnostic| diagnostic.labels.is_empty() && !diagnostic.path.is_empty()) {
-        if let Some(written) = specification.written_path(&diagnostic.path) {
+        if let Some(written) = locator.written_path(&diagnostic.path) {
             diagnostic.path = written;
         }
-        let place = specification.locate(&diagnostic.path).map(|span| Label { span, message: String::new() });
+        let place = locator.locate(&diagnostic.path).map(|span| Label { span, message: String::new() });
         diagnostic.labels.extend(place);
     }
 }

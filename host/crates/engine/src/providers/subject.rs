@@ -71,7 +71,7 @@ impl Subject {
 
     /// Keeps the secrets of a record's objects out of all messages.
     pub(crate) fn hiding_record(mut self, record: Option<&Record>) -> Self {
-        let objects = record.into_iter().flat_map(crate::records::record::objects);
+        let objects = record.into_iter().flat_map(Record::objects);
         for object in objects {
             if self.has_secrets() || !object.sensitive.is_empty() {
                 let value = self.restore(object);

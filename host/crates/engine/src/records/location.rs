@@ -151,7 +151,7 @@ pub(crate) fn split(stored: &[u8]) -> (Option<Location>, &[u8]) {
 
 /// The locations of a record's objects, deposed ones included.
 pub(crate) fn of_record(record: &Record) -> impl Iterator<Item = Location> {
-    crate::records::record::objects(record).filter_map(|object| split(&object.private).0)
+    record.objects().filter_map(|object| split(&object.private).0)
 }
 
 /// Whether a record has an object from before locations were stored, or from another program's state.

@@ -22,11 +22,6 @@ pub(crate) fn is_unverified(head: &Head) -> bool {
     head.read_at == UNVERIFIED
 }
 
-/// The objects of a record, deposed ones included.
-pub(crate) fn objects(record: &Record) -> impl Iterator<Item = &Object> {
-    record.object.iter().chain(record.deposed.iter().map(|deposed| &deposed.object))
-}
-
 /// An object as the state holds it. Values are wholly known.
 ///
 /// # Errors
@@ -104,8 +99,7 @@ pub(crate) fn stamp(record: &Record) -> [u8; 16] {
     part(record.type_name.as_bytes());
     part(record.binding.package.as_bytes());
     part(format!("{:?}", record.head.status).as_bytes());
-    let objects = objects(record);
-    for object in objects {
+    for object in record.objects() {
         part(&object.attributes);
         part(&object.private);
         part(&object.schema_version.to_le_bytes());

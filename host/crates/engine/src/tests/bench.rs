@@ -4,13 +4,13 @@ use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
 use pravo_model::Address;
+use pravo_model::front_end::{Conversation, Purpose};
 use pravo_model::plan::Action;
 use pravo_model::policy::Policy;
-use pravo_model::specification::Specification;
 use pravo_model::state::Timestamp;
 
 use super::provider::{Fakes, Fault, Shared};
-use super::scripted::{Conversation, Expr, Script, Struct};
+use super::scripted::{Expr, Script, Scripted, Struct};
 use super::state::MemoryState;
 use crate::*;
 
@@ -51,12 +51,11 @@ impl Reviewer for Operator {
     }
 }
 
-/// Begins conversations.
-pub(super) type Begin = Arc<dyn Fn() -> Result<Box<dyn Specification>, Failure> + Send + Sync>;
-
 pub(super) struct Bench {
-    /// Instead of the script.
-    pub(super) conversations: Option<Begin>,
+    /// Replaces the script.
+    pub(super) front_end: Option<Box<dyn FrontEnd>>,
+    /// The purposes of all conversations so far.
+    pub(super) purposes: Mutex<Vec<Purpose>>,
     pub(super) script: Script,
     pub(super) world: Shared,
     pub(super) state: MemoryState,
@@ -69,13 +68,24 @@ pub(super) struct Bench {
     pub(super) policies: Vec<Arc<dyn Policy>>,
 }
 
+impl FrontEnd for Bench {
+    fn start(&self, purpose: &Purpose) -> Result<Box<dyn Conversation>, Failure> {
+        self.purposes.lock().unwrap().push(purpose.clone());
+        match &self.front_end {
+            Some(front_end) => front_end.start(purpose),
+            None => Ok(Box::new(Scripted::new(self.script.clone()))),
+        }
+    }
+}
+
 impl Bench {
     pub(super) fn new<'a>(structs: impl IntoIterator<Item = (&'a str, Struct)>) -> Self {
         let mut script = Script::default();
         script.instances.insert("$fake".to_owned(), [("region".to_owned(), "here".into())].into());
         structs.into_iter().for_each(|(address, body)| script.set(address, body));
         Self {
-            conversations: None,
+            front_end: None,
+            purposes: Mutex::default(),
             script,
             world: Shared::default(),
             state: MemoryState::default(),
@@ -89,12 +99,9 @@ impl Bench {
         }
     }
 
-    fn conversations(&self) -> Begin {
-        if let Some(begin) = &self.conversations {
-            return Arc::clone(begin);
-        }
-        let script = self.script.clone();
-        Arc::new(move || Ok(Box::new(Conversation::new(script.clone())) as Box<dyn Specification>))
+    pub(super) fn engine(&self) -> Engine<'_> {
+        let engine = Engine::new(self, Arc::new(Fakes(self.world.clone())));
+        engine.with_policies(&self.policies).with_observer(self.lines.clone()).with_interrupt(self.interrupt.clone())
     }
 
     pub(super) fn fault(&self, call: &str, fault: Fault) {
@@ -116,34 +123,12 @@ impl Bench {
 
     pub(super) async fn plan(&mut self) -> Result<Plan, Failure> {
         self.now += 1000;
-        let conversations = self.conversations();
-        let view = self.state.view();
-        let request = PlanRequest {
-            conversations: &move || conversations(),
-            providers: Arc::new(Fakes(self.world.clone())),
-            state: &view,
-            options: PlanOptions { now: Timestamp(self.now), ..self.options.clone() },
-            policies: &self.policies,
-            observer: self.lines.clone(),
-            interrupt: self.interrupt.clone(),
-        };
-        plan_relocating(request, &self.relocate).await
+        let options = PlanOptions { now: Timestamp(self.now), ..self.options.clone() };
+        self.engine().plan(&self.state.view(), options).relocating(&self.relocate).run().await
     }
 
     pub(super) async fn apply_plan(&mut self, plan: &Plan) -> Result<Applied, Failure> {
-        let conversations = self.conversations();
-        let request = ApplyRequest {
-            plan,
-            conversations: &move || conversations(),
-            providers: Arc::new(Fakes(self.world.clone())),
-            store: &self.state,
-            writer: self.state.writer(),
-            command: "apply".to_owned(),
-            lock: self.options.lock.clone(),
-            observer: self.lines.clone(),
-            interrupt: self.interrupt.clone(),
-        };
-        apply_in_rounds(request, &self.policies, &self.operator).await
+        self.engine().apply(plan, &self.state, self.state.writer(), "apply", &self.options.lock).run_in_rounds(&self.operator).await
     }
 
     /// The changes of further rounds since the last time that they were asked for.

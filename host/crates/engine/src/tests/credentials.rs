@@ -1,11 +1,8 @@
 //! The credentials of providers are current, and are not stored.
 
-use std::sync::Arc;
-
 use super::bench::Bench;
-use super::provider::{Fakes, Fault};
-use super::scripted::{Conversation, look, of, thing, token};
-use crate::{DriftRequest, Interrupt, Silent, drift};
+use super::provider::Fault;
+use super::scripted::{look, of, thing, token};
 
 const REFUSED: &str = "Error: a cannot be deleted through the provider instance $fake: it has left the specification, \
     and the state does not have its whole configuration, such as its credentials";
@@ -44,16 +41,7 @@ async fn a_removal_and_a_destroy_use_the_current_credential() {
 #[tokio::test]
 async fn drift_uses_the_current_credential() {
     let bench = rotated().await;
-    let request = DriftRequest {
-        conversations: &|| Ok(Box::new(Conversation::new(bench.script.clone())) as _),
-        providers: Arc::new(Fakes(bench.world.clone())),
-        state: &bench.state.view(),
-        accept: None,
-        command: "drift".into(),
-        observer: Arc::new(Silent),
-        interrupt: Interrupt::new(),
-    };
-    assert_eq!(drift(request).await.unwrap().read, 3);
+    assert_eq!(bench.engine().drift(&bench.state.view(), None, "drift").await.unwrap().read, 3);
     assert_eq!(tokens(&bench), ["found k 2"]);
 }
 

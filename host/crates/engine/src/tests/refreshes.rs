@@ -5,9 +5,7 @@ use pravo_model::specification::Meta;
 use std::sync::Arc;
 
 use super::bench::Bench;
-use super::provider::Fakes;
-use super::scripted::{Conversation, thing};
-use super::state::MemoryState;
+use super::scripted::thing;
 use crate::*;
 
 fn two() -> Bench {
@@ -87,21 +85,8 @@ async fn what_changed_outside_is_shown_and_undone() {
 }
 
 async fn drifted(bench: &Bench, accept: bool) -> DriftReport {
-    let script = bench.script.clone();
-    let conversations = move || Ok(Box::new(Conversation::new(script.clone())) as Box<dyn pravo_model::specification::Specification>);
-    let state: &MemoryState = &bench.state;
-    let view = state.view();
-    drift(DriftRequest {
-        conversations: &conversations,
-        providers: Arc::new(Fakes(bench.world.clone())),
-        state: &view,
-        accept: accept.then(|| state.writer() as Arc<dyn pravo_model::state::StateWriter>),
-        command: "drift".into(),
-        observer: Arc::new(Silent),
-        interrupt: Interrupt::new(),
-    })
-    .await
-    .unwrap()
+    let accept = accept.then(|| bench.state.writer() as Arc<dyn pravo_model::state::StateWriter>);
+    bench.engine().with_observer(Arc::new(Silent)).drift(&bench.state.view(), accept, "drift").await.unwrap()
 }
 
 #[tokio::test]

@@ -5,10 +5,12 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
 
-use pravo_diag::{Diagnostic, SourceMap, Span};
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_model::front_end::{Batch, Conversation, Event, Purpose};
 use pravo_model::provider::ProviderBinding;
-use pravo_model::specification::*;
-use pravo_model::{Address, Dependencies, Path, Value};
+use pravo_model::settings::EngineSettings;
+use pravo_model::specification::{Answer, Body, Instance, InstanceId, Kind, Meta, Question, QuestionId, QuestionKind};
+use pravo_model::{Dependencies, Path, Value};
 
 use super::bench::Bench;
 use super::scripted::{PACKAGE, address, of, span, thing};
@@ -68,7 +70,7 @@ async fn one_that_all_read_is_asked_for_once() {
 /// Chains of ten in linear time: a body comes as soon as the id that it reads is known.
 struct Chains {
     count: usize,
-    settings: Settings,
+    settings: EngineSettings,
     sources: SourceMap,
     ready: VecDeque<(usize, Option<Value>)>,
     started: bool,
@@ -77,7 +79,8 @@ struct Chains {
 
 impl Chains {
     fn new(count: usize) -> Self {
-        let settings = Settings { parallelism: 64, ..Settings::default() };
+        let mut settings = EngineSettings::default();
+        settings.parallelism = 64;
         let ready = (0..count).step_by(10).map(|index| (index, None)).collect();
         Self { count, settings, sources: SourceMap::new(), ready, started: false, bodies: 0 }
     }
@@ -103,16 +106,16 @@ impl Chains {
     }
 }
 
-impl Specification for Chains {
-    fn settings(&self) -> &Settings {
-        &self.settings
+impl Conversation for Chains {
+    fn settings(&self) -> EngineSettings {
+        self.settings
     }
 
     fn sources(&self) -> &SourceMap {
         &self.sources
     }
 
-    fn advance(&mut self) -> Result<Progress, Vec<Diagnostic>> {
+    fn advance(&mut self) -> Result<Batch, Vec<Diagnostic>> {
         let mut events = Vec::new();
         if !self.started {
             self.started = true;
@@ -139,7 +142,7 @@ impl Specification for Chains {
             }
             events.push(Event::Body(Box::new(body)));
         }
-        Ok(Progress { events, more: !self.ready.is_empty(), done: self.bodies == self.count })
+        Ok(Batch::new(events, !self.ready.is_empty(), self.bodies == self.count))
     }
 
     fn answer(&mut self, question: QuestionId, answer: Answer) {
@@ -149,36 +152,6 @@ impl Specification for Chains {
         };
         self.ready.push_back((question.0 as usize + 1, Some(value)));
     }
-
-    fn demand(&mut self, _: Demand) {}
-
-    fn want_output(&mut self, _: Option<&str>) -> Result<(), Vec<Diagnostic>> {
-        Ok(())
-    }
-
-    fn output(&mut self, _: Option<&str>) -> Result<Output, Vec<Diagnostic>> {
-        Ok(Output { value: Value::Null, sensitive: Vec::new() })
-    }
-
-    fn not_concrete(&self) -> Vec<Diagnostic> {
-        Vec::new()
-    }
-
-    fn locate(&self, _: &str) -> Option<Span> {
-        Some(span())
-    }
-
-    fn originals(&self, _: &Address) -> Vec<Address> {
-        Vec::new()
-    }
-
-    fn waits(&self) -> Vec<(pravo_model::Address, Dependencies)> {
-        Vec::new()
-    }
-
-    fn inputs(&self) -> Vec<Input> {
-        Vec::new()
-    }
 }
 
 /// Times of an apply of all and of a plan without changes; run by hand with `COUNT`, for there is no clock in the other tests.
@@ -187,7 +160,7 @@ impl Specification for Chains {
 async fn timing() {
     let count: usize = std::env::var("COUNT").ok().and_then(|count| count.parse().ok()).unwrap_or(10_000);
     let mut bench = Bench::new([]);
-    bench.conversations = Some(Arc::new(move || Ok(Box::new(Chains::new(count)) as Box<dyn Specification>)));
+    bench.front_end = Some(Box::new(move |_: &Purpose| Ok(Box::new(Chains::new(count)) as Box<dyn Conversation>)));
     let began = Instant::now();
     let plan = bench.plan().await.unwrap();
     eprintln!("plan of creates {:?}", began.elapsed());

@@ -4,8 +4,10 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, FileId, SourceMap, Span};
+use pravo_model::front_end::{Batch, Conversation, Event, Inputs, Locator, ReplaceTrigger};
 use pravo_model::provider::ProviderBinding;
-use pravo_model::specification::*;
+use pravo_model::settings::EngineSettings;
+use pravo_model::specification::{Answer, Body, CallSite, Group, Input, Instance, InstanceId, Kind, Meta, Move, Question, QuestionId, QuestionKind};
 use pravo_model::{Address, Dependencies, Entries, Path, Value};
 
 pub(super) const PACKAGE: &str = "pravo.dev/providers/test/fake";
@@ -108,7 +110,7 @@ pub(super) fn token() -> Struct {
 /// A specification.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Script {
-    pub(super) settings: Settings,
+    pub(super) settings: EngineSettings,
     pub(super) instances: BTreeMap<String, BTreeMap<String, Expr>>,
     pub(super) structs: BTreeMap<String, Struct>,
     pub(super) groups: Vec<(String, String)>,
@@ -147,7 +149,7 @@ struct Evaluated {
     sensitive: bool,
 }
 
-pub(super) struct Conversation {
+pub(super) struct Scripted {
     script: Script,
     sources: SourceMap,
     instance_ids: HashMap<String, InstanceId>,
@@ -160,7 +162,7 @@ pub(super) struct Conversation {
     dirty: bool,
 }
 
-impl Conversation {
+impl Scripted {
     pub(super) fn new(script: Script) -> Self {
         let mut sources = SourceMap::new();
         sources.add("main.cue", "scripted\n");
@@ -333,17 +335,17 @@ fn evaluated(answer: Answer) -> Option<Evaluated> {
     }
 }
 
-impl Specification for Conversation {
-    fn settings(&self) -> &Settings {
-        &self.script.settings
+impl Conversation for Scripted {
+    fn settings(&self) -> EngineSettings {
+        self.script.settings
     }
 
     fn sources(&self) -> &SourceMap {
         &self.sources
     }
 
-    fn advance(&mut self) -> Result<Progress, Vec<Diagnostic>> {
-        let mut events = Vec::new();
+    fn advance(&mut self) -> Result<Batch, Vec<Diagnostic>> {
+        let mut events: Vec<Event> = self.script.triggers.drain(..).map(Event::ReplaceTrigger).collect();
         if !self.groups_told {
             self.groups_told = true;
             for (new, old) in &self.script.groups {
@@ -358,7 +360,7 @@ impl Specification for Conversation {
         let done = self.emitted.len() == self.script.structs.len();
         let more = self.script.batch > 0 && events.len() >= self.script.batch;
         self.dirty = more;
-        Ok(Progress { events, more, done })
+        Ok(Batch::new(events, more, done))
     }
 
     fn answer(&mut self, question: QuestionId, answer: Answer) {
@@ -366,24 +368,16 @@ impl Specification for Conversation {
         self.dirty = true;
     }
 
-    fn take_replace_triggers(&mut self) -> Vec<ReplaceTrigger> {
-        std::mem::take(&mut self.script.triggers)
+    fn locator(&self) -> &dyn Locator {
+        self
     }
 
-    fn demand(&mut self, _: Demand) {}
-
-    fn want_output(&mut self, _path: Option<&str>) -> Result<(), Vec<Diagnostic>> {
-        Ok(())
+    fn inputs(&self) -> &dyn Inputs {
+        self
     }
+}
 
-    fn output(&mut self, _path: Option<&str>) -> Result<Output, Vec<Diagnostic>> {
-        Ok(Output { value: Value::Null, sensitive: Vec::new() })
-    }
-
-    fn not_concrete(&self) -> Vec<Diagnostic> {
-        Vec::new()
-    }
-
+impl Locator for Scripted {
     fn locate(&self, _: &str) -> Option<Span> {
         Some(span())
     }
@@ -396,8 +390,10 @@ impl Specification for Conversation {
         let open = self.script.structs.iter().filter(|(name, _)| !self.emitted.contains(*name));
         open.map(|(name, body)| (address(name), body.attributes.values().flat_map(Expr::owners).collect())).collect()
     }
+}
 
-    fn inputs(&self) -> Vec<Input> {
+impl Inputs for Scripted {
+    fn hashes(&self) -> Vec<Input> {
         vec![Input { name: "main.cue".to_owned(), hash: self.script.version.to_string() }]
     }
 }

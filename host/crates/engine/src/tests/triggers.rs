@@ -1,7 +1,7 @@
 //! `replace_triggered_by`.
 
 use pravo_model::Path;
-use pravo_model::specification::ReplaceTrigger;
+use pravo_model::front_end::ReplaceTrigger;
 
 use super::bench::Bench;
 use super::provider::Fault;

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use pravo_model::provider::Providers as _;
-use pravo_model::specification::Specification;
+use pravo_model::front_end::{Conversation, Purpose};
+use pravo_model::provider::Providers;
 use pravo_model::state::{StateStore as _, Timestamp};
 use pravo_specification::{Options, Root};
 use pravo_state::RedbStore;
@@ -15,14 +15,14 @@ use super::scripted::PACKAGE;
 use crate::*;
 
 /// A directory with a specification and its state.
-struct Whole {
+pub(crate) struct Whole {
     directory: tempfile::TempDir,
-    store: RedbStore,
+    pub(crate) store: RedbStore,
     world: Shared,
 }
 
 impl Whole {
-    fn new(text: &str) -> Self {
+    pub(crate) fn new(text: &str) -> Self {
         let directory = tempfile::tempdir().unwrap();
         let store = RedbStore::new(directory.path().join("pravo.state")).unwrap();
         let whole = Self { directory, store, world: Shared::default() };
@@ -30,17 +30,19 @@ impl Whole {
         whole
     }
 
-    fn write(&self, text: &str) {
+    pub(crate) fn write(&self, text: &str) {
         let head = format!(
             "package demo\n\nimport (\n\t\"list\"\n\t\"strings\"\n\tfake \"{PACKAGE}\"\n)\n\n$settings: parallelism: 64\n$fake: fake.#Provider\n"
         );
         std::fs::write(self.directory.path().join("main.cue"), format!("{head}{text}")).unwrap();
     }
 
-    fn begin(&self) -> Result<Box<dyn Specification>, Failure> {
-        let rejected = |rejected: pravo_specification::Rejected| Failure::new(rejected.diagnostics, rejected.sources);
-        let root = Root::load(self.directory.path(), &Options::default()).map_err(rejected)?;
-        root.start(&|package| Fakes(self.world.clone()).schema(package)).map_err(rejected)
+    pub(crate) fn root(&self) -> Root {
+        Root::load(self.directory.path(), &Options::default()).unwrap()
+    }
+
+    pub(crate) fn providers(&self) -> Arc<dyn Providers> {
+        Arc::new(Fakes(self.world.clone()))
     }
 
     async fn plan(&self, destroy: bool) -> Plan {
@@ -49,31 +51,12 @@ impl Whole {
 
     async fn plan_with(&self, options: PlanOptions) -> Result<Plan, Failure> {
         let view = self.store.view().unwrap();
-        let request = PlanRequest {
-            conversations: &Begin(self),
-            providers: Arc::new(Fakes(self.world.clone())),
-            state: &*view,
-            options: PlanOptions { now: Timestamp::now(), ..options },
-            policies: &[],
-            observer: Arc::new(Silent),
-            interrupt: Interrupt::new(),
-        };
-        plan(request).await
+        Engine::new(self, self.providers()).plan(&*view, PlanOptions { now: Timestamp::now(), ..options }).run().await
     }
 
     async fn apply(&self, plan: &Plan) -> String {
-        let request = ApplyRequest {
-            plan,
-            conversations: &Begin(self),
-            providers: Arc::new(Fakes(self.world.clone())),
-            store: &self.store,
-            writer: self.store.write("apply").unwrap().into(),
-            command: "apply".to_owned(),
-            lock: String::new(),
-            observer: Arc::new(Silent),
-            interrupt: Interrupt::new(),
-        };
-        let applied = apply(request).await.unwrap();
+        let writer = self.store.write("apply").unwrap().into();
+        let applied = Engine::new(self, self.providers()).apply(plan, &self.store, writer, "apply", "").run().await.unwrap();
         assert!(applied.is_complete(), "{:?}", applied.errors);
         counts(&applied)
     }
@@ -84,11 +67,10 @@ impl Whole {
     }
 }
 
-struct Begin<'a>(&'a Whole);
-
-impl Conversations for Begin<'_> {
-    fn begin(&self) -> Result<Box<dyn Specification>, Failure> {
-        self.0.begin()
+impl FrontEnd for Whole {
+    fn start(&self, purpose: &Purpose) -> Result<Box<dyn Conversation>, Failure> {
+        let started = self.root().converse(&|package| self.providers().schema(package), purpose, None);
+        started.map_err(|rejected| Failure::new(rejected.diagnostics, rejected.sources))
     }
 }
 

@@ -1,4 +1,4 @@
-//! Which IP addresses the grant of a host reaches.
+//! Which IP addresses a grant for a host allows.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
@@ -9,7 +9,7 @@ enum Scope {
     Public,
     /// Loopback, private networks, and whatever else is not routed on the internet.
     Private,
-    /// Link-local, multicast, and the metadata services that clouds keep elsewhere.
+    /// Link-local and multicast addresses, and cloud metadata services outside those ranges.
     Forbidden,
 }
 
@@ -29,7 +29,7 @@ fn scope_v6(address: Ipv6Addr) -> Scope {
         // IPv4 within IPv6: compatible and mapped, NAT64, 6to4.
         [0, 0, 0, 0, 0, 0 | 0xffff, high, low] | [0x64, 0xff9b, 0, 0, 0, 0, high, low] | [0x2002, high, low, ..] => embedded(high, low),
         [0xfe80..=0xfebf | 0xff00.., ..] | [0xfd00, 0xec2, ..] | [0xfd20, 0xce, 0, 0, 0, 0, 0, 0x254] => Scope::Forbidden,
-        // Teredo tunnels end anywhere.
+        // A Teredo tunnel can end anywhere.
         [0x2001, 0, ..] => Scope::Private,
         [0x2000..=0x3fff, ..] => Scope::Public,
         _ => Scope::Private,
@@ -37,15 +37,15 @@ fn scope_v6(address: Ipv6Addr) -> Scope {
 }
 
 impl Host {
-    /// The address of a host that is written as one.
+    /// The IP address, if the host is written as one.
     pub fn address(&self) -> Option<IpAddr> {
         self.name().trim_matches(['[', ']']).parse().ok()
     }
 
-    /// Checks an address of this host. `private` is the mark of its grant.
+    /// Checks an IP address of this host. `private` is whether its grant allows private addresses.
     ///
     /// # Errors
-    /// Where the grant does not reach the address.
+    /// If the grant does not allow the address.
     pub fn check_address(&self, address: IpAddr, private: bool) -> Result<(), Denial> {
         let scope = match address {
             IpAddr::V4(address) => scope_v4(address),

@@ -1,4 +1,4 @@
-//! `$allow`: what one provider instance asks for.
+//! `$allow`: what one provider instance requests.
 
 use std::collections::BTreeSet;
 
@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 use super::set::bounded;
 use super::{Capabilities, CapabilityError, FileGrant, Grants, Host, Needs, ReadRule, Variable};
 
-/// What `$allow` on a provider instance says. A kind that it names replaces what the manifest needs of that kind (so it may
-/// widen as well as narrow); a kind that it does not name stays as it is.
+/// The `$allow` field of a provider instance. Each kind of capability that it sets replaces the manifest's needs of that kind, so it can
+/// widen them as well as narrow them. The other kinds are unchanged.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Allow {
@@ -40,31 +40,31 @@ fn bounded_option<'de, D: serde::Deserializer<'de>, T: Deserialize<'de> + Ord>(d
 }
 
 impl Allow {
-    /// From the JSON text of an `$allow`, as a binding holds it; the empty text says nothing.
+    /// Parses the JSON form that a binding holds. The empty string sets nothing.
     ///
     /// # Errors
-    /// Where it is no `$allow`: unknown kind, bad path, host or name.
+    /// If it has an unknown kind of capability, or an invalid path, host or name.
     pub fn parse(json: &str) -> Result<Self, CapabilityError> {
         if json.is_empty() {
             return Ok(Self::default());
         }
         serde_json::from_str(json).map_err(|error| {
-            // The place in the JSON text means nothing to whoever wrote CUE.
+            // A position in the JSON means nothing to a user who wrote CUE.
             let reason = error.to_string();
             CapabilityError::new("$allow", json, reason.split(" at line ").next().unwrap_or(&reason))
         })
     }
 
-    /// The canonical JSON text: equal ones have equal texts; empty where it says nothing.
+    /// The canonical JSON, which is the same for equal values. It is empty if nothing is set.
     pub fn canonical(&self) -> String {
         if *self == Self::default() {
             return String::new();
         }
-        // Plain data without maps of foreign keys: writing it cannot fail.
+        // Serialising cannot fail, because this is plain data without maps.
         serde_json::to_string(self).unwrap_or_default()
     }
 
-    /// All that it asks for.
+    /// Everything that it requests.
     pub fn asked(&self) -> Capabilities {
         Capabilities {
             fs: self.fs.clone().unwrap_or_default(),
@@ -78,10 +78,10 @@ impl Allow {
         }
     }
 
-    /// What an instance may do: the manifest's needs with what this says in their place, as far as it was approved.
+    /// What an instance may do: the manifest's needs, overridden by this, and limited to what was approved.
     ///
     /// # Errors
-    /// What this asks for beyond the approval.
+    /// The capabilities that this requests but that were not approved.
     pub fn effective(&self, needs: &Needs, approved: &Grants) -> Result<Grants, Capabilities> {
         let beyond = self.asked().beyond(approved);
         if !beyond.is_empty() {
@@ -95,7 +95,7 @@ impl Allow {
             random: self.random.unwrap_or(needs.random),
             reads: self.reads.clone().unwrap_or_else(|| needs.reads.clone()),
             kubeconfig: needs.kubeconfig,
-            // No manifest states these two: they come from the operator's environment.
+            // No manifest declares these two. They come from the operator's environment.
             proxies: self.proxies.clone().unwrap_or_else(|| approved.proxies.clone()),
             clusters: approved.clusters.clone(),
         };

@@ -47,18 +47,18 @@ pub enum Credential {
     },
     /// AWS Signature Version 4.
     Aws {
-        /// The region that is signed for.
+        /// The region to sign for.
         region: String,
-        /// The service that is signed for.
+        /// The service to sign for.
         service: String,
-        /// JSON as a `credential_process` prints it; by default `AWS_ACCESS_KEY_ID` and its companions.
+        /// JSON in the format of a `credential_process`. The default is `AWS_ACCESS_KEY_ID` and the related variables.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         keys: Option<SecretSource>,
     },
 }
 
 impl Credential {
-    /// The sources that it names.
+    /// The secret sources that it uses.
     pub fn sources(&self) -> Vec<&SecretSource> {
         match self {
             Self::Bearer(source) | Self::Basic { password: source, .. } | Self::Header { value: source, .. } => vec![source],
@@ -68,7 +68,7 @@ impl Credential {
     }
 }
 
-/// What a provider's configuration says of its cluster.
+/// How a provider's configuration selects its cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct ClusterSelector {
@@ -81,14 +81,14 @@ pub struct ClusterSelector {
 }
 
 impl ClusterSelector {
-    /// The attributes `kubeconfig` and `context` of a configuration; `None` while one is unknown.
+    /// Reads the attributes `kubeconfig` and `context` of a configuration. Returns `None` while either is unknown.
     pub fn of(config: &crate::Value) -> Option<Self> {
         let text = |name| Some(config.attribute(name)).filter(|value| !value.is_unknown()).map(|value| value.as_str().map(str::to_owned));
         Some(Self { kubeconfig: text("kubeconfig")?, context: text("context")? })
     }
 }
 
-/// What a selector led to when it was approved. A change of any part needs a new approval.
+/// What a selector resolved to when it was approved. A change to any part needs a new approval.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Cluster {
@@ -125,7 +125,7 @@ impl fmt::Display for Credential {
             Self::Tls { certificate, key } => write!(f, "a client certificate from {certificate} and its key from {key}"),
             Self::Aws { region, service, keys } => {
                 let keys = keys.as_ref().map_or("the AWS_ variables".to_owned(), ToString::to_string);
-                write!(f, "an AWS signature for {service:?} in {region:?} by keys from {keys}")
+                write!(f, "an AWS signature for {service:?} in {region:?} with keys from {keys}")
             }
         }
     }

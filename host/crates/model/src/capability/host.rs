@@ -1,4 +1,4 @@
-//! Hosts of the network, and the terms on which they are granted.
+//! Network hosts, and the terms on which they are granted.
 
 use std::fmt;
 use std::net::Ipv6Addr;
@@ -9,9 +9,9 @@ use serde::{Deserialize, Serialize};
 
 use super::{CapabilityError, Credential, SecretSource};
 
-/// A host of the network: `api.example.com`, `api.example.com:8443` or `*.example.com`. Without a port it stands for 80 and 443.
+/// A network host: `api.example.com`, `api.example.com:8443` or `*.example.com`. Without a port, it means ports 80 and 443.
 ///
-/// Written as a text, or as `{host: …}` with [`Terms`].
+/// It is written as a string, or as `{host: …}` with [`Terms`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "serde_json::Value", into = "Written")]
 pub struct Host {
@@ -20,7 +20,7 @@ pub struct Host {
     terms: Box<Terms>,
 }
 
-/// What a grant of a host says beside the name.
+/// The options of a grant for a host.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[non_exhaustive]
@@ -28,19 +28,19 @@ pub struct Terms {
     /// Whether it may have a private or loopback address.
     #[serde(skip_serializing_if = "super::is_false")]
     pub private: bool,
-    /// Certificate authorities to trust beside the system's; PEM.
+    /// Certificate authorities to trust in addition to the system's, as PEM.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub authority: Option<SecretSource>,
     /// What pravo adds to every request.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub credential: Option<Credential>,
-    /// Requests a second, where the host takes fewer than the general limit.
+    /// Requests per second, for a host that accepts fewer than the general limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rate: Option<NonZeroU32>,
 }
 
 impl Terms {
-    /// All that pravo reads for this grant.
+    /// The secret sources that pravo reads for this grant.
     pub fn sources(&self) -> impl Iterator<Item = &SecretSource> {
         self.authority.iter().chain(self.credential.iter().flat_map(Credential::sources))
     }
@@ -58,12 +58,12 @@ enum Written {
 }
 
 impl Host {
-    /// The name in lower case, or an address; one of IPv6 stands in brackets.
+    /// The name in lower case, or an IP address. An IPv6 address is in brackets.
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// The port, where one was written.
+    /// The port, if one was written.
     pub fn port(&self) -> Option<u16> {
         self.port
     }
@@ -78,13 +78,13 @@ impl Host {
         self.name.starts_with('*')
     }
 
-    /// Whether name and port include those of `other`, whatever the terms.
+    /// Whether its name and port include those of `other`, regardless of the terms.
     pub fn includes(&self, other: &Host) -> bool {
         let name = self.name.strip_prefix('*').map_or(self.name == other.name, |suffix| other.name.ends_with(suffix));
         name && (self.port == other.port || matches!((self.port, other.port), (None, Some(80 | 443))))
     }
 
-    /// Whether whoever may reach this may also reach `other` on its terms.
+    /// Whether this grant allows everything that `other` does, including its terms.
     pub fn covers(&self, other: &Host) -> bool {
         let (have, want) = (&self.terms, &other.terms);
         self.includes(other)
@@ -104,15 +104,15 @@ fn is_label(label: &str) -> bool {
 fn normal_name(name: &str) -> Result<String, &'static str> {
     if let Some(address) = name.strip_prefix('[') {
         let address = address.strip_suffix(']').and_then(|address| address.parse::<Ipv6Addr>().ok());
-        return Ok(format!("[{}]", address.ok_or("brackets hold an IPv6 address")?));
+        return Ok(format!("[{}]", address.ok_or("brackets must contain an IPv6 address")?));
     }
     let domain = name.strip_prefix("*.");
     if name.len() > 253 || !domain.unwrap_or(name).split('.').all(is_label) {
-        return Err("write host, host:port or *.domain, without scheme or path (names beyond ASCII in their xn-- form)");
+        return Err("write host, host:port or *.domain, without scheme or path (write non-ASCII names in their xn-- form)");
     }
     let is_domain = |domain: &str| domain.rsplit_once('.').is_some_and(|(_, last)| last.starts_with(|c: char| c.is_ascii_alphabetic()));
     if !domain.is_none_or(is_domain) {
-        return Err("a wildcard stands before a domain of two labels or more, as in *.example.com");
+        return Err("a wildcard must be followed by a domain with at least two labels, as in *.example.com");
     }
     Ok(name.to_ascii_lowercase())
 }
@@ -125,7 +125,7 @@ impl FromStr for Host {
         let (name, port) = match text.rsplit_once(':').filter(|(_, port)| !port.contains([']', '/'])) {
             Some((name, digits)) => {
                 let port = digits.parse::<u16>().ok().filter(|port| *port > 0);
-                (name, Some(port.ok_or_else(|| error("a port is a number from 1 to 65535"))?))
+                (name, Some(port.ok_or_else(|| error("the port must be a number from 1 to 65535"))?))
             }
             None => (text, None),
         };
@@ -151,7 +151,7 @@ impl TryFrom<serde_json::Value> for Host {
         let Some(serde_json::Value::String(name)) = written.as_object_mut().and_then(|fields| fields.remove("host")) else {
             return Err(CapabilityError::new("host", &written.to_string(), "write a name, or a struct with the field host"));
         };
-        let terms = serde_json::from_value(written).map_err(|error| CapabilityError::new("grant of a host", &name, error.to_string()))?;
+        let terms = serde_json::from_value(written).map_err(|error| CapabilityError::new("host grant", &name, error.to_string()))?;
         Ok(Self { terms, ..name.parse()? })
     }
 }
@@ -179,7 +179,7 @@ impl fmt::Display for Host {
 }
 
 impl fmt::Display for Terms {
-    /// What an approval shows after the name; empty where there are no terms.
+    /// What an approval shows after the name. It is empty if there are no terms.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.private {
             f.write_str(" (private addresses)")?;

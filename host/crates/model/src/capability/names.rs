@@ -1,4 +1,4 @@
-//! The grammar of what is granted: directories and environment variables. Every one is normalised when it is made.
+//! The syntax of granted directories and environment variables. Each is normalised on construction.
 
 use std::fmt;
 use std::str::FromStr;
@@ -7,16 +7,16 @@ use serde::{Deserialize, Serialize};
 
 use crate::text::turns_direction;
 
-/// The longest path, in bytes.
+/// The maximum length of a path, in bytes.
 const MAX_TEXT: usize = 4096;
 
-/// A text that names no capability.
+/// A string that is not a valid capability.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{text:?} is no {what}: {reason}")]
+#[error("{text:?} is not a valid {what}: {reason}")]
 pub struct CapabilityError {
-    /// What was expected: `path of a grant`, `host`, ….
+    /// What was expected, such as `grant path` or `host`.
     pub what: &'static str,
-    /// The text, cut.
+    /// The string, truncated.
     pub text: String,
     /// What is wrong with it.
     pub reason: String,
@@ -34,7 +34,7 @@ impl CapabilityError {
 pub enum Access {
     /// Files may be read.
     Read,
-    /// Files may be read, written, made and removed.
+    /// Files may be read, written, created and removed.
     Write,
 }
 
@@ -47,8 +47,8 @@ impl fmt::Display for Access {
     }
 }
 
-/// Path of a granted directory: absolute, or relative to the root directory of the specification; `.` is that directory.
-/// Normalised: no empty or `.` steps, `..` only in front.
+/// The path of a granted directory. It is absolute or relative to the root directory, which is `.`. It is normalised: there are no empty or
+/// `.` components, and `..` appears only at the start.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct GrantPath(String);
@@ -59,17 +59,17 @@ impl GrantPath {
         Self(".".to_owned())
     }
 
-    /// The normalised text.
+    /// The normalised string.
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// Whether `other` is this directory or lies below it, judged by the text alone. Relative and absolute paths never contain each other.
+    /// Whether `other` is this directory or is inside it, judging by the strings alone. Relative and absolute paths never contain each other.
     pub fn contains(&self, other: &GrantPath) -> bool {
         match self.0.as_str() {
             "." => !other.0.starts_with('/') && other.0.split('/').next() != Some(".."),
             "/" => other.0.starts_with('/'),
-            // Steps of `..` are no directories below one another: `..` contains `../a`, but not `../..`.
+            // A further `..` leaves the directory: `..` contains `../a`, but not `../..`.
             path => match other.0.strip_prefix(path) {
                 Some(rest) => rest.is_empty() || (rest.starts_with('/') && !rest.starts_with("/..")) || is_hidden_name(rest),
                 None => false,
@@ -78,13 +78,12 @@ impl GrantPath {
     }
 }
 
-/// Whether a character could make a path look like another one to whoever approves it: by moving the cursor, or by turning the
-/// direction of writing.
+/// Whether a character could disguise a path from the person who approves it, by moving the cursor or changing the text direction.
 fn is_misleading(c: char) -> bool {
     c.is_control() || turns_direction(c) || matches!(c, '\u{200e}' | '\u{200f}')
 }
 
-/// Whether the rest of a path starts with a name such as `..data`, which is no parent step.
+/// Whether the rest of a path starts with a name such as `..data`, which does not mean the parent directory.
 fn is_hidden_name(rest: &str) -> bool {
     rest.strip_prefix('/').and_then(|rest| rest.split('/').next()).is_some_and(|name| name.len() > 2 && name.starts_with(".."))
 }
@@ -93,15 +92,15 @@ impl FromStr for GrantPath {
     type Err = CapabilityError;
 
     fn from_str(text: &str) -> Result<Self, CapabilityError> {
-        let error = |reason: &str| CapabilityError::new("path of a grant", text, reason);
+        let error = |reason: &str| CapabilityError::new("grant path", text, reason);
         if text.is_empty() || text.len() > MAX_TEXT || text.chars().any(is_misleading) {
-            return Err(error("it is empty, too long or holds control characters"));
+            return Err(error("it is empty, too long or contains control characters"));
         }
         let absolute = text.starts_with('/');
         let mut steps: Vec<&str> = Vec::new();
         for step in text.split('/').filter(|step| !step.is_empty() && *step != ".") {
             if step == ".." && (absolute || steps.last().is_some_and(|last| *last != "..")) {
-                return Err(error("\"..\" may stand only in front of a relative path; write the directory itself"));
+                return Err(error("\"..\" is allowed only at the start of a relative path; name the directory directly"));
             }
             steps.push(step);
         }
@@ -145,13 +144,13 @@ pub struct FileGrant {
 }
 
 impl FileGrant {
-    /// Whether whoever has this may also do what `other` says.
+    /// Whether this grant allows everything that `other` does.
     pub fn covers(&self, other: &FileGrant) -> bool {
         self.access >= other.access && self.path.contains(&other.path)
     }
 }
 
-/// Name of an environment variable.
+/// The name of an environment variable.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Variable(String);
@@ -169,7 +168,11 @@ impl FromStr for Variable {
     fn from_str(text: &str) -> Result<Self, CapabilityError> {
         let fits = text.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'_') && !text.starts_with(|c: char| c.is_ascii_digit());
         if text.is_empty() || text.len() > 256 || !fits {
-            return Err(CapabilityError::new("environment variable", text, "a name has letters, digits and _, and no digit in front"));
+            return Err(CapabilityError::new(
+                "environment variable",
+                text,
+                "a name consists of letters, digits and _, and must not start with a digit",
+            ));
         }
         Ok(Self(text.to_owned()))
     }

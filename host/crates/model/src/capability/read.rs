@@ -1,4 +1,4 @@
-//! Requests that change nothing although their method says otherwise.
+//! Requests that change nothing, even though their method suggests otherwise.
 
 use std::fmt;
 use std::str::FromStr;
@@ -9,8 +9,8 @@ use super::{CapabilityError, Host};
 
 /// A request that may be sent before the apply: `METHOD [host]/path[?name=value&…]`.
 ///
-/// In the path `*` stands for one segment and a final `**` for any number. The query is exact: every parameter once, in any
-/// order, and no other; `*` stands for any value.
+/// In the path, `*` matches one segment and a final `**` matches any number. The query must match exactly: each parameter once, in any order,
+/// and no others. There, `*` matches any value.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct ReadRule {
@@ -27,14 +27,14 @@ fn parameters(query: &str) -> Vec<(&str, &str)> {
     pairs
 }
 
-/// Whether every server takes it for one segment, however it decodes paths.
+/// Whether every server treats this as a single segment, however it decodes paths.
 fn is_one_segment(segment: &str) -> bool {
     let lower = segment.to_ascii_lowercase();
     !matches!(segment, "." | "..") && !["%2f", "%5c", "%2e", "%25", "%3f", "%23", "%00", ";", "\\"].iter().any(|part| lower.contains(part))
 }
 
 impl ReadRule {
-    /// Whether it allows a request. Path and query are as they go over the wire.
+    /// Whether it allows a request. Path and query are as sent on the wire.
     pub fn matches(&self, method: &str, host: &Host, path: &str, query: &str) -> bool {
         self.method == method && self.host.as_ref().is_none_or(|own| own.includes(host)) && self.matches_path(path) && self.matches_query(query)
     }

@@ -1,4 +1,4 @@
-//! Whether a component may send an HTTP request: to that host, at all, and before the apply.
+//! Decides whether a component may send an HTTP request: to that host, with that method, and before the apply.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -8,16 +8,16 @@ use serde::de::IgnoredAny;
 
 use super::{Credential, Grants, Host};
 
-/// `CONNECT` opens a tunnel; the others echo the request with its credential.
+/// `CONNECT` opens a tunnel. The others echo the request, including its credential.
 const FORBIDDEN_METHODS: [&str; 3] = ["CONNECT", "TRACE", "TRACK"];
 
-/// Headers that steer the connection, which is the host's.
+/// Headers that control the connection, which belongs to the host.
 const CONNECTION_HEADERS: [&str; 7] = ["upgrade", "http2-settings", "te", "trailer", "transfer-encoding", "proxy-authorization", "proxy-connection"];
 
-/// Headers by which servers take a request for another method or path.
+/// Headers that make a server treat a request as having a different method or path.
 const OVERRIDE_HEADERS: [&str; 5] = ["x-http-method-override", "x-http-method", "x-method-override", "x-original-url", "x-rewrite-url"];
 
-/// The same as parameters.
+/// Parameters that do the same.
 const OVERRIDE_PARAMETERS: [&str; 5] = ["_method", ".method", "_httpmethod", "$httpmethod", "x-http-method-override"];
 
 /// Why a request is not sent.
@@ -30,19 +30,19 @@ pub enum Denial {
     /// The grant lacks `private`.
     #[error("{1} is a private address; allow it with $allow: net: [{{host: \"{0}\", private: true}}]")]
     PrivateAddress(Host, IpAddr),
-    /// No grant reaches this address.
-    #[error("{0} is a link-local, multicast or metadata address, which no grant opens")]
+    /// No grant can allow this address.
+    #[error("{0} is a link-local, multicast or metadata address, which cannot be granted")]
     ForbiddenAddress(IpAddr),
     /// No grant allows the method.
-    #[error("this method is never sent")]
+    #[error("this method is never allowed")]
     Method,
     /// No grant allows this header.
-    #[error("the header {0} steers the connection, and is never sent")]
+    #[error("the header {0} controls the connection and is never allowed")]
     Header(&'static str),
-    /// It is no read; this rule would make it one.
-    #[error("only reads are sent before the apply; if this request changes nothing, state it with reads: [\"{0}\"]")]
+    /// The request is not a read. The rule in this field would make it count as one.
+    #[error("only reads are sent before the apply; if this request changes nothing, declare it with reads: [\"{0}\"]")]
     Write(String),
-    /// This part of it may change what it does.
+    /// This part of the request could change what it does.
     #[error("only reads are sent before the apply; {0} can turn a read into a write")]
     Override(&'static str),
 }
@@ -54,10 +54,10 @@ fn suggested_grant(host: &Host) -> String {
 }
 
 impl Grants {
-    /// The most specific grant that includes a host and port. A host that is written as an address is checked as one too.
+    /// The most specific grant that includes a host and port. If the host is an IP address, that address is checked too.
     ///
     /// # Errors
-    /// Where there is none, or it does not reach the address.
+    /// If there is no such grant, or it does not allow the address.
     pub fn grant_for(&self, host: &Host) -> Result<&Host, Denial> {
         let including = self.net.iter().filter(|grant| grant.includes(host));
         let grant = including.max_by_key(|grant| (!grant.is_wildcard(), grant.name().len(), grant.port()));
@@ -68,7 +68,7 @@ impl Grants {
     }
 }
 
-/// A request as it goes over the wire.
+/// A request as it is sent on the wire.
 #[derive(Clone, Copy)]
 pub struct HttpRequest<'a> {
     /// The method.
@@ -79,17 +79,17 @@ pub struct HttpRequest<'a> {
     pub path: &'a str,
     /// The query, encoded and without `?`.
     pub query: &'a str,
-    /// The headers; names in any case.
+    /// The headers, whose names may be in any case.
     pub headers: &'a [(String, Vec<u8>)],
-    /// The body; `None` where it comes from a file.
+    /// The body, or `None` if it comes from a file.
     pub body: Option<&'a [u8]>,
 }
 
 impl HttpRequest<'_> {
-    /// Checks the rules that hold in every call.
+    /// Checks the rules that apply in every call.
     ///
     /// # Errors
-    /// For a method or a header that is never sent.
+    /// If its method or one of its headers is never allowed.
     pub fn check_sendable(&self) -> Result<(), Denial> {
         if find(&FORBIDDEN_METHODS, self.method).is_some() {
             return Err(Denial::Method);
@@ -97,13 +97,13 @@ impl HttpRequest<'_> {
         self.headers.iter().find_map(|(name, _)| find(&CONNECTION_HEADERS, name)).map_or(Ok(()), |name| Err(Denial::Header(name)))
     }
 
-    /// Checks that it changes nothing: by its method, or by one of the granted reads.
+    /// Checks that it changes nothing, judging by its method or by a granted read rule.
     ///
     /// # Errors
-    /// Where it may write.
+    /// If it might write.
     pub fn check_read(&self, grants: &Grants) -> Result<(), Denial> {
         let is_stated_for = |host: &Host| grants.reads.iter().any(|rule| rule.matches(self.method, host, self.path, self.query));
-        // The header Host chooses among the sites of one server.
+        // The Host header selects one of the sites on a server.
         let is_stated = || {
             is_stated_for(self.host)
                 && self.header("host").all(|name| name.parse().is_ok_and(|host| is_stated_for(&host) || host.includes(self.host)))
@@ -116,7 +116,7 @@ impl HttpRequest<'_> {
         found.map_or(Ok(()), |part| Err(Denial::Override(part)))
     }
 
-    /// AWS's query APIs run any `Action` on a `GET` too, so there the action's name decides.
+    /// AWS's query APIs run any `Action` even on a `GET`, so for those the name of the action decides.
     fn is_safe(&self, grants: &Grants) -> bool {
         let is_aws = grants.grant_for(self.host).is_ok_and(|grant| matches!(grant.terms().credential, Some(Credential::Aws { .. })));
         let is_action = |name: &str| find(&["Action", "Operation"], &percent_decode(name.as_bytes()).decode_utf8_lossy()).is_some();
@@ -149,7 +149,7 @@ fn find(names: &[&'static str], name: &str) -> Option<&'static str> {
 
 fn override_in_form(form: &[u8]) -> Option<&'static str> {
     let mut names = form.split(|byte| b"&;".contains(byte)).filter_map(|pair| pair.split(|byte| *byte == b'=').next());
-    // Parsers drop blanks and brackets around a name, and end it at a NUL.
+    // Parsers drop spaces and brackets around a name, and cut it off at a NUL.
     names.find_map(|name| {
         let name = percent_decode(name).decode_utf8_lossy();
         find(&OVERRIDE_PARAMETERS, name.split([' ', '+', '[', ']', '\0']).find(|word| !word.is_empty())?)
@@ -165,7 +165,7 @@ fn override_in_json(body: &[u8]) -> Option<&'static str> {
     serde_json::from_slice::<BTreeMap<String, IgnoredAny>>(body).ok()?.keys().find_map(|name| find(&OVERRIDE_PARAMETERS, name))
 }
 
-/// A query for logs and errors: with its `?`, and without its values, which may be secret.
+/// A query for logs and errors, with its `?` but without its values, which may be secret.
 pub fn masked_query(query: &str) -> String {
     let masked = |pair: &str| pair.split_once('=').map_or("*".to_owned(), |(name, _)| format!("{name}=*"));
     if query.is_empty() { String::new() } else { format!("?{}", query.split('&').map(masked).collect::<Vec<_>>().join("&")) }

@@ -7,10 +7,10 @@ use serde::{Deserialize, Serialize};
 
 use super::{Capability, CapabilityError, Cluster, FileGrant, Host, ReadRule, Variable, is_false};
 
-/// The largest number of entries of one kind.
+/// The maximum number of entries of one kind.
 const MAX_ENTRIES: usize = 256;
 
-/// A set of capabilities. Ordered and without repetition, whatever it was made from.
+/// A set of capabilities. It is always sorted and free of duplicates.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Capabilities {
@@ -35,7 +35,7 @@ pub struct Capabilities {
     /// Proxies.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty", deserialize_with = "bounded")]
     pub proxies: BTreeSet<Host>,
-    /// Whether pravo reads a kubeconfig for it.
+    /// Whether pravo reads a kubeconfig for the provider.
     #[serde(default, skip_serializing_if = "is_false")]
     pub kubeconfig: bool,
     /// Kubernetes clusters.
@@ -43,7 +43,7 @@ pub struct Capabilities {
     pub clusters: BTreeSet<Cluster>,
 }
 
-/// What a component states that it needs.
+/// What a component declares that it needs.
 pub type Needs = Capabilities;
 
 /// What the operator approved, or what one instance may do.
@@ -62,7 +62,7 @@ pub(super) fn bounded<'de, D: serde::Deserializer<'de>, T: Deserialize<'de> + Or
             let mut entries = BTreeSet::new();
             while let Some(entry) = sequence.next_element()? {
                 if entries.len() >= MAX_ENTRIES {
-                    return Err(serde::de::Error::custom(format!("a list of capabilities has at most {MAX_ENTRIES} entries")));
+                    return Err(serde::de::Error::custom(format!("a list of capabilities can have at most {MAX_ENTRIES} entries")));
                 }
                 entries.insert(entry);
             }
@@ -73,12 +73,12 @@ pub(super) fn bounded<'de, D: serde::Deserializer<'de>, T: Deserialize<'de> + Or
 }
 
 impl Capabilities {
-    /// Whether it holds nothing.
+    /// Whether it is empty.
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
     }
 
-    /// Every capability of it, in order.
+    /// All its capabilities, in order.
     pub fn iter(&self) -> impl Iterator<Item = Capability> + '_ {
         let fs = self.fs.iter().cloned().map(Capability::Fs);
         let net = self.net.iter().cloned().map(Capability::Net);
@@ -92,7 +92,7 @@ impl Capabilities {
         fs.chain(net).chain(env).chain(clock).chain(random).chain(reads).chain(proxies).chain(kubeconfig).chain(clusters)
     }
 
-    /// Adds one.
+    /// Adds a capability.
     pub fn insert(&mut self, capability: Capability) {
         match capability {
             Capability::Fs(grant) => drop(self.fs.insert(grant)),
@@ -107,7 +107,7 @@ impl Capabilities {
         }
     }
 
-    /// Whether whoever has this may do that.
+    /// Whether this set allows a capability.
     pub fn covers(&self, capability: &Capability) -> bool {
         match capability {
             Capability::Fs(wanted) => self.fs.iter().any(|grant| grant.covers(wanted)),
@@ -122,24 +122,28 @@ impl Capabilities {
         }
     }
 
-    /// What of this goes beyond `approved`: what still has to be asked for.
+    /// The capabilities that `approved` does not cover, and that therefore still need approval.
     #[must_use]
     pub fn beyond(&self, approved: &Grants) -> Capabilities {
         self.iter().filter(|capability| !approved.covers(capability)).collect()
     }
 
-    /// Checks that a component's `needs` state every wildcard among these hosts.
+    /// Checks that a component's `needs` declare every wildcard among these hosts.
     ///
     /// # Errors
-    /// The first that they do not state.
+    /// The first wildcard that they do not declare.
     pub fn check_wildcards(&self, needs: &Needs) -> Result<(), CapabilityError> {
         let unstated = self.net.iter().find(|host| host.is_wildcard() && !needs.net.iter().any(|stated| stated.includes(host)));
         unstated.map_or(Ok(()), |host| {
-            Err(CapabilityError::new("host of this provider", &host.to_string(), "its manifest states no such wildcard; name each host"))
+            Err(CapabilityError::new(
+                "host for this provider",
+                &host.to_string(),
+                "its manifest does not declare this wildcard; list each host instead",
+            ))
         })
     }
 
-    /// Both together.
+    /// The union of both sets.
     #[must_use]
     pub fn union(&self, other: &Capabilities) -> Capabilities {
         self.iter().chain(other.iter()).collect()
@@ -155,7 +159,7 @@ impl FromIterator<Capability> for Capabilities {
 }
 
 impl fmt::Display for Capabilities {
-    /// Separated by commas; `nothing` where it is empty.
+    /// Comma-separated, or `nothing` if it is empty.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.is_empty() {
             return f.write_str("nothing");

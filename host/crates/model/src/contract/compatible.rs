@@ -1,4 +1,4 @@
-//! Whether what became of an object agrees with what was planned: unknown parts may become anything, known parts stay.
+//! Checks that an object agrees with its plan. Unknown parts may become anything, but known parts must not change.
 
 use crate::schema::{AttributeKind, Nesting, ResourceSchema};
 use crate::{Path, PathStep, Type, Value};
@@ -6,7 +6,7 @@ use crate::{Path, PathStep, Type, Value};
 use crate::contract::shape::{Shape, brief, conforms};
 use crate::contract::validity::Problem;
 
-/// Everything in which `actual` contradicts `planned`; both are complete objects or null.
+/// All the ways in which `actual` contradicts `planned`. Both are complete objects or null.
 pub fn assert_object_compatible(shape: Shape<'_>, planned: &Value, actual: &Value) -> Vec<Problem> {
     let mut problems = Vec::new();
     if planned.is_null() != actual.is_null() {
@@ -18,7 +18,7 @@ pub fn assert_object_compatible(shape: Shape<'_>, planned: &Value, actual: &Valu
     problems
 }
 
-/// The same without the volatile attributes, whose plan is only a forecast.
+/// Like [`assert_object_compatible`], but ignores volatile attributes, whose planned values are only forecasts.
 pub fn assert_resource_compatible(schema: &ResourceSchema, planned: &Value, actual: &Value) -> Vec<Problem> {
     let mut problems = assert_object_compatible(Shape::from(&schema.block), planned, actual);
     problems.retain(|problem| !schema.volatile.iter().any(|name| Path::attribute(name.clone()).contains(&problem.path)));
@@ -124,14 +124,14 @@ fn value(kind: &Type, planned: &Value, actual: &Value, path: &Path, problems: &m
             };
             set(planned, actual, path, problems, fits);
         }
-        // A value that brings its type along may hold unknowns anywhere.
+        // A dynamically typed value may have unknowns anywhere.
         (Type::Dynamic, planned, actual) if !planned.is_wholly_known() => {
             let kind = Type::implied(planned);
             if matches!(kind, Type::Tuple(_) | Type::Object(_)) {
                 value(&kind, planned, actual, path, problems);
             }
         }
-        // Its parts may be sensitive by rules that are not known here, so only the place is named.
+        // Its parts may be sensitive under rules that are not known here, so only the path is reported.
         (Type::Dynamic, Value::Map(_), Value::Map(_)) => {
             problems.push(Problem::new(&first_difference(planned, actual, path), "it differs from the plan"))
         }
@@ -145,7 +145,7 @@ fn first_difference(planned: &Value, actual: &Value, path: &Path) -> Path {
     key.map_or_else(|| path.clone(), |key| first_difference(planned.attribute(key), actual.attribute(key), &path.then(PathStep::Key(key.clone()))))
 }
 
-/// Every planned element must fit an actual one and the other way round; unknown elements may become equal to others.
+/// Every planned element must match an actual one, and vice versa. Unknown elements may turn out to equal others.
 fn set(planned: &[Value], actual: &[Value], path: &Path, problems: &mut Vec<Problem>, fits: impl Fn(&Value, &Value) -> bool) {
     let has_unknown = planned.iter().any(Value::is_unknown);
     let missing = planned

@@ -1,14 +1,14 @@
-//! The merge of a record and a configured body that a provider is asked to plan.
+//! Merges a record and a body into the proposal that a provider is asked to plan.
 //!
-//! Kept true here: configured values win, computed values that are not configured keep what the record has. The same rules, with
-//! a record that is wholly unknown, make the placeholder of a data source that is read during the apply.
+//! Configured values win. Computed values that are not configured keep their recorded value. Applied to a completely unknown record, the same
+//! rules produce the placeholder for a data source that is read during the apply.
 
 use crate::Value;
 use crate::schema::{Attribute, AttributeKind, NestedBlock, Nesting};
 
 use crate::contract::shape::{Shape, elements, part};
 
-/// The merge of both; `config` is a complete object.
+/// Merges the two. `config` is a complete object.
 pub fn proposed_new(shape: Shape<'_>, prior: &Value, config: &Value) -> Value {
     match (prior, config) {
         (_, Value::Null | Value::Unknown) => prior.clone(),
@@ -16,8 +16,8 @@ pub fn proposed_new(shape: Shape<'_>, prior: &Value, config: &Value) -> Value {
     }
 }
 
-/// What a data source, or a resource whose provider cannot be asked, is known to be before the apply: computed attributes that
-/// are not configured are unknown.
+/// What is known before the apply about a data source, or about a resource whose provider cannot be called yet. Computed attributes that are
+/// not configured are unknown.
 pub fn placeholder(shape: Shape<'_>, config: &Value) -> Value {
     proposed_new(shape, &Value::Unknown, config)
 }
@@ -48,7 +48,7 @@ fn merge_attribute(attribute: &Attribute, prior: &Value, config: &Value) -> Valu
     }
 }
 
-/// Whether a recorded object holds, at any depth, something that only a configuration sets.
+/// Whether a recorded object has, at any depth, a value that only a configuration can set.
 fn was_configured(nesting: Nesting, shape: Shape<'_>, prior: &Value) -> bool {
     let is_configured = |attribute: &Attribute, value: &Value| match &attribute.kind {
         _ if !attribute.computed => !value.is_null(),
@@ -95,7 +95,7 @@ fn merge_nested(nesting: Nesting, shape: Shape<'_>, prior: &Value, config: &Valu
     }
 }
 
-/// Nested attributes: an object that is not configured is null, and a missing record is null too.
+/// Merges nested attributes. An object that is not configured is null, and a missing record counts as null.
 fn merge_object(shape: Shape<'_>, prior: &Value, config: &Value) -> Value {
     match config {
         Value::Null | Value::Unknown => config.clone(),
@@ -103,8 +103,8 @@ fn merge_object(shape: Shape<'_>, prior: &Value, config: &Value) -> Value {
     }
 }
 
-/// Whether an element of a set in the record may be what became of a configured element: they differ at most in
-/// computed attributes that are not configured.
+/// Whether an element of a recorded set could have resulted from a configured element. They may differ only in computed attributes that are
+/// not configured.
 fn could_come_from(shape: Shape<'_>, prior: &Value, config: &Value) -> bool {
     if prior == config {
         return true;

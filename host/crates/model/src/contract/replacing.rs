@@ -1,20 +1,20 @@
-//! Which of the paths that a provider names really force a replacement.
+//! Determines which of the paths that a provider reports really force a replacement.
 //!
-//! Providers name paths that did not change, on creates too, and in changing order: the filter keeps those that differ.
+//! Providers report paths that did not change, even for a create, and in no fixed order. Only the paths that differ are kept.
 
 use crate::schema::AttributeKind;
 use crate::{Path, PathStep, Value};
 
 use crate::contract::shape::Shape;
 
-/// The paths that count, sorted, without repetition; the error is a path that leads nowhere, a bug of the provider.
+/// The paths that force a replacement, sorted and without duplicates. The error is a path that does not exist, which is a provider bug.
 pub fn requires_replace(shape: Shape<'_>, prior: &Value, planned: &Value, paths: &[Path]) -> Result<Vec<Path>, Path> {
     if prior.is_null() {
         return Ok(Vec::new());
     }
     let mut kept = Vec::new();
     for path in paths {
-        // Elements of sets have no positions: the set as a whole counts.
+        // Set elements have no positions, so the whole set counts.
         let steps: Vec<PathStep> = path.steps().iter().take_while(|step| !matches!(step, PathStep::Element(_))).cloned().collect();
         let path = Path(steps);
         let (before, after) = (prior.get(&path), planned.get(&path));

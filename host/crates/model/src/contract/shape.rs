@@ -1,14 +1,14 @@
-//! Objects of a schema: completing a configured body, the empty object, and whether a value has the form of its schema.
+//! Works on objects according to their schema: completes a body, builds an empty object, and checks types.
 //!
-//! Kept true here: a completed object has every attribute and nested block of its schema, absent single things as null and
-//! absent collections of nested blocks as empty. Recursion follows the schema, whose depth its decoder bounds.
+//! A completed object has every attribute and nested block of its schema. A missing attribute or single block is null, and a missing
+//! collection of blocks is empty. Recursion follows the schema, whose depth is limited when it is decoded.
 
 use std::collections::BTreeMap;
 
 use crate::schema::{Attribute, AttributeKind, Block, NestedBlock, Nesting};
 use crate::{Entries, Name, Type, Value};
 
-/// Attributes and nested blocks of one level: of a block, or of an attribute that has attributes of its own.
+/// The attributes and nested blocks at one level, either of a block or of an attribute that has its own attributes.
 #[derive(Clone, Copy, Debug)]
 pub struct Shape<'a> {
     attributes: &'a BTreeMap<Name, Attribute>,
@@ -48,7 +48,7 @@ impl<'a> Shape<'a> {
         self.blocks.and_then(|blocks| blocks.get(name))
     }
 
-    /// A configured body brought to a complete object.
+    /// Fills in everything that a body leaves out.
     pub fn complete(self, config: &Value) -> Value {
         let entries = match config {
             Value::Unknown => return Value::Unknown,
@@ -117,7 +117,7 @@ fn complete_type(kind: &Type, value: &Value) -> Value {
     }
 }
 
-/// Whether a value has a type; null and unknown have every type.
+/// Whether a value conforms to a type. Null and unknown conform to every type.
 pub fn conforms(value: &Value, kind: &Type) -> bool {
     match (kind, value) {
         (_, Value::Null | Value::Unknown) | (Type::Dynamic, _) => true,
@@ -135,7 +135,7 @@ pub fn conforms(value: &Value, kind: &Type) -> bool {
     }
 }
 
-/// A part of an object; unknown below an unknown, null below anything else that has no such part.
+/// An attribute of an object. It is unknown if the object is unknown, and null if there is no such attribute.
 pub fn part<'v>(value: &'v Value, name: &str) -> &'v Value {
     match value {
         Value::Unknown => value,
@@ -153,7 +153,7 @@ pub fn known_part(value: &Value) -> Value {
     }
 }
 
-/// Sets the part at a path to null, where there is one.
+/// Sets the value at a path to null, if it exists.
 pub fn clear(value: &mut Value, steps: &[crate::PathStep]) {
     use crate::PathStep;
     let Some((first, rest)) = steps.split_first() else {
@@ -163,7 +163,7 @@ pub fn clear(value: &mut Value, steps: &[crate::PathStep]) {
     let inner = match (first, value) {
         (PathStep::Attribute(name) | PathStep::Key(name), Value::Map(entries)) => entries.get_mut(name),
         (PathStep::Index(index), Value::List(elements)) => usize::try_from(*index).ok().and_then(|index| elements.get_mut(index)),
-        // An element of a set has no position: the whole set goes.
+        // A set element has no position, so the whole set is cleared.
         (PathStep::Element(_), value) => {
             *value = Value::Null;
             None
@@ -175,7 +175,7 @@ pub fn clear(value: &mut Value, steps: &[crate::PathStep]) {
     }
 }
 
-/// The first write-only attribute that is not null in an object of a provider, which is a bug of the provider.
+/// The first write-only attribute that is not null. In an object from a provider, that is a provider bug.
 pub fn write_only_set(shape: Shape<'_>, value: &Value) -> Option<Name> {
     let mut members = value.members();
     let in_attributes = shape.attributes().find_map(|(name, attribute)| {
@@ -198,7 +198,7 @@ pub fn write_only_set(shape: Shape<'_>, value: &Value) -> Option<Name> {
     })
 }
 
-/// Sets every write-only attribute to null, as a provider does in what it plans.
+/// Sets every write-only attribute to null, as a provider does in its plans.
 pub fn without_write_only(shape: Shape<'_>, value: &Value) -> Value {
     let Value::Map(entries) = value else {
         return value.clone();
@@ -219,7 +219,7 @@ pub fn without_write_only(shape: Shape<'_>, value: &Value) -> Value {
     Value::Map(entries.iter().map(|(name, value)| (name.clone(), part(name, value))).collect())
 }
 
-/// The objects of a nested value: itself, or the elements of a collection.
+/// The objects in a nested value: the value itself, or the elements of a collection.
 pub fn elements(nesting: Nesting, value: &Value) -> Vec<&Value> {
     match (nesting, value) {
         (Nesting::Single | Nesting::Group, Value::Map(_)) => vec![value],
@@ -229,7 +229,7 @@ pub fn elements(nesting: Nesting, value: &Value) -> Vec<&Value> {
     }
 }
 
-/// A value for a message: JSON-like, cut.
+/// A short, JSON-like form of a value for messages.
 pub fn brief(value: &Value) -> String {
     let text = match value {
         Value::Null => "null".to_owned(),

@@ -1,4 +1,4 @@
-//! Short ways to write schemas and values in tests.
+//! Shorthands for schemas and values in tests.
 
 use crate::schema::{Attribute, AttributeKind, Block, NestedBlock, Nesting};
 use crate::{Type, Value};

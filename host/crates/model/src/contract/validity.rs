@@ -1,14 +1,14 @@
-//! Whether what a provider planned is allowed: it may fill in what it computes, and nothing else.
+//! Checks a provider's plan. It may fill in computed attributes, and nothing else.
 
 use crate::schema::{Attribute, AttributeKind, NestedBlock, Nesting};
 use crate::{Path, PathStep, Value};
 
 use crate::contract::shape::{Shape, brief};
 
-/// A place where a provider broke the protocol.
+/// A violation of the protocol by a provider.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
-    /// Where in the object.
+    /// The position in the object.
     pub path: Path,
     /// What is wrong.
     pub message: String,
@@ -21,11 +21,11 @@ impl Problem {
     }
 }
 
-/// Everything that is wrong with a plan; all three are complete objects or null, `config` as it was sent.
+/// All problems with a plan. The three values are complete objects or null, and `config` is what the provider was sent.
 pub fn assert_plan_valid(shape: Shape<'_>, prior: &Value, config: &Value, planned: &Value) -> Vec<Problem> {
     let mut problems = Vec::new();
     if planned.is_null() != config.is_null() {
-        problems.push(Problem::new(&Path::root(), "it planned an object where none is configured, or none where one is"));
+        problems.push(Problem::new(&Path::root(), "it planned an object that is not configured, or no object although one is configured"));
     } else {
         Check { problems: &mut problems }.object(shape, prior, config, planned, &Path::root());
     }
@@ -102,7 +102,7 @@ impl Check<'_> {
                     self.element(shape, prior.attribute(key), config, planned, &path.then(PathStep::Key(key.clone())));
                 }
             }
-            // Elements of sets cannot be told apart: only their number must be plausible.
+            // Set elements cannot be matched up, so only their number is checked.
             (Nesting::Set, Value::List(configured), Value::List(elements)) if elements.len() <= configured.len() => {}
             _ => self.problem(path, "the planned number of elements or the keys differ from the configured ones"),
         }

@@ -1,4 +1,4 @@
-//! The protocol's JSON form of types. Every dynamic value carries one, so it is read and written without a tree of JSON in between.
+//! The protocol's JSON form of types. Every dynamic value carries one, so it is read and written without building a JSON tree.
 
 use std::collections::BTreeMap;
 use std::{fmt, iter};
@@ -13,22 +13,22 @@ use crate::{Name, Type};
 
 /// A type in the protocol's JSON form: `"string"`, `["list","string"]`, `["object",{"a":"number"}]`, `["tuple",[…]]`.
 pub fn encode_type(kind: &Type) -> Json {
-    // Only a key that is no text could fail.
+    // Only a key that is not a string could fail.
     serde_json::to_value(Spelled(kind)).unwrap_or_default()
 }
 
-/// A type from the protocol's JSON form. Optional attributes of objects are taken as attributes.
+/// Decodes a type from the protocol's JSON form. Optional attributes of objects are treated as ordinary ones.
 ///
 /// # Errors
-/// Where the JSON is no type.
+/// If the JSON is not a type.
 pub fn decode_type(json: &Json) -> Result<Type, CodecError> {
     Whole(0).deserialize(json).map_err(|error| no_type(&json.to_string(), &error))
 }
 
-/// As [`decode_type`], from text.
+/// Like [`decode_type`], but from bytes.
 ///
 /// # Errors
-/// As [`decode_type`], and where the text is no JSON.
+/// As for [`decode_type`], and if the bytes are not JSON.
 pub fn decode_type_bytes(text: &[u8]) -> Result<Type, CodecError> {
     let mut reader = serde_json::Deserializer::from_slice(text);
     let kind = Whole(0).deserialize(&mut reader).and_then(|kind| reader.end().map(|()| kind));
@@ -39,7 +39,7 @@ pub fn decode_type_bytes(text: &[u8]) -> Result<Type, CodecError> {
 }
 
 fn no_type(text: &str, error: &serde_json::Error) -> CodecError {
-    CodecError::new(format!("{} is no type: {:.100}", excerpt(text), error.to_string()))
+    CodecError::new(format!("{} is not a type: {:.100}", excerpt(text), error.to_string()))
 }
 
 /// Serializes a type, or a part of one, in the protocol's form.
@@ -123,7 +123,7 @@ impl<'de> Visitor<'de> for Whole {
             }
             _ => None,
         };
-        kind.ok_or_else(|| Error::custom("expected list, set, map, tuple or object, and what it holds"))
+        kind.ok_or_else(|| Error::custom("expected list, set, map, tuple or object, followed by its element types"))
     }
 }
 

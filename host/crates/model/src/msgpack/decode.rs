@@ -1,4 +1,4 @@
-//! The reading half: a cursor over bytes that nobody vouches for.
+//! Decoding, with a cursor over untrusted bytes.
 
 use std::collections::BTreeMap;
 
@@ -8,27 +8,28 @@ use super::{MAX_REFINEMENTS, REFINED_UNKNOWN};
 use crate::codec::{CodecError, Limits, excerpt};
 use crate::{Name, Number, PathStep, Type, Value};
 
-/// A value of a type from MessagePack.
+/// Decodes MessagePack as a value of a type.
 ///
 /// # Errors
-/// Where the bytes are no value of the type, or exceed a limit.
+/// If the bytes are not a value of the type, or exceed a limit.
 pub fn decode(bytes: &[u8], kind: &Type, limits: Limits) -> Result<Value, CodecError> {
     Reader::new(bytes, limits)?.whole(kind)
 }
 
-/// As [`decode`], but objects have no entries for attributes that are null, so that a wide object of which little is set is small.
-/// [`Value::attribute`] and [`super::encode`] take a missing attribute for null.
+/// Like [`decode`], but leaves out null attributes, which keeps wide but mostly unset objects small. [`Value::attribute`] and
+/// [`super::encode`] treat a missing attribute as null.
 ///
 /// # Errors
-/// As [`decode`].
+/// As for [`decode`].
 pub fn decode_sparse(bytes: &[u8], kind: &Type, limits: Limits) -> Result<Value, CodecError> {
     Reader { is_sparse: true, ..Reader::new(bytes, limits)? }.whole(kind)
 }
 
-/// As [`decode`], but in a string each byte that is not UTF-8 becomes U+FFFD. A string of Go may hold any bytes, and Terraform stores it so.
+/// Like [`decode`], but replaces each byte of a string that is not UTF-8 with U+FFFD. A Go string may hold any bytes, and Terraform stores it
+/// this way.
 ///
 /// # Errors
-/// As [`decode`].
+/// As for [`decode`].
 pub fn decode_lossy(bytes: &[u8], kind: &Type, limits: Limits) -> Result<Value, CodecError> {
     Reader { is_lossy: true, ..Reader::new(bytes, limits)? }.whole(kind)
 }
@@ -39,10 +40,10 @@ fn lossy(bytes: &[u8]) -> String {
 
 struct Reader<'a> {
     rest: &'a [u8],
-    /// How many more values may come.
+    /// How many more values are allowed.
     count: usize,
     depth: usize,
-    /// Whether null attributes are left out. Not within dynamic values: what they have is their type.
+    /// Whether null attributes are left out. This does not apply inside dynamic values, whose attributes define their type.
     is_sparse: bool,
     is_lossy: bool,
 }
@@ -58,7 +59,7 @@ impl<'a> Reader<'a> {
     fn whole(mut self, kind: &Type) -> Result<Value, CodecError> {
         let value = self.value(kind, 0)?;
         if !self.rest.is_empty() {
-            return Err(CodecError::new(format!("{} bytes too many after the value", self.rest.len())));
+            return Err(CodecError::new(format!("{} extra bytes after the value", self.rest.len())));
         }
         Ok(value)
     }
@@ -118,9 +119,9 @@ impl<'a> Reader<'a> {
         Ok(Value::integer(integer))
     }
 
-    /// A text, or bytes that are one.
+    /// Reads a string, or binary data that is valid UTF-8.
     fn text(&mut self, marker: Marker, kind: &Type) -> Result<&'a str, CodecError> {
-        std::str::from_utf8(self.bytes(marker, kind)?).map_err(|_| CodecError::new("a text that is not UTF-8"))
+        std::str::from_utf8(self.bytes(marker, kind)?).map_err(|_| CodecError::new("a string is not valid UTF-8"))
     }
 
     fn bytes(&mut self, marker: Marker, kind: &Type) -> Result<&'a [u8], CodecError> {
@@ -146,7 +147,7 @@ impl<'a> Reader<'a> {
     fn tuple(&mut self, marker: Marker, kind: &Type, kinds: &[Type], depth: usize) -> Result<Value, CodecError> {
         let length = self.array_length(marker, kind)?;
         if length != kinds.len() {
-            return Err(CodecError::new(format!("a tuple of {} elements is required, here are {length}", kinds.len())));
+            return Err(CodecError::new(format!("expected a tuple of {} elements, found {length}", kinds.len())));
         }
         let elements = kinds.iter().zip(0..).map(|(kind, index)| self.value(kind, depth + 1).map_err(|error| error.below(PathStep::Index(index))));
         Ok(Value::List(elements.collect::<Result<_, _>>()?))
@@ -165,9 +166,9 @@ impl<'a> Reader<'a> {
     fn object(&mut self, marker: Marker, kind: &Type, kinds: &BTreeMap<Name, Type>, depth: usize) -> Result<Value, CodecError> {
         let length = self.map_length(marker, kind)?;
         if length != kinds.len() {
-            return Err(CodecError::new(format!("an object with {} attributes is required, here are {length}", kinds.len())));
+            return Err(CodecError::new(format!("expected an object with {} attributes, found {length}", kinds.len())));
         }
-        // Attributes come in order where the other side kept them so: then no name is read, looked up or sorted.
+        // Fast path: if the sender kept the attributes in order, no name has to be decoded, looked up or sorted.
         let mut expected = kinds.iter();
         let mut in_order = true;
         let mut attributes: Vec<(Name, Value)> = Vec::with_capacity(if self.is_sparse { 0 } else { length });
@@ -178,7 +179,7 @@ impl<'a> Reader<'a> {
                     in_order = false;
                     let name = self.key()?;
                     let found = kinds.get_key_value(name);
-                    found.ok_or_else(|| CodecError::new(format!("{} is no attribute of the type", excerpt(name))))?
+                    found.ok_or_else(|| CodecError::new(format!("{} is not an attribute of the type", excerpt(name))))?
                 }
             };
             if self.is_sparse && self.passes_null() {
@@ -193,7 +194,7 @@ impl<'a> Reader<'a> {
 
     fn dynamic(&mut self, marker: Marker, kind: &Type, depth: usize) -> Result<Value, CodecError> {
         if self.array_length(marker, kind)? != 2 {
-            return Err(CodecError::new("a dynamic value must be its type and itself"));
+            return Err(CodecError::new("a dynamic value must be a pair of a type and a value"));
         }
         let marker = Marker::from_u8(self.byte()?);
         let kind = crate::json::decode_type_bytes(self.text(marker, kind)?.as_bytes())?;
@@ -203,7 +204,7 @@ impl<'a> Reader<'a> {
         value
     }
 
-    /// Goes past a key, where it is this name in its shortest form.
+    /// Skips the next key if it is this name in its shortest encoding.
     fn passes(&mut self, name: &str) -> bool {
         let after = match (self.rest, u8::try_from(name.len())) {
             ([marker, after @ ..], Ok(length @ ..32)) if *marker == 0xa0 | length => after,
@@ -219,7 +220,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Goes past a null, where there is one.
+    /// Skips the next value if it is null.
     fn passes_null(&mut self) -> bool {
         let after = self.rest.strip_prefix(&[0xc0]);
         self.rest = after.unwrap_or(self.rest);
@@ -275,10 +276,10 @@ impl<'a> Reader<'a> {
         self.plausible(length, 2)
     }
 
-    /// Refuses a length that the rest of the input cannot hold.
+    /// Rejects a length that the rest of the input cannot hold.
     fn plausible(&self, length: usize, least: usize) -> Result<usize, CodecError> {
         if length > self.rest.len() / least {
-            return Err(CodecError::new(format!("{length} elements are announced, only {} bytes follow", self.rest.len())));
+            return Err(CodecError::new(format!("{length} elements are declared, but only {} bytes follow", self.rest.len())));
         }
         Ok(length)
     }
@@ -304,12 +305,12 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// The entries; an error where one is there twice.
+/// Returns the entries, or an error if there is a duplicate.
 fn unique(entries: Vec<(Name, Value)>, what: &str) -> Result<Vec<(Name, Value)>, CodecError> {
     let mut names: Vec<&Name> = entries.iter().map(|(name, _)| name).collect();
     names.sort();
     if let Some(twice) = names.windows(2).find_map(|pair| pair.first().filter(|first| Some(*first) == pair.get(1))) {
-        return Err(CodecError::new(format!("the {what} {} is there twice", excerpt(twice))));
+        return Err(CodecError::new(format!("the {what} {} appears twice", excerpt(twice))));
     }
     Ok(entries)
 }
@@ -319,9 +320,9 @@ fn float(float: f64) -> Result<Value, CodecError> {
 }
 
 fn truncated() -> CodecError {
-    CodecError::new("the bytes end too early")
+    CodecError::new("unexpected end of input")
 }
 
 fn unexpected(marker: Marker, kind: &Type) -> CodecError {
-    CodecError::new(format!("a {kind} is required, here is {marker:?}"))
+    CodecError::new(format!("expected {kind}, found {marker:?}"))
 }

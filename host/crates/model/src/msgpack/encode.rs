@@ -1,16 +1,16 @@
-//! The writing half.
+//! Encoding.
 
 use rmp::encode as write;
 
 use crate::codec::{CodecError, MAX_DEPTH};
 use crate::{Number, PathStep, Type, Value};
 
-/// A value of a type as MessagePack. Attributes that an object lacks are written as null.
+/// Encodes a value of a type as MessagePack. Missing attributes are written as null.
 ///
 /// # Errors
-/// Where the value does not fit the type or is nested too deep.
+/// If the value does not match the type or is nested too deeply.
 pub fn encode(value: &Value, kind: &Type) -> Result<Vec<u8>, CodecError> {
-    // Most of a wide object is names.
+    // Attribute names make up most of a wide object.
     let width = if let Type::Object(kinds) = kind { kinds.len() } else { 1 };
     let mut bytes = Vec::with_capacity(16 * width);
     put(&mut bytes, value, kind, 0)?;
@@ -65,7 +65,7 @@ fn put(out: &mut Vec<u8>, value: &Value, kind: &Type, depth: usize) -> Result<()
     Ok(())
 }
 
-/// An integer in the shortest form, a binary float where that is exact, else decimal text.
+/// Writes an integer in its shortest form. Any other number is a float if that is exact, and a decimal string otherwise.
 fn put_number(out: &mut Vec<u8>, number: &Number) -> Result<(), CodecError> {
     if let Some(integer) = number.as_i64() {
         return write::write_sint(out, integer).map(drop).map_err(|error| CodecError::new(error.to_string()));
@@ -90,7 +90,7 @@ fn map_header(out: &mut Vec<u8>, length: usize) -> Result<(), CodecError> {
 }
 
 fn length_of(length: usize) -> Result<u32, CodecError> {
-    u32::try_from(length).map_err(|_| CodecError::new("more elements than the encoding can count"))
+    u32::try_from(length).map_err(|_| CodecError::new("too many elements to encode"))
 }
 
 fn broken(error: impl std::fmt::Display) -> CodecError {

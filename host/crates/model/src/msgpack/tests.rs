@@ -75,23 +75,23 @@ fn other_forms_are_read_too() {
 fn nonsense_is_refused() {
     let pair = object(&[("a", Type::Number), ("b", Type::Number)]);
     for (hexadecimal, kind, expected) in [
-        ("", Type::Bool, "the bytes end too early"),
-        ("a2 78", Type::String, "the bytes end too early"),
-        ("c3 c3", Type::Bool, "1 bytes too many after the value"),
-        ("05", Type::Bool, "a bool is required, here is FixPos(5)"),
-        ("a1 ff", Type::String, "a text that is not UTF-8"),
-        ("81 a1 61 01", pair.clone(), "an object with 2 attributes is required, here are 1"),
-        ("82 a1 61 01 a1 61 02", pair.clone(), "the attribute \"a\" is there twice"),
-        ("82 a1 61 01 a1 63 02", pair.clone(), "\"c\" is no attribute of the type"),
-        ("82 a1 61 c3 a1 62 02", pair, "a: a number is required, here is True"),
-        ("82 a1 61 01 a1 61 02", map(Type::Number), "the key \"a\" is there twice"),
-        ("dd ff ff ff ff", list(Type::Bool), "4294967295 elements are announced, only 0 bytes follow"),
-        ("df ff ff ff ff 00", map(Type::Bool), "4294967295 elements are announced, only 1 bytes follow"),
+        ("", Type::Bool, "unexpected end of input"),
+        ("a2 78", Type::String, "unexpected end of input"),
+        ("c3 c3", Type::Bool, "1 extra bytes after the value"),
+        ("05", Type::Bool, "expected bool, found FixPos(5)"),
+        ("a1 ff", Type::String, "a string is not valid UTF-8"),
+        ("81 a1 61 01", pair.clone(), "expected an object with 2 attributes, found 1"),
+        ("82 a1 61 01 a1 61 02", pair.clone(), "the attribute \"a\" appears twice"),
+        ("82 a1 61 01 a1 63 02", pair.clone(), "\"c\" is not an attribute of the type"),
+        ("82 a1 61 c3 a1 62 02", pair, "a: expected number, found True"),
+        ("82 a1 61 01 a1 61 02", map(Type::Number), "the key \"a\" appears twice"),
+        ("dd ff ff ff ff", list(Type::Bool), "4294967295 elements are declared, but only 0 bytes follow"),
+        ("df ff ff ff ff 00", map(Type::Bool), "4294967295 elements are declared, but only 1 bytes follow"),
         ("d5 00 00 00", Type::String, "an unknown extension type 0 of 2 bytes"),
         ("c9 ff ff ff ff 0c", Type::String, "an unknown extension type 12 of 4294967295 bytes"),
         ("cb 7f f0 00 00 00 00 00 00", Type::Number, "the number inf is not finite"),
         ("cb 7f f8 00 00 00 00 00 00", Type::Number, "the number NaN is not finite"),
-        ("91 01", Type::Tuple(vec![]), "a tuple of 0 elements is required, here are 1"),
+        ("91 01", Type::Tuple(vec![]), "expected a tuple of 0 elements, found 1"),
         ("92 c4 01 22 c0", Type::Dynamic, "a type that is not JSON: EOF while parsing a string at line 1 column 1"),
     ] {
         assert_eq!(read(hexadecimal, &kind), Err(expected.to_owned()), "{hexadecimal}");
@@ -130,7 +130,7 @@ fn any_number() -> impl Strategy<Value = Number> {
     ]
 }
 
-/// A type with values of it.
+/// A type and a value of that type.
 fn any_typed() -> impl Strategy<Value = (Type, Value)> {
     let leaf = prop_oneof![
         any::<bool>().prop_map(|truth| (Type::Bool, Value::Bool(truth))),

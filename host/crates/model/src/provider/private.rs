@@ -1,26 +1,27 @@
-//! The private bytes of an object of a Terraform binary, with its identity.
+//! The private bytes of an object from a binary provider, combined with its identity.
 //!
-//! An identity travels the same way as private bytes: from the record through read, plan and apply back into the record. So it is stored
-//! within them, and neither the engine nor the state has to know of it. With nothing to add, the bytes are the provider's, unchanged.
+//! An identity takes the same route as private bytes: from the record through read, plan and apply, and back into the record. So it is stored
+//! inside them, and neither the engine nor the state has to know about it. If there is nothing to add, the provider's bytes are stored
+//! unchanged.
 
 use std::collections::BTreeMap;
 
 use crate::{Name, Type};
 
-/// Starts bytes that hold more than the provider's own. Then come the identity's version, its JSON, the dynamic types as JSON, and the provider's
-/// bytes. Numbers are big-endian `u64`, and each JSON text has its length in front.
+/// Marks bytes that hold more than the provider's own. It is followed by the identity's version, its JSON, the dynamic types as JSON, and the
+/// provider's bytes. Numbers are big-endian `u64`, and each JSON document is prefixed with its length.
 const MARK: &[u8] = b"\0pravo private 1\0";
 
 /// An identity in the form in which it was written.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoredIdentity {
-    /// Version of the identity schema that wrote it.
+    /// The version of the identity schema that wrote it.
     pub version: u64,
     /// The attributes as JSON.
     pub json: Vec<u8>,
 }
 
-/// What is stored for a provider beside an object's attributes.
+/// What is stored for a provider in addition to an object's attributes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Private {
     /// The provider's own bytes.

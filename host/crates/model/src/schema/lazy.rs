@@ -15,7 +15,7 @@ pub trait TypeSource: Send + Sync {
     fn get(&self, kind: Kind, type_name: &str) -> Option<&ResourceSchema>;
 }
 
-/// The types of a schema that are not in its maps. Two are equal if they share their source.
+/// The types of a schema that are not in its maps. Two values are equal if they have the same source.
 #[derive(Clone, Default)]
 pub struct LazyTypes(pub(super) Option<Arc<dyn TypeSource>>);
 

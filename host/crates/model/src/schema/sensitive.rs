@@ -5,15 +5,15 @@ use serde::{Deserialize, Serialize};
 use super::ResourceSchema;
 use crate::{Name, Path, PathStep, Value};
 
-/// Marks parts of an object as sensitive. It is data, so that it holds without the provider being started.
+/// Marks parts of an object as sensitive. It is plain data, so it applies without starting the provider.
 ///
 /// Paths are patterns, as [`pattern_steps`] reads them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SensitiveRule {
-    /// The parts of the object that the rule is about; the other paths start there.
+    /// The parts of the object that the rule applies to. The other paths are relative to these.
     pub within: String,
-    /// A field of such a part, and the text that it must hold for the rule to apply.
+    /// A field of such a part, and the string that it must equal for the rule to apply.
     pub when: Option<(Name, String)>,
     /// What is sensitive.
     pub paths: Vec<String>,
@@ -21,8 +21,8 @@ pub struct SensitiveRule {
     pub listed_in: Option<Name>,
 }
 
-/// The steps of a pattern such as `spec.users[*].password` or `data."tls.key"`, where `*` is every field or element. `None`
-/// where it is malformed.
+/// The steps of a pattern such as `spec.users[*].password` or `data."tls.key"`, in which `*` matches every field or element. `None` if the
+/// pattern is malformed.
 pub fn pattern_steps(pattern: &str) -> Option<Vec<&str>> {
     let mut steps = Vec::new();
     let mut rest = pattern;
@@ -40,7 +40,7 @@ pub fn pattern_steps(pattern: &str) -> Option<Vec<&str>> {
     }
 }
 
-/// The parts that a pattern selects below a part. In doubt it selects more:
+/// The parts of a value that a pattern selects. If in doubt, it selects more:
 ///
 /// - `*` of a scalar is the scalar, so that a secret of the wrong shape stays hidden;
 /// - an index or a selector (`[name="a"]`) is every element, since a service may reorder them, and it may be left out;
@@ -74,7 +74,7 @@ fn descend<'v>(path: Path, value: &'v Value, steps: &[&str], found: &mut Vec<(Pa
 }
 
 impl SensitiveRule {
-    /// The sensitive paths of an object. What the rule cannot tell, because a part of it is unknown or malformed, is sensitive.
+    /// The sensitive paths of an object. If the rule cannot decide because something is unknown or malformed, that part counts as sensitive.
     pub fn apply(&self, object: &Value) -> Vec<Path> {
         let listed = match self.listed_in.as_ref().map(|name| object.attribute(name)) {
             Some(Value::List(patterns)) => patterns.iter().map(|pattern| pattern.as_str().unwrap_or("*")).collect(),

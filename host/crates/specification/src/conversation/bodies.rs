@@ -4,7 +4,8 @@ use std::collections::VecDeque;
 
 use pravo_cue::{Map, QuestionId};
 use pravo_model::Address;
-use pravo_model::specification::{Body, Event, ReplaceTrigger};
+use pravo_model::front_end::Event;
+use pravo_model::specification::Body;
 
 use super::context::Context;
 use super::ignored::IgnoredAttributes;
@@ -26,9 +27,6 @@ pub(super) struct Bodies {
     /// Keyed by the resource whose ignored attributes must be checked first.
     held: Map<ResourceId, Vec<ResourceId>>,
     depends_on: DependsOn,
-    replace_triggers: Vec<ReplaceTrigger>,
-    /// Completed actions, which the engine fetches separately from the events.
-    actions: Vec<Body>,
 }
 
 impl Bodies {
@@ -43,7 +41,8 @@ impl Bodies {
                     progressed = true;
                     ignored.add(cx, id, &body);
                     cx.registry.resource_mut(id).state = BodyState::Emitted;
-                    if cx.registry.resource(id).is_action { self.actions.push(body) } else { cx.events.push(Event::Body(Box::new(body))) }
+                    let event = if cx.registry.resource(id).is_action { Event::Action } else { Event::Body };
+                    cx.events.push(event(Box::new(body)));
                 }
                 Err(NotReady::Waiting(question)) => self.parked.entry(question).or_default().push(id),
                 Err(NotReady::Blocked) => self.blocked.push(id),
@@ -90,7 +89,7 @@ impl Bodies {
         (body.depends_on, body.meta.triggers) = (depends_on, triggers);
         if !replace_triggers.is_empty() {
             body.depends_on = body.depends_on.union(&replace_triggers.iter().map(|trigger| trigger.source.clone()).collect());
-            self.replace_triggers.extend(replace_triggers);
+            cx.events.extend(replace_triggers.into_iter().map(Event::ReplaceTrigger));
         }
         Ok(body)
     }
@@ -103,16 +102,8 @@ impl Bodies {
         }
     }
 
-    pub(super) fn take_replace_triggers(&mut self) -> Vec<ReplaceTrigger> {
-        std::mem::take(&mut self.replace_triggers)
-    }
-
     pub(super) fn wake(&mut self, answered: QuestionId) {
         self.queued.extend(self.parked.remove(&answered).into_iter().flatten());
-    }
-
-    pub(super) fn take_actions(&mut self) -> Vec<Body> {
-        std::mem::take(&mut self.actions)
     }
 
     pub(super) fn is_done(&self, registry: &Registry) -> bool {

@@ -29,14 +29,14 @@ pub(super) fn read(cx: &mut Context, questions: &Questions, id: ResourceId) -> R
     };
     let (mut body, tree) = (unknown_body(resource), Tree::configured(session, resource.node));
     if tree.is_unknown() {
-        return if cx.demand == Demand::Nothing { Ok(body) } else { Err(vec![unknown_attributes(evaluator, resource)]) };
+        return if cx.purpose.demand == Demand::Nothing { Ok(body) } else { Err(vec![unknown_attributes(evaluator, resource)]) };
     }
     check_address_marks(evaluator, resource)?;
 
     let mut fields = without_reference_lists(tree.into_fields());
     let scan = Scan::of_fields(session, &fields);
     let mut errors = scan.errors(evaluator, address);
-    if cx.demand == Demand::Nothing {
+    if cx.purpose.demand == Demand::Nothing {
         fields.retain(|(name, field)| !name.starts_with('$') || field.find(Tree::is_unknown).is_none());
     }
     body.meta = MetaReader { evaluator, address, errors: &mut errors }.body(schema, &fields);

@@ -4,8 +4,9 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, SourceMap};
+use pravo_model::front_end::{Event, Purpose};
 use pravo_model::schema::ProviderSchema;
-use pravo_model::specification::{Demand, Event};
+use pravo_model::specification::Demand;
 
 use super::edges::EdgeCache;
 use super::groups::Groups;
@@ -20,9 +21,7 @@ pub(super) struct Context {
     pub(super) sources: SourceMap,
     /// Keyed by provider package.
     pub(super) schemas: HashMap<String, Arc<ProviderSchema>>,
-    pub(super) demand: Demand,
-    /// Whether the engine will only inspect the bodies or delete objects.
-    pub(super) makes_nothing: bool,
+    pub(super) purpose: Purpose,
     pub(super) registry: Registry,
     pub(super) groups: Groups,
     pub(super) edges: EdgeCache,
@@ -32,13 +31,13 @@ pub(super) struct Context {
 
 impl Context {
     pub(super) fn new(evaluator: RootEvaluator, sources: SourceMap, schemas: HashMap<String, Arc<ProviderSchema>>) -> Self {
-        let (demand, registry, groups, edges, events, errors) = Default::default();
-        Self { evaluator, sources, schemas, demand, makes_nothing: false, registry, groups, edges, events, errors }
+        let (purpose, registry, groups, edges, events, errors) = Default::default();
+        Self { evaluator, sources, schemas, purpose, registry, groups, edges, events, errors }
     }
 
     /// Whether objects will be created or updated from the bodies.
     pub(super) fn uses_values(&self) -> bool {
-        self.demand != Demand::Nothing && !self.makes_nothing
+        self.purpose.demand != Demand::Nothing && !self.purpose.inspects_only
     }
 
     pub(super) fn is_batch_full(&self) -> bool {

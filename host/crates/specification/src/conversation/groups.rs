@@ -4,7 +4,8 @@ use pravo_cue::Node;
 use pravo_cue::session::Shape;
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
-use pravo_model::specification::{Demand, Event, Group, Move};
+use pravo_model::front_end::Event;
+use pravo_model::specification::{Demand, Group, Move};
 
 use crate::evaluator::RootEvaluator;
 use crate::meta::MetaReader;

@@ -5,9 +5,10 @@ use pravo_cue::session::{Session, Want};
 use pravo_diag::Diagnostic;
 use pravo_model::Type;
 use pravo_model::capability::Allow;
+use pravo_model::front_end::Event;
 use pravo_model::provider::ProviderBinding;
 use pravo_model::schema::{AttributeKind, ProviderSchema};
-use pravo_model::specification::{Event, Instance, InstanceId};
+use pravo_model::specification::{Instance, InstanceId};
 
 use super::context::Context;
 use super::registry::{RegisteredInstance, Registry};

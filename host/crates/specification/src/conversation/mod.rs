@@ -37,15 +37,17 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, SourceMap, Span};
+use pravo_model::front_end::{Batch, Conversation, Inputs, Locator, Outputs, Purpose};
 use pravo_model::schema::ProviderSchema;
-use pravo_model::specification::{Answer, Body, Demand, Input, Output, Progress, QuestionId, ReplaceTrigger, Settings, Specification};
+use pravo_model::settings::EngineSettings;
+use pravo_model::specification::{Answer, Input, Output, QuestionId};
 use pravo_model::{Address, Dependencies};
 
 use self::bodies::Bodies;
 use self::context::Context;
 use self::ignored::IgnoredAttributes;
 use self::instances::InstanceQueue;
-use self::output::Outputs;
+use self::output::WantedOutputs;
 use self::questions::Questions;
 use self::walk::Walk;
 use crate::evaluator::RootEvaluator;
@@ -55,13 +57,13 @@ use crate::requirements::ProviderRequirement;
 /// What is known of a root before a conversation begins.
 pub(crate) struct RootInfo {
     pub(crate) inputs: Vec<Input>,
-    pub(crate) settings: Settings,
+    pub(crate) settings: EngineSettings,
     pub(crate) requirements: Vec<ProviderRequirement>,
     /// The syntax of the user's packages.
     pub(crate) packages: Arc<Vec<Package>>,
 }
 
-pub(crate) struct Conversation {
+pub(crate) struct CueConversation {
     root: RootInfo,
     cx: Context,
     walk: Walk,
@@ -69,12 +71,10 @@ pub(crate) struct Conversation {
     instances: InstanceQueue,
     bodies: Bodies,
     questions: Questions,
-    outputs: Outputs,
-    /// The next batch, if it was evaluated ahead of time.
-    prepared: Option<Result<Progress, Vec<Diagnostic>>>,
+    outputs: WantedOutputs,
 }
 
-impl Conversation {
+impl CueConversation {
     pub(crate) fn new(evaluator: RootEvaluator, sources: SourceMap, schemas: HashMap<String, Arc<ProviderSchema>>, root: RootInfo) -> Self {
         Self {
             walk: Walk::new(evaluator.session.root(), Arc::clone(&root.packages)),
@@ -84,20 +84,16 @@ impl Conversation {
             instances: InstanceQueue::default(),
             bodies: Bodies::default(),
             questions: Questions::default(),
-            outputs: Outputs::default(),
-            prepared: None,
+            outputs: WantedOutputs::default(),
         }
     }
 
-    fn next_batch(&mut self) -> Result<Progress, Vec<Diagnostic>> {
-        let more = self.fill_batch()?;
-        let (done, cx) = (!more && self.is_done(), &mut self.cx);
-        if done {
-            self.walk.finish(cx);
-        } else if !more && cx.errors.is_empty() && cx.events.is_empty() && !self.questions.can_be_answered(&cx.registry) {
-            cx.errors.push(deadlock::explain(&cx.evaluator, &cx.registry, &self.walk));
-        }
-        Ok(Progress { events: cx.take_batch()?, more, done })
+    /// Sets the purpose, which starts as the default one. Nothing changes if the path of an output is malformed.
+    pub(crate) fn set_purpose(&mut self, purpose: &Purpose) -> Result<(), Vec<Diagnostic>> {
+        self.outputs.set(&purpose.outputs)?;
+        self.ignored.has_output = !purpose.outputs.is_empty();
+        self.cx.purpose = purpose.clone();
+        Ok(())
     }
 
     /// Runs turns until the batch is full (`true`) or nothing can be done without an answer.
@@ -113,7 +109,7 @@ impl Conversation {
             if !cx.errors.is_empty() {
                 return Ok(false);
             }
-            cx.events.extend(cx.groups.resolve(&cx.evaluator, &cx.demand, &mut cx.errors));
+            cx.events.extend(cx.groups.resolve(&cx.evaluator, &cx.purpose.demand, &mut cx.errors));
             let mut progressed = self.instances.emit(cx, &self.root.requirements);
             progressed |= self.bodies.emit(cx, &self.walk, &self.questions, &mut self.ignored);
             for answered in self.questions.emit(cx, &self.walk) {
@@ -137,33 +133,24 @@ impl Conversation {
     }
 }
 
-impl Specification for Conversation {
-    fn settings(&self) -> &Settings {
-        &self.root.settings
+impl Conversation for CueConversation {
+    fn settings(&self) -> EngineSettings {
+        self.root.settings
     }
 
     fn sources(&self) -> &SourceMap {
         &self.cx.sources
     }
 
-    fn inputs(&self) -> Vec<Input> {
-        self.root.inputs.clone()
-    }
-
-    fn demand(&mut self, demand: Demand) {
-        self.cx.demand = demand;
-    }
-
-    fn makes_nothing(&mut self) {
-        self.cx.makes_nothing = true;
-    }
-
-    fn advance(&mut self) -> Result<Progress, Vec<Diagnostic>> {
-        self.prepared.take().unwrap_or_else(|| self.next_batch())
-    }
-
-    fn prepare(&mut self) {
-        self.prepared = Some(self.advance());
+    fn advance(&mut self) -> Result<Batch, Vec<Diagnostic>> {
+        let more = self.fill_batch()?;
+        let (done, cx) = (!more && self.is_done(), &mut self.cx);
+        if done {
+            self.walk.finish(cx);
+        } else if !more && cx.errors.is_empty() && cx.events.is_empty() && !self.questions.can_be_answered(&cx.registry) {
+            cx.errors.push(deadlock::explain(&cx.evaluator, &cx.registry, &self.walk));
+        }
+        Ok(Batch::new(cx.take_batch()?, more, done))
     }
 
     fn answer(&mut self, question: QuestionId, answer: Answer) {
@@ -172,33 +159,42 @@ impl Specification for Conversation {
         self.wake(question);
     }
 
-    fn take_actions(&mut self) -> Vec<Body> {
-        self.bodies.take_actions()
+    fn locator(&self) -> &dyn Locator {
+        self
     }
 
-    fn take_replace_triggers(&mut self) -> Vec<ReplaceTrigger> {
-        self.bodies.take_replace_triggers()
+    fn inputs(&self) -> &dyn Inputs {
+        self
     }
 
-    fn incomplete_resources(&self) -> Vec<Diagnostic> {
-        self.walk.presence().incomplete_resources(&self.cx.evaluator)
+    fn outputs(&mut self) -> Option<&mut dyn Outputs> {
+        Some(self)
     }
+}
 
-    fn invalid_bodies(&self) -> Vec<Address> {
-        bodies::invalid(&self.cx)
+impl Inputs for CueConversation {
+    fn hashes(&self) -> Vec<Input> {
+        self.root.inputs.clone()
     }
+}
 
-    fn want_output(&mut self, path: Option<&str>) -> Result<(), Vec<Diagnostic>> {
-        self.ignored.has_output = true;
-        self.outputs.add(path)
-    }
-
+impl Outputs for CueConversation {
     fn output(&mut self, path: Option<&str>) -> Result<Output, Vec<Diagnostic>> {
         output::read(&mut self.cx, &self.ignored, path)
     }
 
     fn not_concrete(&self) -> Vec<Diagnostic> {
         output::not_concrete(&self.cx.evaluator)
+    }
+}
+
+impl Locator for CueConversation {
+    fn incomplete_resources(&self) -> Vec<Diagnostic> {
+        self.walk.presence().incomplete_resources(&self.cx.evaluator)
+    }
+
+    fn invalid_bodies(&self) -> Vec<Address> {
+        bodies::invalid(&self.cx)
     }
 
     fn locate(&self, path: &str) -> Option<Span> {

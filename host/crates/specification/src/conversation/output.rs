@@ -20,15 +20,15 @@ const PUBLISH: &str = "$publish";
 
 /// The outputs that will be read. Their computed attributes must be requested during the conversation.
 #[derive(Default)]
-pub(super) struct Outputs {
+pub(super) struct WantedOutputs {
     paths: Vec<Vec<Segment>>,
     answered: Set<Node>,
 }
 
-impl Outputs {
+impl WantedOutputs {
     /// `None` is the whole specification, or the expression if there is one.
-    pub(super) fn add(&mut self, path: Option<&str>) -> Result<(), Vec<Diagnostic>> {
-        self.paths.push(segments(path)?);
+    pub(super) fn set(&mut self, paths: &[Option<String>]) -> Result<(), Vec<Diagnostic>> {
+        self.paths = paths.iter().map(|path| segments(path.as_deref())).collect::<Result<_, _>>()?;
         Ok(())
     }
 

@@ -5,8 +5,9 @@
 use pravo_cue::session::{Answer, Marks, Question, QuestionSet, Session};
 use pravo_cue::{Map, Node, QuestionId, Set, Value as CueValue};
 use pravo_diag::Diagnostic;
+use pravo_model::front_end::Event;
 use pravo_model::provider::ProviderBinding;
-use pravo_model::specification::{self as model, CallSite, Event, QuestionKind};
+use pravo_model::specification::{self as model, CallSite, QuestionKind};
 use pravo_model::{Path, PathStep, Value};
 
 use super::context::Context;

@@ -143,7 +143,7 @@ pub(super) fn elements(cx: &Context, owner: &Address, field: &str, list: Node) -
         Shape::Bottom => return Err(NotReady::Invalid(cx.evaluator.errors(list))),
         _ => {}
     }
-    if let Some(open) = session.open_comprehensions(list).first().filter(|_| cx.demand != Demand::Nothing) {
+    if let Some(open) = session.open_comprehensions(list).first().filter(|_| cx.purpose.demand != Demand::Nothing) {
         if open.asks.iter().any(|question| session.is_open(*question)) {
             return Err(NotReady::Blocked);
         }

@@ -3,7 +3,8 @@
 use pravo_cue::session::{Session, Shape};
 use pravo_cue::{LabelKind, Node};
 use pravo_diag::{Diagnostic, Span};
-use pravo_model::specification::{Kind, ReplaceTrigger};
+use pravo_model::front_end::ReplaceTrigger;
+use pravo_model::specification::Kind;
 use pravo_model::{Address, Path};
 
 use super::context::Context;

@@ -89,7 +89,7 @@ impl Walk {
 
     /// Runs the checks that need the whole specification.
     pub(super) fn finish(&mut self, cx: &mut Context) {
-        cx.errors.extend(self.presence.undecided_targets(&cx.demand, &cx.registry));
+        cx.errors.extend(self.presence.undecided_targets(&cx.purpose.demand, &cx.registry));
         cx.errors.extend(self.checks.misplaced_meta_fields(&cx.evaluator, &cx.registry));
         cx.errors.extend(self.checks.failed_leaves(&cx.evaluator));
     }
@@ -128,7 +128,7 @@ impl Walk {
                 }
             }
             Shape::Bottom if nodes::is_final_error(session, node) => cx.errors.extend(cx.evaluator.errors(node)),
-            Shape::Bottom => match self.presence.check_incomplete(&cx.evaluator, &cx.demand, node) {
+            Shape::Bottom => match self.presence.check_incomplete(&cx.evaluator, &cx.purpose.demand, node) {
                 Err(errors) => cx.errors.extend(errors),
                 Ok(()) if nodes::members(session, node).next().is_some() => self.visit_composite(cx, node, enclosing),
                 Ok(()) => {}
@@ -139,7 +139,7 @@ impl Walk {
                     return self.visit(cx, default, enclosing);
                 }
                 for comprehension in session.open_comprehensions(node) {
-                    cx.errors.extend(self.presence.check_unknown(&cx.evaluator, &cx.demand, node, &comprehension));
+                    cx.errors.extend(self.presence.check_unknown(&cx.evaluator, &cx.purpose.demand, node, &comprehension));
                 }
                 self.checks.add_leaf(&mut cx.evaluator.session, node);
             }
@@ -185,7 +185,7 @@ impl Walk {
         for comprehension in session.open_comprehensions(node) {
             match comprehension.asks.iter().find(|question| session.is_open(**question)) {
                 Some(question) => awaited = awaited.or(Some(*question)),
-                None => cx.errors.extend(self.presence.check_unknown(&cx.evaluator, &cx.demand, node, &comprehension)),
+                None => cx.errors.extend(self.presence.check_unknown(&cx.evaluator, &cx.purpose.demand, node, &comprehension)),
             }
         }
         if let Some(question) = awaited {

@@ -10,14 +10,15 @@ use std::sync::{Arc, Mutex, PoisonError};
 use pravo_cue::session::Limits;
 use pravo_cue::syntax::read_expression;
 use pravo_diag::{Diagnostic, SourceMap};
+use pravo_model::front_end::{Conversation, Purpose};
 use pravo_model::provider::ProviderFailure;
 use pravo_model::schema::ProviderSchema;
 use pravo_model::settings::{RootSettings, StateSettings};
-use pravo_model::specification::{Output, Settings, Specification};
+use pravo_model::specification::Output;
 
 use self::published::Published;
 use crate::Rejected;
-use crate::conversation::{Conversation, RootInfo};
+use crate::conversation::{CueConversation, RootInfo};
 use crate::evaluator::{NO_SPAN, RootEvaluator};
 use crate::imports::{Imports, parse_generated, without_qualifier};
 use crate::literals;
@@ -56,7 +57,7 @@ pub struct Root {
 struct Started {
     evaluator: RootEvaluator,
     sources: SourceMap,
-    settings: (Settings, RootSettings),
+    settings: RootSettings,
 }
 
 impl Root {
@@ -130,7 +131,7 @@ impl Root {
         let mut reader = Reader::new(directory, Tags::default())?;
         let package = parse_generated(reader.sources_mut(), "argument", format!("$settings: state: {{{text}\n}}"));
         let package = package.map_err(|diagnostics| Rejected { diagnostics, sources: reader.sources().clone() })?;
-        Ok(Self::of(reader, package, &Options::default())?.all_settings(&|_| Ok(Arc::default()))?.1.state)
+        Ok(Self::of(reader, package, &Options::default())?.root_settings(&|_| Ok(Arc::default()))?.state)
     }
 
     /// The provider packages that it needs, sorted.
@@ -207,54 +208,44 @@ impl Root {
         if errors.is_empty() { Ok(packages) } else { Err(errors) }
     }
 
-    /// The settings. They depend on no provider, but their siblings may (`if pet.id == "x" {…}` at the root): where there are
-    /// no schemas yet, empty ones do for most specifications.
+    /// Evaluates the settings. They cannot depend on a provider, but their sibling fields can (`if pet.id == "x" {…}` at the top
+    /// level). If no schemas are available yet, empty ones work for most specifications.
     ///
     /// # Errors
-    /// Where they cannot be evaluated.
-    pub fn settings(&self, schemas: Schemas<'_>) -> Result<Settings, Rejected> {
-        Ok(self.all_settings(schemas)?.0)
-    }
-
-    /// The same, with those that commands act on.
-    ///
-    /// # Errors
-    /// Where they cannot be evaluated.
-    pub fn all_settings(&self, schemas: Schemas<'_>) -> Result<(Settings, RootSettings), Rejected> {
+    /// If the settings cannot be evaluated.
+    #[doc(hidden)]
+    pub fn root_settings(&self, schemas: Schemas<'_>) -> Result<RootSettings, Rejected> {
         let evaluated = self.evaluate(schemas, None)?;
         let settings = evaluated.settings.clone();
         *self.started.lock().unwrap_or_else(PoisonError::into_inner) = Some(evaluated);
         Ok(settings)
     }
 
-    /// Starts a conversation; each is an evaluation of its own of the same files, with the schemas that the settings were read with.
+    /// Starts a conversation. Each is a separate evaluation of the same files, and must use the schemas that the settings were read with.
+    ///
+    /// If there is an `expression`, its value is the output without a path. It can refer to the root's fields and the standard packages.
     ///
     /// # Errors
-    /// Where a provider package has no schema, or the specification is wrong in a way that is seen at once.
-    pub fn start(&self, schemas: Schemas<'_>) -> Result<Box<dyn Specification>, Rejected> {
-        self.start_with(schemas, None)
+    /// If a provider package has no schema, the expression or the path of an output is malformed, or the settings are invalid.
+    #[doc(hidden)]
+    pub fn converse(&self, schemas: Schemas<'_>, purpose: &Purpose, expression: Option<&str>) -> Result<Box<dyn Conversation>, Rejected> {
+        let (mut conversation, _) = self.new_conversation(schemas, expression)?;
+        conversation.set_purpose(purpose).map_err(|diagnostics| Rejected { diagnostics, sources: conversation.sources().clone() })?;
+        Ok(Box::new(conversation))
     }
 
-    /// Starts a conversation whose output without a path is the value of an expression. Its names are the fields of the root, and the
-    /// standard packages.
-    ///
-    /// # Errors
-    /// As [`Root::start`], and what is wrong with the expression.
-    pub fn ask(&self, schemas: Schemas<'_>, expression: &str) -> Result<Box<dyn Specification>, Rejected> {
-        self.start_with(schemas, Some(expression))
-    }
-
-    fn start_with(&self, schemas: Schemas<'_>, expression: Option<&str>) -> Result<Box<dyn Specification>, Rejected> {
+    /// A conversation with the default purpose, and the settings that it was evaluated with.
+    pub(crate) fn new_conversation(&self, schemas: Schemas<'_>, expression: Option<&str>) -> Result<(CueConversation, RootSettings), Rejected> {
         let started = self.started.lock().unwrap_or_else(PoisonError::into_inner).take().filter(|_| expression.is_none());
-        let Started { evaluator, sources, settings: (settings, _) } = started.map_or_else(|| self.evaluate(schemas, expression), Ok)?;
+        let Started { evaluator, sources, settings } = started.map_or_else(|| self.evaluate(schemas, expression), Ok)?;
         let found = self.requirements.iter().filter_map(|requirement| Some((requirement.package.clone(), schemas(&requirement.package).ok()?)));
         let root = RootInfo {
             inputs: [self.reader.inputs(), &self.published.inputs].concat(),
-            settings,
+            settings: settings.engine,
             requirements: self.requirements.clone(),
             packages: Arc::clone(&self.own),
         };
-        Ok(Box::new(Conversation::new(evaluator, sources, found.collect(), root)))
+        Ok((CueConversation::new(evaluator, sources, found.collect(), root), settings))
     }
 
     fn evaluate(&self, schemas: Schemas<'_>, expression: Option<&str>) -> Result<Started, Rejected> {

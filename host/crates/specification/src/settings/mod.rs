@@ -5,8 +5,8 @@ mod state;
 
 use pravo_cue::session::Want;
 use pravo_diag::Diagnostic;
-use pravo_model::settings::{Location, RootSettings};
-use pravo_model::specification::{Settings, VersionConstraint};
+use pravo_model::settings::RootSettings;
+use pravo_model::specification::VersionConstraint;
 
 use self::reader::{SettingsReader, below};
 use crate::evaluator::RootEvaluator;
@@ -21,7 +21,7 @@ const FORGET: &str = "$forget";
 ///
 /// # Errors
 /// Fails if a setting is unknown, not concrete, or of the wrong type.
-pub(crate) fn settings(evaluator: &mut RootEvaluator) -> Result<(Settings, RootSettings), Vec<Diagnostic>> {
+pub(crate) fn settings(evaluator: &mut RootEvaluator) -> Result<RootSettings, Vec<Diagnostic>> {
     let root = evaluator.session.root();
     evaluator.evaluate([root], Want::Value)?;
     let (written, forget) = (root_field(evaluator, SETTINGS)?, root_field(evaluator, FORGET)?);
@@ -29,7 +29,7 @@ pub(crate) fn settings(evaluator: &mut RootEvaluator) -> Result<(Settings, RootS
         return Err(evaluator.errors(root));
     }
     let mut reader = SettingsReader { evaluator, errors: Vec::new() };
-    let (settings, mut of_root) = written.map(|tree| reader.settings(&tree)).unwrap_or_default();
+    let mut of_root = written.map(|tree| reader.settings(&tree)).unwrap_or_default();
     if let Some(forget) = forget {
         for text in reader.texts(&[FORGET], &forget) {
             match text.parse() {
@@ -39,7 +39,7 @@ pub(crate) fn settings(evaluator: &mut RootEvaluator) -> Result<(Settings, RootS
         }
     }
     of_root.publishes = nodes::field(&evaluator.session, root, "$publish").is_some();
-    if reader.errors.is_empty() { Ok((settings, of_root)) } else { Err(reader.errors) }
+    if reader.errors.is_empty() { Ok(of_root) } else { Err(reader.errors) }
 }
 
 fn root_field(evaluator: &mut RootEvaluator, name: &str) -> Result<Option<Tree>, Vec<Diagnostic>> {
@@ -50,23 +50,23 @@ fn root_field(evaluator: &mut RootEvaluator, name: &str) -> Result<Option<Tree>,
 }
 
 impl SettingsReader<'_> {
-    fn settings(&mut self, tree: &Tree) -> (Settings, RootSettings) {
-        let (mut settings, mut root) = (Settings::default(), RootSettings::default());
+    fn settings(&mut self, tree: &Tree) -> RootSettings {
+        let mut root = RootSettings::default();
         for (field, tree) in self.fields(&[SETTINGS], tree, &["refresh", "refresh_all", "parallelism", "policies", "state", "roots", "pravo"]) {
             let path = &[SETTINGS, field];
             match (field.as_str(), &tree.data) {
                 ("refresh", Data::String(text)) => match text.parse() {
-                    Ok(age) => settings.refresh = age,
+                    Ok(age) => root.engine.refresh = age,
                     Err(error) => {
                         self.error(path, format!("$settings.refresh: {error}"), if text == "all" { READ_ALL.to_owned() } else { String::new() })
                     }
                 },
                 ("parallelism", Data::Number(number)) => match number.as_i64().and_then(|number| usize::try_from(number).ok()) {
-                    Some(parallelism) if (1..=1_000).contains(&parallelism) => settings.parallelism = parallelism,
+                    Some(parallelism) if (1..=1_000).contains(&parallelism) => root.engine.parallelism = parallelism,
                     _ => self.error(path, format!("$settings.parallelism must be a number from 1 to 1000, not {number}"), String::new()),
                 },
                 ("pravo", Data::String(text)) => {
-                    settings.pravo = Some(VersionConstraint { constraint: text.clone(), span: self.evaluator.value_span(tree.node) })
+                    root.pravo = Some(VersionConstraint { constraint: text.clone(), span: self.evaluator.value_span(tree.node) })
                 }
                 ("refresh_all", Data::Bool(all)) => root.refresh_all = *all,
                 ("policies", _) => root.policies = self.texts(path, tree),
@@ -81,29 +81,29 @@ impl SettingsReader<'_> {
                 _ => {}
             }
         }
-        if let Location::File(path) = &root.state.location {
-            settings.state.clone_from(path);
-        }
-        (settings, root)
+        root
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use pravo_model::settings::Location;
+
     use super::*;
 
-    fn read(text: &str) -> Result<Settings, Vec<String>> {
+    fn read(text: &str) -> Result<RootSettings, Vec<String>> {
         let (evaluator, tree) = crate::fixtures::tree(text);
         let mut reader = SettingsReader { evaluator: &evaluator, errors: Vec::new() };
-        let (settings, _) = reader.settings(&tree);
+        let settings = reader.settings(&tree);
         if reader.errors.is_empty() { Ok(settings) } else { Err(reader.errors.into_iter().map(|error| error.summary).collect()) }
     }
 
     #[test]
     fn settings_are_read() {
         let settings = read(r#"{refresh: "15m", parallelism: 4, state: redb: path: "x.state", pravo: ">=0.1"}"#).unwrap();
-        assert_eq!((settings.refresh.to_string().as_str(), settings.parallelism, settings.state.as_str()), ("15m", 4, "x.state"));
-        assert_eq!(read("{}"), Ok(Settings::default()));
+        assert_eq!((settings.engine.refresh.to_string().as_str(), settings.engine.parallelism), ("15m", 4));
+        assert_eq!(settings.state.location, Location::File("x.state".to_owned()));
+        assert_eq!(read("{}"), Ok(RootSettings::default()));
     }
 
     #[test]

@@ -97,7 +97,7 @@ fn manifests_are_checked() {
         (r#"{"world":"0.1","name":"a","version":"1.0.0"}"#, "has the name \"a\""),
         (r#"{"world":"0.1","name":"a/b","version":"1"}"#, "has the version \"1\""),
         (r#"{"world":"0.1","name":"a/b","version":"1.0.0","needs":{"shell":true}}"#, "unknown field `shell`"),
-        (r#"{"world":"0.1","name":"a/b","version":"1.0.0","needs":{"fs":[{"path":"/../x","access":"read"}]}}"#, "path of a grant"),
+        (r#"{"world":"0.1","name":"a/b","version":"1.0.0","needs":{"fs":[{"path":"/../x","access":"read"}]}}"#, "grant path"),
     ] {
         let refused = refusal(&GuestText::default().manifest(text).component());
         assert!(refused.contains(expected), "{text}: {refused}");

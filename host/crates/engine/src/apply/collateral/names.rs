@@ -10,7 +10,6 @@ use pravo_model::{Address, Value};
 use serde_json::{Map, Value as Json};
 
 use crate::plan::StepTarget;
-use crate::records::record::objects;
 
 /// The attributes by which other objects refer to an object, beside those of its type's identity.
 const NAMES: [&str; 3] = ["id", "name", "arn"];
@@ -30,7 +29,7 @@ pub(super) struct Directory<'a> {
 
 impl<'a> Directory<'a> {
     pub(super) fn add_record(&mut self, record: &'a Record, providers: &dyn Providers) {
-        self.add(&record.address, &record.binding.package, &record.type_name, objects(record).flat_map(strings), providers);
+        self.add(&record.address, &record.binding.package, &record.type_name, record.objects().flat_map(strings), providers);
     }
 
     pub(super) fn add_planned(&mut self, target: &'a StepTarget, providers: &dyn Providers) {

@@ -4,8 +4,9 @@ use std::collections::HashSet;
 
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
+use pravo_model::front_end::Locator;
 use pravo_model::plan::{Action, Invocation, Reason};
-use pravo_model::specification::{Specification, Trigger};
+use pravo_model::specification::Trigger;
 
 use super::Dispatcher;
 use crate::plan::data::StepTarget;
@@ -24,8 +25,8 @@ pub(crate) struct PlannedInvocation {
 
 impl Dispatcher<'_> {
     /// Finds the invocations, and queues a job for each action among them.
-    pub(crate) fn plan_invocations(&mut self, draft: &mut Draft<'_>, specification: &dyn Specification) -> Vec<PlannedInvocation> {
-        let original = |name: &Address| match specification.originals(name).as_slice() {
+    pub(crate) fn plan_invocations(&mut self, draft: &mut Draft<'_>, locator: &dyn Locator) -> Vec<PlannedInvocation> {
+        let original = |name: &Address| match locator.originals(name).as_slice() {
             [original] => original.clone(),
             _ => name.clone(),
         };

@@ -100,8 +100,8 @@ fn a_secret_in_a_struct_is_marked_by_the_path_of_the_provider() {
 fn paths_of_the_provider_are_told_as_they_are_written() {
     let mut specification = open(&server("boot: {size: 1, backup: days: 2}, disk: [{size: 3}]")).unwrap();
     drive(specification.as_mut(), &no_answer).unwrap();
-    assert_eq!(specification.written_path("s.boot[0].backup[0].days").unwrap(), "s.boot.backup.days");
-    assert_eq!(specification.written_path("s.disk[0].size").unwrap(), "s.disk[0].size");
+    assert_eq!(specification.locator().written_path("s.boot[0].backup[0].days").unwrap(), "s.boot.backup.days");
+    assert_eq!(specification.locator().written_path("s.disk[0].size").unwrap(), "s.disk[0].size");
 }
 
 #[test]

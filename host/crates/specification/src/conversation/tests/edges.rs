@@ -103,7 +103,7 @@ fn work_grows_with_the_number_of_resources() {
         let root = Root::load(directory.path(), &Options::default()).unwrap();
         let start = std::time::Instant::now();
         let mut specification = root
-            .start(&schemas)
+            .converse(&schemas, &Purpose::default(), None)
             .unwrap_or_else(|rejected| panic!("{}", render_all(&rejected.diagnostics, &rejected.sources, pravo_diag::Style::default())));
         let told = drive(&mut *specification, &|question| known(question)).unwrap_or_else(|error| panic!("{error}"));
         assert_eq!(told.bodies.len(), size);

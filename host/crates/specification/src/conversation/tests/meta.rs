@@ -36,7 +36,7 @@ fn a_closed_group_embeds_the_meta_package() {
     let body = format!("{}{}", HEAD.replace("import (", &format!("{text}import (")), with("meta.#Group, "));
     std::fs::write(directory.path().join("main.cue"), body).unwrap();
     let root = Root::load(directory.path(), &Options::default()).unwrap();
-    let mut specification = root.start(&schemas).unwrap();
+    let mut specification = root.converse(&schemas, &Purpose::default(), None).unwrap();
     let told = drive(&mut *specification, &unknown).unwrap();
     assert_eq!(told.groups, ["web from old"]);
 }
@@ -94,9 +94,10 @@ fn a_provider_instance_in_a_group_moves_along() {
 
 #[test]
 fn settings_are_evaluated_before_anything_else() {
-    let specification = open("$settings: {refresh: \"15m\", parallelism: 2 + 2, state: redb: path: \"\\(name).state\"}\nname: \"x\"").unwrap();
-    let settings = specification.settings();
-    assert_eq!((settings.refresh.to_string().as_str(), settings.parallelism, settings.state.as_str()), ("15m", 4, "x.state"));
+    let root = load("$settings: {refresh: \"15m\", parallelism: 2 + 2, state: redb: path: \"\\(name).state\"}\nname: \"x\"").unwrap();
+    let settings = root.converse(&schemas, &Purpose::default(), None).unwrap().settings();
+    assert_eq!((settings.refresh.to_string().as_str(), settings.parallelism), ("15m", 4));
+    assert_eq!(root.root_settings(&schemas).unwrap().state.location, pravo_model::settings::Location::File("x.state".to_owned()));
     check_refused("$settings: refrehs: \"15m\"", &unknown, &["$settings has no field \"refrehs\"", "did you mean \"refresh\"?", "main.cue:13:"]);
     check_refused("$settings: refresh: \"soon\"", &unknown, &["is not a refresh age", "main.cue:13:21"]);
     check_refused("$settings: refresh: \"1h\"\n$settings: refresh: \"2h\"", &unknown, &["$settings.refresh: conflicting values"]);

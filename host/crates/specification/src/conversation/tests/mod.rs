@@ -14,7 +14,8 @@ mod values;
 use std::collections::BTreeMap;
 
 use pravo_diag::render_all;
-use pravo_model::specification::{Answer, Body, Demand, Event, Instance, Question, QuestionKind, Specification};
+use pravo_model::front_end::{Conversation, Event, Purpose};
+use pravo_model::specification::{Answer, Body, Demand, Instance, Question, QuestionKind};
 use pravo_model::{Value, specification::Output};
 
 use crate::fixtures::schemas;
@@ -61,18 +62,28 @@ $cloud:  cld.#Provider
 
 "#;
 
-fn open(text: &str) -> Result<Box<dyn Specification>, String> {
+fn open(text: &str) -> Result<Box<dyn Conversation>, String> {
+    open_for(text, &Purpose::default())
+}
+
+fn open_for(text: &str, purpose: &Purpose) -> Result<Box<dyn Conversation>, String> {
+    load(text)?.converse(&schemas, purpose, None).map_err(rejected)
+}
+
+fn rejected(rejected: crate::Rejected) -> String {
+    render_all(&rejected.diagnostics, &rejected.sources, pravo_diag::Style::default())
+}
+
+fn load(text: &str) -> Result<Root, String> {
     let directory = tempfile::tempdir().unwrap();
     std::fs::write(directory.path().join("main.cue"), format!("{HEAD}{text}")).unwrap();
     if text.contains("$old") {
         std::fs::write(directory.path().join("old.cue"), "package demo\nimport \"pravo.dev/providers/example/old\"\n$old: old.#Provider").unwrap();
     }
-    let rejected = |rejected: crate::Rejected| render_all(&rejected.diagnostics, &rejected.sources, pravo_diag::Style::default());
-    let root = Root::load(directory.path(), &Options::default()).map_err(rejected)?;
-    root.start(&schemas).map_err(rejected)
+    Root::load(directory.path(), &Options::default()).map_err(rejected)
 }
 
-fn drive(specification: &mut dyn Specification, answers: Answers<'_>) -> Result<Transcript, String> {
+fn drive(specification: &mut dyn Conversation, answers: Answers<'_>) -> Result<Transcript, String> {
     let mut told = Transcript::default();
     let mut open = Vec::new();
     for _ in 0..1_000 {
@@ -80,8 +91,6 @@ fn drive(specification: &mut dyn Specification, answers: Answers<'_>) -> Result<
             Ok(progress) => progress,
             Err(errors) => return Err(render_all(&errors, specification.sources(), pravo_diag::Style::default())),
         };
-        let triggers = specification.take_replace_triggers().into_iter();
-        told.replace_triggers.extend(triggers.map(|trigger| format!("{} by {}", trigger.resource, qualified(trigger.source, &trigger.attribute))));
         for event in progress.events {
             match event {
                 Event::Instance(instance) => {
@@ -94,6 +103,11 @@ fn drive(specification: &mut dyn Specification, answers: Answers<'_>) -> Result<
                 }
                 Event::Group(group) => told.groups.push(format!("{} from {}", group.address, group.from.from)),
                 Event::Question(question) => open.push(question),
+                Event::ReplaceTrigger(trigger) => {
+                    told.replace_triggers.push(format!("{} by {}", trigger.resource, qualified(trigger.source, &trigger.attribute)))
+                }
+                Event::Action(_) => {}
+                other => panic!("unexpected event: {other:?}"),
             }
         }
         // As the engine does: an attribute is answered once the body of its owner is known.
@@ -155,11 +169,10 @@ impl Transcript {
 }
 
 fn output(text: &str, path: Option<&str>, answers: Answers<'_>) -> Result<Output, String> {
-    let mut specification = open(text)?;
-    let show = |specification: &dyn Specification, errors: Vec<pravo_diag::Diagnostic>| {
+    let mut specification = open_for(text, &Purpose::default().with_output(path))?;
+    let show = |specification: &dyn Conversation, errors: Vec<pravo_diag::Diagnostic>| {
         render_all(&errors, specification.sources(), pravo_diag::Style::default())
     };
-    specification.want_output(path).map_err(|errors| show(&*specification, errors))?;
     drive(&mut *specification, answers)?;
-    specification.output(path).map_err(|errors| show(&*specification, errors))
+    specification.outputs().unwrap().output(path).map_err(|errors| show(&*specification, errors))
 }

@@ -45,8 +45,7 @@ fn presence_must_be_known() {
 fn what_is_not_planned_may_be_undecided() {
     let text = "other: $random.#Resource.random_pet & {length: 1}\nfiles: \"\\(other.id)\": $local.#Resource.local_file & {filename: \"x\"}\nif other.id != \"x\" {note: $local.#Resource.local_file & {filename: \"y\"}}";
     let told = |demand: Demand| {
-        let mut specification = open(text).unwrap();
-        specification.demand(demand);
+        let mut specification = open_for(text, &Purpose::provision(demand)).unwrap();
         drive(&mut *specification, &unknown).map(|told| told.addresses().join(" "))
     };
     let part = |targets: &[&str], excludes: &[&str]| {

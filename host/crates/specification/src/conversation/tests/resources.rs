@@ -54,7 +54,8 @@ fn an_alias_is_another_name_of_its_original() {
     let text = "pet: $random.#Resource.random_pet & {length: 1}\nweb: server: $random.#Resource.random_pet & {length: 1}\nalias: pet\nagain: alias\nprod: web\nlist: [{pet}, web]\nmixed: {it: pet, own: $random.#Resource.random_pet & {length: 1}}";
     let mut specification = open(text).unwrap();
     drive(&mut *specification, &no_answer).unwrap_or_else(|error| panic!("{error}"));
-    let originals = |text: &str| specification.originals(&text.parse().unwrap()).iter().map(ToString::to_string).collect::<Vec<_>>().join(" ");
+    let originals =
+        |text: &str| specification.locator().originals(&text.parse().unwrap()).iter().map(ToString::to_string).collect::<Vec<_>>().join(" ");
     let names = ["alias", "again", "prod", "prod.server", "list[0]", "list", "pet", "web", "web.server", "mixed", "none"];
     assert_eq!(names.map(originals), ["pet", "pet", "web", "web.server", "pet", "pet web.server", "", "", "", "", ""]);
 }

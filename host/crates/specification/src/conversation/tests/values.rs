@@ -64,10 +64,9 @@ fn the_whole_output_has_no_instances_and_no_hidden_fields() {
     assert_eq!(told.value.attribute("x"), &Value::integer(3));
     assert_eq!(told.value.attribute("pet").attribute("id"), &"fox".into());
     assert_eq!(told.value.as_map().unwrap().keys().cloned().collect::<Vec<_>>(), ["pet", "x"]);
-    let mut specification = open(text).unwrap();
-    specification.want_output(None).unwrap();
+    let mut specification = open_for(text, &Purpose::default().with_output(None)).unwrap();
     drive(&mut *specification, &unknown).unwrap();
-    let wrong: Vec<String> = specification.not_concrete().into_iter().map(|diagnostic| diagnostic.summary).collect();
+    let wrong: Vec<String> = specification.outputs().unwrap().not_concrete().into_iter().map(|diagnostic| diagnostic.summary).collect();
     assert_eq!(wrong, ["name: the value is not concrete: string"]);
     assert!(output(text, Some("pte"), &unknown).unwrap_err().contains("did you mean \"pet\"?"));
 }
@@ -83,11 +82,11 @@ fn a_conflict_is_shown_where_somebody_wrote_it() {
 
 #[test]
 fn a_value_that_is_not_there_says_why() {
-    let mut specification = open("pet: $random.#Resource.random_pet & {length: 2}\np: pet.prefix\nname: string\nx: name + \"!\"").unwrap();
-    specification.demand(pravo_model::specification::Demand::Nothing);
-    ["p", "name", "x"].into_iter().for_each(|path| specification.want_output(Some(path)).unwrap());
+    let purpose = ["p", "name", "x"].into_iter().map(Some).fold(Purpose::provision(Demand::Nothing), Purpose::with_output);
+    let mut specification =
+        open_for("pet: $random.#Resource.random_pet & {length: 2}\np: pet.prefix\nname: string\nx: name + \"!\"", &purpose).unwrap();
     drive(&mut *specification, &|_| known(Value::Null)).unwrap();
-    let mut wrong = |path: &str| specification.output(Some(path)).unwrap_err().remove(0).summary;
+    let mut wrong = |path: &str| specification.outputs().unwrap().output(Some(path)).unwrap_err().remove(0).summary;
     assert_eq!(wrong("p"), "p: cannot reference optional field: prefix");
     assert_eq!(wrong("name"), "name: the value is not concrete: string");
     assert_eq!(wrong("x"), "x: incomplete value string");
@@ -132,7 +131,7 @@ fn errors_about_sensitive_values_do_not_tell_them() {
         let directory = tempfile::tempdir().unwrap();
         std::fs::write(directory.path().join("main.cue"), HEAD.replace("import (", &format!("{head}import (")) + &text).unwrap();
         let root = Root::load(directory.path(), &Options::default()).unwrap();
-        let mut specification = root.start(&schemas).unwrap_or_else(|_| panic!("{body}"));
+        let mut specification = root.converse(&schemas, &Purpose::default(), None).unwrap_or_else(|_| panic!("{body}"));
         let secret = |_: &str| Answer::Known { value: "hunter2hunter2".into(), sensitive: true, ephemeral: false };
         let error = drive(&mut *specification, &secret).err().unwrap_or_else(|| panic!("nothing is wrong with {body}"));
         assert!(error.contains("sensitive") && !error.contains("hunter2") && error.contains("main.cue:"), "{body}\n{error}");
@@ -161,7 +160,7 @@ fn a_path_leads_to_the_value_or_the_closest_around_it() {
     let mut specification = open(text).unwrap();
     drive(specification.as_mut(), &no_answer).unwrap();
     let shown = |path: &str| {
-        let span = specification.locate(path)?;
+        let span = specification.locator().locate(path)?;
         let source = specification.sources().get(span.file)?;
         source.text().get(span.start as usize..span.end as usize).map(str::to_owned)
     };

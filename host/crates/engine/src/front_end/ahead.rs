@@ -1,0 +1,81 @@
+//! Starts the evaluation for an apply on its own thread, while the plan is shown and approved.
+
+use std::sync::{Arc, Mutex, PoisonError};
+use std::thread::{self, JoinHandle};
+
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_model::front_end::{Batch, Conversation, Inputs, Locator, Outputs, Purpose};
+use pravo_model::settings::EngineSettings;
+use pravo_model::specification::{Answer, QuestionId};
+
+use super::FrontEnd;
+use crate::plan::Plan;
+use crate::run::failure::Failure;
+
+type Started = Result<Box<dyn Conversation>, Failure>;
+
+/// A front end that has already started the conversation for the apply of a plan.
+pub struct EvaluatedAhead {
+    front_end: Arc<dyn FrontEnd>,
+    purpose: Purpose,
+    thread: Mutex<Option<JoinHandle<Started>>>,
+}
+
+impl EvaluatedAhead {
+    /// Evaluates the first batch on a thread with `stack` bytes of stack. If that thread cannot run, the apply starts as usual.
+    pub fn new(front_end: impl FrontEnd + 'static, plan: &Plan, stack: usize) -> Self {
+        let (front_end, purpose) = (Arc::new(front_end), plan.apply_purpose());
+        let evaluate = {
+            let (front_end, purpose) = (Arc::clone(&front_end), purpose.clone());
+            move || -> Started {
+                let mut conversation = FrontEnd::start(&*front_end, &purpose)?;
+                Ok(Box::new(Prefetched { first: Some(conversation.advance()), conversation }))
+            }
+        };
+        let thread = thread::Builder::new().name("evaluation".to_owned()).stack_size(stack).spawn(evaluate);
+        Self { front_end, purpose, thread: Mutex::new(thread.ok()) }
+    }
+}
+
+impl FrontEnd for EvaluatedAhead {
+    fn start(&self, purpose: &Purpose) -> Started {
+        let thread = self.thread.lock().unwrap_or_else(PoisonError::into_inner).take_if(|_| *purpose == self.purpose);
+        thread.and_then(|thread| thread.join().ok()).unwrap_or_else(|| self.front_end.start(purpose))
+    }
+}
+
+/// A conversation whose first batch is ready.
+struct Prefetched {
+    first: Option<Result<Batch, Vec<Diagnostic>>>,
+    conversation: Box<dyn Conversation>,
+}
+
+impl Conversation for Prefetched {
+    fn settings(&self) -> EngineSettings {
+        self.conversation.settings()
+    }
+
+    fn sources(&self) -> &SourceMap {
+        self.conversation.sources()
+    }
+
+    fn advance(&mut self) -> Result<Batch, Vec<Diagnostic>> {
+        self.first.take().unwrap_or_else(|| self.conversation.advance())
+    }
+
+    fn answer(&mut self, question: QuestionId, answer: Answer) {
+        self.conversation.answer(question, answer);
+    }
+
+    fn locator(&self) -> &dyn Locator {
+        self.conversation.locator()
+    }
+
+    fn inputs(&self) -> &dyn Inputs {
+        self.conversation.inputs()
+    }
+
+    fn outputs(&mut self) -> Option<&mut dyn Outputs> {
+        self.conversation.outputs()
+    }
+}

@@ -1,0 +1,46 @@
+//! The entry point of the engine.
+
+use std::sync::Arc;
+
+use pravo_model::policy::Policy;
+use pravo_model::provider::Providers;
+
+use super::interrupt::Interrupt;
+use super::observer::{Observer, Silent};
+use crate::front_end::FrontEnd;
+
+/// What every run needs. Each command is a method, defined next to its implementation: `plan`, `apply`, `drift`, `evaluation`, `query`,
+/// `migrate` and `prepare_undo`.
+#[derive(Clone)]
+pub struct Engine<'a> {
+    pub(crate) front_end: &'a dyn FrontEnd,
+    pub(crate) providers: Arc<dyn Providers>,
+    pub(crate) policies: &'a [Arc<dyn Policy>],
+    pub(crate) observer: Arc<dyn Observer>,
+    pub(crate) interrupt: Interrupt,
+}
+
+impl<'a> Engine<'a> {
+    /// An engine that has no policies, reports no events and is never interrupted.
+    pub fn new(front_end: &'a dyn FrontEnd, providers: Arc<dyn Providers>) -> Self {
+        Self { front_end, providers, policies: &[], observer: Arc::new(Silent), interrupt: Interrupt::new() }
+    }
+
+    /// Checks every plan against these policies, including the plans of further rounds of an apply.
+    #[must_use]
+    pub fn with_policies(self, policies: &'a [Arc<dyn Policy>]) -> Self {
+        Self { policies, ..self }
+    }
+
+    /// Reports the progress of `plan`, `apply` and `drift`.
+    #[must_use]
+    pub fn with_observer(self, observer: Arc<dyn Observer>) -> Self {
+        Self { observer, ..self }
+    }
+
+    /// Lets Ctrl-C stop `plan`, `apply` and `drift`.
+    #[must_use]
+    pub fn with_interrupt(self, interrupt: Interrupt) -> Self {
+        Self { interrupt, ..self }
+    }
+}

@@ -1,0 +1,211 @@
+//! The interface between the engine and a front end, which evaluates a specification in some language.
+//!
+//! The engine starts a [`Conversation`] for one [`Purpose`]. It calls [`Conversation::advance`] until the front end cannot go on without
+//! an answer, answers each question once, and calls it again. Results arrive as [`Event`]s in small batches, so memory use depends on
+//! the work in progress and not on the size of the specification. A plan is one conversation, and its apply is another.
+//!
+//! | Trait | Job | Needed |
+//! |---|---|---|
+//! | [`Conversation`] | produces bodies and asks questions | always |
+//! | [`Locator`] | connects addresses with source code, for diagnostics | if there is source code |
+//! | [`Inputs`] | identifies what was loaded, so that a stale plan is rejected | if anything is loaded |
+//! | [`Outputs`] | reads values that are not resources | for `output` and `$publish` |
+//!
+//! The data that crosses this interface is defined in [`crate::specification`].
+
+use pravo_diag::{Diagnostic, SourceMap, Span};
+
+use crate::settings::EngineSettings;
+use crate::specification::{Answer, Body, Demand, Group, Input, Instance, Output, Question, QuestionId};
+use crate::{Address, Dependencies, Path};
+
+/// What a conversation is for. It is fixed when the conversation starts. The default is a plan of the whole specification.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Purpose {
+    /// How much of the specification has to be known.
+    pub demand: Demand,
+    /// Whether no object will be created or updated from the bodies. If so, a body may read a value that `ignore_changes` keeps from
+    /// reaching its object. An output never may.
+    pub inspects_only: bool,
+    /// The paths that will be read with [`Outputs::output`], so that the front end asks for what they need. `None` means all plain fields.
+    pub outputs: Vec<Option<String>>,
+}
+
+impl Purpose {
+    /// For planning or applying the bodies.
+    pub fn provision(demand: Demand) -> Self {
+        Self { demand, ..Self::default() }
+    }
+
+    /// For looking at the bodies, or for deleting their objects.
+    pub fn inspect(demand: Demand) -> Self {
+        Self { demand, inspects_only: true, ..Self::default() }
+    }
+
+    /// Adds a path that will be read with [`Outputs::output`].
+    #[must_use]
+    pub fn with_output(mut self, path: Option<&str>) -> Self {
+        self.outputs.push(path.map(str::to_owned));
+        self
+    }
+}
+
+/// A result of the evaluation, or a question for the engine.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub enum Event {
+    /// A provider instance. It comes before the first body that uses it.
+    Instance(Box<Instance>),
+    /// A resource, data source or ephemeral.
+    Body(Box<Body>),
+    /// An action, whose type is among the `actions` of the schema. It has no record, so its [`Body::kind`] is that of an ephemeral.
+    Action(Box<Body>),
+    /// An entry of `replace_triggered_by`. It comes no later than the batch that has the body of its resource.
+    ReplaceTrigger(ReplaceTrigger),
+    /// A group that has a `$from`.
+    Group(Group),
+    /// A question.
+    Question(Question),
+}
+
+/// An entry of `$lifecycle.replace_triggered_by`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ReplaceTrigger {
+    /// The resource that is replaced.
+    pub resource: Address,
+    /// The resource whose update or replacement triggers that. It is also in the [`Body::depends_on`] of `resource`.
+    pub source: Address,
+    /// The attribute of the source that has to change, as a path into the provider's value. The root path means any change.
+    pub attribute: Path,
+}
+
+impl ReplaceTrigger {
+    /// A change of `attribute` in `source` replaces `resource`.
+    pub fn new(resource: Address, source: Address, attribute: Path) -> Self {
+        Self { resource, source, attribute }
+    }
+}
+
+/// The result of one [`Conversation::advance`].
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Batch {
+    /// The events, in the order in which they were produced.
+    pub events: Vec<Event>,
+    /// Whether another call can produce more without any answer.
+    pub more: bool,
+    /// Whether everything is evaluated, so that no further events will come.
+    pub done: bool,
+}
+
+impl Batch {
+    /// See the fields.
+    pub fn new(events: Vec<Event>, more: bool, done: bool) -> Self {
+        Self { events, more, done }
+    }
+}
+
+/// One evaluation of a specification.
+pub trait Conversation: Send {
+    /// The settings that affect the engine.
+    fn settings(&self) -> EngineSettings;
+
+    /// The sources that spans point into.
+    fn sources(&self) -> &SourceMap;
+
+    /// Evaluates until a batch is full or an answer is needed.
+    ///
+    /// # Errors
+    /// If the specification is invalid, which includes a cycle through resources (`cycle: a -> b -> a`).
+    fn advance(&mut self) -> Result<Batch, Vec<Diagnostic>>;
+
+    /// Answers a question. Each question is answered once.
+    fn answer(&mut self, question: QuestionId, answer: Answer);
+
+    /// Connects addresses with source code. The default is for a specification that has none.
+    fn locator(&self) -> &dyn Locator {
+        &NoSource
+    }
+
+    /// Identifies what was loaded. The default is for a specification that loads nothing: any other must override it, or saved plans
+    /// will not become stale when its files change.
+    fn inputs(&self) -> &dyn Inputs {
+        &NoSource
+    }
+
+    /// Reads values that are not resources. `None` if the specification has no such values.
+    fn outputs(&mut self) -> Option<&mut dyn Outputs> {
+        None
+    }
+}
+
+/// Connects addresses and paths with the source code of a specification.
+pub trait Locator {
+    /// The position of the value at a path, or else of the closest enclosing value within the same resource or provider instance.
+    fn locate(&self, path: &str) -> Option<Span>;
+
+    /// The incomplete bodies, each with the owners of the answers that it waits for. If the conversation is stuck, they form the cycle.
+    fn waits(&self) -> Vec<(Address, Dependencies)>;
+
+    /// A path into a provider's value as the specification spells it, if the two can differ. For example, a block that occurs at most
+    /// once is a list for the provider and a struct in CUE.
+    fn written_path(&self, _path: &str) -> Option<String> {
+        None
+    }
+
+    /// The addresses that an alias refers to. This also works for a path below an alias, and for a struct or list that holds only
+    /// aliases. It is empty for any other address, and complete only once everything is evaluated.
+    fn originals(&self, _address: &Address) -> Vec<Address> {
+        Vec::new()
+    }
+
+    /// The resources whose bodies have an error, after [`Conversation::advance`] has failed.
+    fn invalid_bodies(&self) -> Vec<Address> {
+        Vec::new()
+    }
+
+    /// Errors about incomplete values that might be resources. A plan reports them, but [`Demand::Nothing`] skips them.
+    fn incomplete_resources(&self) -> Vec<Diagnostic> {
+        Vec::new()
+    }
+}
+
+/// Identifies everything that a specification was loaded from.
+pub trait Inputs {
+    /// All files and tags, with their hashes. A saved plan is stale if they differ.
+    fn hashes(&self) -> Vec<Input>;
+}
+
+/// Reads the plain fields of a specification once it is evaluated.
+pub trait Outputs {
+    /// The value at a path that is among the [`Purpose::outputs`]. `None` selects the whole specification, without definitions, hidden
+    /// fields and provider instances.
+    ///
+    /// # Errors
+    /// If the path does not exist or its value is an error.
+    fn output(&mut self, path: Option<&str>) -> Result<Output, Vec<Diagnostic>>;
+
+    /// Errors about plain fields that are neither concrete nor waiting for an apply. The [`Purpose::outputs`] must include all fields.
+    fn not_concrete(&self) -> Vec<Diagnostic>;
+}
+
+/// The locator and the inputs of a specification that was built in memory.
+struct NoSource;
+
+impl Locator for NoSource {
+    fn locate(&self, _path: &str) -> Option<Span> {
+        None
+    }
+
+    fn waits(&self) -> Vec<(Address, Dependencies)> {
+        Vec::new()
+    }
+}
+
+impl Inputs for NoSource {
+    fn hashes(&self) -> Vec<Input> {
+        Vec::new()
+    }
+}

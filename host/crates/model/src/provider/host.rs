@@ -1,0 +1,254 @@
+//! How the host calls providers. Providers themselves do not need any of this.
+
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use serde::{Deserialize, Serialize};
+
+use super::{ApplyRequest, CurrentObject, OpenedEphemeral, PlanRequest, PlannedObject, Reply, StoredObject};
+use crate::schema::{Kind, ProviderSchema};
+use crate::{Location, Path, Value};
+
+/// How a call failed, if not through the provider's own diagnostics.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum FailureKind {
+    /// The provider could not be loaded or started.
+    Unavailable,
+    /// It crashed: a trap or a dead process.
+    Crashed,
+    /// It took longer than the wall-clock limit.
+    TimedOut,
+    /// It exceeded a limit.
+    Limit,
+    /// It tried something that it was not granted, and could not continue.
+    Denied,
+    /// Its response was invalid: undecodable bytes, a wrong type or a wrong number of results.
+    Invalid,
+    /// It was cancelled by the operator.
+    Cancelled,
+}
+
+/// A failed call. The provider's instance is discarded, and the next call gets a new one.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
+#[error("{message}")]
+pub struct ProviderFailure {
+    /// How it failed.
+    pub kind: FailureKind,
+    /// Names the provider. For an exceeded limit, it also gives the value and says how to raise it.
+    pub message: String,
+    /// The end of the provider's output, a backtrace or similar. It may be empty.
+    pub detail: String,
+}
+
+/// The result of calling a provider.
+pub type Called<T> = Result<Reply<T>, ProviderFailure>;
+
+/// What is validated.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Subject<'a> {
+    /// The provider's own configuration.
+    Provider,
+    /// The body of a resource, a data source or an ephemeral.
+    Body(Kind, &'a str),
+}
+
+/// A request to convert a stored object to another type, possibly from another provider.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MoveRequest {
+    /// The provider package that wrote it, as in [`ProviderBinding::package`].
+    pub package: String,
+    /// The object.
+    pub stored: StoredObject,
+    /// Its private bytes.
+    pub private: Vec<u8>,
+}
+
+/// A request to list the existing objects of a resource type.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ListRequest {
+    /// The filter, following [`ProviderSchema::lists`]. Unset attributes may be left out.
+    pub config: Value,
+    /// Whether to return the objects' attributes in addition to their identities.
+    pub include_objects: bool,
+    /// The maximum number of results.
+    pub limit: usize,
+}
+
+/// One result of a list.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ListedObject {
+    /// A display name.
+    pub name: String,
+    /// What [`Provider::import_identity`] takes.
+    pub identity: Value,
+    /// The attributes, or null if they were not requested.
+    pub value: Value,
+}
+
+/// Receives the progress messages of a call.
+pub type Progress = Arc<dyn Fn(&str) + Send + Sync>;
+
+/// A provider: a component, a process or a fake. All methods may be called concurrently, so an implementation keeps as many single-threaded
+/// instances as it needs. Methods other than `schema`, `validate`, `upgrade`, `call_function` and `configure` require a successful
+/// `configure` first.
+#[async_trait]
+pub trait Provider: Send + Sync {
+    /// Its schema.
+    async fn schema(&self) -> Result<Arc<ProviderSchema>, ProviderFailure>;
+
+    /// Checks a configured object (may hold unknowns).
+    async fn validate(&self, subject: Subject<'_>, config: &Value) -> Called<()>;
+
+    /// Configures it. All its instances, present and future, get this configuration.
+    async fn configure(&self, config: &Value) -> Called<()>;
+
+    /// Upgrades a stored object to the current schema version. It is called even if the versions are equal.
+    async fn upgrade(&self, stored: &StoredObject) -> Called<Value>;
+
+    /// Reads objects of one type, and returns one reply for each, in order. Only a `bulk` type gets more than one.
+    async fn read(&self, type_name: &str, objects: &[CurrentObject]) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure>;
+
+    /// Plans resources of one type, and returns one reply for each, in order. Only a `bulk` type gets more than one.
+    async fn plan(&self, type_name: &str, requests: &[PlanRequest]) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure>;
+
+    /// Applies a plan: creates, updates or deletes. A value that comes with errors is a partial result, and is recorded.
+    async fn apply(&self, type_name: &str, request: &ApplyRequest, progress: Progress) -> Called<CurrentObject>;
+
+    /// Finds an existing object by its id.
+    async fn import(&self, type_name: &str, id: &str) -> Called<CurrentObject>;
+
+    /// Reads a data source.
+    async fn read_data(&self, type_name: &str, config: &Value) -> Called<Value>;
+
+    /// Opens an ephemeral.
+    async fn open(&self, type_name: &str, config: &Value) -> Called<OpenedEphemeral>;
+
+    /// Renews an ephemeral. The value in the reply is ignored.
+    async fn renew(&self, type_name: &str, private: &[u8]) -> Called<OpenedEphemeral>;
+
+    /// Closes an ephemeral.
+    async fn close(&self, type_name: &str, private: &[u8]) -> Called<()>;
+
+    /// Calls a function with arguments in the order of its parameters.
+    async fn call_function(&self, name: &str, arguments: &[Value]) -> Called<Value>;
+
+    /// Asks it to finish its current work soon. It may ignore this.
+    async fn stop(&self);
+
+    /// Ends its process, if it has one. A later call starts another.
+    async fn shutdown(&self) {}
+
+    /// The account or cluster that the configured provider works in, as the service names it. `None` if the provider has no way to find out.
+    #[doc(hidden)]
+    async fn account(&self) -> Called<Option<String>> {
+        Ok(Reply::of(None))
+    }
+
+    /// Whether a type has turned out to use Terraform's old SDK. If so, its plans may contradict the configuration and its results may
+    /// contradict the plan, and both have to be tolerated.
+    fn has_legacy_types(&self, _type_name: &str) -> bool {
+        false
+    }
+
+    /// Whether `read`, `plan`, the imports, `read_data`, `open` and `plan_action` may return [`Reply::deferred`].
+    fn may_defer(&self) -> bool {
+        false
+    }
+
+    /// Finds an existing object by its identity. Optional attributes may be left out.
+    async fn import_identity(&self, type_name: &str, _identity: &Value) -> Called<CurrentObject> {
+        Ok(Reply::error(format!("{type_name} is imported by id, not by identity")))
+    }
+
+    /// Converts a stored object of another type to the current schema version of this one.
+    async fn move_state(&self, type_name: &str, source: &MoveRequest) -> Called<CurrentObject> {
+        Ok(Reply::error(format!("the provider cannot convert {} to {type_name}", source.stored.type_name)))
+    }
+
+    /// Validates a filter and lists the objects that match it.
+    async fn list(&self, type_name: &str, _request: &ListRequest) -> Called<Vec<ListedObject>> {
+        Ok(Reply::error(format!("the provider cannot list {type_name}")))
+    }
+
+    /// The configuration that describes an object; `None` if the provider leaves that to the caller.
+    async fn generate_config(&self, _type_name: &str, _object: &Value) -> Called<Option<Value>> {
+        Ok(Reply::of(None))
+    }
+
+    /// Checks the configuration of an action. The provider need not be configured.
+    async fn validate_action(&self, _type_name: &str, _config: &Value) -> Called<()> {
+        Ok(Reply::of(()))
+    }
+
+    /// Validates and plans an action. The configuration may hold unknowns, and unset attributes may be left out.
+    async fn plan_action(&self, type_name: &str, _config: &Value) -> Called<()> {
+        Ok(Reply::error(format!("the provider has no action {type_name}")))
+    }
+
+    /// Runs an action.
+    async fn invoke_action(&self, type_name: &str, _config: &Value, _progress: Progress) -> Called<()> {
+        Ok(Reply::error(format!("the provider has no action {type_name}")))
+    }
+}
+
+/// The provider that an instance uses: enough to find its code and run it.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct ProviderBinding {
+    /// The provider package, `pravo.dev/providers/<namespace>/<name>`.
+    pub package: String,
+    /// The instance's `$allow` as canonical JSON. If it is empty, the grants in the lock file apply unchanged.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub allow: String,
+}
+
+/// A source of providers. A provider that is never started costs nothing.
+#[async_trait]
+pub trait Providers: Send + Sync {
+    /// The schema of a package, from the cache.
+    ///
+    /// # Errors
+    /// If the package is not locked or cached.
+    fn schema(&self, package: &str) -> Result<Arc<ProviderSchema>, ProviderFailure>;
+
+    /// The settings outside the configuration that select an account or a region, as sorted names and values, for fingerprints. They never
+    /// include a credential.
+    fn selectors(&self, _binding: &ProviderBinding) -> Vec<(String, String)> {
+        Vec::new()
+    }
+
+    /// The location that an instance with this configuration points to, determined without starting it. Unset attributes may be left out of
+    /// `config`. `None` if the provider's objects do not live in any service.
+    #[doc(hidden)]
+    fn location(&self, _binding: &ProviderBinding, _config: &Value) -> Option<Location> {
+        None
+    }
+
+    /// A hash of the local files that the provider would read as the input of a resource, such as a chart or an archive. `None` if the
+    /// configuration names none. It is called for every resource in every plan, so it has to be cheap in that case.
+    #[doc(hidden)]
+    fn input_digest(&self, _binding: &ProviderBinding, _type_name: &str, _config: &Value) -> Option<[u8; 32]> {
+        None
+    }
+
+    /// Paths in a package's configuration that hold credentials. They rotate, so fingerprints leave them out.
+    fn credentials(&self, _package: &str) -> Vec<Path> {
+        Vec::new()
+    }
+
+    /// Like [`Providers::credentials`], but for one configuration, whose values may reveal more, such as a URL with a password. These are
+    /// kept out of the state.
+    #[doc(hidden)]
+    fn credentials_in(&self, package: &str, _config: &Value) -> Vec<Path> {
+        self.credentials(package)
+    }
+
+    /// The content hash of a package from the lock file, for fingerprints.
+    fn hash(&self, package: &str) -> Result<String, ProviderFailure>;
+
+    /// Sets the project id for providers that are started from now on.
+    fn set_project(&self, _id: String) {}
+
+    /// A new, unconfigured provider.
+    async fn start(&self, binding: &ProviderBinding) -> Result<Arc<dyn Provider>, ProviderFailure>;
+}
