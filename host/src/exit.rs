@@ -94,5 +94,5 @@ pub fn code(outcome: &Outcome) -> ExitCode {
 
 /// An error of the registry as the end of a command.
 pub fn registry_failure(error: &pravo_registry::Error) -> Failure {
-    Error::registry(error).into()
+    Error::registry_in(error, &pravo_workspace::Environment::of_process()).into()
 }

@@ -14,7 +14,7 @@ pub mod environment {
     /// If they are not approved, or if the root cannot be read.
     pub async fn approve(context: &Context, evaluation: &Evaluation, lock: &Lock, without_asking: bool) -> Result<bool, Failure> {
         let context = context.startup().enter()?;
-        crate::commands::init::approve_connections(&context, &context.loader(evaluation), lock, without_asking).await
+        crate::commands::init::approve_connections(&context, &context.loader(evaluation), lock.as_lock_file(), without_asking).await
     }
 }
 
@@ -49,7 +49,7 @@ pub mod trusted {
     /// # Errors
     /// If it approves more.
     pub fn check(lock: &Lock, root: &Path) -> Result<(), Failure> {
-        if trust().is_reviewed() { Ok(()) } else { Ok(loader(root)?.check_lock(lock)?) }
+        if trust().is_reviewed() { Ok(()) } else { Ok(loader(root)?.check_lock(lock.as_lock_file())?) }
     }
 
     /// Narrows the grants of a provider instance to what unreviewed code may do.

@@ -30,7 +30,7 @@ pub fn wasm_host(root: &Path) -> Result<WasmHost, Failure> {
 /// # Errors
 /// If the state cannot be read.
 pub fn left(state: &dyn StateView, lock: &Lock, imported: &[Requirement]) -> Result<Vec<Requirement>, StateError> {
-    providers::required_by_state(state, lock, imported)
+    providers::required_by_state(state, lock.as_lock_file(), imported)
 }
 
 /// Converts the specification's requirements to the registry's.
@@ -40,7 +40,7 @@ pub fn requirements(found: &[ProviderRequirement]) -> Vec<Requirement> {
 
 /// Converts a registry error, and points it at the field or the import that caused it.
 pub fn import_failure(error: &pravo_registry::Error, root: &Root) -> Failure {
-    providers::import_error(error, root).into()
+    providers::import_error(error, root, &pravo_workspace::Environment::of_process()).into()
 }
 
 /// The providers that a root may start.

@@ -3,7 +3,7 @@
 use std::fs;
 
 use pravo_registry::bundled::{self, Bundled};
-use pravo_registry::{Cache, ContentHash, Lock};
+use pravo_registry::{Cache, ContentHash, Lock, LockFile};
 use pravo_tests::support::sandbox::{Ran, Sandbox};
 
 const MAIN: &str = r#"package demo
@@ -18,8 +18,8 @@ fn component(name: &str) -> &'static Bundled {
 
 /// The hash that is written in the lock file.
 fn locked_hash(sandbox: &Sandbox) -> ContentHash {
-    let lock = Lock::read(sandbox.path()).unwrap().unwrap();
-    lock.pin(&lock.providers()[0])
+    let lock = LockFile::read(sandbox.path()).unwrap().unwrap();
+    lock.pin(lock.components().next().unwrap())
 }
 
 fn edit_lock(sandbox: &Sandbox, from: &str, to: &str) {
@@ -80,7 +80,7 @@ fn code_in_the_cache_never_runs_as_bundled() {
 #[test]
 fn another_version_or_other_needs_take_an_init() {
     for (from, to, reason) in
-        [("3.9.0", "3.8.0", "pravo.lock has version 3.8.0, this pravo bundles 3.9.0"), ("clock = true\n", "", "has other needs")]
+        [("3.9.0", "3.8.0", "pravo.lock has version 3.8.0, this pravo bundles 3.9.0"), ("clock = true\n", "", "needs different capabilities")]
     {
         let sandbox = Sandbox::initialised(MAIN);
         edit_lock(&sandbox, from, to);

@@ -70,7 +70,8 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("crates/wasm/src/files/entry.rs", 1),
             ("crates/wasm/src/files/mod.rs", 2),
             ("crates/wasm/src/files/operations.rs", 1),
-            ("crates/workspace/src/providers.rs", 2),
+            ("crates/workspace/src/providers.rs", 1),
+            ("crates/workspace/src/providers/component.rs", 1),
         ],
     ),
     (
@@ -134,7 +135,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("crates/registry/src/binary/config/mod.rs", 1),
             ("crates/registry/src/binary/config/terraform_lock.rs", 1),
             ("crates/registry/src/binary/hash.rs", 1),
-            ("crates/registry/src/binary/install/fetch.rs", 1),
+            ("crates/registry/src/resolver/binary/verify.rs", 1),
             ("crates/registry/src/binary/store.rs", 2),
         ],
     ),

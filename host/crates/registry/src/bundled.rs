@@ -1,11 +1,14 @@
-//! The components that pravo brings along. Built from source by this crate's build script, embedded with their hashes.
+//! The components that are built into pravo. This crate's build script compiles them and embeds them with their hashes.
 
 use crate::package::{ContentHash, Package};
+
+/// How messages refer to the bundle.
+pub(crate) const NAME: &str = "the bundle of this pravo";
 
 /// An embedded component.
 #[derive(Clone, Copy, Debug)]
 pub struct Bundled {
-    /// `hashicorp/random`.
+    /// Its name, such as `hashicorp/random`.
     pub name: &'static str,
     /// The component.
     pub bytes: &'static [u8],
@@ -13,7 +16,7 @@ pub struct Bundled {
 }
 
 impl Bundled {
-    /// Hash of the bytes, computed when pravo was built.
+    /// The hash of the bytes, computed when pravo was built.
     pub fn hash(&self) -> ContentHash {
         self.hash.parse().unwrap_or_else(|_| ContentHash::of(self.bytes))
     }

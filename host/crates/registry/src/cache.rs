@@ -1,7 +1,7 @@
-//! `.pravo/`: components and schemas by content hash. Safe to delete; `pravo init` fills it again.
+//! `.pravo/`: components and schemas by content hash. It is safe to delete, and `pravo init` fills it again.
 //!
-//! Kept true here: whatever is read back is checked against the hash in its name or its head, and a broken entry is a miss, never
-//! a wrong answer. Compiled code is not kept here but by the host of the components, in the same directory.
+//! Every entry is checked against the hash in its name or its header when it is read, so a damaged entry is never used. Compiled code is
+//! cached separately, by the WebAssembly host.
 
 use std::path::{Path, PathBuf};
 
@@ -11,14 +11,13 @@ use sha2::{Digest, Sha256};
 
 use crate::error::Error;
 use crate::files;
-use crate::manifest::MAX_COMPONENT;
 use crate::package::ContentHash;
 
-/// Name of the directory in the root.
+/// The name of the directory in the root.
 pub const DIRECTORY: &str = ".pravo";
-/// The largest encoded schema.
+/// The size limit of an encoded schema.
 pub(crate) const MAX_SCHEMA: usize = 256 << 20;
-/// The deepest nesting in an encoded schema.
+/// The nesting limit of an encoded schema.
 pub(crate) const MAX_DEPTH: usize = 256;
 
 /// The cache of one root.
@@ -28,7 +27,7 @@ pub struct Cache {
 }
 
 impl Cache {
-    /// The cache of a root; nothing is made yet.
+    /// The cache of a root. Nothing is created yet.
     pub fn new(root: &Path) -> Self {
         Self { directory: root.join(DIRECTORY) }
     }
@@ -38,38 +37,39 @@ impl Cache {
         &self.directory
     }
 
-    /// Where the component with a hash lies.
+    /// The path of the component with this hash.
     pub fn component_path(&self, hash: ContentHash) -> PathBuf {
         self.directory.join("components").join(format!("{}.wasm", hash.hex()))
     }
 
-    /// Where the schema of the component with a hash lies.
+    /// The path of the schema of the component with this hash.
     pub fn schema_path(&self, hash: ContentHash) -> PathBuf {
         self.directory.join("schemas").join(format!("{}.msgpack", hash.hex()))
     }
 
-    /// Stores a component, if it is not there.
+    /// Stores a component, unless an intact copy exists.
     ///
     /// # Errors
-    /// Where the system refuses.
+    /// If the file cannot be written.
     pub fn store_component(&self, hash: ContentHash, bytes: &[u8]) -> Result<(), Error> {
-        if self.component(hash).is_some_and(|found| found.is_ok()) {
+        if self.component_within(hash, bytes.len()).is_some_and(|found| found.is_ok()) {
             return Ok(());
         }
         self.store(&self.component_path(hash), &[bytes])
     }
 
-    /// A component; `None` where it is not there, the hash of what lies there where it is another.
-    pub fn component(&self, hash: ContentHash) -> Option<Result<Vec<u8>, ContentHash>> {
-        let bytes = files::read(&self.component_path(hash), MAX_COMPONENT).ok()?;
+    /// Reads a component of at most `limit` bytes. Returns `None` if it is missing, and the actual hash if it was modified.
+    #[doc(hidden)]
+    pub fn component_within(&self, hash: ContentHash, limit: usize) -> Option<Result<Vec<u8>, ContentHash>> {
+        let bytes = files::read(&self.component_path(hash), limit).ok()?;
         let found = ContentHash::of(&bytes);
         Some(if found == hash { Ok(bytes) } else { Err(found) })
     }
 
-    /// Stores the schema that the component with a hash told.
+    /// Stores the schema of the component with this hash.
     ///
     /// # Errors
-    /// Where the system refuses.
+    /// If the file cannot be written.
     pub fn store_schema(&self, hash: ContentHash, schema: &ProviderSchema) -> Result<(), Error> {
         let path = self.schema_path(hash);
         let mut bytes = Vec::new();
@@ -79,7 +79,7 @@ impl Cache {
         self.store(&path, &[&Sha256::digest(&bytes), &bytes])
     }
 
-    /// The schema of the component with a hash; `None` where it is not there or does not fit this pravo.
+    /// The schema of the component with this hash, or `None` if it is missing, damaged or in another format.
     pub fn schema(&self, hash: ContentHash) -> Option<ProviderSchema> {
         let bytes = files::read(&self.schema_path(hash), MAX_SCHEMA).ok()?;
         let (head, body) = bytes.split_at_checked(32)?;
@@ -92,14 +92,14 @@ impl Cache {
         (schema.format == SCHEMA_FORMAT && decoder.get_ref().is_empty()).then_some(schema)
     }
 
-    /// Whether a schema is there, without reading it.
+    /// Whether a schema exists. It is not read.
     pub fn has_schema(&self, hash: ContentHash) -> bool {
         self.schema_path(hash).is_file()
     }
 
     pub(crate) fn store(&self, path: &Path, parts: &[&[u8]]) -> Result<(), Error> {
         let parent = path.parent().unwrap_or(&self.directory);
-        files::private_directory(parent).map_err(Error::system("make", parent))?;
+        files::private_directory(parent).map_err(Error::system("create", parent))?;
         let ignore = self.directory.join(".gitignore");
         if !ignore.exists() {
             files::replace(&ignore, b"*\n")?;

@@ -1,7 +1,7 @@
-//! Version constraints, `$version`: the grammar that users of Terraform know, and `^` beside it.
+//! Version constraints, `$version`: Terraform's syntax, plus `^`.
 //!
-//! `1.2.3` is exactly that, `~> 1.2` lets the last written part grow (`~> 1` is `~> 1.0`), several are joined by commas and all must hold. A
-//! pre-release is only taken where it is named exactly.
+//! `1.2.3` matches exactly that version. `~> 1.2` allows the last written part to increase, and `~> 1` means `~> 1.0`. Terms are separated
+//! by commas, and all of them must match. A pre-release matches only if it is named exactly.
 
 use std::cmp::Ordering;
 use std::fmt;
@@ -19,9 +19,9 @@ enum Operator {
     GreaterOrEqual,
     Less,
     LessOrEqual,
-    /// `~>`: less than this bound, too.
+    /// `~>`: at least this version, and only the last written part may increase.
     Pessimistic,
-    /// `^`: the same, up to the next incompatible version.
+    /// `^`: at least this version, and below the next incompatible one.
     Caret,
 }
 
@@ -56,7 +56,7 @@ impl Constraint {
         Self::all_allow(std::slice::from_ref(self), version)
     }
 
-    /// Whether a version satisfies several. It is enough that one of them names a pre-release.
+    /// Whether a version satisfies all constraints. A pre-release needs to be named by only one of them.
     pub(crate) fn all_allow(constraints: &[Self], version: &Version) -> bool {
         let terms = || constraints.iter().flat_map(|constraint| &constraint.terms);
         terms().all(|term| term.allows(version)) && (version.pre.is_empty() || terms().any(|term| term.operator == Operator::Equal))
@@ -81,7 +81,7 @@ impl Term {
     }
 }
 
-/// Reads a version of one to three parts; gives how many were written.
+/// Parses a version of one to three parts, and also returns the number of parts.
 fn partial(text: &str) -> Option<(Version, usize)> {
     let text = text.strip_prefix('v').unwrap_or(text);
     let (numbers, rest) = text.split_at(text.find(['-', '+']).unwrap_or(text.len()));
@@ -118,7 +118,7 @@ impl FromStr for Constraint {
     type Err = NameError;
 
     fn from_str(text: &str) -> Result<Self, NameError> {
-        let error = || NameError::new("version constraint", text, "write such as \"1.2.3\", \"~> 1.2\", \"^1.2\" or \">= 1.0, < 2.0\"");
+        let error = || NameError::new("version constraint", text, "use a form such as \"1.2.3\", \"~> 1.2\", \"^1.2\" or \">= 1.0, < 2.0\"");
         if text.trim().is_empty() || text.len() > 1000 {
             return Err(error());
         }
@@ -135,7 +135,7 @@ impl FromStr for Constraint {
 }
 
 impl fmt::Display for Constraint {
-    /// As it was written.
+    /// The constraint as it was written.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.text)
     }
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn other_texts_are_refused() {
+    fn invalid_constraints_are_refused() {
         for text in ["", ",", "1.2.3.4", "latest", "1.x", ">=", "=> 1", "1.-2", "+1", "18446744073709551616", "1.0.0-"] {
             assert!(text.parse::<Constraint>().is_err(), "{text:?}");
         }

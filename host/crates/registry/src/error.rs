@@ -1,16 +1,19 @@
-//! What can go wrong on the way from an import to a component. Every error names the provider or file, and [`Error::help`] says what to do.
+//! The errors of this crate. Each one names the provider or the file, and most have a help text that says what to do.
 
+use std::fmt::Display;
 use std::path::PathBuf;
 
 use pravo_diag::reason;
+use pravo_files::Environment;
 use pravo_model::capability::{Capabilities, CapabilityError};
 use semver::Version;
 
 use crate::binary::{BinaryError, ProviderAddress};
 use crate::manifest::ManifestError;
-use crate::package::{ContentHash, NameError, OFFERED, Package, Source};
+use crate::package::{ContentHash, NameError, Package};
+use crate::source::SUPPORTED;
 
-/// What of a requirement an error is about.
+/// The part of a requirement that an error is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum About {
     /// The package itself.
@@ -23,75 +26,75 @@ pub enum About {
     Allow,
 }
 
-/// An error of the registry.
+/// Why a provider cannot be resolved, loaded or published.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
-    /// The operating system refused.
+    /// A file operation failed.
     #[error("cannot {doing} {}: {}", path.display(), reason(source))]
     System {
-        /// What was tried: `read`, `write`, ….
+        /// The operation, such as `read` or `write`.
         doing: &'static str,
         /// The file.
         path: PathBuf,
-        /// Why.
+        /// The cause.
         source: std::io::Error,
     },
-    /// The file of a component is not there, or cannot be read.
+    /// A component file is missing or cannot be read.
     #[error("provider {package}: cannot read the component {}: {}", path.display(), reason(error))]
     Component {
         /// The package.
         package: Package,
         /// The file.
         path: PathBuf,
-        /// Why.
+        /// The cause.
         error: std::io::Error,
     },
-    /// The user's configuration is broken.
+    /// The user's configuration is invalid.
     #[error("{}:{line}:{column}: {reason}", path.display())]
     Configuration {
         /// The file.
         path: PathBuf,
-        /// From 1.
+        /// The line, counted from 1.
         line: usize,
-        /// From 1.
+        /// The column, counted from 1.
         column: usize,
-        /// What the parser says.
+        /// The parser's message.
         reason: String,
     },
-    /// The lock file is broken.
-    #[error("{}:{line}:{column}: the lock file is broken: {reason}", path.display())]
+    /// The lock file is invalid.
+    #[error("{}:{line}:{column}: the lock file is invalid: {reason}", path.display())]
     Lock {
         /// The lock file.
         path: PathBuf,
-        /// From 1.
+        /// The line, counted from 1.
         line: usize,
-        /// From 1.
+        /// The column, counted from 1.
         column: usize,
-        /// What the parser says.
+        /// The parser's message.
         reason: String,
     },
-    /// The lock file is of a newer pravo.
-    #[error("{} was written by a newer pravo (format {format}, this pravo knows {known})", path.display())]
+    /// The lock file was written by a newer pravo.
+    #[error("{} was written by a newer pravo (format {format}, this pravo supports up to {known})", path.display())]
     NewerLock {
         /// The lock file.
         path: PathBuf,
         /// Its format.
         format: u64,
-        /// What this pravo knows.
+        /// The newest format that this pravo supports.
         known: u64,
     },
-    /// A name in the specification does not follow its grammar.
+    /// A name in the specification has invalid syntax.
     #[error("provider {package}: {error}")]
     Name {
         /// The package, as written.
         package: String,
-        /// Which of its names.
+        /// The field that has the name.
         about: About,
         /// What is wrong.
         error: NameError,
     },
-    /// A `$allow` that cannot be read.
+    /// An `$allow` is invalid.
     #[error("provider {package}: {error}")]
     Allow {
         /// The package.
@@ -104,9 +107,9 @@ pub enum Error {
     Sources {
         /// The package.
         package: Package,
-        /// One.
+        /// One of the values.
         one: String,
-        /// Another.
+        /// A different value.
         other: String,
     },
     /// No source has the package.
@@ -114,7 +117,7 @@ pub enum Error {
     Unknown {
         /// The package.
         package: Package,
-        /// What pravo bundles.
+        /// The providers that pravo bundles.
         bundled: Vec<String>,
         /// Provider directories that were searched.
         directories: Vec<PathBuf>,
@@ -126,7 +129,7 @@ pub enum Error {
         package: Package,
         /// The binary that was looked for.
         address: Box<ProviderAddress>,
-        /// Where.
+        /// The places that were searched.
         searched: String,
     },
     /// A binary cannot be installed or started.
@@ -134,7 +137,7 @@ pub enum Error {
     Binary {
         /// The package.
         package: Package,
-        /// Why.
+        /// The cause.
         error: Box<BinaryError>,
     },
     /// The source has the package, but no version that all constraints allow.
@@ -149,59 +152,59 @@ pub enum Error {
         /// Versions that were found.
         found: Box<str>,
     },
-    /// A file that is no provider component.
+    /// A file is not a provider component.
     #[error("provider {package}: {from}: {error}")]
     Manifest {
         /// The package.
         package: Package,
-        /// Path or source.
+        /// Its path or source.
         from: String,
-        /// Why.
+        /// The cause.
         error: ManifestError,
     },
-    /// A component that says that it is another provider or version.
-    #[error("provider {package}: {from} holds {found} instead of {expected}")]
+    /// A component's manifest names a different provider or version.
+    #[error("provider {package}: {from} contains {found} instead of {expected}")]
     Mismatch {
         /// The package.
         package: Package,
-        /// Path or source.
+        /// Its path or source.
         from: String,
         /// What its manifest says.
         found: String,
         /// What was expected.
         expected: String,
     },
-    /// The bytes are others than the lock file pins.
+    /// A component does not have the hash that the lock file pins.
     #[error("provider {package}: the component from {from} is not the one that pravo.lock pins: its hash is {found}, pravo.lock says {locked}")]
     Tampered {
         /// The package.
         package: Package,
-        /// Path or source.
+        /// Its path or source.
         from: String,
-        /// Hash of the bytes.
+        /// The hash of the bytes.
         found: Box<ContentHash>,
-        /// Hash in the lock file.
+        /// The hash in the lock file.
         locked: ContentHash,
     },
-    /// Something that only `pravo init` may decide.
+    /// `pravo init` has to run first.
     #[error("provider {package}: {reason}; run pravo init")]
     NotInitialised {
         /// The package.
         package: Package,
-        /// What does not fit.
+        /// What is missing or has changed.
         reason: String,
     },
-    /// A published version is to become another component.
-    #[error("{} {version} is published already, and is another component: {}", package.short(), path.display())]
+    /// The version has already been published with different contents.
+    #[error("{} {version} is already published with different contents: {}", package.short(), path.display())]
     Published {
         /// The package.
         package: Package,
         /// Its version.
         version: Version,
-        /// Where it lies.
+        /// The published file.
         path: PathBuf,
     },
-    /// Capabilities that nobody approved.
+    /// A provider asks for capabilities that were not approved.
     #[error("provider {package} asks for capabilities that were not approved: {beyond}")]
     NotApproved {
         /// The package.
@@ -219,7 +222,7 @@ fn searched(bundled: &[String], directories: &[PathBuf]) -> String {
 }
 
 impl Error {
-    /// The import path of the package that it is about, where it is about one.
+    /// The import path of the package that the error is about, if any.
     pub fn package(&self) -> Option<String> {
         match self {
             Error::System { .. } | Error::Configuration { .. } | Error::Lock { .. } | Error::NewerLock { .. } => None,
@@ -239,7 +242,7 @@ impl Error {
         }
     }
 
-    /// What of the package's requirement it is about.
+    /// The part of the package's requirement that the error is about.
     pub fn about(&self) -> About {
         match self {
             Error::Name { about, .. } => *about,
@@ -250,29 +253,32 @@ impl Error {
         }
     }
 
-    /// What to do; may be empty.
-    pub fn help(&self) -> String {
+    /// What the user can do about it, which may be empty. The environment determines which configuration file is named.
+    #[doc(hidden)]
+    pub fn help_in(&self, environment: &Environment) -> String {
         match self {
             Error::System { .. } | Error::Configuration { .. } => String::new(),
             Error::Lock { .. } => "Restore it from version control, or delete it and run pravo init.".to_owned(),
-            Error::NewerLock { .. } => "Use that pravo, or a newer one.".to_owned(),
+            Error::NewerLock { .. } => "Upgrade pravo.".to_owned(),
             Error::Name { .. } | Error::Allow { .. } | Error::NotInitialised { .. } => String::new(),
-            Error::Sources { .. } => "One provider package has one source: give all its instances the same $source.".to_owned(),
-            Error::Unknown { .. } => format!("Check the import path, or say where the provider comes from: {OFFERED}."),
+            Error::Sources { .. } => "A provider package can have only one source. Use the same $source in all its instances.".to_owned(),
+            Error::Unknown { .. } => format!("Check the import path, or say where the provider comes from: {SUPPORTED}."),
             Error::NotFound { .. } => {
                 let bundled: Vec<&str> = crate::bundled::all().iter().map(|bundled| bundled.name).collect();
                 format!("Check the import path and $source, or name a mirror with --provider-dir. This pravo bundles {}.", bundled.join(", "))
             }
-            Error::Binary { error, .. } => error.help(),
-            Error::Version { .. } => "Change $version, or provide a version that fits; pravo init --upgrade leaves the locked version.".to_owned(),
+            Error::Binary { error, .. } => error.help_in(environment),
+            Error::Version { .. } => {
+                "Change $version, or make a matching version available. To move away from the locked version, run pravo init --upgrade.".to_owned()
+            }
             Error::Manifest { error, .. } => error.help().to_owned(),
-            Error::Component { .. } => "Check $source, or build the component; paths are below the root.".to_owned(),
+            Error::Component { .. } => "Check $source, or build the component. Paths are relative to the root.".to_owned(),
             Error::Mismatch { .. } => "Check $source and the provider directory.".to_owned(),
             Error::Tampered { .. } => {
-                "Somebody changed the component, or a new build took its place. If that is meant, pravo init --upgrade pins the new one.".to_owned()
+                "The component was modified or rebuilt. If that is intended, run pravo init --upgrade to pin the new one.".to_owned()
             }
-            Error::Published { .. } => "Give the new one another version: what was published stays as it is.".to_owned(),
-            Error::NotApproved { .. } => "Run pravo init to look at them and approve them.".to_owned(),
+            Error::Published { .. } => "A published version cannot be changed. Publish this component under another version.".to_owned(),
+            Error::NotApproved { .. } => "Run pravo init to review and approve them.".to_owned(),
         }
     }
 
@@ -284,13 +290,19 @@ impl Error {
     pub(crate) fn not_initialised(package: &Package, reason: impl Into<String>) -> Self {
         Error::NotInitialised { package: package.clone(), reason: reason.into() }
     }
+
+    pub(crate) fn unknown(package: &Package, directories: &[PathBuf]) -> Self {
+        let bundled = crate::bundled::all().iter().map(|bundled| bundled.name.to_owned()).collect();
+        Error::Unknown { package: package.clone(), bundled, directories: directories.to_vec() }
+    }
+
+    /// Fails unless `unapproved` is empty.
+    pub(crate) fn require_approval(package: &Package, unapproved: Capabilities) -> Result<(), Self> {
+        if unapproved.is_empty() { Ok(()) } else { Err(Error::NotApproved { package: package.clone(), beyond: Box::new(unapproved) }) }
+    }
 }
 
-/// How people are told where a component came from.
-pub(crate) fn origin(source: &Source) -> String {
-    match source {
-        Source::Bundled => "the bundle of this pravo".to_owned(),
-        Source::Directory => "a provider directory".to_owned(),
-        Source::File(path) => path.clone(),
-    }
+/// Joins items with commas.
+pub(crate) fn listed(items: impl IntoIterator<Item = impl Display>) -> String {
+    items.into_iter().map(|item| item.to_string()).collect::<Vec<_>>().join(", ")
 }

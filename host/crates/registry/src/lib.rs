@@ -1,43 +1,71 @@
-//! Where providers come from, the lock file and the cache.
+//! Finds, verifies, locks and caches providers, both components and Terraform's binaries.
 //!
 //! ```text
-//! pravo init:      resolve(requirements, Lock::read(root)?, options) → Resolved::unapproved / approve → store(resolved, root)
-//!                  → start each component once → Cache::store_schema
-//! other commands:  load(requirements, options) → needs and approved grants; Pinned::component; Cache::schema
+//! pravo init:      Resolver::new → Resolver::resolve → Resolution::approve → ResolvedProvider::store → LockFile::write
+//! other commands:  Inventory::load
 //! ```
 //!
-//! Kept true here: no byte of a component reaches anybody unless it is bundled or its hash is the one in `pravo.lock`, and no capability is
-//! granted that was not approved there. Deliberately absent: running components (the schema is stored by whoever does), and prompts.
+//! Both return one list of providers, each with a component or a binary as its artifact. Only the resolver uses the network.
 //!
-//! [`binary`] does the same for Terraform's providers.
+//! No provider code is handed out unless it is bundled, matches `pravo.lock`, or is a development override in the user's own configuration.
+//! No capability is granted unless it was approved. This crate runs no provider and asks no question: the caller obtains schemas and approvals.
+//!
+//! | Question | Module |
+//! |---|---|
+//! | What does the specification ask for? | `requirement`, [`constraint`] |
+//! | Is a package a component or a binary, and is its locked version kept? | `resolver` |
+//! | Which version is chosen, and which approvals carry over? | `resolver::version`, `resolver::approval` |
+//! | What must a component match? | `resolver::component`, [`manifest`] |
+//! | What must a binary's package match? | `resolver::binary` |
+//! | Where can providers come from, and how do I add a source? | `source` |
+//! | Which sources are asked, and in which order? | `source::catalog` |
+//! | Which registry does a name without a host refer to? | `binary::names` |
+//! | What does a plan check before it uses a provider, and what is deferred? | `inventory` |
+//! | What is in `pravo.lock`? Format 2 adds binaries, with hashes for each platform. | [`lock`], `binary::locked` |
+//! | What is cached in the root's `.pravo`? | [`cache`], `binary::installed` |
+//! | Why is a binary hashed only once, and how do runs share its cache? | `binary::store`, `binary::hash` |
+//! | Why is a large schema fast to open? | `binary::schema_file` |
+//! | What keeps code that was written for an earlier release compiling? | `compat` |
+//!
+//! A bundled provider is pinned by its version and its needs, not by its bytes. If a change to one should cause resources to be planned again,
+//! it needs a new version. `build/remap.rs` keeps the paths of the build machine out of the bundled components.
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
 
 pub mod binary;
 pub mod bundled;
 pub mod cache;
+mod compat;
 pub mod component;
 pub mod constraint;
 mod error;
 mod files;
+mod inventory;
 pub mod lock;
 pub mod manifest;
 pub mod package;
-mod pinned;
 mod publish;
-pub mod resolve;
+mod requirement;
+mod resolver;
+mod source;
 mod user;
-mod wanted;
 
 pub use cache::Cache;
+pub use compat::resolve::{Loaded, Options, Resolved, load, resolve, store, store_components};
+pub use compat::{Lock, Locked, Pinned, Source, resolve};
 pub use component::Component;
 pub use constraint::Constraint;
 pub use error::{About, Error};
-pub use lock::{Lock, Locked};
+#[doc(hidden)]
+pub use inventory::{Artifact, Inventory, Kind, LoadedProvider, PinnedComponent};
+#[doc(hidden)]
+pub use lock::{Entry, LockFile, LockedComponent};
 pub use manifest::{Manifest, ManifestError};
-pub use package::{ContentHash, Package, Source};
-pub use pinned::Pinned;
+pub use package::{ContentHash, Package};
 pub use publish::publish;
-pub use resolve::{Loaded, Options, Resolved, load, resolve, store, store_components};
+pub use requirement::Requirement;
+#[doc(hidden)]
+pub use resolver::{Resolution, ResolveOptions, ResolvedProvider, Resolver, VerifiedComponent};
+#[doc(hidden)]
+pub use source::Origin;
 pub use user::UserConfiguration;
-pub use wanted::Requirement;

@@ -1,45 +1,45 @@
-//! `pravo.lock`: which component or binary every provider package is, and what it may do. Kept in version control.
+//! `pravo.lock`: the component or binary that each provider package resolves to, and what it may do. It belongs in version control.
 //!
-//! Kept true here: the text depends on the contents alone (sorted, no times, no machine's paths), a broken file names line and
-//! column, and a file that this pravo does not know in full is refused, for it grants capabilities.
+//! The output is deterministic: it is sorted, and has no timestamps or machine-specific paths. Errors have a line and a column. Because the
+//! file grants capabilities, it is refused if it has anything that this pravo does not understand.
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-use pravo_model::capability::{Grants, Needs};
+use pravo_model::capability::{Capability, Grants, Needs};
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
-use crate::binary::LockedBinary;
+use crate::binary::{LockedBinary, ProviderAddress};
 use crate::bundled::{self, Bundled};
-use crate::error::Error;
-use crate::files;
-use crate::package::{ContentHash, Package, Source};
-use crate::wanted::Requirement;
+pub use crate::compat::{Lock, Locked};
+use crate::{ContentHash, Error, Kind, Origin, Package, Requirement, files};
 
-/// Name of the file in the root.
+/// The name of the file in the root.
 pub const FILE: &str = "pravo.lock";
 /// The newest format, which adds binaries.
 const FORMAT: u64 = 2;
 /// The format of a file without binaries, which every release reads.
 const COMPONENTS_FORMAT: u64 = 1;
-/// The largest lock file.
+/// The size limit of the file.
 const MAX_BYTES: u64 = 4 << 20;
 const HEAD: &str = "# Written by pravo init: the providers of this specification, and what they may do. Keep it in version control.\n";
 
-/// One provider package.
+/// A component's entry.
+#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Locked {
+#[non_exhaustive]
+pub struct LockedComponent {
     /// The package.
     pub package: Package,
     /// Where it comes from.
-    pub source: Source,
+    pub source: Origin,
     /// Its version.
     pub version: Version,
-    /// Hash of its bytes. Those of a bundled provider are the running pravo's, so the file holds its [pin](Lock::pin) instead.
+    /// The hash of its bytes. For a bundled provider those depend on the build of pravo, so the file has its [pin](LockFile::pin) instead.
     pub hash: ContentHash,
     /// What its manifest needs.
     #[serde(default, skip_serializing_if = "Needs::is_empty")]
@@ -49,10 +49,15 @@ pub struct Locked {
     pub approved: Grants,
 }
 
-impl Locked {
-    /// The component of this pravo that the entry stands for, if its source is the bundle.
+impl LockedComponent {
+    /// The component in this build of pravo, if the entry is for a bundled provider.
     pub fn bundled(&self) -> Option<&'static Bundled> {
-        bundled::get(&self.package).filter(|_| self.source == Source::Bundled)
+        bundled::get(&self.package).filter(|_| self.source == Origin::Bundled)
+    }
+
+    /// The error for a component with a different hash.
+    pub(crate) fn tampered(&self, from: String, found: ContentHash) -> Error {
+        Error::Tampered { package: self.package.clone(), from, found: Box::new(found), locked: self.hash }
     }
 
     /// The pin of a bundled provider, which is the same for every build of pravo.
@@ -61,11 +66,71 @@ impl Locked {
     }
 }
 
-/// The lock file.
+/// The entry of one provider package.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Entry {
+    /// A `[[provider]]` table.
+    Component(LockedComponent),
+    /// A `[[binary]]` table.
+    Binary(LockedBinary),
+}
+
+impl Entry {
+    /// The package.
+    pub fn package(&self) -> &Package {
+        let (Self::Component(LockedComponent { package, .. }) | Self::Binary(LockedBinary { package, .. })) = self;
+        package
+    }
+
+    /// The locked version.
+    pub fn version(&self) -> &Version {
+        let (Self::Component(LockedComponent { version, .. }) | Self::Binary(LockedBinary { version, .. })) = self;
+        version
+    }
+
+    /// What was approved.
+    pub fn approved(&self) -> &Grants {
+        let (Self::Component(LockedComponent { approved, .. }) | Self::Binary(LockedBinary { approved, .. })) = self;
+        approved
+    }
+
+    /// The source, as the file writes it.
+    pub fn source(&self) -> String {
+        match self {
+            Self::Component(locked) => locked.source.to_string(),
+            Self::Binary(locked) => locked.source.to_string(),
+        }
+    }
+
+    pub(crate) fn kind(&self) -> Kind {
+        match self {
+            Self::Component(_) => Kind::Component,
+            Self::Binary(_) => Kind::Binary,
+        }
+    }
+
+    pub(crate) fn approves(&self, capability: &Capability) -> bool {
+        match self {
+            Self::Component(locked) => locked.approved.covers(capability),
+            Self::Binary(locked) => locked.approves(capability),
+        }
+    }
+
+    fn as_component(&self) -> Option<&LockedComponent> {
+        if let Self::Component(locked) = self { Some(locked) } else { None }
+    }
+
+    fn as_binary(&self) -> Option<&LockedBinary> {
+        if let Self::Binary(locked) = self { Some(locked) } else { None }
+    }
+}
+
+/// The contents of the lock file.
+#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
-pub struct Lock {
-    providers: Vec<Locked>,
-    binaries: BTreeMap<Package, LockedBinary>,
+pub struct LockFile {
+    entries: BTreeMap<Package, Entry>,
     /// Earlier releases pinned a bundled provider by the bytes of their build. Fingerprints and saved plans depend on those pins, so they stay.
     earlier_pins: BTreeMap<Package, ContentHash>,
 }
@@ -75,7 +140,7 @@ pub struct Lock {
 struct Document {
     format: u64,
     #[serde(default, rename = "provider", skip_serializing_if = "Vec::is_empty")]
-    providers: Vec<Locked>,
+    components: Vec<LockedComponent>,
     #[serde(default, rename = "binary", skip_serializing_if = "Vec::is_empty")]
     binaries: Vec<LockedBinary>,
 }
@@ -85,73 +150,88 @@ struct Format {
     format: u64,
 }
 
-impl Lock {
-    /// From entries, in any order; of several of one package the last one counts.
-    pub fn new(entries: impl IntoIterator<Item = Locked>) -> Self {
-        let providers: BTreeMap<Package, Locked> = entries.into_iter().map(|entry| (entry.package.clone(), entry)).collect();
-        Self { providers: providers.into_values().collect(), ..Self::default() }
+/// Adds entries, which replace those of the same packages.
+impl Extend<Entry> for LockFile {
+    fn extend<I: IntoIterator<Item = Entry>>(&mut self, entries: I) {
+        self.entries.extend(entries.into_iter().map(|entry| (entry.package().clone(), entry)));
+    }
+}
+
+impl LockFile {
+    /// Creates a lock file from entries in any order. If a package has several, the last one wins.
+    pub fn new(entries: impl IntoIterator<Item = Entry>) -> Self {
+        let mut lock = Self::default();
+        lock.extend(entries);
+        lock
     }
 
-    /// The same with the pins of an earlier lock, for the bundled providers whose versions are unchanged.
+    /// Takes over the pins of an earlier lock file for the bundled providers whose versions are unchanged.
     #[must_use]
-    pub fn with_pins_of(mut self, earlier: &Self) -> Self {
+    pub(crate) fn with_pins_of(mut self, earlier: &Self) -> Self {
         let is_kept = |package: &Package| {
-            self.get(package).zip(earlier.get(package)).is_some_and(|(now, before)| now.bundled().is_some() && now.version == before.version)
+            let both = self.component(package).zip(earlier.component(package));
+            both.is_some_and(|(now, before)| now.bundled().is_some() && now.version == before.version)
         };
         self.earlier_pins =
             earlier.earlier_pins.iter().filter(|(package, _)| is_kept(package)).map(|(package, pin)| (package.clone(), *pin)).collect();
         self
     }
 
-    /// What identifies an entry's code in the file and in fingerprints: the hash of its bytes, or for a bundled provider, of its version.
-    pub fn pin(&self, entry: &Locked) -> ContentHash {
+    /// What identifies a component's code in the file and in fingerprints: the hash of its bytes or, if it is bundled, of its version.
+    pub fn pin(&self, entry: &LockedComponent) -> ContentHash {
         if entry.bundled().is_none() {
             return entry.hash;
         }
         self.earlier_pins.get(&entry.package).copied().unwrap_or_else(|| entry.version_pin())
     }
 
-    /// The same with binaries; of several of one package the last one counts.
-    #[must_use]
-    pub fn with_binaries(mut self, entries: impl IntoIterator<Item = LockedBinary>) -> Self {
-        self.binaries.extend(entries.into_iter().map(|entry| (entry.package.clone(), entry)));
-        self
+    /// All entries, sorted by package.
+    pub fn entries(&self) -> impl Iterator<Item = &Entry> {
+        self.entries.values()
+    }
+
+    /// All packages, sorted.
+    pub fn packages(&self) -> impl Iterator<Item = &Package> {
+        self.entries.keys()
+    }
+
+    /// The entry of a package.
+    pub fn entry(&self, package: &Package) -> Option<&Entry> {
+        self.entries.get(package)
+    }
+
+    /// The components, sorted by package.
+    pub fn components(&self) -> impl Iterator<Item = &LockedComponent> {
+        self.entries().filter_map(Entry::as_component)
+    }
+
+    /// The entry of a package that is a component.
+    pub fn component(&self, package: &Package) -> Option<&LockedComponent> {
+        self.entry(package)?.as_component()
     }
 
     /// The binaries, sorted by package.
     pub fn binaries(&self) -> impl Iterator<Item = &LockedBinary> {
-        self.binaries.values()
+        self.entries().filter_map(Entry::as_binary)
     }
 
     /// The entry of a package that is a binary.
     pub fn binary(&self, package: &Package) -> Option<&LockedBinary> {
-        self.binaries.get(package)
+        self.entry(package)?.as_binary()
     }
 
-    /// The packages of all components and binaries.
-    pub fn packages(&self) -> impl Iterator<Item = &Package> {
-        self.providers.iter().map(|entry| &entry.package).chain(self.binaries.keys())
+    /// Makes a requirement keep the kind that it is locked as, so that an upgrade does not replace a binary with a component of the same
+    /// name. The `$source` that it gets has no host, so the locked host stays and patterns for names without a host still apply.
+    pub fn with_locked_kind(&self, mut requirement: Requirement) -> Requirement {
+        let address = requirement.package.parse().ok().and_then(|package| self.binary(&package)).map(|locked| &locked.source);
+        requirement.sources.extend(address.map(|address| format!("{}{}/{}", ProviderAddress::SCHEME, address.namespace, address.name)));
+        requirement
     }
 
-    /// The components, sorted by package.
-    pub fn providers(&self) -> &[Locked] {
-        &self.providers
-    }
-
-    /// The entry of a package that is a component.
-    pub fn get(&self, package: &Package) -> Option<&Locked> {
-        self.providers.binary_search_by(|entry| entry.package.cmp(package)).ok().and_then(|at| self.providers.get(at))
-    }
-
-    /// The components that are not asked for.
-    pub fn unasked<'l>(&'l self, requirements: &'l [Requirement]) -> impl Iterator<Item = &'l Locked> {
-        self.providers.iter().filter(|locked| !requirements.iter().any(|requirement| requirement.package == locked.package.to_string()))
-    }
-
-    /// Reads the lock file of a root; `None` where there is none.
+    /// Reads the lock file of a root, or returns `None` if there is none.
     ///
     /// # Errors
-    /// Where it cannot be read, is broken or newer.
+    /// If it cannot be read, is invalid, or was written by a newer pravo.
     pub fn read(root: &Path) -> Result<Option<Self>, Error> {
         let path = root.join(FILE);
         let broken = |(line, column), reason| Error::Lock { path: path.clone(), line, column, reason };
@@ -168,10 +248,10 @@ impl Lock {
         Self::parse(&text, &path).map(Some)
     }
 
-    /// Reads the text of a lock file; the path is for messages.
+    /// Parses a lock file. The path is used in messages.
     ///
     /// # Errors
-    /// Where it is broken or newer.
+    /// If it is invalid or was written by a newer pravo.
     pub fn parse(text: &str, path: &Path) -> Result<Self, Error> {
         let broken = |error: toml::de::Error| {
             let (line, column) = position(text, error.span().map_or(0, |span| span.start));
@@ -182,16 +262,17 @@ impl Lock {
             return Err(Error::NewerLock { path: path.to_owned(), format, known: FORMAT });
         }
         let document: Document = toml::from_str(text).map_err(broken)?;
-        let mut packages: Vec<&Package> = document.providers.iter().map(|entry| &entry.package).collect();
+        let mut packages: Vec<&Package> = document.components.iter().map(|entry| &entry.package).collect();
         packages.extend(document.binaries.iter().map(|entry| &entry.package));
         packages.sort();
         if let Some([twice, _]) = packages.array_windows().find(|[one, other]| one == other) {
             let at = text.rfind(&format!("{twice}\"")).unwrap_or(0);
             let (line, column) = position(text, at);
-            return Err(Error::Lock { path: path.to_owned(), line, column, reason: format!("{twice} is there twice") });
+            return Err(Error::Lock { path: path.to_owned(), line, column, reason: format!("{twice} is listed twice") });
         }
-        let mut lock = Self::new(document.providers).with_binaries(document.binaries);
-        for entry in &mut lock.providers {
+        let mut lock = Self::new(document.components.into_iter().map(Entry::Component).chain(document.binaries.into_iter().map(Entry::Binary)));
+        for entry in lock.entries.values_mut() {
+            let Entry::Component(entry) = entry else { continue };
             let Some(bundled) = entry.bundled() else { continue };
             let pin = std::mem::replace(&mut entry.hash, bundled.hash());
             if pin != entry.version_pin() {
@@ -201,19 +282,19 @@ impl Lock {
         Ok(lock)
     }
 
-    /// The text of the file.
+    /// The contents of the file.
     pub fn text(&self) -> String {
-        let format = if self.binaries.is_empty() { COMPONENTS_FORMAT } else { FORMAT };
-        let providers = self.providers.iter().map(|entry| Locked { hash: self.pin(entry), ..entry.clone() }).collect();
-        let document = Document { format, providers, binaries: self.binaries().cloned().collect() };
-        // Plain data: writing it cannot fail.
+        let components = self.components().map(|entry| LockedComponent { hash: self.pin(entry), ..entry.clone() }).collect();
+        let binaries: Vec<_> = self.binaries().cloned().collect();
+        let document = Document { format: if binaries.is_empty() { COMPONENTS_FORMAT } else { FORMAT }, components, binaries };
+        // Serialising plain data cannot fail.
         format!("{HEAD}{}", toml::to_string(&document).unwrap_or_default())
     }
 
-    /// Writes the lock file of a root, if it differs. Returns whether it did.
+    /// Writes the lock file of a root if it has changed, and returns whether it has.
     ///
     /// # Errors
-    /// Where the system refuses.
+    /// If the file cannot be written.
     pub fn write(&self, root: &Path) -> Result<bool, Error> {
         let path: PathBuf = root.join(FILE);
         let text = self.text();
@@ -225,7 +306,7 @@ impl Lock {
     }
 }
 
-/// Line and column from 1, in characters.
+/// The line and column of a byte offset, both counted from 1. Columns count characters.
 pub(crate) fn position(text: &str, offset: usize) -> (usize, usize) {
     let before = text.get(..offset).unwrap_or(text);
     let line = before.rsplit('\n').next().unwrap_or_default();

@@ -1,7 +1,7 @@
 //! The manifest of a component: what it is and what it needs, read before anything is compiled.
 //!
-//! It stands in the custom section `pravo:manifest`, at the top or within one of the modules that the component is made of.
-//! Code is skipped, not parsed; size, nesting and number of sections are bounded.
+//! It is stored in the custom section `pravo:manifest`, at the top level or in one of the component's modules.
+//! Code is skipped, not parsed. The size, the nesting depth and the number of sections are limited.
 
 use pravo_model::capability::Needs;
 use semver::Version;
@@ -10,25 +10,25 @@ use wasmparser::{Encoding, Parser, Payload};
 
 use crate::package::Package;
 
-/// Name of the custom section.
+/// The name of the custom section.
 pub const SECTION: &str = "pravo:manifest";
 /// World versions that this pravo runs.
 pub const WORLDS: [&str; 2] = ["0.1", "0.2"];
-/// The largest component.
+/// The default limit for the size of a component.
 pub const MAX_COMPONENT: usize = 64 << 20;
-/// The largest manifest.
+/// The size limit of a manifest.
 const MAX_MANIFEST: usize = 64 << 10;
-/// How deep modules and components may be nested.
+/// How deeply modules and components may be nested.
 const MAX_DEPTH: usize = 32;
-/// How many sections there may be in all.
+/// The maximum total number of sections.
 const MAX_SECTIONS: usize = 200_000;
 
-/// What a component says of itself.
+/// What a component declares about itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Manifest {
-    /// Version of the world that it was built for.
+    /// The version of the world that it was built for.
     pub world: String,
-    /// The provider package that it is.
+    /// The provider package that it implements.
     pub package: Package,
     /// Its own version.
     pub version: Version,
@@ -36,13 +36,13 @@ pub struct Manifest {
     pub needs: Needs,
 }
 
-/// Why some bytes are no provider component.
+/// Why some bytes are not a provider component.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ManifestError {
-    /// Larger than a component may be.
-    #[error("it has {size} bytes; a component has at most {} bytes", MAX_COMPONENT)]
+    /// It exceeds the size limit.
+    #[error("it exceeds the size limit for components: it has at least {size} bytes")]
     TooLarge {
-        /// Its size.
+        /// The number of bytes that were read.
         size: u64,
     },
     /// Not WebAssembly at all.
@@ -51,18 +51,18 @@ pub enum ManifestError {
     /// A core module.
     #[error("it is a core module, not a component; build it for the target wasm32-wasip2")]
     Module,
-    /// Broken or truncated.
-    #[error("its WebAssembly is broken at byte {offset}: {reason}")]
+    /// Invalid or truncated.
+    #[error("its WebAssembly is invalid at byte {offset}: {reason}")]
     Broken {
-        /// Where.
+        /// The byte offset.
         offset: usize,
-        /// What the parser says.
+        /// The parser's message.
         reason: String,
     },
-    /// Without a manifest.
-    #[error("it has no manifest (custom section {SECTION}), so it is a component but no provider of pravo; build it with pravo's SDK")]
+    /// It has no manifest.
+    #[error("it has no manifest (custom section {SECTION}), so it is a component but not a pravo provider; build it with pravo's SDK")]
     Missing,
-    /// With several manifests that differ.
+    /// It has several manifests that differ.
     #[error("it has two manifests that differ (custom section {SECTION})")]
     Twice,
     /// A manifest that cannot be read.
@@ -77,13 +77,18 @@ pub enum ManifestError {
 }
 
 impl ManifestError {
-    /// What to do.
+    /// What the user can do about it, which may be empty.
     pub fn help(&self) -> &'static str {
         match self {
             ManifestError::World { .. } => "Use a version of the provider that was built for this pravo, or a pravo that runs that world.",
             ManifestError::Foreign | ManifestError::Broken { .. } => "Fetch or build the component again.",
+            ManifestError::TooLarge { .. } => "The default limit is 64MiB. Set PRAVO_LIMIT_COMPONENT to raise it.",
             _ => "",
         }
+    }
+
+    pub(crate) fn check_size(component: &[u8], limit: usize) -> Result<(), Self> {
+        if component.len() > limit { Err(ManifestError::TooLarge { size: component.len() as u64 }) } else { Ok(()) }
     }
 }
 
@@ -101,14 +106,18 @@ struct Body {
 }
 
 impl Manifest {
-    /// Reads the manifest of a component.
+    /// Reads the manifest of a component of at most `limit` bytes.
     ///
     /// # Errors
-    /// Where the bytes are no component, have no manifest, or one of another world.
-    pub fn read(component: &[u8]) -> Result<Self, ManifestError> {
-        if component.len() > MAX_COMPONENT {
-            return Err(ManifestError::TooLarge { size: component.len() as u64 });
-        }
+    /// If the bytes are not a component, have no manifest, or were built for an unknown world.
+    #[doc(hidden)]
+    pub fn read_within(component: &[u8], limit: usize) -> Result<Self, ManifestError> {
+        ManifestError::check_size(component, limit)?;
+        Self::extract(component)
+    }
+
+    /// Reads the manifest of a component whose size has already been checked.
+    pub(crate) fn extract(component: &[u8]) -> Result<Self, ManifestError> {
         match Parser::is_component(component) {
             true => Self::parse(section(component)?),
             false if Parser::is_core_wasm(component) => Err(ManifestError::Module),
@@ -119,9 +128,9 @@ impl Manifest {
     fn parse(json: &[u8]) -> Result<Self, ManifestError> {
         let unreadable = |error: &dyn std::fmt::Display| ManifestError::Unreadable(error.to_string());
         if json.len() > MAX_MANIFEST {
-            return Err(ManifestError::Unreadable(format!("it has {} bytes; at most {MAX_MANIFEST} are read", json.len())));
+            return Err(ManifestError::Unreadable(format!("it has {} bytes; the limit is {MAX_MANIFEST}", json.len())));
         }
-        // The world first: only it tells what else to expect.
+        // The world is checked first, because it determines which other fields to expect.
         let World { world } = serde_json::from_slice(json).map_err(|error| unreadable(&error))?;
         if !WORLDS.contains(&world.as_str()) {
             return Err(ManifestError::World { found: world.chars().take(40).collect() });
@@ -158,7 +167,7 @@ fn section(component: &[u8]) -> Result<&[u8], ManifestError> {
             }
             Payload::ModuleSection { parser: inner, .. } | Payload::ComponentSection { parser: inner, .. } => {
                 if outer.len() >= MAX_DEPTH {
-                    return Err(limit(offset, "modules are nested too deep"));
+                    return Err(limit(offset, "modules are nested too deeply"));
                 }
                 outer.push(std::mem::replace(&mut parser, inner));
             }
@@ -166,7 +175,7 @@ fn section(component: &[u8]) -> Result<&[u8], ManifestError> {
             Payload::End(_) => match outer.pop() {
                 Some(next) => parser = next,
                 None if rest.is_empty() => return found.ok_or(ManifestError::Missing),
-                None => return Err(limit(offset, "bytes follow the end")),
+                None => return Err(limit(offset, "there are extra bytes after the end")),
             },
             _ => {}
         }
@@ -175,7 +184,7 @@ fn section(component: &[u8]) -> Result<&[u8], ManifestError> {
 }
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use super::*;
 
     const COMPONENT: &[u8] = b"\0asm\x0d\0\x01\0";
@@ -196,16 +205,16 @@ mod tests {
         [&[id][..], &number(body.len()), body].concat()
     }
 
-    fn custom(name: &str, body: &str) -> Vec<u8> {
+    pub fn custom(name: &str, body: &str) -> Vec<u8> {
         section(0, &[&number(name.len()), name.as_bytes(), body.as_bytes()].concat())
     }
 
-    fn component(sections: &[Vec<u8>]) -> Vec<u8> {
+    pub fn component(sections: &[Vec<u8>]) -> Vec<u8> {
         [COMPONENT, &sections.concat()].concat()
     }
 
     fn check(bytes: &[u8], expected: Result<&str, &str>) {
-        match (Manifest::read(bytes), expected) {
+        match (Manifest::extract(bytes), expected) {
             (Ok(manifest), Ok(short)) => assert_eq!(format!("{} {} {}", manifest.package.short(), manifest.version, manifest.needs), short),
             (Err(error), Err(part)) => assert!(error.to_string().contains(part), "{part:?} in {:?}", error.to_string()),
             (found, expected) => panic!("{found:?} instead of {expected:?}"),
@@ -224,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_provider_says_why() {
+    fn errors_say_why_a_file_is_not_a_provider() {
         check(b"", Err("it is not WebAssembly"));
         check(b"#!/bin/sh\nexit 1\n", Err("it is not WebAssembly"));
         check(b"\x7fELF\x02\x01\x01\0", Err("it is not WebAssembly"));
@@ -232,7 +241,7 @@ mod tests {
         check(&component(&[]), Err("it has no manifest (custom section pravo:manifest)"));
         check(&component(&[custom(SECTION, GOOD), custom(SECTION, "{}")]), Err("two manifests that differ"));
         check(&component(&[custom(SECTION, "nonsense")]), Err("cannot be read: expected"));
-        check(&component(&[custom(SECTION, &"x".repeat(70_000))]), Err("at most 65536 are read"));
+        check(&component(&[custom(SECTION, &"x".repeat(70_000))]), Err("the limit is 65536"));
         for (from, to, part) in [
             ("0.1", "0.9", "it was built for version 0.9 of the provider world; this pravo runs 0.1"),
             ("1.2.3", "1.2", "cannot be read"),
@@ -241,26 +250,26 @@ mod tests {
         ] {
             check(&component(&[custom(SECTION, &GOOD.replace(from, to))]), Err(part));
         }
-        // The world is looked at before anything else, whatever a later one may hold.
+        // The world is checked first, because the manifest of a later world may have other fields.
         check(&component(&[custom(SECTION, r#"{"world":"7","name":3}"#)]), Err("version 7 of the provider world"));
     }
 
     #[test]
-    fn cut_and_hostile_bytes_are_told() {
+    fn truncated_and_corrupt_bytes_are_refused() {
         let whole = component(&[custom("other", "x"), section(1, &[MODULE, &custom(SECTION, GOOD)].concat())]);
         for length in 8..whole.len() - 1 {
-            assert!(Manifest::read(&whole[..length]).is_err(), "{length} bytes");
+            assert!(Manifest::extract(&whole[..length]).is_err(), "{length} bytes");
         }
         let mut nested = component(&[]);
         for _ in 0..40 {
             nested = component(&[section(4, &nested)]);
         }
-        check(&nested, Err("nested too deep"));
+        check(&nested, Err("nested too deeply"));
         let mut bytes = whole;
         for at in 0..bytes.len() {
             bytes[at] ^= 0xff;
-            // Some are still fine; none panics.
-            let _ = Manifest::read(&bytes);
+            // Some are still valid. None may panic.
+            let _ = Manifest::extract(&bytes);
             bytes[at] ^= 0xff;
         }
     }

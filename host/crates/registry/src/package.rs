@@ -1,4 +1,4 @@
-//! Names: provider packages, sources, content hashes.
+//! The names of provider packages, and content hashes.
 
 use std::fmt;
 use std::str::FromStr;
@@ -6,10 +6,13 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-/// In front of every provider package's name.
+use crate::binary::address::is_host;
+pub use crate::compat::Source;
+
+/// The prefix of every provider package's import path.
 const PREFIX: &str = "pravo.dev/providers/";
 
-/// Lets serde store a type as the text of its `Display` and `FromStr`.
+/// Lets serde store a type as a string, using its `Display` and `FromStr`.
 macro_rules! text_form {
     ($type:ty) => {
         impl TryFrom<String> for $type {
@@ -29,15 +32,15 @@ macro_rules! text_form {
 }
 pub(crate) use text_form;
 
-/// Whether a text may be a namespace or a name.
+/// Whether a string is a valid namespace or name.
 pub(crate) fn is_label(text: &str) -> bool {
     let is_plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit();
     text.len() <= 100 && text.starts_with(is_plain) && text.chars().all(|c| is_plain(c) || c == '-' || c == '_')
 }
 
-/// A text that does not follow its grammar.
+/// A string with invalid syntax.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{text:?} is no {what}: {reason}")]
+#[error("{text:?} is not a valid {what}: {reason}")]
 pub struct NameError {
     what: &'static str,
     text: String,
@@ -50,7 +53,7 @@ impl NameError {
     }
 }
 
-/// A provider package, `pravo.dev/providers/<namespace>/<name>`. That of a private registry has its host before the namespace.
+/// A provider package, `pravo.dev/providers/<namespace>/<name>`. For a private registry, the host comes before the namespace.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Package {
@@ -75,25 +78,29 @@ impl Package {
         &self.name
     }
 
-    /// `hashicorp/random`: how a manifest and people name it.
+    /// The name that manifests and messages use, such as `hashicorp/random`.
     pub fn short(&self) -> String {
         self.host().into_iter().chain([self.namespace(), self.name()]).collect::<Vec<_>>().join("/")
     }
 
-    /// From `hashicorp/random` or `example.com/acme/thing`.
+    /// Parses `hashicorp/random` or `example.com/acme/thing`. Every part is safe to use as a directory name.
     ///
     /// # Errors
-    /// Where it is not of that form. All parts are safe as names of directories.
+    /// If it does not have that form.
     pub fn from_short(text: &str) -> Result<Self, NameError> {
         let (host, rest) = match text.split_once('/') {
-            Some((host, rest)) if host.contains('.') && crate::binary::is_host(host) => (Some(host.to_owned()), rest),
+            Some((host, rest)) if host.contains('.') && is_host(host) => (Some(host.to_owned()), rest),
             _ => (None, text),
         };
         match rest.split_once('/') {
             Some((namespace, name)) if is_label(namespace) && is_label(name) => {
                 Ok(Self { host, namespace: namespace.to_owned(), name: name.to_owned() })
             }
-            _ => Err(NameError::new("provider", text, "write <namespace>/<name> in lower-case letters, digits, - and _, such as hashicorp/random")),
+            _ => Err(NameError::new(
+                "provider name",
+                text,
+                "write <namespace>/<name> in lower-case letters, digits, - and _, such as hashicorp/random",
+            )),
         }
     }
 }
@@ -117,58 +124,7 @@ impl fmt::Display for Package {
     }
 }
 
-/// Where a provider comes from, as the lock file and `$source` write it.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(try_from = "String", into = "String")]
-pub enum Source {
-    /// Within pravo itself.
-    Bundled,
-    /// A directory mirror, `DIR/<namespace>/<name>/<version>/provider.wasm`. Which one is the machine's affair, so it is not written.
-    Directory,
-    /// A component file; the path is as written, relative to the root.
-    File(String),
-}
-
-/// The forms that are offered, for messages.
-pub(crate) const OFFERED: &str = "bundled, file:./path/to/component.wasm, terraform://host/namespace/name, or no $source at all with the provider in a provider directory (--provider-dir)";
-
-impl FromStr for Source {
-    type Err = NameError;
-
-    fn from_str(text: &str) -> Result<Self, NameError> {
-        match text {
-            "bundled" => return Ok(Source::Bundled),
-            "directory" => return Ok(Source::Directory),
-            _ => {}
-        }
-        if let Some(path) = text.strip_prefix("file:") {
-            if path.is_empty() || path.len() > 4096 || path.chars().any(char::is_control) {
-                return Err(NameError::new("source", text, "a path follows file:, such as file:./provider.wasm"));
-            }
-            return Ok(Source::File(path.to_owned()));
-        }
-        let scheme = text.split_once(':').map_or(text, |(scheme, _)| scheme);
-        let reason = match scheme {
-            "oci" => format!("oci: is not offered by this version of pravo; it offers {OFFERED}"),
-            _ => format!("pravo offers {OFFERED}"),
-        };
-        Err(NameError::new("source", text, reason))
-    }
-}
-
-text_form!(Source);
-
-impl fmt::Display for Source {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Source::Bundled => f.write_str("bundled"),
-            Source::Directory => f.write_str("directory"),
-            Source::File(path) => write!(f, "file:{path}"),
-        }
-    }
-}
-
-/// Hash of a component's bytes, `sha256:<64 hexadecimal digits>`.
+/// The hash of a component's bytes, `sha256:<64 hexadecimal digits>`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct ContentHash(pub(crate) [u8; 32]);
@@ -179,7 +135,7 @@ impl ContentHash {
         Self(Sha256::digest(bytes).into())
     }
 
-    /// The digits alone: safe as the name of a file.
+    /// Only the digits, which are safe to use as a file name.
     pub fn hex(&self) -> String {
         use fmt::Write as _;
         self.0.iter().fold(String::with_capacity(64), |mut text, byte| {
@@ -239,17 +195,6 @@ mod tests {
         ] {
             assert!(text.parse::<Package>().is_err(), "{text:?}");
         }
-    }
-
-    #[test]
-    fn sources_say_what_is_offered() {
-        for text in ["bundled", "directory", "file:./a.wasm", "file:/opt/a.wasm"] {
-            assert_eq!(text.parse::<Source>().unwrap().to_string(), text);
-        }
-        let error = |text: &str| text.parse::<Source>().unwrap_err().to_string();
-        assert!(error("oci://ghcr.io/a/b:1").contains("oci: is not offered by this version of pravo; it offers bundled, file:"));
-        assert!(error("file:").contains("a path follows file:"));
-        assert!(error("https://x").contains("pravo offers bundled"));
     }
 
     #[test]

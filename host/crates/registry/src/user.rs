@@ -1,31 +1,32 @@
-//! The user's configuration: what belongs to a machine and its user, and to no specification.
+//! The user's configuration: settings that belong to a machine and its user, not to a specification.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+use pravo_files::Environment;
 use serde::Deserialize;
 
 use crate::error::Error;
 use crate::lock::position;
 
-/// Name of the file.
+/// The name of the file.
 const FILE: &str = "config.toml";
-/// The largest file that is read.
+/// The size limit of the file.
 const MAX_BYTES: u64 = 1 << 20;
 
 /// The user's configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct UserConfiguration {
-    /// Directories of providers; relative ones begin beside the file.
+    /// Provider directories. Relative paths are resolved against the directory of the file.
     pub provider_dirs: Vec<PathBuf>,
     /// The host of the registry for binaries whose import path names none.
     pub default_registry: Option<String>,
 }
 
 impl UserConfiguration {
-    /// The directory of the file: `PRAVO_CONFIG_DIR`, else `pravo` in `XDG_CONFIG_HOME`, else `.config/pravo` in the home directory; `None`
-    /// where there is none of them.
+    /// The directory of the file: `$PRAVO_CONFIG_DIR`, `$XDG_CONFIG_HOME/pravo` or `$HOME/.config/pravo`, in that order. Returns `None` if
+    /// none of these variables is set.
     pub fn directory(variable: impl Fn(&str) -> Option<OsString>) -> Option<PathBuf> {
         let path = |name: &str| variable(name).filter(|value| !value.is_empty()).map(PathBuf::from);
         path("PRAVO_CONFIG_DIR")
@@ -33,10 +34,20 @@ impl UserConfiguration {
             .or_else(|| path("HOME").filter(|path| path.is_absolute()).map(|path| path.join(".config/pravo")))
     }
 
-    /// Reads the file in a directory; nothing is set where there is none.
+    /// Reads the file in the [directory](Self::directory) that the environment selects.
     ///
     /// # Errors
-    /// Where it cannot be read, or holds something else.
+    /// Those of [`UserConfiguration::read`].
+    #[doc(hidden)]
+    pub fn read_in(environment: &Environment) -> Result<Self, Error> {
+        let directory = Self::directory(|name| environment.get(name).map(OsString::from));
+        directory.map_or_else(|| Ok(Self::default()), |directory| Self::read(&environment.working_directory().join(directory)))
+    }
+
+    /// Reads the file in a directory. If there is no file, nothing is set.
+    ///
+    /// # Errors
+    /// If it cannot be read or is invalid.
     pub fn read(directory: &Path) -> Result<Self, Error> {
         let path = directory.join(FILE);
         let text = match pravo_files::read_text(&path, MAX_BYTES) {
@@ -69,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_is_read_and_what_is_wrong_in_it_is_told() {
+    fn a_file_is_read_and_mistakes_have_a_position() {
         let directory = tempfile::tempdir().unwrap();
         assert_eq!(UserConfiguration::read(directory.path()).unwrap(), UserConfiguration::default());
         let read = |text: &str| {

@@ -183,7 +183,7 @@ fn a_directory_gives_the_newest_version_that_all_constraints_allow() {
     assert_eq!(version(&[">= 0"]).unwrap(), "2.0.0");
     assert_eq!(version(&["3.0.0-rc1"]).unwrap(), "3.0.0-rc1");
     fails(version(&["~> 1.0", ">= 2"]), "satisfies \"~> 1.0\" and \">= 2\"; the provider directory has 1.0.0, 1.4.0, 1.10.0, 2.0.0, 3.0.0-rc1");
-    fails(version(&["newest"]), "\"newest\" is no version constraint");
+    fails(version(&["newest"]), "\"newest\" is not a valid version constraint");
 }
 
 #[test]
@@ -230,13 +230,13 @@ fn unclear_sources_are_refused() {
     let root = Root::new();
     let sources = |sources: &[&str]| root.resolve(&Requirement { sources: sources.iter().map(|text| (*text).to_owned()).collect(), ..thing() });
     fails(sources(&["file:./a.wasm", "file:./b.wasm"]), "differ in $source: file:./a.wasm and file:./b.wasm");
-    fails(sources(&["oci://ghcr.io/acme/thing:1"]), "oci: is not offered by this version of pravo");
+    fails(sources(&["oci://ghcr.io/acme/thing:1"]), "oci: is not supported by this version of pravo");
     fails(sources(&["file:./missing.wasm"]), "missing.wasm");
     fails(sources(&["bundled"]), "there is no provider pravo.dev/providers/acme/thing: this pravo bundles hashicorp/http, hashicorp/local");
     fails(sources(&[]), "no provider directory is set");
     fails(root.resolve(&Requirement { package: "pravo.dev/providers/thing".into(), ..thing() }), "write <namespace>/<name>");
     root.write("thing.wasm", &component("acme/other", "1.0.0", "{}"));
-    fails(sources(&["file:./thing.wasm"]), "./thing.wasm holds provider acme/other instead of acme/thing");
+    fails(sources(&["file:./thing.wasm"]), "./thing.wasm contains provider acme/other instead of acme/thing");
 }
 
 #[test]
@@ -264,7 +264,7 @@ fn what_is_published_is_found_and_stays() {
     assert_eq!(publish("1.2.0", "{}").unwrap(), mirror.join("acme/thing/1.2.0/provider.wasm"));
     publish("1.3.0", "{}").unwrap();
     publish("1.3.0", "{}").unwrap();
-    assert!(fails(publish("1.3.0", r#"{"random":true}"#), "acme/thing 1.3.0 is published already").contains("another version"));
+    assert!(fails(publish("1.3.0", r#"{"random":true}"#), "acme/thing 1.3.0 is already published").contains("another version"));
     root.options.provider_dirs = vec![mirror.clone()];
     assert_eq!(root.init(&thing()).unwrap().locked.version.to_string(), "1.3.0");
 }
@@ -284,16 +284,16 @@ fn a_broken_lock_file_names_the_place() {
         help
     };
     assert!(check("format = 1\n[[provider]\n", "pravo.lock:2:").contains("version control"));
-    check(&good.replace("bundled", "ftp://x"), "pravo.lock:5:10: the lock file is broken: \"ftp://x\" is no source");
+    check(&good.replace("bundled", "ftp://x"), "pravo.lock:5:10: the lock file is invalid: \"ftp://x\" is not a valid source");
     check(&good.replace("1.0.0", "one"), "pravo.lock:6:11: ");
     check(&good.replace("sha256:0", "sha256:x"), "pravo.lock:7:8: ");
     check(&good.replace("source", "sauce"), "unknown field `sauce`");
     check(&(good.clone() + "[provider.approved]\nshell = true\n"), "unknown field `shell`");
-    check(&(good.clone() + &good["format = 1\n".len()..]), "is there twice");
+    check(&(good.clone() + &good["format = 1\n".len()..]), "is listed twice");
     check("", "missing field `format`");
-    check(&good.replace("format = 1", "format = 3"), "was written by a newer pravo (format 3, this pravo knows 2)");
+    check(&good.replace("format = 1", "format = 3"), "was written by a newer pravo (format 3, this pravo supports up to 2)");
     root.write("pravo.lock", b"format = 1\n# \xff\n");
-    fails(root.load(&thing()), "pravo.lock:2:3: the lock file is broken: it is not UTF-8");
+    fails(root.load(&thing()), "pravo.lock:2:3: the lock file is invalid: it is not UTF-8");
 }
 
 #[test]

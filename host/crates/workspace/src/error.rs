@@ -40,8 +40,14 @@ impl Error {
         Self::message("file", format!("cannot {verb} {}: {}", path.display(), reason(error)))
     }
 
-    pub fn registry(error: &pravo_registry::Error) -> Self {
-        Self::of(Diagnostic::error(registry_code(error), error.to_string()).with_help(error.help()))
+    /// A registry error that is not from a download. The help for those depends on the environment: see [`Error::registry_in`].
+    pub(crate) fn registry(error: &pravo_registry::Error) -> Self {
+        Self::registry_in(error, &crate::Environment::default())
+    }
+
+    /// Any registry error. The environment determines which configuration file the help names.
+    pub fn registry_in(error: &pravo_registry::Error, environment: &crate::Environment) -> Self {
+        Self::of(Diagnostic::error(registry_code(error), error.to_string()).with_help(error.help_in(environment)))
     }
 }
 

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use pravo_model::schema::ProviderSchema;
 use pravo_model::state::{Object, Record};
 use pravo_model::{Path, PathStep, Type, json};
-use pravo_registry::{Cache, Lock, Package, Requirement, binary};
+use pravo_registry::{Cache, Inventory, LockFile, Package};
 use serde_json::Value as Json;
 
 pub use self::sensitive::marked;
@@ -23,14 +23,14 @@ use crate::values::attributes;
 #[derive(Default)]
 pub struct Schemas {
     /// `None` if the root has no lock file that can be read.
-    source: Option<(Loader, Lock)>,
+    source: Option<(Loader, LockFile)>,
     known: RefCell<BTreeMap<String, Option<Arc<ProviderSchema>>>>,
 }
 
 impl Schemas {
     /// Those of a root; nothing is read yet but the lock file.
     pub fn new(loader: &Loader) -> Self {
-        Self { source: Lock::read(loader.directory()).ok().flatten().map(|lock| (loader.clone(), lock)), known: RefCell::default() }
+        Self { source: LockFile::read(loader.directory()).ok().flatten().map(|lock| (loader.clone(), lock)), known: RefCell::default() }
     }
 
     fn get(&self, package: &str) -> Option<Arc<ProviderSchema>> {
@@ -41,11 +41,10 @@ impl Schemas {
     fn read(&self, package: &str) -> Option<Arc<ProviderSchema>> {
         let name: Package = package.parse().ok()?;
         let (loader, lock) = self.source.as_ref()?;
-        if let Some(locked) = lock.get(&name) {
+        if let Some(locked) = lock.component(&name) {
             return schema::of_component(locked, &Cache::new(loader.directory()), &wasm_host(loader).ok()?).ok();
         }
-        let binaries = binary::load(&[Requirement { package: package.to_owned(), ..Requirement::default() }], loader.directory()).ok()?;
-        binaries.into_iter().find(|(found, _)| *found == name)?.1.ok()?.schema().map(Arc::new)
+        Inventory::new(loader.directory(), loader.environment()).binary(&name).ok()??.schema().map(Arc::new)
     }
 
     /// The record for showing, not for storing: with all its marks, and with plain values in attributes of any type.

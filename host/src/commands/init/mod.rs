@@ -5,7 +5,7 @@ mod report;
 use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
-use pravo_registry::Lock;
+use pravo_registry::LockFile;
 use pravo_registry::binary::Platform;
 use pravo_workspace::Loader;
 use pravo_workspace::init::connections::{self, Connections};
@@ -64,7 +64,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
     let has_new_providers = !arguments.check && installation.write_lock(loader)?;
     let has_new_inputs = approve_inputs(context, loader, arguments, &mut installation.approved).await?;
     let has_new_connections = !arguments.check && approve_connections(context, loader, &installation.approved.lock(), arguments.approve).await?;
-    terminal.line(match (!installation.has_imports && lock == Lock::default(), has_new_providers || has_new_inputs || has_new_connections) {
+    terminal.line(match (!installation.has_imports && lock == LockFile::default(), has_new_providers || has_new_inputs || has_new_connections) {
         (true, _) => "The specification imports no providers.",
         (false, true) => "\npravo.lock was written. Keep it in version control.",
         (false, false) => "\npravo.lock is up to date.",
@@ -100,7 +100,7 @@ async fn approve_inputs(context: &CommandContext, loader: &Loader, arguments: &I
 }
 
 /// Asks about the clusters and proxies that are not approved yet, and adds them to the lock file. Returns whether it has changed.
-pub(crate) async fn approve_connections(context: &CommandContext, loader: &Loader, lock: &Lock, without_asking: bool) -> Result<bool, Failure> {
+pub(crate) async fn approve_connections(context: &CommandContext, loader: &Loader, lock: &LockFile, without_asking: bool) -> Result<bool, Failure> {
     let Some(connections) = Connections::propose(loader, lock).await? else { return Ok(false) };
     context.terminal.line(&format!("\n{}", connections.lines().join("\n")));
     if !without_asking && !context.terminal.confirm("Do you approve these connections?", ONLY_YES, &context.interrupt).await {

@@ -6,10 +6,10 @@ use pravo_model::capability::Capabilities;
 use pravo_model::provider::Provider;
 use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::Kind;
-use pravo_registry::{ContentHash, Manifest, Package, bundled};
+use pravo_registry::{ContentHash, LockFile, Manifest, Origin, Package, bundled};
 use pravo_specification::ProviderRequirement;
 use pravo_specification::package::{Selection, provider_package};
-use pravo_workspace::providers::{ProviderSet, requirements, wasm_host};
+use pravo_workspace::providers::{ProviderSet, inventory, wasm_host};
 use serde_json::{Value as Json, json};
 
 use crate::context::CommandContext;
@@ -48,7 +48,7 @@ pub(super) async fn look(context: &CommandContext, name: &str, bytes: &[u8]) -> 
 
 /// An instance of a component, without any grant.
 pub(super) fn start(context: &CommandContext, name: &str, bytes: &[u8]) -> Result<(Manifest, Arc<dyn Provider>), Failure> {
-    let manifest = Manifest::read(bytes).map_err(|error| {
+    let manifest = Manifest::read_within(bytes, inventory(&context.base)?.component_limit()).map_err(|error| {
         let diagnostic = pravo_diag::Diagnostic::error("provider.component", format!("{name}: {error}"));
         Failure::of(diagnostic.with_help(error.help()))
     })?;
@@ -68,8 +68,8 @@ fn package(name: &str) -> Option<Package> {
 pub(super) fn binary(context: &CommandContext, name: &str) -> Result<Option<(Package, ProviderSet)>, Failure> {
     let Some(package) = package(name).filter(|_| !context.directory().join(name).is_file()) else { return Ok(None) };
     let wanted = [ProviderRequirement { package: package.to_string(), ..ProviderRequirement::default() }];
-    let binaries = pravo_registry::binary::load(&requirements(&wanted), context.directory()).map_err(|error| registry_failure(&error))?;
-    if binaries.iter().all(|(found, _)| *found != package) && !pravo_legacy::is_reattached_in(&package.short(), context.base.environment()) {
+    let installed = inventory(&context.base)?.binary(&package).map_err(|error| registry_failure(&error))?;
+    if installed.is_none() && !pravo_legacy::is_reattached_in(&package.short(), context.base.environment()) {
         return Ok(None);
     }
     Ok(Some((package, ProviderSet::load(&context.base, &wanted)?)))
@@ -90,9 +90,10 @@ pub(super) fn component(context: &CommandContext, provider: &str) -> Result<Vec<
         )
     };
     let package = package(provider).ok_or_else(unknown)?;
-    let lock = pravo_registry::Lock::read(context.directory()).map_err(|error| registry_failure(&error))?;
-    if let Some(locked) = lock.as_ref().and_then(|lock| lock.get(&package)).filter(|locked| locked.source != pravo_registry::Source::Bundled)
-        && let Some(Ok(bytes)) = pravo_registry::Cache::new(context.directory()).component(locked.hash)
+    let inventory = inventory(&context.base)?;
+    let lock = LockFile::read(context.directory()).map_err(|error| registry_failure(&error))?;
+    if let Some(locked) = lock.as_ref().and_then(|lock| lock.component(&package)).filter(|locked| locked.source != Origin::Bundled)
+        && let Some(Ok(bytes)) = inventory.cache().component_within(locked.hash, inventory.component_limit())
     {
         return Ok(bytes);
     }

@@ -9,17 +9,17 @@ use serde::{Deserialize, Serialize};
 use crate::package::{NameError, Package, is_label, text_form};
 
 /// The default registry. The terms of Terraform's allow downloads only for use with Terraform.
-pub(super) const OPENTOFU_HOST: &str = "registry.opentofu.org";
+pub(crate) const OPENTOFU_HOST: &str = "registry.opentofu.org";
 /// The host of an address that names none, in Terraform's own files.
-pub(super) const TERRAFORM_HOST: &str = "registry.terraform.io";
+pub(crate) const TERRAFORM_HOST: &str = "registry.terraform.io";
 
 /// A provider's source address, `HOST/NAMESPACE/TYPE`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct ProviderAddress {
-    pub(super) host: String,
-    pub(super) namespace: String,
-    pub(super) name: String,
+    pub(crate) host: String,
+    pub(crate) namespace: String,
+    pub(crate) name: String,
 }
 
 text_form!(ProviderAddress);
@@ -28,47 +28,42 @@ impl ProviderAddress {
     /// Precedes an address in `$source`.
     pub const SCHEME: &str = "terraform://";
 
-    /// The address that an import path stands for.
-    pub(super) fn of(package: &Package, default_host: &str) -> Result<Self, NameError> {
+    /// The address that an import path refers to.
+    pub(crate) fn of(package: &Package, default_host: &str) -> Result<Self, NameError> {
         format!("{}/{}/{}", package.host().unwrap_or(default_host), package.namespace(), package.name()).parse()
     }
 
-    /// The provider's namespace, `hashicorp`.
-    pub fn namespace(&self) -> &str {
-        &self.namespace
-    }
-
-    /// The provider's type, `aws`.
+    /// The provider's type, such as `aws`.
     pub fn name(&self) -> &str {
         &self.name
     }
 
     /// Whether it is on one of the two public registries.
-    pub(super) fn is_public(&self) -> bool {
+    pub(crate) fn is_public(&self) -> bool {
         [OPENTOFU_HOST, TERRAFORM_HOST].contains(&self.host.as_str())
     }
 
-    /// Whether a name without a host can mean it: to Terraform, to OpenTofu, or with this default registry.
-    pub(super) fn is_default(&self, default_host: &str) -> bool {
+    /// Whether a name without a host can refer to it, in Terraform, in OpenTofu or with this default registry.
+    pub(crate) fn is_default(&self, default_host: &str) -> bool {
         self.is_public() || normal_host(default_host).as_ref() == Some(&self.host)
     }
 
     /// The same provider on Terraform's host, if it is on OpenTofu's.
-    pub(super) fn terraform_alias(&self) -> Option<Self> {
+    pub(crate) fn terraform_alias(&self) -> Option<Self> {
         (self.host == OPENTOFU_HOST).then(|| Self { host: TERRAFORM_HOST.to_owned(), ..self.clone() })
     }
 
-    /// Whether another address differs in its host at most.
-    pub(super) fn has_name_of(&self, other: &Self) -> bool {
+    /// Whether another address has the same namespace and type.
+    pub(crate) fn has_name_of(&self, other: &Self) -> bool {
         (&self.namespace, &self.name) == (&other.namespace, &other.name)
     }
 
-    pub(super) fn parts(&self) -> [&str; 3] {
+    pub(crate) fn parts(&self) -> [&str; 3] {
         [&self.host, &self.namespace, &self.name]
     }
 
     /// The provider's directory in a mirror or a cache.
-    pub(super) fn below(&self, base: &Path) -> PathBuf {
+    pub(crate) fn below(&self, base: &Path) -> PathBuf {
         base.join(&self.host).join(&self.namespace).join(&self.name)
     }
 }
@@ -102,15 +97,15 @@ pub(crate) struct SourceAddress {
 }
 
 impl SourceAddress {
-    pub(super) fn has_host(&self) -> bool {
+    pub(crate) fn has_host(&self) -> bool {
         self.has_host
     }
 
-    pub(super) fn matches(&self, address: &ProviderAddress) -> bool {
+    pub(crate) fn matches(&self, address: &ProviderAddress) -> bool {
         if self.has_host { self.address == *address } else { self.address.has_name_of(address) }
     }
 
-    pub(super) fn resolve(&self, default_host: &str) -> Result<ProviderAddress, NameError> {
+    pub(crate) fn resolve(&self, default_host: &str) -> Result<ProviderAddress, NameError> {
         if self.has_host { Ok(self.address.clone()) } else { format!("{default_host}/{self}").parse() }
     }
 }
@@ -129,13 +124,13 @@ impl fmt::Display for SourceAddress {
     }
 }
 
-/// Whether a text is a host name in lower-case ASCII, without a port.
+/// Whether a string is a host name in lower-case ASCII, without a port.
 pub(crate) fn is_host(text: &str) -> bool {
     text.len() <= 253 && text.split('.').all(is_label)
 }
 
 /// A host in the form in which hosts are compared: lower case, Punycode, without the default port.
-pub(super) fn normal_host(text: &str) -> Option<String> {
+pub(crate) fn normal_host(text: &str) -> Option<String> {
     let (name, port) = text.split_once(':').unwrap_or((text, "443"));
     let name = url::Host::parse(name).ok().map(|host| host.to_string()).filter(|name| is_host(name))?;
     match port.parse::<u16>().ok()? {
@@ -144,12 +139,12 @@ pub(super) fn normal_host(text: &str) -> Option<String> {
     }
 }
 
-/// An operating system and an architecture by Go's names, `linux_amd64`.
+/// An operating system and an architecture as Go names them, such as `linux_amd64`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Platform {
-    pub(super) os: String,
-    pub(super) arch: String,
+    pub(crate) os: String,
+    pub(crate) arch: String,
 }
 
 text_form!(Platform);

@@ -13,13 +13,13 @@ use super::error::{BinaryError, Result, printable};
 use super::hash::{MAX_ENTRIES, sha256};
 use super::{PackageHash, Platform, ProviderAddress};
 
-/// The most bytes of a package, packed or unpacked.
-pub(super) const MAX_BYTES: u64 = 4 << 30;
-/// Begins the names of executables and archives.
-pub(super) const PREFIX: &str = "terraform-provider-";
+/// The size limit of a package, packed or unpacked.
+pub(crate) const MAX_BYTES: u64 = 4 << 30;
+/// The prefix of the names of executables and archives.
+pub(crate) const PREFIX: &str = "terraform-provider-";
 
 /// The version and the platform in an archive's name, `terraform-provider-TYPE_VERSION_OS_ARCH.zip`.
-pub(super) fn parse_name(file_name: &str, address: &ProviderAddress) -> Option<(Version, Platform)> {
+pub(crate) fn parse_name(file_name: &str, address: &ProviderAddress) -> Option<(Version, Platform)> {
     let prefix = format!("{PREFIX}{}_", address.name);
     let (stem, _) = file_name.rsplit_once('.').filter(|(_, extension)| extension.eq_ignore_ascii_case("zip"))?;
     let (_, rest) = stem.split_at_checked(prefix.len()).filter(|(start, _)| start.eq_ignore_ascii_case(&prefix))?;
@@ -28,7 +28,7 @@ pub(super) fn parse_name(file_name: &str, address: &ProviderAddress) -> Option<(
 }
 
 /// Unpacks an archive into an empty directory. `from` names it in messages.
-pub(super) fn unpack(archive: &File, from: &str, directory: &Path) -> Result<()> {
+pub(crate) fn unpack(archive: &File, from: &str, directory: &Path) -> Result<()> {
     extract(archive, directory).map_err(|error| match error.raw_os_error() {
         Some(_) => BinaryError::system("unpack into", directory)(error),
         None => BinaryError::Archive { from: from.to_owned(), reason: printable(&error.to_string()) },
@@ -36,7 +36,7 @@ pub(super) fn unpack(archive: &File, from: &str, directory: &Path) -> Result<()>
 }
 
 /// The `h1:` hash of an archive that [`unpack`] has accepted, over all its entries with their names as they are stored.
-pub(super) fn hash_entries(archive: &File, from: &str) -> Result<PackageHash> {
+pub(crate) fn hash_entries(archive: &File, from: &str) -> Result<PackageHash> {
     let hash = || -> io::Result<_> {
         let (mut archive, mut digests) = (ZipArchive::new(BufReader::new(archive))?, BTreeMap::new());
         for index in 0..archive.len() {
@@ -54,12 +54,12 @@ fn extract(archive: &File, directory: &Path) -> io::Result<()> {
     if archive.len() > MAX_ENTRIES {
         return Err(io::Error::other(format!("it has more than {MAX_ENTRIES} files")));
     }
-    let mut room = MAX_BYTES;
+    let mut remaining = MAX_BYTES;
     for index in 0..archive.len() {
         let entry = archive.by_index(index)?;
         let (name, size) = (entry.name()?.into_owned(), entry.size());
         if entry.is_symlink() || !Path::new(&name).components().all(|part| matches!(part, Component::Normal(_) | Component::CurDir)) {
-            return Err(io::Error::other(format!("{name:?} is a link or lies outside of it")));
+            return Err(io::Error::other(format!("{name:?} is a link, or points outside the archive")));
         }
         if name.contains('\n') {
             return Err(io::Error::other(format!("{name:?} has a line break in its name")));
@@ -67,8 +67,8 @@ fn extract(archive: &File, directory: &Path) -> io::Result<()> {
         if entry.is_dir() {
             continue;
         }
-        room = room.checked_sub(size).ok_or_else(|| io::Error::other(format!("it unpacks to more than {} GiB", MAX_BYTES >> 30)))?;
-        // Archives made on Windows have no execute bits.
+        remaining = remaining.checked_sub(size).ok_or_else(|| io::Error::other(format!("it unpacks to more than {} GiB", MAX_BYTES >> 30)))?;
+        // Archives created on Windows have no execute bits.
         let is_executable = name.contains(PREFIX) || entry.unix_mode().is_some_and(|mode| mode & 0o111 != 0);
         // Reading past the declared size makes the reader check the CRC.
         if write(entry.take(size + 1), &directory.join(&name), is_executable)? != size {

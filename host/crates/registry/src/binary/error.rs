@@ -1,18 +1,18 @@
 //! Why a binary provider cannot be installed or started.
 
-use std::fmt::Display;
 use std::io;
 use std::path::{Path, PathBuf};
 
 use pravo_diag::reason;
+use pravo_files::Environment;
 use semver::Version;
 
 use super::config::{TERRAFORM_LOCK, name_for_messages};
-use super::{Machine, PackageHash, Platform};
-use crate::error::Error;
+use super::{PackageHash, Platform};
+use crate::error::{Error, listed};
 use crate::package::Package;
 
-pub(super) type Result<T, E = BinaryError> = std::result::Result<T, E>;
+pub(crate) type Result<T, E = BinaryError> = std::result::Result<T, E>;
 
 /// What went wrong with a binary provider.
 #[derive(Debug, thiserror::Error)]
@@ -23,11 +23,13 @@ pub enum BinaryError {
     System { doing: &'static str, path: PathBuf, error: io::Error },
     #[error("cannot get {url}: {reason}")]
     Network { url: String, reason: String },
-    #[error("{url} answered {status} to a request {} a token", if *has_token { "with" } else { "without" })]
+    #[error("{url} returned {status} to a request {} a token", if *has_token { "with" } else { "without" })]
     Unauthorized { url: String, host: String, status: u16, has_token: bool },
-    #[error("{url} answered {status} to a download {} a login", if *has_login { "with" } else { "without" })]
+    #[error("{url} returned {status} to a download {} a login", if *has_login { "with" } else { "without" })]
+    #[doc(hidden)]
     DownloadRefused { url: String, machine: String, status: u16, has_login: bool },
-    #[error("the host block for {host} in the CLI configuration does not give an https URL for providers.v1")]
+    #[error("the host block for {host} in the CLI configuration does not have an https URL for providers.v1")]
+    #[doc(hidden)]
     HostBlock { host: String },
     #[error("{url} does not follow the protocol: {reason}")]
     Answer { url: String, reason: String },
@@ -35,37 +37,39 @@ pub enum BinaryError {
     NoRegistry { host: String },
     #[error("version {version} has no package for {platform} in {searched}")]
     Unavailable { version: Version, platform: Platform, searched: String },
-    #[error("version {version} speaks plugin protocol {protocols}, and pravo speaks 5 and 6")]
+    #[error("version {version} uses plugin protocol {protocols}, but pravo supports only 5 and 6")]
     Protocol { version: Version, protocols: String },
     #[error("{from} cannot be verified: {reason}")]
     Unverified { from: String, reason: String },
     #[error("{from} is not a valid package: {reason}")]
     Archive { from: String, reason: String },
-    #[error("{} holds no executable named terraform-provider-{name}", directory.display())]
+    #[error("{} contains no executable named terraform-provider-{name}", directory.display())]
     NoExecutable { directory: PathBuf, name: String },
     #[error("{from} is not the package that pravo.lock pins: its hash is {found}, pravo.lock says {}", listed(locked))]
     Tampered { from: String, found: PackageHash, locked: Vec<PackageHash> },
     #[error("{from} is mirrored as {found}, and does not match the hashes that pravo.lock has for {locked}")]
+    #[doc(hidden)]
     OtherBuild { from: String, found: String, locked: String },
     #[error("pravo.lock has no hash for {platform} that {from} can be checked against")]
     NotLocked { from: String, platform: Platform },
     #[error("{from} matches none of the hashes that {TERRAFORM_LOCK} has for this version: its hash is {found}")]
     #[non_exhaustive]
+    #[doc(hidden)]
     TerraformLock { from: String, found: PackageHash },
 }
 
 impl BinaryError {
-    pub(super) fn system(doing: &'static str, path: &Path) -> impl Fn(io::Error) -> Self {
+    pub(crate) fn system(doing: &'static str, path: &Path) -> impl Fn(io::Error) -> Self {
         move |error| Self::System { doing, path: path.to_owned(), error }
     }
 
-    pub(super) fn of(self, package: &Package) -> Error {
+    pub(crate) fn of(self, package: &Package) -> Error {
         Error::Binary { package: package.clone(), error: Box::new(self) }
     }
 
-    /// What to do; may be empty.
-    pub fn help(&self) -> String {
-        let configuration = || name_for_messages(&Machine::current());
+    /// What the user can do about it, which may be empty.
+    pub(crate) fn help_in(&self, environment: &Environment) -> String {
+        let configuration = || name_for_messages(environment);
         match self {
             Self::System { .. } => String::new(),
             Self::Network { .. } => "Check the connection, HTTPS_PROXY and SSL_CERT_FILE, or install from a mirror with --provider-dir.".to_owned(),
@@ -83,7 +87,9 @@ impl BinaryError {
             Self::DownloadRefused { machine, .. } => {
                 format!("If it needs a login, add `machine {machine} login NAME password SECRET` to ~/.netrc. Tokens are not sent with downloads.")
             }
-            Self::HostBlock { .. } => "A registry gets your token and says what is run, so pravo speaks only HTTPS with it.".to_owned(),
+            Self::HostBlock { .. } => {
+                "A registry receives your token and determines which code runs, so pravo connects to it only over HTTPS.".to_owned()
+            }
             Self::OtherBuild { found, locked, .. } => format!(
                 "The two registries build some providers separately. Mirror {locked}, or set $source to \"terraform://{found}\" to lock the mirror's build."
             ),
@@ -91,14 +97,18 @@ impl BinaryError {
                 format!("Check the host in the import path or $source, and the URLs in {}.", configuration())
             }
             Self::Unavailable { .. } => {
-                "Add the package to a mirror, or choose another $version; pravo init --upgrade leaves a locked version.".to_owned()
+                "Add the package to a mirror, or choose another $version. To move away from a locked version, run pravo init --upgrade.".to_owned()
             }
             Self::Protocol { .. } => "Choose another $version.".to_owned(),
             Self::Unverified { .. } | Self::Archive { .. } => {
-                "This package was not installed. Tell whoever publishes or mirrors the provider.".to_owned()
+                "This package was not installed. Report this to the provider's publisher or the mirror's operator.".to_owned()
             }
-            Self::NoExecutable { .. } => "The file name may go on with _v<version>. Check that the directory holds this provider.".to_owned(),
-            Self::Tampered { .. } => "Restore the package and run pravo init. If the change is meant, pravo init --upgrade pins it.".to_owned(),
+            Self::NoExecutable { .. } => {
+                "The file name may have a suffix such as _v<version>. Check that the directory contains this provider.".to_owned()
+            }
+            Self::Tampered { .. } => {
+                "Restore the package and run pravo init. If the change is intended, run pravo init --upgrade to pin it.".to_owned()
+            }
             Self::NotLocked { platform, .. } => format!("If you trust that source, pravo init --platform {platform} adds its hash."),
             Self::TerraformLock { .. } => format!(
                 "The package has changed, or the file has no hash for this platform; an unpacked package needs an h1: hash. \
@@ -108,12 +118,7 @@ impl BinaryError {
     }
 }
 
-/// Items separated by commas.
-pub(super) fn listed(items: impl IntoIterator<Item = impl Display>) -> String {
-    items.into_iter().map(|item| item.to_string()).collect::<Vec<_>>().join(", ")
-}
-
-/// A server's text, shortened and without control characters.
-pub(super) fn printable(text: &str) -> String {
+/// Shortens a string from a server and removes its control characters.
+pub(crate) fn printable(text: &str) -> String {
     text.chars().take(500).map(|c| if c.is_control() { ' ' } else { c }).collect()
 }

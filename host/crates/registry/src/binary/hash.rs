@@ -1,4 +1,4 @@
-//! Terraform's package hashes, and the file metadata that shows a package to be unchanged.
+//! Terraform's package hashes, and the file metadata that shows whether a package has changed.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -17,8 +17,8 @@ use sha2::{Digest, Sha256};
 use super::error::{BinaryError, Result};
 use crate::package::{ContentHash, NameError, text_form};
 
-/// The most files and directories in a package.
-pub(super) const MAX_ENTRIES: usize = 50_000;
+/// The maximum number of files and directories in a package.
+pub(crate) const MAX_ENTRIES: usize = 50_000;
 
 /// The hash of a package.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -33,24 +33,24 @@ pub enum PackageHash {
 text_form!(PackageHash);
 
 impl PackageHash {
-    pub(super) fn is_archive(&self) -> bool {
+    pub(crate) fn is_archive(&self) -> bool {
         matches!(self, Self::Archive(_))
     }
 
     /// The digest in a form that is safe as a file name.
-    pub(super) fn hex(&self) -> String {
+    pub(crate) fn hex(&self) -> String {
         let (Self::Contents(digest) | Self::Archive(digest)) = self;
         digest.hex()
     }
 
     /// The `h1:` hash of files with these names and digests. No name may contain a line break.
-    pub(super) fn of_files(files: &BTreeMap<String, ContentHash>) -> Self {
+    pub(crate) fn of_files(files: &BTreeMap<String, ContentHash>) -> Self {
         let summary: String = files.iter().map(|(name, digest)| format!("{}  {name}\n", digest.hex())).collect();
         Self::Contents(ContentHash::of(summary.as_bytes()))
     }
 
     /// An archive's hash from its hexadecimal SHA-256.
-    pub(super) fn from_checksum(digits: &str) -> Option<Self> {
+    pub(crate) fn from_checksum(digits: &str) -> Option<Self> {
         format!("sha256:{}", digits.to_ascii_lowercase()).parse().ok().map(Self::Archive)
     }
 }
@@ -77,14 +77,14 @@ impl fmt::Display for PackageHash {
     }
 }
 
-pub(super) fn sha256(reader: impl Read) -> io::Result<ContentHash> {
+pub(crate) fn sha256(reader: impl Read) -> io::Result<ContentHash> {
     let mut hasher = Sha256::new();
     io::copy(&mut BufReader::with_capacity(256 << 10, reader), &mut hasher)?;
     Ok(ContentHash(hasher.finalize().into()))
 }
 
 /// The files of an unpacked package, by relative path. Symbolic links are followed.
-pub(super) struct Listing {
+pub(crate) struct Listing {
     directory: PathBuf,
     files: BTreeMap<String, Metadata>,
 }
@@ -123,7 +123,7 @@ impl Listing {
 }
 
 /// What identifies one state of a file. Unlike the modification time, the change time cannot be set back.
-pub(super) fn stamp(file: &Metadata) -> String {
+pub(crate) fn stamp(file: &Metadata) -> String {
     format!("{} {} {} {}.{} {}.{}", file.dev(), file.ino(), file.len(), file.mtime(), file.mtime_nsec(), file.ctime(), file.ctime_nsec())
 }
 
@@ -134,7 +134,7 @@ fn list(directory: &Path) -> io::Result<BTreeMap<String, Metadata>> {
             let entry = entry?;
             count += 1;
             if count > MAX_ENTRIES {
-                return Err(io::Error::other(format!("a package has at most {MAX_ENTRIES} files")));
+                return Err(io::Error::other(format!("a package may have at most {MAX_ENTRIES} files")));
             }
             let metadata = fs::metadata(entry.path())?;
             match entry.file_name().to_str().filter(|name| !name.contains('\n')) {

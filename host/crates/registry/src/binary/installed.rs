@@ -13,17 +13,17 @@ use super::archive::PREFIX;
 use super::config::CliConfig;
 use super::error::BinaryError;
 use super::store::Store;
-use super::{LockedBinary, Machine, PackageHash, Platform, hash, schema_file};
+use super::{LockedBinary, PackageHash, hash, schema_file};
 use crate::cache::MAX_SCHEMA;
-use crate::wanted::{Wanted, wanted};
-use crate::{Cache, ContentHash, Error, Lock, Package, Requirement, files};
+use crate::requirement::Wanted;
+use crate::{Cache, ContentHash, Error, Inventory, LockFile, Package, files};
 
-/// The largest receipt.
+/// The size limit of a receipt.
 const MAX_RECEIPT: usize = 1 << 20;
 
 /// Where a package was installed.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Receipt {
+pub(crate) struct Receipt {
     /// Relative if it is below the root, so that a root can move with its mirror.
     pub directory: PathBuf,
     pub contents: Contents,
@@ -31,7 +31,7 @@ pub(super) struct Receipt {
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum Contents {
+pub(crate) enum Contents {
     /// A locked package with this `h1:` hash.
     Release(PackageHash),
     /// A development override, with the entry that stays out of the lock file.
@@ -41,6 +41,10 @@ pub(super) enum Contents {
 impl Receipt {
     fn path(root: &Path, package: &Package) -> PathBuf {
         Cache::new(root).directory().join("binaries").join(format!("{}.json", package.short()))
+    }
+
+    pub fn exists(root: &Path, package: &Package) -> bool {
+        Self::path(root, package).is_file()
     }
 
     pub fn read(root: &Path, package: &Package) -> Option<Self> {
@@ -60,14 +64,41 @@ impl Receipt {
 pub struct Binary {
     /// Its entry in the lock file.
     pub locked: LockedBinary,
-    pub(super) directory: PathBuf,
+    pub(crate) directory: PathBuf,
     /// The `h1:` hash; `None` for a development override.
-    pub(super) hash: Option<PackageHash>,
-    pub(super) root: PathBuf,
-    pub(super) store: Store,
+    pub(crate) hash: Option<PackageHash>,
+    pub(crate) root: PathBuf,
+    pub(crate) store: Store,
 }
 
 impl Binary {
+    /// Loads an installed binary and compares it with the requirement, without reading its package.
+    pub(crate) fn load(inventory: &Inventory, wanted: &Wanted, lock: Option<&LockFile>) -> Result<Self, Error> {
+        let (root, package) = (&inventory.root, &wanted.package);
+        let needs_init = |reason: &str| Error::not_initialised(package, reason);
+        let receipt = Receipt::read(root, package).ok_or_else(|| needs_init("it is not installed"))?;
+        let locked = receipt.overridden().or_else(|| lock?.binary(package)).ok_or_else(|| needs_init("it is not in pravo.lock"))?.clone();
+        if let Some(address) = wanted.address.as_ref().filter(|address| !address.matches(&locked.source)) {
+            return Err(wanted.source_changed(address, &locked.source));
+        }
+        let (directory, store) = (root.join(&receipt.directory), Store::new(inventory, None));
+        if CliConfig::read(&inventory.environment)?.override_of(&locked.source) != receipt.overridden().and(Some(&directory)) {
+            return Err(needs_init("its entry in dev_overrides has changed"));
+        }
+        let hash = match receipt.contents {
+            Contents::Override(_) => None,
+            Contents::Release(hash) => Some(hash),
+        };
+        if let Some(hash) = hash {
+            wanted.check_version(&locked.version)?;
+            if !store.is_pinned(&locked, hash) {
+                return Err(needs_init(&format!("{} is not the package that pravo.lock pins", directory.display())));
+            }
+        }
+        Error::require_approval(package, locked.unapproved(&wanted.allowed))?;
+        Ok(Self { locked, directory, hash, root: root.clone(), store })
+    }
+
     /// Whether it is a development override, which is neither locked nor verified.
     pub fn is_override(&self) -> bool {
         self.hash.is_none()
@@ -85,10 +116,10 @@ impl Binary {
     /// The executable, once its package is known to match the lock file. Blocks if the package has to be hashed.
     ///
     /// # Errors
-    /// If the package is gone, has changed or holds no executable.
+    /// If the package is gone, has changed or contains no executable.
     pub fn executable(&self) -> Result<PathBuf, Error> {
         if !self.directory.is_dir() {
-            return Err(Error::not_initialised(&self.locked.package, format!("{} is gone", self.directory.display())));
+            return Err(Error::not_initialised(&self.locked.package, format!("{} no longer exists", self.directory.display())));
         }
         self.verify().and_then(|()| self.find_executable()).map_err(|error| error.of(&self.locked.package))
     }
@@ -101,8 +132,8 @@ impl Binary {
         }
     }
 
-    /// The first file whose name is `terraform-provider-TYPE`, or goes on from there with `_` or `.`.
-    pub(super) fn find_executable(&self) -> Result<PathBuf, BinaryError> {
+    /// The first file whose name is `terraform-provider-TYPE`, optionally followed by a suffix that starts with `_` or `.`.
+    pub(crate) fn find_executable(&self) -> Result<PathBuf, BinaryError> {
         let name = self.locked.source.name();
         let prefix = format!("{PREFIX}{name}");
         let fits = |entry: &fs::DirEntry| {
@@ -119,10 +150,10 @@ impl Binary {
         schema_file::decode(&files::read(&self.schema_path(), MAX_SCHEMA).ok()?)
     }
 
-    /// Caches the schema that the binary gave.
+    /// Caches the schema that the binary returned.
     ///
     /// # Errors
-    /// If the system refuses.
+    /// If the file cannot be written.
     pub fn store_schema(&self, schema: ProviderSchema) -> Result<(), Error> {
         self.write(&self.schema_path(), schema_file::encode(schema).map_err(std::io::Error::other))
     }
@@ -132,10 +163,10 @@ impl Binary {
         Cache::new(&self.root).directory().join("schemas").join(format!("{name}.types"))
     }
 
-    /// Writes the receipt by which [`load`] finds it.
+    /// Writes the receipt that other commands use to find it.
     ///
     /// # Errors
-    /// If the system refuses.
+    /// If the file cannot be written.
     pub fn register(&self) -> Result<(), Error> {
         let receipt = Receipt {
             directory: self.directory.strip_prefix(&self.root).unwrap_or(&self.directory).to_owned(),
@@ -147,70 +178,4 @@ impl Binary {
     fn write(&self, path: &Path, encoded: std::io::Result<Vec<u8>>) -> Result<(), Error> {
         Cache::new(&self.root).store(path, &[&encoded.map_err(Error::system("encode", path))?])
     }
-}
-
-/// Whether [`load`] answers for a package, and not its counterpart for components.
-pub(crate) fn is_binary(wanted: &Wanted, lock: Option<&Lock>, root: &Path) -> bool {
-    if wanted.address.is_some() || wanted.source.is_some() {
-        return wanted.address.is_some();
-    }
-    let package = &wanted.package;
-    lock.is_some_and(|lock| lock.binary(package).is_some() || (lock.get(package).is_none() && Receipt::path(root, package).is_file()))
-}
-
-/// Binaries by package. An error stands for one that is not required and cannot be had; it matters only if the state has records of it.
-pub type Binaries = Vec<(Package, Result<Binary, Error>)>;
-
-/// The binaries among the requirements, and the others of the lock file. No package is read.
-///
-/// # Errors
-/// If `pravo init` has to run first, or the lock file is broken.
-pub fn load(requirements: &[Requirement], root: &Path) -> Result<Binaries, Error> {
-    load_on(&Machine::current(), requirements, root)
-}
-
-/// As [`load`], in a given environment.
-///
-/// # Errors
-/// As [`load`].
-pub fn load_on(machine: &Machine, requirements: &[Requirement], root: &Path) -> Result<Binaries, Error> {
-    let wanted = wanted(requirements)?;
-    let lock = match Lock::read(root) {
-        Err(_) if wanted.is_empty() => Lock::default(),
-        read => read?.unwrap_or_default(),
-    };
-    let mut binaries = Vec::new();
-    for wanted in wanted.iter().filter(|wanted| is_binary(wanted, Some(&lock), root)) {
-        binaries.push((wanted.package.clone(), Ok(load_one(machine, wanted, &lock, root)?)));
-    }
-    for locked in lock.binaries().filter(|locked| wanted.iter().all(|wanted| wanted.package != locked.package)) {
-        binaries.push((locked.package.clone(), load_one(machine, &Wanted::any(&locked.package), &lock, root)));
-    }
-    Ok(binaries)
-}
-
-fn load_one(machine: &Machine, wanted: &Wanted, lock: &Lock, root: &Path) -> Result<Binary, Error> {
-    let again = |reason: &str| Error::not_initialised(&wanted.package, reason);
-    let receipt = Receipt::read(root, &wanted.package).ok_or_else(|| again("it is not installed"))?;
-    let locked = receipt.overridden().or(lock.binary(&wanted.package)).ok_or_else(|| again("it is not in pravo.lock"))?.clone();
-    if let Some(address) = wanted.address.as_ref().filter(|address| !address.matches(&locked.source)) {
-        return Err(again(&format!("$source is {address}, pravo.lock says {}", locked.source)));
-    }
-    let (directory, store) = (root.join(&receipt.directory), Store::new(machine, root, None));
-    if CliConfig::read(machine)?.override_of(&locked.source) != receipt.overridden().and(Some(&directory)) {
-        return Err(again("its entry in dev_overrides has changed"));
-    }
-    let hash = match receipt.contents {
-        Contents::Override(_) => None,
-        Contents::Release(hash) => Some(hash),
-    };
-    let binary = Binary { locked, directory, hash, root: root.to_owned(), store };
-    if let Some(hash) = hash {
-        wanted.check_version(&binary.locked.version)?;
-        if !binary.store.contents(&binary.locked.hashes_of(&Platform::current())).contains(&hash) {
-            return Err(again(&format!("{} is not the package that pravo.lock pins", binary.directory.display())));
-        }
-    }
-    wanted.refuse_unapproved(binary.locked.unapproved(&wanted.allowed))?;
-    Ok(binary)
 }

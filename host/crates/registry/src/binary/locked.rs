@@ -9,9 +9,9 @@ use serde::{Deserialize, Serialize};
 use super::{PackageHash, Platform, ProviderAddress};
 use crate::package::Package;
 
-pub(super) type Hashes = BTreeSet<PackageHash>;
+pub(crate) type Hashes = BTreeSet<PackageHash>;
 
-/// One provider package that is a binary. The entry itself approves the default grants of binaries.
+/// A binary's entry in the lock file. The entry itself approves the default grants of binaries.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
@@ -29,11 +29,13 @@ pub struct LockedBinary {
     pub approved: Grants,
     /// Files and directories that the specification names, approved for every instance to read.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    #[doc(hidden)]
     pub inputs: BTreeSet<GrantPath>,
 }
 
 impl LockedBinary {
     /// Whether a capability was approved. For a binary `~` is the home directory, which a grant for the root directory does not cover.
+    #[doc(hidden)]
     pub fn approves(&self, capability: &Capability) -> bool {
         let is_in_home = |grant: &FileGrant| grant.path.as_str().split('/').next() == Some("~");
         match capability {
@@ -42,12 +44,13 @@ impl LockedBinary {
         }
     }
 
-    /// What of `asked` was not approved.
+    /// The part of `asked` that was not approved.
+    #[doc(hidden)]
     pub fn unapproved(&self, asked: &Capabilities) -> Capabilities {
         asked.iter().filter(|capability| !self.approves(capability)).collect()
     }
 
-    pub(super) fn hashes_of(&self, platform: &Platform) -> Hashes {
+    pub(crate) fn hashes_of(&self, platform: &Platform) -> Hashes {
         self.hashes.get(platform).cloned().unwrap_or_default()
     }
 }

@@ -1,32 +1,26 @@
-//! Terraform's binary providers: finding, verifying, installing and locking them.
+//! What is specific to Terraform's binary providers: their addresses, hashes, CLI configuration and shared cache.
 //!
-//! ```text
-//! pravo init:      partition → Installer::resolve → ResolvedBinary::approve → Binary::store_schema, Binary::register → Lock::write
-//! other commands:  load → Binary::schema, Binary::executable
-//! ```
-//!
-//! A package is hundreds of megabytes. It runs from its mirror or from a cache that all roots share, and is hashed again only when
-//! its files have changed. Only an [`Installer`] uses the network.
+//! A package can be hundreds of megabytes. It runs from its mirror or from a cache that all roots share, and is hashed again only if its
+//! files have changed.
 
-mod address;
-mod archive;
-mod config;
-mod error;
-mod hash;
-mod install;
-mod installed;
-mod locked;
-mod machine;
+pub(crate) mod address;
+pub(crate) mod archive;
+pub(crate) mod config;
+mod environment;
+pub(crate) mod error;
+pub(crate) mod hash;
+pub(crate) mod installed;
+pub(crate) mod locked;
+pub(crate) mod names;
 mod schema_file;
-mod source;
-mod store;
+mod setup;
+pub(crate) mod store;
 
 pub use address::{Platform, ProviderAddress};
-pub(crate) use address::{SourceAddress, is_host};
 pub use error::BinaryError;
 pub use hash::PackageHash;
-pub use install::{InstallOptions, Installer, ResolvedBinary, partition};
-pub(crate) use installed::is_binary;
-pub use installed::{Binaries, Binary, load, load_on};
+pub use installed::Binary;
 pub use locked::LockedBinary;
-pub use machine::Machine;
+pub(crate) use setup::TerraformSetup;
+
+pub use crate::compat::binary::{Binaries, InstallOptions, Installer, Machine, ResolvedBinary, load, load_on, partition};

@@ -39,7 +39,7 @@ struct Types {
     blocks: Vec<u8>,
 }
 
-pub(super) fn encode(mut schema: ProviderSchema) -> Result<Vec<u8>, rmp_serde::encode::Error> {
+pub(crate) fn encode(mut schema: ProviderSchema) -> Result<Vec<u8>, rmp_serde::encode::Error> {
     let mut blocks = Vec::new();
     let mut append = |(name, schema): (String, ResourceSchema)| {
         rmp_serde::to_vec(&schema).map(|plain| {
@@ -55,7 +55,7 @@ pub(super) fn encode(mut schema: ProviderSchema) -> Result<Vec<u8>, rmp_serde::e
     Ok([MAGIC, blake3::hash(&body).as_bytes(), &body].concat())
 }
 
-pub(super) fn decode(file: &[u8]) -> Option<ProviderSchema> {
+pub(crate) fn decode(file: &[u8]) -> Option<ProviderSchema> {
     let (schema, types) = open(file)?;
     Some(ProviderSchema { lazy: LazyTypes::new(types), ..schema })
 }

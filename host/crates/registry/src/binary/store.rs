@@ -7,22 +7,31 @@
 //! providers/stamps/STAMP                                         the h1: hash of files with this metadata
 //! ```
 //!
-//! A package is unpacked under a file lock and appears by one rename, so that several runs can fill the cache at once.
+//! A package is unpacked under a file lock and then renamed into place, so that several runs can fill the cache at once.
 
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
+use semver::Version;
+
+use super::environment::cache_directory;
 use super::error::{BinaryError, Result};
 use super::hash::Listing;
 use super::locked::Hashes;
-use super::source::Release;
-use super::{Machine, PackageHash};
-use crate::{Cache, files};
+use super::{LockedBinary, PackageHash, Platform, ProviderAddress};
+use crate::{Inventory, files};
+
+/// One version of a provider for one platform.
+pub(crate) struct Release<'r> {
+    pub address: &'r ProviderAddress,
+    pub version: &'r Version,
+    pub platform: &'r Platform,
+}
 
 #[derive(Clone, Debug)]
-pub(super) struct Store {
+pub(crate) struct Store {
     directory: PathBuf,
     /// Terraform's plugin cache, in the layout of an unpacked mirror.
     plugin_cache: Option<PathBuf>,
@@ -30,14 +39,14 @@ pub(super) struct Store {
 
 /// An unpacked package with its `h1:` hash.
 #[derive(Clone, Debug)]
-pub(super) struct Unpacked {
+pub(crate) struct Unpacked {
     pub directory: PathBuf,
     pub hash: PackageHash,
 }
 
 impl Store {
-    pub fn new(machine: &Machine, root: &Path, plugin_cache: Option<PathBuf>) -> Self {
-        let cache = machine.cache_directory().unwrap_or_else(|| Cache::new(root).directory().to_owned());
+    pub fn new(inventory: &Inventory, plugin_cache: Option<PathBuf>) -> Self {
+        let cache = cache_directory(&inventory.environment).unwrap_or_else(|| inventory.cache().directory().to_owned());
         Self { directory: cache.join("providers"), plugin_cache }
     }
 
@@ -60,10 +69,15 @@ impl Store {
         Ok(hash)
     }
 
-    /// The `h1:` hashes that some hashes vouch for: their own, and those of archives that were unpacked here.
+    /// The `h1:` hashes that a set accepts: those in the set, and those of its archives that were unpacked here.
     pub fn contents(&self, hashes: &Hashes) -> Hashes {
         let unpacked = hashes.iter().filter_map(|hash| read_note(&self.archive_note(*hash)));
         hashes.iter().copied().filter(|hash| !hash.is_archive()).chain(unpacked).collect()
+    }
+
+    /// Whether an entry of the lock file accepts these contents on this platform.
+    pub fn is_pinned(&self, entry: &LockedBinary, contents: PackageHash) -> bool {
+        self.contents(&entry.hashes_of(&Platform::current())).contains(&contents)
     }
 
     /// Records what an archive unpacked to.
@@ -76,7 +90,7 @@ impl Store {
         self.directory.join(if archive.is_archive() { "archives" } else { "entries" }).join(archive.hex())
     }
 
-    /// An intact package that one of the hashes vouches for.
+    /// Finds an intact package that matches one of the hashes.
     pub fn find(&self, release: &Release<'_>, hashes: &Hashes) -> Option<Unpacked> {
         let mut candidates = self.contents(hashes).into_iter().map(|hash| Unpacked { directory: self.place(release, hash), hash });
         candidates.find(|candidate| self.is_intact(candidate))
@@ -86,9 +100,9 @@ impl Store {
         self.hash(&package.directory).is_ok_and(|found| found == package.hash)
     }
 
-    /// Waits until no other run installs this release, and makes an empty directory to unpack it in.
+    /// Waits until no other run is installing this release, and creates an empty directory to unpack it in.
     pub fn stage(&self, release: &Release<'_>) -> Result<Staging> {
-        files::private_directory(&self.directory).map_err(BinaryError::system("make", &self.directory))?;
+        files::private_directory(&self.directory).map_err(BinaryError::system("create", &self.directory))?;
         let parent = self.version_directory(release);
         let directory = parent.join(format!(".{}-{}.partial", release.platform.os, release.platform.arch));
         let prepare = || {
@@ -102,7 +116,7 @@ impl Store {
         Ok(Staging { directory, _lock: lock })
     }
 
-    /// Moves a verified package into its place. An intact copy stays, since it may be running.
+    /// Moves a verified package into its place. An existing intact copy is kept, because it may be running.
     pub fn commit(&self, staging: &Staging, release: &Release<'_>, hash: PackageHash) -> Result<Unpacked> {
         let package = Unpacked { directory: self.place(release, hash), hash };
         if !self.is_intact(&package) {
@@ -125,15 +139,15 @@ impl Store {
     }
 }
 
-/// The exclusive right to install one release. What was not committed is removed with it.
-pub(super) struct Staging {
+/// The exclusive right to install one release. Dropping it removes whatever was not committed.
+pub(crate) struct Staging {
     pub directory: PathBuf,
     _lock: File,
 }
 
 impl Drop for Staging {
     fn drop(&mut self) {
-        // The next run removes what stays.
+        // If this fails, the next run removes it.
         _ = remove(&self.directory);
     }
 }

@@ -166,7 +166,7 @@ fn a_network_mirror_may_refuse_the_host_that_it_lacks() {
         let (public, mirror) = (Public::new(), Server::start());
         public.project.configure(&format!(r#"network_mirror {{ url = "https://{}/" }}"#, mirror.host));
         ["index.json", "1.0.0.json"].iter().for_each(|file| mirror.set(&format!("/{OPENTOFU}/acme/thing/{file}"), status(code)));
-        fails(public.project.init(), if code == 404 { "there is no provider" } else { "answered 403" });
+        fails(public.project.init(), if code == 404 { "there is no provider" } else { "returned 403" });
         let set = |file: &str, answer| mirror.set(&format!("/{TERRAFORM}/acme/thing/{file}"), answer);
         set("index.json", ok(r#"{"versions": {"1.0.0": {}}}"#));
         set("1.0.0.json", ok(json!({"archives": {Platform::current().to_string(): {"url": "thing.zip"}}}).to_string()));

@@ -65,7 +65,7 @@ fn a_changed_package_does_not_run_whatever_its_size_and_time() {
     fails(project.init(), "is not the package that pravo.lock pins");
     // Loading does not look at the package.
     fs::remove_dir_all(project.path("mirror")).unwrap();
-    fails(project.load().unwrap().executable(), "is gone; run pravo init");
+    fails(project.load().unwrap().executable(), "no longer exists; run pravo init");
     unpacked(&project, "mirror", "2.0.0");
     fails(project.init(), "version 1.0.0 has no package for");
 }
@@ -99,8 +99,8 @@ fn bad_archives_are_refused() {
     for (archive, expected) in [
         (Vec::new(), "is not a valid package"),
         (whole[..whole.len() / 2].to_vec(), "is not a valid package"),
-        (zip(&format!("../{EXECUTABLE}"), "text"), "lies outside"),
-        (zip("terraform-provider-things", "text"), "holds no executable named terraform-provider-thing"),
+        (zip(&format!("../{EXECUTABLE}"), "text"), "points outside"),
+        (zip("terraform-provider-things", "text"), "contains no executable named terraform-provider-thing"),
     ] {
         let project = with_mirror(&[]);
         packed(&project, "1.0.0", &archive);

@@ -101,12 +101,12 @@ fn wrong_answers_install_nothing() {
         (ARCHIVE, redirect(&format!("http://{HOST}/")), "scheme"),
         ("/files/sums", ok("other sums"), "signature does not match"),
         ("/files/sig", ok(sign("").1), "signature does not match"),
-        ("/files/sig", ok(""), "holds no OpenPGP signature"),
+        ("/files/sig", ok(""), "contains no OpenPGP signature"),
         (DISCOVERY, status(404), "is not a provider registry"),
         (DISCOVERY, ok("{}"), "is not a provider registry"),
         (VERSIONS, status(404), "there is no provider pravo.dev/providers/acme/thing"),
         (VERSIONS, ok(r#"{"versions": []}"#), "there is no provider"),
-        (VERSIONS, ok(""), "the answer is empty"),
+        (VERSIONS, ok(""), "the response is empty"),
         (VERSIONS, ok("<html>"), "not the expected JSON"),
         (VERSIONS, status(401), "401 to a request without a token"),
         (VERSIONS, status(503), "503 Service Unavailable"),
@@ -124,7 +124,7 @@ fn a_wrong_description_ends_before_the_download() {
     for (changes, expected) in [
         (json!({"shasum": format!("{:064}", 7)}), "is not the one in"),
         (json!({"signing_keys": null}), "no readable signing key"),
-        (json!({"protocols": ["4.0"]}), "version 1.0.0 speaks plugin protocol 4.0"),
+        (json!({"protocols": ["4.0"]}), "version 1.0.0 uses plugin protocol 4.0"),
         (json!({"filename": "terraform-provider-thing_0.9.0_plan9_arm.zip"}), "for version 1.0.0"),
         (json!({"download_url": format!("http://user:hunter2@{HOST}/a.zip")}), "not an https URL"),
     ] {

@@ -8,20 +8,20 @@ use pravo_model::capability::{Capabilities, ClusterSelector, Grants};
 use pravo_model::specification::Instance;
 use pravo_net::egress::Proxies;
 use pravo_net::kubeconfig::{KubeContext, KubeconfigError};
-use pravo_registry::{Lock, Locked};
+use pravo_registry::{Entry, LockFile, LockedComponent};
 
 use crate::{Error, Loader};
 
 /// Clusters and proxies that a lock file does not approve yet.
 pub struct Connections {
     /// The lock with all of them approved.
-    lock: Lock,
+    lock: LockFile,
     lines: Vec<String>,
 }
 
 impl Connections {
     /// Returns `None` if nothing is missing. For a pull request, this fails unless the target branch approves them.
-    pub async fn propose(loader: &Loader, lock: &Lock) -> Result<Option<Self>, Error> {
+    pub async fn propose(loader: &Loader, lock: &LockFile) -> Result<Option<Self>, Error> {
         let (lock, lines) = extended(loader, lock).await?;
         if lines.is_empty() {
             return Ok(None);
@@ -43,13 +43,13 @@ impl Connections {
 
 /// A line for each cluster and proxy that a lock file lacks. None where that cannot be told: a job that only installs may lack the
 /// credentials of the state.
-pub async fn unapproved(loader: &Loader, lock: &Lock) -> Vec<String> {
+pub async fn unapproved(loader: &Loader, lock: &LockFile) -> Vec<String> {
     extended(loader, lock).await.map(|(_, lines)| lines).unwrap_or_default()
 }
 
 /// The lock with this environment's clusters and proxies, and a line for each change.
-async fn extended(loader: &Loader, lock: &Lock) -> Result<(Lock, Vec<String>), Error> {
-    let mut entries = lock.providers().to_vec();
+async fn extended(loader: &Loader, lock: &LockFile) -> Result<(LockFile, Vec<String>), Error> {
+    let mut entries: Vec<_> = lock.components().cloned().collect();
     let instances = if entries.iter().any(|entry| entry.needs.kubeconfig) { instances(loader).await? } else { Vec::new() };
     let (mut lines, proxies) = (Vec::new(), Proxies::new(loader.environment()));
     for entry in &mut entries {
@@ -61,7 +61,9 @@ async fn extended(loader: &Loader, lock: &Lock) -> Result<(Lock, Vec<String>), E
                 .note(&format!("Note: pravo.lock also approves the {unused}, which this run does not use; delete its entry to withdraw that."));
         }
     }
-    Ok((Lock::new(entries).with_binaries(lock.binaries().cloned()).with_pins_of(lock), lines))
+    let mut lock = lock.clone();
+    lock.extend(entries.into_iter().map(Entry::Component));
+    Ok((lock, lines))
 }
 
 async fn instances(loader: &Loader) -> Result<Vec<Instance>, Error> {
@@ -72,7 +74,7 @@ async fn instances(loader: &Loader) -> Result<Vec<Instance>, Error> {
 }
 
 /// The contexts that the instances of a provider select. A kubeconfig may be missing: an apply may have to make it first.
-fn selected(loader: &Loader, entry: &Locked, instances: &[Instance]) -> Result<Vec<KubeContext>, Error> {
+fn selected(loader: &Loader, entry: &LockedComponent, instances: &[Instance]) -> Result<Vec<KubeContext>, Error> {
     let mut contexts = Vec::new();
     for instance in instances.iter().filter(|instance| entry.needs.kubeconfig && instance.binding.package == entry.package.to_string()) {
         let later = |reason: &str| loader.reporter.note(&format!("{}: {reason}; then run pravo init again", instance.address));

@@ -16,11 +16,11 @@ use crate::{Error, Loader, Workspace, protected};
 
 /// Grants the proposed files and writes the lock file. Returns whether it has changed.
 pub fn grant(loader: &Loader, resolution: &mut Resolution, proposals: &[Proposal]) -> Result<bool, Error> {
-    for one in &mut resolution.binaries {
-        let package = one.binary.locked.package.short();
-        one.binary.locked.inputs.extend(proposals.iter().filter(|proposal| proposal.package == package).map(|proposal| proposal.path.clone()));
+    for binary in resolution.binaries_mut() {
+        let package = binary.locked.package.short();
+        binary.locked.inputs.extend(proposals.iter().filter(|proposal| proposal.package == package).map(|proposal| proposal.path.clone()));
         // The approvals of a development override are in its receipt.
-        one.binary.register()?;
+        binary.register()?;
     }
     Ok(resolution.lock().write(loader.directory())?)
 }
@@ -29,7 +29,7 @@ pub fn grant(loader: &Loader, resolution: &mut Resolution, proposals: &[Proposal
 ///
 /// Errors in the specification do not fail `init`: the plan reports them, and refuses any file that is not granted.
 pub fn propose(loader: &Loader, resolution: &Resolution) -> Vec<Proposal> {
-    if resolution.binaries.is_empty() {
+    if resolution.binaries().next().is_none() {
         return Vec::new();
     }
     let mut search = loader.open().ok().map(|workspace| Search::new(workspace, resolution));
@@ -83,7 +83,7 @@ impl<'a> Search<'a> {
 
     fn add_instance(&mut self, instance: &Instance) -> Option<()> {
         let package = &instance.binding.package;
-        let locked = self.resolution.binaries.iter().map(|one| &one.binary.locked).find(|locked| locked.package.to_string() == *package);
+        let locked = self.resolution.binaries().map(|binary| &binary.locked).find(|locked| locked.package.to_string() == *package);
         let schema = self.workspace.loaded.providers.schema(package).ok()?;
         let name = locked.map_or_else(|| package.clone(), |locked| locked.package.short());
         let loader = &self.workspace.loader;

@@ -9,11 +9,11 @@ use std::sync::Arc;
 
 use pravo_model::capability::{Allow, Capabilities};
 use pravo_model::schema::ProviderSchema;
+pub use pravo_registry::Resolution;
 use pravo_registry::binary::{Binary, Platform};
-use pravo_registry::{Cache, Lock, Resolved};
+use pravo_registry::{Artifact, LockFile, VerifiedComponent};
 use pravo_wasm::WasmHost;
 
-pub use self::resolution::Resolution;
 use crate::providers::wasm_host;
 use crate::{Error, Loader};
 
@@ -32,7 +32,7 @@ pub struct InitOptions {
 #[non_exhaustive]
 pub struct Installation {
     /// The existing lock file, if there is one.
-    pub previous: Option<Lock>,
+    pub previous: Option<LockFile>,
     /// The providers with the approvals that they already have.
     pub found: Resolution,
     /// The same providers with everything that they need approved.
@@ -45,28 +45,25 @@ impl Installation {
     /// Finds the providers. For a pull request, this fails if they need more than the target branch approves.
     pub async fn resolve(loader: &Loader, options: &InitOptions) -> Result<Self, Error> {
         let root = loader.parse()?;
-        let previous = Lock::read(loader.directory())?;
-        let found = Resolution::new(loader, options, &root, &previous.clone().unwrap_or_default()).await?;
-        let approved = found.clone().approved();
+        let previous = LockFile::read(loader.directory())?;
+        let found = resolution::resolve(loader, options, &root, previous.clone().unwrap_or_default()).await?;
+        let mut approved = found.clone();
+        approved.approve();
         loader.check_lock(&approved.lock())?;
         Ok(Self { previous, found, approved, has_imports: !root.requirements().is_empty() })
     }
 
     /// Fetches the missing schemas and fills `.pravo`. The providers are started first, so nothing is written if one cannot run.
     pub async fn fill_cache(&self, loader: &Loader) -> Result<(), Error> {
-        let (root, resolution) = (loader.directory(), &self.approved);
-        let (host, cache) = (wasm_host(loader)?, Cache::new(root));
-        let (mut of_components, mut of_binaries) = (Vec::new(), Vec::new());
-        for one in resolution.components.iter().filter(|one| cache.schema(one.locked.hash).is_none()) {
-            of_components.push((one.locked.hash, component_schema(&host, one).await?));
+        let (host, mut schemas) = (wasm_host(loader)?, Vec::new());
+        for provider in &self.approved.providers {
+            schemas.push(match &provider.artifact {
+                _ if provider.has_schema() => None,
+                Artifact::Component(component) => Some(Arc::unwrap_or_clone(component_schema(&host, component).await?)),
+                Artifact::Binary(binary) => Some(binary_schema(loader, binary).await?),
+            });
         }
-        for one in resolution.binaries.iter().filter(|one| one.binary.schema().is_none()) {
-            of_binaries.push((&one.binary, binary_schema(loader, &one.binary).await?));
-        }
-        pravo_registry::store_components(&resolution.components, root)?;
-        of_components.into_iter().try_for_each(|(hash, schema)| cache.store_schema(hash, &schema))?;
-        of_binaries.into_iter().try_for_each(|(binary, schema)| binary.store_schema(schema))?;
-        Ok(resolution.binaries.iter().try_for_each(|one| one.binary.register())?)
+        Ok(self.approved.providers.iter().zip(schemas).try_for_each(|(provider, schema)| provider.store(schema))?)
     }
 
     /// Writes the lock file with everything approved, unless it is up to date. Returns whether it was written.
@@ -81,7 +78,7 @@ impl Installation {
 }
 
 /// Starts a component once, without any grants.
-async fn component_schema(host: &WasmHost, one: &Resolved) -> Result<Arc<ProviderSchema>, Error> {
+async fn component_schema(host: &WasmHost, one: &VerifiedComponent) -> Result<Arc<ProviderSchema>, Error> {
     let name = one.locked.package.short();
     let loaded = tokio::task::block_in_place(|| host.load(one.component.bytes(), &one.locked.hash.hex()));
     let loaded = loaded.map_err(|error| Error::message("provider.component", format!("provider {name}: {error}")))?;

@@ -5,13 +5,13 @@ use std::sync::Arc;
 use pravo_model::capability::Capabilities;
 use pravo_model::provider::ProviderFailure;
 use pravo_model::schema::ProviderSchema;
-use pravo_registry::{Cache, Locked};
+use pravo_registry::{Cache, LockedComponent};
 use pravo_wasm::WasmHost;
 
 use super::unavailable;
 
 /// The schema of a locked component. A bundled one is asked if the cache lacks it, so that another build of pravo needs no `init`.
-pub(crate) fn of_component(locked: &Locked, cache: &Cache, host: &WasmHost) -> Result<Arc<ProviderSchema>, ProviderFailure> {
+pub(crate) fn of_component(locked: &LockedComponent, cache: &Cache, host: &WasmHost) -> Result<Arc<ProviderSchema>, ProviderFailure> {
     let hash = locked.hash;
     if let Some(schema) = cache.schema(hash) {
         return Ok(Arc::new(schema));

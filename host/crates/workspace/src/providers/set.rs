@@ -7,7 +7,7 @@ use pravo_model::schema::ProviderSchema;
 use pravo_specification::ProviderRequirement;
 use pravo_wasm::Protected;
 
-use super::LockedProviders;
+use super::locked::LockedProviders;
 use crate::{Error, Loader};
 
 /// The providers of a root. Clones are cheap.

@@ -12,7 +12,7 @@ use pravo_model::capability::{ClusterSelector, Grants};
 use pravo_model::settings::{KeySource, Location, RootSettings, StateSettings};
 use pravo_net::credential::CredentialFiles;
 use pravo_net::kubeconfig::{KubeContext, KubeconfigError};
-use pravo_registry::{Lock, Locked, Source};
+use pravo_registry::{LockFile, LockedComponent, Origin};
 use pravo_specification::Root;
 use pravo_wasm::WasmHost;
 
@@ -29,11 +29,11 @@ pub(super) fn binary_refusal(package: &str) -> Error {
 impl Loader {
     /// For a pull request, checks that the root's lock file approves nothing beyond the target branch's.
     pub fn check_lock_file(&self) -> Result<(), Error> {
-        self.guarded(|guard| guard.check_lock(&Lock::read(self.directory())?.unwrap_or_default()))
+        self.guarded(|guard| guard.check_lock(&LockFile::read(self.directory())?.unwrap_or_default()))
     }
 
     /// The same for a lock that has not been written yet.
-    pub fn check_lock(&self, lock: &Lock) -> Result<(), Error> {
+    pub fn check_lock(&self, lock: &LockFile) -> Result<(), Error> {
         self.guarded(|guard| guard.check_lock(lock))
     }
 }
@@ -42,7 +42,7 @@ impl Loader {
     /// What the target branch approves for each component, including those that the pull request has removed.
     pub(crate) fn target_approvals(&self) -> Result<Vec<Grants>, Error> {
         let trusted = self.guard().map(Guard::trusted_lock).transpose()?;
-        Ok(trusted.iter().flat_map(Lock::providers).map(|entry| entry.approved.clone()).collect())
+        Ok(trusted.iter().flat_map(LockFile::components).map(|entry| entry.approved.clone()).collect())
     }
 
     /// Reads the kubeconfig context that the specification selects.
@@ -64,11 +64,11 @@ impl Guard {
         if self.target().is_dir() { self.approvals.join(pravo_registry::lock::FILE) } else { self.approvals.clone() }
     }
 
-    fn trusted_lock(&self) -> Result<Lock, Error> {
+    fn trusted_lock(&self) -> Result<LockFile, Error> {
         let (target, name) = (self.target(), self.lock_name());
         let path = if target.is_dir() { target.join(pravo_registry::lock::FILE) } else { target };
         let text = pravo_files::read_text(&path, MAX_FILE).map_err(|error| self.unreadable(&error))?;
-        Ok(Lock::parse(&text, &name)?)
+        Ok(LockFile::parse(&text, &name)?)
     }
 
     fn unreadable(&self, error: &io::Error) -> Error {
@@ -86,13 +86,13 @@ impl Guard {
         Error::of(Diagnostic::error("file", summary).with_help(help))
     }
 
-    fn check_lock(&self, lock: &Lock) -> Result<(), Error> {
+    fn check_lock(&self, lock: &LockFile) -> Result<(), Error> {
         let trusted = self.trusted_lock()?;
         if let Some(binary) = lock.binaries().next() {
             return Err(binary_refusal(&binary.package.short()));
         }
-        self.check_sources(lock.providers().iter().map(|entry| entry.source.clone()))?;
-        for entry in lock.providers() {
+        self.check_sources(lock.components().map(|entry| entry.source.clone()))?;
+        for entry in lock.components() {
             let beyond = entry.approved.beyond(&approved_for(entry, &trusted));
             if !beyond.is_empty() {
                 let summary = format!("provider {} needs what {} does not approve: {beyond}", entry.package.short(), self.lock_name().display());
@@ -100,15 +100,15 @@ impl Guard {
             }
             self.check_commands(&CredentialFiles::of(&entry.approved, &self.root, &self.environment))?;
         }
-        let files = trusted.providers().iter().map(|entry| CredentialFiles::of(&entry.approved, &self.root, &self.environment));
+        let files = trusted.components().map(|entry| CredentialFiles::of(&entry.approved, &self.root, &self.environment));
         files.flat_map(|files| files.secrets.into_iter().chain(files.authorities)).try_for_each(|file| self.check_unchanged(&file))
     }
 
     /// Checks that the files of components are in the checkout, or those that the target branch names.
-    pub(crate) fn check_sources(&self, sources: impl IntoIterator<Item = Source>) -> Result<(), Error> {
+    pub(crate) fn check_sources(&self, sources: impl IntoIterator<Item = Origin>) -> Result<(), Error> {
         for source in sources {
             let is_outside = source.file(&self.root).is_some_and(|file| !self.checkout.contains(&file));
-            if is_outside && self.trusted_lock()?.providers().iter().all(|entry| entry.source != source) {
+            if is_outside && self.trusted_lock()?.components().all(|entry| entry.source != source) {
                 return Err(needs_review(&format!("read the component {:?}, which is outside the checkout", source.to_string())));
             }
         }
@@ -178,8 +178,8 @@ impl Guard {
 }
 
 /// A component sees the variables that it is granted, so those stay with the code that was reviewed.
-fn approved_for(entry: &Locked, trusted: &Lock) -> Grants {
-    let Some(reviewed) = trusted.get(&entry.package) else { return Grants::default() };
+fn approved_for(entry: &LockedComponent, trusted: &LockFile) -> Grants {
+    let Some(reviewed) = trusted.component(&entry.package) else { return Grants::default() };
     let mut approved = reviewed.approved.clone();
     if reviewed.hash != entry.hash {
         approved.env.clear();

@@ -2,62 +2,68 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::binary::Machine;
+use pravo_files::Environment;
+
+use crate::binary::environment::{absolute_path, base_directory, in_home};
 
 /// The variable that names the only file to read, and that file.
-pub(super) fn named(machine: &Machine) -> Option<(&'static str, PathBuf)> {
-    ["TF_CLI_CONFIG_FILE", "TERRAFORM_CONFIG"].into_iter().find_map(|variable| Some((variable, machine.path(variable)?)))
+pub(super) fn named(environment: &Environment) -> Option<(&'static str, PathBuf)> {
+    ["TF_CLI_CONFIG_FILE", "TERRAFORM_CONFIG"].into_iter().find_map(|variable| Some((variable, environment.path(variable)?.to_owned())))
 }
 
 /// The files that OpenTofu reads: a main one, and those of the directory where `login` keeps its tokens.
-pub(super) fn default(machine: &Machine) -> Vec<PathBuf> {
-    let xdg = opentofu_directory(machine, "XDG_CONFIG_HOME");
-    let entries = in_home(machine, ".terraform.d").or(xdg).and_then(|directory| directory.read_dir().ok()).into_iter().flatten().flatten();
+pub(super) fn default(environment: &Environment) -> Vec<PathBuf> {
+    let xdg = opentofu_directory(environment, "XDG_CONFIG_HOME");
+    let entries =
+        existing_in_home(environment, ".terraform.d").or(xdg).and_then(|directory| directory.read_dir().ok()).into_iter().flatten().flatten();
     let mut more: Vec<PathBuf> = entries.map(|entry| entry.path()).collect();
     more.retain(|path| path.to_string_lossy().to_ascii_lowercase().trim_end_matches(".json").ends_with(".tfrc"));
     more.sort();
-    main(machine).into_iter().chain(more).collect()
+    main(environment).into_iter().chain(more).collect()
 }
 
-fn main(machine: &Machine) -> Option<PathBuf> {
-    let in_xdg = || Some(opentofu_directory(machine, "XDG_CONFIG_HOME")?.join("tofurc"));
-    in_home(machine, ".tofurc").or_else(|| in_home(machine, ".terraformrc")).or_else(in_xdg)
+fn main(environment: &Environment) -> Option<PathBuf> {
+    let in_xdg = || Some(opentofu_directory(environment, "XDG_CONFIG_HOME")?.join("tofurc"));
+    existing_in_home(environment, ".tofurc").or_else(|| existing_in_home(environment, ".terraformrc")).or_else(in_xdg)
 }
 
 /// The file in which a new setting would take effect.
-pub fn name_for_messages(machine: &Machine) -> String {
-    match named(machine) {
+pub fn name_for_messages(environment: &Environment) -> String {
+    match named(environment) {
         Some((variable, path)) => format!("{}, which {variable} names", path.display()),
-        None => main(machine).filter(|path| path.exists()).map_or_else(|| "~/.terraformrc".to_owned(), |path| path.display().to_string()),
+        None => main(environment).filter(|path| path.exists()).map_or_else(|| "~/.terraformrc".to_owned(), |path| path.display().to_string()),
     }
 }
 
 /// Terraform's main file, if OpenTofu's takes precedence over it.
-pub(super) fn overruled(machine: &Machine) -> Option<PathBuf> {
-    in_home(machine, ".tofurc").and(in_home(machine, ".terraformrc"))
+pub(super) fn overruled(environment: &Environment) -> Option<PathBuf> {
+    existing_in_home(environment, ".tofurc").and(existing_in_home(environment, ".terraformrc"))
 }
 
-/// The mirrors that are searched if there is no `provider_installation` block, as far as they exist.
-pub fn implied_mirrors(machine: &Machine, root: &Path) -> Vec<PathBuf> {
+/// The existing mirrors that are searched if there is no `provider_installation` block.
+pub fn implied_mirrors(environment: &Environment, root: &Path) -> Vec<PathBuf> {
     let mut mirrors = vec![root.join("terraform.d/plugins")];
-    mirrors.extend(machine.in_home(".terraform.d/plugins"));
-    mirrors.extend(opentofu_directory(machine, "XDG_DATA_HOME").map(|directory| directory.join("plugins")));
+    mirrors.extend(in_home(environment, ".terraform.d/plugins"));
+    mirrors.extend(opentofu_directory(environment, "XDG_DATA_HOME").map(|directory| directory.join("plugins")));
     if cfg!(target_os = "macos") {
         let plugins = "Library/Application Support/io.terraform/plugins";
-        mirrors.extend(machine.in_home(plugins).into_iter().chain([Path::new("/").join(plugins)]));
+        mirrors.extend(in_home(environment, plugins).into_iter().chain([Path::new("/").join(plugins)]));
     } else {
-        let system = std::env::split_paths(machine.text("XDG_DATA_DIRS").unwrap_or("/usr/local/share:/usr/share")).filter(|path| path.is_absolute());
-        mirrors.extend(machine.base_directory("XDG_DATA_HOME", ".local/share").into_iter().chain(system).map(|base| base.join("terraform/plugins")));
+        let system =
+            std::env::split_paths(environment.text("XDG_DATA_DIRS").unwrap_or("/usr/local/share:/usr/share")).filter(|path| path.is_absolute());
+        mirrors.extend(
+            base_directory(environment, "XDG_DATA_HOME", ".local/share").into_iter().chain(system).map(|base| base.join("terraform/plugins")),
+        );
     }
     mirrors.retain(|mirror| mirror.is_dir());
     mirrors
 }
 
 /// OpenTofu uses an XDG directory only if its variable is set.
-fn opentofu_directory(machine: &Machine, variable: &str) -> Option<PathBuf> {
-    machine.path(variable).filter(|base| base.is_absolute()).map(|base| base.join("opentofu"))
+fn opentofu_directory(environment: &Environment, variable: &str) -> Option<PathBuf> {
+    absolute_path(environment, variable).map(|base| base.join("opentofu"))
 }
 
-fn in_home(machine: &Machine, name: &str) -> Option<PathBuf> {
-    machine.in_home(name).filter(|path| path.exists())
+fn existing_in_home(environment: &Environment, name: &str) -> Option<PathBuf> {
+    in_home(environment, name).filter(|path| path.exists())
 }

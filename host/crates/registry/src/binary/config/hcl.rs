@@ -1,7 +1,7 @@
 //! A reader for HCL 1, the syntax of Terraform's CLI configuration, and for its JSON form.
 //!
 //! The HCL crates read version 2, which refuses the quoted keys of `dev_overrides`. As in HCL 1, `a "b" { … }`, `a = { b = { … } }` and
-//! `{"a": {"b": { … }}}` are the same. No message quotes the text, which may hold tokens.
+//! `{"a": {"b": { … }}}` are the same. No message quotes the file, which may contain tokens.
 
 const MAX_DEPTH: usize = 32;
 

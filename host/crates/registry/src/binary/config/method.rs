@@ -67,7 +67,7 @@ fn base_url(item: &Item) -> Result<Url, Invalid> {
     url.map(with_final_slash).ok_or_else(|| item.invalid("url must begin with https://"))
 }
 
-/// Makes a URL a base that keeps its last segment when a path is joined to it.
+/// Adds a final slash, so that joining a path to the URL keeps its last segment.
 pub fn with_final_slash(mut url: Url) -> Url {
     url.set_path(&format!("{}/", url.path().trim_end_matches('/')));
     url

@@ -1,4 +1,4 @@
-//! What pravo takes from the CLI configuration of Terraform and OpenTofu: installation methods, the plugin cache, credentials and service URLs.
+//! What pravo uses from the CLI configuration of Terraform and OpenTofu: installation methods, the plugin cache, credentials and service URLs.
 
 mod files;
 mod hcl;
@@ -11,24 +11,27 @@ use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-pub(super) use self::files::{implied_mirrors, name_for_messages};
+use pravo_files::Environment;
+
+pub(crate) use self::files::{implied_mirrors, name_for_messages};
 use self::hcl::{Invalid, Item};
 use self::method::Method;
-pub(super) use self::method::{Location, with_final_slash};
-pub(super) use self::terraform_lock::{TERRAFORM_LOCK, TerraformLock};
+pub(crate) use self::method::{Location, with_final_slash};
+pub(crate) use self::terraform_lock::{TERRAFORM_LOCK, TerraformLock};
+use super::ProviderAddress;
 use super::address::normal_host;
-use super::{Machine, ProviderAddress};
+use super::environment::{in_home, resolved_path};
 use crate::error::Error;
 use crate::lock::position;
 
-/// The largest file that is read.
+/// The size limit of a file.
 const MAX_BYTES: u64 = 4 << 20;
 
 #[derive(Default)]
-pub(super) struct CliConfig {
+pub(crate) struct CliConfig {
     /// The methods of `provider_installation`, and the file that has the block.
     pub installation: Option<(PathBuf, Vec<Method>)>,
-    /// The same of `~/.terraformrc`, if the block of `~/.tofurc` takes its place.
+    /// The same for `~/.terraformrc`, if the block in `~/.tofurc` overrules it.
     overruled: Option<(PathBuf, Vec<Method>)>,
     /// A variable that names a file that does not exist, and that file.
     pub missing: Option<(&'static str, PathBuf)>,
@@ -41,26 +44,27 @@ pub(super) struct CliConfig {
 }
 
 impl CliConfig {
-    pub fn read(machine: &Machine) -> Result<Self, Error> {
+    pub fn read(environment: &Environment) -> Result<Self, Error> {
         let mut config = Self::default();
-        if let Some((variable, path)) = files::named(machine) {
-            config.missing = (!config.read_file(&path, machine)?).then_some((variable, path));
+        if let Some((variable, path)) = files::named(environment) {
+            config.missing = (!config.read_file(&environment.working_directory().join(&path), environment)?).then_some((variable, path));
         } else {
-            files::default(machine).iter().try_for_each(|path| config.read_file(path, machine).map(drop))?;
-            if let Some(path) = files::overruled(machine) {
+            files::default(environment).iter().try_for_each(|path| config.read_file(path, environment).map(drop))?;
+            if let Some(path) = files::overruled(environment) {
                 let mut other = Self::default();
-                other.read_file(&path, machine)?;
+                other.read_file(&path, environment)?;
                 config.fill_from(other);
             }
         }
-        config.plugin_cache = machine.path("TF_PLUGIN_CACHE_DIR").or(config.plugin_cache);
-        for (name, token) in machine.prefixed("TF_TOKEN_") {
+        config.plugin_cache = resolved_path(environment, "TF_PLUGIN_CACHE_DIR").or(config.plugin_cache);
+        let tokens = environment.variables().filter_map(|(name, token)| Some((name.to_str()?.strip_prefix("TF_TOKEN_")?, token.to_str()?)));
+        for (name, token) in tokens.filter(|(_, token)| !token.is_empty()) {
             config.tokens.extend(normal_host(&name.replace("__", "-").replace('_', ".")).map(|host| (host, token.trim().to_owned())));
         }
         Ok(config)
     }
 
-    /// The directory of a development override. A key without a host is Terraform's, and so that host counts for OpenTofu's too.
+    /// The directory of a development override. A key without a host means Terraform's host, so that one also matches OpenTofu's.
     pub fn override_of(&self, address: &ProviderAddress) -> Option<&PathBuf> {
         self.overrides.get(address).or_else(|| self.overrides.get(&address.terraform_alias()?))
     }
@@ -71,7 +75,7 @@ impl CliConfig {
         methods.iter().any(|method| method.location == Location::Direct && method.excludes(addresses, default_host)).then_some(file)
     }
 
-    /// Takes what is not set yet from another configuration.
+    /// Fills in unset values from another configuration.
     fn fill_from(&mut self, other: Self) {
         if self.installation.is_some() {
             self.overruled = other.installation;
@@ -84,24 +88,24 @@ impl CliConfig {
         }
     }
 
-    /// Adds a file, and tells whether it exists.
-    fn read_file(&mut self, path: &Path, machine: &Machine) -> Result<bool, Error> {
+    /// Adds a file, and returns whether it exists.
+    fn read_file(&mut self, path: &Path, environment: &Environment) -> Result<bool, Error> {
         let text = match pravo_files::read_text(path, MAX_BYTES) {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(false),
             read => read.map_err(Error::system("read", path))?,
         };
-        self.add_file(&text, path, machine).map(|()| true).map_err(|Invalid { offset, reason }| {
+        self.add_file(&text, path, environment).map(|()| true).map_err(|Invalid { offset, reason }| {
             let (line, column) = position(&text, offset);
             Error::Configuration { path: path.to_owned(), line, column, reason }
         })
     }
 
-    fn add_file(&mut self, text: &str, file: &Path, machine: &Machine) -> Result<(), Invalid> {
+    fn add_file(&mut self, text: &str, file: &Path, environment: &Environment) -> Result<(), Invalid> {
         let host = |item: &Item| normal_host(&item.key).ok_or_else(|| item.invalid(format!("{:?} is not a host name", item.key)));
         for item in hcl::parse(text)?.iter().flat_map(Item::blocks) {
             match item.key.as_str() {
-                "plugin_cache_dir" => self.plugin_cache = Some(item.text()?).filter(|text| !text.is_empty()).map(|text| expand(text, machine)),
-                "provider_installation" => self.add_installation(item, file, machine)?,
+                "plugin_cache_dir" => self.plugin_cache = Some(item.text()?).filter(|text| !text.is_empty()).map(|text| expand(text, environment)),
+                "provider_installation" => self.add_installation(item, file, environment)?,
                 "credentials" => {
                     for block in item.members()? {
                         if let Some(token) = block.get("token")? {
@@ -124,18 +128,18 @@ impl CliConfig {
         Ok(())
     }
 
-    fn add_installation(&mut self, item: &Item, file: &Path, machine: &Machine) -> Result<(), Invalid> {
+    fn add_installation(&mut self, item: &Item, file: &Path, environment: &Environment) -> Result<(), Invalid> {
         if let Some((first, _)) = &self.installation {
-            return Err(item.invalid(format!("there is a provider_installation block in {} already", first.display())));
+            return Err(item.invalid(format!("there is already a provider_installation block in {}", first.display())));
         }
         let mut methods = Vec::new();
         for block in item.members()?.iter().flat_map(Item::blocks) {
             if block.key == "dev_overrides" {
                 for entry in block.members()? {
-                    self.overrides.insert(entry.key.parse().map_err(|error| entry.invalid(error))?, expand(entry.text()?, machine));
+                    self.overrides.insert(entry.key.parse().map_err(|error| entry.invalid(error))?, expand(entry.text()?, environment));
                 }
             } else if block.key != "oci_mirror" {
-                methods.push(Method::read(block, |text| expand(text, machine))?);
+                methods.push(Method::read(block, |text| expand(text, environment))?);
             }
         }
         self.installation = Some((file.to_owned(), methods));
@@ -143,15 +147,15 @@ impl CliConfig {
     }
 }
 
-/// An absolute path from one that may begin with `~/` and hold `$NAME` or `${NAME}`. Variables that are not set stay as written.
-fn expand(text: &str, machine: &Machine) -> PathBuf {
+/// Expands `~/`, `$NAME` and `${NAME}`, and makes the path absolute. Variables that are not set stay as written.
+fn expand(text: &str, environment: &Environment) -> PathBuf {
     let mut pieces = text.split('$');
     let mut path = pieces.next().unwrap_or_default().to_owned();
     for piece in pieces {
         let plain = || piece.split_at(piece.find(|c: char| !c.is_ascii_alphanumeric() && c != '_').unwrap_or(piece.len()));
         let (name, rest) = piece.strip_prefix('{').and_then(|braced| braced.split_once('}')).unwrap_or_else(plain);
-        path.extend(machine.text(name).map_or(["$", piece], |value| [value, rest]));
+        path.extend(environment.text(name).map_or(["$", piece], |value| [value, rest]));
     }
-    let path = path.strip_prefix("~/").and_then(|rest| machine.in_home(rest)).unwrap_or_else(|| path.into());
+    let path = path.strip_prefix("~/").and_then(|rest| in_home(environment, rest)).unwrap_or_else(|| environment.working_directory().join(&path));
     std::path::absolute(&path).unwrap_or(path)
 }

@@ -24,13 +24,13 @@ struct Entry {
 }
 
 impl TerraformLock {
-    /// Empty if the root has none. The error says why it cannot be read.
+    /// Reads the file, which counts as empty if the root has none. The error says why it cannot be read.
     pub fn read(root: &Path) -> Result<Self, String> {
         let text = match pravo_files::read_text(&root.join(TERRAFORM_LOCK), MAX_BYTES) {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Self::default()),
             read => read.map_err(|error| pravo_diag::reason(&error))?,
         };
-        Self::parse(&text).map_err(|Invalid { offset, reason }| format!("{reason} in line {}", position(&text, offset).0))
+        Self::parse(&text).map_err(|Invalid { offset, reason }| format!("{reason} on line {}", position(&text, offset).0))
     }
 
     fn parse(text: &str) -> Result<Self, Invalid> {
@@ -54,12 +54,12 @@ impl TerraformLock {
         self.0.iter().filter(|entry| counts(&entry.address)).min_by_key(|entry| entry.address != *address).map(|entry| &entry.version)
     }
 
-    /// The hashes of which a package must match one. They hold for this host and version only.
+    /// The hashes that a package must match one of. They apply only to this host and version.
     pub fn hashes(&self, address: &ProviderAddress, version: &Version) -> Option<&Hashes> {
         self.0.iter().find(|entry| entry.address == *address && entry.version == *version)?.hashes.as_ref()
     }
 
-    /// Tells the user whether a package that was accepted has been compared with this file.
+    /// A note that says whether an accepted package was compared with this file.
     pub fn comparison(&self, address: &ProviderAddress, version: &Version) -> Option<String> {
         if self.hashes(address, version).is_some() {
             return Some(format!("the package matches {TERRAFORM_LOCK}"));

@@ -3,7 +3,12 @@ use super::*;
 fn read(contents: impl AsRef<[u8]>) -> Result<CliConfig, Error> {
     let home = tempfile::tempdir().unwrap();
     std::fs::write(home.path().join(".terraformrc"), contents).unwrap();
-    CliConfig::read(&Machine::default().with("HOME", home.path()).with("BASE", "/base").with("TF_TOKEN_my__corp_Example", "from-variable"))
+    CliConfig::read(
+        &Environment::default()
+            .with_variable("HOME", home.path())
+            .with_variable("BASE", "/base")
+            .with_variable("TF_TOKEN_my__corp_Example", "from-variable"),
+    )
 }
 
 const HCL: &str = r#"# A comment.
@@ -61,7 +66,7 @@ fn mistakes_have_a_position_and_show_no_token() {
         ("provider_installation { direct { exclude = [\"aws\"] } }", ":1:45: \"aws\" is not a pattern"),
         ("provider_installation { filesystem_mirror {} }", "needs the argument path"),
         ("provider_installation { network_mirror { url = \"http://a/\" } }", "https://"),
-        ("provider_installation {}\nprovider_installation {}", ":2:1: there is a provider_installation block in"),
+        ("provider_installation {}\nprovider_installation {}", ":2:1: there is already a provider_installation block in"),
         ("credentials \"a\" { token = \"hunter2 }", ":1:27: expected a string"),
         ("credentials \"a\" { token = hunter2 }", "token must be a quoted string"),
         (&format!("a = {}", "[".repeat(100_000)), "levels of nesting"),
@@ -77,45 +82,45 @@ fn a_named_file_replaces_the_default_ones() {
     let home = tempfile::tempdir().unwrap();
     std::fs::create_dir(home.path().join(".terraform.d")).unwrap();
     std::fs::write(home.path().join(".terraform.d/credentials.tfrc.json"), JSON).unwrap();
-    let machine = Machine::default().with("HOME", home.path());
-    assert_eq!(CliConfig::read(&machine).unwrap().tokens.len(), 1);
-    let config = CliConfig::read(&machine.with("TF_CLI_CONFIG_FILE", home.path().join("absent"))).unwrap();
+    let environment = Environment::default().with_variable("HOME", home.path());
+    assert_eq!(CliConfig::read(&environment).unwrap().tokens.len(), 1);
+    let config = CliConfig::read(&environment.with_variable("TF_CLI_CONFIG_FILE", home.path().join("absent"))).unwrap();
     assert_eq!((config.tokens.len(), config.missing), (0, Some(("TF_CLI_CONFIG_FILE", home.path().join("absent")))));
 }
 
 #[test]
 fn the_files_of_both_tools_are_read() {
     let home = tempfile::tempdir().unwrap();
-    let machine = Machine::default().with("HOME", home.path()).with("XDG_CONFIG_HOME", home.path().join("xdg"));
+    let environment = Environment::default().with_variable("HOME", home.path()).with_variable("XDG_CONFIG_HOME", home.path().join("xdg"));
     let write = |name: &str, hosts: &[&str], more: &str| {
         let path = home.path().join(name);
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
         std::fs::write(path, hosts.iter().map(|host| format!("credentials {host:?} {{ token = {name:?} }}\n")).collect::<String>() + more).unwrap();
     };
-    let read = |machine: &Machine| {
-        let config = CliConfig::read(machine).unwrap();
+    let read = |environment: &Environment| {
+        let config = CliConfig::read(environment).unwrap();
         let file = config.installation.unwrap().0;
         format!("{} {:?}", file.strip_prefix(home.path()).unwrap().display(), config.tokens)
     };
     write("xdg/opentofu/tofurc", &["a"], "provider_installation {}");
     write("xdg/opentofu/login.tfrc", &["b"], "");
-    assert_eq!(read(&machine), r#"xdg/opentofu/tofurc {"a": "xdg/opentofu/tofurc", "b": "xdg/opentofu/login.tfrc"}"#);
+    assert_eq!(read(&environment), r#"xdg/opentofu/tofurc {"a": "xdg/opentofu/tofurc", "b": "xdg/opentofu/login.tfrc"}"#);
     std::fs::create_dir(home.path().join(".terraform.d")).unwrap();
     write(".terraformrc", &["a", "b"], "provider_installation {}");
     write(".tofurc", &["a"], "");
-    assert_eq!(read(&machine), r#".terraformrc {"a": ".tofurc", "b": ".terraformrc"}"#);
+    assert_eq!(read(&environment), r#".terraformrc {"a": ".tofurc", "b": ".terraformrc"}"#);
     write(".tofurc", &[], "provider_installation {}");
-    assert_eq!(read(&machine), r#".tofurc {"a": ".terraformrc", "b": ".terraformrc"}"#);
+    assert_eq!(read(&environment), r#".tofurc {"a": ".terraformrc", "b": ".terraformrc"}"#);
     write("named", &[], "provider_installation {}");
-    assert_eq!(read(&machine.with("TERRAFORM_CONFIG", home.path().join("named"))), "named {}");
+    assert_eq!(read(&environment.with_variable("TERRAFORM_CONFIG", home.path().join("named"))), "named {}");
 }
 
 #[test]
 fn messages_name_the_file_that_is_read() {
     let home = tempfile::tempdir().unwrap();
-    let machine = Machine::default().with("HOME", home.path());
-    assert_eq!(name_for_messages(&machine), "~/.terraformrc");
+    let environment = Environment::default().with_variable("HOME", home.path());
+    assert_eq!(name_for_messages(&environment), "~/.terraformrc");
     std::fs::write(home.path().join(".tofurc"), "").unwrap();
-    assert_eq!(name_for_messages(&machine), home.path().join(".tofurc").display().to_string());
-    assert_eq!(name_for_messages(&machine.with("TF_CLI_CONFIG_FILE", "/ci/rc")), "/ci/rc, which TF_CLI_CONFIG_FILE names");
+    assert_eq!(name_for_messages(&environment), home.path().join(".tofurc").display().to_string());
+    assert_eq!(name_for_messages(&environment.with_variable("TF_CLI_CONFIG_FILE", "/ci/rc")), "/ci/rc, which TF_CLI_CONFIG_FILE names");
 }

@@ -1,30 +1,42 @@
-//! From an offer to a verified package. Nothing enters the cache before it has passed every check.
+//! Verifying a binary's package. Nothing enters the cache before it has passed every check.
 
 use std::fs::File;
 use std::io::Seek;
 
 use semver::Version;
 
-use super::Installer;
-use super::search::Search;
+use super::BinaryInstaller;
+use crate::Error;
 use crate::binary::config::TerraformLock;
-use crate::binary::error::{BinaryError, Result, listed};
+use crate::binary::error::{BinaryError, Result};
 use crate::binary::hash::sha256;
 use crate::binary::locked::Hashes;
-use crate::binary::source::{Archive, Artifact, Offer, Release};
-use crate::binary::store::{Store, Unpacked};
-use crate::binary::{PackageHash, Platform, ProviderAddress, archive};
+use crate::binary::names::Names;
+use crate::binary::store::{Release, Store, Unpacked};
+use crate::binary::{PackageHash, Platform, archive};
+use crate::error::listed;
+use crate::source::{Archive, BinaryOffer, Payload, Search};
 
-/// A verified package.
-pub(super) struct Fetched<'s> {
-    /// The address that its source has it under.
-    pub address: &'s ProviderAddress,
-    pub offer: Offer,
+/// The package to fetch.
+pub(super) struct Request<'r> {
+    pub version: &'r Version,
+    pub platform: &'r Platform,
+    /// The hashes that `pravo.lock` has for this platform.
+    pub locked: &'r Hashes,
+    /// Whether to accept a package if there is no locked hash to compare it with.
+    pub may_pin: bool,
+    /// Terraform's lock file, if its hashes apply.
+    pub inherited: Option<&'r TerraformLock>,
+}
+
+pub(super) struct VerifiedPackage {
+    pub offer: BinaryOffer,
     pub package: Unpacked,
+    /// The hash of its contents and, if it is known, that of its archive.
     pub hashes: Hashes,
 }
 
-/// What a package must match. An empty set demands nothing.
+/// What a package must match. An empty set accepts any package.
 struct Expected<'s> {
     store: &'s Store,
     from: String,
@@ -56,49 +68,46 @@ impl Expected<'_> {
     }
 }
 
-impl Installer {
-    /// Gets a package from the first place that offers it. One under the alias may be the other registry's build, and is passed over if it
-    /// does not match the lock file.
-    pub(super) fn fetch_first<'s>(
-        &self,
-        search: &Search<'s>,
-        version: &Version,
-        platform: &Platform,
-        locked: &Hashes,
-        may_pin: bool,
-        terraform: &TerraformLock,
-    ) -> Result<Fetched<'s>> {
+impl BinaryInstaller<'_> {
+    /// Fetches a package from the first place that offers it. A package under the alias may be the other registry's build, so it is skipped
+    /// if it does not match the lock file.
+    pub(super) fn fetch_first(&self, search: &Search<'_, BinaryOffer>, names: &Names, request: &Request<'_>) -> Result<VerifiedPackage, Error> {
+        let Request { version, platform, .. } = *request;
         let mut failure = None;
         for offer in search.offers(version, platform) {
-            let (address, offer) = offer?;
-            let is_alias = *address != search.names.address;
-            match self.fetch(&Release { address, version, platform }, &offer, locked, may_pin, terraform.hashes(address, version)) {
+            let offer = offer?;
+            let is_alias = offer.address != names.address;
+            match self.verify(&offer, request) {
                 Err(BinaryError::Tampered { from, .. }) if is_alias => {
-                    failure.get_or_insert(BinaryError::OtherBuild { from, found: address.to_string(), locked: search.names.address.to_string() });
+                    failure.get_or_insert(BinaryError::OtherBuild { from, found: offer.address.to_string(), locked: names.address.to_string() });
                 }
                 Err(error @ BinaryError::NotLocked { .. }) if is_alias => _ = failure.get_or_insert(error),
-                fetched => return fetched.map(|(package, hashes)| Fetched { address, offer, package, hashes }),
+                Err(error) => return Err(error.of(search.package)),
+                Ok((package, hashes)) => return Ok(VerifiedPackage { offer, package, hashes }),
             }
         }
-        Err(failure.unwrap_or_else(|| search.unavailable(version, platform)))
+        let unavailable = || BinaryError::Unavailable { version: version.clone(), platform: platform.clone(), searched: search.to_string() };
+        Err(failure.unwrap_or_else(unavailable).of(search.package))
     }
 
-    /// Gets a package and checks it against the locked hashes of its platform. Only with `may_pin` is it accepted if there are none to
-    /// compare it with. Returns it with all its hashes.
-    fn fetch(&self, release: &Release<'_>, offer: &Offer, locked: &Hashes, may_pin: bool, terraform: Option<&Hashes>) -> Result<(Unpacked, Hashes)> {
-        let locked = match offer.artifact {
-            Artifact::Directory(_) => self.store.contents(locked),
-            Artifact::Archive(_) => locked.clone(),
+    /// Unpacks an offer if necessary and checks it. Returns the package with all its hashes.
+    fn verify(&self, offer: &BinaryOffer, request: &Request<'_>) -> Result<(Unpacked, Hashes)> {
+        let store = &self.terraform.store;
+        let release = &Release { address: &offer.address, version: request.version, platform: request.platform };
+        let locked = match offer.payload {
+            Payload::Directory(_) => store.contents(request.locked),
+            Payload::Archive(_) => request.locked.clone(),
         };
-        let from = offer.artifact.to_string();
-        if locked.is_empty() && !may_pin {
+        let from = offer.payload.to_string();
+        if locked.is_empty() && !request.may_pin {
             return Err(BinaryError::NotLocked { from, platform: release.platform.clone() });
         }
         let published = offer.hashes.get(release.platform).cloned().unwrap_or_default();
-        let expected = Expected { store: &self.store, from, published, locked, terraform };
-        let (package, archive) = match &offer.artifact {
-            Artifact::Directory(directory) => (Unpacked { directory: directory.clone(), hash: self.store.hash(directory)? }, None),
-            Artifact::Archive(archive) => self.unpack(release, archive, &expected)?,
+        let terraform = request.inherited.and_then(|inherited| inherited.hashes(release.address, release.version));
+        let expected = Expected { store, from, published, locked, terraform };
+        let (package, archive) = match &offer.payload {
+            Payload::Directory(directory) => (Unpacked { directory: directory.clone(), hash: store.hash(directory)? }, None),
+            Payload::Archive(archive) => self.unpack(release, archive, &expected)?,
         };
         expected.check(archive, Some(package.hash))?;
         let hashes = archive.into_iter().chain([package.hash]).collect();
@@ -107,9 +116,10 @@ impl Installer {
 
     /// Puts an archive's contents into the cache, unless they are there. Also returns the archive's hash, if that is known.
     fn unpack(&self, release: &Release<'_>, archive: &Archive, expected: &Expected<'_>) -> Result<(Unpacked, Option<PackageHash>)> {
-        let staging = self.store.stage(release)?;
+        let store = &self.terraform.store;
+        let staging = store.stage(release)?;
         let cached = |hash: &PackageHash| {
-            let (package, archive) = (self.store.find(release, &[*hash].into())?, hash.is_archive().then_some(*hash));
+            let (package, archive) = (store.find(release, &[*hash].into())?, hash.is_archive().then_some(*hash));
             expected.check(archive, Some(package.hash)).is_ok().then_some((package, archive))
         };
         if let Some(found) = expected.published.iter().rev().find_map(cached) {
@@ -119,7 +129,7 @@ impl Installer {
             Archive::Local(path) => File::open(path).map_err(BinaryError::system("read", path))?,
             Archive::Remote(url) => {
                 (self.progress)(&format!("Downloading {} {} for {}", release.address, release.version, release.platform));
-                self.http.download(url, &staging.directory)?
+                self.terraform.http.download(url, &staging.directory)?
             }
         };
         let packed =
@@ -129,14 +139,14 @@ impl Installer {
             return Ok(found);
         }
         archive::unpack(&file, &expected.from, &staging.directory)?;
-        let contents = self.store.hash(&staging.directory)?;
+        let contents = store.hash(&staging.directory)?;
         if expected.check(Some(packed), Some(contents)).is_err() {
             // Terraform's `h1:` hash of an archive covers its directory entries, which that of the unpacked files does not.
-            self.store.note_archive(archive::hash_entries(&file, &expected.from)?, contents)?;
+            store.note_archive(archive::hash_entries(&file, &expected.from)?, contents)?;
         }
         drop(file);
         expected.check(Some(packed), Some(contents))?;
-        self.store.note_archive(packed, contents)?;
-        Ok((self.store.commit(&staging, release, contents)?, Some(packed)))
+        store.note_archive(packed, contents)?;
+        Ok((store.commit(&staging, release, contents)?, Some(packed)))
     }
 }

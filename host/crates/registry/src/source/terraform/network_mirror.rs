@@ -9,11 +9,11 @@ use serde::de::IgnoredAny;
 use url::Url;
 
 use super::http::{Document, Http, Login, join, join_verified, shown, with_login_of};
-use super::{Archive, Artifact, Offer, Source, Versions};
 use crate::binary::config::CliConfig;
 use crate::binary::error::Result;
 use crate::binary::locked::Hashes;
 use crate::binary::{Platform, ProviderAddress};
+use crate::source::{Archive, BinaryOffer, Payload, Source, SourceError, Versions};
 
 pub(super) struct NetworkMirror<'s> {
     pub base: Url,
@@ -54,26 +54,25 @@ impl NetworkMirror<'_> {
     }
 }
 
-impl Source for NetworkMirror<'_> {
-    fn versions(&self) -> Result<Versions> {
+impl Source<BinaryOffer> for NetworkMirror<'_> {
+    fn versions(&self) -> Result<Versions, SourceError> {
         let Some(document) = self.get("index")? else { return Ok(Versions::default()) };
-        let available = document.json::<Index>()?.versions.keys().filter_map(|version| version.parse().ok()).collect();
-        Ok(Versions { available, warnings: Vec::new() })
+        Ok(document.json::<Index>()?.versions.keys().filter_map(|version| version.parse().ok()).collect())
     }
 
-    fn offer(&self, version: &Version, platform: &Platform) -> Result<Option<Offer>> {
+    fn fetch(&self, version: &Version, platform: &Platform) -> Result<Option<BinaryOffer>, SourceError> {
         let Some(document) = self.get(&version.to_string())? else { return Ok(None) };
         let Archives { archives } = document.json()?;
         let Some(listed) = archives.get(&platform.to_string()) else { return Ok(None) };
         if listed.hashes.as_ref().is_some_and(|hashes| !hashes.is_empty()) && listed.known_hashes().is_empty() {
-            return Err(document.invalid(&format!("none of the hashes for {platform} is a valid h1: or zh: hash")));
+            return Err(document.invalid(&format!("none of the hashes for {platform} is a valid h1: or zh: hash")).into());
         }
         let hashes = archives.iter().filter_map(|(platform, listed)| Some((platform.parse().ok()?, listed.known_hashes())));
         let hashes = hashes.filter(|(_, hashes)| !hashes.is_empty()).collect();
         let url = if listed.known_hashes().is_empty() { join(&document.url, &listed.url) } else { join_verified(&document.url, &listed.url) }?;
-        // The URL of an answer no longer has the login of its request.
+        // A response's URL no longer has the login of its request.
         let url = with_login_of(&self.base, url);
-        Ok(Some(Offer { artifact: Artifact::Archive(Archive::Remote(url)), hashes, signer: None }))
+        Ok(Some(BinaryOffer { address: self.address.clone(), payload: Payload::Archive(Archive::Remote(url)), hashes, signer: None }))
     }
 }
 

@@ -1,16 +1,18 @@
 //! Requirements, as written and parsed, for components and binaries alike.
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 
-use pravo_model::capability::{Allow, Capabilities, Grants};
+use pravo_model::capability::{Allow, Capabilities};
 use semver::Version;
 
-use crate::binary::{ProviderAddress, SourceAddress};
+use crate::binary::ProviderAddress;
+use crate::binary::address::SourceAddress;
 use crate::constraint::Constraint;
 use crate::error::{About, Error};
-use crate::package::{Package, Source};
+use crate::{Kind, Origin, Package};
 
-/// What a specification asks of one provider package: all its instances together.
+/// What all instances of one provider package in a specification ask for.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Requirement {
     /// The import path.
@@ -23,11 +25,11 @@ pub struct Requirement {
     pub allows: Vec<String>,
 }
 
-/// A requirement whose texts were read.
+/// A parsed requirement.
 pub(crate) struct Wanted {
     pub package: Package,
     /// A `$source` that names a component.
-    pub source: Option<Source>,
+    pub origin: Option<Origin>,
     /// A `$source` that names a binary.
     pub address: Option<SourceAddress>,
     constraints: Vec<Constraint>,
@@ -35,9 +37,9 @@ pub(crate) struct Wanted {
 }
 
 impl Wanted {
-    /// A package in whatever form it is locked.
+    /// Accepts a package however it is locked.
     pub fn any(package: &Package) -> Self {
-        Self { package: package.clone(), source: None, address: None, constraints: Vec::new(), allowed: Capabilities::default() }
+        Self { package: package.clone(), origin: None, address: None, constraints: Vec::new(), allowed: Capabilities::default() }
     }
 
     fn read(requirement: &Requirement) -> Result<Self, Error> {
@@ -49,14 +51,19 @@ impl Wanted {
             return Err(Error::Sources { package, one: one.clone(), other: other.clone() });
         }
         let address = source.and_then(|text| text.strip_prefix(ProviderAddress::SCHEME)).map(str::parse).transpose().map_err(name(About::Source))?;
-        let source = source.filter(|_| address.is_none()).map(|text| text.parse()).transpose().map_err(name(About::Source))?;
+        let origin = source.filter(|_| address.is_none()).map(|text| text.parse()).transpose().map_err(name(About::Source))?;
         let constraints = requirement.versions.iter().map(|text| text.parse()).collect::<Result<_, _>>().map_err(name(About::Version))?;
         let mut allowed = Capabilities::default();
         for text in &requirement.allows {
             let allow = Allow::parse(text).map_err(|error| Error::Allow { package: requirement.package.clone(), error })?;
             allowed = allowed.union(&allow.asked());
         }
-        Ok(Self { package, source, address, constraints, allowed })
+        Ok(Self { package, origin, address, constraints, allowed })
+    }
+
+    /// The kind that `$source` implies.
+    pub fn kind(&self) -> Option<Kind> {
+        self.origin.as_ref().map(|_| Kind::Component).or(self.address.as_ref().map(|_| Kind::Binary))
     }
 
     pub fn fits(&self, version: &Version) -> bool {
@@ -78,12 +85,8 @@ impl Wanted {
         Err(Error::not_initialised(&self.package, format!("pravo.lock has version {locked}, the specification asks for {}", self.constraints())))
     }
 
-    pub fn check_approval(&self, asked: &Capabilities, approved: &Grants) -> Result<(), Error> {
-        self.refuse_unapproved(asked.beyond(approved))
-    }
-
-    pub fn refuse_unapproved(&self, beyond: Capabilities) -> Result<(), Error> {
-        if beyond.is_empty() { Ok(()) } else { Err(Error::NotApproved { package: self.package.clone(), beyond: Box::new(beyond) }) }
+    pub fn source_changed(&self, source: impl Display, locked: impl Display) -> Error {
+        Error::not_initialised(&self.package, format!("$source is {source}, pravo.lock says {locked}"))
     }
 
     pub fn no_version(&self, from: &str, found: &str) -> Error {
@@ -91,8 +94,8 @@ impl Wanted {
     }
 }
 
-/// All requirements, those of one package joined, sorted by package.
-pub(crate) fn wanted(requirements: &[Requirement]) -> Result<Vec<Wanted>, Error> {
+/// Parses the requirements, merges those of the same package, and sorts them by package.
+pub(crate) fn wanted<'r>(requirements: impl IntoIterator<Item = &'r Requirement>) -> Result<Vec<Wanted>, Error> {
     let mut joined: BTreeMap<&str, Requirement> = BTreeMap::new();
     for requirement in requirements {
         let all = joined.entry(&requirement.package).or_default();

@@ -9,14 +9,16 @@ use serde::Deserialize;
 use url::Url;
 
 use super::http::{Document, Http, Login, is_https, join, join_verified, shown};
-use super::{Archive, Artifact, Offer, Source, Versions, signature};
+use super::signature;
 use crate::binary::address::OPENTOFU_HOST;
 use crate::binary::config::{CliConfig, with_final_slash};
-use crate::binary::error::{BinaryError, Result, listed, printable};
+use crate::binary::error::{BinaryError, Result, printable};
 use crate::binary::locked::Hashes;
 use crate::binary::{PackageHash, Platform, ProviderAddress, archive};
+use crate::error::listed;
+use crate::source::{Archive, BinaryOffer, Payload, Source, SourceError, Versions};
 
-/// The most pages, and the most bytes on all of them, of a list of versions.
+/// The maximum number of pages in a list of versions, and the limit of their total size.
 const MAX_PAGES: usize = 200;
 const MAX_LIST: usize = 32 << 20;
 
@@ -120,8 +122,8 @@ impl<'s> Registry<'s> {
     }
 }
 
-impl Source for Registry<'_> {
-    fn versions(&self) -> Result<Versions> {
+impl Source<BinaryOffer> for Registry<'_> {
+    fn versions(&self) -> Result<Versions, SourceError> {
         let mut versions = Versions::default();
         let first = self.endpoint("versions")?;
         let Some(mut document) = self.get(&first)? else { return Ok(versions) };
@@ -136,22 +138,22 @@ impl Source for Registry<'_> {
             if size > MAX_LIST || next == document.url {
                 break;
             }
-            // The token is for the registry alone.
-            let answer = if next.origin() == first.origin() { self.get(&next) } else { self.http.get(&next, None) };
-            document = answer?.ok_or_else(|| document.invalid("its next page does not exist"))?;
+            // The token is sent only to the registry.
+            let response = if next.origin() == first.origin() { self.get(&next) } else { self.http.get(&next, None) };
+            document = response?.ok_or_else(|| document.invalid("its next page does not exist"))?;
         }
-        Err(document.invalid("the list of versions does not end"))
+        Err(document.invalid("the list of versions does not end").into())
     }
 
-    fn offer(&self, version: &Version, platform: &Platform) -> Result<Option<Offer>> {
+    fn fetch(&self, version: &Version, platform: &Platform) -> Result<Option<BinaryOffer>, SourceError> {
         let Some(document) = self.get(&self.endpoint(&format!("{version}/download/{}/{}", platform.os, platform.arch))?)? else { return Ok(None) };
         let download: Download = document.json()?;
         let protocols = download.protocols.as_deref().unwrap_or_default();
         if !protocols.is_empty() && !protocols.iter().any(|protocol| matches!(protocol.split('.').next(), Some("5" | "6"))) {
-            return Err(BinaryError::Protocol { version: version.clone(), protocols: printable(&listed(protocols)) });
+            return Err(BinaryError::Protocol { version: version.clone(), protocols: printable(&listed(protocols)) }.into());
         }
         if archive::parse_name(&download.filename, self.address).is_some_and(|(of, _)| of != *version) {
-            return Err(document.invalid(&format!("it offers {} for version {version}", download.filename)));
+            return Err(document.invalid(&format!("it offers {} for version {version}", download.filename)).into());
         }
         let url = join_verified(&document.url, &download.download_url)?;
         let checksums_url = join_verified(&document.url, &download.shasums_url)?;
@@ -159,12 +161,11 @@ impl Source for Registry<'_> {
         let signer = self.signer(&document.url, &download, &checksums)?;
         let signed = parse_checksums(&checksums.body);
         let hash = PackageHash::from_checksum(&download.shasum).filter(|hash| signed.get(&download.filename) == Some(hash));
-        let hash =
-            hash.ok_or_else(|| unverified(&url, &format!("the checksum that the registry gives is not the one in {}", shown(&checksums.url))))?;
-        // Without a signature or TLS, nothing vouches for the checksums of other platforms.
+        let hash = hash.ok_or_else(|| unverified(&url, &format!("the registry's checksum is not the one in {}", shown(&checksums.url))))?;
+        // Without a signature or TLS, the checksums of other platforms cannot be trusted.
         let mut hashes = if signer.is_some() || is_https(&checksums_url) { self.hashes(&signed, version) } else { BTreeMap::new() };
         hashes.insert(platform.clone(), Hashes::from([hash]));
-        Ok(Some(Offer { artifact: Artifact::Archive(Archive::Remote(url)), hashes, signer }))
+        Ok(Some(BinaryOffer { address: self.address.clone(), payload: Payload::Archive(Archive::Remote(url)), hashes, signer }))
     }
 }
 

@@ -1,28 +1,28 @@
 //! Detached OpenPGP signatures of checksum files.
 //!
-//! A key that has expired still counts, as in Terraform: releases outlive the keys that signed them. A revoked key does not.
+//! A key that has expired is still accepted, as in Terraform: releases outlive the keys that signed them. A revoked key is refused.
 
 use pgp::composed::{Deserializable, DetachedSignature, SignedPublicKey, SignedPublicSubKey};
 use pgp::packet::SignatureType;
 use pgp::types::{KeyDetails, PublicParams};
 
-/// The most signatures, keys, and subkeys of a key that are tried.
+/// The maximum number of signatures, of keys, and of subkeys per key that are tried.
 const MAX_TRIED: usize = 32;
 const UNSUPPORTED_CURVE: &str = "the registry's signing key is on a curve that pravo does not support, such as Brainpool; \
     install this provider from a mirror, which `tofu providers mirror` creates";
 
-/// The ID of the key, among some in ASCII armor, that signed a document.
+/// Returns the ID of the key that signed a document. The keys are in ASCII armor.
 pub(super) fn verify(document: &[u8], signature: &[u8], keys: &[&str]) -> Result<String, &'static str> {
     let signatures = DetachedSignature::from_reader_many(signature).into_iter().flat_map(|(signatures, _)| signatures).take(MAX_TRIED).flatten();
     // Other types of signature do not cover the document.
     let signatures: Vec<_> = signatures.filter(|one| matches!(one.signature.typ(), Some(SignatureType::Binary | SignatureType::Text))).collect();
     if signatures.is_empty() {
-        return Err("its signature file holds no OpenPGP signature");
+        return Err("its signature file contains no OpenPGP signature");
     }
     let keys: Vec<_> =
         keys.iter().flat_map(|armor| SignedPublicKey::from_string_many(armor)).flat_map(|(keys, _)| keys).take(MAX_TRIED).flatten().collect();
     if keys.is_empty() {
-        return Err("the registry gives no readable signing key");
+        return Err("the registry provides no readable signing key");
     }
     match keys.iter().find(|key| signatures.iter().any(|signature| is_signed_by(key, signature, document))) {
         None if keys.iter().any(has_unsupported_curve) => Err(UNSUPPORTED_CURVE),
@@ -52,7 +52,7 @@ fn may_sign(subkey: &SignedPublicSubKey, key: &SignedPublicKey) -> bool {
 mod tests {
     use super::*;
 
-    // Made with GnuPG: an RSA key that expired in 2020 signs with a subkey.
+    // Created with GnuPG: an RSA key that expired in 2020 signs with a subkey.
     const CHECKSUMS: &[u8] = include_bytes!("../../../tests/gnupg/SHA256SUMS");
     const SIGNATURE: &[u8] = include_bytes!("../../../tests/gnupg/SHA256SUMS.sig");
     const EXPIRED: &str = include_str!("../../../tests/gnupg/expired.asc");

@@ -5,14 +5,15 @@ use std::fs::File;
 use std::path::Path;
 use std::time::Duration;
 
+use pravo_files::Environment;
 use pravo_net::download::{self, Client, has_login};
 pub use pravo_net::download::{is_https, redacted as shown, with_login_of};
 use serde::de::DeserializeOwned;
 use url::Url;
 
+use crate::binary::archive;
 use crate::binary::config::CliConfig;
 use crate::binary::error::{BinaryError, Result, printable};
-use crate::binary::{Machine, archive};
 
 /// The size limit of every response except an archive.
 const MAX_DOCUMENT: u64 = 16 << 20;
@@ -51,9 +52,9 @@ impl Document {
     pub fn json<T: DeserializeOwned>(&self) -> Result<T> {
         let text = pravo_files::decode_text(self.body.clone()).map_err(|error| self.invalid(&error.to_string()))?;
         if text.trim().is_empty() {
-            return Err(self.invalid("the answer is empty"));
+            return Err(self.invalid("the response is empty"));
         }
-        serde_json::from_str(&text).map_err(|error| self.invalid(&format!("the answer is not the expected JSON: {error}")))
+        serde_json::from_str(&text).map_err(|error| self.invalid(&format!("the response is not the expected JSON: {error}")))
     }
 
     pub fn invalid(&self, reason: &str) -> BinaryError {
@@ -62,10 +63,10 @@ impl Document {
 }
 
 impl Http {
-    pub fn new(machine: &Machine) -> Self {
-        let number = |name| machine.text(name).and_then(|text| text.parse::<u32>().ok());
+    pub fn new(environment: &Environment) -> Self {
+        let number = |name| environment.text(name).and_then(|text| text.parse::<u32>().ok());
         let timeout = Duration::from_secs(number("TF_REGISTRY_CLIENT_TIMEOUT").filter(|seconds| *seconds > 0).unwrap_or(30).into());
-        Self(Client::new(timeout, number("TF_REGISTRY_DISCOVERY_RETRY").unwrap_or(2), &machine.environment()))
+        Self(Client::new(timeout, number("TF_REGISTRY_DISCOVERY_RETRY").unwrap_or(2), environment))
     }
 
     /// Fetches a document. Returns `None` for status 404.

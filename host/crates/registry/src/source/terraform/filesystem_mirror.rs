@@ -7,9 +7,9 @@ use std::{fmt, fs};
 
 use semver::Version;
 
-use super::{Archive, Artifact, Offer, Source, Versions};
 use crate::binary::error::{BinaryError, Result};
 use crate::binary::{Platform, ProviderAddress, archive};
+use crate::source::{Archive, BinaryOffer, Payload, Source, SourceError, Versions};
 
 pub(super) struct FilesystemMirror<'s> {
     pub base: PathBuf,
@@ -29,15 +29,15 @@ impl FilesystemMirror<'_> {
     }
 
     /// All packages. An unpacked one takes precedence over its archive.
-    fn packages(&self) -> Result<BTreeMap<(Version, Platform), Artifact>> {
+    fn packages(&self) -> Result<BTreeMap<(Version, Platform), Payload>> {
         let mut packages = BTreeMap::new();
         for directory in self.directories()? {
             for (name, path) in entries(&directory)? {
                 if let Ok(version) = name.parse::<Version>() {
                     let platforms = entries(&path)?.into_iter().filter(|(_, path)| path.is_dir());
-                    packages.extend(platforms.filter_map(|(name, path)| Some(((version.clone(), name.parse().ok()?), Artifact::Directory(path)))));
+                    packages.extend(platforms.filter_map(|(name, path)| Some(((version.clone(), name.parse().ok()?), Payload::Directory(path)))));
                 } else if let Some(release) = archive::parse_name(&name, self.address).filter(|_| path.is_file()) {
-                    packages.entry(release).or_insert(Artifact::Archive(Archive::Local(path)));
+                    packages.entry(release).or_insert(Payload::Archive(Archive::Local(path)));
                 }
             }
         }
@@ -45,14 +45,14 @@ impl FilesystemMirror<'_> {
     }
 }
 
-impl Source for FilesystemMirror<'_> {
-    fn versions(&self) -> Result<Versions> {
-        Ok(Versions { available: self.packages()?.into_keys().map(|(version, _)| version).collect(), warnings: Vec::new() })
+impl Source<BinaryOffer> for FilesystemMirror<'_> {
+    fn versions(&self) -> Result<Versions, SourceError> {
+        Ok(self.packages()?.into_keys().map(|(version, _)| version).collect())
     }
 
-    fn offer(&self, version: &Version, platform: &Platform) -> Result<Option<Offer>> {
-        let artifact = self.packages()?.remove(&(version.clone(), platform.clone()));
-        Ok(artifact.map(|artifact| Offer { artifact, hashes: BTreeMap::new(), signer: None }))
+    fn fetch(&self, version: &Version, platform: &Platform) -> Result<Option<BinaryOffer>, SourceError> {
+        let payload = self.packages()?.remove(&(version.clone(), platform.clone()));
+        Ok(payload.map(|payload| BinaryOffer { address: self.address.clone(), payload, hashes: BTreeMap::new(), signer: None }))
     }
 }
 

@@ -1,0 +1,25 @@
+//! What all binaries of one `pravo init` share.
+
+use super::config::CliConfig;
+use super::names::public_host;
+use super::store::Store;
+use crate::source::terraform::Http;
+use crate::{Error, Inventory};
+
+/// Terraform's CLI configuration, with the HTTP client and the cache that it sets up.
+pub(crate) struct TerraformSetup {
+    pub config: CliConfig,
+    pub http: Http,
+    pub store: Store,
+    /// The registry for names without a host.
+    pub default_host: String,
+}
+
+impl TerraformSetup {
+    pub fn read(inventory: &Inventory, default_registry: Option<&str>) -> Result<Self, Error> {
+        let config = CliConfig::read(&inventory.environment)?;
+        let store = Store::new(inventory, config.plugin_cache.clone());
+        let default_host = default_registry.unwrap_or_else(|| public_host(&config)).to_owned();
+        Ok(Self { config, http: Http::new(&inventory.environment), store, default_host })
+    }
+}

@@ -1,0 +1,232 @@
+//! Loading the providers that `pravo init` installed, which every other command does.
+//!
+//! Loading compares the requirements with the lock file and reads no provider code. Components are read and hashed on other threads in the
+//! meantime, and a binary is verified only when it is about to run.
+
+use std::fmt;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, LazyLock};
+
+use pravo_files::Environment;
+
+use crate::binary::Binary;
+use crate::binary::installed::Receipt;
+use crate::manifest::MAX_COMPONENT;
+use crate::requirement::{Wanted, wanted};
+use crate::{Cache, Component, ContentHash, Entry, Error, LockFile, LockedComponent, Origin, Package, Requirement, bundled};
+
+/// The two kinds of provider.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Kind {
+    /// A WebAssembly component.
+    Component,
+    /// A Terraform provider.
+    Binary,
+}
+
+/// A provider's code.
+#[derive(Clone, Debug)]
+pub enum Artifact<C = PinnedComponent> {
+    /// A WebAssembly component.
+    Component(C),
+    /// A Terraform provider.
+    Binary(Binary),
+}
+
+impl<C> Artifact<C> {
+    /// The component, if it is one.
+    pub fn as_component(&self) -> Option<&C> {
+        if let Self::Component(component) = self { Some(component) } else { None }
+    }
+
+    /// The binary, if it is one.
+    pub fn as_binary(&self) -> Option<&Binary> {
+        if let Self::Binary(binary) = self { Some(binary) } else { None }
+    }
+}
+
+/// A provider that is required or locked.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct LoadedProvider {
+    /// Its package.
+    pub package: Package,
+    /// Its kind, which is known even if it cannot be loaded.
+    pub kind: Kind,
+    /// Its code. This can be an error only if the provider is no longer required, and then matters only if the state has records of it.
+    pub artifact: Result<Artifact, Error>,
+}
+
+/// The providers that are installed for one root, in its lock file, its cache and the user's shared cache.
+#[derive(Clone, Debug)]
+pub struct Inventory {
+    pub(crate) root: PathBuf,
+    pub(crate) environment: Environment,
+    pub(crate) component_limit: usize,
+}
+
+impl Inventory {
+    /// The inventory of a root. Nothing is read yet.
+    pub fn new(root: &Path, environment: &Environment) -> Self {
+        Self { root: root.to_owned(), environment: environment.clone(), component_limit: MAX_COMPONENT }
+    }
+
+    /// Raises the maximum size of a component above [`MAX_COMPONENT`]. A lower limit is left to the host that compiles the component.
+    #[must_use]
+    pub fn with_component_limit(self, bytes: usize) -> Self {
+        Self { component_limit: bytes.max(MAX_COMPONENT), ..self }
+    }
+
+    /// The maximum size of a component in bytes.
+    pub fn component_limit(&self) -> usize {
+        self.component_limit
+    }
+
+    /// The root's cache.
+    pub fn cache(&self) -> Cache {
+        Cache::new(&self.root)
+    }
+
+    /// Loads the required providers, and the others in the lock file.
+    ///
+    /// # Errors
+    /// If `pravo init` has to run first, or the lock file is invalid.
+    pub fn load(&self, requirements: &[Requirement]) -> Result<Vec<LoadedProvider>, Error> {
+        self.load_where(requirements, |_| true)
+    }
+
+    /// Loads one package if it is installed as a binary.
+    ///
+    /// # Errors
+    /// Those of [`Inventory::load`].
+    pub fn binary(&self, package: &Package) -> Result<Option<Binary>, Error> {
+        let (wanted, lock) = (Wanted::any(package), LockFile::read(&self.root)?);
+        (self.kind(&wanted, lock.as_ref()) == Kind::Binary).then(|| Binary::load(self, &wanted, lock.as_ref())).transpose()
+    }
+
+    pub(crate) fn load_where(&self, requirements: &[Requirement], is_included: impl Fn(Kind) -> bool) -> Result<Vec<LoadedProvider>, Error> {
+        let wanted = wanted(requirements)?;
+        let lock = match LockFile::read(&self.root) {
+            Err(_) if wanted.is_empty() => None,
+            read => read?,
+        };
+        let lock = lock.as_ref();
+        let load = |kind, wanted: &Wanted| match kind {
+            Kind::Component => PinnedComponent::load(self, wanted, lock).map(Artifact::Component),
+            Kind::Binary => Binary::load(self, wanted, lock).map(Artifact::Binary),
+        };
+        let mut required: Vec<_> = wanted.iter().map(|wanted| (self.kind(wanted, lock), wanted)).filter(|(kind, _)| is_included(*kind)).collect();
+        // Binaries come first, so that no component is hashed in vain if one of them fails.
+        required.sort_by_key(|(kind, _)| *kind == Kind::Component);
+        let mut providers = Vec::new();
+        for (kind, wanted) in required {
+            providers.push(LoadedProvider { package: wanted.package.clone(), kind, artifact: Ok(load(kind, wanted)?) });
+        }
+        for entry in lock.iter().flat_map(|lock| lock.entries()) {
+            let (package, kind) = (entry.package(), entry.kind());
+            if is_included(kind) && wanted.iter().all(|wanted| wanted.package != *package) {
+                providers.push(LoadedProvider { package: package.clone(), kind, artifact: load(kind, &Wanted::any(package)) });
+            }
+        }
+        Ok(providers)
+    }
+
+    /// `$source` decides the kind, and otherwise the lock file. A development override is not locked, but has a receipt.
+    fn kind(&self, wanted: &Wanted, lock: Option<&LockFile>) -> Kind {
+        let has_receipt = || Receipt::exists(&self.root, &wanted.package);
+        let installed = || lock?.entry(&wanted.package).map(Entry::kind);
+        wanted.kind().or_else(installed).unwrap_or_else(|| if has_receipt() { Kind::Binary } else { Kind::Component })
+    }
+}
+
+type Verify = Box<dyn FnOnce() -> Result<Component, Error> + Send>;
+
+/// A locked component whose bytes are verified in the background.
+#[derive(Clone)]
+pub struct PinnedComponent {
+    /// Its entry in the lock file.
+    pub locked: LockedComponent,
+    pin: ContentHash,
+    component: Arc<LazyLock<Result<Component, Error>, Verify>>,
+}
+
+impl PinnedComponent {
+    fn load(inventory: &Inventory, wanted: &Wanted, lock: Option<&LockFile>) -> Result<Self, Error> {
+        let needs_init = |reason: &str| Error::not_initialised(&wanted.package, reason);
+        let lock = lock.ok_or_else(|| needs_init("there is no pravo.lock yet"))?;
+        let locked = lock.component(&wanted.package).ok_or_else(|| needs_init("it is not in pravo.lock"))?;
+        if let Some(origin) = wanted.origin.as_ref().filter(|origin| **origin != locked.source) {
+            return Err(wanted.source_changed(origin, &locked.source));
+        }
+        wanted.check_version(&locked.version)?;
+        Error::require_approval(&wanted.package, locked.needs.union(&wanted.allowed).beyond(&locked.approved))?;
+        let verify: Verify = if locked.source == Origin::Bundled {
+            let component = bundled_component(locked)?;
+            Box::new(move || Ok(component))
+        } else {
+            let cache = inventory.cache();
+            if !cache.has_schema(locked.hash) {
+                return Err(needs_init(&format!("its schema is not in {}", cache.directory().display())));
+            }
+            let (locked, inventory) = (locked.clone(), inventory.clone());
+            Box::new(move || read_component(&locked, &inventory))
+        };
+        let component = Arc::new(LazyLock::new(verify));
+        let in_background = Arc::clone(&component);
+        // If no thread can be started, the first caller of `component` does the work.
+        let _ = std::thread::Builder::new().spawn(move || LazyLock::force(&in_background).is_ok());
+        Ok(Self { locked: locked.clone(), pin: lock.pin(locked), component })
+    }
+
+    /// What identifies its code in fingerprints. See [`LockFile::pin`].
+    pub fn pin(&self) -> ContentHash {
+        self.pin
+    }
+
+    /// Waits until the component is verified, and returns it.
+    ///
+    /// # Errors
+    /// If it cannot be read, or does not match the lock file.
+    pub fn component(&self) -> Result<&Component, &Error> {
+        LazyLock::force(&self.component).as_ref()
+    }
+}
+
+impl fmt::Debug for PinnedComponent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("PinnedComponent").field(&self.locked).finish()
+    }
+}
+
+/// The component that this build of pravo bundles, if it has the locked version and needs.
+fn bundled_component(locked: &LockedComponent) -> Result<Component, Error> {
+    let LockedComponent { package, version, needs, .. } = locked;
+    let component = locked.bundled().map(Component::Bundled).ok_or_else(|| Error::not_initialised(package, "this pravo does not bundle it"))?;
+    let manifest = component.manifest(package, bundled::NAME)?;
+    if manifest.version != *version {
+        return Err(Error::not_initialised(package, format!("pravo.lock has version {version}, this pravo bundles {}", manifest.version)));
+    }
+    if manifest.needs != *needs {
+        return Err(Error::not_initialised(package, "the component that this pravo bundles needs different capabilities than pravo.lock records"));
+    }
+    Ok(component)
+}
+
+/// Reads and verifies a component. A component file is read from its own path, so that a change is noticed. All others come from the cache.
+fn read_component(locked: &LockedComponent, inventory: &Inventory) -> Result<Component, Error> {
+    let (package, cache) = (&locked.package, inventory.cache());
+    let file = locked.source.file(&inventory.root);
+    let path = file.clone().unwrap_or_else(|| cache.component_path(locked.hash));
+    let component = match Component::read(package, &path, inventory.component_limit) {
+        Err(Error::Component { .. }) if file.is_none() => {
+            return Err(Error::not_initialised(package, format!("its component is not in {}", cache.directory().display())));
+        }
+        read => read?,
+    };
+    let found = component.hash();
+    if found != locked.hash {
+        let from = if let Origin::File(written) = &locked.source { written.clone() } else { path.display().to_string() };
+        return Err(locked.tampered(from, found));
+    }
+    Ok(component)
+}

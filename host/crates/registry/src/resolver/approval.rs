@@ -1,0 +1,40 @@
+//! What a provider asks for, and how much of that is already approved.
+
+use pravo_model::capability::{Capabilities, Grants};
+
+use super::{ResolvedProvider, VerifiedComponent};
+use crate::requirement::Wanted;
+use crate::{Artifact, Entry, Error, Origin};
+
+/// Fills in the approvals of a new entry. A previous approval stays for as long as the capability is asked for, even in another version,
+/// so an upgrade asks only for what is new.
+pub(super) fn carry_over(
+    wanted: &Wanted,
+    previous: Option<&Entry>,
+    mut artifact: Artifact<VerifiedComponent>,
+    notes: Vec<String>,
+) -> Result<ResolvedProvider, Error> {
+    let still_approved =
+        |asked: &Capabilities| -> Grants { asked.iter().filter(|capability| previous.is_some_and(|entry| entry.approves(capability))).collect() };
+    let (asked, are_defaults_approved) = match &mut artifact {
+        Artifact::Component(VerifiedComponent { locked, .. }) => {
+            wanted.allowed.check_wildcards(&locked.needs).map_err(|error| Error::Allow { package: wanted.package.to_string(), error })?;
+            let asked = locked.needs.union(&wanted.allowed);
+            locked.approved = still_approved(&asked);
+            // These are asked for by the operator's environment, which differs between machines.
+            if let Some(previous) = previous {
+                locked.approved.proxies.clone_from(&previous.approved().proxies);
+                locked.approved.clusters.clone_from(&previous.approved().clusters);
+            }
+            if locked.source == Origin::Bundled {
+                locked.approved = locked.approved.union(&locked.needs);
+            }
+            (asked, true)
+        }
+        Artifact::Binary(binary) => {
+            binary.locked.approved = still_approved(&wanted.allowed);
+            (wanted.allowed.clone(), previous.is_some())
+        }
+    };
+    Ok(ResolvedProvider { artifact, asked, are_defaults_approved, notes })
+}

@@ -1,0 +1,181 @@
+//! Installing a binary, and recording its hashes for each platform.
+//!
+//! The hashes of a locked version change only on request: `--platform` adds some, and `--upgrade` may replace them.
+
+mod verify;
+
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use pravo_model::capability::Grants;
+use semver::Version;
+
+use self::verify::VerifiedPackage;
+use super::version::Preference;
+use super::{Context, Installer, VerifiedComponent};
+use crate::binary::config::{TERRAFORM_LOCK, TerraformLock};
+use crate::binary::installed::{Contents, Receipt};
+use crate::binary::names::Names;
+use crate::binary::store::{Release, Unpacked};
+use crate::binary::{Binary, LockedBinary, PackageHash, Platform, ProviderAddress, TerraformSetup};
+use crate::requirement::Wanted;
+use crate::source::{Archive, BinaryOffer, Payload, Search};
+use crate::{Artifact, Entry, Error};
+
+pub(crate) struct BinaryInstaller<'i> {
+    context: &'i Context,
+    wanted: &'i Wanted,
+    terraform: &'i TerraformSetup,
+    progress: &'i dyn Fn(&str),
+    names: Names,
+    /// The entry in the lock file or in a development override's receipt, unless the address has changed since.
+    previous: Option<LockedBinary>,
+    /// `.terraform.lock.hcl`, which is read only if a version has to be chosen.
+    inherited: OnceCell<TerraformLock>,
+}
+
+impl<'i> BinaryInstaller<'i> {
+    pub fn new(context: &'i Context, wanted: &'i Wanted, terraform: &'i TerraformSetup, progress: &'i dyn Fn(&str)) -> Result<Self, Error> {
+        let locked = context.lock.binary(&wanted.package);
+        let names = Names::of(wanted, locked, &terraform.default_host)?;
+        let receipt = terraform.config.override_of(&names.address).and_then(|_| Receipt::read(&context.inventory.root, &wanted.package));
+        let previous = receipt.as_ref().and_then(Receipt::overridden).or(locked).filter(|locked| locked.source == names.address).cloned();
+        Ok(Self { context, wanted, terraform, progress, names, previous, inherited: OnceCell::new() })
+    }
+
+    /// An entry without hashes. Of the previous approvals it has only the input files.
+    fn new_entry(&self, version: Version) -> LockedBinary {
+        LockedBinary {
+            package: self.wanted.package.clone(),
+            source: self.names.address.clone(),
+            version,
+            hashes: BTreeMap::new(),
+            approved: Grants::default(),
+            inputs: self.previous.as_ref().map(|previous| previous.inputs.clone()).unwrap_or_default(),
+        }
+    }
+
+    fn artifact(&self, locked: LockedBinary, directory: PathBuf, hash: Option<PackageHash>) -> Result<Artifact<VerifiedComponent>, Error> {
+        let directory = std::path::absolute(&directory).unwrap_or(directory);
+        let binary = Binary { locked, directory, hash, root: self.context.inventory.root.clone(), store: self.terraform.store.clone() };
+        binary.find_executable().map_err(|error| error.of(&self.wanted.package))?;
+        Ok(Artifact::Binary(binary))
+    }
+
+    /// Returns the package for this platform, and the address that it was found under. Unless it is pinned, its hashes are added to `entry`.
+    fn package(
+        &self,
+        search: &Search<'_, BinaryOffer>,
+        entry: &mut LockedBinary,
+        is_pinned: bool,
+        notes: &mut Vec<String>,
+    ) -> Result<(ProviderAddress, Unpacked), Error> {
+        let platform = Platform::current();
+        let locked = entry.hashes_of(&platform);
+        let cached = |address| self.terraform.store.find(&Release { address, version: &entry.version, platform: &platform }, &locked);
+        if let Some(package) = self.installed(entry).or_else(|| self.names.all().find_map(cached)) {
+            notes.push(format!("from {}", package.directory.display()));
+            return Ok((self.names.address.clone(), package));
+        }
+        let may_pin = !is_pinned || self.context.options.platforms.contains(&platform);
+        let expected = verify::Request { version: &entry.version, platform: &platform, locked: &locked, may_pin, inherited: self.inherited.get() };
+        let VerifiedPackage { offer, package, hashes } = self.fetch_first(search, &self.names, &expected)?;
+        notes.push(match (&offer.payload, &offer.signer) {
+            (payload, Some(key)) => format!("from {payload}, signed by key {key}"),
+            (payload @ Payload::Archive(Archive::Remote(_)), None) => format!("from {payload}, not signed"),
+            (payload, None) => format!("from {payload}"),
+        });
+        if !is_pinned {
+            entry.hashes = offer.hashes;
+            entry.hashes.insert(platform, hashes);
+        }
+        Ok((offer.address, package))
+    }
+
+    /// The package that the root has used so far, if it is still the locked one.
+    fn installed(&self, entry: &LockedBinary) -> Option<Unpacked> {
+        let root = &self.context.inventory.root;
+        let Receipt { directory, contents: Contents::Release(hash) } = Receipt::read(root, &entry.package)? else { return None };
+        let store = &self.terraform.store;
+        Some(Unpacked { directory: root.join(directory), hash }).filter(|package| store.is_pinned(entry, hash) && store.is_intact(package))
+    }
+
+    /// Ensures that a platform has an `h1:` hash, which a package from any source can be checked against.
+    fn add_platform(&self, names: &Names, entry: &mut LockedBinary, platform: &Platform) -> Result<(), Error> {
+        let locked = entry.hashes.entry(platform.clone()).or_default();
+        if locked.iter().all(PackageHash::is_archive) {
+            let search = self.context.catalog.binaries(&self.wanted.package, names, self.terraform)?;
+            // Terraform's lock file does not say which platforms its hashes are for, and often covers only one.
+            let expected = verify::Request { version: &entry.version, platform, locked, may_pin: true, inherited: None };
+            let VerifiedPackage { hashes, .. } = self.fetch_first(&search, names, &expected)?;
+            locked.extend(hashes);
+        }
+        Ok(())
+    }
+}
+
+impl Installer for BinaryInstaller<'_> {
+    type Offer = BinaryOffer;
+
+    const PREFERENCE: Preference = Preference::Release;
+
+    fn previous(&self) -> Option<Entry> {
+        self.previous.clone().map(Entry::Binary)
+    }
+
+    fn locked_version(&self) -> Option<&Version> {
+        self.previous.as_ref().map(|previous| &previous.version)
+    }
+
+    fn inherited_version(&self, notes: &mut Vec<String>) -> Option<Version> {
+        let unusable = |reason: &String| notes.push(format!("the versions and hashes of {TERRAFORM_LOCK} were not used: {reason}"));
+        let inherited = self.inherited.get_or_init(|| TerraformLock::read(&self.context.inventory.root).inspect_err(unusable).unwrap_or_default());
+        inherited.version(&self.names.address, &self.terraform.default_host).cloned()
+    }
+
+    fn development_override(&self, notes: &mut Vec<String>) -> Result<Option<Artifact<VerifiedComponent>>, Error> {
+        let Some(directory) = self.terraform.config.override_of(&self.names.address) else { return Ok(None) };
+        notes.push(format!("from {} by dev_overrides: neither verified nor locked", directory.display()));
+        self.artifact(self.new_entry(Version::new(0, 0, 0)), directory.clone(), None).map(Some)
+    }
+
+    fn search(&self, _: bool) -> Result<Search<'_, BinaryOffer>, Error> {
+        self.context.catalog.binaries(&self.wanted.package, &self.names, self.terraform)
+    }
+
+    fn not_found(&self, search: &Search<'_, BinaryOffer>) -> Error {
+        Error::NotFound { package: self.wanted.package.clone(), address: Box::new(self.names.address.clone()), searched: search.to_string() }
+    }
+
+    fn install(
+        &self,
+        search: &Search<'_, BinaryOffer>,
+        version: &Version,
+        is_pinned: bool,
+        notes: &mut Vec<String>,
+    ) -> Result<Artifact<VerifiedComponent>, Error> {
+        let (mut entry, previous) = (self.new_entry(version.clone()), self.previous.as_ref());
+        if let Some(pinned) = previous.filter(|_| is_pinned) {
+            entry.hashes.clone_from(&pinned.hashes);
+        }
+        let (address, package) = self.package(search, &mut entry, is_pinned, notes)?;
+        notes.extend(self.inherited.get().and_then(|inherited| inherited.comparison(&address, version)));
+        // A new entry records the address that the package was found under, because the two public registries build some providers separately.
+        if previous.is_none() {
+            entry.source = address;
+        }
+        // An upgrade that finds the locked package again changes nothing.
+        if let Some(same) =
+            previous.filter(|previous| !is_pinned && previous.version == *version && self.terraform.store.is_pinned(previous, package.hash))
+        {
+            entry.hashes.clone_from(&same.hashes);
+        }
+        let names = Names::of(self.wanted, Some(&entry), &self.terraform.default_host)?;
+        self.context.options.platforms.iter().try_for_each(|platform| self.add_platform(&names, &mut entry, platform))?;
+        for platform in previous.iter().flat_map(|previous| previous.hashes.keys()).filter(|platform| !entry.hashes.contains_key(platform)) {
+            notes.push(format!("no longer locked for {platform}: --platform {platform} adds it"));
+        }
+        self.artifact(entry, package.directory, Some(package.hash))
+    }
+}

@@ -1,0 +1,196 @@
+//! What `pravo init` decides: each provider's kind, version, artifact and approvals.
+//!
+//! Every provider goes through [`resolve_one`]. An [`Installer`] adds what depends on the kind: a component has one hash and a manifest,
+//! whereas a binary has hashes for each platform and is unpacked into a shared cache.
+//!
+//! What the lock file pins is never replaced, except by an upgrade.
+
+mod approval;
+mod binary;
+mod component;
+mod resolution;
+#[cfg(test)]
+mod tests;
+mod version;
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
+use semver::Version;
+
+pub(crate) use self::binary::BinaryInstaller;
+pub(crate) use self::component::ComponentInstaller;
+pub use self::resolution::{Resolution, ResolvedProvider, VerifiedComponent};
+use self::version::Preference;
+use crate::binary::{Platform, TerraformSetup};
+use crate::requirement::{Wanted, wanted};
+use crate::source::{Catalog, ConfiguredCatalog, Search};
+use crate::{Artifact, Entry, Error, Inventory, Kind, LockFile, Package, Requirement};
+
+/// The options of `pravo init`.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct ResolveOptions {
+    /// Directories that are searched first, in order, for components and binaries.
+    pub provider_dirs: Vec<PathBuf>,
+    /// Ignore the locked versions, and choose the newest ones that satisfy the constraints.
+    pub upgrade: bool,
+    /// Platforms whose hashes are to be added to the lock file.
+    pub platforms: Vec<Platform>,
+    /// The registry for import paths without a host, instead of OpenTofu's.
+    pub default_registry: Option<String>,
+    /// Binaries that their developer is running. They are not installed, and their entries in the lock file are kept.
+    pub reattached: BTreeSet<Package>,
+}
+
+/// Finds and verifies the providers of a root. It writes only to the shared cache of binaries, and runs nothing.
+pub struct Resolver {
+    context: Context,
+    /// Components first, and then sorted by package.
+    wanted: Vec<(Kind, Wanted)>,
+}
+
+/// What all providers are resolved against.
+pub(crate) struct Context {
+    pub inventory: Inventory,
+    pub options: ResolveOptions,
+    pub lock: LockFile,
+    pub catalog: Box<dyn Catalog + Send>,
+}
+
+impl Resolver {
+    /// Parses the requirements and decides the kind of each provider, without using the network.
+    ///
+    /// # Errors
+    /// If a requirement is invalid or a provider directory cannot be read.
+    pub fn new(inventory: Inventory, options: ResolveOptions, requirements: &[Requirement], lock: LockFile) -> Result<Self, Error> {
+        Self::with_context(Context::new(inventory, options, lock), requirements)
+    }
+
+    fn with_context(context: Context, requirements: &[Requirement]) -> Result<Self, Error> {
+        let is_needed = |requirement: &&Requirement| !requirement.package.parse().is_ok_and(|package| context.is_reattached(&package));
+        let with_kind = |wanted| Ok((context.kind(&wanted)?, wanted));
+        let mut wanted = wanted(requirements.iter().filter(is_needed))?.into_iter().map(with_kind).collect::<Result<Vec<_>, Error>>()?;
+        wanted.sort_by_key(|(kind, _)| *kind);
+        Ok(Self { context, wanted })
+    }
+
+    /// The packages that will be installed as binaries. A caller that does not allow binaries can stop before any registry is contacted.
+    pub fn binaries(&self) -> impl Iterator<Item = &Package> {
+        self.wanted.iter().filter(|(kind, _)| *kind == Kind::Binary).map(|(_, wanted)| &wanted.package)
+    }
+
+    /// Resolves every provider, and calls `progress` before each download. This blocks, so it must not run on a thread of an async runtime.
+    ///
+    /// # Errors
+    /// If a provider cannot be found or verified, or does not match the lock file.
+    pub fn resolve(self, progress: &dyn Fn(&str)) -> Result<Resolution, Error> {
+        let context = &self.context;
+        let mut providers = Vec::new();
+        // Read on first use, so that a root without binaries does not depend on Terraform's configuration.
+        let mut terraform = None;
+        for (kind, wanted) in &self.wanted {
+            providers.push(match kind {
+                Kind::Component => resolve_one(context, wanted, &ComponentInstaller::new(context, wanted))?,
+                Kind::Binary => {
+                    let terraform = match &mut terraform {
+                        Some(terraform) => terraform,
+                        unread => unread.insert(TerraformSetup::read(&context.inventory, context.options.default_registry.as_deref())?),
+                    };
+                    resolve_one(context, wanted, &BinaryInstaller::new(context, wanted, terraform, progress)?)?
+                }
+            });
+        }
+        let is_overridden = |package: &Package| providers.iter().any(|one| one.package() == package && one.entry().is_none());
+        let kept = context.lock.binaries().filter(|locked| is_overridden(&locked.package) || context.is_reattached(&locked.package));
+        let kept = kept.cloned().map(Entry::Binary).collect();
+        Ok(Resolution { providers, kept, previous: self.context.lock })
+    }
+}
+
+impl Context {
+    pub fn new(inventory: Inventory, options: ResolveOptions, lock: LockFile) -> Self {
+        let catalog = Box::new(ConfiguredCatalog { inventory: inventory.clone(), provider_dirs: options.provider_dirs.clone() });
+        Self { inventory, options, lock, catalog }
+    }
+
+    /// `$source` decides the kind. Without it, a package keeps the kind that it is locked as, except that an upgrade replaces a binary with
+    /// a component if there is one. A new package is a component if there is one.
+    pub fn kind(&self, wanted: &Wanted) -> Result<Kind, Error> {
+        if wanted.address.is_some() {
+            return Ok(Kind::Binary);
+        }
+        let has_component = self.catalog.has_component(&wanted.package)?;
+        Ok(match self.lock.entry(&wanted.package).map(Entry::kind) {
+            _ if wanted.origin.is_some() => Kind::Component,
+            Some(locked) if locked == Kind::Component || !self.options.upgrade => locked,
+            _ if has_component => Kind::Component,
+            _ => Kind::Binary,
+        })
+    }
+
+    fn is_reattached(&self, package: &Package) -> bool {
+        self.options.reattached.contains(package) && self.lock.component(package).is_none()
+    }
+}
+
+/// The steps of resolving one provider that depend on its kind.
+pub(crate) trait Installer {
+    /// What the sources of this kind return.
+    type Offer;
+
+    /// How versions of this kind are ranked.
+    const PREFERENCE: Preference;
+
+    /// The entry whose approvals carry over.
+    fn previous(&self) -> Option<Entry>;
+
+    /// The locked version, unless `$source` has changed since.
+    fn locked_version(&self) -> Option<&Version>;
+
+    /// The version in `.terraform.lock.hcl`, which is used until `pravo.lock` has one.
+    fn inherited_version(&self, _notes: &mut Vec<String>) -> Option<Version> {
+        None
+    }
+
+    /// A developer's own build that takes the provider's place.
+    fn development_override(&self, _notes: &mut Vec<String>) -> Result<Option<Artifact<VerifiedComponent>>, Error> {
+        Ok(None)
+    }
+
+    /// The sources to ask. `is_pinned` is true if the locked version is being kept.
+    fn search(&self, is_pinned: bool) -> Result<Search<'_, Self::Offer>, Error>;
+
+    /// The error if no source has any version.
+    fn not_found(&self, search: &Search<'_, Self::Offer>) -> Error;
+
+    /// Fetches a version and verifies it. If it is pinned, it must match the locked hashes.
+    fn install(
+        &self,
+        search: &Search<'_, Self::Offer>,
+        version: &Version,
+        is_pinned: bool,
+        notes: &mut Vec<String>,
+    ) -> Result<Artifact<VerifiedComponent>, Error>;
+}
+
+/// Resolves one provider of either kind.
+pub(crate) fn resolve_one(context: &Context, wanted: &Wanted, installer: &impl Installer) -> Result<ResolvedProvider, Error> {
+    let mut notes = Vec::new();
+    let artifact = match installer.development_override(&mut notes)? {
+        Some(artifact) => artifact,
+        None => {
+            let pinned = installer.locked_version().filter(|_| !context.options.upgrade);
+            let search = installer.search(pinned.is_some())?;
+            let version = match pinned {
+                Some(locked) => version::keep(wanted, locked, &search)?,
+                None => {
+                    let inherited = installer.inherited_version(&mut notes).filter(|_| !context.options.upgrade);
+                    version::choose(wanted, installer, &search, inherited, &mut notes)?
+                }
+            };
+            installer.install(&search, &version, pinned.is_some(), &mut notes)?
+        }
+    };
+    approval::carry_over(wanted, installer.previous().as_ref(), artifact, notes)
+}

@@ -1,0 +1,134 @@
+//! The result of resolving: providers that are verified, but may still need approval.
+
+use pravo_model::capability::{Capabilities, Capability};
+use pravo_model::schema::ProviderSchema;
+
+use crate::binary::Binary;
+use crate::{Artifact, Cache, Component, Entry, Error, LockFile, LockedComponent, Package};
+
+/// All providers of a root.
+#[derive(Clone, Debug)]
+pub struct Resolution {
+    /// Components first, and then sorted by package.
+    pub providers: Vec<ResolvedProvider>,
+    /// Entries that stay unchanged while a developer's own build takes their place.
+    pub(super) kept: Vec<Entry>,
+    pub(super) previous: LockFile,
+}
+
+impl Resolution {
+    /// Approves everything that the providers ask for.
+    pub fn approve(&mut self) {
+        self.providers.iter_mut().for_each(ResolvedProvider::approve);
+    }
+
+    /// The lock file for these providers. Packages that are no longer required are not in it.
+    pub fn lock(&self) -> LockFile {
+        LockFile::new(self.providers.iter().filter_map(ResolvedProvider::entry).chain(self.kept.iter().cloned())).with_pins_of(&self.previous)
+    }
+
+    /// The providers that are binaries.
+    pub fn binaries(&self) -> impl Iterator<Item = &Binary> {
+        self.providers.iter().filter_map(|provider| provider.artifact.as_binary())
+    }
+
+    /// The providers that are binaries, so that input files can be added to their entries.
+    pub fn binaries_mut(&mut self) -> impl Iterator<Item = &mut Binary> {
+        self.providers.iter_mut().filter_map(|provider| if let Artifact::Binary(binary) = &mut provider.artifact { Some(binary) } else { None })
+    }
+}
+
+/// One provider.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct ResolvedProvider {
+    /// Its code, with its new entry for the lock file.
+    pub artifact: Artifact<VerifiedComponent>,
+    /// What its manifest needs, and what its instances ask for in `$allow`.
+    pub asked: Capabilities,
+    /// Whether the grants that every binary has were approved for this one. A component has none, so for it this is true.
+    pub are_defaults_approved: bool,
+    /// What the user should know about how it was found.
+    pub notes: Vec<String>,
+}
+
+/// A component that matches its manifest and, if it was pinned, the lock file.
+#[derive(Clone, Debug)]
+pub struct VerifiedComponent {
+    /// Its entry for the lock file.
+    pub locked: LockedComponent,
+    /// Its bytes.
+    pub component: Component,
+    /// Where it was found, for messages.
+    pub from: String,
+    pub(super) cache: Cache,
+}
+
+impl ResolvedProvider {
+    /// Its package.
+    pub fn package(&self) -> &Package {
+        match &self.artifact {
+            Artifact::Component(verified) => &verified.locked.package,
+            Artifact::Binary(binary) => &binary.locked.package,
+        }
+    }
+
+    /// Its entry for the lock file. A development override has none.
+    pub fn entry(&self) -> Option<Entry> {
+        match &self.artifact {
+            Artifact::Component(verified) => Some(Entry::Component(verified.locked.clone())),
+            Artifact::Binary(binary) => (!binary.is_override()).then(|| Entry::Binary(binary.locked.clone())),
+        }
+    }
+
+    /// Whether a capability is approved.
+    pub fn approves(&self, capability: &Capability) -> bool {
+        match &self.artifact {
+            Artifact::Component(verified) => verified.locked.approved.covers(capability),
+            Artifact::Binary(binary) => binary.locked.approves(capability),
+        }
+    }
+
+    /// The part of [`asked`](Self::asked) that is not approved.
+    pub fn unapproved(&self) -> Capabilities {
+        match &self.artifact {
+            Artifact::Component(verified) => self.asked.beyond(&verified.locked.approved),
+            Artifact::Binary(binary) => binary.locked.unapproved(&self.asked),
+        }
+    }
+
+    /// Approves everything that it asks for.
+    pub fn approve(&mut self) {
+        self.are_defaults_approved = true;
+        match &mut self.artifact {
+            Artifact::Component(VerifiedComponent { locked, .. }) => locked.approved = locked.approved.union(&self.asked),
+            Artifact::Binary(binary) => binary.locked.approved = self.asked.clone(),
+        }
+    }
+
+    /// Whether the root's cache has an intact copy of its schema.
+    pub fn has_schema(&self) -> bool {
+        match &self.artifact {
+            Artifact::Component(verified) => verified.cache.schema(verified.locked.hash).is_some(),
+            Artifact::Binary(binary) => binary.schema().is_some(),
+        }
+    }
+
+    /// Adds it to the root's cache, where other commands load it from. `schema` is needed unless it [has one](Self::has_schema).
+    ///
+    /// # Errors
+    /// If it asks for something that is not approved, or the cache cannot be written.
+    pub fn store(&self, schema: Option<ProviderSchema>) -> Result<(), Error> {
+        Error::require_approval(self.package(), self.unapproved())?;
+        match &self.artifact {
+            Artifact::Component(VerifiedComponent { locked, component, cache, .. }) => {
+                cache.store_component(locked.hash, component.bytes())?;
+                schema.map_or(Ok(()), |schema| cache.store_schema(locked.hash, &schema))
+            }
+            Artifact::Binary(binary) => {
+                schema.map_or(Ok(()), |schema| binary.store_schema(schema))?;
+                binary.register()
+            }
+        }
+    }
+}

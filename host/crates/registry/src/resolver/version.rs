@@ -1,0 +1,86 @@
+//! Which version of a provider is used.
+
+use std::cmp::Ordering;
+use std::collections::BTreeSet;
+
+use semver::Version;
+
+use super::Installer;
+use crate::binary::config::TERRAFORM_LOCK;
+use crate::error::listed;
+use crate::requirement::Wanted;
+use crate::source::Search;
+use crate::{Error, lock};
+
+/// The maximum number of versions in a message.
+const MAX_LISTED: usize = 12;
+
+/// How the versions that satisfy the constraints are ranked.
+#[derive(Clone, Copy)]
+pub(crate) enum Preference {
+    /// The highest version wins. Without a constraint, that may be a pre-release.
+    Highest,
+    /// As in Terraform: a pre-release is used only if a constraint names it, and `1.2.3` is preferred to `1.2.3+local`.
+    Release,
+}
+
+impl Preference {
+    fn admits(self, version: &Version, wanted: &Wanted) -> bool {
+        wanted.fits(version) && (matches!(self, Self::Highest) || version.pre.is_empty() || wanted.has_constraints())
+    }
+
+    fn compare(self, one: &Version, other: &Version) -> Ordering {
+        match self {
+            Self::Highest => one.cmp(other),
+            Self::Release => one.cmp_precedence(other).then(one.build.is_empty().cmp(&other.build.is_empty())),
+        }
+    }
+}
+
+/// Keeps the locked version, which must still satisfy the constraints. A single artifact may have another version by now, so it is checked
+/// once it has been fetched.
+pub(super) fn keep<Offer>(wanted: &Wanted, locked: &Version, search: &Search<'_, Offer>) -> Result<Version, Error> {
+    if wanted.fits(locked) || search.is_single() { Ok(locked.clone()) } else { Err(wanted.no_version(lock::FILE, &locked.to_string())) }
+}
+
+/// Chooses the inherited version if it is available and satisfies the constraints, and otherwise the best version that does.
+pub(super) fn choose<I: Installer>(
+    wanted: &Wanted,
+    installer: &I,
+    search: &Search<'_, I::Offer>,
+    inherited: Option<Version>,
+    notes: &mut Vec<String>,
+) -> Result<Version, Error> {
+    let inherited = inherited.filter(|version| wanted.fits(version));
+    let admits = |version: &Version| I::PREFERENCE.admits(version, wanted);
+    let versions = search.versions(|version| inherited.as_ref().map_or_else(|| admits(version), |inherited| inherited == version))?;
+    notes.extend(versions.warnings);
+    let available = versions.available;
+    if available.is_empty() {
+        return Err(installer.not_found(search));
+    }
+    match inherited {
+        Some(version) if available.contains(&version) => {
+            notes.push(format!("the version was taken from {TERRAFORM_LOCK}"));
+            return Ok(version);
+        }
+        Some(version) => notes.push(format!("{TERRAFORM_LOCK} has version {version}, which is not in {search}")),
+        None => {}
+    }
+    let best = available.iter().filter(|version| admits(version)).max_by(|one, other| I::PREFERENCE.compare(one, other));
+    best.cloned().ok_or_else(|| {
+        let constraints = if wanted.has_constraints() { wanted.constraints() } else { "the rule that $version must name a pre-release".to_owned() };
+        Error::Version {
+            package: wanted.package.clone(),
+            constraints: constraints.into(),
+            from: listed(&search.places).into(),
+            found: newest(&available).into(),
+        }
+    })
+}
+
+/// Lists the newest versions for a message.
+pub(super) fn newest(versions: &BTreeSet<Version>) -> String {
+    let older = versions.len().saturating_sub(MAX_LISTED);
+    format!("{}{}", if older > 0 { "…, " } else { "" }, listed(versions.iter().skip(older)))
+}

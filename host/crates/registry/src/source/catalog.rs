@@ -1,0 +1,83 @@
+//! Which sources are asked for a provider, and in which order.
+
+use std::path::PathBuf;
+
+use super::directory::ProviderDirectories;
+use super::{BinaryOffer, ComponentOffer, Origin, Place, Search};
+use crate::binary::config::{Location, implied_mirrors};
+use crate::binary::names::Names;
+use crate::binary::{ProviderAddress, TerraformSetup};
+use crate::{Error, Inventory, Package, bundled};
+
+/// Supplies the sources of each provider. The resolver knows sources only through this trait.
+pub(crate) trait Catalog {
+    /// Whether a package without a `$source` is available as a component.
+    fn has_component(&self, package: &Package) -> Result<bool, Error>;
+
+    /// The sources of a component. `origin` is the one that `$source` or the lock file names.
+    fn components<'s>(&'s self, package: &'s Package, origin: Option<&'s Origin>) -> Result<Search<'s, ComponentOffer>, Error>;
+
+    /// The sources of a binary.
+    fn binaries<'s>(&'s self, package: &'s Package, names: &'s Names, terraform: &'s TerraformSetup) -> Result<Search<'s, BinaryOffer>, Error>;
+}
+
+/// The sources that the user's options and configuration files select.
+pub(crate) struct ConfiguredCatalog {
+    pub inventory: Inventory,
+    pub provider_dirs: Vec<PathBuf>,
+}
+
+impl Catalog for ConfiguredCatalog {
+    fn has_component(&self, package: &Package) -> Result<bool, Error> {
+        Ok(bundled::get(package).is_some() || ProviderDirectories::new(package, self).has_provider()?)
+    }
+
+    /// Unless a source is named, the provider directories take precedence over the bundle.
+    fn components<'s>(&'s self, package: &'s Package, origin: Option<&'s Origin>) -> Result<Search<'s, ComponentOffer>, Error> {
+        let origin = match origin {
+            Some(origin) => origin,
+            None if ProviderDirectories::new(package, self).has_provider()? => &Origin::Directory,
+            None => &Origin::Bundled,
+        };
+        Ok(Search::of(package, origin.open(package, self)))
+    }
+
+    /// The provider directories come first. They are followed by the configured installation methods or, if there are none, by the implied
+    /// mirrors and the registry. The search ends at a provider directory or an implied mirror that has the provider, so that a public
+    /// provider of the same name cannot take its place.
+    fn binaries<'s>(&'s self, package: &'s Package, names: &'s Names, terraform: &'s TerraformSetup) -> Result<Search<'s, BinaryOffer>, Error> {
+        let (config, all) = (&terraform.config, names.all().collect::<Vec<_>>());
+        let open = |location: &Location, addresses: &[&'s ProviderAddress]| {
+            Place(addresses.iter().map(|address| super::terraform::open(location.clone(), address, config, &terraform.http)).collect())
+        };
+        let mirrors = |directories: Vec<PathBuf>| directories.into_iter().map(|directory| open(&Location::FilesystemMirror(directory), &all));
+        let mut search = Search { package, places: mirrors(self.provider_dirs.clone()).collect(), remark: None };
+        if search.has_provider()? {
+            return Ok(search);
+        }
+        if let Some((file, methods)) = &config.installation {
+            let default_host = &terraform.default_host;
+            let exclusion = config.overruled_exclusion(&all, default_host);
+            search.remark = Some(format!("{} allows no registry for it", exclusion.unwrap_or(file).display()));
+            for method in methods {
+                let is_direct = method.location == Location::Direct;
+                let own = Some(&names.address).filter(|_| method.serves(&all, default_host) && !(is_direct && exclusion.is_some()));
+                let alias = names.alias.as_ref().filter(|alias| !is_direct && method.serves(&[alias], default_host));
+                let addresses: Vec<_> = own.into_iter().chain(alias).collect();
+                if !addresses.is_empty() {
+                    search.remark.take_if(|_| is_direct);
+                    search.places.push(open(&method.location, &addresses));
+                }
+            }
+            return Ok(search);
+        }
+        search.places.extend(mirrors(implied_mirrors(&self.inventory.environment, &self.inventory.root)));
+        // The missing file may be the one that keeps this machine away from public registries.
+        if let Some((variable, file)) = &config.missing {
+            search.remark = Some(format!("no registry was asked because {variable} names {}, which does not exist", file.display()));
+        } else if !search.has_provider()? {
+            search.places.push(open(&Location::Direct, &[&names.address]));
+        }
+        Ok(search)
+    }
+}

@@ -1,0 +1,101 @@
+//! Asking several sources for one provider.
+
+use std::fmt;
+
+use semver::Version;
+
+use super::{Source, Versions};
+use crate::binary::Platform;
+use crate::error::listed;
+use crate::{Error, Package};
+
+/// The places that may have one provider, in the order in which they are asked.
+pub(crate) struct Search<'s, Offer> {
+    pub package: &'s Package,
+    pub places: Vec<Place<'s, Offer>>,
+    /// Why no registry is among the places.
+    pub remark: Option<String>,
+}
+
+/// One place, with a source for each name under which it may have the provider.
+///
+/// Some mirrors refuse requests for a host that they do not have, so an error from one source counts only if the others have nothing.
+pub(crate) struct Place<'s, Offer>(pub Vec<Box<dyn Source<Offer> + 's>>);
+
+impl<'s, Offer> Search<'s, Offer> {
+    /// A search of one source.
+    pub fn of(package: &'s Package, source: Box<dyn Source<Offer> + 's>) -> Self {
+        Self { package, places: vec![Place(vec![source])], remark: None }
+    }
+
+    /// See [`Source::is_single`].
+    pub fn is_single(&self) -> bool {
+        matches!(&self.places[..], [Place(sources)] if sources.iter().all(|source| source.is_single()))
+    }
+
+    pub fn has_provider(&self) -> Result<bool, Error> {
+        self.places.iter().try_fold(false, |found, place| Ok(found || !place.versions(self.package, |_| true)?.available.is_empty()))
+    }
+
+    /// The versions in all places. A place is asked under a further name only if it has no version yet that `is_enough` accepts.
+    pub fn versions(&self, is_enough: impl Fn(&Version) -> bool) -> Result<Versions, Error> {
+        let mut all = Versions::default();
+        for place in &self.places {
+            let versions = place.versions(self.package, &is_enough)?;
+            all.available.extend(versions.available);
+            all.warnings.extend(versions.warnings.iter().map(|warning| format!("{place} warns: {warning}")));
+        }
+        all.warnings.dedup();
+        Ok(all)
+    }
+
+    /// The offer of each place that has a version. A place is not asked until the iterator reaches it.
+    pub fn offers(&self, version: &Version, platform: &Platform) -> impl Iterator<Item = Result<Offer, Error>> {
+        self.places.iter().filter_map(|place| place.fetch(self.package, version, platform).transpose())
+    }
+}
+
+/// Names the places, and says why there are no others.
+impl<Offer> fmt::Display for Search<'_, Offer> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&if self.places.is_empty() { "any provider directory".to_owned() } else { listed(&self.places) })?;
+        self.remark.iter().try_for_each(|remark| write!(f, "; {remark}"))
+    }
+}
+
+impl<Offer> Place<'_, Offer> {
+    fn versions(&self, package: &Package, is_enough: impl Fn(&Version) -> bool) -> Result<Versions, Error> {
+        let (mut all, mut failure) = (Versions::default(), None);
+        for source in &self.0 {
+            match source.versions() {
+                Ok(versions) => {
+                    all.available.extend(versions.available);
+                    all.warnings.extend(versions.warnings);
+                }
+                Err(error) => failure = failure.or(Some(error)),
+            }
+            if all.available.iter().any(&is_enough) {
+                break;
+            }
+        }
+        failure.filter(|_| all.available.is_empty()).map_or(Ok(all), |error| Err(error.of(package)))
+    }
+
+    fn fetch(&self, package: &Package, version: &Version, platform: &Platform) -> Result<Option<Offer>, Error> {
+        let mut failure = None;
+        for source in &self.0 {
+            match source.fetch(version, platform) {
+                Ok(Some(offer)) => return Ok(Some(offer)),
+                Ok(None) => {}
+                Err(error) => failure = failure.or(Some(error)),
+            }
+        }
+        failure.map_or(Ok(None), |error| Err(error.of(package)))
+    }
+}
+
+impl<Offer> fmt::Display for Place<'_, Offer> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.first().map_or(Ok(()), |source| source.fmt(f))
+    }
+}

@@ -1,0 +1,129 @@
+//! A provider that is a component. It is compiled when it is first started, and may do what the lock file approves and `$allow` asks for.
+
+use std::collections::BTreeSet;
+use std::sync::{Arc, OnceLock};
+
+use pravo_model::capability::{Allow, ClusterSelector, Grants};
+use pravo_model::provider::{Provider, ProviderFailure};
+use pravo_model::schema::ProviderSchema;
+use pravo_model::{Location, Value};
+use pravo_net::credential::CredentialFiles;
+use pravo_net::kubeconfig::KubeContext;
+use pravo_registry::{Cache, Component, Origin, PinnedComponent};
+use pravo_wasm::{LoadedComponent, Protected, WasmHost};
+
+use super::{not_approved, parse_allow, schema, unavailable};
+use crate::{Error, Loader};
+
+/// The attributes that select a kubeconfig's context and its default namespace. Only the server that they lead to is part of the location.
+const CLUSTER_SETTINGS: [&str; 3] = ["kubeconfig", "context", "namespace"];
+
+/// What all components of a root share.
+pub(super) struct Sandbox {
+    pub(super) loader: Loader,
+    pub(super) host: WasmHost,
+    /// What is approved for any component, by the lock file or, in a pull request, by the target branch.
+    pub(super) approvals: Vec<Grants>,
+}
+
+impl Sandbox {
+    /// The files that are named by the credential commands of any provider. They run outside the sandbox.
+    fn credential_scripts(&self) -> impl Iterator<Item = Protected> {
+        let files = self.approvals.iter().map(|approved| CredentialFiles::of(approved, self.loader.directory(), self.loader.environment()));
+        files.flat_map(|files| files.scripts).map(Protected::Path)
+    }
+}
+
+pub(super) struct ComponentPackage {
+    name: String,
+    pinned: PinnedComponent,
+    sandbox: Arc<Sandbox>,
+    schema: OnceLock<Arc<ProviderSchema>>,
+    compiled: OnceLock<LoadedComponent>,
+}
+
+impl ComponentPackage {
+    pub(super) fn new(pinned: PinnedComponent, sandbox: Arc<Sandbox>) -> Self {
+        Self { name: pinned.locked.package.short(), pinned, sandbox, schema: OnceLock::new(), compiled: OnceLock::new() }
+    }
+
+    /// Waits until the component has been verified against the lock file.
+    pub(super) fn verify(&self) -> Result<(), Error> {
+        self.pinned.component().map(drop).map_err(Error::registry)
+    }
+
+    pub(super) fn schema(&self) -> Result<Arc<ProviderSchema>, ProviderFailure> {
+        if let Some(schema) = self.schema.get() {
+            return Ok(schema.clone());
+        }
+        let Sandbox { loader, host, .. } = &*self.sandbox;
+        // A pull request can commit a cache whose schema marks nothing as sensitive.
+        let schema = if loader.trust().is_reviewed() {
+            schema::of_component(&self.pinned.locked, &Cache::new(loader.directory()), host)?
+        } else {
+            schema::wait_for(self.compiled()?.provider(&self.name, &Grants::default()).schema())?
+        };
+        Ok(self.schema.get_or_init(|| schema).clone())
+    }
+
+    pub(super) fn hash(&self) -> Result<String, ProviderFailure> {
+        self.component().map(|_| self.pinned.pin().hex())
+    }
+
+    /// The approved clusters that their selectors currently lead to. They are part of fingerprints, so that a plan does not report
+    /// "no changes" from the records of another cluster after the kubeconfig has changed.
+    pub(super) fn selectors(&self) -> Vec<(String, String)> {
+        let (approved, loader) = (&self.pinned.locked.approved, &self.sandbox.loader);
+        let selectors: BTreeSet<_> = approved.clusters.iter().map(|cluster| &cluster.selector).collect();
+        let contexts = selectors
+            .into_iter()
+            .filter_map(|selector| KubeContext::load(selector, loader.directory(), loader.environment()).ok())
+            .filter(|context| context.check(approved).is_ok());
+        let selected = |context: KubeContext| {
+            let namespace = context.namespace().map(|namespace| ("namespace".to_owned(), namespace.to_owned()));
+            [(context.cluster().server.clone(), context.cluster().authority.clone())].into_iter().chain(namespace)
+        };
+        contexts.flat_map(selected).collect()
+    }
+
+    pub(super) fn location(&self, allow: &Allow, config: &Value) -> Option<Location> {
+        let (schema, locked, loader) = (self.schema().ok()?, &self.pinned.locked, &self.sandbox.loader);
+        let grants = allow.effective(&locked.needs, &locked.approved).unwrap_or_else(|_| locked.approved.clone());
+        if !locked.needs.kubeconfig {
+            return pravo_legacy::component_location(&self.name, &grants, &schema.provider, config, loader.environment());
+        }
+        let mut others = schema.provider.clone();
+        others.attributes.retain(|name, _| !CLUSTER_SETTINGS.contains(&name.as_str()));
+        let mut location = pravo_legacy::component_location(&self.name, &grants, &others, config, loader.environment()).unwrap_or_default();
+        let context = ClusterSelector::of(config).and_then(|selector| loader.select_cluster(&selector, &locked.approved).ok());
+        location.address.extend(context.map(|context| ("server".to_owned(), context.cluster().server.clone())));
+        Some(location)
+    }
+
+    /// Blocks if the component has to be compiled.
+    pub(super) fn provider(&self, allow: &str) -> Result<Arc<dyn Provider>, ProviderFailure> {
+        let (name, locked, sandbox) = (&self.name, &self.pinned.locked, &self.sandbox);
+        let grants = parse_allow(name, allow)?.effective(&locked.needs, &locked.approved).map_err(|beyond| not_approved(name, &beyond))?;
+        // A reviewed specification may create a kubeconfig with the bundled `local` provider, which opens only the files that it is told to.
+        let may_manage_credentials = locked.source == Origin::Bundled && sandbox.loader.trust().is_reviewed();
+        // For all other providers, `provider_beside` protects the scripts along with the credentials.
+        if may_manage_credentials && !grants.fs.is_empty() {
+            sandbox.host.protect(sandbox.credential_scripts());
+        }
+        let others = sandbox.approvals.iter().filter(|_| !may_manage_credentials);
+        Ok(self.compiled()?.provider_beside(name, &sandbox.loader.trust().restrict(grants), others))
+    }
+
+    fn component(&self) -> Result<&Component, ProviderFailure> {
+        self.pinned.component().map_err(|error| unavailable(error.to_string()))
+    }
+
+    fn compiled(&self) -> Result<&LoadedComponent, ProviderFailure> {
+        if let Some(compiled) = self.compiled.get() {
+            return Ok(compiled);
+        }
+        let compiled = self.sandbox.host.load(self.component()?.bytes(), &self.pinned.locked.hash.hex());
+        let compiled = compiled.map_err(|error| unavailable(format!("provider {}: {error}", self.name)))?;
+        Ok(self.compiled.get_or_init(|| compiled))
+    }
+}

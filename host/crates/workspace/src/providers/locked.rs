@@ -1,0 +1,142 @@
+//! The providers in a root's lock file, behind the engine's `Providers` trait.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use pravo_model::capability::Allow;
+use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Providers};
+use pravo_model::schema::ProviderSchema;
+use pravo_model::{Location, Path, Value};
+use pravo_registry::{Artifact, Kind, LoadedProvider, Package};
+use pravo_specification::ProviderRequirement;
+use pravo_wasm::Protected;
+
+use super::binary::BinaryPackage;
+use super::component::{ComponentPackage, Sandbox};
+use super::{inventory, reattached, requirements, unavailable, wasm_host};
+use crate::{Error, Loader};
+
+/// The providers that a root may start.
+pub(super) struct LockedProviders {
+    sandbox: Arc<Sandbox>,
+    /// By import path. A package that only the state may need can be an error, which says why it is unavailable.
+    packages: BTreeMap<String, Result<ProviderPackage, String>>,
+}
+
+enum ProviderPackage {
+    Component(Box<ComponentPackage>),
+    Binary(Box<BinaryPackage>),
+}
+
+impl LockedProviders {
+    /// Looks up the requirements in the lock file and the cache. A component is verified before its hash is returned or it is started.
+    pub(super) fn load(loader: &Loader, found: &[ProviderRequirement]) -> Result<Self, Error> {
+        let mut requirements = requirements(found);
+        // Their developer runs these, so they are not installed.
+        let running = reattached(loader, requirements.iter().filter_map(|requirement| requirement.package.parse().ok()));
+        requirements.retain(|requirement| !requirement.package.parse().is_ok_and(|package: Package| running.contains(&package)));
+        let loaded = inventory(loader)?.load(&requirements)?;
+        let binaries = loaded.iter().filter(|provider| provider.kind == Kind::Binary).map(|provider| &provider.package);
+        binaries.chain(&running).try_for_each(|package| loader.trust().allow_binary(&package.to_string()))?;
+
+        let host = wasm_host(loader)?;
+        let components = loaded.iter().filter_map(|provider| provider.artifact.as_ref().ok()?.as_component());
+        let approvals = components.map(|pinned| pinned.locked.approved.clone()).chain(loader.target_approvals()?).collect();
+        let sandbox = Arc::new(Sandbox { loader: loader.clone(), host, approvals });
+        let binary = |package: &Package, installed| ProviderPackage::Binary(Box::new(BinaryPackage::new(package, installed, loader)));
+        let mut packages = BTreeMap::new();
+        for LoadedProvider { package, artifact, .. } in loaded {
+            let provider = artifact.map_err(|error| error.to_string()).map(|artifact| match artifact {
+                Artifact::Component(pinned) => ProviderPackage::Component(Box::new(ComponentPackage::new(pinned, sandbox.clone()))),
+                Artifact::Binary(installed) => binary(&package, Some(installed)),
+            });
+            packages.insert(package.to_string(), provider);
+        }
+        packages.extend(running.iter().map(|package| (package.to_string(), Ok(binary(package, None)))));
+        Ok(Self { sandbox, packages })
+    }
+
+    /// Prevents components from changing these files.
+    pub(super) fn protect(&self, files: impl IntoIterator<Item = Protected>) {
+        self.sandbox.host.protect(files);
+    }
+
+    /// Waits until the required components have been verified. A binary is verified only when it is about to run.
+    pub(super) fn verify(&self, required: &[ProviderRequirement]) -> Result<(), Error> {
+        required.iter().try_for_each(|requirement| match self.packages.get(&requirement.package) {
+            Some(Ok(ProviderPackage::Component(component))) => component.verify(),
+            _ => Ok(()),
+        })
+    }
+
+    fn package(&self, package: &str) -> Result<&ProviderPackage, ProviderFailure> {
+        match self.packages.get(package) {
+            Some(Ok(found)) => Ok(found),
+            Some(Err(why)) => Err(unavailable(format!("the state has records of {package}: {why}"))),
+            None => Err(unavailable(format!("provider {package}: it is not in pravo.lock: import it in the specification and run pravo init"))),
+        }
+    }
+}
+
+#[async_trait]
+impl Providers for LockedProviders {
+    fn schema(&self, package: &str) -> Result<Arc<ProviderSchema>, ProviderFailure> {
+        match self.package(package)? {
+            ProviderPackage::Component(component) => component.schema(),
+            ProviderPackage::Binary(binary) => binary.schema(),
+        }
+    }
+
+    fn hash(&self, package: &str) -> Result<String, ProviderFailure> {
+        match self.package(package)? {
+            ProviderPackage::Component(component) => component.hash(),
+            ProviderPackage::Binary(binary) => Ok(binary.hash()),
+        }
+    }
+
+    fn selectors(&self, binding: &ProviderBinding) -> Vec<(String, String)> {
+        match self.package(&binding.package) {
+            Ok(ProviderPackage::Component(component)) => component.selectors(),
+            Ok(ProviderPackage::Binary(binary)) => binary.selectors(&binding.allow),
+            Err(_) => Vec::new(),
+        }
+    }
+
+    /// Also returns `None` if the provider is unavailable, which is reported when it is started.
+    fn location(&self, binding: &ProviderBinding, config: &Value) -> Option<Location> {
+        let allow = Allow::parse(&binding.allow).ok()?;
+        match self.package(&binding.package).ok()? {
+            ProviderPackage::Component(component) => component.location(&allow, config),
+            ProviderPackage::Binary(binary) => binary.location(&allow, config),
+        }
+    }
+
+    fn input_digest(&self, binding: &ProviderBinding, type_name: &str, config: &Value) -> Option<[u8; 32]> {
+        match self.package(&binding.package).ok()? {
+            ProviderPackage::Component(_) => None,
+            ProviderPackage::Binary(binary) => binary.input_digest(type_name, config),
+        }
+    }
+
+    fn credentials(&self, package: &str) -> Vec<Path> {
+        self.schema(package).map(|schema| pravo_legacy::credentials(&schema.provider)).unwrap_or_default()
+    }
+
+    fn credentials_in(&self, package: &str, config: &Value) -> Vec<Path> {
+        self.schema(package).map(|schema| pravo_legacy::credentials_in(&schema.provider, config)).unwrap_or_default()
+    }
+
+    fn set_project(&self, id: String) {
+        self.sandbox.host.set_project(id);
+    }
+
+    async fn start(&self, binding: &ProviderBinding) -> Result<Arc<dyn Provider>, ProviderFailure> {
+        let package = self.package(&binding.package)?;
+        // Compiling a component and hashing a binary both block, so the runtime moves its other tasks off this thread.
+        tokio::task::block_in_place(|| match package {
+            ProviderPackage::Component(component) => component.provider(&binding.allow),
+            ProviderPackage::Binary(binary) => binary.provider(&binding.allow),
+        })
+    }
+}
