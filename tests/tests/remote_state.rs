@@ -91,7 +91,7 @@ fn a_team_shares(store: &str) {
     let encrypted = format!(r#"{store}, encryption: keys: [{{command: ["echo", "a key of the team"]}}]"#);
     use_store(&two, &encrypted);
     run(&two, "state rekey").exits(0);
-    run(&one, "plan").exits(1).says(&["is encrypted, and no key is given"]);
+    run(&one, "plan").exits(1).says(&["is encrypted, but no key is configured"]);
     let reader = checkout("");
     reader.write("roots.cue", format!("package demo\n$settings: roots: shop: {{{encrypted}}}\n$roots: shop: name: string\nname: $roots.shop.name"));
     assert_eq!(run(&reader, "output name").exits(0).stdout, run(&two, "output pet.id").stdout);
@@ -140,8 +140,8 @@ fn bad_answers_are_explained() {
         (http(403, "<Code>AccessDenied</Code>"), "access is denied: HTTP 403, AccessDenied"),
         (http(403, "<Code>RequestTimeTooSkewed</Code>"), "the clock of this machine is wrong"),
         (http(404, "<Code>NoSuchBucket</Code>"), "The bucket or the database must exist"),
-        (http(404, "<html>"), "its answer is not that of an object store"),
-        (http(200, "<html>"), "its manifest is not one of pravo's"),
+        (http(404, "<html>"), "the server did not respond like an object store"),
+        (http(200, "<html>"), "its manifest was not written by pravo"),
         (http(200, "").replace("Length: 0", "Length: 99999999999"), "manifest is larger than 512 MiB"),
         ("nonsense\r\n".to_owned(), "invalid HTTP"),
     ] {
@@ -149,7 +149,7 @@ fn bad_answers_are_explained() {
         run(&sandbox, "apply --auto-approve").exits(1).says(&["s3://infra/shop/prod", expected]);
     }
     use_store(&sandbox, &format!(r#"{}, timeout: "1s""#, s3(&answering(String::new()))));
-    run(&sandbox, "plan").exits(1).says(&["the store did not answer within 1s"]);
+    run(&sandbox, "plan").exits(1).says(&["the store did not respond within 1s"]);
     run(&sandbox, "validate").exits(0);
 }
 

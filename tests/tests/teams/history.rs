@@ -70,13 +70,13 @@ fn an_encrypted_file_is_purged_backed_up_and_restored() {
     sandbox.write("secret", LEAKED);
     sandbox.pravo("state prune --purge secret").exits(0);
     with_keys(&sandbox, &["one"]);
-    sandbox.pravo("plan -t n=1").exits(0).says(&["can still be opened with a key that its settings do not name"]);
+    sandbox.pravo("plan -t n=1").exits(0).says(&["can still be opened with a key that is not in its settings"]);
     sandbox.pravo("state rekey --decrypt").exits(0);
     assert_eq!(holders(&sandbox), ["secret"]);
 
     std::fs::remove_file(sandbox.path().join("pravo.state")).unwrap();
     sandbox.write("state.cue", "package demo\n");
-    sandbox.pravo("state restore old.backup").exits(1).says(&["old.backup is encrypted, and no key is given"]);
+    sandbox.pravo("state restore old.backup").exits(1).says(&["old.backup is encrypted, but no key is configured"]);
     with_keys(&sandbox, &["two"]);
     sandbox.pravo("state restore old.backup").exits(0);
     assert_eq!(holders(&sandbox), ["secret"]);
@@ -124,7 +124,7 @@ fn files_that_are_named_like_those_beside_a_state_are_left_alone() {
     let lock = sandbox.read("pravo.lock");
     for (state, taken) in [("pravo", "pravo.lock"), ("other", "other.calls")] {
         sandbox.write("state.cue", format!("package demo\n$settings: state: redb: path: \"{state}\"\n"));
-        sandbox.pravo("apply --auto-approve").exits(1).says(&[&format!("{taken}, which holds something else")]);
+        sandbox.pravo("apply --auto-approve").exits(1).says(&[&format!("{taken}, which contains something else")]);
     }
     assert_eq!((sandbox.read("pravo.lock"), sandbox.read("other.calls").unwrap()), (lock, "mine".to_owned()));
 }
@@ -138,7 +138,7 @@ fn a_pruned_file_of_format_3_and_a_backup_of_format_1_open() {
     restored.write("backup", include_bytes!("../../fixtures/pruned/format-1.backup"));
     restored.pravo("state restore backup").exits(0);
     for sandbox in [pruned, restored] {
-        sandbox.pravo("undo 2").exits(1).says(&["its history is known only after transaction 2"]);
+        sandbox.pravo("undo 2").exits(1).says(&["its history starts after transaction 2"]);
         assert!(last_line(sandbox.pravo("state log").exits(0)).starts_with("3  "));
         assert!(sandbox.pravo("state diff 2 3").exits(0).stdout.contains(r#""2" -> "3""#));
     }

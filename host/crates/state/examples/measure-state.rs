@@ -18,7 +18,7 @@ type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
 
 const IN_FLIGHT: usize = 10;
 
-/// The i-th of chains of ten.
+/// Record number `i`, in chains of ten.
 fn record(i: u64) -> Result<Record> {
     let address = |i: u64| format!("chains.chain_{:05}.step_{}", i / 10, i % 10).parse::<Address>();
     let head = Head {
@@ -54,7 +54,7 @@ async fn create(writer: &dyn StateWriter, i: u64) -> Result<()> {
         transaction: writer.transaction(),
     };
     writer.commit(vec![Change::Open(Box::new(intent))]).await?;
-    // Here a provider would be called.
+    // A provider would be called here.
     tokio::task::yield_now().await;
     writer.commit(vec![Change::Put(record), Change::Close(address, None)]).await?;
     Ok(())

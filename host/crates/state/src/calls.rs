@@ -1,9 +1,10 @@
-//! Which open intents a provider was called for.
+//! Tracks which open intents have led to a provider call.
 //!
-//! Intents are durable before their calls, many at once, so that after a power cut each of them may have been called. A run that was only
-//! killed leaves more: what it noted in a file beside the state, without waiting for the disk, is there until the machine starts anew.
+//! Intents are made durable in batches before their calls, so after a power failure any of them may have been called. If only the process
+//! was killed, more is known: each call is noted in a file next to the state. That file is not synced to disk, so it can be trusted only
+//! until the machine restarts.
 //!
-//! Kept true here: in doubt an intent counts as called. The notes of a run count for its own transaction, and only until the next start.
+//! If in doubt, an intent counts as called. A run's notes apply only to its own transaction, and only until the next reboot.
 
 use std::collections::HashSet;
 use std::fs::{self, File};
@@ -17,14 +18,14 @@ use serde::{Deserialize, Serialize};
 
 use crate::sidecar;
 
-/// What the file begins with.
+/// The first bytes of the file.
 const BEGINNING: &str = "{\"transaction\":";
 
 /// The first line of the file.
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
 struct Head {
     transaction: u64,
-    /// Tells one start of a machine from all others.
+    /// Uniquely identifies one boot of a machine.
     boot: String,
 }
 
@@ -32,12 +33,12 @@ struct Head {
 #[derive(Debug)]
 pub(crate) struct Calls {
     path: PathBuf,
-    /// `None` where the next run could not rely on notes: then there are none.
+    /// `None` if the next run could not trust the notes, in which case none are written.
     file: Mutex<Option<File>>,
 }
 
 impl Calls {
-    /// Begins the notes of a transaction, under the lock, in place of those of the last run.
+    /// Starts the notes of a transaction, replacing those of the previous run. The caller must hold the lock.
     pub(crate) fn begin(state: &Path, transaction: u64) -> io::Result<Self> {
         let path = path(state);
         sidecar::check_own(&path, BEGINNING)?;
@@ -48,7 +49,7 @@ impl Calls {
         Ok(Self { path, file: Mutex::new(file) })
     }
 
-    /// Notes a call that is about to be made. Where that fails, all notes go.
+    /// Notes a call that is about to be made. If that fails, the file is removed.
     pub(crate) fn note(&self, address: &Address) -> io::Result<()> {
         let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
         let Some(open) = &mut *file else { return Ok(()) };
@@ -60,9 +61,9 @@ impl Calls {
         Ok(())
     }
 
-    /// Removes the notes: what is open now was called.
+    /// Removes the notes. Any intent that is still open was called.
     pub(crate) fn end(&self) {
-        // A file that stays tells the same.
+        // If the file cannot be removed, it leads to the same conclusion.
         let _ = fs::remove_file(&self.path);
     }
 }
@@ -79,33 +80,33 @@ fn path(state: &Path) -> PathBuf {
 
 fn create(path: &Path, head: &Head) -> io::Result<File> {
     let mut file = sidecar::private().truncate(true).open(path)?;
-    // Says that the notes may still grow. Where there are no locks, `of_ended_run` gets none either.
+    // The lock signals that the notes may still grow. On a file system without locks, `of_ended_run` cannot get one either.
     let _ = file.try_lock();
     file.write_all(&line(head)?)?;
     Ok(file)
 }
 
-/// One line of JSON, which holds no other end of a line.
+/// Encodes a value as a single line of JSON.
 fn line(value: &impl Serialize) -> io::Result<Vec<u8>> {
     let mut line = serde_json::to_vec(value)?;
     line.push(b'\n');
     Ok(line)
 }
 
-/// The id of this start of the machine, where the system has one.
+/// The ID of the current boot, if the system provides one.
 fn boot() -> Option<String> {
     let id = fs::read_to_string("/proc/sys/kernel/random/boot_id").ok()?;
     Some(id.trim().to_owned()).filter(|id| !id.is_empty())
 }
 
-/// What the last run noted.
+/// The calls that the previous run noted.
 pub(crate) struct CallNotes {
     transaction: u64,
     called: HashSet<Address>,
 }
 
 impl CallNotes {
-    /// The notes beside a state; `None` where there are none that can be relied on.
+    /// Reads the notes next to a state. Returns `None` if there are none that can be trusted.
     pub(crate) fn read(state: &Path) -> Option<Self> {
         let text = fs::read_to_string(path(state)).ok()?;
         let (head, calls) = text.strip_suffix('\n')?.split_once('\n').unwrap_or((text.trim_end(), ""));
@@ -114,7 +115,7 @@ impl CallNotes {
         Some(Self { transaction: head.transaction, called })
     }
 
-    /// The same, unless their run is still alive: it may have lost its lease without knowing yet.
+    /// Like [`CallNotes::read`], but returns `None` if their run is still alive, because it may not have noticed yet that it lost its lease.
     pub(crate) fn of_ended_run(state: &Path) -> Option<Self> {
         File::open(path(state)).ok()?.try_lock_shared().ok()?;
         Self::read(state)

@@ -1,5 +1,5 @@
-//! One change, applied to the tables. Cost depends on the change and its neighbours in the graph, never on how many records there are
-//! (only a move also looks through the few open intents and instances).
+//! Applies changes to the tables. The cost depends on the change and its neighbours in the graph, never on the number of records. A move
+//! also scans the open intents and provider instances, which are few.
 
 use std::collections::HashMap;
 
@@ -25,7 +25,7 @@ impl Tables<'_> {
         self.follow(&moved)
     }
 
-    /// Applies a change. Gives a move whose followers are still to be seen to.
+    /// Applies one change. For a move, returns the addresses so that the caller can update the dependents.
     fn apply_one(&mut self, change: Change, transaction: TransactionId) -> Result<Option<(Address, Address)>, Failure> {
         match change {
             Change::Put(record) => self.put(*record, transaction)?,
@@ -67,7 +67,8 @@ impl Tables<'_> {
         Ok(())
     }
 
-    /// Gives the last entry of an address's history the body that it leaves to the record, before the record gets another.
+    /// The newest history entry of an address shares its body with the current record. This copies the body into the entry before the
+    /// record changes.
     fn settle_history(&mut self, address: &Address, transaction: TransactionId) -> Result<(), Failure> {
         let last = self.history.range((address.as_str(), 0)..=(address.as_str(), u64::MAX))?.next_back().transpose()?;
         let Some((at, whole)) = last.and_then(|(key, entry)| {
@@ -77,7 +78,7 @@ impl Tables<'_> {
         }) else {
             return Ok(());
         };
-        // What was written in the same transaction counts once.
+        // Only the last write within a transaction is kept.
         if at != transaction.0 {
             self.history.insert((address.as_str(), at), whole.as_slice())?;
         }
@@ -128,14 +129,14 @@ impl Tables<'_> {
         Ok(())
     }
 
-    /// Moves a record; whether there was one. What leads to it is seen to by `follow`.
+    /// Moves a record, and returns whether it existed. `follow` updates its dependents.
     fn relocate(&mut self, from: &Address, to: &Address, transaction: TransactionId) -> Result<bool, Failure> {
         let Some(head) = self.stored_head(from)?.filter(|_| from != to) else { return Ok(false) };
         let body = self.records.get(from.as_str())?.map(|bytes| bytes.value().to_vec()).unwrap_or_default();
         let entries = self.history_of(from)?;
         self.forget(from, &head)?;
         if let Some(replaced) = self.stored_head(to)? {
-            // No transaction is 0.
+            // No transaction has the ID 0, so the body is always copied.
             self.settle_history(to, TransactionId(0))?;
             self.forget(to, &replaced)?;
         }
@@ -147,8 +148,8 @@ impl Tables<'_> {
         Ok(true)
     }
 
-    /// Lets everything that led to records which moved lead to their new addresses. A record that many lead to is one of many that moved
-    /// together: each dependent is written once.
+    /// Updates everything that depends on the moved records. Records often move together and share dependents, so each dependent is written
+    /// only once.
     fn follow(&mut self, moves: &[(Address, Address)]) -> Result<(), Failure> {
         if moves.is_empty() {
             return Ok(());
@@ -187,7 +188,7 @@ impl Tables<'_> {
         Ok(())
     }
 
-    /// Notes where a record was before a transaction; earlier moves of it follow, like its history.
+    /// Records the address that a record had before a transaction. Its earlier moves go with it, like its history.
     fn note_move(&mut self, from: &Address, to: &Address, transaction: TransactionId) -> Result<(), Failure> {
         let mut moves = vec![(transaction.0, from.to_string())];
         for entry in self.moves.range((from.as_str(), 0)..=(from.as_str(), u64::MAX))? {
@@ -215,7 +216,7 @@ impl Tables<'_> {
         Ok(intents)
     }
 
-    /// Removes the open intents that are not to be kept.
+    /// Removes the open intents for which `keep` returns `false`.
     pub(crate) fn retain_intents(&mut self, keep: impl Fn(&Intent) -> bool) -> Result<(), Failure> {
         for (deposed, intent) in self.open_intents()?.into_iter().filter(|(_, intent)| !keep(intent)) {
             self.intents.remove((intent.address.as_str(), deposed.as_str()))?;
@@ -225,7 +226,7 @@ impl Tables<'_> {
 
     fn relocate_intents(&mut self, from: &Address, to: &Address) -> Result<(), Failure> {
         let mut intents = self.open_intents()?;
-        // What moves comes last: it replaces what was open at its new address.
+        // The moved intents come last, because they replace any that were open at the new address.
         intents.sort_by_key(|(_, intent)| intent.address == *from);
         for (deposed, old) in intents {
             let mut new = old.clone();
@@ -266,12 +267,12 @@ impl Tables<'_> {
     }
 }
 
-/// Sets of addresses after moves.
+/// Applies a list of moves to sets of addresses.
 struct Renamed<'m> {
     moves: &'m [(Address, Address)],
     /// The moves from each address, in order.
     from: HashMap<&'m Address, Vec<usize>>,
-    /// Many lead to the same junction: it is gone through once.
+    /// Many records share a junction, so each junction is processed only once.
     known: HashMap<JunctionId, Dependencies>,
 }
 

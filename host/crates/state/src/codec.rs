@@ -1,8 +1,8 @@
-//! Bytes of the state file: a few primitives, bounded by what is there.
+//! The primitives of the binary encoding.
 //!
-//! Kept true here: whatever the bytes are, decoding ends, allocates no more than a small multiple of them, and never panics.
+//! For any input, decoding terminates, allocates at most a small multiple of the input's size, and never panics.
 
-/// Bytes that are no value.
+/// The reason why bytes could not be decoded.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub(crate) struct Broken(pub(crate) &'static str);
@@ -20,7 +20,7 @@ impl Encoder {
         self.0.push(byte);
     }
 
-    /// Seven bits a byte, the lowest first.
+    /// LEB128: seven bits per byte, least significant first.
     pub(crate) fn number(&mut self, mut number: u64) {
         while number >= 0x80 {
             self.byte((number & 0x7f) as u8 | 0x80);
@@ -29,7 +29,7 @@ impl Encoder {
         self.byte(number as u8);
     }
 
-    /// Bytes of a length that the reader knows.
+    /// Writes bytes without a length prefix.
     pub(crate) fn raw(&mut self, bytes: &[u8]) {
         self.0.extend_from_slice(bytes);
     }
@@ -68,7 +68,7 @@ impl<'a> Decoder<'a> {
         Self(bytes)
     }
 
-    /// What is left.
+    /// The remaining bytes.
     pub(crate) fn rest(self) -> &'a [u8] {
         self.0
     }
@@ -78,13 +78,13 @@ impl<'a> Decoder<'a> {
         self.0.is_empty()
     }
 
-    /// Whether all was read.
+    /// Fails unless all bytes have been read.
     pub(crate) fn finish(self) -> Result<(), Broken> {
-        if self.0.is_empty() { Ok(()) } else { Err(Broken("bytes follow the value")) }
+        if self.0.is_empty() { Ok(()) } else { Err(Broken("there are extra bytes after the value")) }
     }
 
     pub(crate) fn byte(&mut self) -> Result<u8, Broken> {
-        let (byte, rest) = self.0.split_first().ok_or(Broken("the value is cut off"))?;
+        let (byte, rest) = self.0.split_first().ok_or(Broken("the value is truncated"))?;
         self.0 = rest;
         Ok(*byte)
     }
@@ -114,33 +114,33 @@ impl<'a> Decoder<'a> {
     }
 
     pub(crate) fn raw(&mut self, length: usize) -> Result<&'a [u8], Broken> {
-        let (bytes, rest) = self.0.split_at_checked(length).ok_or(Broken("the value is cut off"))?;
+        let (bytes, rest) = self.0.split_at_checked(length).ok_or(Broken("the value is truncated"))?;
         self.0 = rest;
         Ok(bytes)
     }
 
     pub(crate) fn array<const N: usize>(&mut self) -> Result<[u8; N], Broken> {
-        self.raw(N)?.try_into().map_err(|_| Broken("the value is cut off"))
+        self.raw(N)?.try_into().map_err(|_| Broken("the value is truncated"))
     }
 
     pub(crate) fn bytes(&mut self) -> Result<&'a [u8], Broken> {
         let length = self.number()?;
-        self.raw(usize::try_from(length).map_err(|_| Broken("the value is cut off"))?)
+        self.raw(usize::try_from(length).map_err(|_| Broken("the value is truncated"))?)
     }
 
     pub(crate) fn text(&mut self) -> Result<&'a str, Broken> {
-        std::str::from_utf8(self.bytes()?).map_err(|_| Broken("a text is not UTF-8"))
+        std::str::from_utf8(self.bytes()?).map_err(|_| Broken("a string is not valid UTF-8"))
     }
 
     pub(crate) fn option<T>(&mut self, read: impl FnOnce(&mut Self) -> Result<T, Broken>) -> Result<Option<T>, Broken> {
         if self.flag()? { read(self).map(Some) } else { Ok(None) }
     }
 
-    /// Every element takes a byte at least, so a list has no more elements than there are bytes left.
+    /// Every element takes at least one byte, so a list cannot have more elements than there are bytes left.
     pub(crate) fn list<T>(&mut self, mut read: impl FnMut(&mut Self) -> Result<T, Broken>) -> Result<Vec<T>, Broken> {
         let count = self.number()?;
         if count > self.0.len() as u64 {
-            return Err(Broken("a list is cut off"));
+            return Err(Broken("a list is truncated"));
         }
         (0..count).map(|_| read(self)).collect()
     }
@@ -151,7 +151,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_come_back() {
+    fn numbers_round_trip() {
         for number in [0, 1, 127, 128, 300, u64::from(u32::MAX), u64::MAX - 1, u64::MAX] {
             let mut encoder = Encoder::default();
             encoder.number(number);
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn broken_bytes_are_told() {
+    fn malformed_bytes_are_rejected() {
         assert!(Decoder::new(&[0xff; 10]).number().is_err());
         assert!(Decoder::new(&[0x80]).number().is_err());
         assert!(Decoder::new(&[5, b'a']).text().is_err());

@@ -14,13 +14,13 @@ pub(crate) const FROZEN: &str = "frozen";
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Commit {
-    /// Replaces all tables first: a new state with its fingerprint key, or one that moved here.
+    /// Replaces all tables before the changes are applied. It is either a new state with its fingerprint key, or a state that moved here.
     pub(crate) image: Option<Image>,
     /// 0 outside of a transaction.
     pub(crate) transaction: u64,
     pub(crate) changes: Vec<Change>,
     pub(crate) annotations: Vec<Annotation>,
-    /// In the first and the last commit of a transaction.
+    /// Present in the first and last commits of a transaction.
     pub(crate) record: Option<(TransactionRecord, Origin)>,
 }
 

@@ -1,5 +1,5 @@
-//! Encryption. Data is sealed with XChaCha20-Poly1305 under a random data key; a [`Keyring`] holds that key once for each of the
-//! user's [`Keys`]. What is not encrypted carries a BLAKE3 checksum in place of the tag.
+//! Encryption. Data is sealed with XChaCha20-Poly1305 under a random data key. A [`Keyring`] holds one encrypted copy of that key for each
+//! of the user's [`Keys`]. Unencrypted data has a BLAKE3 checksum instead of an authentication tag.
 
 mod keyring;
 mod keys;
@@ -31,7 +31,7 @@ pub(crate) fn random_id() -> Result<String, StateError> {
     Ok(format!("{:016x}", u64::from_le_bytes(random()?)))
 }
 
-/// How bytes are protected. The context says what they are, so that one object cannot pass for another.
+/// How bytes are protected. The context identifies the object, so one object cannot be substituted for another.
 #[derive(Clone)]
 pub(crate) enum Seal {
     Checksum,
@@ -65,7 +65,7 @@ fn checksum(context: &str, plain: &[u8]) -> blake3::Hash {
     blake3::keyed_hash(blake3::hash(context.as_bytes()).as_bytes(), plain)
 }
 
-/// The seal that is written with, and those that are still accepted while keys are changed.
+/// The seal for new data, and the earlier seals that are still accepted during a key rotation.
 #[derive(Clone)]
 pub(crate) struct Seals {
     pub(crate) current: Seal,

@@ -1,7 +1,7 @@
 //! The values of the tables as bytes (format 1).
 //!
-//! Heads stand apart from records and are compact, since a plan without changes reads nothing else: a dependency is written as the
-//! length that it shares with the record's own address, and the rest. A junction is written as its id.
+//! Heads are stored separately from records and are compact, because a plan without changes reads nothing else. A dependency is encoded as
+//! the length of the prefix that it shares with the record's own address, followed by the rest. A junction is encoded as its ID.
 
 mod commit;
 mod entry;
@@ -24,9 +24,9 @@ pub(crate) use entry::{entry, entry_bytes, is_removal, moved_entry_bytes, whole_
 
 /// Resolves the references within encoded bytes.
 pub(crate) struct DecodeContext<'a> {
-    /// Texts that stand for addresses already made, so that 100,000 heads share what they name.
+    /// Addresses that have already been parsed, so that 100,000 heads can share them.
     pub(crate) addresses: HashMap<&'a str, Address>,
-    /// Finds what stands behind a junction.
+    /// Looks up the dependencies in a junction.
     resolve_junction: &'a dyn Fn(JunctionId) -> Option<Dependencies>,
 }
 
@@ -36,7 +36,7 @@ impl<'a> DecodeContext<'a> {
     }
 }
 
-/// For plain structs, whose JSON cannot fail.
+/// Only for plain structs, whose serialization cannot fail.
 pub(crate) fn json_bytes(value: &impl serde::Serialize) -> Vec<u8> {
     serde_json::to_vec(value).unwrap_or_default()
 }
@@ -56,11 +56,11 @@ fn write_junction(encoder: &mut Encoder, dependencies: &Dependencies) {
 }
 
 fn read_junction(decoder: &mut Decoder<'_>, context: &DecodeContext<'_>) -> Result<Dependencies, Broken> {
-    let id = decoder.raw(16)?.try_into().map_err(|_| Broken("a junction is cut off"))?;
-    (context.resolve_junction)(JunctionId(id)).ok_or(Broken("a junction that it leads to cannot be read"))
+    let id = decoder.raw(16)?.try_into().map_err(|_| Broken("a shared dependency list is truncated"))?;
+    (context.resolve_junction)(JunctionId(id)).ok_or(Broken("a shared dependency list cannot be read"))
 }
 
-/// The addresses that stand on their own; none behind a junction.
+/// The addresses that are listed directly. A junction has none.
 pub(crate) fn few(dependencies: &Dependencies) -> &[Address] {
     match dependencies.parts() {
         Parts::Addresses(addresses) => addresses,
@@ -101,7 +101,7 @@ fn read_addresses(decoder: &mut Decoder<'_>, owner: &str, context: &DecodeContex
     Ok(addresses.into_iter().collect())
 }
 
-/// The halves of a junction.
+/// Encodes the halves of a junction.
 pub(crate) fn halves_bytes(halves: &[Dependencies; 2]) -> Vec<u8> {
     let mut encoder = Encoder::default();
     for half in halves {
@@ -119,7 +119,7 @@ pub(crate) fn halves_bytes(halves: &[Dependencies; 2]) -> Vec<u8> {
     encoder.finish()
 }
 
-/// The halves of a junction as they were written.
+/// Decodes the halves of a junction.
 pub(crate) fn halves(bytes: &[u8], context: &DecodeContext<'_>) -> Result<[Dependencies; 2], Broken> {
     let mut decoder = Decoder::new(bytes);
     let mut half = || {
@@ -173,7 +173,7 @@ fn read_head(decoder: &mut Decoder<'_>, owner: &str, context: &DecodeContext<'_>
     };
     let fingerprint = match flags & HAS_FINGERPRINT {
         0 => None,
-        _ => Some(Fingerprint(decoder.raw(16)?.try_into().map_err(|_| Broken("a fingerprint is cut off"))?)),
+        _ => Some(Fingerprint(decoder.raw(16)?.try_into().map_err(|_| Broken("a fingerprint is truncated"))?)),
     };
     let read_at = Timestamp(decoder.number()?);
     let dependencies = match flags & HAS_JUNCTION {
@@ -281,7 +281,7 @@ fn read_body(decoder: &mut Decoder<'_>, address: Address, head: Head) -> Result<
     })
 }
 
-/// A record without its head and address, which the tables hold elsewhere.
+/// Encodes a record without its head and address, which are stored elsewhere.
 pub(crate) fn body_bytes(record: &Record) -> Vec<u8> {
     let mut encoder = Encoder::default();
     write_body(&mut encoder, record);
@@ -414,7 +414,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_shared_ends_between_characters() {
+    fn a_shared_prefix_ends_at_a_character_boundary() {
         assert_eq!(shared_length("aé", "aè"), 1);
         assert_eq!(shared_length("aé", "aéx"), 3);
         assert_eq!(shared_length("", "a"), 0);
@@ -422,7 +422,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn foreign_bytes_never_panic(bytes in prop::collection::vec(any::<u8>(), 0..300)) {
+        fn arbitrary_bytes_never_panic(bytes in prop::collection::vec(any::<u8>(), 0..300)) {
             let at: Address = "a".parse().unwrap();
             let context = DecodeContext::new(&|_| Some(Dependencies::default()));
             let _ = head("a.é", &bytes, &context);

@@ -1,4 +1,4 @@
-//! Writing the tables of a state file.
+//! Writes the tables of a state file.
 
 use std::path::PathBuf;
 
@@ -15,7 +15,7 @@ use crate::panics::catch_panics;
 use crate::tables::{TRANSACTIONS, Tables};
 use crate::writer::{Sink, Start, Writer};
 
-/// The lock before anything is written.
+/// A lock that is held before writing starts.
 pub(crate) struct Held {
     pub(crate) lock: Lock,
     pub(crate) path: PathBuf,
@@ -45,7 +45,7 @@ fn begin(database: Database, mut lock: Lock, path: PathBuf) -> Result<Writer, St
 }
 
 struct File {
-    /// `None` while it is dropped.
+    /// `None` only during `drop`.
     database: Option<Database>,
     junctions: Junctions,
     path: PathBuf,
@@ -61,7 +61,7 @@ impl Sink for File {
 
 impl Drop for File {
     fn drop(&mut self) {
-        // Everything acknowledged is durable already; a file that was not closed is repaired when it is opened.
+        // Everything that was acknowledged is already durable. If the file is not closed cleanly, it is repaired the next time it is opened.
         let _ = self.database.take().map(|database| catch_panics(|| Ok(database.close()?)));
     }
 }
@@ -77,7 +77,7 @@ mod tests {
     use super::*;
     use crate::open::initialise;
 
-    /// A disk with an end.
+    /// A disk with limited capacity.
     #[derive(Debug)]
     struct Small(InMemoryBackend, u64);
 
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_disk_is_told_and_nothing_is_written_after_it() {
+    fn a_full_disk_is_reported_and_nothing_is_written_after_it() {
         let database = Database::builder().create_with_backend(Small(InMemoryBackend::new(), 300_000)).unwrap();
         transact(&database, |to| initialise(to, [0; 32])).unwrap();
         let directory = tempfile::tempdir().unwrap();
@@ -133,19 +133,22 @@ mod tests {
     }
 
     #[test]
-    fn a_file_system_without_locks_is_no_damage() {
+    fn a_file_system_without_locks_is_not_reported_as_damage() {
         let opened = Database::builder()
             .set_concurrency_mode(redb::ConcurrencyMode::SingleWriter)
             .create_with_backend(Small(InMemoryBackend::new(), u64::MAX));
         let exhausted = redb::Error::Io(rustix::io::Errno::NOLCK.into());
         for error in [opened.unwrap_err().into(), exhausted] {
             let error = crate::error::Failure::Redb(error).about("the.state".as_ref());
-            assert_eq!((error.kind, &*error.message), (StateErrorKind::System, "cannot lock the state the.state: its file system has no locks"));
+            assert_eq!(
+                (error.kind, &*error.message),
+                (StateErrorKind::System, "cannot lock the state the.state: its file system does not support locks")
+            );
         }
     }
 
     #[test]
-    fn a_head_without_a_record_is_nothing() {
+    fn a_head_without_a_record_is_ignored() {
         let database = Database::builder().create_with_backend(InMemoryBackend::new()).unwrap();
         transact(&database, |to| initialise(to, [0; 32])).unwrap();
         let head = Head {

@@ -1,6 +1,6 @@
-//! The first bytes of the file, looked at before the database is opened: whose it is, and whether its end is missing.
+//! Checks the file's header before the database is opened, to detect files from other programs and truncated files.
 //!
-//! redb itself compares the length only where it opens a file for writing, or one that was not closed.
+//! redb itself checks the length only if it opens a file for writing, or if the file was not closed cleanly.
 
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _, SeekFrom};
@@ -11,22 +11,22 @@ use pravo_model::state::StateError;
 
 use crate::error::{Failure, system};
 
-/// What every redb file begins with.
+/// The first bytes of every redb file.
 const MAGIC: [u8; 9] = *b"redb\x1a\x0a\xa9\x0d\x0a";
-/// As far as the layout goes: the magic, a byte of flags, padding, five numbers of four bytes.
+/// The part of the header that describes the layout: the magic number, a flags byte, padding, and five 32-bit numbers.
 const LENGTH: usize = 32;
 /// The flag that says that the file is open for writing, or was not closed.
 const UNCLEAN: u8 = 2;
-/// How often a length is looked at again, for writers may be changing it.
+/// How many times the length is checked, because a writer may be changing it.
 const TRIES: u32 = 4;
 
-/// Whether there is a file; refuses one that is no database, or shorter than it says.
+/// Returns whether the file exists. Fails if it is not a database, or is shorter than its header says.
 pub(crate) fn is_there(path: &Path) -> Result<bool, StateError> {
     let system = |error: io::Error| system("read", path, &error);
-    // Looked at before it is opened: opening a pipe waits for whoever writes to it.
+    // Check the type first, because opening a pipe blocks until it has a writer.
     match std::fs::metadata(path) {
         Ok(metadata) if metadata.is_file() => {}
-        Ok(_) => return Err(Failure::Foreign("it is no regular file").about(path)),
+        Ok(_) => return Err(Failure::Foreign("it is not a regular file").about(path)),
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(false),
         Err(error) => return Err(system(error)),
     }
@@ -37,12 +37,12 @@ pub(crate) fn is_there(path: &Path) -> Result<bool, StateError> {
         let header = match read(&mut file) {
             Ok(header) => header,
             Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {
-                return Err(Failure::Foreign("it is empty, or cut off at its very beginning").about(path));
+                return Err(Failure::Foreign("it is empty, or truncated within its header").about(path));
             }
             Err(error) => return Err(system(error)),
         };
         if !header.starts_with(&MAGIC) {
-            return Err(Failure::Foreign("it does not begin as a redb database does").about(path));
+            return Err(Failure::Foreign("it does not have the header of a redb database").about(path));
         }
         let length = file.metadata().map_err(system)?.len().max(before);
         match expected(&header).filter(|expected| length < *expected) {
@@ -61,7 +61,7 @@ fn read(file: &mut File) -> io::Result<[u8; LENGTH]> {
     Ok(header)
 }
 
-/// The length of a file that was closed; `None` where it is open, or the numbers make no sense (redb says so itself).
+/// The expected length of a cleanly closed file. Returns `None` if the file is open, or if the numbers are invalid, which redb reports itself.
 fn expected(header: &[u8; LENGTH]) -> Option<u64> {
     let number = |at: usize| Some(u64::from(u32::from_le_bytes(header.get(at..at + 4)?.try_into().ok()?)));
     if header.get(MAGIC.len())? & UNCLEAN != 0 {

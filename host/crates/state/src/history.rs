@@ -1,7 +1,8 @@
-//! Rewriting the history in the tables: dropping its beginning, purging a secret from it, and rebuilding it after a log lost entries.
+//! Rewrites the history in the tables: drops old transactions, purges a secret, and rebuilds the history after a log has lost entries.
 //!
-//! A history that is not complete has a *start*: the transaction after which it is known. For each address, the version that was current
-//! then is kept. Such tables have format 3, which older releases refuse: they would take a missing version for an object that did not exist.
+//! An incomplete history has a *start*, which is the transaction after which it is available. For each address, the version that was
+//! current at the start is kept. Such tables use format 3, which older releases reject, because they would conclude from a missing version
+//! that the object did not exist.
 
 mod purge;
 mod salvage;
@@ -23,10 +24,10 @@ use crate::junctions::Junctions;
 use crate::tables::{ANNOTATIONS, META, ORIGINS, TRANSACTIONS, Tables, meta};
 use crate::upgrade::{Header, PRUNED_FORMAT, write_header};
 
-/// The transaction after which the history is known; 0 if it is complete.
+/// Returns the transaction after which the history is available, or 0 if it is complete.
 pub(crate) fn start(table: &impl ReadableTable<&'static str, &'static [u8]>) -> Result<u64, Failure> {
     let Some(bytes) = table.get(meta::HISTORY_START)? else { return Ok(0) };
-    let bytes = bytes.value().try_into().map_err(|_| Broken("it is no number"));
+    let bytes = bytes.value().try_into().map_err(|_| Broken("it is not a number"));
     bytes.map(u64::from_le_bytes).map_err(Failure::broken("the start", "the history"))
 }
 
@@ -39,7 +40,7 @@ fn set_start(tables: &WriteTransaction, start: u64) -> Result<(), Failure> {
 
 /// Drops the transactions up to and including `until`, and the versions of records that they replaced. Returns the new start.
 ///
-/// An annotation whose name ends with a space and the number of a transaction is about that transaction, and goes with it.
+/// An annotation whose name ends with a space and a transaction number belongs to that transaction, and is dropped with it.
 pub(crate) fn drop_until(to: &WriteTransaction, until: u64) -> Result<u64, Failure> {
     let start = start(&to.open_table(META)?)?.max(until);
     set_start(to, start)?;
@@ -59,7 +60,7 @@ pub(crate) fn drop_until(to: &WriteTransaction, until: u64) -> Result<u64, Failu
     tables.history.retain(|(address, transaction), _| transaction > start || needed.contains(&(address.to_owned(), transaction)))?;
     tables.written.retain(|(transaction, _), ()| transaction > start)?;
     tables.moves.retain(|(_, transaction), _| transaction > start)?;
-    // The origin of an open intent tells whether its run is still alive.
+    // The origin of an open intent is needed to find out whether its run is still alive.
     let open: BTreeSet<TransactionId> = tables.open_intents()?.into_iter().map(|(_, intent)| intent.transaction).collect();
     to.open_table(ORIGINS)?.retain(|transaction, _| transaction > until || open.contains(&TransactionId(transaction)))?;
     to.open_table(TRANSACTIONS)?.retain(|transaction, _| transaction > until)?;

@@ -1,4 +1,4 @@
-//! Who holds a lock.
+//! Identifies the holder of a lock.
 
 use std::fmt;
 use std::time::SystemTime;
@@ -14,16 +14,16 @@ use crate::error::printable;
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Holder {
-    /// Who and where.
+    /// The user, host and CI job.
     #[serde(flatten)]
     pub origin: Origin,
-    /// Its process id.
+    /// The process ID.
     pub process: u32,
-    /// What it does.
+    /// The command that it is running.
     pub command: String,
-    /// Since when, by its own clock.
+    /// When it took the lock, according to its own clock.
     pub time: String,
-    /// The transaction that it writes into a file; 0 until that has begun.
+    /// The transaction that it is writing to a state file, or 0 if that has not started yet.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub(crate) transaction: u64,
 }
@@ -33,7 +33,7 @@ fn is_zero(number: &u64) -> bool {
 }
 
 impl Holder {
-    /// This process, as a new run.
+    /// Describes a new run in this process.
     pub(crate) fn new(command: &str, environment: &Environment) -> Result<Self, StateError> {
         let variable = |name: &str| environment.text(name).map(str::to_owned);
         let user = ["GITHUB_ACTOR", "GITLAB_USER_LOGIN", "USER", "LOGNAME"].into_iter().find_map(variable);

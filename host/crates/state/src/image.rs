@@ -1,4 +1,5 @@
-//! The rows of all tables as bytes that do not depend on redb: a snapshot of a log, or a state on its way to another store.
+//! The rows of all tables, in an encoding that does not depend on redb. It is used for the snapshots of a log, and to move a state to
+//! another store.
 
 use redb::{Key, ReadTransaction, ReadableDatabase as _, ReadableTable as _, TableDefinition, TableHandle as _, Value, WriteTransaction};
 
@@ -22,7 +23,7 @@ const CURRENT: [&dyn Rows; 10] = [
 ];
 const PAST: [&dyn Rows; 3] = [&tables::HISTORY, &tables::WRITTEN, &tables::MOVES];
 
-/// How much of a state is wanted.
+/// Which tables an image includes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Extent {
     Current,
@@ -46,7 +47,7 @@ impl Image {
         self.restore_from(0, transaction)
     }
 
-    /// Replaces the history, and leaves the other tables.
+    /// Replaces the history, and leaves the other tables unchanged.
     pub(crate) fn restore_history(&self, transaction: &WriteTransaction) -> Result<(), Failure> {
         self.restore_from(CURRENT.len(), transaction)
     }
@@ -62,7 +63,7 @@ impl Image {
         Ok(())
     }
 
-    /// The image after a change of its tables, with the result of that change.
+    /// Edits the tables, and returns the new image and the result of `edit`.
     pub(crate) fn edited<T>(self, edit: impl FnOnce(&WriteTransaction) -> Result<T, Failure>) -> Result<(Self, T), Failure> {
         catch_panics(|| {
             let database = open::in_memory([0; 32])?;
@@ -75,7 +76,7 @@ impl Image {
     }
 }
 
-/// A table, whatever its types.
+/// A table with any key and value types.
 trait Rows {
     fn dump(&self, transaction: &ReadTransaction) -> Result<Vec<u8>, Failure>;
     fn restore(&self, transaction: &WriteTransaction, rows: &[u8]) -> Result<(), Failure>;
@@ -105,7 +106,7 @@ impl<K: Key + Column, V: Column> Rows for TableDefinition<'_, K, V> {
     }
 }
 
-/// A type of keys or values.
+/// A key or value type.
 trait Column: Value + 'static {
     fn write(encoder: &mut Encoder, value: Self::SelfType<'_>);
     fn read<'a>(decoder: &mut Decoder<'a>) -> Result<Self::SelfType<'a>, Broken>;

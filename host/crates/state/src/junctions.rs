@@ -1,7 +1,7 @@
-//! Junctions: what many records depend on is kept once.
+//! Junctions. A set of dependencies that many records share is stored only once.
 //!
-//! Kept true here: a junction stands in the edges as a record does, as long as some record leads to it: it has edges back from what is in it,
-//! and to whoever leads to it. What is in a junction stays for ever, for the history tells of it.
+//! While any record depends on a junction, the junction is a vertex in `DEPENDENTS` just like a record: it has edges from its members and
+//! to its dependents. The contents of a junction are never deleted, because the history refers to them.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
@@ -14,10 +14,10 @@ use crate::encode::{self, DecodeContext};
 use crate::error::Failure;
 use crate::tables::{Tables, is_first};
 
-/// More halves of halves than there are of any address.
+/// A limit on nesting that no valid junction reaches.
 const DEPTH: u32 = 100;
 
-/// Junctions that were read or written, so that nobody does it twice.
+/// A cache of the junctions that have been read or written.
 #[derive(Default)]
 pub(crate) struct Junctions(Mutex<HashMap<JunctionId, Dependencies>>);
 
@@ -30,7 +30,7 @@ impl Junctions {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(id, dependencies.clone());
     }
 
-    /// What stands behind a junction; `None` where that cannot be read.
+    /// Returns the dependencies in a junction, or `None` if they cannot be read.
     pub(crate) fn find(&self, table: &impl ReadableTable<[u8; 16], &'static [u8]>, id: JunctionId) -> Option<Dependencies> {
         self.find_at(table, id, 0)
     }
@@ -52,18 +52,18 @@ impl Junctions {
     }
 }
 
-/// What stands in the edges for something that is depended on: an address, or a junction.
+/// Whether a key in `DEPENDENTS` is a junction rather than an address.
 pub(crate) fn is_junction(text: &str) -> bool {
     text.starts_with('=')
 }
 
 impl Tables<'_> {
-    /// What stands behind a junction.
+    /// Returns the dependencies in a junction.
     pub(crate) fn resolve_junction(&self, id: JunctionId) -> Option<Dependencies> {
         self.known.find(&self.junctions, id)
     }
 
-    /// Keeps the junctions that something leads to.
+    /// Stores the junctions that these dependencies refer to.
     pub(crate) fn keep(&mut self, dependencies: &Dependencies) -> Result<(), Failure> {
         let Parts::Junction(junction) = dependencies.parts() else { return Ok(()) };
         if self.known.known(junction.id()).is_some() {

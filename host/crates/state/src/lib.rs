@@ -1,10 +1,59 @@
-//! The transactional state store: one writer, any number of readers. Its tables are in a redb file, or are made from a log of
-//! commits, which is remote, encrypted, or both.
+//! The transactional state store, for one writer and any number of readers.
 //!
-//! Kept true here: what [`StateWriter::commit`](pravo_model::state::StateWriter::commit) acknowledged survives a kill at any moment;
-//! all changes of a call are there or none; readers, in this process or another, see one commit and block nobody; the bytes of the
-//! file are foreign: whatever they are, the answer is a value or a [`StateError`], never a panic. Deliberately absent: what a record
-//! means (the engine's), and any use of redb outside of this crate.
+//! A state is a set of tables. They are either stored in a redb file, or built in memory from a log of commits. A log is used if the
+//! state is remote, encrypted, or both. This crate does not interpret records, which is the engine's job, and no other crate uses redb.
+//!
+//! # Guarantees
+//!
+//! - Once [`StateWriter::commit`](pravo_model::state::StateWriter::commit) succeeds, its changes survive a kill at any moment.
+//! - The changes of one call are stored completely or not at all.
+//! - A reader, in this process or another, sees exactly one commit and does not block the writer.
+//! - Stored bytes are untrusted. Whatever they are, the result is a value or a [`StateError`], never a panic.
+//!
+//! # Where to look
+//!
+//! | Question | Modules |
+//! |---|---|
+//! | Which tables are there, and how does a change affect them? | `tables`, `change`, `commit` |
+//! | How do concurrent results share one commit? | `writer` |
+//! | How does the file stay small? | `pack`, `encode`, and `junctions` for dependencies that many records share |
+//! | After a crash, which intents led to a provider call? | `calls` |
+//! | Who holds the lock? | `holder`, `lock` for a file, `log::lease` for a remote state |
+//! | How does a log keep out a writer that lost its lease? | `log`, `log::session` |
+//! | How are commits and tables encoded in a log? | `encode::commit`, `image` |
+//! | How is a long history read with few requests? | `log::segments`, `log::walk` |
+//! | How is history pruned, purged, backed up or salvaged? | `history`, `state::prune`, `log::rewrite`, `state::backup` |
+//! | What must a store support, and what if a response is lost? | `remote`, `remote::client` |
+//! | Which login opens a bucket, and when is it renewed? | `remote::aws::source`, `remote::google`, `remote::azure`, `remote::login::cache` |
+//! | Which proxies, authorities and redirects apply? | `remote::network`, `remote::transport`, `remote::verifier` |
+//! | How are states and plan files encrypted? | `crypto`, `log::rekey` |
+//! | What happens to results that the store did not accept? | `log::unrecorded`, `state::recover` |
+//! | How does data move between states without a shared transaction? | `state::frozen`, `state::arrival`, `state::relocate`, `state::transfer` |
+//! | Is an empty state really new? | `state::traces` |
+//!
+//! # The environment
+//!
+//! Variables, the home directory and the working directory come from the [`Environment`] that a state is opened with. Programs that this
+//! crate starts get exactly those variables. [`State::new`] and [`RedbStore::new`] use a snapshot of the process's environment.
+//!
+//! Some libraries read the process's environment and cannot be given another one. If that could change the identity or the server, the
+//! login is refused unless both environments agree (`remote::process`):
+//!
+//! | Login | Library | What must agree |
+//! |---|---|---|
+//! | AWS container | `aws-config` | `AWS_CONTAINER_CREDENTIALS_*`, `AWS_CONTAINER_AUTHORIZATION_*`; the working directory if the token file is relative |
+//! | AWS single sign-on | `aws-config` | `HOME` |
+//! | Google, with an AWS identity | `google-cloud-auth` | `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY`, `AWS_SESSION_TOKEN`, `AWS_REGION`, `AWS_DEFAULT_REGION` |
+//! | Google, with an executable | `google-cloud-auth`, which starts it | all variables and the working directory |
+//! | Azure managed identity | `object_store` | `IDENTITY_HEADER` |
+//! | Azure emulator | `object_store` | `AZURITE_BLOB_STORAGE_URL` |
+//!
+//! The following do not affect the identity, and are not checked:
+//!
+//! - `google-cloud-auth` has its own HTTP client for the logins in `remote::google::library`. That client uses the process's proxy
+//!   variables, `SSL_CERT_FILE` and `SSL_CERT_DIR`, and follows redirects by reqwest's rules.
+//! - If the `Environment` sets neither `SSL_CERT_FILE` nor `SSL_CERT_DIR`, `rustls-native-certs` still uses the process's values.
+//! - The AWS SDK reads `SMITHY_CLIENT_SDK_CUSTOM_PARTITION`, and variables such as `AWS_EXECUTION_ENV` for its user agent and tracing headers.
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
 
@@ -50,31 +99,31 @@ pub use operator::{Notice, Operator, Warning};
 pub use remote::postgres_files;
 pub use state::{KeptFiles, Prune, Pruned, State, Trace};
 
-/// A state without records, for commands that ask no store.
+/// Returns a state without records, for commands that do not access a store.
 ///
 /// # Errors
-/// Where the system has no randomness.
+/// Fails if the system has no source of randomness.
 pub fn empty() -> Result<Box<dyn StateView>, StateError> {
     Ok(Box::new(view::empty(Path::new(""), crypto::random()?)?))
 }
 
-/// The state in a file, without encryption.
+/// An unencrypted state in a local file.
 #[derive(Debug)]
 pub struct RedbStore {
     path: PathBuf,
-    /// Where the path leads if it is a link. The lock lies beside it, so that all links to one state share it.
+    /// The path with symbolic links resolved. The lock file is next to it, so all links to one state share one lock.
     target: PathBuf,
-    /// The key that the file gets should this make it; the view of an empty state answers it too.
+    /// The fingerprint key that the file gets if this store creates it. A view of the empty state returns the same key.
     new_key: [u8; 32],
     /// Identifies the holder of the lock.
     environment: Environment,
 }
 
 impl RedbStore {
-    /// The store of a file. Nothing is opened or made yet.
+    /// Prepares access to a state file. The file is not opened or created yet.
     ///
     /// # Errors
-    /// Where the system has no randomness, or links lead in a circle.
+    /// Fails if the system has no source of randomness, or symbolic links form a loop.
     #[doc(hidden)]
     pub fn new_in(path: impl Into<PathBuf>, environment: &Environment) -> Result<Self, StateError> {
         let path = path.into();
@@ -82,7 +131,7 @@ impl RedbStore {
         Ok(Self { path, target, new_key: crypto::random()?, environment: environment.clone() })
     }
 
-    /// The file.
+    /// The path of the state file.
     pub fn path(&self) -> &Path {
         &self.path
     }

@@ -1,7 +1,7 @@
-//! The lock file beside the state: one writer, by name.
+//! The lock file next to a state file. It allows one writer at a time, and says who that is.
 //!
-//! Kept true here: the lock is the kernel's (`flock`), so it ends with its holder, however that ends; what stands in the file only names
-//! the holder. Whoever found the file locked waits a moment, for a reader may hold it while it copies a state that was cut off.
+//! The lock itself is the kernel's `flock`, so it is released however its holder exits. The file's contents only identify the holder. A
+//! writer that finds the file locked waits briefly, because a reader may be holding it while it copies a state that needs repair.
 
 use std::fs::{File, TryLockError};
 use std::io::{Read as _, Seek as _, SeekFrom, Write as _};
@@ -17,12 +17,12 @@ use crate::sidecar;
 
 /// How long a writer waits for another one.
 const WAIT_FOR_WRITER: Duration = Duration::from_millis(300);
-/// How long it waits for readers that copy a state that was cut off.
+/// How long a writer waits for readers that are copying a state that needs repair.
 const WAIT_FOR_READERS: Duration = Duration::from_secs(30);
 /// The largest lock file that is read.
 const MAX_BYTES: u64 = 4096;
 
-/// The held lock.
+/// A lock that this process holds.
 #[derive(Debug)]
 pub(crate) struct Lock {
     file: File,
@@ -30,7 +30,7 @@ pub(crate) struct Lock {
     pub(crate) holder: Holder,
 }
 
-/// Where the lock file of a state is.
+/// The path of a state's lock file.
 pub(crate) fn path(state: &Path) -> PathBuf {
     sidecar::path(state, ".lock")
 }
@@ -43,11 +43,11 @@ impl Lock {
         loop {
             let mut file = sidecar::private().read(true).truncate(false).open(&path).map_err(|error| system("lock", state, &error))?;
             match file.try_lock() {
-                // The holder before removed the file while this waited for it: take the new one.
+                // The previous holder removed the file in the meantime, so try again with a new file.
                 Ok(()) if !is_at(&file, &path) => {}
                 Ok(()) => {
                     sidecar::check_own(&path, "{\"").map_err(|error| system("lock", state, &error))?;
-                    // Held before its name is written: where that fails, the file goes as well.
+                    // Construct the lock first, so that the file is removed if writing the holder fails.
                     let mut held = Self { file, path, holder: Holder::new(command, environment)? };
                     write_holder(&mut held.file, &held.holder).map_err(|error| system("lock", state, &error))?;
                     return crate::open::repair(state).map(|()| held);
@@ -62,7 +62,7 @@ impl Lock {
         }
     }
 
-    /// Tells readers which transaction is written.
+    /// Tells readers which transaction is being written.
     pub(crate) fn begin(&mut self, transaction: u64) -> std::io::Result<()> {
         self.holder.transaction = transaction;
         write_holder(&mut self.file, &self.holder)
@@ -71,20 +71,20 @@ impl Lock {
 
 impl Drop for Lock {
     fn drop(&mut self) {
-        // While it is still locked, so that nobody removes a file that another one holds. What stays behind is only a name.
+        // Remove the file while it is still locked, so that no process removes a file that another one holds. A leftover file is harmless.
         let _ = std::fs::remove_file(&self.path);
         let _ = self.file.unlock();
     }
 }
 
-/// Whether those who hold the lock are readers.
+/// Whether the lock is held only by readers.
 fn is_read(path: &Path) -> bool {
     File::open(path).is_ok_and(|file| file.try_lock_shared().is_ok())
 }
 
-/// Keeps writers out for a moment, without a name. `None` where one is at work.
+/// Briefly blocks writers, without recording a holder. Returns `None` if a writer is active.
 pub(crate) fn pause_writers(state: &Path) -> Option<Option<File>> {
-    // Without a lock file, or without the right to open it, nobody is kept out, and the copy is verified anyway.
+    // If the lock file is missing or cannot be opened, writers are not blocked. The copy is verified anyway.
     let Ok(file) = File::open(path(state)) else { return Some(None) };
     match file.try_lock_shared() {
         Ok(()) => Some(Some(file)),
@@ -102,7 +102,7 @@ fn is_at(file: &File, path: &Path) -> bool {
     }
 }
 
-/// In one piece over what was there: whoever reads meanwhile finds a holder at the beginning.
+/// Overwrites the file in a single write before truncating it, so a concurrent reader always finds a holder at the start.
 fn write_holder(file: &mut File, holder: &Holder) -> std::io::Result<()> {
     let text = serde_json::to_string(holder).map_err(std::io::Error::other)?;
     file.seek(SeekFrom::Start(0))?;
@@ -116,7 +116,7 @@ fn read_holder(file: &mut File) -> Option<Holder> {
     serde_json::Deserializer::from_str(&text).into_iter().next()?.ok()
 }
 
-/// The transaction of the run that writes a state; 0 where it has not begun, `None` where nobody writes.
+/// Returns the transaction that is being written, 0 if the writer has not started one, or `None` if there is no writer.
 pub(crate) fn writing(state: &Path) -> Option<u64> {
     let mut file = File::open(path(state)).ok()?;
     match file.try_lock_shared() {
@@ -125,7 +125,7 @@ pub(crate) fn writing(state: &Path) -> Option<u64> {
     }
 }
 
-/// Who holds the lock.
+/// Returns the holder of the lock.
 pub(crate) fn holder(state: &Path) -> Option<Holder> {
     writing(state).and_then(|_| read_holder(&mut File::open(path(state)).ok()?))
 }
@@ -134,10 +134,10 @@ fn refused(state: &Path, file: &mut File) -> StateError {
     let shown = state.display();
     let message = match read_holder(file) {
         Some(holder) => format!("the state {shown} is locked by {holder}"),
-        // A holder that cannot be read is a holder all the same.
+        // The state is locked even if the holder cannot be read.
         None => format!("the state {shown} is locked by another run of pravo"),
     };
     let help =
-        "Wait until it ends (--wait 5m), or stop it; the lock ends with its process. Reading the state (plan, show, state list) needs no lock.";
+        "Wait for it to finish (--wait 5m), or stop it, which releases the lock. Commands that only read (plan, show, state list) need no lock.";
     StateError { kind: StateErrorKind::Locked, message, help: help.to_owned() }
 }

@@ -1,16 +1,17 @@
-//! A state as a log of commits in a store of objects (log format 1; format 2 once it is pruned or restored).
+//! A state that is stored as a log of commits in an object store (log format 1, or format 2 once it has been pruned or restored).
 //!
 //! | object | |
 //! |---|---|
 //! | `manifest` | JSON: the format, the keyring, the first entry, the newest snapshot, the segments, an unfinished move or restore |
-//! | `log/N` | one commit, with its run and the hash of the entry before it; written if N is free. Pruning leaves a tombstone in its place. |
+//! | `log/N` | one commit, with its run and the hash of the entry before it; written only if N is free. Pruning replaces it with a tombstone. |
 //! | `snapshots/N-ID` | the tables after entry N, without history; or a segment, which repeats the entries up to N |
 //! | `lease` | JSON: who holds the lock |
 //!
-//! Safety rests on the numbers: a run claims the log with an entry, and stops for good when it finds another run's entry at its
-//! next number. In case somebody else has deleted objects, it also checks the manifest before it acknowledges an entry.
-//! The lease only keeps runs from getting in each other's way. Tables are built in memory; the local cache holds objects
-//! as the store has them, so it is as encrypted as they are and needs no lock.
+//! Safety depends on the entry numbers. A run claims the log by writing an entry, and stops permanently if it finds another run's entry at
+//! its next number. In case someone has deleted objects, it also checks the manifest before it acknowledges an entry. The lease only keeps
+//! runs from getting in each other's way.
+//!
+//! The tables are built in memory. The local cache holds objects exactly as the store does, so it has the same encryption and needs no lock.
 
 mod cache;
 mod checkpoint;
@@ -61,7 +62,7 @@ pub(crate) enum Locking {
     File(Arc<FileObjects>),
 }
 
-/// What all stores of a command share.
+/// What the parts of one state share.
 #[derive(Clone)]
 pub(crate) struct Context {
     /// The root directory.
@@ -75,18 +76,18 @@ pub(crate) struct Log {
     client: Client,
     pub(crate) locking: Locking,
     context: Context,
-    /// Whether a log without encryption is opened although there are keys: only to encrypt it.
+    /// Whether an unencrypted log may be opened although keys are configured. This is allowed only in order to encrypt it.
     accepts_plain: bool,
-    /// The fingerprint key that the state gets if this process makes it.
+    /// The fingerprint key that the state gets if this process creates it.
     new_key: [u8; 32],
     known: Mutex<Cached>,
-    /// The codes of the warnings that were given.
+    /// The codes of the warnings that have been reported.
     warned: Mutex<BTreeSet<&'static str>>,
 }
 
 #[derive(Default)]
 struct Cached {
-    /// The log as far as it was read or written.
+    /// The log up to the last entry that was read or written.
     replica: Option<Replica>,
     /// The run of this process that has claimed the log. While there is one, the replica is up to date.
     claimed_by: Option<String>,
@@ -107,7 +108,7 @@ impl Log {
         Ok(Arc::new(Self { client, locking, context, accepts_plain, new_key: random()?, known: Mutex::default(), warned: Mutex::default() }))
     }
 
-    /// The state as it is now.
+    /// Returns a view of the current state.
     pub(crate) fn view(self: &Arc<Self>) -> Result<View, StateError> {
         let mut known = locked(&self.known);
         let replica = self.current(&mut known)?;
@@ -115,7 +116,7 @@ impl Log {
         replica.view(self, Source::Log { log: self.clone(), tip: replica.tip, is_encrypted, past: Default::default() })
     }
 
-    /// The id of the log as it was last read, if it is stored.
+    /// The ID of the log when it was last read, if the log exists in the store.
     pub(crate) fn id(&self) -> Option<String> {
         locked(&self.known).replica.as_ref().filter(|replica| replica.manifest.version.is_some()).map(|replica| replica.manifest.id.clone())
     }
@@ -130,7 +131,7 @@ impl Log {
         locked(&self.known).replica.as_ref()?.manifest.awaited.clone()
     }
 
-    /// Whether there is a manifest, and the keys do not fit it.
+    /// Whether a manifest exists and the configured keys cannot open it.
     pub(crate) fn rejects_keys(&self) -> bool {
         Manifest::read(self).is_ok_and(|manifest| manifest.seals(self).is_err())
     }
@@ -152,13 +153,13 @@ impl Log {
             file.reopen();
         }
         match read() {
-            // The cache may be that of a store that was restored since, or a writer changed the keys or pruned meanwhile.
+            // The store may have been restored since the cache was filled, or a writer may have changed the keys or pruned in the meantime.
             Err(error) if error.kind == StateErrorKind::Damaged => read(),
             read => read,
         }
     }
 
-    /// The open intents of a view whose runs are gone, and which may have led to a call.
+    /// Filters a view's open intents down to those whose run has ended and whose provider may have been called.
     pub(crate) fn abandoned(self: &Arc<Self>, view: &View, mut intents: Vec<Intent>) -> Result<Vec<Intent>, StateError> {
         let claimed_by = locked(&self.known).claimed_by.clone();
         let alive = match (claimed_by, &self.locking) {
@@ -175,7 +176,7 @@ impl Log {
             }
         }
         if !intents.is_empty() {
-            // A run that ended after the view was taken has closed its own.
+            // A run that ended after the view was taken has closed its intents.
             let open = self.view()?.intents()?;
             intents.retain(|intent| open.contains(intent));
         }
@@ -186,7 +187,7 @@ impl Log {
         local_directory(&self.context.root)
     }
 
-    /// What the notes of a run's calls are named after.
+    /// The base path of the file that records a run's provider calls.
     fn notes(&self, run: &str) -> PathBuf {
         self.local_directory().join(file_name(run.as_bytes()))
     }
@@ -209,7 +210,7 @@ fn local_directory(root: &Path) -> PathBuf {
     root.join(".pravo/state")
 }
 
-/// A safe name for a file, made from an id that the store gave.
+/// Derives a safe file name from an ID that came from the store.
 fn file_name(id: &[u8]) -> String {
     blake3::hash(id).to_hex().chars().take(16).collect()
 }

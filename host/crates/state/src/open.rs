@@ -1,7 +1,7 @@
-//! Opening the file: for the writer, for readers beside it, and making it.
+//! Opens a state file for the writer or for concurrent readers, and creates it.
 //!
-//! Kept true here: a reader changes nothing, not even the repair flag of a file whose writer was killed: it works on a repaired copy
-//! in memory until the next writer repairs the file. The file appears under its name only when it is complete.
+//! A reader never modifies the file, not even the repair flag that a killed writer leaves. It uses a repaired copy in memory until the next
+//! writer repairs the file. A new file appears under its final name only once it is complete.
 
 use std::fs::{self, File};
 use std::path::Path;
@@ -23,18 +23,18 @@ use crate::sidecar;
 use crate::tables::{META, OBJECTS, TRANSACTIONS, Tables, optional};
 use crate::upgrade::{FORMAT, Header, PRUNED_FORMAT, STEPS, upgrade, write_header};
 
-/// Memory for pages while writing.
+/// The size of a writer's page cache.
 const WRITER_CACHE_BYTES: usize = 64 << 20;
-/// The same for readers, which go through the tables in order: what they have read is rarely read again.
+/// The size of a reader's page cache. Readers scan the tables in order, so they rarely need a page twice.
 const READER_CACHE_BYTES: usize = 8 << 20;
-/// How long a reader waits while writers come and go.
+/// How long a reader waits for a writer to repair the file.
 const WAIT_FOR_WRITER: Duration = Duration::from_secs(5);
 
 /// A file that is open for reading.
 pub(crate) enum Readable {
     /// The file, shared with a writer.
     File(ReadOnlyDatabase),
-    /// A repaired or upgraded copy, or what a log makes.
+    /// A repaired or upgraded copy, or the tables built from a log.
     Memory(Arc<Database>),
 }
 
@@ -53,12 +53,12 @@ fn builder(cache_bytes: usize) -> Builder {
     builder
 }
 
-/// Opens a state for reading; `None` where there is no file.
+/// Opens a state for reading. Returns `None` if the file does not exist.
 pub(crate) fn read(path: &Path) -> Result<Option<Readable>, StateError> {
     read_any(path)?.map(|opened| catch_panics(|| check_readable(opened, path)).map_err(|failure| failure.about(path))).transpose()
 }
 
-/// Whether there is a file, and it is not encrypted.
+/// Whether the file exists and is not encrypted.
 pub(crate) fn is_plain(path: &Path) -> Result<bool, StateError> {
     let Some(opened) = read_any(path)? else { return Ok(false) };
     catch_panics(|| Ok(optional(opened.begin()?.open_table(OBJECTS))?.is_none())).map_err(|failure| failure.about(path))
@@ -73,7 +73,7 @@ pub(crate) fn read_any(path: &Path) -> Result<Option<Readable>, StateError> {
     let opened = loop {
         match catch_panics(|| Ok(builder(READER_CACHE_BYTES).open_read_only(path)?)) {
             Ok(database) => break Readable::File(database),
-            // Its writer was killed, or an upgrade or repair is under way.
+            // Its writer was killed, or an upgrade or repair is in progress.
             Err(Failure::Redb(redb::Error::RepairAborted)) => match lock::pause_writers(path) {
                 Some(_paused) => break catch_panics(|| copy(path)).map_err(|failure| failure.about(path))?,
                 None if Instant::now() < until => std::thread::sleep(Duration::from_millis(20)),
@@ -101,15 +101,15 @@ fn check_readable(opened: Readable, path: &Path) -> Result<Readable, Failure> {
     Ok(copy)
 }
 
-/// A table that is not there or of another type: the file is of somebody else.
+/// If a table is missing or has a different type, the file belongs to another program.
 fn foreign(error: TableError) -> Failure {
     match error {
         TableError::Storage(error) => error.into(),
-        _ => Failure::Foreign("it is a redb database of another program"),
+        _ => Failure::Foreign("it is another program's redb database"),
     }
 }
 
-/// A copy of the file in memory, repaired where it needs it.
+/// Copies the file into memory, and repairs the copy if necessary.
 fn copy(path: &Path) -> Result<Readable, Failure> {
     let bytes = fs::read(path).map_err(redb::Error::Io)?;
     let memory = InMemoryBackend::new();
@@ -127,7 +127,8 @@ fn copy(path: &Path) -> Result<Readable, Failure> {
     }
 }
 
-/// Repairs a state that was cut off, under the lock: readers need that lock for a copy. A file that is whole is not touched.
+/// Repairs a state whose writer was killed. The caller must hold the lock, which readers need in order to take a copy. An intact file is
+/// not modified.
 pub(crate) fn repair(path: &Path) -> Result<(), StateError> {
     if !is_there(path)? {
         return Ok(());
@@ -141,13 +142,13 @@ pub(crate) fn repair(path: &Path) -> Result<(), StateError> {
     }
 }
 
-/// Opens a state for writing, under the lock; makes it, with the given key, where there is no file.
+/// Opens a state for writing, or creates it with the given key. The caller must hold the lock.
 pub(crate) fn write(path: &Path, new_key: [u8; 32]) -> Result<Database, StateError> {
     let database = write_any(path, |transaction| initialise(transaction, new_key))?;
     catch_panics(move || prepare(&database).map(|()| database)).map_err(|failure| failure.about(path))
 }
 
-/// Opens a redb file for writing, under the lock; where there is none, it is made and filled first.
+/// Opens a redb file for writing. If it does not exist, it is created and filled first. The caller must hold the lock.
 pub(crate) fn write_any(path: &Path, fill: impl FnOnce(&WriteTransaction) -> Result<(), Failure>) -> Result<Database, StateError> {
     if !is_there(path)? {
         create(path, fill)?;
@@ -155,7 +156,7 @@ pub(crate) fn write_any(path: &Path, fill: impl FnOnce(&WriteTransaction) -> Res
     catch_panics(|| Ok(builder(WRITER_CACHE_BYTES).open(path)?)).map_err(|failure| failure.about(path))
 }
 
-/// Checks whose file it is and upgrades it where it is older.
+/// Checks that the file is a pravo state, and upgrades it if it has an older format.
 pub(crate) fn prepare(database: &Database) -> Result<(), Failure> {
     let newest = {
         let transaction = database.begin_read()?;
@@ -176,7 +177,7 @@ pub(crate) fn transact(database: &Database, write: impl FnOnce(&WriteTransaction
     Ok(transaction.commit()?)
 }
 
-/// Makes the tables of an empty state.
+/// Creates the tables of an empty state.
 pub(crate) fn initialise(transaction: &WriteTransaction, key: [u8; 32]) -> Result<(), Failure> {
     write_header(transaction, &Header { format: FORMAT, key })?;
     Tables::open(transaction, &Junctions::default())?;
@@ -191,7 +192,7 @@ pub(crate) fn in_memory(key: [u8; 32]) -> Result<Database, Failure> {
     Ok(database)
 }
 
-/// Makes a redb file in place of whatever has its name.
+/// Creates a redb file, replacing any existing file at that path.
 pub(crate) fn create(path: &Path, fill: impl FnOnce(&WriteTransaction) -> Result<(), Failure>) -> Result<(), StateError> {
     replace_with(path, |new| {
         let made = catch_panics(|| {
@@ -201,16 +202,16 @@ pub(crate) fn create(path: &Path, fill: impl FnOnce(&WriteTransaction) -> Result
             Ok(database.close()?)
         });
         made.map_err(|failure| match failure {
-            Failure::Redb(redb::Error::Io(error)) => system("make", path, &error),
+            Failure::Redb(redb::Error::Io(error)) => system("create", path, &error),
             other => other.about(path),
         })
     })
 }
 
-/// Lets a file be made beside a state, and renames it when it is complete.
+/// Has `make` write a temporary file next to the state, and renames it once it is complete.
 pub(crate) fn replace_with(path: &Path, make: impl FnOnce(&Path) -> Result<(), StateError>) -> Result<(), StateError> {
-    let (new, failed) = (sidecar::path(path, ".pravo-new"), |error| system("make", path, &error));
-    // A run that was cut off may have left one. No user would choose this name, unlike `.new`.
+    let (new, failed) = (sidecar::path(path, ".pravo-new"), |error| system("create", path, &error));
+    // An interrupted run may have left one behind. Unlike `.new`, this is not a suffix that a user would choose.
     let _ = fs::remove_file(&new);
     make(&new).and_then(|()| fs::rename(&new, path).map_err(failed)).inspect_err(|_| _ = fs::remove_file(&new))?;
     let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));

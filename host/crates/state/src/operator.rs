@@ -1,4 +1,4 @@
-//! The person at the command, as a store sees them.
+//! How a store communicates with the person who runs the command.
 
 use std::path::PathBuf;
 
@@ -7,23 +7,23 @@ use pravo_model::state::{Intent, StateError};
 
 use crate::holder::Holder;
 
-/// Hears what a store has to say beside its results, and decides about waiting.
+/// Receives a store's notices and warnings, and decides whether to wait for a lock.
 pub trait Operator: Send + Sync {
-    /// Something happened that the user should know.
+    /// Reports an event that the user should know about.
     fn notice(&self, notice: Notice);
-    /// The state is locked. Returns `true`, after a pause, to try again.
+    /// Called if the state is locked. To try again, pause and then return `true`.
     fn wait(&self, refusal: &StateError) -> bool;
-    /// Something is wrong with the state, although it can be used. Every run says so once.
+    /// Reports a problem that does not prevent the state from being used. Each run reports it once.
     #[doc(hidden)]
     fn warn(&self, _warning: Warning) {}
 }
 
-/// A lasting problem of a state.
+/// A persistent problem with a state.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 #[doc(hidden)]
 pub struct Warning {
-    /// The code of its diagnostic.
+    /// The diagnostic code.
     pub code: &'static str,
     /// What is wrong.
     pub message: String,
@@ -31,25 +31,25 @@ pub struct Warning {
     pub help: String,
 }
 
-/// What a store tells.
+/// An event that a store reports.
 #[derive(Clone, Debug)]
 pub enum Notice {
-    /// This run took over a lapsed lease.
+    /// This run took over an expired lease.
     TookOver {
-        /// Whose it was.
+        /// The previous holder.
         from: Holder,
-        /// What is left open.
+        /// The intents that are still open.
         open: Vec<Intent>,
     },
-    /// The store did not take results of providers.
+    /// Provider results could not be written to the store.
     NotRecorded {
-        /// Whose results.
+        /// The addresses that the results belong to.
         addresses: Vec<Address>,
-        /// The file that keeps them.
+        /// The file that they were saved to.
         kept: Result<PathBuf, StateError>,
     },
-    /// Results that an earlier run had kept are recorded now.
+    /// Results that an earlier run had saved have now been recorded.
     Recovered(Vec<Address>),
-    /// Kept results cannot be recorded: another run has written these addresses since.
+    /// Saved results cannot be recorded, because another run has written these addresses in the meantime.
     Overtaken(Vec<Address>),
 }

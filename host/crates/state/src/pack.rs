@@ -1,6 +1,6 @@
-//! Bodies of records, kept short: their attributes repeat names that say little.
+//! Compresses record bodies, whose attributes repeat the same names many times.
 //!
-//! A body begins with the length of the name of its type; a packed one with 0.
+//! An uncompressed body starts with the length of its type name. A compressed one starts with 0.
 
 use std::borrow::Cow;
 
@@ -8,9 +8,9 @@ use lz4_flex::block::{compress, decompress};
 
 use crate::codec::{Broken, Decoder, Encoder};
 
-/// What is shorter stays as it is.
+/// Shorter bodies are not compressed.
 const SHORT: usize = 128;
-/// More than a packed byte can stand for.
+/// An upper bound for the compression ratio.
 const MOST: u64 = 256;
 
 pub(crate) fn packed(bytes: Vec<u8>) -> Vec<u8> {
@@ -30,10 +30,10 @@ pub(crate) fn unpacked(bytes: &[u8]) -> Result<Cow<'_, [u8]>, Broken> {
     let length = decoder.number()?;
     let packed = decoder.rest();
     if length > (MOST * packed.len() as u64).min(u32::MAX.into()) {
-        return Err(Broken("a packed body is longer than it can be"));
+        return Err(Broken("a compressed body has an impossible length"));
     }
-    let body = decompress(packed, usize::try_from(length).unwrap_or(usize::MAX)).map_err(|_| Broken("a packed body cannot be read"))?;
-    if body.len() as u64 == length { Ok(Cow::Owned(body)) } else { Err(Broken("a packed body is cut off")) }
+    let body = decompress(packed, usize::try_from(length).unwrap_or(usize::MAX)).map_err(|_| Broken("a compressed body cannot be decompressed"))?;
+    if body.len() as u64 == length { Ok(Cow::Owned(body)) } else { Err(Broken("a compressed body is truncated")) }
 }
 
 #[cfg(test)]
@@ -44,12 +44,12 @@ mod tests {
 
     proptest! {
         #[test]
-        fn bodies_come_back(bytes in prop::collection::vec(0u8..4, 0..1_000)) {
+        fn bodies_round_trip(bytes in prop::collection::vec(0u8..4, 0..1_000)) {
             prop_assert_eq!(unpacked(&packed(bytes.clone())).unwrap().into_owned(), bytes);
         }
 
         #[test]
-        fn foreign_bytes_never_panic(bytes in prop::collection::vec(any::<u8>(), 0..300)) {
+        fn arbitrary_bytes_never_panic(bytes in prop::collection::vec(any::<u8>(), 0..300)) {
             let _ = unpacked(&[&[0], bytes.as_slice()].concat());
         }
     }

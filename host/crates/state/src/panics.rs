@@ -1,4 +1,4 @@
-//! Panics inside the database, which damaged pages can cause, become errors.
+//! Converts panics in the database, which corrupt pages can cause, into errors.
 
 use std::cell::Cell;
 use std::panic::{self, AssertUnwindSafe};
@@ -10,7 +10,7 @@ thread_local! {
     static IS_CATCHING: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Runs something on foreign bytes; a panic is an error, and is not printed.
+/// Runs code that processes untrusted bytes. A panic becomes an error and is not printed.
 pub(crate) fn catch_panics<T>(run: impl FnOnce() -> Result<T, Failure>) -> Result<T, Failure> {
     static HOOK: Once = Once::new();
     HOOK.call_once(|| {
@@ -22,7 +22,7 @@ pub(crate) fn catch_panics<T>(run: impl FnOnce() -> Result<T, Failure>) -> Resul
         }));
     });
     let outer = IS_CATCHING.replace(true);
-    // What the closure works on is dropped by every caller after a failure.
+    // After a failure, every caller drops the data that the closure was using.
     let result = panic::catch_unwind(AssertUnwindSafe(run));
     IS_CATCHING.set(outer);
     result.unwrap_or_else(|panic| {

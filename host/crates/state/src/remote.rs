@@ -1,4 +1,4 @@
-//! Stores of named objects with conditional writes: all that a log needs.
+//! Stores of named objects with conditional writes, which is all that a log needs.
 
 mod aws;
 mod azure;
@@ -49,16 +49,18 @@ impl Store {
     }
 }
 
-/// A store. Each call is one attempt; [`Client`] repeats it. What `put` acknowledges is durable and seen by every later call.
+/// An object store. Each call is a single attempt, which [`Client`] retries. Once `put` succeeds, the write is durable and visible to every
+/// later call.
 #[async_trait]
 pub(crate) trait Objects: Send + Sync {
     async fn get(&self, name: &str) -> Result<Option<Object>, Fault>;
-    /// Writes an object if its version is the expected one, or, with `None`, if there is none. Gives `None` where that is not so.
+    /// Writes an object if its current version is `expected`, or if it does not exist and `expected` is `None`. Returns `None` if that
+    /// condition fails.
     async fn put(&self, name: &str, bytes: &[u8], expected: Option<&Version>) -> Result<Option<Version>, Fault>;
-    /// The full names in a folder that sort after a full name, in any order.
+    /// Lists the full names in a folder that sort after `after`, in any order.
     async fn list(&self, folder: &str, after: &str) -> Result<Vec<String>, Fault>;
     async fn delete(&self, name: &str) -> Result<(), Fault>;
-    /// The states that Terraform keeps at or near this one's place, as far as they can be seen.
+    /// Finds the Terraform states that are stored at or near this state's location, as far as the credentials allow.
     async fn terraform_states(&self) -> Vec<crate::Trace> {
         Vec::new()
     }
@@ -68,14 +70,14 @@ pub(crate) trait Objects: Send + Sync {
 pub(crate) struct Object {
     pub(crate) bytes: Vec<u8>,
     pub(crate) version: Version,
-    /// At least this long ago it was written, by the store's own clock.
+    /// A lower bound for the time since it was written, according to the store's clock.
     pub(crate) age: Duration,
 }
 
 /// A failed attempt.
 #[derive(Clone, Debug, thiserror::Error)]
 pub(crate) enum Fault {
-    /// Worth another attempt. A write may have happened.
+    /// The request can be retried. A write may have succeeded.
     #[error("{0}")]
     Unavailable(String),
     #[error("access is denied: {0}")]
@@ -84,13 +86,13 @@ pub(crate) enum Fault {
     Full(String),
     #[error("{0}")]
     Refused(String),
-    /// An upload lacks a checksum, or has one that the store does not take.
+    /// An upload has no checksum, or one that the store does not accept.
     #[error("{0}")]
     Checksum(String),
-    /// It comes with advice of its own. A transient one is worth another attempt.
+    /// A failure with its own help text. A transient one can be retried.
     #[error("{reason}")]
     Explained { reason: String, help: String, is_transient: bool },
-    /// It has its message already.
+    /// A failure that already has its final message.
     #[error(transparent)]
     Described(#[from] pravo_model::state::StateError),
 }
@@ -105,7 +107,7 @@ impl Fault {
     }
 }
 
-/// A store that could not be set up. Only commands that ask it fail: `validate` needs no credentials.
+/// A store that could not be set up. Only commands that access it fail, so `validate` needs no credentials.
 pub(crate) struct Unusable(pub(crate) Fault);
 
 #[async_trait]
@@ -131,7 +133,7 @@ fn too_large(name: &str) -> Fault {
     Fault::Refused(format!("{name} is larger than {} MiB", MAX_OBJECT >> 20))
 }
 
-/// A version that is nothing but a tag.
+/// A version that consists only of an ETag.
 pub(crate) fn tagged(tag: String) -> Version {
     Version { e_tag: Some(tag), version: None }
 }
@@ -141,7 +143,7 @@ fn causes<'e>(error: &'e (dyn std::error::Error + 'static)) -> impl Iterator<Ite
     std::iter::successors(Some(error), |error| error.source())
 }
 
-/// The innermost cause. The outer ones repeat it, with URLs that may hold a token.
+/// The innermost cause. The outer errors repeat it and add URLs, which may contain a token.
 fn root_cause(error: &(dyn std::error::Error + 'static)) -> String {
     causes(error).last().unwrap_or(error).to_string()
 }

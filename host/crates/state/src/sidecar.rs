@@ -1,20 +1,20 @@
-//! The files that lie beside a state: its lock, its notes, what becomes a new one. All are for their owner alone.
+//! The files next to a state file: its lock, its call notes, and a replacement that is being written. Only their owner can read them.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
-/// The path of a state with something behind its name.
+/// The path of a state with a suffix appended.
 pub(crate) fn path(state: &Path, ending: &str) -> PathBuf {
     let mut name = state.file_name().unwrap_or_default().to_owned();
     name.push(ending);
     state.with_file_name(name)
 }
 
-/// Refuses to use a file that holds anything but what pravo writes there, which is JSON that begins with `own`: the state `pravo` must not take
-/// the lock file of the providers for its lock. A power cut may leave only a part of it, or zeros.
+/// Refuses to use a file unless pravo wrote it, which means that it is JSON starting with `own`. For example, a state named `pravo` must
+/// not mistake the providers' `pravo.lock` for its lock file. After a power failure, the file may be truncated or filled with zeros.
 pub(crate) fn check_own(path: &Path, own: &str) -> io::Result<()> {
-    let foreign = || io::Error::other(format!("it needs the file {}, which holds something else", path.display()));
+    let foreign = || io::Error::other(format!("it needs the file {}, which contains something else", path.display()));
     let mut first = Vec::new();
     match fs::symlink_metadata(path) {
         Ok(metadata) if !metadata.is_file() => return Err(foreign()),
@@ -23,7 +23,7 @@ pub(crate) fn check_own(path: &Path, own: &str) -> io::Result<()> {
     if own.as_bytes().starts_with(&first) || first.iter().all(|byte| *byte == 0) { Ok(()) } else { Err(foreign()) }
 }
 
-/// Makes and writes a file that only its owner may read.
+/// Options that create and write a file that only its owner can read.
 pub(crate) fn private() -> OpenOptions {
     let mut options = OpenOptions::new();
     options.write(true).create(true);

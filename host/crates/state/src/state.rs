@@ -1,4 +1,4 @@
-//! A state wherever its settings put it, and what is done to it as a whole.
+//! A state in any kind of store, and the operations on a state as a whole.
 
 mod arrival;
 mod backup;
@@ -35,7 +35,7 @@ use crate::remote::{self, Client, Fault, Store, Unusable};
 use crate::view::View;
 use crate::{Holder, LockStatus, Operator, RedbStore, lock, view};
 
-/// The state that settings name.
+/// The state that `$settings.state` selects.
 pub struct State {
     name: String,
     /// The server or account of a remote state, unless it is the default one.
@@ -49,7 +49,7 @@ enum Backend {
     Log(Arc<Log>),
 }
 
-/// Where a state and its lock are.
+/// Where a state and its lock are stored.
 enum Storage<'a> {
     File(&'a Path),
     Remote(&'a Arc<Log>, &'a Leases),
@@ -103,15 +103,15 @@ impl State {
         self.server.as_ref().map_or_else(|| self.name.clone(), |server| format!("{} at {server}", self.name))
     }
 
-    /// Its keys, which also encrypt saved plans.
+    /// The state's encryption keys. They also encrypt saved plans.
     pub fn keys(&self) -> &Keys {
         &self.context.keys
     }
 
-    /// Who has taken the lock.
+    /// Returns who holds the lock, if anyone does.
     ///
     /// # Errors
-    /// Where the store cannot be asked.
+    /// Fails if the store cannot be read.
     pub fn lock_status(&self) -> Result<Option<LockStatus>, StateError> {
         match self.storage() {
             Storage::File(path) => Ok(lock::holder(path).map(|holder| LockStatus { holder, lapsed: false })),
@@ -119,13 +119,16 @@ impl State {
         }
     }
 
-    /// Ends a lease, and tells whose it was.
+    /// Revokes the lease on a remote state, and returns who held it.
     ///
     /// # Errors
-    /// Where the store refuses, or it is the lock of a file, which only a living process can hold.
+    /// Fails if the store rejects the write, or if a local state is locked. Only a running process can hold the lock of a file.
     pub fn break_lock(&self) -> Result<Option<Holder>, StateError> {
         let alive = |holder| {
-            refused(format!("the state {self} is locked by {holder}, which is running"), "Stop it: the lock of a file ends with its process.")
+            refused(
+                format!("the state {self} is locked by {holder}, which is still running"),
+                "Stop that process. The lock on a state file is released when its process exits.",
+            )
         };
         match self.storage() {
             Storage::File(path) => lock::holder(path).map_or(Ok(None), |holder| Err(alive(holder))),
@@ -143,7 +146,8 @@ impl State {
         }
     }
 
-    /// For the state of another root: its settings may name only one of its keys, and its problems are reported by its own runs.
+    /// Turns off warnings. Use this for another root's state: this root may list only one of that state's keys, and the other root's own
+    /// runs report its problems.
     #[must_use]
     #[doc(hidden)]
     pub fn without_warnings(self) -> Self {
@@ -153,7 +157,7 @@ impl State {
         self
     }
 
-    /// The id of its log, once that has been read.
+    /// The ID of the state's log, once the log has been read.
     fn log_id(&self) -> Option<String> {
         if let Backend::Log(log) = &self.backend { log.id() } else { None }
     }
@@ -163,7 +167,7 @@ impl State {
         view.last_transaction()?.map(|last| last.id).ok_or_else(none)
     }
 
-    /// A view of a state that is not frozen.
+    /// Returns a view, unless the state is frozen.
     fn usable_view(&self) -> Result<View, StateError> {
         let view = self.any_view()?;
         if let Some(frozen) = Frozen::of(self, &view)? {
@@ -176,7 +180,7 @@ impl State {
         Ok(view)
     }
 
-    /// A view, also of a frozen state.
+    /// Returns a view even if the state is frozen.
     fn any_view(&self) -> Result<View, StateError> {
         match &self.backend {
             Backend::Tables(file) => view::open(&file.target, file.new_key),
@@ -184,7 +188,7 @@ impl State {
         }
     }
 
-    /// The lock, also of a frozen state.
+    /// Takes the lock even if the state is frozen.
     fn any_lock(&self, command: &str) -> Result<Box<dyn StateLock>, StateError> {
         self.retry_while_locked(|| match &self.backend {
             Backend::Tables(file) => file.lock(command),
@@ -192,7 +196,7 @@ impl State {
         })
     }
 
-    /// Tries to take a lock for as long as the operator wants.
+    /// Retries taking a lock for as long as the operator wants to wait.
     fn retry_while_locked<T>(&self, take: impl Fn() -> Result<T, StateError>) -> Result<T, StateError> {
         loop {
             match take() {

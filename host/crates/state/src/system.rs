@@ -8,7 +8,7 @@ use rustix::time::{ClockId, clock_gettime};
 /// The largest key, credential or configuration file.
 pub(crate) const MAX_SECRET: u64 = 1 << 20;
 
-/// A monotonic clock that, unlike `Instant`, goes on while the machine sleeps.
+/// A monotonic clock that, unlike `Instant`, keeps running while the machine is suspended.
 pub(crate) fn uptime() -> Duration {
     #[cfg(target_os = "linux")]
     let now = clock_gettime(ClockId::Boottime);

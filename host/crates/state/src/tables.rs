@@ -1,7 +1,7 @@
 //! The tables of the state file.
 //!
-//! A plan without changes reads `HEADS` alone. Edges stand in both directions: from a record to what it depends on in its head, back
-//! in `DEPENDENTS`. The history is found by address and by transaction.
+//! A plan without changes reads only `HEADS`. Edges are stored in both directions: a record's head lists its dependencies, and `DEPENDENTS`
+//! has the reverse edges. The history is indexed by address and by transaction.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -9,7 +9,7 @@ use redb::{ReadableTable, Table, TableDefinition, WriteTransaction};
 
 use crate::junctions::{Junctions, is_junction};
 
-/// Text → bytes: `magic`, `format`, `key`, `written by`. The one table that no format may change.
+/// Name → bytes: `magic`, `format`, `key`, `written by`. This is the only table that no future format may change.
 pub(crate) const META: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("meta");
 /// Address → what a plan without changes needs.
 pub(crate) const HEADS: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("heads");
@@ -17,13 +17,13 @@ pub(crate) const HEADS: TableDefinition<'_, &str, &[u8]> = TableDefinition::new(
 pub(crate) const RECORDS: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("records");
 /// (Dependency, dependent); each may be a junction.
 pub(crate) const DEPENDENTS: TableDefinition<'_, (&str, &str), ()> = TableDefinition::new("dependents");
-/// Id of a junction → its halves.
+/// Junction ID → its two halves.
 pub(crate) const JUNCTIONS: TableDefinition<'_, [u8; 16], &[u8]> = TableDefinition::new("junctions");
-/// Id → transaction.
+/// ID → transaction.
 pub(crate) const TRANSACTIONS: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("transactions");
-/// (Address, transaction) → the record after it, or that it was removed.
+/// (Address, transaction) → the record after that transaction, or a removal marker.
 pub(crate) const HISTORY: TableDefinition<'_, (&str, u64), &[u8]> = TableDefinition::new("history");
-/// (Transaction, address): the same, by transaction.
+/// (Transaction, address): an index of `HISTORY` by transaction.
 pub(crate) const WRITTEN: TableDefinition<'_, (u64, &str), ()> = TableDefinition::new("written");
 /// (Address, transaction) → the address that the record had before it.
 pub(crate) const MOVES: TableDefinition<'_, (&str, u64), &str> = TableDefinition::new("moves");
@@ -38,7 +38,7 @@ pub(crate) const ANNOTATIONS: TableDefinition<'_, &str, &[u8]> = TableDefinition
 /// Name → an object of a log. An encrypted file has this and `META`, and no other table.
 pub(crate) const OBJECTS: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("objects");
 
-/// A table that is only made by its first write.
+/// For a table that does not exist until it is first written.
 pub(crate) fn optional<T>(table: Result<T, redb::TableError>) -> Result<Option<T>, redb::TableError> {
     match table {
         Err(redb::TableError::TableDoesNotExist(_)) => Ok(None),
@@ -57,7 +57,7 @@ pub(crate) mod meta {
     pub(crate) const WRITTEN_BY: &str = "written by";
 }
 
-/// The tables that changes go to, open for one commit.
+/// The tables that changes are written to, opened for one commit.
 pub(crate) struct Tables<'t> {
     pub(crate) heads: Table<'t, &'static str, &'static [u8]>,
     pub(crate) records: Table<'t, &'static str, &'static [u8]>,
@@ -88,13 +88,13 @@ impl<'t> Tables<'t> {
     }
 }
 
-/// Whether there is a key of a pair table that begins with a text.
+/// Whether a table of pairs has a key whose first element is `first`.
 pub(crate) fn is_first(table: &impl ReadableTable<(&'static str, &'static str), ()>, first: &str) -> Result<bool, redb::StorageError> {
     let next = table.range((first, "")..)?.next().transpose()?;
     Ok(next.is_some_and(|(key, _)| key.value().0 == first))
 }
 
-/// The second halves of the keys of a pair table that begin with a text.
+/// The second elements of the keys whose first element is `first`.
 fn seconds(table: &impl ReadableTable<(&'static str, &'static str), ()>, first: &str) -> Result<Vec<String>, redb::StorageError> {
     let mut found = Vec::new();
     for entry in table.range((first, "")..)? {
@@ -108,7 +108,7 @@ fn seconds(table: &impl ReadableTable<(&'static str, &'static str), ()>, first: 
     Ok(found)
 }
 
-/// Whoever leads to one of some addresses, directly or by junctions.
+/// The records that depend on any of these addresses, directly or through junctions.
 pub(crate) fn dependents(
     table: &impl ReadableTable<(&'static str, &'static str), ()>,
     addresses: &[&str],

@@ -1,7 +1,7 @@
 //! Format versions of the state file.
 //!
-//! A file of a newer format is refused; one of an older format is upgraded step by step in one transaction, so that it is of one format
-//! whenever it is cut off. Every released format has a fixture that a test opens.
+//! A file in a newer format is rejected. A file in an older format is upgraded step by step within one transaction, so an interruption
+//! never leaves it between formats. Every released format has a fixture that a test opens.
 
 use redb::WriteTransaction;
 
@@ -10,19 +10,20 @@ use crate::tables::{META, OBJECTS, meta};
 
 /// The format that this pravo writes.
 pub(crate) const FORMAT: u32 = 1;
-/// The format of a state whose history is not complete, and the newest that this pravo reads. Only such a state gets it. Format 2 is an encrypted file.
+/// The format of a state with incomplete history, and the newest format that this pravo reads. No other state uses it. Format 2 is an
+/// encrypted file.
 pub(crate) const PRUNED_FORMAT: u32 = 3;
 
-/// Brings the tables from the format before `to` to the format `to`.
+/// Upgrades the tables from format `to - 1` to format `to`.
 pub(crate) struct Step {
     pub(crate) to: u32,
     pub(crate) run: fn(&WriteTransaction) -> Result<(), Failure>,
 }
 
-/// The steps, ascending. None yet: format 1 is the first.
+/// The upgrade steps, in ascending order. There are none yet.
 pub(crate) const STEPS: &[Step] = &[];
 
-/// What `META` says of a file.
+/// The contents of `META`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Header {
     pub(crate) format: u32,
@@ -30,17 +31,17 @@ pub(crate) struct Header {
 }
 
 impl Header {
-    /// Reads it from an open `META` table; refuses foreign and newer files.
+    /// Reads the header from an open `META` table. Rejects files from other programs and newer formats.
     pub(crate) fn read(table: &impl redb::ReadableTable<&'static str, &'static [u8]>, newest: u32) -> Result<Self, Failure> {
         let get = |name: &str| Ok::<_, Failure>(table.get(name)?.map(|bytes| bytes.value().to_vec()));
         if get(meta::MAGIC)?.as_deref() != Some(meta::MAGIC_VALUE) {
-            return Err(Failure::Foreign("it is a redb database of another program"));
+            return Err(Failure::Foreign("it is another program's redb database"));
         }
         if get(meta::ENCRYPTED)?.is_some() {
             return Err(Failure::Encrypted);
         }
         let format = get(meta::FORMAT)?.and_then(|bytes| Some(u32::from_le_bytes(bytes.try_into().ok()?)));
-        let format = format.ok_or(Failure::Foreign("it names no format"))?;
+        let format = format.ok_or(Failure::Foreign("it has no format version"))?;
         if format > newest {
             let by = get(meta::WRITTEN_BY)?.and_then(|bytes| String::from_utf8(bytes).ok()).unwrap_or_else(|| "of an unknown version".to_owned());
             return Err(Failure::Newer { format, known: newest, by: by.chars().take(40).collect() });
@@ -60,7 +61,7 @@ pub(crate) fn write_header(transaction: &WriteTransaction, header: &Header) -> R
     Ok(())
 }
 
-/// Makes a file one that holds an encrypted log. Its format makes pravo 0.1 refuse it as newer; the fingerprint key is in the log.
+/// Marks a file as containing an encrypted log. Its format number makes pravo 0.1 reject it as newer. The fingerprint key is stored in the log.
 pub(crate) fn write_encrypted_header(transaction: &WriteTransaction) -> Result<(), Failure> {
     write_header(transaction, &Header { format: 2, key: [0; 32] })?;
     transaction.open_table(META)?.insert(meta::ENCRYPTED, [].as_slice())?;
@@ -68,7 +69,7 @@ pub(crate) fn write_encrypted_header(transaction: &WriteTransaction) -> Result<(
     Ok(())
 }
 
-/// Runs the steps that a file needs, within a transaction that the caller commits. Returns whether there were any.
+/// Runs the steps that a file needs, in a transaction that the caller commits. Returns whether the file was upgraded.
 pub(crate) fn upgrade(transaction: &WriteTransaction, steps: &[Step], newest: u32) -> Result<bool, Failure> {
     let mut header = {
         let table = transaction.open_table(META)?;
@@ -133,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn an_upgrade_that_is_cut_off_leaves_the_old_format() {
+    fn an_upgrade_that_is_interrupted_leaves_the_old_format() {
         let database = old(1);
         let transaction = database.begin_write().unwrap();
         upgrade(&transaction, THREE, 4).unwrap();

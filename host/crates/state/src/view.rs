@@ -1,4 +1,4 @@
-//! Reading: one consistent moment, however long it is looked at.
+//! A consistent, read-only snapshot of a state, which stays valid for as long as it is used.
 
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
@@ -27,24 +27,24 @@ use crate::upgrade::{Header, PRUNED_FORMAT};
 /// A view of the tables.
 pub(crate) struct View {
     transaction: ReadTransaction,
-    /// These two are read once for every record.
+    /// These two tables are kept open because they are read for every record.
     heads: ReadOnlyTable<&'static str, &'static [u8]>,
     records: ReadOnlyTable<&'static str, &'static [u8]>,
-    /// None where nothing has been written since there are junctions.
+    /// `None` if the file was last written by a release without junctions.
     junctions: Option<ReadOnlyTable<[u8; 16], &'static [u8]>>,
     known: Junctions,
     /// Kept open as long as the transaction.
     _opened: Readable,
     key: [u8; 32],
-    /// The file, or what messages call a log.
+    /// The path of the file, or the name of the log in messages.
     path: PathBuf,
     source: Source,
 }
 
-/// What the tables of a view come from.
+/// Where the tables of a view come from.
 pub(crate) enum Source {
     File,
-    /// A log up to an entry. Its history is read when it is first asked for.
+    /// A log up to a given entry. Its history is loaded on first use.
     Log {
         log: Arc<Log>,
         tip: Tip,
@@ -52,11 +52,11 @@ pub(crate) enum Source {
         is_encrypted: bool,
         past: OnceLock<Result<Box<View>, StateError>>,
     },
-    /// Nothing else is consulted.
+    /// The tables are self-contained.
     Whole,
 }
 
-/// Opens a view; of an empty state with the given key where there is no file.
+/// Opens a view of a file. If the file does not exist, returns an empty state with the given key.
 pub(crate) fn open(path: &Path, new_key: [u8; 32]) -> Result<View, StateError> {
     match open::read(path)? {
         Some(opened) => View::new(opened, path, Source::File),
@@ -132,7 +132,7 @@ impl View {
         let mut known = DecodeContext::new(&resolve_junction);
         known.addresses = addresses.iter().map(|address| (address.as_str(), address.clone())).collect();
         let mut heads = Vec::with_capacity(addresses.len());
-        // The pages are in memory by now: a second walk is cheaper than copies.
+        // The pages are cached by now, so a second scan is cheaper than copying.
         for (entry, address) in table.iter()?.zip(&addresses) {
             let head = encode::head(address.as_str(), entry?.1.value(), &known).map_err(Failure::broken("the head", address.as_str()))?;
             heads.push((address.clone(), head));
@@ -214,7 +214,7 @@ impl View {
                 found.push((address("the move", before.value())?, address("the move", text)?));
             }
         }
-        // What moved back is where it was.
+        // A record that was moved back to its old address has not moved.
         found.retain(|(before, now)| before != now);
         Ok(found)
     }
@@ -298,7 +298,7 @@ impl StateView for View {
         match lock::writing(&self.path) {
             Some(transaction) => intents.retain(|intent| intent.transaction.0 != transaction),
             None => {
-                // A run that ended since this moment has closed its own.
+                // A run that ended after this view was taken has closed its intents.
                 let now = open(&self.path, self.key)?.intents()?;
                 intents.retain(|intent| now.contains(intent));
             }

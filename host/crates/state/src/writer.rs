@@ -1,8 +1,7 @@
-//! Writing: one thread that commits whatever waits.
+//! The writer thread, which commits all pending changes together (group commit).
 //!
-//! Kept true here: a commit that was acknowledged is durable; changes of one call become durable together, in the order of the
-//! calls; a call that comes while a commit runs shares the next one with all that came. After a failed commit nothing more is
-//! written: every later call gets the same error.
+//! An acknowledged commit is durable. The changes of one call become durable together, and calls are applied in order. All calls that
+//! arrive during a commit share the next one. After a commit fails, nothing more is written, and every later call gets the same error.
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -20,7 +19,7 @@ use crate::commit::Commit;
 use crate::holder::Holder;
 use crate::log::lease::Validity;
 
-/// How many calls share a commit at most.
+/// The maximum number of calls that share a commit.
 const MAX_BATCH: usize = 4096;
 
 type Reply = oneshot::Sender<Result<(), StateError>>;
@@ -30,30 +29,30 @@ enum Message {
     Finish(TransactionRecord, Reply),
 }
 
-/// Where commits go. It holds the lock until it is dropped.
+/// The destination of commits. It holds the lock until it is dropped.
 pub(crate) trait Sink: Send {
     fn commit(&mut self, commit: Commit) -> Result<(), StateError>;
 
-    /// Gets the commits that come after a failure.
+    /// Receives the commits that arrive after a failure.
     fn rescue(&mut self, _commit: Commit) {}
 
-    /// The last commit of the transaction.
+    /// Writes the last commit of the transaction.
     fn finish(&mut self, commit: Commit) -> Result<(), StateError> {
         self.commit(commit)
     }
 }
 
-/// What a transaction begins with.
+/// What is needed to start a transaction.
 pub(crate) struct Start {
     pub(crate) transaction: u64,
     pub(crate) holder: Holder,
     pub(crate) calls: Calls,
     pub(crate) lease: Option<Validity>,
-    /// What messages call the state.
+    /// The name of the state in messages.
     pub(crate) name: PathBuf,
 }
 
-/// The handle of the writing thread.
+/// A handle to the writer thread.
 pub(crate) struct Writer {
     transaction: TransactionId,
     calls: Arc<Calls>,
@@ -83,7 +82,7 @@ impl Writer {
     async fn send(&self, message: impl FnOnce(Reply) -> Message) -> Result<(), StateError> {
         let ended = || StateError {
             kind: StateErrorKind::System,
-            message: format!("the transaction on the state {} has ended already", self.path.display()),
+            message: format!("the transaction on the state {} has already ended", self.path.display()),
             help: String::new(),
         };
         let (reply, answer) = oneshot::channel();
@@ -97,7 +96,7 @@ impl Drop for Writer {
     fn drop(&mut self) {
         self.sender = None;
         let thread = self.thread.lock().unwrap_or_else(PoisonError::into_inner).take();
-        // The lock is let go when this returns. The thread does not panic; should it, there is nothing left to do.
+        // The lock has been released when this returns. If the thread panicked, there is nothing left to clean up.
         let _ = thread.map(JoinHandle::join);
     }
 }
@@ -109,7 +108,7 @@ impl StateWriter for Writer {
     }
 
     async fn commit(&self, changes: Vec<Change>) -> Result<(), StateError> {
-        // Without a lease nothing new is begun. Results are still offered to the log, which has the last word.
+        // Without a lease, no new intent is opened. Results are still sent to the log, which decides whether to accept them.
         if changes.iter().any(|change| matches!(change, Change::Open(_))) && !changes.iter().any(|change| matches!(change, Change::Close(..))) {
             self.check_lease()?;
         }
@@ -134,7 +133,7 @@ impl StateWriter for Writer {
     }
 }
 
-/// What the writing thread owns.
+/// The data that the writer thread owns.
 struct Thread {
     sink: Box<dyn Sink>,
     begun: TransactionRecord,
@@ -147,18 +146,18 @@ struct Thread {
 impl Thread {
     fn run(mut self, receiver: &Receiver<Message>) {
         let finished = self.serve(receiver).map(|(outcome, reply)| (self.finish(outcome), reply));
-        // After a failed commit there may be intents that could not be taken back.
+        // After a failed commit, keep the notes, because there may be intents that could not be withdrawn.
         if self.failed.is_none() {
             self.calls.end();
         }
-        // The lock is free when `finish` returns.
+        // Release the lock before `finish` returns.
         drop(self);
         if let Some((result, reply)) = finished {
             let _ = reply.send(result);
         }
     }
 
-    /// Commits until the transaction is to be finished, or the writer is dropped.
+    /// Writes commits until the transaction is finished or the writer is dropped.
     fn serve(&mut self, receiver: &Receiver<Message>) -> Option<(TransactionRecord, Reply)> {
         let mut finish = None;
         while finish.is_none() {
@@ -179,7 +178,7 @@ impl Thread {
             }
             if !replies.is_empty() {
                 let result = self.write(commit, |sink, commit| sink.commit(commit));
-                // Whoever does not wait any more does not want to know.
+                // A caller that has stopped waiting does not need the result.
                 replies.into_iter().for_each(|reply| _ = reply.send(result.clone()));
             }
         }

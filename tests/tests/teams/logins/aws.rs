@@ -156,7 +156,7 @@ fn a_profile_in_the_settings_comes_before_keys_in_variables() {
         assert_eq!(team.identity(&format!("{KEYS} | AWS_PROFILE=process | AWS_ENDPOINT_URL_STS=$URL")), identity);
     }
     using("old");
-    team.run("state list", KEYS).exits(1).says(&["AWS_ACCESS_KEY_ID does not count because $settings.state names a profile"]);
+    team.run("state list", KEYS).exits(1).says(&["AWS_ACCESS_KEY_ID is ignored because $settings.state names a profile"]);
 }
 
 #[test]

@@ -33,7 +33,9 @@ fn a_ca_bundle_is_trusted_even_if_it_holds_the_servers_own_certificate() {
         assert_eq!(team.identity(&format!("{KEYS} | {variables}")), "variables");
     }
     team.run("state list", &format!("{KEYS} | AWS_CA_BUNDLE=mock.pem")).exits(1).says(&["invalid peer certificate", "AWS_CA_BUNDLE"]);
-    team.run("state list", &format!("{KEYS} | AWS_CA_BUNDLE=main.cue")).exits(1).says(&["main.cue, which AWS_CA_BUNDLE names, holds no certificate"]);
+    team.run("state list", &format!("{KEYS} | AWS_CA_BUNDLE=main.cue"))
+        .exits(1)
+        .says(&["main.cue, which AWS_CA_BUNDLE names, contains no PEM certificate"]);
     team.use_store(&STORE.replace("$URL", "https://other.invalid"));
     team.run("state list", &format!("{KEYS} | AWS_CA_BUNDLE=mock.pem")).exits(1).says(&["invalid peer certificate"]);
 }

@@ -1,4 +1,4 @@
-//! Data keys, encrypted once for each secret of the user.
+//! Data keys, encrypted once for each of the user's secrets.
 
 use argon2::{Algorithm, Argon2, Params, Version};
 use pravo_model::state::StateError;
@@ -8,7 +8,7 @@ use zeroize::Zeroizing;
 use super::{Key, Seal, Seals, failed, random};
 use crate::codec::{Decoder, Encoder};
 
-/// The costs of Argon2id, as OWASP recommends them. They are part of the format.
+/// The Argon2id parameters that OWASP recommends. They are part of the format.
 const MEMORY_KIB: u32 = 19 * 1024;
 const PASSES: u32 = 2;
 
@@ -31,7 +31,7 @@ impl Keyring {
         Ok(Self { salt, slots })
     }
 
-    /// What opens the slot of a secret. This is slow on purpose.
+    /// Derives the key that opens a secret's slot. This is deliberately slow.
     pub(super) fn stretch(&self, secret: &[u8]) -> Result<Seal, StateError> {
         derive(secret, &self.salt)
     }
@@ -45,7 +45,7 @@ impl Keyring {
         self.slots.iter().filter(|slot| seals.iter().all(|seal| seal.open(CONTEXT, slot).map(Zeroizing::new).is_none())).count()
     }
 
-    /// `None` where no slot is this stretched secret's.
+    /// Returns `None` if this stretched secret opens none of the slots.
     pub(super) fn open(&self, seal: &Seal) -> Result<Option<Seals>, StateError> {
         let Some(plain) = self.slots.iter().find_map(|slot| seal.open(CONTEXT, slot)).map(Zeroizing::new) else { return Ok(None) };
         let keys = Decoder::new(&plain).list(|decoder| decoder.option(|decoder| decoder.array().map(Zeroizing::new))).map_err(failed)?;

@@ -16,18 +16,19 @@ use crate::encode::json_bytes;
 use crate::error::{no_keys, state_error};
 use crate::system::{MAX_SECRET, locked};
 
-/// What an encrypted file begins with; its keyring and its contents follow.
+/// The first bytes of an encrypted file. The keyring and the contents follow.
 const MAGIC: &str = "pravo encrypted 1\n";
 const MIN_SECRET: usize = 16;
 
 type Secret = Zeroizing<Vec<u8>>;
 
-/// The keys that settings name. Each is fetched only when it is needed, and then once, unless something new is encrypted with it.
+/// The keys that are configured in the settings. Each one is fetched on first use and cached. A key command is run again before new data is
+/// encrypted with its output.
 pub struct Keys {
     root: PathBuf,
     environment: Environment,
     sources: Vec<(KeySource, OnceLock<Result<Secret, String>>)>,
-    /// Secrets as they were stretched for a keyring, by the index of their source.
+    /// The secrets that have been stretched for a keyring, with the index of their source.
     stretched: Mutex<Vec<(Keyring, usize, Seal)>>,
 }
 
@@ -37,12 +38,12 @@ impl Keys {
         Self { root: root.to_owned(), environment: environment.clone(), sources, stretched: Mutex::default() }
     }
 
-    /// Whether no encryption is asked for.
+    /// Returns `true` if no keys are configured, which means no encryption.
     pub fn is_empty(&self) -> bool {
         self.sources.is_empty()
     }
 
-    /// Each source with its secret, or with why there is none.
+    /// Each source with its secret, or with the reason why it is unavailable.
     fn secrets(&self) -> impl Iterator<Item = (&KeySource, Result<&[u8], &str>)> {
         self.sources.iter().map(|(source, secret)| (source, self.secret(source, secret)))
     }
@@ -61,7 +62,7 @@ impl Keys {
         keyring.stretch(secret).inspect(|seal| stretched.push((keyring.clone(), index, seal.clone())))
     }
 
-    /// Whether a key that is not among these opens a keyring. Each key that is not at hand is assumed to be in it, and no command is run to find out.
+    /// Whether a key other than these can open a keyring. Unavailable keys are assumed to be in the keyring, and no command is run to find out.
     pub(crate) fn is_opened_by_others(&self, keyring: &Keyring) -> Result<bool, StateError> {
         if keyring.slots() < 2 {
             return Ok(false);
@@ -77,7 +78,7 @@ impl Keys {
         Ok(keyring.slots_beyond(&at_hand) > self.sources.len() - at_hand.len())
     }
 
-    /// A keyring that each of the keys opens; `None` where the seals hold no key.
+    /// Creates a keyring that each of the keys opens. Returns `None` if the seals contain no key.
     pub(crate) fn keyring(&self, seals: &Seals) -> Result<Option<Keyring>, StateError> {
         if seals.all().all(|seal| matches!(seal, Seal::Checksum)) {
             return Ok(None);
@@ -86,23 +87,23 @@ impl Keys {
     }
 
     pub(crate) fn all(&self) -> Result<Vec<&[u8]>, StateError> {
-        let help = "To encrypt a state, every key in its encryption.keys must be at hand. Afterwards one is enough.";
+        let help = "To encrypt a state, every key in its encryption.keys must be available. After that, one is enough.";
         let usable = |(source, secret): (_, Result<_, &str>)| {
             self.repeatable(source, secret.map_err(|why| state_error(StateErrorKind::System, why.to_owned(), help))?)
         };
         self.secrets().map(usable).collect()
     }
 
-    /// Runs the command of a key again. What is encrypted with an output that never comes back is lost.
+    /// Runs a key's command again to check that its output is stable. Data that was encrypted with a one-time output would be lost.
     fn repeatable<'s>(&self, source: &KeySource, secret: &'s [u8]) -> Result<&'s [u8], StateError> {
         if !matches!(source, KeySource::Command(_)) || fetch(source, &self.root, &self.environment).is_ok_and(|again| *again == secret) {
             return Ok(secret);
         }
-        let message = format!("{} cannot be used as a key: a second run did not give the same", describe(source));
-        Err(state_error(StateErrorKind::System, message, "Let the command print the key and nothing else on stdout."))
+        let message = format!("{} cannot be used as a key: it was different on a second run", describe(source));
+        Err(state_error(StateErrorKind::System, message, "Make the command print only the key on stdout."))
     }
 
-    /// Opens the keyring of `what` with the first key that fits.
+    /// Opens a keyring with the first key that works. `what` names its owner in messages.
     pub(crate) fn unlock(&self, keyring: &Keyring, what: &str) -> Result<Seals, StateError> {
         if self.is_empty() {
             return Err(no_keys(what));
@@ -112,24 +113,24 @@ impl Keys {
             match secret.map(|secret| keyring.open(&self.stretch(keyring, index, secret)?)) {
                 Ok(opened) => match opened? {
                     Some(seals) => return Ok(seals),
-                    None => reasons.push(format!("{} is a wrong key", describe(source))),
+                    None => reasons.push(format!("{} is the wrong key", describe(source))),
                 },
                 Err(why) => reasons.push(why.to_owned()),
             }
         }
-        let help = "Give a key that it was encrypted with. A new key works once pravo state rekey has run with both the old and the new one.";
+        let help = "Provide a key that it was encrypted with. To add a new key, run pravo state rekey with both the old and the new key.";
         Err(state_error(StateErrorKind::System, format!("{what} cannot be decrypted: {}", reasons.join("; ")), help))
     }
 
-    /// Whether bytes begin as an encrypted file does.
+    /// Whether the bytes start like an encrypted file.
     pub fn is_encrypted(bytes: &[u8]) -> bool {
         bytes.starts_with(MAGIC.as_bytes())
     }
 
-    /// Encrypts a file for the keys that are at hand. Where no encryption is asked for, it stays as it is.
+    /// Encrypts a file for all available keys. If no keys are configured, the file is returned unchanged.
     ///
     /// # Errors
-    /// Where none of the keys is at hand.
+    /// Fails if none of the keys is available.
     pub fn encrypt(&self, plain: Vec<u8>) -> Result<Vec<u8>, StateError> {
         let secrets: Vec<&[u8]> =
             self.secrets().filter_map(|(source, secret)| Some(self.repeatable(source, secret.ok()?))).collect::<Result<_, _>>()?;
@@ -144,13 +145,13 @@ impl Keys {
         Ok(encoder.finish())
     }
 
-    /// Decrypts the file that messages call `what`. One that is not encrypted stays as it is.
+    /// Decrypts a file, which messages refer to as `what`. An unencrypted file is returned unchanged.
     ///
     /// # Errors
-    /// Where no key fits, or the file is damaged.
+    /// Fails if none of the keys can decrypt the file, or the file is damaged.
     pub fn decrypt(&self, bytes: Vec<u8>, what: &str) -> Result<Vec<u8>, StateError> {
         let Some(mut decoder) = bytes.strip_prefix(MAGIC.as_bytes()).map(Decoder::new) else { return Ok(bytes) };
-        let damaged = || state_error(StateErrorKind::Damaged, format!("{what} is damaged: it was changed or cut off"), "");
+        let damaged = || state_error(StateErrorKind::Damaged, format!("{what} is damaged: it was modified or truncated"), "");
         let keyring = decoder.bytes().ok().and_then(|json| serde_json::from_slice(json).ok()).ok_or_else(damaged)?;
         self.unlock(&keyring, what)?.open(MAGIC, decoder.rest()).ok_or_else(damaged)
     }
@@ -169,16 +170,16 @@ fn fetch(source: &KeySource, root: &Path, environment: &Environment) -> io::Resu
         KeySource::Passphrase(name) => Zeroizing::new(environment.text(name).ok_or_else(|| io::Error::other("the variable is not set"))?.into()),
         KeySource::File(path) => Zeroizing::new(pravo_files::read_bytes(&root.join(path), MAX_SECRET)?),
         KeySource::Command(words) => {
-            let (program, arguments) = words.split_first().ok_or_else(|| io::Error::other("it names no program"))?;
+            let (program, arguments) = words.split_first().ok_or_else(|| io::Error::other("the command is empty"))?;
             // There is no time limit, because the command may be waiting for a passphrase or a hardware token.
             SecretCommand::new(program, environment).args(arguments).current_dir(root).blocking_output(MAX_SECRET)?
         }
     };
-    // A text is the same key in any encoding and with any line end. Other bytes count as they are.
+    // A text key is the same key in any encoding and with any line endings. Binary keys are used unchanged.
     let text = pravo_files::decode_text(bytes.to_vec()).map(Zeroizing::new);
     let secret = text.map_or(bytes, |text| Zeroizing::new(text.trim_end_matches(['\r', '\n']).replace("\r\n", "\n").into_bytes()));
     if secret.len() < MIN_SECRET {
-        return Err(io::Error::other(format!("a key has at least {MIN_SECRET} bytes, and this has {}", secret.len())));
+        return Err(io::Error::other(format!("a key must have at least {MIN_SECRET} bytes, but this one has {}", secret.len())));
     }
     Ok(secret)
 }
@@ -195,7 +196,7 @@ mod tests {
         assert!(keys("echo plum-lantern-orbit-saddle").keyring(&seals).is_ok());
         let changing = keys("echo request $$; echo plum-lantern-orbit-saddle");
         for error in [changing.keyring(&seals).err(), changing.encrypt(Vec::new()).err()] {
-            assert_eq!(error.unwrap().message, "the output of sh cannot be used as a key: a second run did not give the same");
+            assert_eq!(error.unwrap().message, "the output of sh cannot be used as a key: it was different on a second run");
         }
     }
 }

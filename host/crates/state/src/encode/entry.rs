@@ -1,6 +1,6 @@
-//! Entries of the history: what an address became.
+//! History entries, which record the new value at an address.
 //!
-//! Kept true here: the body of a record stands once. An entry leaves it to the record until the record gets another.
+//! A record's body is stored only once. The newest entry shares it with the current record until that record changes.
 
 use pravo_model::Address;
 use pravo_model::state::{Head, Record};
@@ -8,17 +8,17 @@ use pravo_model::state::{Head, Record};
 use super::{DecodeContext, body, body_bytes, read_head, read_record, write_head};
 use crate::codec::{Broken, Decoder, Encoder};
 
-/// An entry of the history: what an address became.
+/// The value at an address after a transaction.
 #[derive(Debug)]
 pub(crate) enum Entry {
     Removed,
-    /// The record as it was, but for its body: that is still the record's.
+    /// Only the head. The body is still that of the current record.
     HeadOnly(Head),
     Record(Box<Record>),
 }
 
 const REMOVED: u8 = 0;
-/// As it was written before bodies were packed.
+/// The encoding from before bodies were compressed.
 const PLAIN: u8 = 1;
 const HEAD_ONLY: u8 = 2;
 const WHOLE: u8 = 3;
@@ -33,7 +33,7 @@ pub(crate) fn entry_bytes(record: Option<&Record>) -> Vec<u8> {
     encoder.finish()
 }
 
-/// The same with the body of the record in it, which is about to go; `None` where it needs none.
+/// Adds the record's body to an entry, before that body is replaced. Returns `None` if the entry does not need it.
 pub(crate) fn whole_entry(entry: &[u8], body: &[u8]) -> Option<Vec<u8>> {
     match entry.split_first() {
         Some((&HEAD_ONLY, head)) => Some([&[WHOLE], head, body].concat()),
@@ -45,7 +45,7 @@ pub(crate) fn is_removal(entry: &[u8]) -> bool {
     entry == [REMOVED]
 }
 
-/// An entry for a record at another address.
+/// A self-contained entry, for a record that has moved or is not the current one.
 pub(crate) fn moved_entry_bytes(record: Option<&Record>) -> Vec<u8> {
     let entry = entry_bytes(record);
     record.and_then(|record| whole_entry(&entry, &body_bytes(record))).unwrap_or(entry)
@@ -68,7 +68,7 @@ pub(crate) fn entry(address: Address, bytes: &[u8], context: &DecodeContext<'_>)
 }
 
 impl Entry {
-    /// The record, with a body that stands elsewhere.
+    /// Returns the record. `body` is called if the entry does not contain the body itself.
     pub(crate) fn record(self, address: Address, body: impl FnOnce() -> Option<Vec<u8>>) -> Result<Option<Record>, Broken> {
         match self {
             Entry::Removed => Ok(None),

@@ -1,4 +1,4 @@
-//! Removing a secret from the tables. Earlier versions of records are redacted; what is current is never changed.
+//! Removes a secret from the tables. Earlier versions of records are redacted. Current data is never changed.
 
 use std::collections::BTreeSet;
 
@@ -20,9 +20,9 @@ const PURGED: &str = "\"(purged by pravo state prune)\"";
 pub(crate) struct Purged {
     /// The addresses whose earlier versions were redacted.
     pub(crate) redacted: BTreeSet<Address>,
-    /// The provider instances that keep the secret, because records need their configuration.
+    /// The provider instances that still contain the secret, because records need their configuration.
     pub(crate) instances: Vec<Address>,
-    /// What holds the secret and cannot be changed. If there is any, the purge has failed.
+    /// The places that contain the secret and cannot be changed. If there are any, the purge has failed.
     pub(crate) obstacles: BTreeSet<String>,
 }
 
@@ -83,7 +83,8 @@ impl Purged {
         Ok(used)
     }
 
-    /// An instance that has left the specification is configured from the state to destroy its resources, so it stays while it has any.
+    /// If an instance has been removed from the specification, its stored configuration is needed to destroy its resources. So it is kept
+    /// while it has any.
     fn remove_instances(&mut self, tables: &mut Tables<'_>, used: &BTreeSet<Address>, secret: &Secret) -> Result<(), Failure> {
         let mut holders = Vec::new();
         for row in tables.instances.iter()? {
@@ -152,7 +153,7 @@ fn is_in_step(step: &PathStep, secret: &Secret) -> bool {
 
 fn redact(object: &mut Object, secret: &Secret) {
     object.attributes = without_strings(&object.attributes, secret);
-    // It is in a number, or spans several values.
+    // The secret is in a number, or spans several values.
     if secret.is_in(&object.attributes) {
         object.attributes = format!("{{{PURGED}:true}}").into_bytes();
     }
@@ -166,7 +167,7 @@ fn redact(object: &mut Object, secret: &Secret) {
     }
 }
 
-/// Replaces the strings of a JSON text that hold the secret. The text is not parsed, so that numbers keep all their digits.
+/// Replaces the JSON strings that contain the secret. The JSON is not parsed, so numbers keep all their digits.
 fn without_strings(json: &[u8], secret: &Secret) -> Vec<u8> {
     let (mut redacted, mut string_start, mut is_escaped) = (Vec::with_capacity(json.len()), None, false);
     for &byte in json {

@@ -1,7 +1,7 @@
 //! The history of a log that has lost old entries, rebuilt from its current tables and the commits after the last gap.
 //!
-//! Those commits tell what each record became, but not what it was before its first change. That version is marked as lost,
-//! unless the commits show that the object was created.
+//! Those commits show the new value of each record, but not its value before the first change. That version is marked as lost, unless the
+//! commits show that the object was created.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -19,7 +19,7 @@ use crate::junctions::Junctions;
 use crate::open::{in_memory, transact};
 use crate::tables::{TRANSACTIONS, Tables};
 
-/// The type of the record that stands for a lost version.
+/// The type name of the placeholder for a lost version.
 const LOST: &str = "(lost)";
 
 pub(crate) fn is_lost(record: &Record) -> bool {
@@ -94,7 +94,7 @@ fn lost(address: Address) -> Record {
     }
 }
 
-/// A record that was last written before the start was then what it is now.
+/// If a record was last written before the start, its current value is also its value at the start.
 fn add_unchanged(tables: &mut Tables<'_>, start: u64) -> Result<(), Failure> {
     for address in tables.addresses()? {
         if let Some(record) = tables.record(&address)?.filter(|record| record.transaction.0 <= start) {

@@ -1,4 +1,4 @@
-//! Recognising a secret in stored bytes, also where it is escaped or encoded.
+//! Finds a secret in stored bytes, even if it is escaped or encoded.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE};
@@ -8,9 +8,9 @@ use pravo_model::state::{StateError, StateErrorKind};
 
 use crate::error::state_error;
 
-/// A shorter text occurs by chance.
+/// A shorter string could match by chance.
 const MIN_LENGTH: usize = 6;
-/// The same for a part of an encoded form.
+/// The same limit for a fragment of an encoded form.
 const MIN_ENCODED_LENGTH: usize = 8;
 /// How many levels of JSON within JSON strings are searched.
 const MAX_NESTING: usize = 8;
@@ -22,10 +22,10 @@ pub struct Secret {
 }
 
 impl Secret {
-    /// The secret in the contents of a file. For a text, its encoding, its line ends and white space around it do not count.
+    /// Takes the secret from the contents of a file. For a text file, the encoding, line endings and surrounding whitespace are ignored.
     ///
     /// # Errors
-    /// If it is too short to be recognised.
+    /// Fails if the secret is too short to be identified reliably.
     pub fn new(contents: &[u8]) -> Result<Self, StateError> {
         let spellings = match pravo_files::decode_text(contents.to_vec()) {
             Ok(text) => {
@@ -35,8 +35,8 @@ impl Secret {
             Err(_) => vec![contents.to_vec()],
         };
         if spellings.iter().any(|spelling| spelling.len() < MIN_LENGTH) {
-            let message = format!("the secret has fewer than {MIN_LENGTH} bytes, so it cannot be told from other data");
-            return Err(state_error(StateErrorKind::System, message, "Drop the transactions that hold it with --before instead."));
+            let message = format!("the secret has fewer than {MIN_LENGTH} bytes, so it cannot be distinguished from other data");
+            return Err(state_error(StateErrorKind::System, message, "Use --before to drop the transactions that contain it instead."));
         }
         let mut forms: Vec<Vec<u8>> = spellings.iter().flat_map(|spelling| encoded(spelling)).map(String::into_bytes).collect();
         forms.extend(spellings);
@@ -64,7 +64,7 @@ impl Secret {
     }
 }
 
-/// The secret in hexadecimal and in Base64. Within a longer text, its Base64 depends on its offset, and its neighbours affect both ends.
+/// The secret in hexadecimal and Base64. Inside a longer string, its Base64 form depends on its offset, and the adjacent bytes affect both ends.
 fn encoded(secret: &[u8]) -> Vec<String> {
     let hexadecimal: String = secret.iter().map(|byte| format!("{byte:02x}")).collect();
     let mut forms = vec![hexadecimal.to_uppercase(), hexadecimal];
@@ -76,7 +76,7 @@ fn encoded(secret: &[u8]) -> Vec<String> {
     forms
 }
 
-/// Resolves one level of JSON's escapes. All else stays as it is.
+/// Decodes one level of JSON escapes, and leaves everything else unchanged.
 fn unescaped(mut rest: &[u8]) -> Vec<u8> {
     let mut plain = Vec::with_capacity(rest.len());
     while let Some((byte, after)) = rest.split_first() {
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn line_ends_do_not_count_and_short_texts_are_refused() {
+    fn line_ends_do_not_count_and_short_secrets_are_refused() {
         let secret = Secret::new(b"first\r\nsecond\r\n").unwrap();
         assert!(secret.is_in(r#""first\nsecond""#) && secret.is_in(r#""first\r\nsecond""#) && !secret.is_in("first"));
         assert!(Secret::new(b"").is_err() && Secret::new(b"  abc   \n").is_err());

@@ -1,7 +1,7 @@
-//! Local copies of entries, segments and the newest snapshot. They are verified like what comes from the store, so nothing here needs to be
-//! durable or atomic, and every failure is a miss.
+//! Local copies of entries, segments and the newest snapshot. They are verified just like objects from the store, so nothing here needs to
+//! be durable or atomic, and every failure is treated as a cache miss.
 //!
-//! Only files that have the names of such copies are ever removed, and directories only once they are empty.
+//! Files are removed only if they are named like such copies, and directories only if they are empty.
 
 use std::fs;
 use std::io::Write as _;
@@ -13,15 +13,15 @@ use super::{Locking, Log, file_name, local_directory};
 use crate::encode::json_bytes;
 use crate::sidecar;
 
-/// What earlier releases called the copy of the snapshot.
+/// The name that earlier releases used for the cached snapshot.
 const SNAPSHOT: &str = "snapshot";
 
-/// Without a directory for a log that is local itself.
+/// The directory is `None` if the log itself is local.
 #[derive(Clone)]
 pub(super) struct Cache(Option<PathBuf>);
 
 impl Cache {
-    /// Removes what was cached under earlier keys, under none, or before the log was pruned.
+    /// Opens the cache, and removes anything that was cached with earlier keys, without encryption, or before the log was pruned.
     pub(super) fn open(log: &Log, manifest: &Manifest) -> Self {
         let mut generation = json_bytes(&manifest.keyring);
         if manifest.first > 1 {
@@ -44,7 +44,7 @@ impl Cache {
 
     pub(super) fn put(&self, name: &str, bytes: &[u8]) {
         if let Some((directory, path)) = self.0.as_ref().zip(self.path(name)) {
-            // A link in the place of a copy is replaced, not followed.
+            // If there is a symbolic link at this path, it is replaced, not followed.
             let _ = fs::remove_file(&path);
             let _ = fs::create_dir_all(directory).and_then(|()| sidecar::private().create_new(true).open(path)?.write_all(bytes));
         }
@@ -62,7 +62,7 @@ impl Cache {
     }
 }
 
-/// Removes everything that is cached of the log with this id.
+/// Removes the entire cache of the log with this ID.
 pub(crate) fn remove_cache(root: &Path, id: &str) {
     let of_state = directory_of(root, id);
     generations(&of_state).for_each(|directory| remove_copies(&directory));

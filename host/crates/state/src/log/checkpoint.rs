@@ -1,4 +1,4 @@
-//! What a run writes beside its entries: the length of the log, a snapshot and segments. It deletes those that they replace.
+//! What a run writes in addition to its entries: the length of the log, a snapshot and segments. The objects that these replace are deleted.
 
 use pravo_model::state::{StateError, StateErrorKind};
 
@@ -9,7 +9,7 @@ use crate::crypto::random_id;
 use crate::remote::Object;
 
 impl Session {
-    /// Notes the length of the log in the manifest, so that a lost end is noticed; with a new snapshot if one is wanted.
+    /// Records the length of the log in the manifest, so that missing entries at the end are detected. Optionally writes a new snapshot.
     pub(super) fn checkpoint(&mut self, with_snapshot: bool) -> Result<(), StateError> {
         let mut written = Vec::new();
         let mut obsolete = if with_snapshot { self.orphans()? } else { Vec::new() };
@@ -32,10 +32,11 @@ impl Session {
         Ok(name)
     }
 
-    /// Changes the manifest, then deletes those of the `written` and `earlier` objects that it does not name.
+    /// Updates the manifest, and then deletes the objects in `written` and `earlier` that it does not list.
     pub(super) fn publish(&mut self, written: Vec<String>, earlier: Vec<String>, change: impl FnOnce(&mut Manifest)) -> Result<(), StateError> {
         if let Err(error) = self.update_manifest(change) {
-            // Another run has taken over, and may have purged or encrypted what these hold. After any other error, the manifest may name them.
+            // Another run has taken over, and may have purged or encrypted the data in these objects. After any other error, the manifest
+            // may list them.
             if error.kind == StateErrorKind::Locked {
                 let current = Manifest::read(&self.log)?;
                 self.delete_unnamed(written, &current)?;
@@ -50,8 +51,8 @@ impl Session {
         names.into_iter().filter(|name| !manifest.objects().any(|named| named == name)).try_for_each(|name| self.log.client.delete(name))
     }
 
-    /// The snapshots and segments that interrupted runs have left. Others may keep objects in the same folder, so one counts only if it
-    /// has the name of a snapshot and the seal of this log.
+    /// The snapshots and segments that interrupted runs left behind. Other programs may use the same folder, so an object counts only if it
+    /// is named like a snapshot and has this log's seal.
     pub(super) fn orphans(&self) -> Result<Vec<String>, StateError> {
         let mut own = Vec::new();
         for name in self.log.client.list(SNAPSHOTS, format!("{SNAPSHOTS}/0"))?.into_iter().filter(|name| is_snapshot_name(name)) {

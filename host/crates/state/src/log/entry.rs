@@ -31,7 +31,7 @@ pub(super) fn is_snapshot_name(name: &str) -> bool {
     })
 }
 
-/// The end of a log. The hash is of the last entry's plain bytes, so it stays when keys change.
+/// The last entry of a log. The hash covers the entry's plaintext, so it does not change when the keys do.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Tip {
     pub(super) number: u64,
@@ -39,12 +39,12 @@ pub(crate) struct Tip {
 }
 
 impl Tip {
-    /// The end of a log that has no entry yet, and whose first one gets the next number.
+    /// The tip of an empty log whose first entry will have the number `number + 1`.
     pub(super) fn at(number: u64) -> Self {
         Self { number, hash: [0; 32] }
     }
 
-    /// What an entry says that it follows, for when the entries before it are gone.
+    /// The tip that an entry claims to follow. This is needed if the earlier entries no longer exist.
     pub(super) fn before(number: u64, entry: &[u8]) -> Self {
         Self { number: number.saturating_sub(1), hash: entry.first_chunk().copied().unwrap_or_default() }
     }
@@ -53,7 +53,7 @@ impl Tip {
         entry.starts_with(&self.hash)
     }
 
-    /// The entry that follows.
+    /// Encodes the next entry.
     pub(super) fn entry(self, run: &str, commit: &Commit) -> Vec<u8> {
         let mut encoder = Encoder::default();
         encoder.array(self.hash);
@@ -62,7 +62,7 @@ impl Tip {
         encoder.finish()
     }
 
-    /// The commit of the entry that follows.
+    /// Decodes the next entry.
     pub(super) fn read_entry(self, entry: &[u8]) -> Result<Commit, Broken> {
         let mut decoder = Decoder::new(entry);
         if decoder.array()? != self.hash {

@@ -1,7 +1,7 @@
 //! The lock of a remote state: an object that its holder rewrites several times per term.
 //!
-//! No two clocks are compared. The holder counts a term on its monotonic clock from before it sent a renewal. Others count it from
-//! when the renewal arrived, on the store's clock, or on their own while they wait.
+//! Clocks are never compared with each other. The holder measures a term on its monotonic clock, starting just before it sent a renewal.
+//! Others measure it from when the renewal arrived, on the store's clock, or on their own clock while they wait.
 
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::sync::{Arc, Mutex};
@@ -23,28 +23,28 @@ const RENEWALS_PER_TERM: u32 = 4;
 
 #[derive(Serialize, Deserialize)]
 struct Stored {
-    /// `None` after a release: deleting on a condition is not offered everywhere.
+    /// `None` after a release. The object is not deleted, because not every store supports conditional deletes.
     holder: Option<Holder>,
     term_seconds: f64,
-    /// Makes each write differ: S3's versions are hashes of the contents.
+    /// Makes every write unique, because S3's ETags are hashes of the contents.
     nonce: String,
 }
 
-/// A lock that somebody has taken.
+/// The status of a lock that has been taken.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct LockStatus {
-    /// Who took it.
+    /// The run that took the lock.
     pub holder: Holder,
-    /// Whether its lease has run out, so that the next run takes over.
+    /// Whether the lease has expired, in which case the next run takes over.
     pub lapsed: bool,
 }
 
-/// The lease of one state, whoever holds it.
+/// Access to the lease of one state, regardless of who holds it.
 pub(crate) struct Leases {
     client: Client,
     term: Duration,
-    /// The version that was seen last, and since when.
+    /// The last version that was seen, and when it was first seen.
     watched: Mutex<Option<(Version, Instant)>>,
 }
 
@@ -60,8 +60,8 @@ impl Leases {
     fn status_of(&self, object: Option<&Object>) -> Result<Option<LockStatus>, StateError> {
         let Some(object) = object else { return Ok(None) };
         let stored: Stored = serde_json::from_slice(&object.bytes).map_err(|_| {
-            let help = "Check $settings.state. If it is right, move the object named lease away: pravo overwrites only what it wrote.";
-            state_error(StateErrorKind::Damaged, format!("the lease of the state {} is not one of pravo's", self.client.state), help)
+            let help = "Check $settings.state. If it is correct, move the object named lease away. pravo only overwrites objects that it wrote.";
+            state_error(StateErrorKind::Damaged, format!("the lease of the state {} was not written by pravo", self.client.state), help)
         })?;
         let mut watched = locked(&self.watched);
         watched.take_if(|(version, _)| *version != object.version);
@@ -73,7 +73,7 @@ impl Leases {
         Ok(json_bytes(&Stored { holder: holder.cloned(), term_seconds: self.term.as_secs_f64(), nonce: random_id()? }))
     }
 
-    /// Takes the lease, and tells whose lapsed one it was.
+    /// Takes the lease. Also returns the previous holder if its lease had expired.
     pub(super) fn take(self: &Arc<Self>, holder: &Holder) -> Result<(Lease, Option<Holder>), StateError> {
         let found = self.client.get(LEASE)?;
         let before = self.status_of(found.as_ref())?;
@@ -91,13 +91,14 @@ impl Leases {
         Ok((lease, before.map(|status| status.holder)))
     }
 
-    /// Tries two writes that must be refused. A store that takes them has only overwritten this run's own lease.
+    /// Tries two writes that the store must reject. If it accepts them, it has only overwritten this run's own lease.
     fn probe(&self, own: &[u8]) -> Result<(), StateError> {
         let wrong = Version { e_tag: Some(format!("\"{:032}\"", 0)), version: Some("1".to_owned()) };
         for (expected, condition) in [(None, "If-None-Match"), (Some(wrong), "If-Match")] {
             if self.client.accepts(LEASE, own.to_vec(), expected)? {
-                let message = format!("the store of the state {} ignores conditions: it took a write that {condition} forbids", self.client.state);
-                let help = "Two runs could write over each other there. Use a store with conditional writes, and no proxy that drops these headers.";
+                let message =
+                    format!("the store of the state {} ignores conditions: it accepted a write that {condition} forbids", self.client.state);
+                let help = "Two runs could overwrite each other's changes there. Use a store with conditional writes, and no proxy that drops these headers.";
                 return Err(state_error(StateErrorKind::System, message, help));
             }
         }
@@ -106,11 +107,11 @@ impl Leases {
 
     fn refusal(&self, status: Option<LockStatus>) -> StateError {
         let by = status.map_or_else(|| "another run of pravo".to_owned(), |status| status.holder.to_string());
-        let help = "--wait 5m waits for it. If that run is gone, its lease lapses by itself; pravo state lock --break ends it at once.";
+        let help = "Use --wait 5m to wait for it. If that run is gone, its lease will expire, or you can end it now with pravo state lock --break.";
         state_error(StateErrorKind::Locked, format!("the state {} is locked by {by}", self.client.state), help)
     }
 
-    /// Ends the lease of whoever holds it now.
+    /// Revokes the lease of the current holder.
     pub(crate) fn revoke(&self) -> Result<Option<Holder>, StateError> {
         let Some(found) = self.client.get(LEASE)? else { return Ok(None) };
         let holder = self.status_of(Some(&found))?.map(|status| status.holder);
@@ -120,12 +121,12 @@ impl Leases {
         }
     }
 
-    /// Rewrites the lease of a run; `None` where it is not that run's any more.
+    /// Rewrites a run's lease. Returns `None` if that run no longer holds it.
     fn rewrite(&self, run: &str, mut version: Version, holder: Option<&Holder>) -> Result<Option<Version>, StateError> {
         for _ in 0..RENEWALS_PER_TERM {
             match self.client.put(LEASE, self.bytes(holder)?, Some(version))? {
                 Put::Written(version) => return Ok(Some(version)),
-                // A renewal came in between, or one that was given up has arrived after all.
+                // A renewal got there first, or one that had timed out arrived after all.
                 Put::Conflict(Some(found)) if self.status_of(Some(&found))?.is_some_and(|status| status.holder.origin.run == run) => {
                     version = found.version
                 }
@@ -136,11 +137,11 @@ impl Leases {
     }
 }
 
-/// Until when the holder may call providers.
+/// The deadline until which the holder may call providers.
 #[derive(Clone)]
 pub(crate) struct Validity {
     state: Arc<str>,
-    /// `None` once the lease was taken away, or a call was refused.
+    /// `None` once the lease has been lost, or a call has been refused.
     until: Arc<Mutex<Option<Duration>>>,
 }
 
@@ -149,13 +150,13 @@ impl Validity {
         let mut until = locked(&self.until);
         until.take_if(|until| uptime() >= *until);
         until.map(drop).ok_or_else(|| {
-            let message = format!("the lease on the state {} has lapsed or was broken: no further provider is called", self.state);
-            state_error(StateErrorKind::Locked, message, "Run it again. $settings.state.lease says how long the store may be out of reach.")
+            let message = format!("the lease on the state {} has expired or was broken, so no more providers are called", self.state);
+            state_error(StateErrorKind::Locked, message, "Run the command again. $settings.state.lease sets how long the store may be unreachable.")
         })
     }
 }
 
-/// The held lease. Dropping it releases it.
+/// A lease that this run holds. It is released when it is dropped.
 pub(crate) struct Lease {
     pub(super) validity: Validity,
     renewer: Option<(Sender<()>, JoinHandle<()>)>,
@@ -196,7 +197,7 @@ impl Renewer {
             let Some(version) = renewed else { return };
             self.version = version;
         }
-        // Where this fails, the lease lapses.
+        // If this fails, the lease simply expires.
         let _ = self.leases.rewrite(run, self.version, None);
     }
 }

@@ -1,4 +1,4 @@
-//! The object that says how to read all others.
+//! The manifest, which describes how to read all other objects of a log.
 
 use pravo_model::state::StateError;
 use serde::{Deserialize, Serialize};
@@ -14,33 +14,34 @@ use crate::state::Arrival;
 
 pub(super) const MANIFEST: &str = "manifest";
 const FORMAT: u32 = 1;
-/// The format of a log that does not begin at entry 1, or awaits a state. Other logs keep format 1, so that older releases can still use them.
+/// The format of a log that does not start at entry 1, or is waiting for a move or restore. Other logs keep format 1, so older releases can
+/// still use them.
 const PRUNED_FORMAT: u32 = 2;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Manifest {
     format: u32,
     written_by: String,
-    /// Random; every seal is bound to it.
+    /// A random ID. Every seal is bound to it.
     pub(super) id: String,
-    /// The log has at least so many entries.
+    /// The log has at least this many entries.
     pub(super) entries: u64,
     /// The name of the newest snapshot.
     pub(super) snapshot: Option<String>,
     pub(super) keyring: Option<Keyring>,
-    /// The number of the entry that the log begins with.
+    /// The number of the log's first entry.
     #[serde(default = "one")]
     pub(super) first: u64,
-    /// No entry up to this number holds anything any more.
+    /// All entries up to this number have been erased.
     #[serde(default)]
     pub(super) erased: u64,
-    /// Whether a prune has begun and not yet removed all that it has to.
+    /// Whether a prune has started and has not yet removed everything.
     #[serde(default)]
     pub(super) is_pruning: bool,
-    /// In the order of their entries. Older releases drop the list.
+    /// Sorted by their entries. Older releases drop this list.
     #[serde(default)]
     pub(super) segments: Vec<Segment>,
-    /// The move or restore that has begun to fill this log. It means nothing once there is a transaction.
+    /// The move or restore that has started to fill this log. It is ignored once there is a transaction.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) awaited: Option<Arrival>,
     /// `None` until it is stored.
@@ -52,7 +53,7 @@ fn one() -> u64 {
     1
 }
 
-/// The fields that every format keeps.
+/// The fields that are present in every format.
 #[derive(Deserialize)]
 struct Stamp {
     format: u32,
@@ -61,7 +62,7 @@ struct Stamp {
 }
 
 impl Manifest {
-    /// The stored manifest, or a new one.
+    /// Returns the stored manifest, or a new one if there is none.
     pub(super) fn read(log: &Log) -> Result<Self, StateError> {
         let written_by = env!("CARGO_PKG_VERSION").to_owned();
         let Some(object) = log.client.get(MANIFEST)? else {
@@ -80,16 +81,16 @@ impl Manifest {
                 version: None,
             });
         };
-        let unreadable = |_| log.damaged("its manifest is not one of pravo's");
+        let unreadable = |_| log.damaged("its manifest was not written by pravo");
         let stamp: Stamp = serde_json::from_slice(&object.bytes).map_err(unreadable)?;
         if stamp.format > PRUNED_FORMAT {
             return Err(Failure::Newer { format: stamp.format, known: PRUNED_FORMAT, by: printable(&stamp.written_by) }.about(log.name()));
         }
         let manifest = Self { written_by, version: Some(object.version), ..serde_json::from_slice(&object.bytes).map_err(unreadable)? };
-        if manifest.is_consistent() { Ok(manifest) } else { Err(log.damaged("its manifest contradicts itself")) }
+        if manifest.is_consistent() { Ok(manifest) } else { Err(log.damaged("its manifest is inconsistent")) }
     }
 
-    /// Its numbers are counted with, and the objects that it names are deleted in time.
+    /// This must be checked because its numbers are used in arithmetic, and the objects that it lists are eventually deleted.
     fn is_consistent(&self) -> bool {
         let is_in_log = |segment: &Segment| [self.first, segment.first, segment.last, self.entries].is_sorted();
         self.entries <= MAX_NUMBER
@@ -109,7 +110,7 @@ impl Manifest {
         self.snapshot.iter().chain(self.segments.iter().map(|segment| &segment.name))
     }
 
-    /// Where keys are given, a log without encryption is refused: anybody with access to the store could have put it there.
+    /// If keys are configured, an unencrypted log is rejected, because anyone with access to the store could have put it there.
     pub(super) fn seals(&self, log: &Log) -> Result<Seals, StateError> {
         let keys = &log.context.keys;
         match &self.keyring {

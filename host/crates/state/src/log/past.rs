@@ -1,4 +1,4 @@
-//! The tables with their history, which takes all entries of the log.
+//! Builds the tables including their history, which requires all entries of the log.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::operator::Warning;
 use crate::view::{Source, View};
 
 impl Log {
-    /// The state at `tip`, with its history. `current` gives the same state without it, which is needed if entries are missing.
+    /// Returns the state at `tip` with its history. `current` returns the same state without history, which is needed if entries are missing.
     pub(crate) fn past(&self, tip: Tip, current: impl Fn() -> Result<Image, StateError>) -> Result<View, StateError> {
         self.with_retry(|| {
             let replica = Replica::empty(self)?;
@@ -28,7 +28,7 @@ impl Log {
     fn replay(&self, replica: &Replica, end: Tip, current: impl Fn() -> Result<Image, StateError>) -> Result<View, StateError> {
         if end.number < replica.tip.number {
             let message = format!("the history of the state {} was rewritten while this command ran", self.client.state);
-            return Err(state_error(StateErrorKind::System, message, "Run it again."));
+            return Err(state_error(StateErrorKind::System, message, "Run the command again."));
         }
         let (transaction, mut junctions) = (self.catch_panics(|| Ok(replica.database.begin_write()?))?, Junctions::default());
         let first = replica.manifest.first;
@@ -60,9 +60,8 @@ impl Log {
         let current = current()?;
         let (database, start) = self.catch_panics(|| salvage(&current, commits))?;
         if start > 0 {
-            let message =
-                format!("the state {} has lost {}: its history is known only after transaction {start}", self.client.state, entry_name(missing));
-            let help = "The current records are complete. Restore the missing objects, or give that history up with pravo state prune --before";
+            let message = format!("the state {} has lost {}: its history starts after transaction {start}", self.client.state, entry_name(missing));
+            let help = "The current records are complete. Restore the missing objects, or discard that history with pravo state prune --before";
             self.warn(Warning { code: "state.history", message, help: format!("{help} {}.", start + 1) });
         }
         View::new(Readable::Memory(Arc::new(database)), self.name(), Source::Whole)

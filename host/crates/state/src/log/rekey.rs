@@ -1,7 +1,7 @@
-//! Changing the keys of a remote log while it is read.
+//! Changes the keys of a remote log while others may be reading it.
 //!
-//! The keyring first gets a new data key beside the old ones, then every object is sealed anew, and only then do the old keys go.
-//! So the log can be read at every moment, and a run that was cut off is simply repeated.
+//! First a new data key is added to the keyring, then every object is sealed again, and only then are the old keys removed. The log is
+//! therefore readable at all times, and an interrupted run can simply be repeated.
 
 use std::sync::Arc;
 
@@ -22,7 +22,7 @@ impl Log {
         let mut session = Session::lock(self, command)?;
         let entries = session.replica.manifest.erased + 1..session.replica.tip.number + 1;
         let segments: Vec<String> = session.replica.manifest.segments.iter().map(|segment| segment.name.clone()).collect();
-        // A damaged object would stop every attempt at the same place, with the keys half changed.
+        // Check everything first: a damaged object would stop every attempt at the same point, with the keys half changed.
         in_parallel(entries.clone(), |name| session.unsealed(&name).map(|_| None::<()>))?;
         segments.iter().try_for_each(|name| session.unsealed(name).map(drop))?;
         let earlier = session.replica.seals.all().cloned().collect();
@@ -35,7 +35,7 @@ impl Log {
 }
 
 impl Session {
-    /// The plain bytes of an object, unless it is missing or pruned.
+    /// Returns the plaintext of an object, unless it is missing or pruned.
     fn unsealed(&self, name: &str) -> Result<Option<(Vec<u8>, Version)>, StateError> {
         let object = self.log.client.get(name)?.filter(|object| object.bytes != TOMBSTONE);
         object.map(|object| Ok((self.replica.open(&self.log, name, &object.bytes)?, object.version))).transpose()

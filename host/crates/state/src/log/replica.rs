@@ -1,4 +1,4 @@
-//! The tables that a log makes, in memory: the newest snapshot and the entries after it.
+//! The in-memory tables of a log, built from the newest snapshot and the entries after it.
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ use crate::view::{Source, View};
 
 /// How many entries are fetched at once.
 pub(super) const WINDOW: usize = 16;
-/// What a request costs, in bytes that could be read in its time.
+/// The cost of a request, expressed as the number of bytes that could be read in the same time.
 const REQUEST_COST: usize = 32 << 10;
 
 #[derive(Clone)]
@@ -29,13 +29,13 @@ pub(super) struct Replica {
     pub(super) manifest: Manifest,
     pub(super) seals: Seals,
     pub(super) cache: Cache,
-    /// What it costs to read the snapshot, and the entries after it.
+    /// The cost of reading the snapshot, and of reading the entries after it.
     pub(super) snapshot_cost: usize,
     pub(super) entries_cost: usize,
 }
 
 impl Replica {
-    /// Reads the log, going on from an earlier replica where that still fits.
+    /// Reads the log, continuing from an earlier replica if that is still valid.
     pub(super) fn load(log: &Log, earlier: Option<Self>) -> Result<Self, StateError> {
         let manifest = Manifest::read(log)?;
         let fits = |Self { manifest: old, .. }: &Self| (&old.id, &old.keyring, old.first) == (&manifest.id, &manifest.keyring, manifest.first);
@@ -56,7 +56,7 @@ impl Replica {
     }
 
     fn of(log: &Log, manifest: Manifest) -> Result<Self, StateError> {
-        // A cache from before the state was encrypted goes even if no key is at hand.
+        // A cache from before the state was encrypted is removed even if no key is available.
         let cache = Cache::open(log, &manifest);
         let (seals, database) = (manifest.seals(log)?, Arc::new(log.catch_panics(|| open::in_memory(log.new_key))?));
         Ok(Self { database, tip: Tip::at(manifest.first - 1), manifest, seals, cache, snapshot_cost: 0, entries_cost: 0 })
@@ -66,7 +66,7 @@ impl Replica {
         self.tip.number < self.manifest.first
     }
 
-    /// What looks like damage may be the fault of the cache.
+    /// Apparent corruption may be caused by the cache, so this clears it.
     pub(super) fn or_clear_cache<T>(&self, read: Result<T, StateError>) -> Result<T, StateError> {
         if read.as_ref().is_err_and(|error| error.kind == StateErrorKind::Damaged) {
             self.cache.clear();
@@ -74,7 +74,7 @@ impl Replica {
         read
     }
 
-    /// A snapshot that is gone is no loss: the entries say the same.
+    /// A missing snapshot is harmless, because the entries contain the same data.
     fn read_snapshot(&mut self, log: &Log) -> Result<(), StateError> {
         let Some(name) = self.manifest.snapshot.clone() else { return Ok(()) };
         let Some(bytes) = self.fetch_one(log, &name)? else { return Ok(()) };
@@ -121,7 +121,7 @@ impl Replica {
         self.open(log, name, &self.cache.get(name)?).ok()
     }
 
-    /// The plain bytes of a snapshot or segment.
+    /// Returns the plaintext of a snapshot or segment.
     pub(super) fn fetch_one(&self, log: &Log, name: &str) -> Result<Option<Vec<u8>>, StateError> {
         if let Some(bytes) = self.cached(log, name) {
             return Ok(Some(bytes));
@@ -130,7 +130,7 @@ impl Replica {
         Ok(self.fetch(log, &[name.to_owned()], |_| false)?.pop().flatten())
     }
 
-    /// The plain bytes of objects.
+    /// Returns the plaintext of several objects.
     pub(super) fn fetch(&self, log: &Log, names: &[String], may_be_cached: impl Fn(&str) -> bool) -> Result<Vec<Option<Vec<u8>>>, StateError> {
         let cached = |name: &String| may_be_cached(name).then(|| self.cached(log, name)).flatten();
         let mut found: Vec<_> = names.iter().map(cached).collect();
@@ -149,7 +149,8 @@ impl Replica {
         self.entries_cost += REQUEST_COST + entry.len();
     }
 
-    /// A snapshot is written when it is cheaper to read than the entries since the last one. So snapshots at most double the cost of changes.
+    /// A snapshot is written once it is cheaper to read than the entries since the last one. Snapshots therefore at most double the cost of
+    /// changes.
     pub(super) fn needs_snapshot(&self) -> bool {
         self.entries_cost > self.snapshot_cost.max(WINDOW * REQUEST_COST)
     }
@@ -160,7 +161,7 @@ impl Replica {
 
     pub(super) fn open(&self, log: &Log, name: &str, sealed: &[u8]) -> Result<Vec<u8>, StateError> {
         let plain = self.seals.open(&self.context(name), sealed).and_then(|bytes| Some(unpacked(&bytes).ok()?.into_owned()));
-        plain.ok_or_else(|| log.damaged(format!("{} was changed or cut off", name.escape_debug())))
+        plain.ok_or_else(|| log.damaged(format!("{} was modified or truncated", name.escape_debug())))
     }
 
     fn context(&self, name: &str) -> String {

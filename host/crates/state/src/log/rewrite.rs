@@ -1,6 +1,7 @@
-//! Giving a log a new beginning (log format 2): an entry that holds all tables, before which nothing is read.
+//! Restarts a log (log format 2) with an entry that contains all tables. Nothing before that entry is read.
 //!
-//! Earlier entries are overwritten with a tombstone, not deleted. So their numbers stay taken, and a writer that wakes up late is refused.
+//! Earlier entries are overwritten with a tombstone instead of being deleted. Their numbers stay taken, so a writer that wakes up late is
+//! rejected.
 
 use std::ops::Range;
 
@@ -19,7 +20,7 @@ pub(super) const TOMBSTONE: &[u8] = b"pravo pruned\n";
 const MAX_FIRST: u64 = 900_000_000_000;
 
 impl Session {
-    /// Replaces the state and everything that the log holds of its past. Returns the entries that were left alone because they lack the log's seal.
+    /// Replaces the state and all history in the log. Returns the entries that were left untouched because they do not have this log's seal.
     pub(crate) fn rewrite(&mut self, image: Image) -> Result<Vec<String>, StateError> {
         self.update_manifest(|manifest| manifest.is_pruning = true)?;
         self.append(Commit { image: Some(image), ..Commit::default() })?;
@@ -44,15 +45,15 @@ impl Session {
         }
     }
 
-    /// Lets a log that is not stored yet continue one that was lost or replaced, so that the results and caches kept for that one are found.
+    /// Gives a new log the ID of one that was lost or replaced, so that the saved results and caches of that log are found.
     pub(crate) fn adopt(&mut self, id: Option<String>) {
         if let Some(id) = id.filter(|_| self.replica.manifest.version.is_none()) {
             self.replica.manifest.id = id;
         }
     }
 
-    /// Lets a log that is not stored yet begin above all numbers that a lost one in its place can have used: at the time, in hundredths
-    /// of a second. This keeps late writers out of its way. They are refused in any case, when they read the manifest.
+    /// Starts a new log above every number that a lost log in the same place can have used, namely at the current time in hundredths of a
+    /// second. This keeps late writers out of its way. They are rejected anyway when they read the manifest.
     pub(crate) fn skip_used_numbers(&mut self) {
         if self.replica.manifest.version.is_none() {
             let skipped = (Timestamp::now().0 / 10).clamp(1, MAX_FIRST);
@@ -62,7 +63,7 @@ impl Session {
     }
 }
 
-/// Works on several entries at a time, and collects what is returned.
+/// Processes several entries concurrently, and collects the results.
 pub(super) fn in_parallel<T: Send>(numbers: Range<u64>, work: impl Fn(String) -> Result<Option<T>, StateError> + Sync) -> Result<Vec<T>, StateError> {
     let (work, mut results) = (&work, Vec::new());
     for first in numbers.clone().step_by(WINDOW) {

@@ -1,7 +1,8 @@
 //! Segments: copies of consecutive entries in one object, so that a long history takes few requests to read.
 //!
-//! A new segment absorbs the ones before it unless they are several times as long, so their number grows with the logarithm of the log's length.
-//! They are optional. They are named like snapshots, so that a release that does not know them deletes them, in particular when it changes keys.
+//! A new segment absorbs the preceding ones unless they are several times as long, so the number of segments is logarithmic in the length
+//! of the log. Segments are optional. They are named like snapshots, so that a release that does not know about them deletes them, in
+//! particular when it changes keys.
 
 use pravo_model::state::StateError;
 use serde::{Deserialize, Serialize};
@@ -13,9 +14,9 @@ use super::{Locking, Log, Session};
 use crate::codec::{Decoder, Encoder};
 use crate::crypto::random_id;
 
-/// A segment is written once so many entries are in none.
+/// A segment is written once this many entries are not part of any segment.
 const MIN_ENTRIES: u64 = 5;
-/// A segment is left alone if it is so many times as long as the next one.
+/// A segment is not absorbed if it is this many times as long as the next one.
 const GROWTH: u64 = 4;
 /// A segment is closed at this size.
 const FULL_BYTES: usize = 64 << 20;
@@ -25,12 +26,12 @@ pub(super) struct Segment {
     pub(super) name: String,
     pub(super) first: u64,
     pub(super) last: u64,
-    /// Before compression.
+    /// The size before compression.
     bytes: usize,
 }
 
 impl Segment {
-    /// Its entries with their numbers; none if it is gone.
+    /// Returns its entries with their numbers, or nothing if the segment no longer exists.
     pub(super) fn read(&self, log: &Log, replica: &Replica) -> Result<Vec<(u64, Vec<u8>)>, StateError> {
         let Some(bytes) = replica.fetch_one(log, &self.name)? else { return Ok(Vec::new()) };
         let entries = Decoder::new(&bytes).list(|decoder| Ok((decoder.number()?, decoder.bytes()?.to_vec())));
@@ -39,7 +40,7 @@ impl Segment {
 }
 
 impl Session {
-    /// Writes the segments that are due, and returns all that the manifest should name.
+    /// Writes any new segments that are needed, and returns all segments that the manifest should list.
     pub(super) fn write_segments(&self, written: &mut Vec<String>) -> Result<Vec<Segment>, StateError> {
         let (mut segments, tip) = (self.replica.manifest.segments.clone(), self.replica.tip.number);
         let mut first = segments.last().map_or(self.replica.manifest.first, |segment| segment.last + 1);
@@ -58,7 +59,7 @@ impl Session {
             let after = Tip::before(number, &entry).after(&entry);
             if before.is_some_and(|before| !before.is_followed_by(&entry)) || number == tip && after != self.replica.tip {
                 self.replica.cache.clear();
-                return Err(self.log.damaged(format!("entry {number} does not fit the entries around it")));
+                return Err(self.log.damaged(format!("entry {number} does not match the adjacent entries")));
             }
             if before.is_none() || bytes >= FULL_BYTES {
                 segments.extend(self.write_segment(&std::mem::take(&mut entries), std::mem::take(&mut bytes), written)?);

@@ -1,4 +1,4 @@
-//! One run that writes a log: it takes the lock, claims the log, and appends.
+//! A run that writes to a log. It takes the lock, claims the log, and appends entries.
 
 use std::sync::Arc;
 
@@ -26,10 +26,10 @@ use crate::state::Arrival;
 use crate::system::locked;
 use crate::writer::{Sink, Start, Writer};
 
-/// What keeps other writers out.
+/// The lock that excludes other writers.
 pub(crate) enum HeldLock {
     Lease(Lease),
-    /// `None` for a file that nobody else knows yet.
+    /// `None` for a new file that no other process knows about yet.
     File {
         _lock: Option<Lock>,
     },
@@ -44,9 +44,9 @@ pub(crate) struct Session {
 }
 
 impl Session {
-    /// Takes the lock and, where there is a state, claims it: an earlier writer can add nothing from now on.
+    /// Takes the lock and, if the state exists, claims the log. From then on, an earlier writer cannot append to it.
     pub(crate) fn lock(log: &Arc<Log>, command: &str) -> Result<Self, StateError> {
-        // A state that cannot be read is refused before anything is written, even a lease.
+        // An unreadable state is rejected before anything is written, even a lease.
         log.current(&mut locked(&log.known))?;
         let (lock, holder, lapsed) = match &log.locking {
             Locking::Lease(leases) => {
@@ -76,7 +76,7 @@ impl Session {
         Ok(Self { log: log.clone(), holder, replica, junctions: Junctions::default(), lock })
     }
 
-    /// The claim also closes the intents that a killed run of this machine never called a provider for.
+    /// The claim also closes the intents for which a killed run on this machine never called a provider.
     fn claim(&mut self) -> Result<(), StateError> {
         let view = self.replica.view(&self.log, crate::view::Source::Whole)?;
         let (mut changes, mut spent) = (Vec::new(), Vec::new());
@@ -113,13 +113,13 @@ impl Session {
         self.update_manifest(|manifest| manifest.keyring = keyring)
     }
 
-    /// Makes the state that of an image.
+    /// Replaces the state with an image.
     pub(crate) fn replace(&mut self, image: Image) -> Result<(), StateError> {
         self.append(Commit { image: Some(image), ..Commit::default() })?;
         self.checkpoint(true)
     }
 
-    /// Puts a commit at the next number. It is applied first, so that the log gets nothing that readers would fail on.
+    /// Appends a commit. It is applied locally first, so the log never gets an entry that readers would fail on.
     pub(super) fn append(&mut self, commit: Commit) -> Result<(), StateError> {
         if self.replica.manifest.version.is_none() {
             self.create_manifest()?;
@@ -147,8 +147,8 @@ impl Session {
         Ok(())
     }
 
-    /// Writes the next entry, and makes sure that readers will find it. Its number may be free because objects were deleted, and
-    /// the state may have been restored or created anew since.
+    /// Writes the next entry, and verifies that readers will find it. Its number may be free only because objects were deleted, and the
+    /// state may have been restored or recreated since then.
     fn store_entry(&self, entry: &[u8]) -> Result<(), StateError> {
         let (log, tip) = (&self.log, self.replica.tip.after(entry));
         let name = entry_name(tip.number);
@@ -161,7 +161,7 @@ impl Session {
                 next.is_ok_and(|mut next| next.pop().flatten().is_some_and(|next| tip.is_followed_by(&next)))
             };
             if now.id != self.replica.manifest.id {
-                // In another log it would count as damage.
+                // The other log would treat this entry as corruption.
                 log.client.delete(name)?;
                 return Err(self.replaced());
             } else if now.first != self.replica.manifest.first {
@@ -186,12 +186,12 @@ impl Session {
 
     pub(super) fn taken_over(&self, name: &str) -> StateError {
         let message = format!("another run has taken over the state {}: it wrote {name} first, so this run stops", self.log.client.state);
-        state_error(StateErrorKind::Locked, message, "pravo state lock and pravo state log show who. Run this again afterwards.")
+        state_error(StateErrorKind::Locked, message, "Use pravo state lock and pravo state log to see who it is. Then run this command again.")
     }
 
     fn replaced(&self) -> StateError {
         let message = format!("the state {} was pruned, restored or deleted while this run held it, so this run stops", self.log.client.state);
-        state_error(StateErrorKind::Locked, message, "pravo state log shows what it holds now. Run this again afterwards.")
+        state_error(StateErrorKind::Locked, message, "Use pravo state log to see what it contains now. Then run this command again.")
     }
 
     pub(super) fn update_manifest(&mut self, change: impl FnOnce(&mut Manifest)) -> Result<(), StateError> {
@@ -257,7 +257,7 @@ impl Sink for Session {
     }
 
     fn finish(&mut self, mut commit: Commit) -> Result<(), StateError> {
-        // Calls that the lease did not allow any more have left their intents open.
+        // Calls that were refused because the lease had expired have left their intents open.
         if self.validity().is_some_and(|lease| lease.check().is_err())
             && let Some(noted) = CallNotes::read(&self.log.notes(&self.holder.origin.run))
         {
@@ -265,7 +265,7 @@ impl Sink for Session {
         }
         self.append(commit)?;
         if let Err(error) = self.checkpoint(self.replica.needs_snapshot()) {
-            // Everything is in the log; the next run tries again.
+            // All data is already in the log, and the next run tries again.
             tracing::warn!(%error, "no checkpoint was written");
         }
         Ok(())

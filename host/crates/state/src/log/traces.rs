@@ -1,4 +1,4 @@
-//! What is left of a log that is gone.
+//! Finds the remains of a deleted log.
 
 use std::path::Path;
 
@@ -7,7 +7,7 @@ use super::{Log, local_directory};
 use crate::state::Trace;
 
 impl Log {
-    /// Entries without a manifest are not among them: such a log cannot be opened.
+    /// Entries without a manifest are not reported here, because such a log cannot be opened at all.
     pub(crate) fn traces(&self) -> Vec<Trace> {
         let snapshots = self.client.list(SNAPSHOTS, format!("{SNAPSHOTS}/0")).unwrap_or_default();
         let snapshot = snapshots.into_iter().find(|name| is_snapshot_name(name));

@@ -1,8 +1,10 @@
-//! Results of providers that the log did not take any more.
+//! Provider results that could not be written to the log.
 //!
-//! They are kept in a file in the root directory, encrypted like the state. The next run there records those that the state still
-//! waits for. The others were overtaken by another run and stay in the file until the user discards them.
-//! The file is named after the id of the log, so a state that has moved also looks for those of its earlier logs.
+//! They are saved to a file in the root directory, with the same encryption as the state. The next run in that directory records the
+//! results that the state is still waiting for. The others were superseded by another run, and stay in the file until the user discards
+//! them.
+//!
+//! The file is named after the ID of the log, so a state that has moved also looks for the files of its earlier logs.
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
@@ -24,14 +26,14 @@ const PREFIX: &str = "pravo.state.unrecorded-";
 const MAGIC: &[u8] = b"pravo unrecorded 1\n";
 const MAX_BYTES: u64 = 1 << 30;
 
-/// The file. It holds one commit for each result.
+/// A file of saved results, with one commit per result.
 pub(crate) struct Unrecorded<'a> {
     context: &'a Context,
     path: PathBuf,
 }
 
 impl<'a> Unrecorded<'a> {
-    /// The files of a state whose present log, if it has one, has the id `log`. They need not exist.
+    /// The possible files of a state, which need not exist. `log` is the ID of its current log, if it has one.
     pub(crate) fn all(context: &'a Context, log: Option<String>, view: &View) -> Result<Vec<Self>, StateError> {
         let mut logs = earlier_logs(view)?;
         logs.extend(log);
@@ -58,7 +60,7 @@ impl<'a> Unrecorded<'a> {
         let shown = self.path.to_string_lossy();
         let bytes = self.context.keys.decrypt(bytes, &shown)?;
         let results = bytes.strip_prefix(MAGIC).and_then(|bytes| Decoder::new(bytes).list(read_commit).ok());
-        results.ok_or_else(|| state_error(StateErrorKind::Damaged, format!("{shown} is damaged"), "Move it away; the state itself is whole."))
+        results.ok_or_else(|| state_error(StateErrorKind::Damaged, format!("{shown} is damaged"), "Move it away. The state itself is intact."))
     }
 
     pub(crate) fn write(&self, results: &[Commit]) -> Result<(), StateError> {
@@ -98,7 +100,7 @@ fn record(result: &Commit) -> Option<&Record> {
     result.changes.iter().rev().find_map(|change| if let Change::Put(record) = change { Some(&**record) } else { None })
 }
 
-/// Keeps the results in a commit that failed: the changes of the addresses whose intents it closes.
+/// Saves the results from a failed commit, which are the changes to the addresses whose intents it closes.
 pub(super) fn keep(session: &Session, commit: Commit) {
     let mut by_address: BTreeMap<Address, Vec<Change>> = BTreeMap::new();
     for change in commit.changes {
@@ -116,7 +118,7 @@ pub(super) fn keep(session: &Session, commit: Commit) {
     session.log.context.operator.notice(Notice::NotRecorded { addresses, kept: kept.map(|()| file.path) });
 }
 
-/// Records the kept results that the state waits for, in a transaction of their own, which `write` makes durable.
+/// Records the saved results that the state is waiting for, in a separate transaction that `write` makes durable.
 pub(crate) fn recover(
     files: &[Unrecorded<'_>],
     view: &View,
@@ -156,7 +158,7 @@ pub(crate) fn recover(
 
 enum Fate {
     Awaited,
-    /// The state knows it by now, or it names no object that could be lost.
+    /// The state already has this result, or the result contains no object that could be lost.
     Settled,
     Overtaken,
 }
@@ -166,7 +168,7 @@ fn fate(result: &Commit, view: &dyn StateView, intents: &[Intent]) -> Result<Fat
     let now = view.record(address)?;
     let is_awaited = match intents.iter().find(|intent| intent.address == *address) {
         Some(intent) => intent.transaction.0 == result.transaction,
-        // The very next run turned the intent into an uncertain record, and nobody has tried again.
+        // The next run turned the intent into an uncertain record, and no run has retried it since.
         None => {
             record(result).is_some()
                 && now.as_ref().is_some_and(|now| now.head.status == Status::Uncertain && now.transaction.0 == result.transaction.saturating_add(1))

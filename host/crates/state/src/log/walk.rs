@@ -1,4 +1,4 @@
-//! Reading a range of entries from the cheapest place that has them: the cache, a segment, or their own objects.
+//! Reads a range of entries from the cheapest source that has them: the cache, a segment, or the individual objects.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -16,11 +16,11 @@ pub(super) struct Walk<'a> {
     replica: &'a Replica,
     next: u64,
     last: u64,
-    /// The entry that must come from the store, or from a segment that the store names: its chain of hashes vouches for the cached ones.
+    /// The entry that must come from the store, or from a segment that the store lists. Its hash chain authenticates the cached entries.
     uncached: Option<u64>,
-    /// Those that have not been tried yet.
+    /// The segments that have not been tried yet.
     segments: Vec<&'a Segment>,
-    /// The entries that exist. They are only listed after a miss, to cross a long gap with few requests.
+    /// The entries that exist. They are listed only after a miss, in order to skip a long gap with few requests.
     listed: Option<BTreeSet<u64>>,
     ready: std::vec::IntoIter<(u64, Vec<u8>)>,
 }
@@ -32,7 +32,7 @@ impl<'a> Walk<'a> {
         Self { log, replica, next, last, uncached: Some(last), segments, listed: None, ready: Vec::new().into_iter() }
     }
 
-    /// For a caller that knows the hash of the last entry, and checks it.
+    /// Allows the last entry to come from the cache. The caller must know its hash and check it.
     pub(super) fn with_known_end(self) -> Self {
         Self { uncached: None, ..self }
     }

@@ -1,4 +1,4 @@
-//! What every run says about a log that is less protected than its settings suggest.
+//! The warnings that every run reports if a log is less protected than its settings suggest.
 
 use pravo_model::state::StateError;
 
@@ -12,7 +12,7 @@ const REMOVED_KEY: &str = "state.removed_key";
 const UNFINISHED_PRUNE: &str = "state.unfinished_prune";
 
 impl Log {
-    /// Gives a warning once.
+    /// Reports a warning, unless it has been reported already.
     pub(super) fn warn(&self, warning: Warning) {
         if locked(&self.warned).insert(warning.code) {
             self.context.operator.warn(warning);
@@ -23,7 +23,7 @@ impl Log {
         locked(&self.warned).extend([UNFINISHED_REKEY, REMOVED_KEY, UNFINISHED_PRUNE]);
     }
 
-    /// Judges the log as it was last read, without a request.
+    /// Checks the log as it was last read, without sending a request.
     pub(crate) fn warn_of_unfinished_work(&self) -> Result<(), StateError> {
         let known = locked(&self.known);
         let Some(replica) = &known.replica else { return Ok(()) };
@@ -34,18 +34,18 @@ impl Log {
             let is_partly_plain = replica.seals.all().any(|seal| matches!(seal, Seal::Checksum));
             let what = if is_partly_plain { "is partly unencrypted" } else { "is partly encrypted with its earlier data key" };
             let option = if matches!(replica.seals.current, Seal::Checksum) { " --decrypt" } else { "" };
-            warn(UNFINISHED_REKEY, what, &format!("A change of its keys was cut off, or is still running. pravo state rekey{option} finishes it."));
+            warn(UNFINISHED_REKEY, what, &format!("A key change was interrupted, or is still running. Run pravo state rekey{option} to finish it."));
         }
         if let Some(keyring) = &replica.manifest.keyring
             && !locked(&self.warned).contains(REMOVED_KEY)
             && self.context.keys.is_opened_by_others(keyring)?
         {
-            let help = "pravo state rekey encrypts it for the keys in $settings.state only.";
-            warn(REMOVED_KEY, "can still be opened with a key that its settings do not name", help);
+            let help = "Run pravo state rekey to encrypt it with only the keys in $settings.state.";
+            warn(REMOVED_KEY, "can still be opened with a key that is not in its settings", help);
         }
         if replica.manifest.is_pruning {
-            let help = "A prune was cut off, or is still running. Run the same pravo state prune again.";
-            warn(UNFINISHED_PRUNE, "may still hold history that was to be pruned", help);
+            let help = "A prune was interrupted, or is still running. Run the same pravo state prune again.";
+            warn(UNFINISHED_PRUNE, "may still contain history that should have been pruned", help);
         }
         Ok(())
     }

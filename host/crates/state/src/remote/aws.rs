@@ -1,4 +1,4 @@
-//! Amazon S3 and the stores that speak like it, configured as the AWS CLI would be.
+//! Amazon S3 and compatible stores, configured in the same way as the AWS CLI.
 
 mod config;
 mod fetch;
@@ -39,7 +39,7 @@ fn open(bucket: &Bucket, config: Config) -> Result<Arc<dyn Objects>, String> {
     if let Some(url) = &own_endpoint {
         builder = builder.with_endpoint(url);
     } else if !is_set(&builder, AmazonS3ConfigKey::S3Express) {
-        // The FIPS endpoints take the bucket only in the host name.
+        // The FIPS endpoints accept the bucket name only as part of the host name.
         let is_in_host = config.flag("use_fips_endpoint") || is_set(&builder, AmazonS3ConfigKey::VirtualHostedStyleRequest);
         let url = if is_in_host { format!("https://{}.{}", bucket.name, config.s3_host()) } else { format!("https://{}", config.s3_host()) };
         builder = builder.with_endpoint(endpoint(&url)?).with_virtual_hosted_style_request(is_in_host);
@@ -47,21 +47,23 @@ fn open(bucket: &Bucket, config: Config) -> Result<Arc<dyn Objects>, String> {
     let source = AwsSource::choose(&config, bucket.profile.is_some())?;
     let builder = builder.with_credentials(login::provider(AwsLogin { config, source, client: LoginClient::new(&network) }));
     let builder = builder.with_disable_bulk_delete(true).with_retry(no_retries()).with_http_connector(Connector::new(&network));
-    // Under Object Lock, an upload needs a checksum. Some stores other than AWS refuse the headers, so they get them only once they ask.
+    // With Object Lock, an upload needs a checksum. Some stores other than AWS reject those headers, so they are sent only once the store
+    // asks for them.
     let algorithm = builder.get_config_value(&AmazonS3ConfigKey::Checksum);
     let is_from_start = own_endpoint.is_none() || algorithm.is_some();
     let checksummed = with_checksums(builder.clone(), algorithm.as_deref().unwrap_or("sha256"))?;
     Ok(Arc::new(Prefix::new(bucket, builder.build())?.with_checksums(Prefix::new(bucket, checksummed.build())?, is_from_start)))
 }
 
-/// For uploads only. Object Lock also wants the algorithm's name, which `object_store` leaves out; it signs the default headers.
+/// Adds checksums, for uploads only. Object Lock also requires the algorithm's name, which `object_store` omits. It is sent as a default
+/// header, because those are signed.
 fn with_checksums(builder: AmazonS3Builder, algorithm: &str) -> Result<AmazonS3Builder, String> {
     let name = HeaderValue::try_from(algorithm.to_uppercase()).map_err(|_| "AWS_CHECKSUM_ALGORITHM is not valid".to_owned())?;
     let headers = HeaderMap::from_iter([(HeaderName::from_static("x-amz-sdk-checksum-algorithm"), name)]);
     Ok(builder.with_config(AmazonS3ConfigKey::Checksum, algorithm).with_client_options(ClientOptions::new().with_default_headers(headers)))
 }
 
-/// A builder with the variables that `object_store` knows, and with the encryption that uploads ask for.
+/// Returns a builder with the variables that `object_store` recognises and the server-side encryption for uploads.
 fn encrypting(bucket: &Bucket, environment: &Environment) -> Result<AmazonS3Builder, String> {
     let encryption = bucket.server_side_encryption.as_deref().or(bucket.kms_key_id.as_ref().map(|_| "aws:kms"));
     let mut config = environment.config("AWS_");
@@ -84,7 +86,7 @@ fn network(config: &Config) -> Result<Network, String> {
     let Some((setting, path)) = environment.first(&["AWS_CA_BUNDLE"]).or_else(in_profile) else { return Ok(network) };
     let authorities: Vec<_> = CertificateDer::pem_slice_iter(environment.read_named(setting, &path)?.as_bytes()).flatten().collect();
     if authorities.is_empty() {
-        return Err(format!("{path}, which {setting} names, holds no certificate in PEM"));
+        return Err(format!("{path}, which {setting} names, contains no PEM certificate"));
     }
     Ok(Network { authorities, ..network })
 }

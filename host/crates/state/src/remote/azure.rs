@@ -1,4 +1,4 @@
-//! Azure Blob Storage. The `AZURE_*` variables of Azure's libraries come first, then the `ARM_*` variables of Terraform's backend.
+//! Azure Blob Storage. The `AZURE_*` variables of Azure's libraries take precedence over the `ARM_*` variables of Terraform's backend.
 
 mod entra;
 
@@ -112,7 +112,7 @@ impl Config {
         value.into_iter().fold(self, |config, value| Self(config.0.with_config(key, value)))
     }
 
-    /// Whether it holds credentials, as opposed to a choice of the CLI or of a managed identity.
+    /// Whether it contains credentials, rather than only selecting the CLI or a managed identity.
     fn has_credentials(&self) -> bool {
         use AzureConfigKey::{AccessKey, AuthorityId, ClientId, ClientSecret, FabricSessionToken, FederatedTokenFile, SasKey, Token};
         let has = |key| self.get(key).is_some();
@@ -131,10 +131,10 @@ impl Config {
             || self.is_on(AzureConfigKey::UseEmulator)
     }
 
-    /// The login of `object_store` that this configuration selects.
+    /// The `object_store` credential provider that this configuration selects.
     fn provider(self, network: &Network) -> Result<AzureCredentialProvider, String> {
         if self.get(AzureConfigKey::AccessKey).is_some_and(|key| AzureAccessKey::try_new(&key).is_err()) {
-            return Err("the storage account's access key is not in base64, or has a line break in it".to_owned());
+            return Err("the storage account's access key is not valid base64, or contains a line break".to_owned());
         }
         let environment = &network.environment;
         if self.credential_type().map_or(!self.has_credentials(), |kind| kind == "managed_identity") {
@@ -166,9 +166,9 @@ struct AzureLogin {
 enum AzureSource {
     Library(AzureCredentialProvider),
     Federated(Federated),
-    /// With the tenant, unless it is the current one.
+    /// The Azure CLI, with a tenant if it should not use its current one.
     Cli(Option<String>),
-    /// No login is configured: the machine's managed identity if it has one, or else the CLI. The first that works is kept.
+    /// No login is configured, so the machine's managed identity is tried, and then the CLI. The first one that works is used from then on.
     Default {
         identity: AzureCredentialProvider,
         may_use_cli: bool,
@@ -199,7 +199,7 @@ impl AzureSource {
         })
     }
 
-    /// In the order of Terraform's backend.
+    /// Checks the `ARM_*` variables in the same order as Terraform's backend.
     fn of_terraform(config: &Config, cloud: Cloud, network: &Network) -> Result<Option<Self>, String> {
         let environment = &network.environment;
         for (name, key) in [("ARM_ACCESS_KEY", AzureConfigKey::AccessKey), ("ARM_SAS_TOKEN", AzureConfigKey::SasKey)] {
@@ -260,7 +260,7 @@ impl Login for AzureLogin {
     type Credential = AzureCredential;
 
     async fn fetch(&self) -> Result<Issued<AzureCredential>, Fault> {
-        let of_cli = |failure: LoginError| failure.explain("az account get-access-token gave no credentials", LOG_IN);
+        let of_cli = |failure: LoginError| failure.explain("az account get-access-token returned no credentials", LOG_IN);
         let environment = &self.environment;
         match &self.source {
             AzureSource::Library(provider) => {
@@ -298,13 +298,13 @@ async fn from_library(provider: &AzureCredentialProvider) -> Result<Issued<Azure
     Ok(Issued::once(credential))
 }
 
-/// `object_store` would run the program on the thread that renews the lease.
+/// Runs `az` here, because `object_store` would block the thread that renews the lease while it waits for the program.
 async fn from_cli(tenant: Option<String>, environment: &Environment) -> Result<Issued<AzureCredential>, LoginError> {
     #[derive(Deserialize)]
     struct Printed {
         #[serde(rename = "accessToken")]
         access_token: String,
-        /// Older versions print only a local time. The tokens that they give last five minutes at least.
+        /// Older versions print only a local time. Their tokens are valid for at least five minutes.
         expires_on: Option<u32>,
     }
 

@@ -1,4 +1,4 @@
-//! The objects below a key in a bucket, in any of the stores that `object_store` speaks to.
+//! The objects under a key prefix in a bucket, for any store that `object_store` supports.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -18,7 +18,7 @@ use super::terraform::KeyInBucket;
 use super::transport::{UNKNOWN_AUTHORITY, is_certificate_error};
 use super::{Fault, MAX_OBJECT, Object, Objects, Version, causes, root_cause, too_large};
 
-/// Retries are the [`Client`](super::Client)'s.
+/// Retries are left to the [`Client`](super::Client).
 pub(super) fn no_retries() -> RetryConfig {
     RetryConfig { max_retries: 0, ..RetryConfig::default() }
 }
@@ -26,7 +26,7 @@ pub(super) fn no_retries() -> RetryConfig {
 pub(super) struct Prefix {
     store: Box<dyn ObjectStore>,
     key: KeyInBucket,
-    /// The same objects, through a client that sends checksums. It makes the uploads once checksums are needed.
+    /// The same objects, accessed through a client that sends checksums. It handles uploads once checksums are required.
     checksummed: Option<Box<Prefix>>,
     needs_checksums: AtomicBool,
 }
@@ -60,7 +60,7 @@ impl From<Error> for Fault {
                 Fault::Explained { reason: root_cause(&error), help: UNKNOWN_AUTHORITY.to_owned(), is_transient: true }
             }
             None if causes(&error).any(|cause| cause.is::<HttpError>()) => Fault::Unavailable(root_cause(&error)),
-            None => Fault::Refused(format!("its answer is not that of an object store: {}", root_cause(&error))),
+            None => Fault::Refused(format!("the server did not respond like an object store: {}", root_cause(&error))),
         }
     }
 }
@@ -76,7 +76,7 @@ impl Objects for Prefix {
             return Err(too_large(name));
         }
         let version = Version { e_tag: found.meta.e_tag.clone(), version: found.meta.version.clone() };
-        // A missing Last-Modified reads as 1970, and both times are cut to seconds.
+        // A missing Last-Modified is reported as 1970, and both times are truncated to seconds.
         let now = found.extensions.get::<StoreTime>().filter(|_| found.meta.last_modified.timestamp() > 0);
         let age = now.and_then(|now| now.0.duration_since(found.meta.last_modified.into()).ok()).unwrap_or_default();
         Ok(Some(Object { bytes: found.bytes().await?.into(), version, age: age.saturating_sub(Duration::from_secs(1)) }))

@@ -1,4 +1,4 @@
-//! Blocking access to a store, with timeouts and retries. Requests run on a runtime of their own, so that a busy plan cannot delay a lease.
+//! Blocking access to a store, with timeouts and retries. Requests run on a separate runtime, so a busy plan cannot delay the renewal of a lease.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, LazyLock, mpsc};
@@ -16,20 +16,20 @@ static RUNTIME: LazyLock<std::io::Result<Runtime>> =
 
 const FIRST_PAUSE: Duration = Duration::from_millis(25);
 const LONGEST_PAUSE: Duration = Duration::from_secs(2);
-/// A store that has never answered is more likely misspelled than busy.
+/// A store that has never responded is more likely to be misspelled than busy.
 const ATTEMPTS_AT_FIRST_CONTACT: u32 = 6;
 
 /// The outcome of a conditional write.
 pub(crate) enum Put {
     Written(Version),
-    /// Something else is there.
+    /// The condition failed. This is what the store contains instead.
     Conflict(Option<Object>),
 }
 
 #[derive(Clone)]
 pub(crate) struct Client {
     objects: Arc<dyn Objects>,
-    /// The state, as messages call it.
+    /// The name of the state in messages.
     pub(crate) state: Arc<str>,
     timeout: Duration,
     has_answered: Arc<AtomicBool>,
@@ -44,13 +44,13 @@ impl Client {
         Ok(self.get_all(vec![name.to_owned()])?.pop().flatten())
     }
 
-    /// Reads objects at the same time.
+    /// Reads objects concurrently.
     pub(crate) fn get_all(&self, names: Vec<String>) -> Result<Vec<Option<Object>>, StateError> {
         self.wait("read", |this| async move { try_join_all(names.iter().map(|name| this.retry("get", name, || this.objects.get(name)))).await })
     }
 
-    /// Writes an object on a condition. No other writer may ever write the same bytes: where they are found in the store, an attempt
-    /// whose answer was lost has succeeded.
+    /// Writes an object conditionally. No other writer may ever write the same bytes: if they are found in the store, that proves that an
+    /// earlier attempt succeeded and only its response was lost.
     pub(crate) fn put(&self, name: &str, bytes: Vec<u8>, expected: Option<Version>) -> Result<Put, StateError> {
         let name = name.to_owned();
         self.wait("write", |this| async move { this.retry("put", &name, || this.put_once(&name, &bytes, expected.as_ref())).await })
@@ -65,13 +65,15 @@ impl Client {
         }
         match self.objects.get(name).await? {
             Some(found) if found.bytes == bytes => Ok(Put::Written(found.version)),
-            // S3 also refuses while another write of the name is under way.
-            found if found.as_ref().map(|found| &found.version) == expected => Err(Fault::Unavailable(format!("it refuses {name} without a cause"))),
+            // S3 also rejects a write while another write to the same name is in progress.
+            found if found.as_ref().map(|found| &found.version) == expected => {
+                Err(Fault::Unavailable(format!("it rejected the write of {name} for no apparent reason")))
+            }
             found => Ok(Put::Conflict(found)),
         }
     }
 
-    /// Whether the store takes a write, for a condition that is known not to hold.
+    /// Returns whether the store accepts a write whose condition is known to be false.
     pub(crate) fn accepts(&self, name: &'static str, bytes: Vec<u8>, expected: Option<Version>) -> Result<bool, StateError> {
         self.wait("write", |this| async move { Ok(this.retry("put", name, || this.objects.put(name, &bytes, expected.as_ref())).await?.is_some()) })
     }
@@ -84,7 +86,7 @@ impl Client {
         self.wait("write", |this| async move { this.retry("delete", &name, || this.objects.delete(&name)).await })
     }
 
-    /// One attempt, which finds nothing if it fails.
+    /// Tries only once, and returns nothing if that fails.
     pub(crate) fn terraform_states(&self) -> Vec<crate::Trace> {
         let search = |this: Self| async move { Ok(tokio::time::timeout(this.timeout, this.objects.terraform_states()).await.unwrap_or_default()) };
         self.wait("read", search).unwrap_or_default()
@@ -95,9 +97,9 @@ impl Client {
         loop {
             attempts += 1;
             tracing::debug!(request, name, attempts, "asking the store");
-            // The first attempt may hang on a connection that died in silence.
+            // The first attempt may hang on a connection that was dropped silently.
             let limit = if attempts == 1 { self.timeout / 3 } else { self.timeout };
-            let silent = |_| Err(Fault::Unavailable(format!("the store did not answer within {}", humantime::format_duration(self.timeout))));
+            let silent = |_| Err(Fault::Unavailable(format!("the store did not respond within {}", humantime::format_duration(self.timeout))));
             let result = tokio::time::timeout(limit, attempt()).await.unwrap_or_else(silent);
             let has_answered = self.has_answered.fetch_or(result.is_ok(), Ordering::Relaxed);
             let may_retry = begun.elapsed() < self.timeout && (has_answered || attempts < ATTEMPTS_AT_FIRST_CONTACT);
@@ -116,7 +118,7 @@ impl Client {
         let runtime = RUNTIME.as_ref().map_err(|error| self.error(doing, Fault::Refused(error.to_string())))?;
         let ((sender, receiver), request) = (mpsc::channel(), request(self.clone()));
         runtime.spawn(async move { sender.send(request.await).is_ok() });
-        let result = receiver.recv().unwrap_or_else(|_| Err(Fault::Refused("the request ended without an answer".to_owned())));
+        let result = receiver.recv().unwrap_or_else(|_| Err(Fault::Refused("the request ended without a response".to_owned())));
         result.map_err(|fault| self.error(doing, fault))
     }
 
@@ -125,9 +127,9 @@ impl Client {
             Fault::Described(error) => return error.clone(),
             Fault::Explained { help, .. } => help,
             Fault::Checksum(_) => "pravo sends SHA-256 checksums to a store that asks for them. Check AWS_CHECKSUM_ALGORITHM if it is set.",
-            Fault::Unavailable(_) => "Check the address of the store and the network. $settings.state.timeout says how long pravo keeps trying.",
+            Fault::Unavailable(_) => "Check the address of the store and the network. $settings.state.timeout sets how long pravo keeps trying.",
             Fault::Denied(_) => "Check the credentials. A plan reads and lists; an apply also writes and deletes.",
-            Fault::Full(_) => "Make room and run it again. What was acknowledged before is in the state.",
+            Fault::Full(_) => "Free some space and run the command again. Everything that was committed earlier is in the state.",
             Fault::Refused(_) => "Check $settings.state. The bucket or the database must exist.",
         };
         state_error(StateErrorKind::System, format!("cannot {doing} the state {}: {}", self.state, printable(&fault.to_string())), help)

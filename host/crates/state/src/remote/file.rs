@@ -1,4 +1,4 @@
-//! Objects in a local redb file: an encrypted state is a log there too. Its writer holds the lock beside the file.
+//! An object store in a local redb file, which holds the log of an encrypted local state. Its writer holds the lock file.
 
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
@@ -32,7 +32,7 @@ impl FileObjects {
         Self { path: path.to_owned(), handles: Mutex::default() }
     }
 
-    /// Lets the next read see the file that has the name by then.
+    /// Makes the next read open the file again, in case it has been replaced.
     pub(crate) fn reopen(&self) {
         locked(&self.handles).reader = None;
     }

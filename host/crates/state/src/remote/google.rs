@@ -43,7 +43,7 @@ fn open(bucket: &Bucket, url: Option<String>, source: GoogleSource, environment:
         GoogleSource::Metadata => login::provider(Metadata::new(environment)),
     };
     if let Some((name, account)) = environment.first(&["GOOGLE_BACKEND_IMPERSONATE_SERVICE_ACCOUNT", "GOOGLE_IMPERSONATE_SERVICE_ACCOUNT"]) {
-        let url = impersonation::url_of(&account).ok_or_else(|| format!("{name} is not the address of a service account"))?;
+        let url = impersonation::url_of(&account).ok_or_else(|| format!("{name} is not the email address of a service account"))?;
         credentials = login::provider(Impersonation { url, delegates: Vec::new(), source: credentials, client });
     }
     let mut builder = GoogleCloudStorageBuilder::new().with_bucket_name(&bucket.name).with_credentials(credentials);
@@ -74,7 +74,7 @@ impl GoogleSource {
             return Ok(Self::Token(token));
         }
         let in_working_directory = |path: &str| environment.working_directory().join(path);
-        // Pipelines also keep an account's address under this name.
+        // Some pipelines use this variable for the email address of a service account.
         let is_address = |value: &str| value.contains('@') && !value.starts_with('{') && !in_working_directory(value).exists();
         let account = environment.first(&["GOOGLE_SERVICE_ACCOUNT"]).filter(|(_, value)| !is_address(value));
         if let Some(key) = environment.first(&["GOOGLE_SERVICE_ACCOUNT_KEY", "GOOGLE_SERVICE_ACCOUNT_PATH"]).or(account) {
@@ -102,13 +102,13 @@ impl GoogleSource {
 
 /// A credentials file.
 struct CredentialsFile {
-    /// What messages call it.
+    /// How error messages refer to it.
     origin: String,
     json: Value,
 }
 
 impl CredentialsFile {
-    /// The value is the file's path or its contents.
+    /// `value` is either the file's path or its contents.
     fn read(setting: &str, value: &str, environment: &Environment) -> Result<Self, String> {
         let contents = value.trim_start_matches('\u{feff}');
         let (origin, text) = if contents.starts_with('{') {
@@ -128,7 +128,7 @@ fn provider(origin: &str, json: &Value, client: &LoginClient, environment: &Envi
         None | Some("service_account") => return service_account(origin, json, environment),
         Some("impersonated_service_account") => match json.get("source_credentials").filter(|_| impersonated.is_some()) {
             Some(source) => provider(origin, source, client, environment)?,
-            None => return Err(format!("{origin} lack source_credentials or service_account_impersonation_url")),
+            None => return Err(format!("{origin} are missing source_credentials or service_account_impersonation_url")),
         },
         Some(_) => match Federation::new(origin, json, client, environment) {
             Some(federation) => login::provider(federation),
@@ -140,11 +140,11 @@ fn provider(origin: &str, json: &Value, client: &LoginClient, environment: &Envi
     Ok(login::provider(Impersonation { url, delegates, source, client: client.clone() }))
 }
 
-/// `object_store` signs the account's tokens, without any request.
+/// `object_store` signs a service account's tokens locally, without sending a request.
 fn service_account(origin: &str, json: &Value, environment: &Environment) -> Result<GcpCredentialProvider, String> {
     let builder = GoogleCloudStorageBuilder::new().with_bucket_name("unused").with_service_account_key(json.to_string());
     let store = builder.with_http_connector(LoginConnector(environment.clone())).build();
-    let store = store.map_err(|error| format!("{origin} hold no valid key of a service account: {}", without_quotes(&root_cause(&error))))?;
+    let store = store.map_err(|error| format!("{origin} contain no valid service account key: {}", without_quotes(&root_cause(&error))))?;
     Ok(store.credentials().clone())
 }
 
@@ -156,7 +156,7 @@ fn bearer(bearer: String) -> GcpCredential {
     GcpCredential { bearer }
 }
 
-/// The machine's service account. The library's client has no time limit, and most machines have no such service.
+/// The machine's service account. The library's client is not used because it has no timeout, and most machines have no metadata service.
 struct Metadata {
     host: String,
 }

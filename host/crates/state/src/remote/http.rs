@@ -1,4 +1,5 @@
-//! The HTTP client below `object_store`. It adds what that crate does not pass on: the store's clock, and why a request was refused.
+//! The HTTP client that `object_store` uses. It preserves what that crate would drop: the store's clock, and the reason why a request was
+//! rejected.
 
 use std::time::SystemTime;
 
@@ -22,7 +23,7 @@ const UPLOAD_DENIED: &str = "Check that the credentials may write. If the bucket
 #[derive(Clone, Copy)]
 pub(super) struct StoreTime(pub(super) SystemTime);
 
-/// Its clones share their connections.
+/// Clones share their connections.
 #[derive(Clone, Debug)]
 pub(super) struct Connector(HttpClient);
 

@@ -1,4 +1,4 @@
-//! What the logins to all three clouds share: requests to login services, their failures, and credentials that are renewed in time.
+//! Code that the logins to all three clouds share: requests to login services, error handling, and the renewal of credentials.
 
 mod cache;
 
@@ -25,9 +25,10 @@ use super::variables::check_credential;
 use super::{Fault, causes, root_cause};
 use crate::system::MAX_SECRET;
 
-/// The time for one request. It is below the default of `$settings.state.timeout`, so that a silent login service is named as such.
+/// The timeout for one request. It is shorter than the default `$settings.state.timeout`, so that the error names the login service if it
+/// does not respond.
 pub(super) const TIME_LIMIT: Duration = Duration::from_secs(20);
-/// Most machines have no metadata service, and nothing answers at its address.
+/// Most machines have no metadata service, so nothing responds at its address.
 const METADATA_CONNECT_LIMIT: Duration = Duration::from_secs(1);
 const METADATA_TIME_LIMIT: Duration = Duration::from_secs(5);
 
@@ -37,7 +38,7 @@ pub(super) enum LoginError {
     /// Trying again would not help.
     #[error("{0}")]
     Refused(String),
-    /// The service is there, and may answer later.
+    /// The service is reachable, and a retry may succeed.
     #[error("{0}")]
     Busy(String),
     #[error("{0}")]
@@ -57,12 +58,12 @@ impl From<Refusal> for LoginError {
 }
 
 impl LoginError {
-    /// The failure inside a library's error.
+    /// Extracts the login error from a library's error.
     pub(super) fn of(error: impl Error + 'static) -> Self {
         causes(&error).find_map(|cause| cause.downcast_ref()).cloned().unwrap_or_else(|| Self::Refused(without_quotes(&root_cause(&error))))
     }
 
-    /// Says what failed, and what to do if it was refused.
+    /// Describes what failed. `help` is used if the login was rejected.
     pub(super) fn explain(self, what: impl AsRef<str>, help: impl Into<String>) -> Fault {
         let reason = format!("{}: {self}", what.as_ref());
         match self {
@@ -72,19 +73,19 @@ impl LoginError {
         }
     }
 
-    /// For a metadata service, which is asked if no login is configured. Mostly, the user has not logged in.
+    /// Describes a failure of the metadata service, which is tried if no login is configured. Usually the user has simply not logged in.
     pub(super) fn no_credentials(self, help: &str) -> Fault {
-        let reason = format!("no credentials were found, and no metadata service gave any ({self})");
+        let reason = format!("no credentials were found, and no metadata service provided any ({self})");
         Fault::Explained { reason, help: help.to_owned(), is_transient: matches!(self, Self::Busy(_)) }
     }
 }
 
-/// A parser's message up to where it quotes its input, which may be a secret.
+/// Truncates a parser's message before it quotes its input, which may be a secret.
 pub(super) fn without_quotes(message: &str) -> String {
     message.split('"').next().unwrap_or_default().trim_end().to_owned()
 }
 
-/// An HTTP client for login services. Their answers are bounded, and any but a success is a [`LoginError`].
+/// An HTTP client for login services. It limits the size of responses, and turns every unsuccessful one into a [`LoginError`].
 #[derive(Clone, Debug)]
 pub(super) struct LoginClient(HttpClient);
 
@@ -93,7 +94,7 @@ impl LoginClient {
         Self(HttpClient::new(Transport::new(network)))
     }
 
-    /// For this machine's metadata service, which no proxy can reach.
+    /// A client for this machine's metadata service, which cannot be reached through a proxy.
     pub(super) fn for_metadata() -> Result<Self, LoginError> {
         let builder = reqwest::Client::builder().no_proxy().tls_certs_only([]).redirect(reqwest::redirect::Policy::none());
         let client = builder.connect_timeout(METADATA_CONNECT_LIMIT).timeout(METADATA_TIME_LIMIT).build().map_err(LoginError::of)?;
@@ -104,7 +105,7 @@ impl LoginClient {
         self.exchange(request.map(Into::into)).await
     }
 
-    /// The trimmed answer.
+    /// Returns the trimmed response body.
     pub(super) async fn text(&self, request: http::request::Builder, body: String) -> Result<String, LoginError> {
         let request = request.body(body.into()).map_err(|error| format!("the request is not valid: {error}"))?;
         Ok(String::from_utf8_lossy(self.exchange(request).await?.body()).trim().to_owned())
@@ -129,7 +130,7 @@ impl LoginClient {
             Ok::<_, LoginError>((parts, Limited::new(body, MAX_SECRET as usize).collect().await.map_err(|error| unreachable(&*error))?.to_bytes()))
         };
         let (parts, body) =
-            tokio::time::timeout(TIME_LIMIT, answer).await.map_err(|_| LoginError::Unreachable(format!("{server} did not answer")))??;
+            tokio::time::timeout(TIME_LIMIT, answer).await.map_err(|_| LoginError::Unreachable(format!("{server} did not respond")))??;
         if !parts.status.is_success() {
             return Err(Refusal::new(parts.status, &parts.headers, &body).into());
         }
@@ -144,7 +145,7 @@ impl HttpService for LoginClient {
     }
 }
 
-/// Gives a [`LoginClient`] to the logins that `object_store` implements.
+/// Supplies a [`LoginClient`] to the logins that `object_store` implements.
 #[derive(Debug)]
 pub(super) struct LoginConnector(pub(super) Environment);
 
@@ -154,7 +155,7 @@ impl HttpConnector for LoginConnector {
     }
 }
 
-/// The JSON that a program prints.
+/// Runs a program and parses the JSON that it prints.
 pub(super) async fn run<T: DeserializeOwned>(command: SecretCommand) -> Result<T, LoginError> {
     let printed = command.output(MAX_SECRET).await;
     parse(&printed.map_err(|error| if error.kind() == ErrorKind::NotFound { "the program is not installed".to_owned() } else { error.to_string() })?)
@@ -162,16 +163,16 @@ pub(super) async fn run<T: DeserializeOwned>(command: SecretCommand) -> Result<T
 
 fn parse<T: DeserializeOwned>(answer: &[u8]) -> Result<T, LoginError> {
     let answer = answer.strip_prefix("\u{feff}".as_bytes()).unwrap_or(answer);
-    Ok(serde_json::from_slice(answer).map_err(|error| format!("its answer holds no credentials ({})", without_quotes(&error.to_string())))?)
+    Ok(serde_json::from_slice(answer).map_err(|error| format!("its response contains no credentials ({})", without_quotes(&error.to_string())))?)
 }
 
-/// An expiry in RFC 3339. If it is not understood, the credentials are fetched again after a few minutes.
+/// Parses an expiry time in RFC 3339 format. If it is malformed, the credentials are fetched again after a few minutes.
 pub(super) fn parse_time(text: &str) -> SystemTime {
     let parsed = DateTime::from_str(text, Format::DateTimeWithOffset).ok().and_then(|time| time.try_into().ok());
     parsed.unwrap_or_else(|| SystemTime::now() + Duration::from_secs(360))
 }
 
-/// The answer of an OAuth token endpoint.
+/// The response of an OAuth token endpoint.
 #[derive(Deserialize)]
 pub(super) struct OAuthToken {
     access_token: String,

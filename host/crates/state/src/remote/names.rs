@@ -1,15 +1,15 @@
-//! Checks of the settings that become parts of a URL.
+//! Validates the settings that become part of a URL.
 
-/// `object_store` panics over what is no URL.
+/// Validates an endpoint, because `object_store` panics if it is not a URL.
 pub(super) fn endpoint(text: &str) -> Result<&str, String> {
     let is_url = url::Url::parse(text).is_ok() && text.parse::<http::Uri>().is_ok_and(|uri| matches!(uri.scheme_str(), Some("http" | "https")));
-    if is_url { Ok(text.trim_end_matches('/')) } else { Err(format!("the endpoint {text:?} is no URL that begins with https:// or http://")) }
+    if is_url { Ok(text.trim_end_matches('/')) } else { Err(format!("the endpoint {text:?} is not a URL that starts with https:// or http://")) }
 }
 
-/// A name that becomes a part of a URL.
+/// Validates a name that becomes part of a URL.
 pub(super) fn label<'t>(what: &str, text: &'t str) -> Result<&'t str, String> {
     let is_plain = text.chars().all(|c| c.is_ascii_alphanumeric() || "-._:".contains(c));
-    if is_plain { Ok(text) } else { Err(format!("the {what} {text:?} may only have letters, digits, dots and dashes")) }
+    if is_plain { Ok(text) } else { Err(format!("the {what} {text:?} may only contain letters, digits, dots and dashes")) }
 }
 
 /// An endpoint in a form that is safe to store and show.

@@ -24,10 +24,10 @@ use self::parameters::Parameters;
 use self::table::{Search, Table};
 use super::{Fault, Object, Objects, Store, Version, root_cause, tagged};
 
-/// Part of every write: what is acknowledged must be on disk, whatever the server's default. It lasts until the write's commit.
+/// Added to every write, because acknowledged data must be on disk regardless of the server's default. The setting lasts until the write commits.
 const DURABLY: &str = "CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', 'on', true) END";
 
-/// What PgBouncer says when it refuses a login.
+/// The messages with which PgBouncer rejects a login.
 const POOLER_DENIALS: [&str; 3] = ["authentication failed", "no such user", "login rejected"];
 
 type Parameter<'a> = (&'a (dyn ToSql + Sync), Type);
@@ -41,9 +41,9 @@ struct Postgres {
 
 #[derive(Default)]
 struct Session {
-    /// Taken out for each request and put back after an answer, so that a connection that hangs is not used again.
+    /// Removed for each request and put back after the response, so a connection that hangs is not reused.
     idle: Option<Client>,
-    /// Searched for until it is found, and then kept.
+    /// Looked up on each request until it is found, and then cached.
     table: Option<Table>,
 }
 
@@ -75,7 +75,7 @@ impl Postgres {
         Ok(Arc::new(Self { connector, schema: schema.map(str::to_owned), state: state.to_owned(), session: Mutex::default() }))
     }
 
-    /// Runs a statement about a name.
+    /// Runs a statement whose first two parameters are the state and `name`.
     async fn query(&self, statement: impl Fn(&Table) -> String, name: &str, more: &[Parameter<'_>], if_absent: IfAbsent) -> Result<Vec<Row>, Fault> {
         let mut session = self.session.lock().await;
         let client = match session.idle.take() {
@@ -121,10 +121,10 @@ fn fault(code: &SqlState, message: String) -> Fault {
         (&SqlState::DISK_FULL, _) => Fault::Full(message),
         // Class 28: authorization.
         (&SqlState::INSUFFICIENT_PRIVILEGE | &SqlState::READ_ONLY_SQL_TRANSACTION, _) | (_, "28") => Fault::Denied(message),
-        // PgBouncer has this one code for its own errors, and does not translate them.
+        // PgBouncer uses this code for all of its own errors, and does not translate their messages.
         (&SqlState::PROTOCOL_VIOLATION, _) if POOLER_DENIALS.iter().any(|denial| message.contains(denial)) => Fault::Denied(message),
         (&SqlState::PROTOCOL_VIOLATION, _) if message.starts_with("no such database") => Fault::Refused(message),
-        // Two runs create the table at once.
+        // Two runs are creating the table at the same time.
         (&SqlState::UNIQUE_VIOLATION | &SqlState::DUPLICATE_TABLE | &SqlState::DUPLICATE_SCHEMA | &SqlState::DUPLICATE_OBJECT, _) => {
             Fault::Unavailable(message)
         }

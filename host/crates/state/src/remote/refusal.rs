@@ -1,4 +1,4 @@
-//! Why a service refused a request, and what to do about it. Stores explain themselves in XML, and login services mostly in JSON.
+//! Explains why a service rejected a request, and what to do about it. Stores report errors in XML, and login services mostly in JSON.
 
 use std::fmt;
 
@@ -16,7 +16,7 @@ pub(super) struct Refusal {
     status: StatusCode,
     code: Option<String>,
     message: Option<String>,
-    /// Where the bucket is, according to S3.
+    /// The bucket's region, according to S3.
     region: Option<String>,
 }
 
@@ -42,19 +42,19 @@ impl Refusal {
             || matches!(self.code.as_deref(), Some("RequestTimeout" | "Throttling" | "IDPCommunicationError"))
     }
 
-    /// What a store's refusal means; `None` for the answers to conditions and about absent objects.
+    /// Classifies a store's error response. Returns `None` for failed conditions and missing objects, which the caller handles.
     pub(super) fn fault(&self) -> Option<Fault> {
         let said = self.to_string();
         let code = self.code.as_deref().unwrap_or_default();
         let is_about_checksums = ["checksum", "md5", "object lock"].iter().any(|word| said.to_lowercase().contains(word));
         Some(match (self.status.as_u16(), code) {
             (_, "RequestTimeTooSkewed") => {
-                Fault::explained(format!("the clock of this machine is wrong, so the store refuses its signature ({said})"), "Set the clock.")
+                Fault::explained(format!("the clock of this machine is wrong, so the store rejects its signature ({said})"), "Set the clock.")
             }
             (_, "NoSuchBucket" | "ContainerNotFound") => Fault::Refused(said),
             (507, _) | (_, "QuotaExceeded" | "XMinioAdminBucketQuotaExceeded") => Fault::Full(said),
             (_, "BlobImmutableDueToPolicy" | "BlobImmutableDueToLegalHold" | "RetentionPolicyNotMet" | "ObjectUnderActiveHold") => {
-                Fault::explained(format!("the bucket does not let objects change: {said}"), NO_RETENTION)
+                Fault::explained(format!("the bucket does not allow objects to be changed: {said}"), NO_RETENTION)
             }
             (_, code) if code.starts_with("KMS.") && !self.is_transient() && !code.contains("Throttling") => Fault::explained(
                 format!("the bucket's KMS key cannot be used: {said}"),
@@ -74,7 +74,7 @@ impl Refusal {
             ),
             (403, _) => Fault::Denied(said),
             (400, _) if is_about_checksums => Fault::Checksum(said),
-            (501, _) => Fault::Refused(format!("the store lacks what pravo needs, probably conditional writes ({said})")),
+            (501, _) => Fault::Refused(format!("the store lacks a feature that pravo needs, probably conditional writes ({said})")),
             _ if self.is_transient() || code.contains("Throttling") => Fault::Unavailable(said),
             _ => Fault::explained(said, "Check $settings.state."),
         })

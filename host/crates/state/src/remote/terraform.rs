@@ -1,4 +1,5 @@
-//! Finds Terraform's states where its backends keep them. A request that fails finds nothing: credentials often reach no further than pravo's own state.
+//! Finds Terraform states in the places that its backends use. Failed requests are ignored, because the credentials often cover only
+//! pravo's own state.
 
 use std::sync::Arc;
 
@@ -10,11 +11,11 @@ use object_store::{ObjectMeta, ObjectStore, ObjectStoreExt as _};
 use crate::error::printable;
 use crate::state::Trace;
 
-/// The most objects of one listing that are looked at.
+/// The maximum number of objects to examine in one listing.
 const LISTED: usize = 1000;
-/// The most objects that are opened.
+/// The maximum number of objects to open.
 const OPENED: usize = 8;
-/// The fields that mark a state are at its beginning.
+/// The fields that identify a state are near its start.
 const HEAD_BYTES: u64 = 1024;
 /// The `s3` backend keeps workspaces at `env:/NAME/KEY`, and `azurerm` at `KEYenv:NAME`.
 const WORKSPACES: &str = "env:";
@@ -71,7 +72,7 @@ async fn matching(listing: BoxStream<'static, object_store::Result<ObjectMeta>>,
     listed.into_iter().map(|object| object.location).filter(|name| is_wanted(name.as_ref())).collect()
 }
 
-/// Whether these bytes begin a state that is not known to be empty. OpenTofu leaves `serial` and `lineage` unencrypted.
+/// Whether these bytes are the start of a state that may have resources. OpenTofu leaves `serial` and `lineage` unencrypted.
 fn may_have_resources(head: &[u8]) -> bool {
     let text: String = String::from_utf8_lossy(head).split_whitespace().collect();
     let has_field = |name: &str| text.contains(&format!("\"{name}\":"));

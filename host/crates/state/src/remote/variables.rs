@@ -85,8 +85,8 @@ pub(super) fn is_false(text: &str) -> bool {
 /// Checks that a credential can be sent in a header. `object_store` panics if it cannot.
 pub(super) fn check_credential(what: &str, text: &str) -> Result<(), String> {
     match text.chars().find(|c| c.is_control()) {
-        Some('\n' | '\r') => Err(format!("{what} has a line break in it")),
-        Some(_) => Err(format!("{what} has a control character in it")),
+        Some('\n' | '\r') => Err(format!("{what} contains a line break")),
+        Some(_) => Err(format!("{what} contains a control character")),
         None => Ok(()),
     }
 }

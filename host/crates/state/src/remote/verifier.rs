@@ -1,4 +1,4 @@
-//! The check of a server's certificate against authorities that the user names. It accepts what tools built on OpenSSL accept.
+//! Verifies a server's certificate against the authorities that the user configured. It accepts what OpenSSL-based tools accept.
 
 mod certificate;
 
@@ -11,7 +11,7 @@ use rustls::{CertificateError, DigitallySignedStruct, RootCertStore, SignatureSc
 
 use self::certificate::Certificate;
 
-/// What is checked of the server's certificate.
+/// Which properties of the server's certificate are verified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Check {
     Nothing,
@@ -24,7 +24,7 @@ pub(super) enum Check {
 pub(super) struct Verifier {
     check: Check,
     roots: RootCertStore,
-    /// Those that the user names. Only they may vouch for the kinds of certificate that OpenSSL accepts and browsers do not.
+    /// The authorities that the user configured. Only these can sign the kinds of certificate that OpenSSL accepts and browsers do not.
     own_authorities: Vec<Certificate>,
     algorithms: WebPkiSupportedAlgorithms,
 }
@@ -39,7 +39,7 @@ impl Verifier {
         Self { check, roots, own_authorities, algorithms: provider.signature_verification_algorithms }
     }
 
-    /// The verdict on a handshake that is signed with the key of a version 1 certificate; `None` for other certificates.
+    /// Verifies a handshake that is signed with the key of a version 1 certificate. Returns `None` for other certificates.
     fn version_1_signature(
         &self,
         message: &[u8],

@@ -1,7 +1,7 @@
-//! A place that a whole state is on its way to. It is marked first, so that it is not taken for a new state if the move or restore is cut off.
+//! The destination of a move or restore. It is marked first, so that it is not mistaken for a new state if the operation is interrupted.
 //!
-//! A remote store has the mark in its manifest, which is the first object to be written. A file is created frozen. Releases that do not
-//! know the mark refuse both. It ends with the first transaction there.
+//! A remote store has the mark in its manifest, which is the first object to be written. A file is created in the frozen state. Releases
+//! that do not know about the mark reject both. The first transaction at the destination clears the mark.
 
 use pravo_model::state::{StateError, StateView as _};
 use serde::{Deserialize, Serialize};
@@ -13,7 +13,7 @@ use crate::crypto::random;
 use crate::error::printable;
 use crate::view;
 
-/// How the state is coming.
+/// The operation that brings the state here.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Arrival {
@@ -24,20 +24,18 @@ pub(crate) enum Arrival {
 impl Arrival {
     pub(super) fn refusal(&self, place: &State) -> StateError {
         let (what, repeat) = match self {
-            Self::Move { from } => {
-                (format!("the move from {}", printable(from)), "Name the old store in $settings.state and run pravo state move-to")
-            }
+            Self::Move { from } => (format!("the move from {}", printable(from)), "Set $settings.state to the old store and run pravo state move-to"),
             Self::Restore => ("a restore".to_owned(), "Run pravo state restore"),
         };
         refused(
-            format!("the state {place} has not arrived yet: {what} was cut off, or is still running"),
+            format!("the state {place} has not arrived yet: {what} was interrupted, or is still running"),
             &format!("{repeat} again. To start with an empty state instead, run pravo state create."),
         )
     }
 }
 
 impl State {
-    /// Marks this place. A frozen copy that is here stays as it is, because it is refused already.
+    /// Marks this location as a destination. An existing frozen copy is left unchanged, because it already cannot be used.
     pub(super) fn reserve(&self, exclusive: &mut Exclusive<'_>, arrival: Arrival) -> Result<(), StateError> {
         if self.any_view()?.last_transaction()?.is_some() {
             return Ok(());
@@ -51,10 +49,10 @@ impl State {
         }
     }
 
-    /// Writes a first transaction without changes, even if a move or restore to this place was cut off.
+    /// Writes an empty first transaction, even if a move or restore to this location was interrupted.
     ///
     /// # Errors
-    /// If there is a state already, or it cannot be written.
+    /// Fails if a state already exists, or the store cannot be written.
     #[doc(hidden)]
     pub async fn create(&self) -> Result<(), StateError> {
         // Taking the lock of a remote state writes to it.
@@ -69,6 +67,6 @@ impl State {
         if view.last_transaction()?.is_none() {
             return Ok(());
         }
-        Err(Frozen::of(self, &view)?.map_or_else(|| refused(format!("there is a state at {self} already"), ""), |frozen| frozen.refusal(self)))
+        Err(Frozen::of(self, &view)?.map_or_else(|| refused(format!("there is already a state at {self}"), ""), |frozen| frozen.refusal(self)))
     }
 }

@@ -1,7 +1,7 @@
-//! Backups: all tables of a state with their history in one file (`pravo backup 1`), which any store can take back.
+//! Backups. A backup is one file (`pravo backup 1`) with all tables of a state and their history. It can be restored to any store.
 //!
-//! After the first line comes a checksum and the compressed contents: the id of the log, if any, and an [`Image`]. If the state has keys,
-//! that part is an encrypted file.
+//! The first line is followed by a checksum and the compressed contents: the ID of the log, if any, and an [`Image`]. If the state has
+//! keys, that part is an encrypted file.
 
 use pravo_model::state::{StateError, StateErrorKind, StateView as _, TransactionId};
 
@@ -22,7 +22,7 @@ impl State {
     /// Returns the contents of a backup file and the last transaction in it. It takes no lock.
     ///
     /// # Errors
-    /// If there is no state, it is frozen, or it cannot be read.
+    /// Fails if the state does not exist, is frozen, or cannot be read.
     #[doc(hidden)]
     pub fn backup(&self) -> Result<(Vec<u8>, TransactionId), StateError> {
         let view = self.usable_view()?;
@@ -34,10 +34,10 @@ impl State {
         Ok(([MAGIC.as_bytes(), &contents].concat(), TransactionId(last)))
     }
 
-    /// Fills an empty state from the backup that messages call `what`, and returns its last transaction.
+    /// Restores a backup into an empty state, and returns its last transaction. Messages refer to the backup as `what`.
     ///
     /// # Errors
-    /// If the state is not empty or cannot be written, or the backup is damaged or cannot be decrypted.
+    /// Fails if the state is not empty or cannot be written, or if the backup is damaged or cannot be decrypted.
     #[doc(hidden)]
     pub fn restore(&self, backup: &[u8], what: &str) -> Result<TransactionId, StateError> {
         let (id, image, last) = self.read_backup(backup, what)?;
@@ -52,7 +52,7 @@ impl State {
         self.reserve(&mut exclusive, Arrival::Restore)?;
         match exclusive {
             Exclusive::File(path, lock) => {
-                // They are about the state that was lost.
+                // Any call notes belong to the state that was lost.
                 calls::remove(path);
                 self.write_file(path, &lock, image, !self.keys().is_empty(), id)?;
             }
@@ -62,7 +62,7 @@ impl State {
     }
 
     fn check_empty(&self) -> Result<(), StateError> {
-        let help = "A restore never replaces a state. Name an empty place in $settings.state, or move this state away first.";
+        let help = "A restore never replaces a state. Set $settings.state to an empty location, or move this state away first.";
         let view = self.any_view().map_err(|error| match error.kind {
             StateErrorKind::Damaged => StateError { help: help.to_owned(), ..error },
             _ => error,
@@ -79,7 +79,7 @@ impl State {
                     state_error(StateErrorKind::Newer, format!("{what} was written by a newer pravo"), "Use that pravo, or a newer one.")
                 }
                 Some(_) => damaged(what),
-                None => refused(format!("{what} is not a backup of a state"), "pravo state backup writes one; pravo state pull does not."),
+                None => refused(format!("{what} is not a state backup"), "Backups are written by pravo state backup, not by pravo state pull."),
             });
         };
         let contents = Seals::from(Seal::Checksum).open(MAGIC, &self.keys().decrypt(contents.to_vec(), what)?).ok_or_else(|| damaged(what))?;
@@ -98,5 +98,5 @@ fn decode(contents: &[u8]) -> Result<(Option<String>, Image), Broken> {
 }
 
 fn damaged(what: &str) -> StateError {
-    state_error(StateErrorKind::Damaged, format!("{what} is damaged: it was changed or cut off"), "Use another copy. A backup is a binary file.")
+    state_error(StateErrorKind::Damaged, format!("{what} is damaged: it was modified or truncated"), "Use another copy. A backup is a binary file.")
 }

@@ -1,4 +1,4 @@
-//! Holding a state in order to replace it as a whole.
+//! Locks a state in order to replace it entirely.
 
 use std::path::Path;
 
@@ -34,7 +34,8 @@ impl State {
         })
     }
 
-    /// Writes a new file in place of the old one, whose free pages keep what they held. An encrypted one continues the log with the id `log`.
+    /// Replaces the state file with a new one, because the free pages of the old file still contain old data. If the file is encrypted, its
+    /// log keeps the ID `log`.
     pub(super) fn write_file(&self, path: &Path, lock: &Lock, image: Image, encrypt: bool, log: Option<String>) -> Result<(), StateError> {
         if !encrypt {
             return open::create(path, |transaction| image.restore(transaction));

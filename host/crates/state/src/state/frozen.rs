@@ -1,5 +1,5 @@
-//! Two stores share no transaction. So an operation on two states first freezes the one that gives: nothing reads or writes it until the
-//! same operation, run again, has finished. At no moment do two usable states hold the same object.
+//! No transaction can span two stores, so an operation on two states first freezes the source. Nothing can read or write a frozen state
+//! until the same operation is run again and finishes. Two usable states therefore never contain the same object.
 
 use pravo_model::Address;
 use pravo_model::state::{Annotation, Change, StateError, StateView, StateWriter, TransactionRecord};
@@ -14,11 +14,11 @@ use crate::error::Failure;
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Frozen {
-    /// It has moved to another store, for good.
+    /// It has moved permanently to another store.
     Moved { to: String },
-    /// Records are on their way to the state that has been told to expect this id.
+    /// Records are being transferred to the state that expects this ID.
     Giving { id: String, from: Address, to: Address, state: String },
-    /// It has no transaction yet, and a whole state is on its way here.
+    /// It has no transaction yet, and is the destination of a move or restore.
     Awaiting(Arrival),
 }
 
@@ -42,11 +42,11 @@ impl Frozen {
         match self {
             Self::Moved { to } => refused(
                 format!("the state {frozen} has moved to {to}"),
-                "Name that store in $settings.state. If pravo state move-to was cut off, run it again first.",
+                "Set $settings.state to that store. If pravo state move-to was interrupted, run it again first.",
             ),
             Self::Giving { from, to, state, .. } => refused(
-                format!("the state {frozen} is in the middle of giving {from} to the state {state}"),
-                &format!("If that was cut off, finish it: pravo state mv '{from}' '{to}' --to-root DIR"),
+                format!("the state {frozen} is in the middle of moving {from} to the state {state}"),
+                &format!("If that move was interrupted, finish it with: pravo state mv '{from}' '{to}' --to-root DIR"),
             ),
             Self::Awaiting(arrival) => arrival.refusal(frozen),
         }
@@ -60,10 +60,10 @@ pub(super) async fn conclude(writer: Box<dyn StateWriter>, changes: Vec<Change>,
 }
 
 impl State {
-    /// Gives up a move whose destination is lost, and tells whether there was one.
+    /// Abandons a move whose destination is lost. Returns whether the state was frozen.
     ///
     /// # Errors
-    /// Where the state cannot be written.
+    /// Fails if the state cannot be written.
     pub async fn unfreeze(&self) -> Result<bool, StateError> {
         let lock = self.any_lock("state unfreeze")?;
         match Frozen::of(self, &self.any_view()?)? {

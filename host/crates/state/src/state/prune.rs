@@ -1,4 +1,4 @@
-//! Pruning: the tables are edited in memory, and then replace everything that the store holds.
+//! Pruning. The tables are edited in memory, and then replace everything in the store.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -15,7 +15,7 @@ use crate::junctions::Junctions;
 use crate::view::View;
 
 const COMMAND: &str = "state prune";
-/// How many places that hold a secret are named.
+/// The maximum number of places that an error lists as still containing the secret.
 const NAMED: usize = 10;
 
 /// What to remove from the history. A transaction is dropped if `before` or `older_than` says so.
@@ -25,17 +25,18 @@ const NAMED: usize = 10;
 pub struct Prune {
     /// Drops the transactions before this one.
     pub before: Option<u64>,
-    /// Drops the transactions that ended longer ago.
+    /// Drops the transactions that ended longer ago than this.
     pub older_than: Option<Duration>,
-    /// Removes this from the history that is kept.
+    /// A secret to remove from the remaining history.
     pub secret: Option<Secret>,
-    /// Annotations about what the store held beside its tables, such as replaced provider configurations. No prune keeps that, so they are removed.
+    /// Annotations that describe data outside the tables, such as replaced provider configurations. A prune discards that data, so it
+    /// removes them too.
     pub outdated_annotations: Vec<String>,
     /// Only reports what would happen.
     pub dry_run: bool,
 }
 
-/// What a prune has done.
+/// The result of a prune.
 #[derive(Debug, Default)]
 #[non_exhaustive]
 #[doc(hidden)]
@@ -44,21 +45,21 @@ pub struct Pruned {
     pub is_rewritten: bool,
     /// How many transactions were dropped.
     pub dropped: usize,
-    /// The transaction after which the history is known; 0 if it is complete.
+    /// The history is available after this transaction. It is 0 if the history is complete.
     pub start: u64,
-    /// The records whose earlier versions held the secret, and the unused provider instances that did.
+    /// The records whose earlier versions contained the secret, and the unused provider instances that contained it.
     pub purged: BTreeSet<Address>,
-    /// The provider instances whose stored configuration keeps the secret, because records need it.
+    /// The provider instances whose stored configuration still contains the secret, because records need it.
     pub kept_instances: Vec<Address>,
-    /// Objects in the place of old entries that were left alone, because they are damaged or not this state's.
+    /// Objects that are named like old entries but were left untouched, because they are damaged or do not belong to this state.
     pub unknown_objects: Vec<String>,
 }
 
 impl State {
-    /// Drops old history and purges a secret, in a transaction of its own. Current records stay as they are.
+    /// Drops old history and purges a secret, in a separate transaction. Current records are not changed.
     ///
     /// # Errors
-    /// If the secret is in something current, there is no such transaction, or the state cannot be read or written.
+    /// Fails if current data contains the secret, the transaction does not exist, or the state cannot be read or written.
     #[doc(hidden)]
     pub fn prune(&self, request: &Prune) -> Result<Pruned, StateError> {
         let view = self.usable_view()?;
@@ -80,14 +81,14 @@ impl State {
         Ok(pruned)
     }
 
-    /// The last transaction to drop; 0 for none.
+    /// The last transaction to drop, or 0 for none.
     fn cutoff(&self, view: &View, request: &Prune) -> Result<u64, StateError> {
         let last = self.last_transaction(view)?;
         if let Some(before) = request.before.filter(|before| *before > last + 1) {
-            return Err(refused(format!("there is no transaction {before}: the last one is {last}"), "pravo state log lists them."));
+            return Err(refused(format!("there is no transaction {before}: the last one is {last}"), "Run pravo state log to list them."));
         }
         let limit = request.older_than.and_then(|age| Timestamp::now().0.checked_sub(u64::try_from(age.as_millis()).ok()?));
-        // A transaction with a wrong clock must not take the younger ones before it along.
+        // Stop at the first recent transaction, so that a later one with a wrong clock does not cause it to be dropped.
         let old = view.transactions()?.into_iter().take_while(|run| limit.is_some_and(|limit| run.ended.unwrap_or(run.begun) <= limit));
         Ok(old.last().map_or(0, |run| run.id).max(request.before.unwrap_or(0).saturating_sub(1)))
     }

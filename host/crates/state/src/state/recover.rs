@@ -1,4 +1,4 @@
-//! The results that runs have kept in the root directory, as far as they concern one state.
+//! Recovers the provider results that earlier runs saved in the root directory for this state.
 
 use pravo_model::state::{Record, StateError, StateStore as _};
 
@@ -12,22 +12,22 @@ use crate::open;
 use crate::panics::catch_panics;
 use crate::view::View;
 
-/// The names of the files with kept results in the root directory.
+/// The names of the files with saved results in the root directory.
 #[derive(Debug, Default)]
 #[non_exhaustive]
 #[doc(hidden)]
 pub struct KeptFiles {
-    /// Those that this state takes, from its present store or an earlier one.
+    /// The files that belong to this state, in its current store or an earlier one.
     pub own: Vec<String>,
-    /// Those of other states, such as another stage or one that was deleted.
+    /// The files of other states, such as another stage or a deleted state.
     pub foreign: Vec<String>,
 }
 
 impl State {
-    /// Records the results that were kept in the root directory. Returns those that cannot be recorded, and forgets them with `discard`.
+    /// Records the results that were saved in the root directory. Returns those that cannot be recorded, and deletes them if `discard` is set.
     ///
     /// # Errors
-    /// If the state cannot be written.
+    /// Fails if the state cannot be written.
     pub fn recover(&self, discard: bool) -> Result<Vec<Record>, StateError> {
         if matches!(self.backend, Backend::Tables(_)) && self.kept_files()?.own.is_empty() {
             return Ok(Vec::new());
@@ -42,10 +42,10 @@ impl State {
         Ok(left)
     }
 
-    /// Lists the files with kept results, without opening them.
+    /// Lists the files with saved results, without opening them.
     ///
     /// # Errors
-    /// If the state is frozen or cannot be read.
+    /// Fails if the state is frozen or cannot be read.
     #[doc(hidden)]
     pub fn kept_files(&self) -> Result<KeptFiles, StateError> {
         let names = unrecorded::names(&self.context.root);
@@ -61,7 +61,8 @@ impl State {
         Unrecorded::all(&self.context, self.log_id(), view)
     }
 
-    /// Records what was kept before the state moved to a plain file, whose lock is held. A log does this when it is claimed.
+    /// Records the results that were saved before the state moved to an unencrypted file. The caller holds the lock. A log does this when
+    /// it is claimed.
     pub(super) fn recover_into(&self, file: &RedbStore, view: &View) -> Result<(), StateError> {
         unrecorded::recover(&self.unrecorded(view)?, view, |commit, record| {
             let commit = Commit { record: Some((record, Holder::new("state recover", &self.context.environment)?.origin)), ..commit };

@@ -1,4 +1,4 @@
-//! Writing a whole state anew: in another store, or under other keys.
+//! Rewrites an entire state, either to another store or with different keys.
 
 use std::collections::BTreeSet;
 
@@ -19,10 +19,10 @@ use crate::{open, view};
 
 const MOVE: &str = "state move-to";
 const REKEY: &str = "state rekey";
-/// The annotation that lists the ids of the logs that the state has moved away from.
+/// The annotation that lists the IDs of the logs that the state has moved away from.
 const EARLIER_LOGS: &str = "earlier logs";
 
-/// How far a move has come.
+/// The progress of a move.
 enum Progress {
     NotBegun,
     Frozen,
@@ -30,13 +30,13 @@ enum Progress {
 }
 
 impl State {
-    /// Moves the state with its history, and leaves this one frozen. A move that was cut off is finished.
+    /// Moves the state and its history to `target`, and leaves this copy frozen. It also finishes an interrupted move.
     ///
     /// # Errors
-    /// Where the target holds another state, or one of the two cannot be written.
+    /// Fails if the target contains a different state, or either state cannot be written.
     pub async fn move_to(&self, target: &State) -> Result<(), StateError> {
         target.keys().all()?;
-        // Taking a lock writes to a log, so whatever can be refused is refused before that too.
+        // Taking a lock writes to a log, so run all checks before that as well.
         self.progress(target)?;
         let (lock, mut destination) = (self.any_lock(MOVE)?, target.exclusive(MOVE)?);
         let arrival = Arrival::Move { from: self.name.clone() };
@@ -44,9 +44,9 @@ impl State {
             Progress::Done => return Ok(()),
             Progress::Frozen => target.reserve(&mut destination, arrival)?,
             Progress::NotBegun => {
-                // A state whose history cannot be read is not frozen.
+                // Do not freeze a state whose history cannot be read.
                 self.any_view()?.image()?;
-                // The frozen state sends everybody to the destination, which must not look new by then.
+                // The frozen state directs users to the destination, so that must not look like a new state by then.
                 target.reserve(&mut destination, arrival)?;
                 conclude(lock.write()?, Vec::new(), Frozen::annotation(Some(&Frozen::Moved { to: target.name.clone() }))).await?;
             }
@@ -55,7 +55,7 @@ impl State {
             Exclusive::File(path, lock) => target.write_file(path, &lock, image, !target.keys().is_empty(), None),
             Exclusive::Remote(mut session) => session.replace(image),
         });
-        let advice = format!("The state {self} is frozen now. Run the same command again, or give the move up with pravo state unfreeze.");
+        let advice = format!("The state {self} is frozen now. Run the same command again, or abandon the move with pravo state unfreeze.");
         arrived.map_err(|error| StateError { help: format!("{} {advice}", error.help).trim_start().to_owned(), ..error })?;
         self.log_id().inspect(|id| remove_cache(&self.context.root, id));
         Ok(())
@@ -64,28 +64,28 @@ impl State {
     fn progress(&self, target: &State) -> Result<Progress, StateError> {
         let here = self.any_view()?;
         let Some(last) = here.last_transaction()? else {
-            return Err(refused(format!("there is no state at {self}"), "Move a state first, and change $settings.state afterwards."));
+            return Err(refused(format!("there is no state at {self}"), "Move the state first, and change $settings.state afterwards."));
         };
         let frozen = Frozen::of(self, &here)?;
         let has_begun = matches!(&frozen, Some(Frozen::Moved { to }) if *to == target.name);
         let taken = |which: &str| {
             let help = if has_begun {
                 format!(
-                    "The state {self} is frozen for this move. If it never arrived, give the move up with pravo state unfreeze, and name a place that is free."
+                    "The state {self} is frozen for this move. If it never arrived, abandon the move with pravo state unfreeze, and choose an unused location."
                 )
             } else {
-                "Nothing has moved. Name a place that is free.".to_owned()
+                "Nothing was moved. Choose an unused location.".to_owned()
             };
-            refused(format!("there is a state at {target} already{which}"), &help)
+            refused(format!("there is already a state at {target}{which}"), &help)
         };
         let there = target.any_view().map_err(|error| if target.has_other_keys() { taken(", whose encryption differs") } else { error })?;
         let (is_same, theirs) = (here.key() == there.key(), there.last_transaction()?);
         let is_free = match &theirs {
             None => true,
-            // What this state left behind when it moved away from there.
+            // This is the frozen copy that remained when this state moved away from there.
             Some(theirs) => is_same && theirs.id <= last.id && matches!(Frozen::of(target, &there)?, Some(Frozen::Moved { .. })),
         };
-        // A backup that was restored there has the same key, but not the transaction of the move.
+        // A backup that was restored there has the same key, but lacks the transaction that recorded the move.
         let has_arrived = is_same && !is_free && theirs.is_some_and(|theirs| theirs.id >= last.id);
         match frozen {
             Some(Frozen::Moved { .. }) if has_arrived => Ok(Progress::Done),
@@ -96,7 +96,7 @@ impl State {
         }
     }
 
-    /// Whether something is stored here that is not encrypted as the settings say.
+    /// Whether this location contains a state whose encryption does not match the settings.
     fn has_other_keys(&self) -> bool {
         let is_plain = if let Storage::File(path) = self.storage() { open::is_plain(path).ok() } else { None };
         match &self.backend {
@@ -105,7 +105,7 @@ impl State {
         }
     }
 
-    /// The frozen state as its destination gets it.
+    /// The image that the destination receives, which is no longer frozen.
     fn thawed(&self) -> Result<Image, StateError> {
         let (view, mut annotations) = (self.any_view()?, Frozen::annotation(None));
         if let Some(id) = self.log_id() {
@@ -119,20 +119,20 @@ impl State {
         edited.map(|(image, ())| image).map_err(|failure| failure.about(self.name.as_ref()))
     }
 
-    /// A checkout never opens the old store again, so what it has cached of it would outlast every rekey and purge.
+    /// A checkout never opens the old store again, so its cache of that store would survive every rekey and purge.
     pub(super) fn remove_earlier_caches(&self, view: &View) -> Result<(), StateError> {
         earlier_logs(view)?.into_iter().filter(|id| Some(id) != self.log_id().as_ref()).for_each(|id| remove_cache(&self.context.root, &id));
         Ok(())
     }
 
-    /// Encrypts the state and its history with a new data key that exactly the keys of the settings open; or decrypts it.
+    /// Encrypts the state and its history with a new data key that only the configured keys can open. If `encrypt` is false, decrypts it instead.
     ///
     /// # Errors
-    /// If there is no state, a key is missing, or the state cannot be written.
+    /// Fails if the state does not exist, a key is missing, or the state cannot be written.
     pub fn rekey(&self, encrypt: bool) -> Result<(), StateError> {
         if self.keys().all()?.is_empty() {
             let help = r#"For example: $settings: state: encryption: keys: [{passphrase_env: "STATE_PASSPHRASE"}]"#;
-            return Err(refused(format!("the settings name no keys for the state {self}"), help));
+            return Err(refused(format!("the settings list no encryption keys for the state {self}"), help));
         }
         self.retry_while_locked(|| match self.storage() {
             Storage::Remote(log, _) => {

@@ -2,23 +2,23 @@
 
 use super::{State, Storage};
 
-/// Something that was found at or near the place of a state.
+/// Something that was found at or near the location of a state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 #[doc(hidden)]
 pub enum Trace {
-    /// The state has the key of this state of Terraform, or of this workspace.
+    /// This Terraform state or workspace uses the same key as the state.
     TerraformKey(String),
-    /// Terraform keeps this state next to it, which may belong to another root.
+    /// This Terraform state is stored nearby. It may belong to another root.
     TerraformNearby(String),
-    /// This snapshot has outlived the manifest and the entries of its log.
+    /// This snapshot still exists, although the manifest and entries of its log are gone.
     Snapshot(String),
     /// The root directory has the cache of some remote state.
     Cache,
 }
 
 impl State {
-    /// Searches the surroundings of a state that has no transactions. It takes several requests; what cannot be read is passed over.
+    /// Looks for traces of other states near a state that has no transactions. This takes several requests. Anything unreadable is skipped.
     #[doc(hidden)]
     pub fn traces(&self) -> Vec<Trace> {
         let mut traces = match self.storage() {

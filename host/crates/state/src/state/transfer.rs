@@ -1,7 +1,8 @@
-//! Moving records from one state to another.
+//! Moves records from one state to another.
 //!
-//! Four commits, under both locks: the target notes an id that it expects; the source freezes with that id; the target takes the records
-//! and notes that it has; the source drops them and thaws. After a kill, the two notes say where to go on.
+//! A transfer holds both locks and takes four commits. The target records an ID that it expects. The source is frozen with that ID. The
+//! target adds the records and marks the ID as taken. The source removes the records and is unfrozen. After a crash, the two marks show
+//! where to resume.
 
 use std::collections::BTreeSet;
 
@@ -21,10 +22,10 @@ fn receipt(id: &str) -> String {
 }
 
 impl State {
-    /// Moves the records at and below `from` to `to` in another state. Gives their old and new addresses.
+    /// Moves the records at and under `from` to `to` in another state. Returns their old and new addresses.
     ///
     /// # Errors
-    /// Where there are none, an address is taken, or one of the states cannot be written.
+    /// Fails if there are no such records, an address is already in use, or either state cannot be written.
     pub async fn transfer(&self, from: &Address, target: &State, to: &Address) -> Result<Vec<(Address, Address)>, StateError> {
         let (giver, taker) = (self.any_lock(COMMAND)?, target.lock(COMMAND)?);
         let (here, there) = (self.any_view()?, target.any_view()?);
@@ -42,7 +43,7 @@ impl State {
             if begun.is_some() {
                 conclude(giver.write()?, Vec::new(), Frozen::annotation(None)).await?;
             }
-            return Err(refused(format!("{old} cannot move to {new}: the state {target} has a record there already"), "Nothing has moved."));
+            return Err(refused(format!("{old} cannot move to {new}: the state {target} already has a record there"), "Nothing was moved."));
         }
         let arrivals = arrivals(records, &here, &there, from, to)?;
         drop((here, there));
@@ -61,14 +62,14 @@ impl State {
     fn leaving(&self, view: &dyn StateView, from: &Address) -> Result<Vec<Record>, StateError> {
         if let Some(intent) = view.abandoned()?.into_iter().find(|intent| from.contains(&intent.address)) {
             return Err(refused(
-                format!("a run was cut off while it worked on {}", intent.address),
-                "pravo apply clears that up; move it afterwards.",
+                format!("a run was interrupted while it was changing {}", intent.address),
+                "Run pravo apply to resolve that, and then move it.",
             ));
         }
         let heads = view.heads()?.into_iter().filter(|(address, _)| from.contains(address));
         let records: Vec<Record> = heads.filter_map(|(address, head)| view.record_of(&address, &head).transpose()).collect::<Result<_, _>>()?;
         if records.is_empty() {
-            return Err(refused(format!("there is no record of {from}, nor of anything below it"), "pravo state list shows the addresses"));
+            return Err(refused(format!("there is no record at or under {from}"), "Run pravo state list to see the addresses."));
         }
         Ok(records)
     }
@@ -80,8 +81,8 @@ fn occupied<'m>(view: &dyn StateView, moves: &'m [(Address, Address)]) -> Result
     Ok(moves.iter().find(|(_, new)| taken.contains(new)))
 }
 
-/// The records as the target gets them, with the provider instances that it lacks. Edges to what stays behind are dropped, and so are
-/// fingerprints, which are keyed by their state.
+/// The changes that add the records to the target, along with any provider instances that it lacks. Dependencies on records that stay
+/// behind are dropped. So are fingerprints, because each state has its own fingerprint key.
 fn arrivals(records: Vec<Record>, here: &dyn StateView, there: &dyn StateView, from: &Address, to: &Address) -> Result<Vec<Change>, StateError> {
     let moved = |address: &Address| address.rebase(from, to);
     let renamed = |address: &Address| moved(address).unwrap_or_else(|| address.clone());

@@ -1,4 +1,4 @@
-//! A writer that is killed at a random moment loses nothing that was acknowledged, and leaves whole commits.
+//! A writer that is killed at a random moment loses no acknowledged data, and leaves no partial commit.
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::path::Path;
@@ -13,7 +13,7 @@ use crate::support::{address, dependents, open, put, store, wait, writer};
 
 const CHILD: &str = "PRAVO_STATE_TEST_CHILD";
 
-/// Not a test of its own: the process that is killed. It commits pairs, and says which ones are durable.
+/// The process that gets killed, not a real test. It commits pairs of records and prints which ones are durable.
 #[test]
 #[ignore = "what_was_acknowledged_survives_a_kill runs it as a child process"]
 fn child() {
@@ -38,7 +38,7 @@ fn what_was_acknowledged_survives_a_kill() {
     let store = RedbStore::new(&path).unwrap();
     let mut acknowledged = Vec::new();
     let rounds: u64 = std::env::var("PRAVO_STATE_TEST_KILLS").ok().and_then(|text| text.parse().ok()).unwrap_or(25);
-    // More rounds, and longer ones, where the disk is slow.
+    // On a slow disk, add more and longer rounds until enough commits were acknowledged.
     for round in 0..rounds * 20 {
         if round >= rounds && acknowledged.len() as u64 > rounds {
             break;
@@ -54,7 +54,7 @@ fn what_was_acknowledged_survives_a_kill() {
             let lines = BufReader::new(pipe).lines().map_while(Result::ok);
             lines.filter_map(|line| line.split("durable ").nth(1).and_then(|number| number.parse::<u64>().ok())).collect::<Vec<_>>()
         });
-        // Spread over creating the file, opening it and writing; no two rounds alike.
+        // Vary the delay, so that kills hit creating, opening and writing the file.
         std::thread::sleep(Duration::from_micros(2_000 + (round * 7_919) % (60_000 * (1 + round / rounds))));
         child.kill().unwrap();
         child.wait().unwrap();
@@ -66,7 +66,7 @@ fn what_was_acknowledged_survives_a_kill() {
     check(&store, &acknowledged);
 }
 
-/// What a kill would leave at this moment, in another directory.
+/// Copies the files to another directory, as a kill at this moment would leave them.
 fn killed(directory: &Path) -> (tempfile::TempDir, RedbStore) {
     let copy = tempfile::tempdir().unwrap();
     for file in std::fs::read_dir(directory).unwrap().map(Result::unwrap).filter(|file| file.path().extension().is_none_or(|end| end != "lock")) {
@@ -96,7 +96,7 @@ fn intents_that_no_provider_was_called_for_are_forgotten() {
 }
 
 #[test]
-fn in_doubt_a_provider_was_called() {
+fn if_in_doubt_an_intent_counts_as_called() {
     let (directory, store) = store();
     let running = writer(&store);
     wait(running.commit(vec![open("a", 1), open("b", 2)])).unwrap();

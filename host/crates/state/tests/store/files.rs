@@ -1,4 +1,4 @@
-//! Files that are no state, or not ours to write.
+//! Files that are not a state, or cannot be written.
 
 use std::fs;
 use std::path::Path;
@@ -11,7 +11,7 @@ use crate::support::{address, dependents, put, store, transact};
 
 const META: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("meta");
 
-/// Both ways to open it fail in the same way, and leave it as it is.
+/// Checks that reading and writing fail in the same way, and leave the file unchanged.
 fn refused(path: &Path, kind: StateErrorKind, part: &str) {
     let before = fs::read(path).ok();
     let store = RedbStore::new(path).unwrap();
@@ -30,17 +30,17 @@ fn foreign_files_are_refused() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("pravo.state");
     fs::write(&path, "{\"version\": 4, \"terraform_version\": \"1.11.4\"}").unwrap();
-    refused(&path, StateErrorKind::Damaged, "is not a state of pravo: it does not begin as a redb database does");
+    refused(&path, StateErrorKind::Damaged, "is not a pravo state: it does not have the header of a redb database");
     fs::write(&path, "").unwrap();
     refused(&path, StateErrorKind::Damaged, "it is empty");
     fs::remove_file(&path).unwrap();
     fs::create_dir(&path).unwrap();
-    refused(&path, StateErrorKind::Damaged, "it is no regular file");
-    // Nobody waits for what comes out of a pipe.
+    refused(&path, StateErrorKind::Damaged, "it is not a regular file");
+    // Opening a pipe must not block.
     fs::remove_dir(&path).unwrap();
     assert!(std::process::Command::new("mkfifo").arg(&path).status().unwrap().success());
     let store = RedbStore::new(&path).unwrap();
-    assert!(store.view().map(drop).unwrap_err().message.contains("it is no regular file"));
+    assert!(store.view().map(drop).unwrap_err().message.contains("it is not a regular file"));
 }
 
 #[test]
@@ -55,7 +55,7 @@ fn another_database_is_refused() {
     let store = RedbStore::new(&path).unwrap();
     for error in [store.view().map(drop).unwrap_err(), store.write("test").map(drop).unwrap_err()] {
         assert_eq!(error.kind, StateErrorKind::Damaged);
-        assert!(error.message.ends_with("is not a state of pravo: it is a redb database of another program"), "{}", error.message);
+        assert!(error.message.ends_with("is not a pravo state: it is another program's redb database"), "{}", error.message);
     }
 }
 
@@ -116,7 +116,7 @@ fn newer_formats_are_refused() {
     for error in [store.view().map(drop).unwrap_err(), store.write("test").map(drop).unwrap_err()] {
         assert_eq!(error.kind, StateErrorKind::Newer);
         assert!(
-            error.message.contains("was written by a newer pravo: it has format 4, and this pravo knows formats up to 3 (written by pravo 9.9.9)"),
+            error.message.contains("was written by a newer pravo: it has format 4, and this pravo supports formats up to 3 (written by pravo 9.9.9)"),
             "{}",
             error.message
         );
@@ -157,7 +157,7 @@ fn expected_of_format_1() -> Vec<pravo_model::state::Record> {
     records.into_iter().map(record).collect()
 }
 
-/// Writes the fixture; run by hand when a format is released: `cargo test -p pravo-state -- --ignored write_the_fixture`.
+/// Writes the fixture. Run it manually when a format is released: `cargo test -p pravo-state -- --ignored write_the_fixture`.
 #[test]
 #[ignore = "writes tests/fixtures"]
 fn write_the_fixture() {
@@ -171,13 +171,13 @@ fn write_the_fixture() {
 }
 
 #[test]
-fn directories_that_cannot_be_written_are_told() {
+fn directories_that_cannot_be_written_are_reported() {
     let directory = tempfile::tempdir().unwrap();
     let missing = RedbStore::new(directory.path().join("no/pravo.state")).unwrap();
     assert!(missing.view().unwrap().heads().unwrap().is_empty());
     let error = missing.write("test").map(drop).unwrap_err();
     assert_eq!((error.kind, error.help.as_str()), (StateErrorKind::System, "The directory of the state must exist."), "{}", error.message);
-    // Nobody can make files there, whoever runs the tests.
+    // No user can create files there, not even root.
     let error = RedbStore::new("/proc/pravo.state").unwrap().write("test").map(drop).unwrap_err();
     assert_eq!(error.kind, StateErrorKind::System, "{}", error.message);
     assert!(error.message.starts_with("cannot lock the state /proc/pravo.state: "), "{}", error.message);
@@ -185,7 +185,7 @@ fn directories_that_cannot_be_written_are_told() {
 
 #[cfg(unix)]
 #[test]
-fn files_are_for_their_owner_alone() {
+fn only_the_owner_can_read_the_files() {
     use std::os::unix::fs::PermissionsExt as _;
     let (directory, store) = store();
     let writer = crate::support::writer(&store);
@@ -196,7 +196,7 @@ fn files_are_for_their_owner_alone() {
 }
 
 #[test]
-fn a_link_to_nothing_gets_its_file_and_shares_its_lock() {
+fn a_dangling_link_gets_its_file_and_shares_its_lock() {
     let directory = tempfile::tempdir().unwrap();
     let (link, target) = (directory.path().join("pravo.state"), directory.path().join("shared.state"));
     std::os::unix::fs::symlink("shared.state", &link).unwrap();

@@ -1,4 +1,4 @@
-//! Whatever the changes are, the file holds what a plain map would.
+//! For any sequence of changes, the file contains the same data as a plain map.
 
 use std::collections::BTreeMap;
 
@@ -88,7 +88,7 @@ impl Plain {
             instance.dependencies = rename(&instance.dependencies, from, to);
         }
         let mut intents: Vec<_> = std::mem::take(&mut self.intents).into_iter().collect();
-        // What moves replaces what was open at its new address.
+        // A moved intent replaces any that was open at its new address.
         intents.sort_by_key(|((text, _), _)| text == from.as_str());
         for ((text, key), mut intent) in intents {
             let at = if text == from.as_str() { to.to_string() } else { text };
@@ -153,7 +153,7 @@ fn record_on(at: &str, seed: u64, on: Dependencies) -> Record {
 
 fn change() -> impl Strategy<Value = Change> {
     let at = || prop::sample::select(&ADDRESSES[..]);
-    // Few, or more than stand alone.
+    // Either a few dependencies, or enough to form a junction.
     let many = || prop::option::weighted(0.3, 14u32..24);
     let dependencies = || {
         (prop::collection::vec(at(), 0..4), many()).prop_map(|(few, many)| -> Dependencies {

@@ -1,4 +1,4 @@
-//! Tests of the store through its public border.
+//! Tests of the store through its public API.
 
 mod crash;
 mod files;

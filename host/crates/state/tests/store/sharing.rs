@@ -1,11 +1,11 @@
-//! One writer, many readers, groups of commits.
+//! One writer, many readers, and group commits.
 
 use pravo_model::state::{StateErrorKind, StateStore, TransactionRecord};
 
 use crate::support::{address, dependents, put, store, transact, wait, writer};
 
 #[test]
-fn a_missing_file_is_an_empty_state_and_is_not_made() {
+fn a_missing_file_is_an_empty_state_and_is_not_created() {
     let (directory, store) = store();
     let view = store.view().unwrap();
     assert!(view.heads().unwrap().is_empty() && view.last_transaction().unwrap().is_none());
@@ -15,7 +15,7 @@ fn a_missing_file_is_an_empty_state_and_is_not_made() {
 }
 
 #[test]
-fn the_key_is_of_the_file_and_random() {
+fn each_file_has_its_own_random_key() {
     let (directory, one) = store();
     transact(&one, vec![]);
     let again = pravo_state::RedbStore::new(directory.path().join("pravo.state")).unwrap();
@@ -33,7 +33,7 @@ fn a_second_writer_is_told_who_holds_the_lock() {
     for part in ["is locked by \"pravo apply\"", &format!("process {process} of "), " on ", ", since 20"] {
         assert!(error.message.contains(part), "{part:?} in {:?}", error.message);
     }
-    assert!(error.help.contains("Wait until it ends"), "{}", error.help);
+    assert!(error.help.contains("Wait for it to finish"), "{}", error.help);
     drop(first);
     drop(store.write("pravo destroy").unwrap());
 }
@@ -55,7 +55,7 @@ fn the_lock_alone_writes_nothing() {
 }
 
 #[test]
-fn a_state_that_was_cut_off_can_be_read_by_whoever_holds_the_lock() {
+fn a_state_that_was_interrupted_can_be_read_by_whoever_holds_the_lock() {
     let (directory, store) = store();
     let state = directory.path().join("pravo.state");
     let killed = writer(&store);
@@ -96,7 +96,7 @@ fn readers_see_whole_commits_while_a_writer_works() {
     wait(writer.finish(TransactionRecord { added: 3, ..TransactionRecord::default() })).unwrap();
     let ended = store.view().unwrap().last_transaction().unwrap().unwrap();
     assert_eq!((ended.id, ended.command.as_str(), ended.added, ended.ended.is_some()), (1, "pravo apply", 3, true));
-    assert!(wait(writer.commit(vec![])).unwrap_err().message.contains("has ended already"));
+    assert!(wait(writer.commit(vec![])).unwrap_err().message.contains("has already ended"));
     assert_eq!(after.heads().unwrap().len(), 2, "a view stays at its moment");
 }
 
@@ -133,7 +133,7 @@ async fn futures<F: Future + Unpin>(mut futures: Vec<F>) -> Vec<F::Output> {
 }
 
 #[test]
-fn a_dropped_writer_lets_go_and_leaves_its_transaction_open() {
+fn a_dropped_writer_releases_the_lock_and_leaves_its_transaction_open() {
     let (directory, store) = store();
     let writer = writer(&store);
     wait(writer.commit(vec![put("a", 1, &[])])).unwrap();

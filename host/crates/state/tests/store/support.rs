@@ -1,4 +1,4 @@
-//! Records to store, and a runtime to wait with.
+//! Sample records, and a runtime for blocking on futures.
 
 use std::future::Future;
 
@@ -70,7 +70,7 @@ pub fn open(text: &str, seed: u64) -> Change {
     }))
 }
 
-/// The records that lead to an address.
+/// The records that depend on an address.
 pub fn dependents(view: &dyn StateView, text: &str) -> Vec<Address> {
     view.dependents(&[address(text)]).unwrap().into_iter().map(|(address, _)| address).collect()
 }

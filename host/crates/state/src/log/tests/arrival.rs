@@ -1,4 +1,4 @@
-//! The destination of a move or restore: before the state has arrived, and what follows it there.
+//! Tests of the destination of a move or restore, before and after the state arrives.
 
 use pravo_model::settings::{Location, StateSettings};
 
@@ -43,13 +43,13 @@ fn a_destination_is_refused_until_the_move_or_restore_is_repeated() {
 }
 
 #[test]
-fn a_first_apply_that_was_cut_off_leaves_no_mark() {
+fn a_first_apply_that_was_interrupted_leaves_no_mark() {
     let store = cut_off(|state| state.write("apply").map(drop));
     transact(&fresh(&store), [result("a")]);
 }
 
 #[test]
-fn a_move_whose_destination_was_taken_can_be_given_up() {
+fn a_move_whose_destination_was_taken_can_be_abandoned() {
     let source = Memory::holding(&["a"]);
     let target = cut_off(|target| wait(fresh(&source).move_to(target)));
     wait(fresh(&target).create()).unwrap();
@@ -67,7 +67,7 @@ fn a_file_is_marked_before_the_source_is_frozen() {
         wait(fresh(&source).move_to(&in_file(&machine, keys))).unwrap_err();
         source.contents().writes_left = None;
         let target = in_file(&machine, keys);
-        assert!(names(&target).unwrap_err().contains("the move from test was cut off"));
+        assert!(names(&target).unwrap_err().contains("the move from test was interrupted"));
         if is_repeated { wait(fresh(&source).move_to(&target)) } else { wait(target.create()) }.unwrap();
         assert_eq!(names(&in_file(&machine, keys)).unwrap(), if is_repeated { "a" } else { "" });
     }
@@ -78,7 +78,7 @@ fn the_mark_of_log_format_2_is_read() {
     let store = Memory::default();
     let manifest = r#"{"format":2,"written_by":"0.1.0","id":"00ff","entries":0,"snapshot":null,"keyring":null,"awaited":{"move":{"from":"old"}}}"#;
     store.contents().objects.insert("manifest".into(), manifest.into());
-    assert!(names(&fresh(&store)).unwrap_err().contains("the move from old was cut off"));
+    assert!(names(&fresh(&store)).unwrap_err().contains("the move from old was interrupted"));
 }
 
 #[test]
@@ -115,5 +115,5 @@ fn a_place_without_a_state_is_not_written_by_rekey_or_a_broken_lock() {
 fn a_place_with_a_state_is_taken_whatever_its_encryption() {
     let (source, plain) = (fresh(&Memory::holding(&["a"])), Memory::holding(&["b"]));
     let error = wait(source.move_to(&Machine::new().open_with(&plain, &["key"], TERM))).unwrap_err();
-    assert!(error.message.starts_with("there is a state at test already") && !error.help.contains("rekey"), "{error}");
+    assert!(error.message.starts_with("there is already a state at test") && !error.help.contains("rekey"), "{error}");
 }

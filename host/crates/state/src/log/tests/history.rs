@@ -1,4 +1,4 @@
-//! Long histories: what they cost, pruning, lost entries, backups.
+//! Tests of long histories: their cost, pruning, lost entries and backups.
 
 use std::ops::RangeInclusive;
 
@@ -52,7 +52,7 @@ fn edit_manifest(store: &Memory, edit: impl FnOnce(&mut serde_json::Value)) {
     store.objects.insert("manifest".into(), manifest.to_string().into());
 }
 
-/// Leaves the log as a release without segments writes it.
+/// Makes the log look as if a release without segments had written it.
 fn drop_segments(store: &Memory) {
     edit_manifest(store, |manifest| _ = manifest.as_object_mut().unwrap().remove("segments"));
 }
@@ -113,7 +113,7 @@ fn pruning_keeps_the_records_and_the_way_back_to_the_first_kept_transaction() {
     for state in [state, fresh(&store)] {
         assert_eq!((transactions(&state), state.view().unwrap().records().unwrap()), (vec![5, 6, 7], records.clone()));
         assert_eq!(["a", "kept", "new", "gone"].map(|name| value_at(&state, name, 4).unwrap()), ["4", "k", "o", "absent"]);
-        assert!(value_at(&state, "a", 3).unwrap_err().ends_with("its history is known only after transaction 4"));
+        assert!(value_at(&state, "a", 3).unwrap_err().ends_with("its history starts after transaction 4"));
         assert!(state.view().unwrap().history(TransactionId(3), NOW).is_err());
     }
     assert_eq!(fresh(&store).prune(&Prune { older_than: Some(Duration::ZERO), ..Prune::default() }).unwrap().dropped, 3);
@@ -183,7 +183,7 @@ fn no_number_becomes_free_and_older_releases_are_kept_out() {
 }
 
 #[test]
-fn a_restore_carries_everything_and_can_be_cut_off_anywhere() {
+fn a_restore_carries_everything_and_can_be_interrupted_anywhere() {
     let store = Memory::default();
     count(&store, 1..=3);
     let writer = fresh(&store).write("apply").unwrap();
@@ -256,7 +256,7 @@ fn a_lost_version_is_never_taken_for_an_absent_object() {
     for name in ["changed", "removed"] {
         assert!(value_at(&state, name, 8).unwrap_err().ends_with(&format!("the version of {name} at that time is lost")));
     }
-    assert_eq!(machine.warnings(), ["the state test has lost log/000000000004: its history is known only after transaction 1"]);
+    assert_eq!(machine.warnings(), ["the state test has lost log/000000000004: its history starts after transaction 1"]);
     state.prune(&before(2)).unwrap();
     assert_eq!((value_at(&machine.open(&store), "a", 2).unwrap(), machine.warnings()), ("2".into(), vec![]));
 }
@@ -265,7 +265,7 @@ fn a_lost_version_is_never_taken_for_an_absent_object() {
 fn a_manifest_cannot_have_other_objects_deleted() {
     let store = Memory::holding(&["a"]);
     edit_manifest(&store, |manifest| manifest["snapshot"] = "snapshots/manifest".into());
-    assert!(names(&fresh(&store)).unwrap_err().ends_with("its manifest contradicts itself"));
+    assert!(names(&fresh(&store)).unwrap_err().ends_with("its manifest is inconsistent"));
 }
 
 const FIXTURE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/format-2.log.json");

@@ -1,4 +1,4 @@
-//! Secrets: purging them, and what is said and removed when keys change.
+//! Tests of purging secrets, and of the warnings and cleanup when keys change.
 
 use pravo_model::state::InstanceRecord;
 
@@ -13,7 +13,7 @@ fn files(directory: &Path) -> Vec<PathBuf> {
     paths.flat_map(|path| if path.is_dir() { files(&path) } else { vec![path] }).collect()
 }
 
-/// Whether an object that is not encrypted holds the beginning of the secret, which no escape changes.
+/// Whether an unencrypted object contains the start of the secret, which is the same in every escaped form.
 fn is_readable(sealed: &[u8]) -> bool {
     let plain = sealed.get(32..).and_then(|bytes| unpacked(bytes).ok()).unwrap_or_default();
     plain.windows(7).any(|part| part == b"leaked-")
@@ -46,7 +46,7 @@ fn leaked() -> Memory {
 }
 
 #[test]
-fn a_purge_leaves_no_copy_however_often_it_is_cut_off() {
+fn a_purge_leaves_no_copy_however_often_it_is_interrupted() {
     let mut warned = 0;
     for writes in (0..).step_by(2) {
         let (store, here, there) = (leaked(), Machine::new(), Machine::new());
@@ -57,7 +57,7 @@ fn a_purge_leaves_no_copy_however_often_it_is_cut_off() {
         store.contents().writes_left = None;
         if !is_done {
             let looks_purged = value_at(&here.open(&store), "a", 1).unwrap() != LEAKED;
-            assert!(!looks_purged || here.warnings() == ["the state test may still hold history that was to be pruned"]);
+            assert!(!looks_purged || here.warnings() == ["the state test may still contain history that should have been pruned"]);
             warned += usize::from(looks_purged);
             here.open(&store).prune(&purge(LEAKED)).unwrap();
         }
@@ -150,11 +150,11 @@ fn damage_is_found_before_a_rekey_or_a_move_changes_anything() {
     let (store, machine) = (Memory::holding(&["a"; 20]), Machine::new());
     transact(&fresh(&store), [result("b")]);
     store.contents().objects.get_mut(&entry_name(2)).unwrap()[40] ^= 1;
-    assert!(machine.open_with(&store, &["key"], TERM).rekey(true).unwrap_err().message.contains("was changed or cut off"));
+    assert!(machine.open_with(&store, &["key"], TERM).rekey(true).unwrap_err().message.contains("was modified or truncated"));
     assert_eq!(names(&fresh(&store)).unwrap(), "ab");
     let manifest: serde_json::Value = serde_json::from_slice(&store.contents().objects["manifest"]).unwrap();
     store.contents().objects.remove(manifest["segments"][0]["name"].as_str().unwrap());
-    assert!(wait(fresh(&store).move_to(&fresh(&Memory::default()))).unwrap_err().message.contains("was changed or cut off"));
+    assert!(wait(fresh(&store).move_to(&fresh(&Memory::default()))).unwrap_err().message.contains("was modified or truncated"));
     assert_eq!(names(&fresh(&store)).unwrap(), "ab");
 
     let (source, taken) = (Memory::holding(&["a"]), Memory::holding(&["b"]));

@@ -1,4 +1,4 @@
-//! The selected profile, the region and the endpoints. Settings come before variables, and variables before the profile.
+//! The selected profile, region and endpoints. `$settings.state` takes precedence over variables, and variables over the profile.
 
 use pravo_files::Environment;
 use pravo_model::settings::Bucket;
@@ -7,7 +7,7 @@ use pravo_net::aws::{Files, PROFILE_VARIABLES, Profile, Section};
 use crate::remote::names::{endpoint, label};
 use crate::remote::variables::{Variables as _, is_true};
 
-/// The domains of the partitions, by how the names of their regions begin.
+/// The domain of each partition, by the prefix of its region names.
 const DOMAINS: [(&str, &str); 6] = [
     ("cn-", "amazonaws.com.cn"),
     ("eusc-", "amazonaws.eu"),
@@ -60,7 +60,7 @@ impl Config {
         url.filter(|_| !self.flag("ignore_configured_endpoint_urls")).map(|url| Ok(endpoint(&url)?.to_owned())).transpose()
     }
 
-    /// The bucket's endpoint, unless it is AWS's own.
+    /// The bucket's endpoint, or `None` for the default one at AWS.
     pub(super) fn s3_endpoint(&self, bucket: &Bucket) -> Result<Option<String>, String> {
         let url = match &bucket.endpoint {
             Some(url) => Some(url.clone()),

@@ -1,4 +1,4 @@
-//! Getting credentials from their source, with the clients of AWS's SDK.
+//! Fetches credentials from their source, using the clients of the AWS SDK.
 
 use std::time::SystemTime;
 
@@ -103,7 +103,7 @@ impl AwsLogin {
         run(SecretCommand::new(program, &self.config.environment).args(arguments)).await.map(from_json)
     }
 
-    /// Retries are the [`Client`](crate::remote::Client)'s.
+    /// Retries are left to the [`Client`](crate::remote::Client).
     fn sdk_config(&self, service: &str, region: &str) -> Result<SdkConfig, LoginError> {
         let endpoint = self.config.endpoint(service)?;
         let mut builder = SdkConfig::builder()
@@ -149,7 +149,7 @@ impl AwsLogin {
 }
 
 fn no_keys() -> LoginError {
-    LoginError::Refused("its answer holds no credentials".to_owned())
+    LoginError::Refused("its response contains no credentials".to_owned())
 }
 
 fn assumed(keys: Option<aws_sdk_sts::types::Credentials>) -> Result<Credentials, LoginError> {
@@ -157,7 +157,8 @@ fn assumed(keys: Option<aws_sdk_sts::types::Credentials>) -> Result<Credentials,
     Ok(Credentials::new(keys.access_key_id, keys.secret_access_key, Some(keys.session_token), keys.expiration.try_into().ok(), "STS"))
 }
 
-/// The instance's role. Unlike the SDK's client, the CLI falls back to version 1 of the protocol if the service gives no session token.
+/// Fetches the credentials of the instance's role. Like the CLI, and unlike the SDK, this falls back to IMDSv1 if the service issues no
+/// session token.
 async fn instance(endpoint: &str, allows_version_1: bool) -> Result<Credentials, LoginError> {
     let client = LoginClient::for_metadata()?;
     let request = Request::put(format!("{endpoint}/latest/api/token")).header("x-aws-ec2-metadata-token-ttl-seconds", "600");
@@ -182,7 +183,7 @@ fn http_client(client: &LoginClient) -> SharedHttpClient {
     http_client_fn(move |_, _| connector.clone())
 }
 
-/// A refusal reaches the SDK as an error of the connection, which keeps the service's reason.
+/// An error response is passed to the SDK as a connection error, which preserves the service's reason.
 impl HttpConnector for LoginClient {
     fn call(&self, request: HttpRequest) -> HttpConnectorFuture {
         let client = self.clone();

@@ -1,5 +1,5 @@
-//! Where the credentials come from. The order is that of the AWS CLI, and a source that is configured wrongly is an error: the next
-//! one would be another identity.
+//! Chooses the source of credentials, in the same order as the AWS CLI. A misconfigured source is an error, because falling back to the
+//! next one would log in as a different identity.
 
 use aws_credential_types::Credentials;
 use pravo_files::Environment;
@@ -19,7 +19,7 @@ pub(super) enum AwsSource {
         role: Role,
         source: Box<AwsSource>,
     },
-    /// The token file is given by the name and the value of its setting.
+    /// `token_file` is the name and value of the setting that points to the token.
     WebIdentity {
         role: Role,
         token_file: (&'static str, String),
@@ -29,7 +29,7 @@ pub(super) enum AwsSource {
         profile: String,
         command: String,
     },
-    /// A login that needs the AWS CLI: it has the session of `aws login`, and it asks for MFA codes.
+    /// A login that needs the AWS CLI, which stores the session from `aws login` and prompts for MFA codes.
     Cli {
         profile: String,
     },
@@ -49,7 +49,7 @@ pub(super) struct Role {
 
 pub(super) struct SingleSignOn {
     pub(super) profile: String,
-    /// What the token is cached under: the session's name, or the start URL if there is no session.
+    /// The cache key of the token: the session's name, or the start URL if there is no session.
     pub(super) session: String,
     pub(super) start_url: String,
     pub(super) region: String,
@@ -58,7 +58,7 @@ pub(super) struct SingleSignOn {
 }
 
 impl AwsSource {
-    /// A profile that is named in the settings is like the CLI's `--profile`: credentials in variables do not count.
+    /// A profile in `$settings.state` works like the CLI's `--profile`: credentials in variables are ignored.
     pub(super) fn choose(config: &Config, is_profile_in_settings: bool) -> Result<Self, String> {
         let (profile, environment) = (&config.profile, &config.environment);
         if !is_profile_in_settings && let Some(keys) = keys_in_variables(environment)? {
@@ -74,10 +74,7 @@ impl AwsSource {
             return Ok(source);
         }
         if let Some((name, _)) = environment.first(&["AWS_ACCESS_KEY_ID", "AWS_WEB_IDENTITY_TOKEN_FILE"]) {
-            return Err(format!(
-                "the profile {:?} has no credentials, and {name} does not count because $settings.state names a profile",
-                profile.name
-            ));
+            return Err(format!("the profile {:?} has no credentials, and {name} is ignored because $settings.state names a profile", profile.name));
         }
         container(environment)?.map_or_else(|| instance(config), Ok)
     }
@@ -95,7 +92,7 @@ impl Role {
 }
 
 fn required(profile: &Profile, section: &Section, key: &str) -> Result<String, String> {
-    section.get(key).ok_or_else(|| format!("the profile {:?} lacks {key}", profile.name))
+    section.get(key).ok_or_else(|| format!("the profile {:?} is missing {key}", profile.name))
 }
 
 fn keys_in_variables(environment: &Environment) -> Result<Option<AwsSource>, String> {
@@ -115,7 +112,7 @@ fn keys_in(profile: &Profile, section: &Section) -> Result<AwsSource, String> {
     Ok(AwsSource::Keys(Credentials::new(id, secret, token, None, "profile")))
 }
 
-/// What the variables leave open comes from the profile.
+/// Settings that are missing from the variables come from the profile.
 fn web_identity_in_variables(profile: &Profile, environment: &Environment) -> Result<Option<AwsSource>, String> {
     let in_profile = || Some(("web_identity_token_file", profile.all.get("web_identity_token_file")?));
     let Some(token_file) = environment.first(&["AWS_WEB_IDENTITY_TOKEN_FILE"]).or_else(in_profile) else { return Ok(None) };
@@ -132,7 +129,7 @@ fn assumes_role(profile: &Profile) -> bool {
 fn role_of(config: &Config, profile: &Profile, depth: usize) -> Result<AwsSource, String> {
     let name = &profile.name;
     if depth == MAX_CHAIN {
-        return Err(format!("source_profile leads in a circle through the profile {name:?}"));
+        return Err(format!("source_profile forms a loop through the profile {name:?}"));
     }
     if profile.all.has("mfa_serial") {
         return Ok(AwsSource::Cli { profile: name.clone() });
@@ -141,7 +138,7 @@ fn role_of(config: &Config, profile: &Profile, depth: usize) -> Result<AwsSource
         (Some(source), None) => {
             let source =
                 config.files.profile(&source)?.ok_or_else(|| format!("the source_profile {source:?} of the profile {name:?} does not exist"))?;
-            // The keys of a source profile come before its role, so a profile can be its own source.
+            // A source profile's keys take precedence over its role, so a profile can be its own source.
             if assumes_role(&source) && !source.all.has("aws_access_key_id") {
                 role_of(config, &source, depth + 1)?
             } else {
@@ -162,7 +159,7 @@ fn role_of(config: &Config, profile: &Profile, depth: usize) -> Result<AwsSource
     Ok(AwsSource::Role { role: Role::new(required(profile, &profile.all, "role_arn")?, &profile.all), source: Box::new(source) })
 }
 
-/// The credentials of a profile that do not come from another one.
+/// The profile's own credentials, as opposed to those from a source profile.
 fn own_credentials(config: &Config, profile: &Profile) -> Result<Option<AwsSource>, String> {
     let (all, name) = (&profile.all, profile.name.clone());
     Ok(Some(if let Some(path) = all.get("web_identity_token_file") {
@@ -202,7 +199,7 @@ fn single_sign_on(config: &Config, profile: &Profile) -> Result<SingleSignOn, St
     })
 }
 
-/// The SDK reads the variables itself, and panics over an address of the wrong form.
+/// The SDK reads these variables from the process, and panics if the address is malformed.
 fn container(environment: &Environment) -> Result<Option<AwsSource>, String> {
     let [relative, full] = ["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "AWS_CONTAINER_CREDENTIALS_FULL_URI"];
     let token_file = "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE";

@@ -11,7 +11,7 @@ use crate::remote::Fault;
 use crate::remote::login::{Issued, LoginClient, LoginError};
 use crate::remote::variables::Variables as _;
 
-/// Where the OIDC token comes from. It lasts only minutes, so each renewal gets a new one.
+/// Where the OIDC token comes from. It is valid for only a few minutes, so each renewal fetches a new one.
 pub(super) enum Assertion {
     Given(String),
     File(&'static str, String),
@@ -52,7 +52,7 @@ impl Assertion {
             Self::File(setting, path) => return Ok(environment.read_named(setting, path)?),
             Self::GitHub { url, bearer } => (Request::get(url.as_str()), bearer),
             Self::Pipelines { url, bearer } => {
-                // Without the last header, a refusal is a redirect to a page for signing in.
+                // Without this header, a rejected request is redirected to a sign-in page.
                 let request = Request::post(url.as_str()).header("Content-Type", "application/json").header("Content-Length", "0");
                 (request.header("X-TFS-FedAuthRedirect", "Suppress"), bearer)
             }
@@ -62,7 +62,7 @@ impl Assertion {
     }
 }
 
-/// Adds the query parameters that the URL lacks.
+/// Adds the query parameters that are missing from the URL.
 fn with_defaults(mut url: Url, defaults: &[(&str, &str)]) -> Url {
     for (name, value) in defaults {
         if url.query_pairs().all(|(present, _)| present != *name) {

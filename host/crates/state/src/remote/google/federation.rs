@@ -1,6 +1,7 @@
 //! Workload identity federation as pipelines use it: an OIDC token from a file or a URL is exchanged for an access token (RFC 8693).
 //!
-//! `google-cloud-auth` can do this too. But it reads without bounds, and refuses token services whose answers Google's other libraries accept.
+//! `google-cloud-auth` can do this too, but it does not limit the size of what it reads, and it rejects responses that Google's other
+//! libraries accept.
 
 use std::collections::BTreeMap;
 
@@ -44,7 +45,7 @@ struct TokenSource {
 }
 
 impl Federation {
-    /// `None` for all other credentials, such as those of workforce pools, of AWS and of programs.
+    /// Returns `None` for all other credentials, such as those from workforce pools, AWS or a program.
     pub(super) fn new(origin: &str, json: &Value, client: &LoginClient, environment: &Environment) -> Option<Self> {
         let others = ["/client_id", "/workforce_pool_user_project", "/credential_source/environment_id", "/credential_source/executable"];
         if text(json, "type")? != "external_account" || others.iter().any(|pointer| json.pointer(pointer).is_some()) {
@@ -68,7 +69,7 @@ impl Federation {
         }
         let field = text(&source.format, "subject_token_field_name").unwrap_or_default();
         let token = serde_json::from_str(&contents).ok().and_then(|json| text(&json, &field));
-        Ok(token.ok_or_else(|| format!("credential_source gives no JSON with the field {field:?}"))?)
+        Ok(token.ok_or_else(|| format!("credential_source did not return JSON with the field {field:?}"))?)
     }
 
     async fn exchange(&self, subject_token: &str) -> Result<Issued<GcpCredential>, LoginError> {

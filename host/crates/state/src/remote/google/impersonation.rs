@@ -1,4 +1,4 @@
-//! Acting as a service account, with the permission of any other login.
+//! Impersonates a service account, on top of any other login.
 
 use async_trait::async_trait;
 use http::Request;
@@ -11,7 +11,7 @@ use crate::remote::Fault;
 use crate::remote::login::{Issued, Login, LoginClient, LoginError, parse_time};
 use crate::remote::variables::check_credential;
 
-/// `None` if that is no account's address.
+/// Returns `None` if `account` is not the email address of a service account.
 pub(super) fn url_of(account: &str) -> Option<String> {
     let is_address = account.chars().all(|c| c.is_ascii_alphanumeric() || "@-._".contains(c));
     is_address.then(|| format!("https://iamcredentials.googleapis.com/v1/projects/-/serviceAccounts/{account}:generateAccessToken"))

@@ -1,4 +1,4 @@
-//! The logins of `google-cloud-auth`: users, workforce pools, and external accounts of AWS or of a program.
+//! The logins that `google-cloud-auth` handles: users, workforce pools, and external accounts that are backed by AWS or a program.
 
 use std::sync::{Arc, Mutex};
 
@@ -18,7 +18,7 @@ use crate::remote::variables::check_credential;
 use crate::remote::{Fault, causes, process, root_cause};
 use crate::system::locked;
 
-/// The library appends answers and the contents of token files to its messages after this mark.
+/// After this marker, the library's messages contain response bodies and the contents of token files.
 const BODY: &str = ", body=<";
 
 /// What the library reads from the process to log in with an AWS identity.
@@ -28,7 +28,7 @@ pub(super) struct Library {
     origin: String,
     kind: String,
     json: Value,
-    /// Emptied after a failure, which the library would remember.
+    /// Cleared after a failure, because the library would cache the failure.
     loaded: Mutex<Option<AccessTokenCredentials>>,
 }
 
@@ -44,7 +44,8 @@ impl Library {
         if let Some(Value::String(path)) = json.pointer_mut("/credential_source/file") {
             *path = environment.working_directory().join(&*path).to_string_lossy().into_owned();
         }
-        // The first is the caller's step. The second cannot be read while serde_json keeps numbers as text; `TIME_LIMIT` applies instead.
+        // The caller handles impersonation. The library cannot parse the timeout while serde_json has `arbitrary_precision` enabled, so
+        // `TIME_LIMIT` applies instead.
         for (parent, field) in [("", "service_account_impersonation_url"), ("/credential_source/executable", "timeout_millis")] {
             json.pointer_mut(parent).and_then(Value::as_object_mut).and_then(|fields| fields.remove(field));
         }
@@ -65,7 +66,7 @@ impl Library {
     async fn token(&self) -> Result<String, LoginError> {
         let known = locked(&self.loaded).take();
         let credentials = known.map_or_else(|| self.load(), Ok)?;
-        let silent = |_| LoginError::Unreachable("the login service did not answer".to_owned());
+        let silent = |_| LoginError::Unreachable("the login service did not respond".to_owned());
         let token = tokio::time::timeout(TIME_LIMIT, credentials.access_token()).await.map_err(silent)?.map_err(|error| failure(&error))?.token;
         check_credential("the access token", &token)?;
         *locked(&self.loaded) = Some(credentials);
@@ -84,7 +85,7 @@ impl Login for Library {
     }
 }
 
-/// The library's error, without the tokens that it quotes.
+/// Converts the library's error, leaving out any tokens that it quotes.
 fn failure(error: &CredentialsError) -> LoginError {
     let innermost = causes(error).filter_map(|cause| cause.downcast_ref::<CredentialsError>()).last().unwrap_or(error).to_string();
     let request = causes(error).find_map(|cause| cause.downcast_ref::<reqwest::Error>());

@@ -17,7 +17,7 @@ use crate::remote::Fault;
 const RENEWAL_MARGIN: Duration = Duration::from_secs(240);
 /// How long before their expiry they are no longer sent.
 const EXPIRY_MARGIN: Duration = Duration::from_secs(15);
-/// The least time between two renewals while the credentials are still good.
+/// The minimum time between renewals while the credentials are still valid.
 const RENEWAL_PAUSE: Duration = Duration::from_secs(30);
 
 /// A way to get credentials.
@@ -38,7 +38,7 @@ impl<T> Issued<T> {
         Self { credential: Arc::new(credential), expiry }
     }
 
-    /// Credentials from a library that has a cache of its own, and is asked for every request.
+    /// Wraps credentials from a library that has its own cache. The library is asked again for every request.
     pub(in crate::remote) fn once(credential: Arc<T>) -> Self {
         Self { credential, expiry: Some(SystemTime::UNIX_EPOCH) }
     }
@@ -60,7 +60,7 @@ struct Cache<L: Login> {
 
 struct Slot<T> {
     current: Option<Issued<T>>,
-    /// A task of its own: it outlives a request that times out, so a program that waits for the user is not started twice.
+    /// The login runs as a separate task that outlives a timed-out request, so a program that is waiting for the user is not started twice.
     pending: Option<JoinHandle<Result<Issued<T>, Fault>>>,
     next_renewal: SystemTime,
 }
@@ -68,19 +68,19 @@ struct Slot<T> {
 impl<L: Login> Cache<L> {
     fn start(&self) -> JoinHandle<Result<Issued<L::Credential>, Fault>> {
         let login = self.login.clone();
-        // AWS's crates log whole requests and answers, tokens included.
+        // The AWS crates log entire requests and responses, including tokens.
         tokio::spawn(async move { login.fetch().await }.with_subscriber(NoSubscriber::new()))
     }
 
     async fn get(&self) -> Result<Arc<L::Credential>, Fault> {
         let slot = &mut *self.slot.lock().await;
-        // A renewal that failed is repeated below.
+        // A failed renewal is retried below.
         if let Some(renewal) = slot.pending.take_if(|pending| pending.is_finished())
             && let Ok(Ok(issued)) = renewal.await
         {
             slot.current = Some(issued);
         }
-        // Requests do not wait for a renewal, so a slow login service does not cost the lease.
+        // Requests do not wait for a renewal, so a slow login service cannot make the lease expire.
         if let Some(current) = slot.current.as_ref().filter(|current| current.lasts(EXPIRY_MARGIN)) {
             if !current.lasts(RENEWAL_MARGIN) && slot.pending.is_none() && slot.next_renewal <= SystemTime::now() {
                 (slot.pending, slot.next_renewal) = (Some(self.start()), SystemTime::now() + RENEWAL_PAUSE);
@@ -89,7 +89,7 @@ impl<L: Login> Cache<L> {
         }
         let fetched = slot.pending.get_or_insert_with(|| self.start()).await;
         slot.pending = None;
-        let issued = fetched.map_err(|_| Fault::explained("the login ended without an answer", "Check the credentials."))??;
+        let issued = fetched.map_err(|_| Fault::explained("the login ended without a result", "Check the credentials."))??;
         slot.next_renewal = SystemTime::now() + RENEWAL_PAUSE;
         Ok(slot.current.insert(issued).credential.clone())
     }
@@ -118,7 +118,7 @@ mod tests {
 
     use super::*;
 
-    /// The seconds that each credential lasts, or `None` for a failure. A credential is the number of its fetch.
+    /// The lifetime of each credential in seconds, or `None` for a failure. Each credential is the index of its fetch.
     struct Scripted(&'static [Option<u64>], AtomicUsize);
 
     #[async_trait]
@@ -137,7 +137,7 @@ mod tests {
         Cache { login: Arc::new(Scripted(script, AtomicUsize::new(0))), slot: Mutex::new(slot) }
     }
 
-    /// The credentials of some requests, between which the pause after a renewal passes.
+    /// Returns the credentials that a series of requests would use, skipping the pause between renewals.
     async fn requests(cache: &Cache<Scripted>, count: usize) -> Vec<Option<usize>> {
         let mut used = Vec::new();
         for _ in 0..count {

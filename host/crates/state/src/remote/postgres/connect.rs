@@ -1,4 +1,4 @@
-//! Connecting as libpq does: each server in turn, with and without TLS as far as `sslmode` allows.
+//! Connects like libpq: it tries each server in turn, with and without TLS as `sslmode` allows.
 
 use std::time::Duration;
 
@@ -10,13 +10,13 @@ use super::parameters::{Parameters, Server};
 use super::tls;
 use crate::remote::{Fault, causes, root_cause};
 
-/// Parameters that change nothing for pravo: it always speaks UTF-8, and neither compresses nor logs in with Kerberos.
+/// Parameters that have no effect, because pravo always uses UTF-8 and supports neither compression nor Kerberos.
 const WITHOUT_EFFECT: [&str; 6] = ["client_encoding", "gssdelegation", "gsslib", "krbsrvname", "load_balance_hosts", "sslcompression"];
-/// Parameters that ask for a protection that pravo cannot give, so they must not be ignored.
+/// Parameters that request a protection that pravo does not provide, so they must not be ignored.
 const UNSUPPORTED: [&str; 5] = ["replication", "require_auth", "requirepeer", "sslcrl", "sslcrldir"];
 
 pub(super) struct Connector {
-    /// For each server, the ways to try it.
+    /// For each server, the configurations to try.
     attempts: Vec<Vec<Config>>,
     tls: MakeRustlsConnect,
 }
@@ -55,7 +55,7 @@ impl Connector {
                     Err(error) => error,
                 };
                 let tls_fault = tls::fault(&error);
-                // Only a server that has answered is worth a second try with the other transport.
+                // Trying the other transport only makes sense if the server has responded.
                 let has_answered = tls_fault.is_some() || error.as_db_error().is_some();
                 faults.push(tls_fault.unwrap_or_else(|| fault(error)));
                 if !has_answered {
@@ -64,13 +64,13 @@ impl Connector {
             }
         }
         let first = faults.iter().find(|fault| !matches!(fault, Fault::Unavailable(_))).or(faults.first());
-        Err(first.cloned().unwrap_or_else(|| Fault::Refused("no server is named".to_owned())))
+        Err(first.cloned().unwrap_or_else(|| Fault::Refused("no server is specified".to_owned())))
     }
 }
 
 fn fault(error: tokio_postgres::Error) -> Fault {
     if causes(&error).any(|cause| cause.to_string() == "password missing") {
-        return Fault::Denied("the server asks for a password: put it into the url, PGPASSWORD, or ~/.pgpass with mode 0600".to_owned());
+        return Fault::Denied("the server asks for a password: put it in the url, PGPASSWORD, or ~/.pgpass with mode 0600".to_owned());
     }
     error.into()
 }
@@ -86,7 +86,7 @@ fn targets(wanted: Option<&str>) -> Result<&'static [TargetSessionAttrs], String
     })
 }
 
-/// What is the same for all servers.
+/// The configuration that all servers share.
 fn common(mut parameters: Parameters) -> Result<Config, String> {
     if parameters.take("gssencmode").is_some_and(|mode| mode == "require") {
         return Err("pravo does not support gssencmode=require; use sslmode instead".to_owned());
@@ -94,7 +94,7 @@ fn common(mut parameters: Parameters) -> Result<Config, String> {
     if let Some(key) = UNSUPPORTED.iter().find(|key| parameters.get(key).is_some()) {
         return Err(format!("pravo does not support the connection parameter {key}"));
     }
-    // libpq counts this one in milliseconds, `tokio_postgres` in seconds.
+    // libpq measures this in milliseconds, and `tokio_postgres` in seconds.
     let user_timeout =
         parameters.take("tcp_user_timeout").map(|text| text.parse::<u64>().map_err(|_| "tcp_user_timeout is not a number")).transpose()?;
     let fallback_name = parameters.take("fallback_application_name");

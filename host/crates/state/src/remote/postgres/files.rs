@@ -9,7 +9,7 @@ use pravo_files::Environment;
 use super::syntax::Pairs;
 use crate::system::MAX_SECRET;
 
-/// Debian's. Other builds of libpq have their own, which `PGSYSCONFDIR` can name.
+/// The directory on Debian. Other builds of libpq use different ones, which `PGSYSCONFDIR` can select.
 const SYSTEM_DIRECTORY: &str = "/etc/postgresql-common";
 
 /// The parameters of a service, from the user's file or else the system's.
@@ -31,7 +31,7 @@ pub(super) fn service(name: &str, environment: &Environment) -> Result<Pairs, St
     Err(format!("the service {name:?} is not defined in {}", paths.join(" or ")))
 }
 
-/// The error is the number of a malformed line. As in libpq, the first value of a keyword counts.
+/// The error is the number of a malformed line. As in libpq, the first value of a keyword wins.
 fn section(text: &str, name: &str) -> Result<Option<Pairs>, usize> {
     let mut lines = (1_usize..).zip(text.lines().map(str::trim)).filter(|(_, line)| !line.is_empty() && !line.starts_with('#'));
     let header = format!("[{name}]");

@@ -1,4 +1,4 @@
-//! Connection parameters as psql finds them: the URL first, then the service that is named, then variables.
+//! Resolves connection parameters like psql: the URL takes precedence over the named service, and the service over variables.
 
 use std::fmt;
 use std::path::Path;
@@ -42,7 +42,7 @@ const VARIABLES: [(&str, &str); 27] = [
 const SOCKET_DIRECTORIES: [&str; 2] = ["/var/run/postgresql", "/tmp"];
 const DEFAULT_PORT: u16 = 5432;
 
-/// Whoever handles a parameter takes it out, so that one that nobody knows can be refused.
+/// The code that handles a parameter removes it, so that any unknown parameter is left over and can be rejected.
 pub(super) struct Parameters {
     pairs: Pairs,
     /// Where the files that they name are looked up.
@@ -81,7 +81,7 @@ impl Parameters {
         }
         pairs.extend(given);
         if !pairs.contains_key("user") {
-            pairs.insert("user".to_owned(), whoami::username().map_err(|_| "no user is named: set its url, or PGUSER")?);
+            pairs.insert("user".to_owned(), whoami::username().map_err(|_| "no user is specified: set its url, or PGUSER")?);
         }
         Ok(Self { pairs, environment: environment.clone() })
     }
@@ -114,12 +114,12 @@ impl Parameters {
             let port = at(&ports, if ports.len() == 1 { 0 } else { index }).map_or(Ok(DEFAULT_PORT), |port| port.parse());
             let (port, address) = (port.map_err(|_| "its port is not a number from 1 to 65535")?, at(&addresses, index));
             let host = at(&hosts, index).or_else(|| address.clone()).or_else(|| local_socket(port));
-            Ok(Server { host: host.ok_or("no server is named: set its url, or PGHOST")?, address, port })
+            Ok(Server { host: host.ok_or("no server is specified: set its url, or PGHOST")?, address, port })
         };
         (0..count).map(server).collect()
     }
 
-    /// The password that is given, or else the one that the password file has for a server.
+    /// The explicit password, or else the server's entry in the password file.
     pub(super) fn password(&self, server: &Server) -> Option<String> {
         let stored =
             |host| files::password(self.get("passfile"), [host, &server.port.to_string(), self.database(), self.get("user")?], &self.environment);

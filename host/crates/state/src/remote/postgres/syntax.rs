@@ -6,7 +6,7 @@ use percent_encoding::percent_decode_str;
 
 pub(super) type Pairs = BTreeMap<String, String>;
 
-/// The parameters that a connection string names. Those with empty values are left out.
+/// Parses a connection string. Parameters with empty values are omitted.
 pub(super) fn parse(text: &str) -> Option<Pairs> {
     let text = text.trim();
     let mut pairs = match text.strip_prefix("postgres://").or_else(|| text.strip_prefix("postgresql://")) {
@@ -25,7 +25,7 @@ fn is_keyword(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_')
 }
 
-/// These are not standard URLs: they may name several hosts, or a user and no host, and a password may hold a `?`.
+/// These are not standard URLs: they may name several hosts, or a user and no host, and a password may contain a `?`.
 fn url(text: &str) -> Option<Pairs> {
     let (rest, query) = query_start(text).map_or(Some((text, "")), |start| text.get(..start).zip(text.get(start + 1..)))?;
     let (authority, database) = split(rest, '/');
@@ -42,7 +42,7 @@ fn url(text: &str) -> Option<Pairs> {
 
 /// The first `?` that is not part of the login.
 fn query_start(text: &str) -> Option<usize> {
-    // In `db?user=me@example.com`, the `@` ends no login.
+    // In `db?user=me@example.com`, the `@` does not mark the end of a login.
     let is_login = |(before, _): &(&str, &str)| !["user=", "password="].iter().any(|key| split(before, '?').1.contains(key));
     let login = split(text, '/').0.split_once('@').filter(is_login).map_or(0, |(login, _)| login.len());
     Some(login + text.get(login..)?.find('?')?)

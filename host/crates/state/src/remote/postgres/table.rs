@@ -1,7 +1,7 @@
-//! Which table holds a state.
+//! Finds the table that holds a state.
 //!
-//! Each role has a search path of its own, so "no such table" does not mean that there is no state. Tables are looked up in the
-//! catalog, which every role can read, and statements always name the schema.
+//! Each role has its own search path, so "no such table" does not mean that there is no state. Tables are looked up in the catalog, which
+//! every role can read, and statements always name the schema.
 
 use std::fmt;
 
@@ -22,7 +22,7 @@ const HOME: &str = "SELECT wanted, n.oid IS NOT NULL,
     FROM coalesce($1, current_schema()::text) wanted LEFT JOIN pg_catalog.pg_namespace n ON n.nspname::text = wanted";
 const COLUMNS: &str =
     r#"state text NOT NULL, name text COLLATE "C" NOT NULL, body bytea NOT NULL, written timestamptz NOT NULL, PRIMARY KEY (state, name)"#;
-/// PostgreSQL cuts longer names without an error.
+/// PostgreSQL silently truncates longer names.
 const MAX_NAME_BYTES: usize = 63;
 
 /// The table `pravo_state` of a schema. It is displayed as SQL.
@@ -71,7 +71,8 @@ pub(super) struct Search<'a> {
 }
 
 impl Search<'_> {
-    /// The table that holds the state, or that a new state goes into. Refuses if the state may be in a table that this role would miss.
+    /// Returns the table that holds the state, or that a new state should go into. Fails if the state may be in a table that this role
+    /// would overlook.
     pub(super) async fn find(&self) -> Result<Option<Table>, Fault> {
         let is_own = |candidate: &Candidate| self.schema.map_or(candidate.is_on_search_path, |schema| candidate.table.schema == schema);
         let (own, mut others): (Vec<_>, Vec<_>) = self.candidates().await?.into_iter().partition(is_own);
@@ -92,7 +93,7 @@ impl Search<'_> {
         }
         match holders.as_slice() {
             [] => Ok(own.map(|own| own.table)),
-            // A role that cannot have a table of its own cannot mean another state with the same name.
+            // A role that cannot create its own table cannot be referring to a different state with the same name.
             [only] if own.is_none() && !self.home().await?.may_create => Ok(Some(only.clone())),
             _ => Err(self.elsewhere(&holders)),
         }
@@ -123,13 +124,13 @@ impl Search<'_> {
         Ok(Home { schema: row.try_get(0)?, exists: row.try_get(1)?, may_create: row.try_get(2)?, role: row.try_get(3)? })
     }
 
-    /// Refuses if this role cannot tell.
+    /// Fails if this role cannot find out.
     async fn holds_state(&self, Candidate { table, is_readable, is_filtered, .. }: &Candidate) -> Result<bool, Fault> {
         if !is_readable {
             let role = quoted(&self.home().await?.role);
             let help = format!(
                 "If the state is there, run: GRANT USAGE ON SCHEMA {} TO {role}; GRANT SELECT ON {table} TO {role}. \
-                 An apply also needs INSERT, UPDATE and DELETE. If it is not there, name its schema in $settings.state.postgres.schema.",
+                 An apply also needs INSERT, UPDATE and DELETE. If it is not there, set $settings.state.postgres.schema to its schema.",
                 quoted(&table.schema)
             );
             return Err(self.refusal(&format!("it may be in the table {table}, which the role {role} cannot read"), &help));
@@ -145,8 +146,8 @@ impl Search<'_> {
 
     fn elsewhere(&self, holders: &[Table]) -> Fault {
         let tables: Vec<String> = holders.iter().map(ToString::to_string).collect();
-        let help = "Name its schema in $settings.state.postgres.schema. For a separate state with the same name, name another schema there.";
-        self.refusal(&format!("it is in {}, and not in the table that this role's search path leads to", tables.join(" and in ")), help)
+        let help = "Set $settings.state.postgres.schema to its schema. For a separate state with the same name, set it to another schema.";
+        self.refusal(&format!("it is in {}, and not in the table that this role's search path selects", tables.join(" and in ")), help)
     }
 
     fn cannot_create(&self, Home { schema, role, .. }: &Home) -> Fault {

@@ -1,4 +1,4 @@
-//! TLS to PostgreSQL, with the three degrees of trust that `sslmode` has.
+//! TLS for PostgreSQL, with the three levels of verification that `sslmode` offers.
 
 use std::error::Error;
 use std::io;
@@ -22,7 +22,7 @@ use crate::remote::verifier::{Check, Verifier};
 use crate::remote::{Fault, causes};
 use crate::system::MAX_SECRET;
 
-/// Takes out the parameters for TLS. Returns the transports to try, in their order. Sockets never use TLS.
+/// Consumes the TLS parameters, and returns the transports to try, in order. Unix sockets never use TLS.
 pub(super) fn configure(parameters: &mut Parameters, only_sockets: bool) -> Result<(&'static [SslMode], MakeRustlsConnect), String> {
     let authority = file(parameters, "sslrootcert", "root.crt");
     let is_system = authority.as_ref().is_some_and(|path| path.as_os_str() == "system");
@@ -44,7 +44,7 @@ pub(super) fn configure(parameters: &mut Parameters, only_sockets: bool) -> Resu
         other => return Err(format!("{other:?} is not a value of sslmode")),
     };
     let check = if only_sockets { Check::Nothing } else { check };
-    let connector = connector(parameters, check, authority.filter(|_| !is_system)).map_err(|error| format!("TLS cannot be set up: {error}"))?;
+    let connector = connector(parameters, check, authority.filter(|_| !is_system)).map_err(|error| format!("cannot set up TLS: {error}"))?;
     Ok((modes, connector))
 }
 
@@ -55,7 +55,7 @@ fn file(parameters: &mut Parameters, key: &str, default: &str) -> Option<PathBuf
     named.map(PathBuf::from).or_else(in_home)
 }
 
-/// Without an authority, the system's are trusted.
+/// If no authority is given, the system's authorities are trusted.
 fn connector(parameters: &mut Parameters, check: Check, authority: Option<PathBuf>) -> Result<MakeRustlsConnect, Box<dyn Error>> {
     let (own, system) = match (check, authority) {
         (Check::Nothing, _) => (Vec::new(), Vec::new()),
@@ -83,7 +83,7 @@ fn versions(parameters: &mut Parameters) -> Vec<&'static SupportedProtocolVersio
     [("tlsv1.3", &TLS13), ("tlsv1.2", &TLS12)].into_iter().filter(|(name, _)| is_allowed(name)).map(|(_, version)| version).collect()
 }
 
-/// The client's certificate. It is not parsed: servers accept X.509 version 1, which rustls would refuse.
+/// Loads the client certificate without parsing it, because servers accept X.509 version 1 and rustls would reject it.
 fn identity(parameters: &mut Parameters, provider: &CryptoProvider) -> Result<Option<CertifiedKey>, Box<dyn Error>> {
     let (chain, key) = (file(parameters, "sslcert", "postgresql.crt"), file(parameters, "sslkey", "postgresql.key"));
     let (mode, _) = (parameters.take("sslcertmode"), parameters.take("sslpassword"));
@@ -92,7 +92,7 @@ fn identity(parameters: &mut Parameters, provider: &CryptoProvider) -> Result<Op
         ("allow", Some(files)) => files,
         (other, _) => return Err(format!("pravo does not support sslcertmode={}", other.escape_debug()).into()),
     };
-    let unusable = || format!("{} is not an unencrypted private key in PEM", key.display());
+    let unusable = || format!("{} is not an unencrypted PEM private key", key.display());
     let key = PrivateKeyDer::from_pem_slice(&pem(&key, &parameters.environment)?).map_err(|_| unusable())?;
     Ok(Some(CertifiedKey::new(certificates(&chain, &parameters.environment)?, provider.key_provider.load_private_key(key)?)))
 }
@@ -105,18 +105,18 @@ fn pem(path: &Path, environment: &Environment) -> Result<Vec<u8>, String> {
 
 fn certificates(path: &Path, environment: &Environment) -> Result<Vec<CertificateDer<'static>>, String> {
     let found = CertificateDer::pem_slice_iter(&pem(path, environment)?).collect::<Result<Vec<_>, _>>().ok().filter(|found| !found.is_empty());
-    found.ok_or_else(|| format!("{} holds no certificate in PEM", path.display()))
+    found.ok_or_else(|| format!("{} contains no PEM certificate", path.display()))
 }
 
-/// Explains an error of the handshake. Trying again would not help.
+/// Explains a failed handshake. Retrying would not help.
 pub(super) fn fault(error: &tokio_postgres::Error) -> Option<Fault> {
     let error = causes(error).find_map(|cause| cause.downcast_ref::<io::Error>()?.get_ref()?.downcast_ref::<rustls::Error>())?;
     let help = match error {
         rustls::Error::InvalidCertificate(CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. }) => {
-            "Connect by the name that the certificate has, or use sslmode=verify-ca."
+            "Connect using a host name that is in the certificate, or use sslmode=verify-ca."
         }
         rustls::Error::InvalidCertificate(_) => "Check the server's certificate, and that sslrootcert names the authority that signed it.",
-        _ => "Check sslmode, and the client's certificate if the server asks for one. pravo speaks TLS 1.2 and 1.3.",
+        _ => "Check sslmode, and the client's certificate if the server asks for one. pravo supports TLS 1.2 and 1.3.",
     };
     Some(state_error(StateErrorKind::System, printable(&format!("cannot connect to the state's database with TLS: {error}")), help).into())
 }

@@ -1,7 +1,7 @@
-//! Server certificates that psql accepts and webpki does not. The recipes in PostgreSQL's manual produce all three kinds: X.509
-//! version 1, a server that is marked as an authority, and a host that is named by the common name alone.
+//! Server certificates that psql accepts and webpki does not. The recipes in PostgreSQL's manual produce all three kinds: X.509 version 1,
+//! a server certificate that is marked as an authority, and a host that appears only in the common name.
 //!
-//! Only simple chains are accepted here. One with name constraints, or with a critical extension that is not checked, is refused.
+//! Only simple chains are accepted here. A chain with name constraints, or with a critical extension that is not checked, is rejected.
 
 use rustls::CertificateError;
 use rustls::pki_types::{CertificateDer, IpAddr, ServerName, SignatureVerificationAlgorithm, UnixTime};
@@ -29,7 +29,7 @@ impl Certificate {
         self.0.tbs_certificate.version == Version::V1
     }
 
-    /// Whether it is of one of the three kinds, or signed by itself.
+    /// Whether it is one of the three kinds, or self-signed.
     pub(super) fn is_informal(&self) -> bool {
         let is_authority = matches!(self.extension::<BasicConstraints>(), Ok(Some(constraints)) if constraints.ca);
         let lacks_host_names = !self.alternative_names().iter().any(|name| matches!(name, GeneralName::DnsName(_)));
@@ -45,14 +45,14 @@ impl Certificate {
             if authorities.contains(current) || authorities.iter().any(|authority| is_issuer(&authority)) {
                 return Ok(());
             }
-            // A version 1 certificate cannot say that it is an authority, so only the user can.
+            // A version 1 certificate cannot declare itself an authority, so it counts as one only if the user configured it.
             let presented = chain.iter().take(MAX_INTERMEDIATES.into()).filter(|issuer| !issuer.is_version_1());
             current = { presented }.find(is_issuer).ok_or(CertificateError::UnknownIssuer)?;
         }
         Err(CertificateError::UnknownIssuer)
     }
 
-    /// What every certificate of a chain has to meet.
+    /// Checks the requirements that apply to every certificate in a chain.
     fn check(&self, now: UnixTime) -> Result<(), CertificateError> {
         let validity = &self.0.tbs_certificate.validity;
         if now.as_secs() < validity.not_before.to_unix_duration().as_secs() {
@@ -95,7 +95,7 @@ impl Certificate {
         key.subject_public_key.as_bytes().is_some_and(|key| fitting.any(|algorithm| algorithm.verify_signature(key, message, signature).is_ok()))
     }
 
-    /// libpq's rule: the alternative names count, and the common name only if none of them is of the host's kind.
+    /// Follows libpq: the alternative names are checked, and the common name only if there is no alternative name of the host's kind (DNS or IP).
     pub(super) fn names(&self, host: &ServerName<'_>) -> bool {
         let (text, address) = match host {
             ServerName::IpAddress(IpAddr::V4(address)) => (host.to_str(), Some(address.as_ref().as_slice())),
@@ -130,7 +130,7 @@ fn is_same(algorithm: &AlgorithmIdentifierOwned, contents: &[u8]) -> bool {
     algorithm.to_der().is_ok_and(|der| der.get(2..) == Some(contents))
 }
 
-/// A leading `*` stands for one label.
+/// A leading `*` matches exactly one label.
 fn is_match(pattern: &[u8], host: &str) -> bool {
     match (pattern.strip_prefix(b"*."), host.split_once('.')) {
         (Some(domain), Some((label, rest))) => !label.is_empty() && domain.eq_ignore_ascii_case(rest.as_bytes()),
