@@ -29,7 +29,7 @@ pub(crate) struct Purged {
 /// Whether a purge has removed a value from this version of a record, which therefore cannot be restored.
 #[doc(hidden)]
 pub fn is_purged(record: &Record) -> bool {
-    objects(record).flat_map(|object| [&object.attributes, &object.private]).any(|bytes| memchr::memmem::find(bytes, PURGED.as_bytes()).is_some())
+    record.objects().flat_map(|object| [&object.attributes, &object.private]).any(|bytes| memchr::memmem::find(bytes, PURGED.as_bytes()).is_some())
 }
 
 pub(crate) fn purge(to: &WriteTransaction, secret: &Secret) -> Result<Purged, Failure> {
@@ -72,7 +72,7 @@ impl Purged {
         let mut check = |record: Record, what: &str| {
             self.obstacle_if(is_in_names(&record, secret), in_an_address);
             if !secret.is_in(record.address.as_str()) {
-                self.obstacle_if(objects(&record).any(|object| is_in_object(object, secret)), || format!("{what} {}", record.address));
+                self.obstacle_if(record.objects().any(|object| is_in_object(object, secret)), || format!("{what} {}", record.address));
             }
             used.insert(record.instance);
         };
@@ -118,7 +118,7 @@ impl Purged {
             for (transaction, record) in tables.history_of(&address)? {
                 let Some(mut record) = record else { continue };
                 self.obstacle_if(is_in_names(&record, secret), in_an_address);
-                if objects(&record).any(|object| is_in_object(object, secret)) {
+                if record.objects().any(|object| is_in_object(object, secret)) {
                     record.object.iter_mut().chain(record.deposed.iter_mut().map(|old| &mut old.object)).for_each(|object| redact(object, secret));
                     tables.history.insert((text.as_str(), transaction), encode::moved_entry_bytes(Some(&record)).as_slice())?;
                     self.redacted.insert(address.clone());
@@ -127,10 +127,6 @@ impl Purged {
         }
         Ok(())
     }
-}
-
-fn objects(record: &Record) -> impl Iterator<Item = &Object> {
-    record.object.iter().chain(record.deposed.iter().map(|deposed| &deposed.object))
 }
 
 fn is_in_names(record: &Record, secret: &Secret) -> bool {
