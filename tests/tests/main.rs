@@ -16,6 +16,7 @@ mod misbehaviour;
 mod network;
 mod pages;
 mod plans;
+mod process_environment;
 mod provider_conformance;
 mod provider_schemas;
 mod released_api;

@@ -10,6 +10,8 @@ use pravo_tests::support::sources::host_code;
 /// What opens a file or starts a program, by itself or in a library.
 const CALLS: &[&str] = &[
     "Command::new(",
+    "environment.command(",
+    "environment().command(",
     "File::open(",
     "File::options(",
     "OpenOptions::new(",
@@ -48,6 +50,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
         "It implements reading and writing for the others.",
         &[("crates/files/src/read.rs", 4), ("crates/files/src/scope.rs", 4), ("crates/files/src/write.rs", 3)],
     ),
+    ("It starts a program for its callers, which are counted.", &[("crates/files/src/environment.rs", 1), ("crates/net/src/command.rs", 1)]),
     (
         "The change names the file, which is read within a scope. `package_name` and `Root::load` give no contents to a guarded run.",
         &[
