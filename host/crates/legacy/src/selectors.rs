@@ -4,8 +4,10 @@
 
 use pravo_files::Environment;
 use pravo_model::capability::Allow;
+use pravo_net::aws;
+use pravo_net::kubeconfig::lenient::verbatim_current_context;
 
-use crate::confine::variables::{expand_tilde, granted, read_settings, setting};
+use crate::confine::variables::{expand_tilde, granted, read_settings};
 use crate::words::{has_word, is_secret_or_transient};
 
 const SELECTING: &str = "account addr address arn cluster context ctx database datacenter domain endpoint environment host hostname kubeconfig location \
@@ -20,33 +22,20 @@ fn is_selector(name: &str) -> bool {
 pub fn selectors_in(name: &str, allow: &Allow, environment: &Environment) -> Vec<(String, String)> {
     let granted = granted(environment, name, allow).into_iter().filter(|(name, value)| is_selector(name) && !value.is_empty());
     let mut found: Vec<_> = granted.map(|(name, value)| (name, without_password(&value.to_string_lossy()))).collect();
-    let file =
-        |variable, usual| expand_tilde(environment, environment.text(variable).unwrap_or(usual)).map(|path| read_settings(&path)).unwrap_or_default();
+    let file = |(variable, usual)| {
+        expand_tilde(environment, environment.text(variable).unwrap_or(usual)).map(|path| read_settings(&path)).unwrap_or_default()
+    };
     let owned = |(key, value): (&str, &str)| (key.to_owned(), value.to_owned());
     match name.rsplit('/').next() {
         Some("aws" | "awscc") => {
-            let profile = environment.text("AWS_PROFILE").or(environment.text("AWS_DEFAULT_PROFILE")).unwrap_or("default");
-            found.extend(aws_profile(&file("AWS_CONFIG_FILE", "~/.aws/config"), profile).filter(|(key, _)| is_selector(key)).map(owned));
+            let profile = aws::PROFILE_VARIABLES.iter().find_map(|name| environment.text(name)).unwrap_or("default");
+            found.extend(aws::go_sdk::verbatim_profile(&file(aws::CONFIG_FILE), profile).filter(|(key, _)| is_selector(key)).map(owned));
         }
-        Some("kubernetes" | "helm" | "kubectl") => {
-            found
-                .extend(file("KUBE_CONFIG_PATH", "~/.kube/config").lines().filter_map(setting).find(|(key, _)| *key == "current-context").map(owned));
-        }
+        Some("kubernetes" | "helm" | "kubectl") => found.extend(verbatim_current_context(&file(("KUBE_CONFIG_PATH", "~/.kube/config"))).map(owned)),
         _ => {}
     }
     found.sort();
     found
-}
-
-/// The lines of an INI file that are not comments.
-pub(crate) fn ini_lines(file: &str) -> impl Iterator<Item = &str> {
-    file.lines().filter(|line| !line.trim_start().starts_with(['#', ';']))
-}
-
-fn aws_profile<'a>(config: &'a str, profile: &str) -> impl Iterator<Item = (&'a str, &'a str)> {
-    let section = |line: &'a str| Some(line.strip_prefix('[')?.split_once(']')?.0.trim().trim_start_matches("profile ").trim());
-    let lines = ini_lines(config).map(str::trim);
-    lines.skip_while(move |line| section(line) != Some(profile)).skip(1).take_while(move |line| section(line).is_none()).filter_map(setting)
 }
 
 fn without_password(value: &str) -> String {

@@ -16,7 +16,9 @@
 //! | Where does a credential come from, and when is it renewed? | `credential` |
 //! | How is a command run that prints a secret? | `command` |
 //! | Which cluster does a kubeconfig select, and is it the approved one? | `kubeconfig` |
+//! | Which cluster will a Terraform provider contact? | `kubeconfig/lenient.rs` |
 //! | What is in an AWS profile? | `aws` |
+//! | Which files and programs do kubeconfigs and AWS profiles refer to? | `scan` |
 //! | Which login goes with a download, and what happens on a redirect? | `download` |
 //! | Which proxies and certificate authorities do other clients use? | `system` |
 
@@ -36,6 +38,8 @@ pub mod egress;
 mod error;
 #[doc(hidden)]
 pub mod kubeconfig;
+#[doc(hidden)]
+pub mod scan;
 #[doc(hidden)]
 pub mod system;
 

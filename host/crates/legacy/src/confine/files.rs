@@ -4,11 +4,12 @@ use std::os::unix::fs::FileTypeExt as _;
 use std::path::{Path, PathBuf};
 
 use pravo_model::capability::{Access, FileGrant};
+use pravo_net::scan::{credential_files, helper_words};
 
 use super::helpers::Helpers;
 use super::places::{Places, real};
 use super::profile::{self, Profile, SYSTEM_READ, SYSTEM_WRITE};
-use super::variables::{Variables, credential_files, find_programs, helper_words, matching};
+use super::variables::{Variables, find_programs, matching};
 use crate::error::{Error, Result};
 use crate::inputs::is_safe_grant;
 use crate::program::Program;

@@ -53,25 +53,3 @@ pub(crate) fn read_settings(path: &Path) -> String {
     // A pipe could be read only once, and the provider needs it.
     if path.is_file() { pravo_files::read_text(path, MAX_SETTINGS).unwrap_or_default() } else { String::new() }
 }
-
-/// The key and the value of a line of INI or YAML.
-pub(crate) fn setting(line: &str) -> Option<(&str, &str)> {
-    let (key, value) = line.split_once(['=', ':'])?;
-    Some((key.trim().trim_matches('"'), value.trim()))
-}
-
-/// The tokens, keys and certificates that AWS's settings and kubeconfigs keep in other files.
-pub(super) fn credential_files(settings: &str) -> impl Iterator<Item = &str> {
-    let keys = ["web_identity_token_file", "ca_bundle", "certificate-authority", "client-certificate", "client-key", "tokenFile"];
-    let values = settings.lines().filter_map(setting).filter(move |(key, _)| keys.contains(key));
-    values.map(|(_, path)| path.trim_matches(['"', '\'', ','])).filter(|path| path.starts_with(['/', '~']))
-}
-
-/// The words of the commands that AWS's settings and kubeconfigs run for credentials: programs, and the scripts that those are given.
-pub(super) fn helper_words(settings: &str) -> impl Iterator<Item = &str> {
-    let commands = settings.lines().filter_map(setting).filter(|(key, _)| matches!(*key, "credential_process" | "command"));
-    commands.flat_map(|(_, command)| {
-        let parts = command.split(['"', '\'']).zip([false, true].into_iter().cycle());
-        parts.flat_map(|(part, is_quoted)| part.split(move |c: char| !is_quoted && c.is_whitespace())).filter(|word| !word.is_empty())
-    })
-}

@@ -3,16 +3,13 @@
 use std::collections::BTreeMap;
 
 use pravo_model::Location;
+use pravo_net::aws::{CONFIG_FILE, CREDENTIALS_FILE, PROFILE_VARIABLES, go_sdk};
 
 use super::settings::{Settings, blocks, is_true, text};
 use super::{at, server};
-use crate::confine::variables::setting;
-use crate::selectors::ini_lines;
 
 /// Stands for all services that have no endpoint of their own.
 const ANY_SERVICE: &str = "";
-
-type Section = BTreeMap<String, String>;
 
 pub(super) fn location(settings: &Settings<'_>) -> Location {
     let files = SharedFiles::read(settings);
@@ -34,50 +31,25 @@ pub(super) fn reaches_sts(settings: &Settings<'_>) -> bool {
 struct SharedFiles {
     config: String,
     /// The settings of the selected profile.
-    profile: Section,
+    profile: go_sdk::Settings,
 }
 
 impl SharedFiles {
     fn read(settings: &Settings<'_>) -> Self {
-        let read = |attribute, variable, usual| -> String {
+        let read = |attribute, (variable, usual)| -> String {
             let paths = settings.list(attribute).unwrap_or_else(|| Vec::from_iter(settings.variable(&[variable]).or_else(|| settings.usual(usual))));
             paths.iter().map(|path| settings.read(path) + "\n").collect()
         };
-        let config = read("shared_config_files", "AWS_CONFIG_FILE", "~/.aws/config");
-        let credentials = read("shared_credentials_files", "AWS_SHARED_CREDENTIALS_FILE", "~/.aws/credentials");
+        let config = read("shared_config_files", CONFIG_FILE);
+        let credentials = read("shared_credentials_files", CREDENTIALS_FILE);
         let name = profile_name(settings).unwrap_or_else(|| "default".to_owned());
-        // Later sections win. In the configuration file, only the default profile may go without the word `profile`.
-        let mut profile = if name == "default" { section(&config, &name) } else { Section::new() };
-        profile.extend(section(&config, &format!("profile {name}")));
-        profile.extend(section(&credentials, &name));
+        let profile = go_sdk::profile(&config, &credentials, &name);
         Self { config, profile }
     }
 }
 
 fn profile_name(settings: &Settings<'_>) -> Option<String> {
-    settings.get("profile", &["AWS_PROFILE", "AWS_DEFAULT_PROFILE"])
-}
-
-/// The settings of all sections with this title. One that is indented below an empty one, `s3 =`, is called `s3.endpoint_url`.
-fn section(file: &str, title: &str) -> Section {
-    let (mut found, mut is_inside, mut parent) = (Section::new(), false, None);
-    for line in ini_lines(file) {
-        let indent = line.len() - line.trim_start().len();
-        if let Some((header, _)) = line.trim_start().strip_prefix('[').and_then(|rest| rest.split_once(']')) {
-            is_inside = header.split_whitespace().map(|word| word.trim_matches('"')).eq(title.split_whitespace());
-            parent = None;
-        } else if let Some((key, value)) = setting(line).filter(|_| is_inside) {
-            // None of the values that count has a blank, so a comment can only follow one.
-            let value = value.split_whitespace().next().filter(|word| !word.starts_with(['#', ';'])).unwrap_or_default().trim_matches(['"', '\'']);
-            parent = parent.filter(|(_, outer)| indent > *outer);
-            if value.is_empty() {
-                parent = parent.or(Some((key, indent)));
-            } else {
-                found.insert(parent.map_or_else(|| key.to_owned(), |(outer, _)| format!("{outer}.{key}")).to_lowercase(), value.to_owned());
-            }
-        }
-    }
-    found
+    settings.get("profile", &PROFILE_VARIABLES)
 }
 
 /// The overridden endpoints by service. Each source replaces what the ones before it say.
@@ -89,7 +61,7 @@ fn endpoints(settings: &Settings<'_>, files: &SharedFiles) -> BTreeMap<String, S
     if !ignored.is_some_and(|flag| is_true(&flag)) {
         let from_variable = settings.variable(&["AWS_ENDPOINT_URL"]);
         if let Some(name) = files.profile.get("services").filter(|_| from_variable.is_none()) {
-            let services = section(&files.config, &format!("services {name}"));
+            let services = go_sdk::section(&files.config, &format!("services {name}"));
             found.extend(services.into_iter().filter_map(|(key, url)| Some((service(key.strip_suffix(".endpoint_url")?), url))));
         }
         found.extend(from_variable.or_else(|| files.profile.get("endpoint_url").cloned()).map(|url| (ANY_SERVICE.to_owned(), url)));

@@ -1,7 +1,7 @@
 //! The API server of the providers that are built on Kubernetes' Go client. They differ in how they choose their kubeconfigs.
 
 use pravo_model::{Location, Value};
-use serde::Deserialize;
+use pravo_net::kubeconfig::lenient::{self, Outline};
 
 use super::settings::Settings;
 use super::{digest, server};
@@ -44,14 +44,15 @@ fn cluster(settings: &Settings<'_>, kubeconfigs: &[String]) -> Location {
     let server = settings.get("host", &["KUBE_HOST"]).or_else(|| {
         let mut files = Vec::new();
         for text in kubeconfigs.iter().map(|path| settings.read(path)) {
-            let Some(file) = Kubeconfig::parse(&text) else {
+            let Some(file) = Outline::parse(&text) else {
                 // The provider may understand what pravo does not. Then any change of the file may be a move.
                 location.login.insert("unreadable kubeconfig".to_owned(), digest(&text));
                 return None;
             };
             files.push(file);
         }
-        selected_server(settings, &files).or_else(|| in_cluster_server(settings))
+        let (context, cluster) = (settings.get("config_context", &["KUBE_CTX"]), settings.get("config_context_cluster", &["KUBE_CTX_CLUSTER"]));
+        lenient::server(&files, context.as_deref(), cluster.as_deref()).map(str::to_owned).or_else(|| in_cluster_server(settings))
     });
     if let Some(server) = server {
         server::add(&mut location, "server", &server, "https");
@@ -59,53 +60,7 @@ fn cluster(settings: &Settings<'_>, kubeconfigs: &[String]) -> Location {
     location
 }
 
-/// Of several files, the first that has a setting or a name decides.
-fn selected_server(settings: &Settings<'_>, files: &[Kubeconfig]) -> Option<String> {
-    let cluster = settings.get("config_context_cluster", &["KUBE_CTX_CLUSTER"]).or_else(|| {
-        let current = || files.iter().find_map(|file| file.current_context.clone().filter(|name| !name.is_empty()));
-        let name = settings.get("config_context", &["KUBE_CTX"]).or_else(current)?;
-        files.iter().find_map(|file| find(file.contexts.as_deref(), &name))?.cluster.clone()
-    })?;
-    files.iter().find_map(|file| find(file.clusters.as_deref(), &cluster))?.server.clone().filter(|server| !server.is_empty())
-}
-
 fn in_cluster_server(settings: &Settings<'_>) -> Option<String> {
     let (host, port) = (settings.variable(&["KUBERNETES_SERVICE_HOST"])?, settings.variable(&["KUBERNETES_SERVICE_PORT"])?);
     Some(if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") })
-}
-
-/// The part of a kubeconfig that leads to a server.
-#[derive(Default, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-struct Kubeconfig {
-    current_context: Option<String>,
-    contexts: Option<Vec<Named>>,
-    clusters: Option<Vec<Named>>,
-}
-
-#[derive(Deserialize)]
-struct Named {
-    name: Option<String>,
-    #[serde(alias = "context", alias = "cluster")]
-    entry: Option<Entry>,
-}
-
-/// A context names a cluster, and a cluster a server.
-#[derive(Deserialize)]
-struct Entry {
-    cluster: Option<String>,
-    server: Option<String>,
-}
-
-impl Kubeconfig {
-    /// As the Go client reads it: the first document counts, and the last of two equal keys.
-    fn parse(text: &str) -> Option<Self> {
-        let options = serde_saphyr::options! { duplicate_keys: serde_saphyr::DuplicateKeyPolicy::LastWins };
-        let yaml = || Some(serde_saphyr::from_multiple_with_options(text, options).ok()?.into_iter().next().unwrap_or_default());
-        serde_json::from_str(text).ok().or_else(yaml)
-    }
-}
-
-fn find<'a>(list: Option<&'a [Named]>, name: &str) -> Option<&'a Entry> {
-    list?.iter().rev().find(|named| named.name.as_deref() == Some(name))?.entry.as_ref()
 }

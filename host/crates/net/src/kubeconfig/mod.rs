@@ -1,6 +1,7 @@
 //! A context of a kubeconfig as a grant. The host reads the file; the guest learns the server and the namespace.
 
 mod file;
+pub mod lenient;
 mod login;
 mod pod;
 
