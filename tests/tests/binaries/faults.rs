@@ -53,7 +53,7 @@ fn a_start_that_fails() {
         ("protocol-4", "plugin protocol 4"),
         ("no-socket", "connecting to it failed"),
         ("no-certificate", "TF_DISABLE_PLUGIN_TLS"),
-        ("other-certificate", "its certificate is not the one of its handshake"),
+        ("other-certificate", "its certificate does not match the one in its handshake"),
         ("crash", "crashed in GetProviderSchema"),
         ("invalid-schema", "invalid schema: faulty_object: fault:"),
     ] {
@@ -68,8 +68,8 @@ fn a_start_that_fails() {
 const BROKEN_ANSWERS: [(&str, &str); 6] = [
     ("crash", "panic: crashed on request"),
     ("huge", "more than the limit of 256 MiB"),
-    ("cut", "gave no valid answer"),
-    ("protobuf", "gave no valid answer"),
+    ("cut", "returned an invalid response"),
+    ("protobuf", "returned an invalid response"),
     ("msgpack", "cannot be decoded"),
     ("nothing", "neither a value nor an error"),
 ];

@@ -22,7 +22,7 @@ fn kubeconfigs() {
     assert_eq!(run(&project, "drift", 1, &[]).matches("changed since it was approved").count(), 1);
     run(&project, "init", 1, &["needs cluster https://127.0.0.1"]);
     run(&project, "init --approve", 0, &["no longer uses"]);
-    run(&project, "plan", 1, &["certificate does not fit"]);
+    run(&project, "plan", 1, &["certificate is not valid"]);
 }
 
 #[test]

@@ -44,7 +44,7 @@ fn a_grant_of_files_does_not_reach_credentials() {
     run(&project, "init --approve", &[]).exits(0);
     for name in ["token", "alias"] {
         specify(&project, &format!(r#"file: $local.#Data.local_file & {{filename: "{name}"}}"#));
-        run(&project, "plan", &[]).exits(1).says(&["it gives a provider's credential"]);
+        run(&project, "plan", &[]).exits(1).says(&["it supplies a provider's credential"]);
     }
     for name in ["token", "ca.pem", "login.sh"] {
         specify(&project, &format!(r#"file: $local.#Resource.local_file & {{filename: "{name}", content: "changed"}}"#));
@@ -62,12 +62,12 @@ fn only_the_bundled_local_in_reviewed_code_reaches_the_credentials_of_others() {
     specify(&project, read);
     run(&project, "init --approve", &[]).exits(0);
     run(&project, "plan", &[]).exits(0);
-    run(&project, "plan", &[("PRAVO_APPROVALS", ".")]).exits(1).says(&["it gives a provider's credential"]);
+    run(&project, "plan", &[("PRAVO_APPROVALS", ".")]).exits(1).says(&["it supplies a provider's credential"]);
 
     project.write("other.wasm", pravo_registry::bundled::all().iter().find(|one| one.name == "hashicorp/local").unwrap().bytes);
     declare(&project, "local", r#"$source: "file:other.wasm""#);
     run(&project, "init --approve --upgrade", &[]).exits(0);
-    run(&project, "plan", &[]).exits(1).says(&["it gives a provider's credential"]);
+    run(&project, "plan", &[]).exits(1).says(&["it supplies a provider's credential"]);
     specify(&project, r#"file: $local.#Resource.local_file & {filename: "ca.pem", content: "changed"}"#);
     run(&project, "apply --auto-approve", &[]).exits(1).says(&["no provider may write it"]);
 }

@@ -18,14 +18,14 @@ use crate::provider::BinaryProvider;
 use crate::session::Sessions;
 use crate::{reply, rpc, schema};
 
-/// A Terraform provider's executable. Clones share their processes.
+/// A Terraform provider's executable. Clones share the same processes.
 #[derive(Clone)]
 pub struct Binary {
     sessions: Arc<Sessions>,
 }
 
 impl Binary {
-    /// The executable of a package such as `hashicorp/aws`, to be run in the directory `root`. Starts nothing.
+    /// The executable of a package such as `hashicorp/aws`, which will run in the directory `root`. No process is started yet.
     #[doc(hidden)]
     pub fn new_in(
         name: impl Into<String>,
@@ -46,7 +46,7 @@ impl Binary {
         Self { sessions: Arc::new(Sessions::new(program)) }
     }
 
-    /// The same executable with read access to the approved input files. It shares no process with this one.
+    /// Returns the same executable with read access to the approved input files. It shares no processes with this one.
     #[doc(hidden)]
     #[must_use]
     pub fn with_inputs(&self, inputs: BTreeSet<GrantPath>) -> Self {
@@ -56,12 +56,13 @@ impl Binary {
     /// Starts a process, asks it for its schema and ends it.
     ///
     /// # Errors
-    /// Where the file is no provider that can run here, or its schema is invalid.
+    /// If the file is not a provider that can run on this machine, or its schema is invalid.
     pub async fn schema(&self, allow: &Allow) -> Result<ProviderSchema, ProviderFailure> {
         self.fetch_schema(allow).await.map_err(|error| error.of(&self.sessions.program.name))
     }
 
-    /// An unconfigured provider. `schema` is what [`Binary::schema`] gave, and `allow` has been approved. Its first call starts a process.
+    /// Creates an unconfigured provider. `schema` is the result of [`Binary::schema`], and `allow` must have been approved. The first call
+    /// starts a process.
     pub fn provider(&self, schema: Arc<ProviderSchema>, allow: Allow) -> Arc<dyn Provider> {
         Arc::new(BinaryProvider::new(Arc::clone(&self.sessions), schema, allow))
     }
@@ -73,8 +74,8 @@ impl Binary {
         let answered = while_starting(program, ask).await;
         plugin.shutdown().await;
         let (types, identities) = answered.map_err(|reason| program.cannot_start(&reason))??;
-        reply::require_success(&types.diagnostics, "did not tell its schema")?;
-        reply::require_success(&identities.diagnostics, "did not tell the schemas of its identities")?;
+        reply::require_success(&types.diagnostics, "did not return its schema")?;
+        reply::require_success(&identities.diagnostics, "did not return its identity schemas")?;
         let schema = schema::convert(plugin.protocol, types, identities.schemas);
         let schema = schema.map_err(|problem| Error::invalid(format!("{} has an invalid schema: {problem}", program.version)))?;
         Ok(ProviderSchema { version: program.version.clone(), ..schema })

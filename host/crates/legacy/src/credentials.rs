@@ -1,4 +1,4 @@
-//! Which parts of a provider's configuration hold credentials. Many providers do not mark them, so names and values decide too.
+//! Finds the credentials in a provider's configuration. Many providers do not mark them, so names and values are considered too.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ const LISTED: u64 = 16;
 
 /// Last words that say in what form a credential is given, as in `key_pem` or `secret_id`.
 const FORMS: &str = "base64 content contents data id json material pem";
-/// Last words of credentials beside those that [`SECRET`] has.
+/// Last words of credential names, in addition to those in [`SECRET`].
 const MORE_SECRETS: &str = "auth authorization credential pass passcode passwd pat pwd";
 /// Last words of maps and blocks whose entries the user names, and which often carry credentials.
 const CARRIERS: &str = "env header headers parameters params";
@@ -63,7 +63,7 @@ fn in_attributes(attributes: &BTreeMap<Name, Attribute>, value: Option<&Value>) 
     paths
 }
 
-/// `within` gives the paths below one element.
+/// `within` returns the paths below one element.
 fn in_nested(name: &Name, nesting: Nesting, value: Option<&Value>, within: &dyn Fn(Option<&Value>) -> Vec<Path>) -> Vec<Path> {
     let whole = Path::attribute(name.clone());
     let below = |above: Path, element| within(element).into_iter().map(move |path| Path([above.steps(), path.steps()].concat()));
@@ -85,7 +85,7 @@ fn last_word(name: &str) -> &str {
 
 fn is_credential(name: &str, kind: &Type) -> bool {
     match kind {
-        // A bare `key` is as often the name of a tag.
+        // A bare `key` is just as often the name of a tag.
         Type::String => name != "key" && (is_secret_name(name) || is_connection_string(name) || name == "config_file_content"),
         Type::Bool | Type::Number => false,
         _ => is_among(last_word(name), CARRIERS) || is_secret_name(name),
@@ -98,7 +98,7 @@ fn is_secret_name(name: &str) -> bool {
     (is_among(word, SECRET) || is_among(word, MORE_SECRETS)) && !has_word(name, "ca")
 }
 
-/// Adds the paths of the texts and lists that show a credential by their value.
+/// Adds the paths of the strings and lists whose values look like credentials.
 fn add_embedded(path: &Path, value: &Value, found: &mut Vec<Path>) {
     let is_secret_flag = |word: &str| word.starts_with("--") && is_secret_name(word.split('=').next().unwrap_or(word));
     match value {

@@ -1,7 +1,8 @@
-//! The types of what a provider computes for dynamic attributes.
+//! The types of the values that a provider computes for dynamic attributes.
 //!
-//! A `Value` does not tell a list from a tuple or a map from an object, but a provider expects its own values back as it typed them. So their
-//! types are read off its answers and stored with its private bytes. Only the top-level attributes of resources are covered.
+//! A `Value` does not distinguish a list from a tuple, or a map from an object, but a provider expects to get its values back with their
+//! original types. The types are therefore taken from its responses and stored with its private bytes. Only top-level attributes of
+//! resources are covered.
 
 use std::collections::BTreeMap;
 
@@ -24,7 +25,7 @@ fn is_computed_dynamic(attribute: &Attribute) -> bool {
     attribute.computed && attribute.kind == AttributeKind::Type(Type::Dynamic)
 }
 
-/// The types in an answer that has been decoded before, which bounds its depth.
+/// The types in a response. It must have been decoded before, which limits its depth.
 pub(crate) fn types_in(answer: &DynamicValue, block: &Block) -> Option<Types> {
     block.attributes.values().find(|attribute| is_computed_dynamic(attribute))?;
     let mut rest = answer.msgpack.as_slice();

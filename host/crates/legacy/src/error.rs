@@ -1,4 +1,4 @@
-//! Failures of calls, before the provider's name is put in front.
+//! Failures of calls, before they are prefixed with the provider's name.
 
 use pravo_model::provider::{FailureKind, ProviderFailure};
 use pravo_model::text::{one_line, printable};

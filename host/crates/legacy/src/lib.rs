@@ -1,10 +1,25 @@
-//! Terraform's binary providers behind the provider trait.
+//! Runs Terraform's binary providers behind the `Provider` trait.
 //!
-//! A [`Binary`] hands out providers. Those with equal grants and configuration share a `Session`, which starts a confined `Plugin` process
-//! on the first call, again after a crash, and stops it when it is idle. Everything here needs a tokio runtime.
+//! A [`Binary`] creates providers. Providers with the same grants and configuration share a `Session`. It starts a confined `Plugin`
+//! process on the first call, restarts it after a crash, and stops it when it is idle. All of this needs a tokio runtime.
 //!
-//! Kept true here: a process is configured at most once, no process outlives pravo, and whatever one sends is bounded and escaped.
-//! Deliberately absent: where binaries come from, and the checks of plans and results, which the engine makes for all providers.
+//! A process is configured at most once and never outlives pravo. Everything that it sends is limited in size and escaped.
+//!
+//! Where binaries come from is the job of `pravo-registry`. `pravo-engine` checks plans and results for all kinds of provider, and
+//! `pravo-net` reads kubeconfigs and AWS profiles.
+//!
+//! | Question | Module |
+//! |---|---|
+//! | When is a process started, replaced or stopped? | `session`, `plugin/process.rs`, `confine/watch.rs` |
+//! | How does pravo talk to it? | `plugin`, `rpc` |
+//! | How are schemas, values and diagnostics converted? | `schema`, `wire`, `dynamic`, `reply` |
+//! | What is stored in an object's private bytes? | `provider/private.rs` |
+//! | Which variables, files and ports does a process get? | `confine/policy.rs`, with the defaults in `confine/profile.rs` |
+//! | How is that enforced? | `confine/landlock.rs`, `confine/seccomp.rs` |
+//! | Which strings in a configuration are local files? | `inputs` |
+//! | Which settings are credentials? | `credentials` |
+//! | Which settings outside the configuration go into fingerprints? | `selectors` |
+//! | Which server, region and account does an instance use? | `location` |
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
 

@@ -1,4 +1,4 @@
-//! Diagnostics and deferrals of responses, as the provider trait has them.
+//! Converts the diagnostics and deferrals in responses to the types of the `Provider` trait.
 
 use pravo_model::provider::{ProviderDiagnostic, Reply};
 use pravo_model::text::{one_line, printable};

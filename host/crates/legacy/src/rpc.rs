@@ -39,7 +39,7 @@ macro_rules! method {
 }
 
 pub(crate) const SCHEMA: Method<(), SchemaResponse> = method!("GetProviderSchema", v5 = "GetSchema");
-/// For a process that has to be asked for a schema which is already known: the response is skipped, not decoded.
+/// For a process that must be asked for its schema although pravo already has it. The response is skipped, not decoded.
 pub(crate) const SCHEMA_UNREAD: Method<(), ()> = method!("GetProviderSchema", v5 = "GetSchema");
 pub(crate) const IDENTITY_SCHEMAS: Method<(), IdentitySchemasResponse> = method!("GetResourceIdentitySchemas");
 pub(crate) const VALIDATE_PROVIDER: Method<ValidateProviderRequest, ValidateProviderResponse> =
@@ -73,8 +73,8 @@ pub(crate) const VALIDATE_ACTION: Method<BodyRequest, Diagnostics> = method!("Va
 pub(crate) const PLAN_ACTION: Method<BodyRequest, PlanActionResponse> = method!("PlanAction");
 pub(crate) const INVOKE_ACTION: Method<BodyRequest, ActionEvent> = method!("InvokeAction");
 
-/// What pravo tells providers that it can handle.
+/// The capabilities that pravo announces to providers.
 pub(crate) const CAPABILITIES: Option<ClientCapabilities> = Some(ClientCapabilities { deferral_allowed: true, write_only_attributes_allowed: true });
 
-/// The largest message, in bytes: what Terraform's SDKs send at most.
+/// The largest message that Terraform's SDKs send, in bytes.
 pub(crate) const MAX_MESSAGE: usize = 256 << 20;

@@ -1,4 +1,4 @@
-//! Terraform's schemas as pravo's.
+//! Converts Terraform's schemas to pravo's.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use crate::error::MAX_DETAIL;
 use crate::proto;
 use crate::rpc::Protocol;
 
-/// The block of the provider's configuration that takes what Terraform's modules say in `provider_meta`.
+/// The block of the provider's configuration that holds what Terraform modules set in `provider_meta`.
 pub(crate) const PROVIDER_META: &str = "provider_meta";
 
 const MAX_NAME: usize = 256;
@@ -63,7 +63,7 @@ pub(crate) fn has_attributes(kind: &Type) -> bool {
     matches!(kind, Type::Object(attributes) if !attributes.is_empty())
 }
 
-/// Whether an attribute of the configuration is required depends on the environment of the process that is asked. The provider judges.
+/// Whether a configuration attribute is required can depend on the environment of the process, so that check is left to the provider.
 fn make_optional(block: &mut Block) {
     for attribute in block.attributes.values_mut() {
         attribute.optional |= std::mem::take(&mut attribute.required);
@@ -71,13 +71,13 @@ fn make_optional(block: &mut Block) {
     block.blocks.values_mut().for_each(|nested| make_optional(&mut nested.block));
 }
 
-/// Converts things by name. Checks the names, and puts them in front of errors.
+/// Converts named items. The names are checked, and errors are prefixed with them.
 fn named<K: Ord + AsRef<str> + Clone, A, B>(entries: impl IntoIterator<Item = (K, A)>, convert: impl Fn(A) -> Result<B>) -> Result<BTreeMap<K, B>> {
     let mut converted = BTreeMap::new();
     for (key, entry) in entries {
         let name = key.as_ref();
         if name.is_empty() || name.starts_with('$') || one_line(name, MAX_NAME) != name {
-            return Err(format!("\"{}\" is no valid name", one_line(name, MAX_NAME)));
+            return Err(format!("\"{}\" is not a valid name", one_line(name, MAX_NAME)));
         }
         if converted.insert(key.clone(), convert(entry).map_err(|problem| format!("{name}: {problem}"))?).is_some() {
             return Err(format!("{name} is declared twice"));
@@ -201,7 +201,7 @@ fn value_type(bytes: &[u8]) -> Result<Type> {
 }
 
 fn count(number: i64) -> Result<u64> {
-    number.try_into().map_err(|_| format!("{number} is no valid version or count"))
+    number.try_into().map_err(|_| format!("{number} is not a valid version or count"))
 }
 
 fn prose(text: &str) -> String {

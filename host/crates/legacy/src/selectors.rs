@@ -1,4 +1,5 @@
-//! What of a binary's settings belongs into fingerprints: what selects an account or a region does, credentials do not.
+//! The settings outside a provider's configuration that go into fingerprints. Those that select an account or a region do, and credentials
+//! do not.
 //!
 //! Providers do not declare which is which, so the words in a name decide.
 
@@ -17,7 +18,7 @@ fn is_selector(name: &str) -> bool {
     (has_word(name, SELECTING) || name.starts_with("KUBE_CONFIG")) && !is_secret_or_transient(name)
 }
 
-/// What selects the account and the region of a package such as `hashicorp/aws` outside its configuration, as sorted names and values.
+/// The settings outside the configuration that select the account and region of a package such as `hashicorp/aws`, sorted by name.
 #[doc(hidden)]
 pub fn selectors_in(name: &str, allow: &Allow, environment: &Environment) -> Vec<(String, String)> {
     let granted = granted(environment, name, allow).into_iter().filter(|(name, value)| is_selector(name) && !value.is_empty());

@@ -1,4 +1,4 @@
-//! One configuration of a provider, and the process that has it.
+//! One configuration of a provider, and the process that is configured with it.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Mutex, Weak};
@@ -30,7 +30,7 @@ const TERRAFORM_VERSION: &str = "1.14.0";
 /// The sessions of one executable.
 pub(crate) struct Sessions {
     pub(crate) program: Arc<Program>,
-    /// By grants and configuration, which is null for the unconfigured one.
+    /// The sessions by grants and configuration. The configuration of the unconfigured session is null.
     open: Mutex<HashMap<(Allow, Value), Arc<Session>>>,
 }
 
@@ -53,8 +53,8 @@ pub(crate) struct Session {
     /// Null if the process stays unconfigured.
     pub(crate) config: Value,
     slot: tokio::sync::Mutex<Slot>,
-    /// The open ephemerals by type and private bytes, with the processes that they may live in.
-    pub(crate) ephemerals: Mutex<Vec<(proto::EphemeralRequest, Lease)>>,
+    /// The open ephemerals by type and private bytes, each with the process that opened it.
+    pub(crate) ephemerals: Mutex<Vec<(proto::EphemeralRequest, ProcessHandle)>>,
     /// The resource types whose answers come from the old SDK.
     pub(crate) legacy_types: Mutex<HashSet<String>>,
     /// The object types of resources, derived once.
@@ -63,14 +63,14 @@ pub(crate) struct Session {
 
 #[derive(Default)]
 struct Slot {
-    running: Option<Lease>,
+    running: Option<ProcessHandle>,
     /// Processes that were replaced while calls may still have been running in them.
     retired: Vec<Weak<Running>>,
     was_used: bool,
 }
 
 /// Keeps a process from being stopped as idle.
-pub(crate) type Lease = Arc<Running>;
+pub(crate) type ProcessHandle = Arc<Running>;
 
 pub(crate) struct Running {
     pub(crate) plugin: Arc<Plugin>,
@@ -95,12 +95,12 @@ impl Session {
     pub(crate) async fn configure(self: &Arc<Self>) -> Result<Reply<()>> {
         let running = self.started().await?;
         let mut refusals = self.check(&running, Owner::Provider, &self.config);
-        // The validation has given the warnings.
+        // Validation has already reported the warnings.
         refusals.retain(|diagnostic| diagnostic.error);
         reply::unless_refused(refusals, async { Ok(reply::done(self.configure_once(&running).await?)) }).await
     }
 
-    /// What the confinement of a process would keep from a configuration.
+    /// Diagnostics for the files and variables that a configuration needs and the confinement would withhold.
     pub(crate) fn check(&self, running: &Running, owner: Owner<'_>, config: &Value) -> Vec<ProviderDiagnostic> {
         if running.plugin.is_reattached() {
             return Vec::new();
@@ -112,8 +112,9 @@ impl Session {
         diagnostics
     }
 
-    /// A process that has the configuration: a new one if the last has crashed, was stopped, or predates a file that it is granted.
-    pub(crate) async fn lease(self: &Arc<Self>) -> Result<Lease> {
+    /// Returns a configured process. A new one is started if the last one has crashed, was stopped, or is older than one of its granted
+    /// files.
+    pub(crate) async fn lease(self: &Arc<Self>) -> Result<ProcessHandle> {
         let prepare = async {
             let running = self.started().await?;
             if !self.config.is_null() {
@@ -126,9 +127,9 @@ impl Session {
     }
 
     pub(crate) async fn stop(&self) {
-        // The slot is held for long only by a start, and then no call is running.
+        // Only a starting process holds the slot for long, and in that case no call is running.
         let Ok(slot) = tokio::time::timeout(Duration::from_secs(1), self.slot.lock()).await else { return };
-        let all: Vec<Lease> = slot.retired.iter().filter_map(Weak::upgrade).chain(slot.running.clone()).collect();
+        let all: Vec<ProcessHandle> = slot.retired.iter().filter_map(Weak::upgrade).chain(slot.running.clone()).collect();
         drop(slot);
         futures::future::join_all(all.iter().map(|running| running.plugin.stop())).await;
     }
@@ -141,7 +142,7 @@ impl Session {
         }
     }
 
-    /// The `provider_meta` of a request, which has to be there if the provider has a schema for it.
+    /// The `provider_meta` of a request, which is required if the provider has a schema for it.
     pub(crate) fn meta(&self) -> Result<Option<proto::DynamicValue>> {
         self.meta_type().map_or(Ok(None), |kind| wire::encode(self.config.attribute(PROVIDER_META), kind))
     }
@@ -180,7 +181,7 @@ impl Session {
         running.configured.get_or_init(configure).await.clone()
     }
 
-    async fn started(self: &Arc<Self>) -> Result<Lease> {
+    async fn started(self: &Arc<Self>) -> Result<ProcessHandle> {
         let mut slot = self.slot.lock().await;
         slot.was_used = true;
         if let Some(running) = slot.running.as_ref().filter(|running| !running.plugin.has_ended()) {

@@ -1,4 +1,4 @@
-//! Values to and from the wire.
+//! Encodes and decodes the values in requests and responses.
 
 use pravo_model::codec::{Limits, normalized};
 use pravo_model::normal::{element_type, entry_type, is_normal, normalize, respell};
@@ -13,11 +13,11 @@ use crate::rpc::MAX_MESSAGE;
 /// A value as a field of a request.
 pub(crate) fn encode(value: &Value, kind: &Type) -> Result<Option<DynamicValue>> {
     let encoded = normalize(value, kind).and_then(|normal| msgpack::encode(&normal, kind).map_err(|error| error.to_string()));
-    let msgpack = encoded.map_err(|problem| Error::unavailable(format!("cannot take this value: {problem}")))?;
+    let msgpack = encoded.map_err(|problem| Error::unavailable(format!("cannot accept this value: {problem}")))?;
     Ok(Some(DynamicValue { msgpack, json: Vec::new() }))
 }
 
-/// A configuration in which what is not set may be left out.
+/// Encodes a configuration, which may omit unset attributes.
 pub(crate) fn encode_body(config: &Value, block: &Block) -> Result<Option<DynamicValue>> {
     let mut config = if config.is_null() { Value::Map(Entries::new()) } else { config.clone() };
     fill_blocks(&mut config, block);
@@ -30,9 +30,9 @@ pub(crate) fn decode(encoded: Option<&DynamicValue>, kind: &Type, sent: &[&Value
     let invalid = |problem: String| Error::invalid(format!("answered with a value that cannot be decoded: {problem}"));
     let decoded = match encoded.unwrap_or(&DynamicValue::default()) {
         DynamicValue { msgpack, .. } if !msgpack.is_empty() => msgpack::decode_lossy(msgpack, kind, limits),
-        // JSON has no bound on the number of values but its length.
+        // In JSON, only the length limits the number of values.
         DynamicValue { json, .. } if json.len() > Limits::default().bytes => {
-            return Err(invalid(format!("{} bytes of JSON are too many", json.len())));
+            return Err(invalid(format!("{} bytes of JSON exceed the limit", json.len())));
         }
         DynamicValue { json, .. } if !json.is_empty() => json::decode_bytes(json, kind),
         DynamicValue { .. } => return Err(Error::invalid("answered with neither a value nor an error")),
@@ -42,7 +42,8 @@ pub(crate) fn decode(encoded: Option<&DynamicValue>, kind: &Type, sent: &[&Value
     Ok(respell(value, kind, sent))
 }
 
-/// Makes absent collections of blocks empty, as they are in a configuration. The old SDK answers null for them, which would be a change for ever.
+/// Turns absent collections of blocks into empty ones, as they are in a configuration. The old SDK returns null for them, which would cause
+/// a permanent diff.
 pub(crate) fn fill_blocks(object: &mut Value, block: &Block) {
     let Value::Map(entries) = object else { return };
     for (name, nested) in &block.blocks {
@@ -82,7 +83,7 @@ pub(crate) fn prune(stored: &mut Json, kind: &Type) {
     }
 }
 
-/// A stored object with its texts in normal form.
+/// A stored object with its strings in Unicode normal form.
 pub(crate) fn normalize_json(stored: Json) -> Json {
     match stored {
         Json::String(text) => normalized(&text).into(),

@@ -59,12 +59,12 @@ impl ErrorCode {
 }
 
 impl Error {
-    /// The same error with the request named in front.
+    /// Prefixes the message with a description of the request.
     pub(crate) fn about(self, request: &str) -> Self {
         self.code.because(one_line(&format!("{request}: {}", self.message), 4_000))
     }
 
-    /// A failure before there was a connection.
+    /// A failure while connecting.
     pub(crate) fn connecting(error: impl StdError + 'static) -> Self {
         match (cause::<Self>(&error), cause(&error)) {
             (Some(own), _) => own.clone(),
@@ -73,10 +73,10 @@ impl Error {
         }
     }
 
-    /// A failure before the head of a response.
+    /// A failure before the response headers arrived.
     pub(crate) fn sending(error: legacy::Error) -> Self {
         if is_unprocessed(&error) {
-            return ErrorCode::Connect.because("the server keeps turning the request away; it may be overloaded or shutting down");
+            return ErrorCode::Connect.because("the server keeps refusing the request; it may be overloaded or shutting down");
         }
         if error.is_connect() || cause(&error).is_some_and(refuses_client) {
             return Self::connecting(error);
@@ -84,7 +84,7 @@ impl Error {
         ErrorCode::Lost.because(format!("the connection ended without a usable response: {}", root_cause(&error)))
     }
 
-    /// A failure in the body of a response.
+    /// A failure while reading the response body.
     pub(crate) fn receiving(error: io::Error) -> Self {
         ErrorCode::Incomplete.because(format!("the response is cut off or damaged: {}", root_cause(&error)))
     }
@@ -98,11 +98,11 @@ impl From<Denial> for Error {
 
 impl From<io::Error> for Error {
     fn from(error: io::Error) -> Self {
-        ErrorCode::File.because(format!("the file of the body: {}", pravo_diag::reason(&error)))
+        ErrorCode::File.because(format!("cannot use the body's file: {}", pravo_diag::reason(&error)))
     }
 }
 
-/// An error and its causes, those too that `io::Error::source` skips.
+/// An error and its causes, including those that `io::Error::source` skips.
 fn causes<'e>(error: &'e (dyn StdError + 'static)) -> impl Iterator<Item = &'e (dyn StdError + 'static)> {
     std::iter::successors(Some(error), |&error| match error.downcast_ref::<io::Error>().and_then(io::Error::get_ref) {
         Some(inner) => Some(inner),
@@ -131,7 +131,8 @@ pub(crate) fn is_unprocessed(error: &(dyn StdError + 'static)) -> bool {
     })
 }
 
-/// In TLS 1.3 a server refuses a client's certificate after the client has connected. Other late alerts may follow a request.
+/// In TLS 1.3, a server rejects a client certificate only after the client considers itself connected. Other late alerts may mean that the
+/// request has already been received.
 fn refuses_client(error: &rustls::Error) -> bool {
     use rustls::AlertDescription::*;
     let rustls::Error::AlertReceived(alert) = error else { return false };
@@ -148,10 +149,10 @@ fn explain_tls(error: &rustls::Error) -> String {
             "the server's certificate has expired or is not yet valid".to_owned()
         }
         rustls::Error::InvalidCertificate(reason @ CertificateError::NotValidForNameContext { expected: ServerName::IpAddress(_), .. }) => {
-            format!("the server's certificate does not fit, it doesn't contain any IP SANs for this address: {reason}")
+            format!("the server's certificate is not valid, it doesn't contain any IP SANs for this address: {reason}")
         }
-        rustls::Error::AlertReceived(rustls::AlertDescription::CertificateRequired) => "the server says: client certificate required".to_owned(),
-        rustls::Error::InvalidCertificate(reason) => format!("the server's certificate does not fit: {reason}"),
+        rustls::Error::AlertReceived(rustls::AlertDescription::CertificateRequired) => "the server reports: client certificate required".to_owned(),
+        rustls::Error::InvalidCertificate(reason) => format!("the server's certificate is not valid: {reason}"),
         rustls::Error::AlertReceived(rustls::AlertDescription::HandshakeFailure | rustls::AlertDescription::ProtocolVersion) => {
             format!("the TLS handshake failed: {error}; the server may want a client certificate, or lack TLS 1.2 with a modern cipher")
         }

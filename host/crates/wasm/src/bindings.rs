@@ -1,6 +1,6 @@
 //! The generated bindings of the world `pravo:provider@0.2.1`.
 //!
-//! It includes the earlier worlds and only adds imports, so the same bindings, and the same enforcement beneath them, serve all.
+//! This world includes the earlier ones and only adds imports, so the same bindings and the same enforcement serve all of them.
 #![allow(missing_docs, clippy::all, clippy::pedantic)]
 
 wasmtime::component::bindgen!({

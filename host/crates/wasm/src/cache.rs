@@ -1,15 +1,15 @@
 //! Compiled components on disk.
 //!
-//! A compiled component is native code: whoever can write one into the cache runs it with the user's rights. Kept true here:
+//! A compiled component is native code, so anyone who can write to the cache can run code as the user. These rules prevent that:
 //!
-//! - the cache lies in the user's own cache directory, never in the project, so that a checkout cannot bring code along;
-//! - its directory belongs to the user and nobody else may enter it; else it is not used;
-//! - beside each entry stands a keyed hash of its name and content; the key lies in the same private directory. An entry that was copied from elsewhere,
-//!   cut off or changed is a miss;
-//! - entries are replaced by rename and never written in place, so that a mapped one does not change under the engine's feet;
-//! - an entry's name is a hash of the component's content and of all that makes wasmtime's code compatible.
+//! - The cache is in the user's cache directory, never in the project, so that a checkout cannot supply code.
+//! - The cache is used only if its directory belongs to the user and nobody else has access to it.
+//! - Each entry has a keyed hash of its name and contents, and the key is in the same private directory. An entry that was copied from
+//!   elsewhere, truncated or modified is a cache miss.
+//! - Entries are replaced by renaming and never written in place, so that a mapped entry cannot change while it is in use.
+//! - An entry's name is a hash of the component and of everything that affects the compatibility of wasmtime's code.
 //!
-//! Deliberately absent: any way to load compiled code from a path or bytes that this cache did not write.
+//! There is deliberately no way to load compiled code that this cache did not write.
 
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::hash::{Hash, Hasher};
@@ -21,7 +21,7 @@ use pravo_files::Environment;
 use wasmtime::Engine;
 use wasmtime::component::Component;
 
-/// Entries that are kept; beyond it the ones that were not used for longest go.
+/// The number of entries that are kept. Beyond it, the least recently used ones are removed.
 const MAX_ENTRIES: usize = 64;
 
 /// pravo's cache directory: `PRAVO_CACHE_DIR`, or else `pravo` in `XDG_CACHE_HOME`, or else `.cache/pravo` in `HOME`. Returns `None` if
@@ -29,7 +29,7 @@ const MAX_ENTRIES: usize = 64;
 #[doc(hidden)]
 pub fn cache_directory_in(environment: &Environment) -> Option<PathBuf> {
     let variable = |name| environment.path(name).map(Path::to_owned);
-    // Relative values of the last two would put native code wherever the command happens to run: not used.
+    // Relative values of the last two are ignored, because they would put native code wherever the command happens to run.
     variable("PRAVO_CACHE_DIR")
         .or_else(|| variable("XDG_CACHE_HOME").filter(|path| path.is_absolute()).map(|path| path.join("pravo")))
         .or_else(|| variable("HOME").filter(|path| path.is_absolute()).map(|path| path.join(".cache/pravo")))
@@ -43,14 +43,14 @@ pub(crate) struct Cache {
 }
 
 impl Cache {
-    /// Opens, or makes, the part of the cache directory that is for compiled components.
+    /// Opens or creates the subdirectory for compiled components.
     ///
     /// # Errors
-    /// Where it cannot be made, or others could write to it.
+    /// If it cannot be created, or other users could write to it.
     pub(crate) fn open(cache_directory: &Path) -> io::Result<Self> {
         let directory = cache_directory.join("compiled");
         private_directory(&directory)?;
-        let key = read_or_make_key(&directory)?;
+        let key = read_or_create_key(&directory)?;
         Ok(Self { directory, key })
     }
 
@@ -68,7 +68,7 @@ impl Cache {
         match self.verify(name, &path) {
             Ok(true) => {}
             Ok(false) => {
-                tracing::warn!(target: "pravo::wasm", path = %path.display(), "a compiled component was changed or is not of this cache: compiling anew");
+                tracing::warn!(target: "pravo::wasm", path = %path.display(), "a compiled component was modified or comes from another cache; recompiling it");
                 return None;
             }
             Err(error) => {
@@ -79,20 +79,20 @@ impl Cache {
         match load_compiled(engine, &path) {
             Ok(component) => Some(component),
             Err(error) => {
-                tracing::debug!(target: "pravo::wasm", path = %path.display(), %error, "a compiled component does not fit");
+                tracing::debug!(target: "pravo::wasm", path = %path.display(), %error, "a compiled component is incompatible");
                 None
             }
         }
     }
 
-    /// Keeps a compiled component.
+    /// Stores a compiled component.
     ///
     /// # Errors
-    /// Where it cannot be written; nothing is left behind then.
+    /// If it cannot be written. No partial file is left behind.
     pub(crate) fn store(&self, name: &str, compiled: &[u8]) -> io::Result<()> {
         let mut hasher = self.hasher(name);
         hasher.update(compiled);
-        // The hash first: an entry without its hash would be a miss for ever, a hash without entry is one once.
+        // The hash is written first. An entry without its hash would be a miss forever, but a hash without its entry is a miss only once.
         self.replace(&self.entry(name, "mac"), hasher.finalize().to_hex().as_bytes())?;
         self.replace(&self.entry(name, "cwasm"), compiled)?;
         self.evict();
@@ -118,10 +118,10 @@ impl Cache {
         File::open(self.entry(name, "mac"))?.take(64).read_to_string(&mut expected)?;
         let mut hasher = self.hasher(name);
         hasher.update_reader(&file)?;
-        // The comparison of two hashes takes the same time whatever they are.
+        // Hashes are compared in constant time.
         let intact = blake3::Hash::from_hex(&expected).is_ok_and(|expected| expected == hasher.finalize());
         if intact {
-            // So that what is used is not evicted; a failure costs a compilation later.
+            // This protects the entry from eviction. If it fails, the only cost is a later recompilation.
             drop(file.set_modified(SystemTime::now()));
         }
         Ok(intact)
@@ -135,7 +135,7 @@ impl Cache {
         Ok(())
     }
 
-    /// Removes what was not used for longest. Failures do not matter: the next one tries again.
+    /// Removes the least recently used entries. Failures are ignored, because the next call tries again.
     fn evict(&self) {
         let Ok(entries) = fs::read_dir(&self.directory) else { return };
         let mut found: Vec<(SystemTime, PathBuf)> = entries
@@ -156,11 +156,11 @@ impl Cache {
 /// Maps a compiled component.
 #[allow(unsafe_code)]
 fn load_compiled(engine: &Engine, path: &Path) -> wasmtime::Result<Component> {
-    // SAFETY: the file must hold what `Component::serialize` of this wasmtime gave, and must not change while it is mapped. Its
-    // keyed hash was just compared with the one that was written with it, by a holder of the key; key, hash and entry lie in a
-    // directory that belongs to the user and that nobody else can enter (checked when the cache was opened), so nobody but the
-    // user can have made or can change them. This program replaces entries by rename and never writes to an existing one. That
-    // the code fits this engine is compared by wasmtime itself, which refuses other versions and settings.
+    // SAFETY: the file must hold the output of this wasmtime's `Component::serialize`, and must not change while it is mapped. Its keyed
+    // hash has just been compared with the one that a holder of the key wrote along with it. The key, the hash and the entry are in a
+    // directory that belongs to the user and that nobody else can enter, which was checked when the cache was opened. So only the user can
+    // have created them or can change them. This program replaces entries by renaming, and never writes to an existing one. wasmtime itself
+    // checks that the code matches this engine, and rejects other versions and settings.
     unsafe { Component::deserialize_file(engine, path) }
 }
 
@@ -172,12 +172,12 @@ impl Hasher for NameHasher {
     }
 
     fn finish(&self) -> u64 {
-        // Never asked: the name is the whole hash.
+        // This is never called, because the name is the whole hash.
         self.0.finalize().as_bytes().iter().take(8).fold(0, |sum, byte| (sum << 8) | u64::from(*byte))
     }
 }
 
-/// Makes a directory for the user alone, or checks that it is one.
+/// Creates a directory that only the user can access, or checks that an existing one is private.
 fn private_directory(directory: &Path) -> io::Result<()> {
     let mut builder = DirBuilder::new();
     builder.recursive(true);
@@ -192,10 +192,10 @@ fn private_directory(directory: &Path) -> io::Result<()> {
     {
         use std::os::unix::fs::MetadataExt;
         if metadata.uid() != rustix::process::geteuid().as_raw() {
-            return Err(io::Error::other(format!("{} belongs to somebody else", directory.display())));
+            return Err(io::Error::other(format!("{} belongs to another user", directory.display())));
         }
         if metadata.mode() & 0o077 != 0 {
-            return Err(io::Error::other(format!("{} is open to others: chmod 700 it, or remove it", directory.display())));
+            return Err(io::Error::other(format!("{} is accessible to other users: chmod 700 it, or remove it", directory.display())));
         }
     }
     Ok(())
@@ -212,7 +212,7 @@ fn is_private_file(metadata: &fs::Metadata) -> bool {
     metadata.is_file()
 }
 
-fn read_or_make_key(directory: &Path) -> io::Result<[u8; 32]> {
+fn read_or_create_key(directory: &Path) -> io::Result<[u8; 32]> {
     let path = directory.join("key");
     if let Some(key) = read_key(&path)? {
         return Ok(key);
@@ -222,7 +222,7 @@ fn read_or_make_key(directory: &Path) -> io::Result<[u8; 32]> {
     let mut file = tempfile::NamedTempFile::new_in(directory)?;
     file.write_all(&key)?;
     file.as_file().sync_all()?;
-    // Whoever comes first wins: two processes must agree on the key.
+    // The first process to write a key wins, because all processes must agree on it.
     match file.persist_noclobber(&path) {
         Ok(_) => Ok(key),
         Err(error) if error.error.kind() == io::ErrorKind::AlreadyExists => {
@@ -240,7 +240,7 @@ fn read_key(path: &Path) -> io::Result<Option<[u8; 32]>> {
     };
     let mut key = [0; 32];
     if !is_private_file(&file.metadata()?) || file.read_exact(&mut key).is_err() {
-        return Err(io::Error::other(format!("{} is no key of this user: remove it", path.display())));
+        return Err(io::Error::other(format!("{} is not a valid key that belongs to this user: remove it", path.display())));
     }
     Ok(Some(key))
 }

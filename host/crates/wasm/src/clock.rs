@@ -1,21 +1,21 @@
-//! Recognising a guest that waits for a clock which it was not granted.
+//! Detects a guest that is waiting for a clock that it was not granted.
 //!
-//! Without the grant, the wall clock stands at the start of 1970, and the monotonic clock advances only by the guest's own
-//! sleeps. So sleeping until a monotonic deadline works. Spinning on either clock, or sleeping until the wall clock moves, never ends.
+//! Without the grant, the wall clock is frozen at the start of 1970, and the monotonic clock advances only when the guest sleeps. Sleeping
+//! until a monotonic deadline therefore works. Spinning on either clock, or sleeping until the wall clock moves, never ends.
 
 use std::time::Duration;
 
-/// What is said of a call that reaches a limit of time while it keeps reading the wall clock.
-pub(crate) const HINT: &str = "it keeps reading the clock, which stands still unless it is granted; allow it with $allow: clock: true";
+/// The hint for a call that reaches a time limit while it keeps reading the wall clock.
+pub(crate) const HINT: &str = "it keeps reading the clock, which is frozen unless it is granted; allow it with $allow: clock: true";
 
-/// More readings than timestamps explain.
+/// More readings than timestamps could explain.
 const MAX_READINGS: u64 = 1_000_000;
 
-/// Measuring a time takes two readings; more, with sleeps between them, are a loop.
+/// Measuring a duration takes two readings. More than that, with sleeps in between, suggests a polling loop.
 const HARMLESS_POLLS: u64 = 2;
 
 /// How long such a loop may sleep.
-const PATIENCE: Duration = Duration::from_secs(3);
+const MAX_POLLING_SLEEP: Duration = Duration::from_secs(3);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Clock {
@@ -30,7 +30,7 @@ pub(crate) struct Waiting {
     idle: Idle,
 }
 
-/// Since the last use of a file or the network.
+/// Activity since the guest last used a file or the network.
 #[derive(Default)]
 struct Idle {
     readings: u64,
@@ -50,18 +50,18 @@ impl Waiting {
     }
 
     pub(crate) fn sleep(&mut self, time: Duration) {
-        // Timers take a millisecond at least.
+        // A timer takes at least a millisecond.
         self.idle.slept = self.idle.slept.saturating_add(time.max(Duration::from_millis(1)));
         self.idle.has_just_slept = true;
     }
 
-    /// The guest looked at a file or the network, so it may be waiting for those.
+    /// Notes that the guest has used a file or the network, so that may be what it is waiting for.
     pub(crate) fn note_io(&mut self) {
         self.idle = Idle::default();
     }
 
     pub(crate) fn is_endless(&self) -> bool {
-        self.idle.readings > MAX_READINGS || (self.idle.polls > HARMLESS_POLLS && self.idle.slept >= PATIENCE)
+        self.idle.readings > MAX_READINGS || (self.idle.polls > HARMLESS_POLLS && self.idle.slept >= MAX_POLLING_SLEEP)
     }
 
     pub(crate) fn is_suspected(&self) -> bool {

@@ -1,4 +1,4 @@
-//! Components: checked, compiled or taken from the cache, linked, ready to be instantiated.
+//! Loads components: checks them, compiles them or takes them from the cache, and links them.
 
 use std::collections::{BTreeSet, HashMap};
 use std::fmt;
@@ -22,18 +22,18 @@ use crate::pool::Pool;
 use crate::provider::WasmProvider;
 use crate::schema::SchemaCell;
 
-/// What a host is made with.
+/// The options of a [`WasmHost`].
 #[derive(Clone, Debug)]
 pub struct HostOptions {
-    /// The user's cache directory, [`crate::default_cache_directory`]; without one every component is compiled each time.
+    /// The user's cache directory, usually [`crate::default_cache_directory`]. Without one, components are compiled on every run.
     pub cache_directory: Option<PathBuf>,
-    /// What providers may use up.
+    /// The resource limits of providers.
     pub limits: Limits,
-    /// The root directory of the specification: relative grants and paths start there.
+    /// The root directory of the specification. Relative grants and paths are resolved against it.
     pub root_directory: PathBuf,
 }
 
-/// Runs providers. Cheap to make: the engine and the cache are opened when the first component is loaded.
+/// Runs providers. It is cheap to create, because the engine and the cache are opened only when the first component is loaded.
 pub struct WasmHost {
     options: HostOptions,
     run: Arc<RunContext>,
@@ -63,40 +63,40 @@ impl WasmHost {
         &self.run.network
     }
 
-    /// Keeps the providers that are made from now on from changing these files.
+    /// Prevents providers that are created from now on from changing these files.
     pub fn protect(&self, more: impl IntoIterator<Item = Protected>) {
         self.protected.lock().unwrap_or_else(PoisonError::into_inner).extend(more);
     }
 
-    /// Names the project that the providers work for.
+    /// Sets the project ID that providers can ask for.
     pub fn set_project(&self, id: String) {
         self.run.set_project(id);
     }
 
-    /// Runs the commands that give credentials in this directory, and not in the root. The first one stays.
+    /// Runs credential commands in this directory instead of the root. Only the first call has an effect.
     pub fn set_command_directory(&self, directory: PathBuf) {
         self.network().set_command_directory(directory);
     }
 
-    /// Restricts the run to a checkout: no grant reaches Git's files, and a kubeconfig elsewhere is read only if it is approved. The first
-    /// scope stays.
+    /// Restricts the run to a checkout. No grant gives access to Git's files, and a kubeconfig outside the checkout is read only if it is
+    /// approved. Only the first call has an effect.
     #[doc(hidden)]
     pub fn set_scope(&self, scope: Scope) {
         self.network().set_scope(scope);
     }
 
-    /// Checks a component and makes it ready. Compiles it where the cache does not have it, on all processors: this blocks, up to
-    /// seconds for large ones. A component that is loaded already is shared.
+    /// Checks a component and prepares it to run. If it is not in the cache, it is compiled on all processors, which can block for seconds.
+    /// A component that is already loaded is shared.
     ///
     /// # Errors
-    /// Where its hash is not `sha256` (hexadecimal), or it is no component that this host runs.
+    /// If its hash is not `sha256` (in hexadecimal), or it is not a component that this host can run.
     pub fn load(&self, bytes: &[u8], sha256: &str) -> Result<LoadedComponent, LoadError> {
         let inspection = inspect(bytes, &self.options.limits)?;
         let found = format!("{:x}", Sha256::digest(bytes));
         if found != sha256.to_ascii_lowercase() {
             return Err(LoadError::Tampered { expected: sha256.chars().take(64).collect(), found });
         }
-        // Held while compiling, so that two loads of one component compile it once.
+        // The lock is held during compilation, so that two concurrent loads compile a component only once.
         let mut loaded = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
         let inner = match loaded.get(&found).and_then(Weak::upgrade) {
             Some(inner) => inner,
@@ -139,7 +139,7 @@ impl fmt::Debug for LoadedComponent {
 }
 
 impl LoadedComponent {
-    /// What it says of itself.
+    /// The component's manifest.
     pub fn manifest(&self) -> &Manifest {
         &self.inner.inspection.manifest
     }
@@ -149,12 +149,12 @@ impl LoadedComponent {
         &self.inner.inspection.imports
     }
 
-    /// A new, unconfigured provider with what it may do. `name` stands in messages. Nothing runs until it is called.
+    /// Creates an unconfigured provider with these grants. `name` is used in messages. Nothing runs until the provider is called.
     pub fn provider(&self, name: &str, grants: &Grants) -> Arc<dyn Provider> {
         self.provider_beside(name, grants, [])
     }
 
-    /// As [`Self::provider`]. Its file grants reach neither its own credentials nor those among the grants of `others`.
+    /// Like [`Self::provider`], but the provider's file grants also exclude the credentials of `others`, in addition to its own.
     pub fn provider_beside<'a>(&self, name: &str, grants: &'a Grants, others: impl IntoIterator<Item = &'a Grants>) -> Arc<dyn Provider> {
         let mut protected = self.protected.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let root = &self.options.root_directory;

@@ -1,7 +1,6 @@
-//! Values, paths and diagnostics on their way across the border.
+//! Converts values, paths and diagnostics between the host and a guest.
 //!
-//! Kept true here: what comes from a guest is decoded against the type that the schema gives it, within bounds, and texts for
-//! people are made printable.
+//! Everything that comes from a guest is decoded against its type in the schema, within limits. Messages are made safe to print.
 
 use pravo_model::provider::{ProviderDiagnostic, Reply};
 use pravo_model::{Path, PathStep, Type, Value};
@@ -10,7 +9,7 @@ use pravo_model::{codec, msgpack};
 use crate::bindings::types;
 use crate::text::{one_line, printable};
 
-/// The most diagnostics of one answer that are passed on.
+/// The maximum number of diagnostics that are kept from one response.
 const MAX_DIAGNOSTICS: usize = 1_000;
 
 /// The longest summary and detail, in bytes.
@@ -23,7 +22,7 @@ const MAX_STEPS: usize = 200;
 /// Encodes a value for a guest.
 ///
 /// # Errors
-/// Where it is not of the type.
+/// If the value does not have this type.
 pub(crate) fn encode(value: &Value, kind: &Type) -> Result<Vec<u8>, String> {
     msgpack::encode(value, kind).map_err(|error| error.to_string())
 }
@@ -31,9 +30,9 @@ pub(crate) fn encode(value: &Value, kind: &Type) -> Result<Vec<u8>, String> {
 /// Decodes a value from a guest.
 ///
 /// # Errors
-/// Where the bytes are not one value of the type.
+/// If the bytes are not exactly one value of this type.
 pub(crate) fn decode(bytes: &[u8], kind: &Type) -> Result<Value, String> {
-    // How many bytes there may be was checked when they crossed the border.
+    // The size was already checked when the bytes were copied out of the guest.
     msgpack::decode(bytes, kind, codec::Limits { bytes: bytes.len(), ..codec::Limits::default() }).map_err(|error| error.to_string())
 }
 
@@ -43,9 +42,9 @@ pub(crate) fn outcome(outcome: types::Outcome, kind: &Type) -> Result<Reply<Valu
     Ok(Reply { value, diagnostics: diagnostics(outcome.diagnostics) })
 }
 
-/// Diagnostics for people.
+/// Converts diagnostics for display.
 pub(crate) fn diagnostics(diagnostics: Vec<types::Diagnostic>) -> Vec<ProviderDiagnostic> {
-    // Errors are never among what is left out.
+    // If there are too many, warnings are dropped before errors.
     let (errors, warnings): (Vec<_>, Vec<_>) = if diagnostics.len() > MAX_DIAGNOSTICS {
         diagnostics.into_iter().partition(|diagnostic| diagnostic.severity == types::Severity::Error)
     } else {
@@ -63,7 +62,7 @@ fn diagnostic(diagnostic: types::Diagnostic) -> ProviderDiagnostic {
     }
 }
 
-/// A path.
+/// Converts an attribute path.
 pub(crate) fn path(steps: Vec<types::PathStep>) -> Path {
     let step = |step| match step {
         types::PathStep::Attribute(name) => PathStep::Attribute(name.into()),

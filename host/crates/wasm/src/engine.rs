@@ -1,7 +1,7 @@
 //! wasmtime's settings.
 //!
-//! Kept true here: what providers do not need is off (memory64, multiple memories, relaxed instructions), floats are the same
-//! everywhere, and every loop of a guest meets an epoch.
+//! Features that providers do not need are off: memory64, multiple memories and relaxed SIMD. Floating-point results are the same on every
+//! machine, and every loop in a guest checks the epoch.
 
 use std::num::NonZeroUsize;
 
@@ -9,16 +9,16 @@ use wasmtime::{Config, Engine};
 
 use crate::limits::{Limit, Limits};
 
-/// Stack that host functions have beneath a guest whose own stack is used up.
+/// The stack space that remains for host functions after a guest has used up its own.
 const HOST_STACK: usize = 2 << 20;
 
-/// Address space reserved for a linear memory; a larger one moves when it grows.
+/// The address space reserved for a linear memory. A memory that outgrows it is moved.
 const MEMORY_RESERVATION: u64 = 256 << 20;
 
-/// Frames shown of a trap's backtrace.
+/// How many frames of a trap's backtrace are shown.
 const BACKTRACE_FRAMES: usize = 20;
 
-/// Makes the engine; no code is compiled or loaded by this.
+/// Creates the engine. This does not compile or load any code.
 pub(crate) fn new(limits: &Limits) -> wasmtime::Result<Engine> {
     let stack = limits.size(Limit::Stack);
     let mut config = Config::new();

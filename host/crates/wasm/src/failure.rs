@@ -1,7 +1,7 @@
-//! How a call failed, in words for people.
+//! Error messages for failed calls.
 //!
-//! Every message names the provider and what it was doing; a limit comes with its value and how to raise it, a refusal with the
-//! grant that would allow it, a crash with the end of what the guest printed.
+//! Every message names the provider and what it was doing. An exceeded limit is reported with its value and how to raise it, a denial with
+//! the grant that would allow it, and a crash with the guest's last output.
 
 use pravo_model::provider::{FailureKind, ProviderFailure};
 use wasmtime::Trap;
@@ -15,35 +15,35 @@ use crate::text::{one_line, printable, printable_end};
 /// The longest detail, in bytes.
 const MAX_DETAIL: usize = 32 << 10;
 
-/// A provider that does not take its configuration, or never got one.
+/// A provider has rejected its configuration, or was never configured.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub(crate) struct Refused(pub(crate) String);
 
-/// Makes the failure of a call out of what ended it.
+/// Converts the error that ended a call into a failure.
 pub(crate) fn failure(operation: &str, error: &wasmtime::Error, guest: &Guest) -> ProviderFailure {
     let shared = &guest.shared;
     let (kind, what) = classify(error, guest);
     let printed = printable_end(guest.output.take().trim_end(), MAX_DETAIL);
-    // The causes, with the guest's backtrace among them, and without the host's.
+    // The causes include the guest's backtrace, but not the host's.
     let causes: Vec<_> = error.chain().map(|cause| cause.to_string()).collect();
     let trace = printable(causes.join("\n").trim_end(), MAX_DETAIL);
-    let detail = if printed.is_empty() { trace } else { format!("it printed at last:\n{printed}\n\n{trace}") };
+    let detail = if printed.is_empty() { trace } else { format!("its last output was:\n{printed}\n\n{trace}") };
     ProviderFailure { kind, message: message(shared, operation, &what), detail }
 }
 
-/// A failure that is not of the guest's making, or without a guest.
+/// A failure that the guest did not cause, or that happened without a guest.
 pub(crate) fn plain(shared: &Shared, operation: &str, kind: FailureKind, what: &str) -> ProviderFailure {
     ProviderFailure { kind, message: message(shared, operation, what), detail: String::new() }
 }
 
-/// An answer that makes no sense.
+/// A failure for an invalid response.
 pub(crate) fn invalid(shared: &Shared, operation: &str, what: &str) -> ProviderFailure {
-    let what = format!("it gave an invalid answer: {}; this is a bug of the provider", one_line(what, 2_000));
+    let what = format!("it returned an invalid response: {}; this is a bug in the provider", one_line(what, 2_000));
     plain(shared, operation, FailureKind::Invalid, &what)
 }
 
-/// A call that took longer than it may.
+/// A failure for a call that exceeded its time limit.
 pub(crate) fn timed_out(guest: &Guest, operation: &str, exceeded: Exceeded) -> ProviderFailure {
     plain(&guest.shared, operation, FailureKind::TimedOut, &explain(exceeded, guest))
 }
@@ -74,7 +74,7 @@ fn classify(error: &wasmtime::Error, guest: &Guest) -> (FailureKind, String) {
     if matches!(error.downcast_ref::<ResourceTableError>(), Some(ResourceTableError::Full)) {
         return limited(Limit::Handles);
     }
-    // wasmtime gives these two no type of their own; the tests trip both, so that another wording is noticed.
+    // wasmtime has no error types for these two. Tests trigger both, so a change in wording will be noticed.
     let root = error.root_cause().to_string();
     if root.contains("fuel allocated for hostcalls") {
         return limited(Limit::Transfer);
@@ -86,7 +86,7 @@ fn classify(error: &wasmtime::Error, guest: &Guest) -> (FailureKind, String) {
         return limited(Limit::Memory);
     }
     if let Some(I32Exit(status)) = error.downcast_ref::<I32Exit>() {
-        return (FailureKind::Crashed, format!("it ended itself with status {status}; this is a bug of the provider"));
+        return (FailureKind::Crashed, format!("it exited with status {status}; this is a bug in the provider"));
     }
-    (FailureKind::Crashed, format!("it crashed ({}); this is a bug of the provider", one_line(&root, 500)))
+    (FailureKind::Crashed, format!("it crashed ({}); this is a bug in the provider", one_line(&root, 500)))
 }

@@ -1,8 +1,8 @@
-//! What a guest sees of the world: the data of a store.
+//! The data of a wasmtime store, which determines what a guest can see.
 //!
-//! Kept true here: WASI is linked because every language's standard library imports it, and gives nothing: no arguments, no
-//! directories, no sockets, no names, no input; of the environment only granted variables; a clock that stands still and
-//! randomness that refuses, unless they are granted. What is printed goes into a bounded tail that is shown when the guest crashes.
+//! WASI is linked because every language's standard library imports it, but it provides almost nothing: no arguments, directories, sockets,
+//! name resolution or input, and only the granted environment variables. The clock is frozen and randomness is denied unless they are
+//! granted. Output goes into a bounded buffer, which is shown if the guest crashes.
 
 use std::fmt;
 use std::path::Path;
@@ -25,13 +25,13 @@ use crate::log_rate::LogRate;
 use crate::meter::Meter;
 use crate::tail::Tail;
 
-/// Bytes of randomness that a guest gets in one call.
+/// The most random bytes that a guest can request at once.
 const MAX_RANDOM: u64 = 1 << 20;
 
-/// Bytes that an element of a table takes.
+/// The size of a table element, in bytes.
 const TABLE_ELEMENT: usize = 16;
 
-/// Core instances, tables and memories of one component: languages need a handful.
+/// The limit on each of a component's core instances, tables and memories. Languages need only a handful.
 const MAX_CORE_INSTANCES: usize = 200;
 
 /// What all providers of a host share.
@@ -98,7 +98,7 @@ impl Shared {
     }
 }
 
-/// What belongs to one call.
+/// The state of one call.
 #[derive(Default)]
 pub(crate) struct Call {
     pub(crate) phase: Phase,
@@ -106,23 +106,23 @@ pub(crate) struct Call {
     pub(crate) progress: Option<Progress>,
     /// Bytes of log and progress text.
     pub(crate) logged: u64,
-    /// Lines that came too fast.
+    /// Log lines that were dropped because they came too fast.
     pub(crate) left_out: u64,
     /// Bytes written to files.
     pub(crate) written: u64,
-    /// Files and directories made.
+    /// Files and directories created.
     pub(crate) created: u64,
     pub(crate) effect: Effect,
     pub(crate) waiting: Waiting,
 }
 
-/// Something that the guest was not granted and cannot go on without.
+/// The guest needs a capability that it was not granted.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("it {what}, which it was not granted; allow it with {}", capability.allow_text())]
 pub(crate) struct Denied {
-    /// What it did.
+    /// What the guest did.
     pub(crate) what: &'static str,
-    /// What would allow it.
+    /// The capability that would allow it.
     pub(crate) capability: Capability,
 }
 
@@ -132,7 +132,7 @@ pub(crate) struct Guest {
     pub(crate) call: Call,
     pub(crate) memory: Memory,
     pub(crate) output: Tail,
-    /// Nanoseconds that it has slept: its monotonic clock, unless the real one is granted.
+    /// How long the guest has slept, in nanoseconds. This is its monotonic clock unless the real one is granted.
     pub(crate) slept: u64,
     wasi: WasiCtx,
     table: ResourceTable,
@@ -188,7 +188,7 @@ pub(crate) struct Memory {
     limit: usize,
     used: usize,
     last: usize,
-    /// Whether more was asked for than there is: most guests then abort.
+    /// Whether the guest has asked for more than the limit. Most guests abort after that.
     pub(crate) refused: bool,
 }
 
@@ -204,7 +204,7 @@ impl Memory {
         true
     }
 
-    /// Whether so much is taken that the next call may not have enough; a linear memory never shrinks.
+    /// Whether so much memory is in use that the next call might run out. A linear memory never shrinks.
     pub(crate) fn is_crowded(&self) -> bool {
         self.refused || self.used > self.limit / 2
     }

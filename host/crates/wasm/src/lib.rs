@@ -1,11 +1,26 @@
-//! The WebAssembly provider host on wasmtime: runs providers that are not trusted.
+//! Runs untrusted providers as WebAssembly components in wasmtime.
 //!
-//! Kept true here: a component can compute, and do nothing else unless it was granted; whatever it uses up is limited, and a
-//! limit that is exceeded fails one call of one provider; compiled code comes from this machine's own compiler only. wasmtime
-//! appears in no other crate. Deliberately absent: where components come from and who approved what (the registry), and whether a
-//! provider's answers are consistent (the engine).
+//! A [`WasmHost`] loads components. A [`LoadedComponent`] creates providers, each with its own grants, configuration and pool of
+//! instances.
 //!
-//! A [`WasmHost`] loads components; a [`LoadedComponent`] gives providers, each with its own grants, pool of instances and configuration.
+//! A component can compute, and can do nothing else without a grant. Every resource that it uses is limited, and exceeding a limit
+//! fails only one call of one provider. Compiled code comes only from this machine's own compiler. No other crate uses wasmtime.
+//!
+//! Where components come from and what was approved is the job of `pravo-registry`. `pravo-net` checks and sends their HTTP requests,
+//! and `pravo-engine` checks that their answers are consistent.
+//!
+//! | Question | Module |
+//! |---|---|
+//! | Is this file a provider, and what does it need? | `manifest` |
+//! | When is compiled code reused? | `cache` |
+//! | Which interfaces can a component import? | `bindings`, `linker`, and the worlds in `wit/provider` |
+//! | How are values passed to and from a component? | `provider`, `convert`, `schema` |
+//! | When is an instance reused or discarded? | `pool` |
+//! | How are memory and processor time limited? | `guest`, `meter`, `ticker`, with the values in `pravo_model::limits` |
+//! | What time does a component see without the clock grant? | `clock`, `linker` |
+//! | Which files can a component use? | `files`; `files/guard.rs` protects pravo's own |
+//! | How does a component's request get to `pravo-net`? | `net` |
+//! | How is a crash or an exceeded limit reported? | `failure` |
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
 

@@ -1,4 +1,4 @@
-//! The imports of a provider, with WASI's randomness and clocks replaced by ones that ask for their grants.
+//! Links a provider's imports. WASI's randomness and clocks are replaced with versions that check the grants.
 
 use pravo_model::capability::Capability;
 use wasmtime::Engine;
@@ -27,7 +27,7 @@ pub(crate) fn linker(engine: &Engine) -> wasmtime::Result<Linker<Guest>> {
     Ok(linker)
 }
 
-/// Real randomness, or a refusal: bytes that are not random would be worse than none.
+/// Returns real randomness or fails, because bytes that only look random would be worse than none.
 impl random::Host for Guest {
     fn get_random_bytes(&mut self, length: u64) -> wasmtime::Result<Vec<u8>> {
         self.check_random()?;

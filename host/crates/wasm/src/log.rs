@@ -1,7 +1,7 @@
 //! The host interface: log lines, progress, and whether to stop.
 //!
-//! Kept true here: what is passed on is one line of bounded length without control characters; a call that writes more than the
-//! log limit fails, and lines that come faster than the rate are counted and left out.
+//! Each message is passed on as one line of limited length without control characters. A call that exceeds the log limit fails. Lines that
+//! exceed the rate limit are counted and dropped.
 
 use std::time::Instant;
 
@@ -15,7 +15,7 @@ use crate::text::one_line;
 const MAX_LINE: usize = 8 << 10;
 
 impl Guest {
-    /// Counts a line; `None` where it is left out.
+    /// Counts a line. Returns `None` if it is dropped.
     fn line(&mut self, message: &str) -> wasmtime::Result<Option<String>> {
         let bytes = u64::try_from(message.len()).unwrap_or(u64::MAX);
         self.call.logged = self.call.logged.saturating_add(bytes).saturating_add(1);
@@ -29,12 +29,12 @@ impl Guest {
         Ok(Some(one_line(message, MAX_LINE)))
     }
 
-    /// Says how many lines of the call were left out.
+    /// Logs how many lines of the call were dropped.
     pub(crate) fn report_left_out(&mut self) {
         let left_out = std::mem::take(&mut self.call.left_out);
         if left_out > 0 {
             let (provider, variable) = (&self.shared.name, Limit::LogRate.variable());
-            tracing::warn!(target: "provider", %provider, left_out, "log lines came too fast and were left out; raise the rate with {variable}");
+            tracing::warn!(target: "provider", %provider, left_out, "log lines came too fast and were dropped; raise the rate with {variable}");
         }
     }
 }

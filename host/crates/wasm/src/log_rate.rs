@@ -1,9 +1,9 @@
-//! The rate of a provider's log lines.
+//! Limits the rate of a provider's log lines.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-/// Counts lines in windows of a second.
+/// Counts lines in one-second windows.
 #[derive(Debug)]
 pub(crate) struct LogRate {
     limit: u64,

@@ -1,4 +1,4 @@
-//! The engine with its cache, and the components that it has compiled.
+//! The engine, its cache, and the components that it has compiled.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -25,7 +25,7 @@ pub(crate) struct Machine {
 impl Machine {
     pub(crate) fn new(limits: &Limits, cache_directory: Option<&Path>) -> Result<Arc<Self>, String> {
         let engine = engine::new(limits).map_err(|error| format!("{error:#}"))?;
-        let ticker = Ticker::new(engine.clone()).map_err(|error| format!("no thread can be started: {error}"))?;
+        let ticker = Ticker::new(engine.clone()).map_err(|error| format!("cannot start a thread: {error}"))?;
         let cache = cache_directory.and_then(|directory| {
             Cache::open(directory).inspect_err(|error| tracing::warn!(target: "pravo::wasm", %error, "compiled components are not cached")).ok()
         });

@@ -1,7 +1,7 @@
-//! What a component says of itself, and what it imports: read from the bytes, before anything is compiled.
+//! Reads a component's manifest and imports from its bytes, before anything is compiled.
 //!
-//! Kept true here: only sizes that were checked are believed, and a component whose statements do not agree with its imports
-//! is refused. Deliberately absent: validation of the code itself, which is done when it is compiled.
+//! Sizes are checked before they are used, and a component whose manifest does not match its imports is rejected. The code itself is
+//! validated later, when it is compiled.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +14,7 @@ use crate::limits::{Exceeded, Limit, Limits};
 /// The newest world version that this host runs.
 pub const WORLD: &str = "0.2";
 
-/// The oldest one.
+/// The oldest world version that this host runs.
 pub(crate) const FIRST_WORLD: &str = "0.1";
 
 /// The custom section that holds the manifest.
@@ -26,16 +26,16 @@ const MAX_MANIFEST: usize = 64 << 10;
 /// The largest number of imports of a component.
 const MAX_IMPORTS: usize = 1_000;
 
-/// What a component says of itself.
+/// A component's description of itself.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Manifest {
-    /// World version that it was built for.
+    /// The world version that the component was built for.
     pub world: String,
     /// `namespace/name` of the provider.
     pub name: String,
-    /// Version of the provider, semver.
+    /// The provider's semantic version.
     pub version: String,
-    /// What it needs to be granted.
+    /// The capabilities that the provider needs.
     #[serde(default)]
     pub needs: Needs,
 }
@@ -43,7 +43,7 @@ pub struct Manifest {
 /// What was found in a component's bytes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Inspection {
-    /// What it says of itself.
+    /// The component's manifest.
     pub manifest: Manifest,
     /// The interfaces that it imports, with versions.
     pub imports: BTreeSet<String>,
@@ -55,58 +55,58 @@ pub enum LoadError {
     /// The file cannot be read.
     #[error("cannot read the component {path}: {reason}")]
     Read {
-        /// Which file.
+        /// The path of the file.
         path: String,
-        /// Why.
+        /// The reason.
         reason: String,
     },
-    /// It is too large.
+    /// The component is too large.
     #[error("the component is too large: {0}")]
     TooLarge(Exceeded),
-    /// Its bytes are others than those that were locked.
+    /// The component differs from the one in the lock file.
     #[error("the component's content has the hash sha256:{found}, but sha256:{expected} was expected: it was changed since it was locked")]
     Tampered {
-        /// What was expected, hexadecimal.
+        /// The expected hash, in hexadecimal.
         expected: String,
-        /// What was found, hexadecimal.
+        /// The actual hash, in hexadecimal.
         found: String,
     },
-    /// It is something else.
+    /// The file is not a component.
     #[error("this is not a WebAssembly component: {0}")]
     NotComponent(String),
-    /// It has no manifest, or one that cannot be read.
+    /// The manifest is missing or cannot be read.
     #[error("the component's manifest (custom section \"pravo:manifest\") {0}")]
     Manifest(String),
-    /// It was built for another world.
+    /// The component was built for an unsupported version of the world.
     #[error(
-        "the component was built for version {found} of the provider world, this pravo runs versions {FIRST_WORLD} and {WORLD}: use a version of the provider that was built for it, or another pravo"
+        "the component was built for version {found} of the provider world, this pravo runs versions {FIRST_WORLD} and {WORLD}: use a version of the provider that was built for one of them, or another version of pravo"
     )]
     World {
-        /// What it was built for.
+        /// The version that it was built for.
         found: String,
     },
-    /// It imports what no provider may import.
+    /// The component imports an interface that providers cannot use.
     #[error(
-        "the component imports {0}, which pravo does not offer: a provider may import the interfaces pravo:provider/{{types,host,files}}@0.1, in world 0.2 also pravo:provider/{{http,project,transport,wait}}@0.2, and what a language's standard library brings (wasi: cli, io, clocks, random, filesystem and sockets, version 0.2)"
+        "the component imports {0}, which pravo does not offer: a provider may import the interfaces pravo:provider/{{types,host,files}}@0.1, in world 0.2 also pravo:provider/{{http,project,transport,wait}}@0.2, and what a language's standard library needs (wasi: cli, io, clocks, random, filesystem and sockets, version 0.2)"
     )]
     Import(String),
-    /// Its manifest does not say what its imports say.
-    #[error("the component imports {import}, but its manifest does not state the need: {need}")]
+    /// The component imports an interface that requires a need which its manifest does not declare.
+    #[error("the component imports {import}, but its manifest does not declare the need: {need}")]
     Undeclared {
         /// The interface.
         import: String,
-        /// What the manifest would have to state.
+        /// What the manifest would have to declare.
         need: &'static str,
     },
-    /// It cannot be compiled or linked.
+    /// The component cannot be compiled or linked.
     #[error("the component cannot be compiled: {0}")]
     Compile(String),
 }
 
-/// Reads what a component says of itself and what it imports, and checks both. Nothing is compiled or run.
+/// Reads and checks a component's manifest and imports. Nothing is compiled or run.
 ///
 /// # Errors
-/// Where the bytes are no component that this host runs.
+/// If the bytes are not a component that this host can run.
 pub fn inspect(bytes: &[u8], limits: &Limits) -> Result<Inspection, LoadError> {
     if bytes.len() > limits.size(Limit::Component) {
         return Err(LoadError::TooLarge(limits.exceeded(Limit::Component)));
@@ -116,7 +116,7 @@ pub fn inspect(bytes: &[u8], limits: &Limits) -> Result<Inspection, LoadError> {
     let manifest = match sections.as_slice() {
         [section] => decode(section)?,
         [] => return Err(LoadError::Manifest("is missing: it was not built with the provider SDK".to_owned())),
-        _ => return Err(LoadError::Manifest("is there more than once".to_owned())),
+        _ => return Err(LoadError::Manifest("appears more than once".to_owned())),
     };
     for import in &imports {
         check_import(import, &manifest)?;
@@ -124,14 +124,14 @@ pub fn inspect(bytes: &[u8], limits: &Limits) -> Result<Inspection, LoadError> {
     Ok(Inspection { manifest, imports })
 }
 
-/// Tells what the bytes are, where they are no component.
+/// Fails with a description of the bytes if they are not a component.
 fn recognise(bytes: &[u8]) -> Result<(), LoadError> {
     let what = if bytes.starts_with(b"\x7fELF") {
         "it is native code (ELF), which is never accepted"
     } else if !bytes.starts_with(b"\0asm") {
         "it does not begin with the WebAssembly magic number"
     } else if Parser::is_core_wasm(bytes) {
-        "it is a core module; wrap it into a component (a build for the target wasm32-wasip2 is one)"
+        "it is a core module; build it for the target wasm32-wasip2 to get a component"
     } else if !Parser::is_component(bytes) {
         "it has an unknown version of the binary format"
     } else {
@@ -140,7 +140,7 @@ fn recognise(bytes: &[u8]) -> Result<(), LoadError> {
     Err(LoadError::NotComponent(what.to_owned()))
 }
 
-/// The manifest sections, wherever they are nested, and the names of the outermost component's imports.
+/// Returns the manifest sections at any depth, and the names of the outermost component's imports.
 fn walk(bytes: &[u8]) -> Result<(Vec<&[u8]>, BTreeSet<String>), LoadError> {
     let broken = |error: wasmparser::BinaryReaderError| LoadError::NotComponent(format!("it is damaged or cut off: {error}"));
     let mut sections = Vec::new();
@@ -169,7 +169,7 @@ fn decode(section: &[u8]) -> Result<Manifest, LoadError> {
     if section.len() > MAX_MANIFEST {
         return Err(LoadError::Manifest(format!("is larger than {MAX_MANIFEST} bytes")));
     }
-    // The world first: another world's manifest may have another form.
+    // The world is read first, because the manifest of another world may have a different format.
     #[derive(Deserialize)]
     struct World {
         world: String,
@@ -186,25 +186,25 @@ fn decode(section: &[u8]) -> Result<Manifest, LoadError> {
         Some((namespace, name)) if is_name(namespace) && is_name(name) && manifest.name.len() <= 200 => {}
         _ => {
             return Err(LoadError::Manifest(format!(
-                "has the name {:?}; expected \"namespace/name\" in small letters, digits, \"-\" and \"_\"",
+                "has the name {:?}; expected \"namespace/name\" in lowercase letters, digits, \"-\" and \"_\"",
                 cut(&manifest.name)
             )));
         }
     }
     if semver::Version::parse(&manifest.version).is_err() {
-        return Err(LoadError::Manifest(format!("has the version {:?}, which is no semantic version", cut(&manifest.version))));
+        return Err(LoadError::Manifest(format!("has the version {:?}, which is not a semantic version", cut(&manifest.version))));
     }
     check_needs(&manifest.needs)?;
     Ok(manifest)
 }
 
-/// A component may suggest the variable that holds a token. Files, commands, proxies and clusters are for the operator to name.
+/// A component may suggest the variable that holds a token. Only the operator can name files, commands, proxies and clusters.
 fn check_needs(needs: &Needs) -> Result<(), LoadError> {
     let mut sources = needs.net.iter().flat_map(|host| host.terms().sources());
     if needs.proxies.is_empty() && needs.clusters.is_empty() && sources.all(|source| matches!(source, SecretSource::Env(_))) {
         return Ok(());
     }
-    Err(LoadError::Manifest("names a proxy, a cluster, or a file or command for a credential; only the operator can".to_owned()))
+    Err(LoadError::Manifest("names a proxy, a cluster, or a file or command for a credential; only the operator can set those".to_owned()))
 }
 
 fn cut(text: &str) -> String {

@@ -1,7 +1,7 @@
-//! How much processor time a call really used.
+//! Measures the processor time that a call has used.
 //!
-//! Epochs tick in wall time: on a busy machine ten calls on two cores would all seem to take five times as long as they do.
-//! So the processor time of the thread is read whenever a call's future is polled; what other tasks use in between does not count.
+//! Epochs measure wall-clock time, so ten calls on two cores would each seem to take five times as long as they do. Instead, the thread's
+//! processor time is read whenever a call's future is polled. Time that other tasks use in between does not count.
 
 use std::any::Any;
 use std::future::Future;
@@ -12,7 +12,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-/// The processor time of one call. Shared between the poller and the callback that is run on the same thread within a poll.
+/// The processor time of one call. It is shared between the poller and the epoch callback, which runs on the same thread during a poll.
 #[derive(Debug, Default)]
 pub(crate) struct Meter {
     /// Nanoseconds of finished polls.
@@ -22,7 +22,7 @@ pub(crate) struct Meter {
 }
 
 impl Meter {
-    /// What was used until now; to be asked from within the call.
+    /// The time used so far. This must be called from within the call.
     pub(crate) fn used(&self) -> Duration {
         let current = thread_time().saturating_sub(self.began.load(Ordering::Relaxed));
         Duration::from_nanos(self.finished.load(Ordering::Relaxed).saturating_add(current))
@@ -37,14 +37,14 @@ fn thread_time() -> u64 {
     seconds.saturating_mul(1_000_000_000).saturating_add(u64::try_from(time.tv_nsec).unwrap_or_default())
 }
 
-/// Where threads do not tell their processor time, wall time stands in for it.
+/// On systems without per-thread processor time, wall-clock time is used instead.
 #[cfg(not(unix))]
 fn thread_time() -> u64 {
     static START: std::sync::LazyLock<std::time::Instant> = std::sync::LazyLock::new(std::time::Instant::now);
     u64::try_from(START.elapsed().as_nanos()).unwrap_or(u64::MAX)
 }
 
-/// A future whose processor time is measured, and whose panics end it and nothing else.
+/// A future whose processor time is measured, and whose panics are caught.
 pub(crate) struct Metered<F> {
     future: Pin<Box<F>>,
     meter: Arc<Meter>,
@@ -58,7 +58,7 @@ impl<F: Future> Metered<F> {
 }
 
 impl<F: Future> Future for Metered<F> {
-    /// The error is the text of a panic.
+    /// The error is the message of a panic.
     type Output = Result<F::Output, String>;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {

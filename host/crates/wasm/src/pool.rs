@@ -1,8 +1,8 @@
-//! Instances of one provider: a component is single-threaded, so that calls at the same time need several.
+//! The pool of a provider's instances. A component is single-threaded, so concurrent calls need several.
 //!
-//! Kept true here: an instance serves one call at a time; each is configured once, all with the same configuration; an instance
-//! is kept only after a call that ended as it should. A trap, an exceeded limit, a cancelled call or a new configuration retires it:
-//! its store, with all that the guest held, is dropped. (So a guest's destructors do not run: they could only keep the host waiting.)
+//! An instance serves one call at a time. Each is configured once, and all have the same configuration. An instance is reused only after a
+//! call that ended normally. After a trap, an exceeded limit, a cancelled call or a new configuration, its store is dropped with everything
+//! that the guest held. The guest's destructors do not run, because all they could do is keep the host waiting.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -21,18 +21,18 @@ use crate::limits::{Limit, Limits};
 use crate::machine::Loaded;
 use crate::meter::{Meter, Metered};
 
-/// One instance, perhaps not yet instantiated.
+/// One instance, which may not have been instantiated yet.
 pub(crate) struct Instance {
     pub(crate) store: Store<Guest>,
     world: Option<ProviderWorld>,
     configured: Option<(u64, ResourceAny)>,
 }
 
-/// What a call needs of its instance.
+/// What a call needs from its instance.
 pub(crate) struct Ready<'a> {
     pub(crate) store: &'a mut Store<Guest>,
     pub(crate) world: &'a ProviderWorld,
-    /// The configured provider, where the call asked for it.
+    /// The configured provider, if the call asked for it.
     pub(crate) configured: Option<ResourceAny>,
 }
 
@@ -46,10 +46,10 @@ impl Ready<'_> {
 /// What a call does with an instance.
 pub(crate) type Run<T> = Box<dyn for<'a> FnOnce(Ready<'a>) -> BoxFuture<'a, wasmtime::Result<T>> + Send>;
 
-/// What only a call of `apply` has.
+/// The additional parameters of an `apply` call.
 pub(crate) struct Applying {
     pub(crate) progress: Progress,
-    /// The time that the resource type asks for.
+    /// The time limit that the resource type asks for.
     pub(crate) seconds: Option<u64>,
 }
 
@@ -88,7 +88,7 @@ impl Pool {
         self.run(operation, applying, Some(configuration), run).await
     }
 
-    /// Configures the provider: this instance now, the others when they are needed.
+    /// Configures one instance now. The others are configured when they are needed.
     pub(crate) async fn configure(&self, config: Vec<u8>) -> Result<ConfigureOutcome, ProviderFailure> {
         let operation = "configure itself";
         let _permit = self.permit(operation).await?;
@@ -145,12 +145,12 @@ impl Pool {
         let limits = self.shared.limits.clone().for_apply(seconds);
         instance.limit_call(&limits);
         instance.store.data_mut().call = Call { meter: meter.clone(), progress, ..Call::default() };
-        // Due at the next tick: the callback decides whether it is time.
+        // The deadline is the next tick. The callback then decides whether the time is up.
         instance.store.set_epoch_deadline(1);
         let ticking = self.loaded.machine.ticker.run();
         let call = Metered::new(meter, async {
             let ready = instance.ready(&self.loaded, configuration.as_ref()).await?;
-            // Only now: configuring a further instance is no part of the apply.
+            // The phase is set only now, because configuring another instance is not part of the apply.
             ready.store.data_mut().call.phase = phase;
             run(ready).await
         });
@@ -173,7 +173,7 @@ impl Pool {
         }
     }
 
-    /// A store with the limits of an instance. Nothing of the guest runs yet.
+    /// Creates a store with the limits of an instance. No guest code runs yet.
     fn fresh(&self) -> Instance {
         let limits = &self.shared.limits;
         let mut store = Store::new(&self.loaded.machine.engine, Guest::new(self.shared.clone()));
@@ -183,11 +183,11 @@ impl Pool {
     }
 
     async fn permit(&self, operation: &str) -> Result<tokio::sync::SemaphorePermit<'_>, ProviderFailure> {
-        // The semaphore is never closed; if it were, no instance could be had.
+        // The semaphore is never closed, so this error should not occur.
         self.permits.acquire().await.map_err(|_| failure::plain(&self.shared, operation, FailureKind::Unavailable, "it was stopped"))
     }
 
-    /// Keeps an instance for the next call, unless it is used up or of an older configuration.
+    /// Keeps an instance for the next call, unless it is low on memory or has an outdated configuration.
     fn keep(&self, mut instance: Instance) {
         let generation = self.configuration().as_ref().map(|configuration| configuration.generation);
         let current = instance.configured.is_none_or(|(own, _)| Some(own) == generation);
@@ -198,7 +198,7 @@ impl Pool {
     }
 
     fn idle(&self) -> MutexGuard<'_, Vec<Instance>> {
-        // Whole instances are moved in and out: a panic leaves nothing half done.
+        // Instances are only moved in and out, so a panic cannot leave the list inconsistent.
         self.idle.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -217,7 +217,7 @@ impl Instance {
         });
     }
 
-    /// Instantiates and configures it, as far as that is still to be done.
+    /// Instantiates and configures the instance, unless that has already been done.
     async fn ready(&mut self, loaded: &Loaded, configuration: Option<&Configuration>) -> wasmtime::Result<Ready<'_>> {
         let world = match self.world.take() {
             Some(world) => world,
@@ -233,8 +233,8 @@ impl Instance {
                 let outcome = world.pravo_provider0_1_0_provider().call_configure(&mut self.store, &configuration.config).await?;
                 let error = outcome.diagnostics.iter().find(|diagnostic| is_error(diagnostic)).map(|error| error.summary.clone());
                 let refused = || {
-                    let reason = error.clone().unwrap_or_else(|| "it gave no configured provider".to_owned());
-                    wasmtime::Error::new(Refused(format!("it took its configuration once, but not for a further instance: {reason}")))
+                    let reason = error.clone().unwrap_or_else(|| "it returned no configured provider".to_owned());
+                    wasmtime::Error::new(Refused(format!("it accepted its configuration once, but rejected it for another instance: {reason}")))
                 };
                 let configured = outcome.configured.filter(|_| error.is_none()).ok_or_else(refused)?;
                 self.configured = Some((configuration.generation, configured));

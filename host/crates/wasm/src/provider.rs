@@ -1,8 +1,8 @@
-//! A component as a provider.
+//! Implements the `Provider` trait for a component.
 //!
-//! Each method encodes its request, makes one call, and checks the answer: as many results as asked for, every value of the type
-//! that the schema gives it. Deliberately absent: whether a plan agrees with its configuration, or a result with its plan; that is the
-//! same for every kind of provider and stands in the engine.
+//! Each method encodes its request, makes one call, and checks that the response has the right number of results and that every value has
+//! its type from the schema. Whether a plan matches its configuration, or a result its plan, is checked by the engine for all kinds of
+//! provider.
 
 use std::sync::Arc;
 
@@ -36,7 +36,7 @@ impl WasmProvider {
     }
 
     async fn typed(&self) -> Result<Arc<TypedSchema>, ProviderFailure> {
-        let operation = "tell its schema";
+        let operation = "return its schema";
         let ask = async {
             let run: Run<Vec<u8>> =
                 Box::new(|ready| Box::pin(async move { ready.world.pravo_provider0_1_0_provider().call_schema(ready.store).await }));
@@ -50,20 +50,21 @@ impl WasmProvider {
         failure::invalid(&self.pool.shared, operation, what)
     }
 
-    /// A request that does not fit the schema: not the provider's mistake.
-    fn unfit(&self, operation: &str, what: &str) -> ProviderFailure {
+    /// A failure for a request that does not match the schema. This is not the provider's fault.
+    fn bad_request(&self, operation: &str, what: &str) -> ProviderFailure {
         failure::plain(&self.pool.shared, operation, FailureKind::Invalid, what)
     }
 
     fn object<'a>(&self, operation: &str, typed: &'a TypedSchema, kind: Kind, type_name: &str) -> Result<&'a Type, ProviderFailure> {
-        typed.object(kind, type_name).ok_or_else(|| self.unfit(operation, &format!("it has no {} {type_name}", kind_word(kind))))
+        typed.object(kind, type_name).ok_or_else(|| self.bad_request(operation, &format!("it has no {} {type_name}", kind_word(kind))))
     }
 
     fn encode(&self, operation: &str, value: &Value, kind: &Type) -> Result<Vec<u8>, ProviderFailure> {
-        encode(value, kind).map_err(|what| self.unfit(operation, &format!("the request does not fit its schema: {what}")))
+        encode(value, kind).map_err(|what| self.bad_request(operation, &format!("the request does not match its schema: {what}")))
     }
 
-    /// Components of the first world may answer in Unicode's form C, as its SDK did: what they repeat gets its spelling back.
+    /// The SDK of world 0.1 normalized strings to Unicode form C. This restores the original spelling of the strings that such a component
+    /// returns unchanged.
     fn respelled(&self, answer: Value, kind: &Type, sent: &[&Value]) -> Value {
         if self.pool.loaded.is_first_world() && is_normal(&answer) { respell(answer, kind, sent) } else { answer }
     }
@@ -242,11 +243,11 @@ impl Provider for WasmProvider {
         let reply = self.current(&operation, kind, &[&request.planned], answer)?;
         let is_in_doubt = match effect {
             Effect::None => false,
-            // With other types, the search could adopt a foreign object or need the operator.
+            // For other types, the search could adopt someone else's object or need the operator's help.
             Effect::Possible => schema.is_some_and(|schema| schema.findable && schema.repeatable),
             _ => true,
         };
-        // The guest cannot know that nothing was made. As a failed call, the create keeps its intent, and the next run looks for the object.
+        // The guest cannot know that nothing was created. Reporting a failed call keeps the intent, so the next run looks for the object.
         let may_exist = is_in_doubt && request.prior.is_null() && reply.value.as_ref().is_none_or(|object| object.value.is_null());
         match reply.diagnostics.iter().find(|diagnostic| may_exist && diagnostic.error) {
             Some(error) => Err(ProviderFailure { kind: FailureKind::TimedOut, message: error.summary.clone(), detail: error.detail.clone() }),
@@ -312,10 +313,10 @@ impl Provider for WasmProvider {
         let operation = format!("call {name}");
         let typed = self.typed().await?;
         let Some(function) = typed.schema.functions.get(name) else {
-            return Err(self.unfit(&operation, "it has no such function"));
+            return Err(self.bad_request(&operation, "it has no such function"));
         };
         if arguments.len() != function.parameters.len() {
-            return Err(self.unfit(&operation, &format!("{} arguments for {} parameters", arguments.len(), function.parameters.len())));
+            return Err(self.bad_request(&operation, &format!("{} arguments for {} parameters", arguments.len(), function.parameters.len())));
         }
         let encoded = arguments.iter().zip(&function.parameters).map(|(argument, parameter)| self.encode(&operation, argument, &parameter.kind));
         let encoded: Vec<_> = encoded.collect::<Result<_, _>>()?;

@@ -1,4 +1,4 @@
-//! The schema of a provider, decoded once and with bounds, and the types that follow from it.
+//! A provider's schema, decoded once and within limits, and the types that are derived from it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -27,12 +27,12 @@ pub(crate) struct TypedSchema {
     types: BTreeMap<(Kind, String), Type>,
 }
 
-/// The schema of a component: asked once.
+/// A component's schema, which is requested only once.
 #[derive(Debug, Default)]
 pub(crate) struct SchemaCell(OnceCell<Arc<TypedSchema>>);
 
 impl SchemaCell {
-    /// The schema; asked with `ask` if it is not known yet. A failure is not remembered.
+    /// Returns the schema, and awaits `ask` if it is not known yet. A failure is not cached.
     pub(crate) async fn get(
         &self,
         ask: impl Future<Output = Result<Arc<TypedSchema>, ProviderFailure>>,
@@ -42,16 +42,16 @@ impl SchemaCell {
 }
 
 impl TypedSchema {
-    /// The type of the objects of a type name.
+    /// The object type of a resource, data source or ephemeral.
     pub(crate) fn object(&self, kind: Kind, type_name: &str) -> Option<&Type> {
-        // A borrowed pair cannot be looked up in a map of owned ones.
+        // A map with owned pairs as keys cannot be searched with a borrowed pair.
         self.types.get(&(kind, type_name.to_owned()))
     }
 
     /// Decodes a schema.
     ///
     /// # Errors
-    /// What is wrong with it.
+    /// If the schema is malformed or exceeds a limit.
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self, String> {
         #[derive(Deserialize)]
         struct Format {
@@ -78,7 +78,7 @@ fn read<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, String> {
     T::deserialize(&mut deserializer).map_err(|error| format!("a schema that cannot be decoded: {error}"))
 }
 
-/// Counts and checks names, so that what is built on a schema need not.
+/// Checks the number of entries and their names, so that code which uses the schema does not have to.
 fn check(schema: &ProviderSchema) -> Result<(), String> {
     let mut count = 0;
     check_block(&schema.provider, 0, &mut count)?;
@@ -104,7 +104,7 @@ fn check_resource(type_name: &str, resource: &ResourceSchema, count: &mut usize)
         return Err(format!("a schema in which a volatile attribute of {type_name} is not purely computed"));
     }
     match resource.identity.iter().find(|name| !resource.block.attributes.contains_key(name.as_str())) {
-        Some(name) => Err(format!("a schema in which {type_name} is identified by {name:?}, which is no attribute of it")),
+        Some(name) => Err(format!("a schema in which {type_name} is identified by {name:?}, which is not one of its attributes")),
         None => Ok(()),
     }
 }
@@ -122,7 +122,7 @@ fn check_attributes(attributes: &BTreeMap<Name, Attribute>, depth: usize, count:
     for (name, attribute) in attributes {
         check_name(name, count)?;
         if attribute.required && (attribute.optional || attribute.computed) {
-            return Err(format!("a schema in which the attribute {name:?} is required, and optional or computed too"));
+            return Err(format!("a schema in which the attribute {name:?} is both required and optional or computed"));
         }
         if let AttributeKind::Nested(_, nested) = &attribute.kind {
             check_attributes(nested, deeper(depth)?, count)?;
@@ -142,7 +142,7 @@ fn check_name(name: &str, count: &mut usize) -> Result<(), String> {
     }
     if name.is_empty() || name.len() > MAX_NAME || name.chars().any(char::is_control) {
         return Err(format!(
-            "a schema with the name {:?}, which is empty, too long or holds control characters",
+            "a schema with the name {:?}, which is empty, too long or contains control characters",
             name.chars().take(40).collect::<String>()
         ));
     }

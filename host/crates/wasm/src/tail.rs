@@ -1,4 +1,4 @@
-//! What a guest prints: swallowed, all but the end, which is shown when it crashes.
+//! Captures a guest's output. Only the end is kept, and it is shown if the guest crashes.
 
 use std::collections::VecDeque;
 use std::pin::Pin;
@@ -10,10 +10,10 @@ use wasmtime_wasi::async_trait;
 use wasmtime_wasi::cli::{IsTerminal, StdoutStream};
 use wasmtime_wasi::p2::{OutputStream, Pollable, StreamResult};
 
-/// Bytes that are kept.
+/// How many bytes are kept.
 const KEPT: usize = 16 << 10;
 
-/// Bytes that are taken at once.
+/// How many bytes are accepted in one write.
 const PERMIT: usize = 64 << 10;
 
 /// The end of what was printed to standard output and standard error.
@@ -21,14 +21,14 @@ const PERMIT: usize = 64 << 10;
 pub(crate) struct Tail(Arc<Mutex<VecDeque<u8>>>);
 
 impl Tail {
-    /// The text so far; forgets it.
+    /// Returns the output so far and clears it.
     pub(crate) fn take(&self) -> String {
         let bytes: Vec<u8> = self.bytes().drain(..).collect();
         String::from_utf8_lossy(&bytes).into_owned()
     }
 
     fn bytes(&self) -> MutexGuard<'_, VecDeque<u8>> {
-        // Bytes have no state that a panic could leave half changed.
+        // A panic cannot leave plain bytes inconsistent.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

@@ -1,11 +1,11 @@
-//! The clock that interrupts guests: one thread that advances the engine's epoch while calls are running, and sleeps otherwise.
+//! The timer that interrupts guests. One thread advances the engine's epoch while calls are running, and sleeps otherwise.
 
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
 use wasmtime::Engine;
 
-/// Time between two ticks: how much later than its limit a call is ended.
+/// The time between two ticks, and so the most by which a call can overrun its limit.
 const TICK: Duration = Duration::from_millis(10);
 
 struct Inner {
@@ -17,18 +17,18 @@ struct Inner {
 #[derive(Default)]
 struct Running {
     calls: usize,
-    /// Whether the thread waits for a call: waking it is a system call, and most calls take less time than a tick.
+    /// Whether the thread is waiting for a call. Waking it takes a system call, and most calls are shorter than a tick.
     is_asleep: bool,
 }
 
 impl Inner {
     fn running(&self) -> MutexGuard<'_, Running> {
-        // A counter and a mark have no state that a panic could leave half changed.
+        // A panic cannot leave a counter and a flag inconsistent.
         self.running.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-/// Ticks while at least one [`Ticking`] lives; ends when it is dropped.
+/// Ticks while at least one [`Ticking`] exists. Dropping it ends the thread.
 pub(crate) struct Ticker(Arc<Inner>);
 
 /// Keeps the ticker ticking.
@@ -43,7 +43,7 @@ impl Ticker {
         Ok(Self(inner))
     }
 
-    /// Ticks as long as the answer lives.
+    /// Keeps ticking until the result is dropped.
     pub(crate) fn run(&self) -> Ticking {
         let mut running = self.0.running();
         running.calls += 1;
@@ -72,7 +72,7 @@ fn tick(weak: &Weak<Inner>) {
         let mut running = inner.running();
         if running.calls == 0 {
             running.is_asleep = true;
-            // Woken now and then to see whether the ticker is gone.
+            // The thread wakes up periodically to check whether the ticker has been dropped.
             drop(inner.began.wait_timeout(running, Duration::from_secs(1)));
             continue;
         }

@@ -14,12 +14,12 @@ use crate::error::{Error, Result};
 use crate::inputs::is_safe_grant;
 use crate::program::Program;
 
-/// The endings of the names of variables that name a cache, and of those that name something to read.
+/// The suffixes of variables that name a cache, and of variables that name something to read.
 const CACHE_ENDINGS: [&str; 3] = ["_CACHE", "_CACHE_DIR", "_CACHE_HOME"];
 const DIRECTORY_ENDINGS: [&str; 6] = ["DIR", "PATH", "CONFIG", "_CONFIG_HOME", "_DATA_HOME", "_PLUGINS"];
 const FILE_ENDINGS: [&str; 8] = ["FILE", "PATH", "PATHS", "CONFIG", "CREDENTIALS", "CERT", "BUNDLE", "KEYFILE_JSON"];
 
-/// Collects grants, and changes nothing on the disk. Reading includes running.
+/// Collects grants without changing anything on disk. Read access includes permission to execute.
 pub(super) struct Files<'a> {
     program: &'a Program,
     pub(super) places: Places,
@@ -46,7 +46,7 @@ impl<'a> Files<'a> {
         files
     }
 
-    /// The usual places of the package's credentials, and the programs that fetch them.
+    /// Adds the default locations of the package's credentials, and the programs that fetch them.
     pub(super) fn add_credentials(&mut self, settings: &str) {
         let mut helpers = Helpers::new(&self.program.environment);
         for (index, profile) in profile::profiles(&self.program.name).iter().enumerate() {
@@ -84,7 +84,7 @@ impl<'a> Files<'a> {
                 if names_a_file(name) {
                     self.watched.push(path.clone());
                 }
-                // The first two stand in for directories that the profiles let their tools write.
+                // The first two variables relocate directories that the profiles allow their tools to write to.
                 let is_cache = name == "AZURE_CONFIG_DIR" || name == "CLOUDSDK_CONFIG" || (ends_in(&CACHE_ENDINGS) && value.contains('/'));
                 match path.metadata().map(|metadata| metadata.file_type()) {
                     Ok(kind) if kind.is_socket() => self.grants.push((path, Access::Write)),
@@ -106,7 +106,7 @@ impl<'a> Files<'a> {
         list.split(':').filter(|path| !path.is_empty()).filter_map(|path| self.places.resolve(path)).collect()
     }
 
-    /// The input files that `pravo init` proposed. One that it would not propose as it is today grants nothing.
+    /// Adds the input files that `pravo init` proposed. A path that it would no longer propose grants nothing.
     pub(super) fn add_inputs(&mut self) {
         for path in self.program.inputs.iter().filter_map(|input| self.places.resolve(input.as_str())) {
             if is_safe_grant(&self.places, &path) {
@@ -137,7 +137,7 @@ impl<'a> Files<'a> {
         self.grants.extend(paths.split_whitespace().filter_map(|path| self.places.resolve(path)).map(|path| (path, access)));
     }
 
-    /// A path that nobody approved by name is left out if the home or the root directory lies within it.
+    /// Adds a path that nobody approved by name, unless it contains the home or the root directory.
     fn add_derived(&mut self, path: &Path, access: Access) {
         let real = real(path);
         if !self.places.is_too_wide(&real) {

@@ -9,10 +9,10 @@ use pravo_files::Environment;
 
 use super::variables::{expand_tilde, find_programs, search_path};
 
-/// What a program in a `bin` directory needs of the installation around it.
+/// The parts of an installation that a program in its `bin` directory needs.
 const INSTALLATION: [&str; 5] = ["lib", "lib64", "libexec", "platform", "pyvenv.cfg"];
 
-/// The files from which version managers learn the version, in the working directory and above it.
+/// The files in which version managers look up the version, in the working directory and its ancestors.
 const VERSION_FILES: &str = ".tool-versions .python-version .ruby-version .node-version .nvmrc .go-version .java-version mise.toml .mise.toml";
 const MANAGER_SETTINGS: &str = "~/.asdfrc ~/.config/mise ~/.local/state/mise";
 
@@ -22,7 +22,7 @@ const MANAGER_SUFFIXES: [&str; 4] = ["_ROOT", "_DIR", "_HOME", "_VERSION"];
 
 const SYSTEM_PROGRAMS: [&str; 4] = ["/bin", "/sbin", "/usr/bin", "/usr/sbin"];
 
-/// The most entries of a directory that are looked at, the most commands that are looked up, and the longest `#!` line.
+/// Limits on the entries examined per directory, the commands looked up, and the length of a `#!` line.
 const MAX_PROGRAMS: usize = 4096;
 const MAX_COMMANDS: usize = 256;
 const MAX_SHEBANG: u64 = 256;
@@ -40,7 +40,7 @@ impl<'a> Helpers<'a> {
         Self { environment, seen: BTreeSet::new(), paths: BTreeSet::new(), has_shims: false }
     }
 
-    /// A program or script, by its name or its path.
+    /// Adds a program or script by name or path.
     pub(super) fn add(&mut self, command: &str) {
         if self.seen.len() >= MAX_COMMANDS || !self.seen.insert(command.to_owned()) {
             return;
@@ -50,14 +50,15 @@ impl<'a> Helpers<'a> {
             if let Ok(real) = file.canonicalize() {
                 self.add_file(real);
             }
-            // A shim may hand over to the next program of its name.
+            // A shim may delegate to the next program with the same name.
             if !is_shim {
                 break;
             }
         }
     }
 
-    /// Every directory of `PATH`, and the programs that links in the user's own ones lead to. A checkout's links grant nothing.
+    /// Adds every directory in `PATH`, and the targets of links in those that are not system directories. Links in the checkout grant
+    /// nothing.
     pub(super) fn add_search_path(&mut self, root: &Path) {
         for directory in search_path(self.environment).filter(|directory| directory.is_absolute() && !directory.starts_with(root)) {
             self.add_manager(&directory);

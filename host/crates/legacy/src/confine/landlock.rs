@@ -32,7 +32,7 @@ fn probe() -> Support {
     }
 }
 
-/// Restricts the calling thread and what it starts, for good. Also sets `no_new_privs`, with or without landlock.
+/// Permanently restricts the calling thread and the processes that it starts. Also sets `no_new_privs`, even without Landlock.
 pub(super) fn restrict_thread(policy: &Policy, private: &Path) -> Result<(), RulesetError> {
     let mut ruleset = Ruleset::default().handle_access(AccessFs::from_all(KNOWN))?.scope(Scope::from_all(KNOWN))?;
     if policy.ports.is_some() {

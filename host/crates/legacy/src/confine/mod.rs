@@ -1,4 +1,4 @@
-//! Confinement: the variables, files and ports of a process, from its package's defaults and its instance's `$allow`.
+//! Confinement: which variables, files and ports a process gets, based on its package's defaults and its instance's `$allow`.
 
 #![cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "only Linux enforces files and ports"))]
 
@@ -28,10 +28,10 @@ pub(crate) use self::policy::Policy;
 pub use self::profile::default_grants;
 pub(crate) use self::profile::{is_variable_of, variable_prefix};
 
-/// Names the packages, separated by commas, that the operator runs without confinement.
+/// A comma-separated list of the packages that the operator runs without confinement.
 const UNCONFINED: &str = "PRAVO_UNCONFINED";
 
-/// What the system can confine; each includes the one before.
+/// What the system can confine. Each level includes the previous ones.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Support {
     None,
@@ -50,7 +50,7 @@ fn restrict_thread(_: &Policy, _: &Path) -> Result<(), String> {
     Ok(())
 }
 
-/// Restricts the calling thread and what it starts, for good.
+/// Permanently restricts the calling thread and the processes that it starts.
 #[cfg(target_os = "linux")]
 fn restrict_thread(policy: &Policy, private: &Path) -> Result<(), String> {
     landlock::restrict_thread(policy, private).map_err(|error| error.to_string())?;
@@ -60,7 +60,7 @@ fn restrict_thread(policy: &Policy, private: &Path) -> Result<(), String> {
     Ok(())
 }
 
-/// One line on what this system confines of a binary provider, and what it cannot.
+/// Describes in one line how far this system can confine a binary provider.
 #[doc(hidden)]
 pub fn confinement_in(environment: &Environment) -> String {
     let (system, confined, open) = match support() {
@@ -74,9 +74,10 @@ pub fn confinement_in(environment: &Environment) -> String {
     format!("On this system ({system}) binary providers are confined in {confined}, but not in {open}.{exempt}")
 }
 
-/// Advice for a provider's error that the confinement may have caused. The kernel tells only the provider, so its text is all there is.
+/// Advice for a provider error that the confinement may have caused. The kernel reports a denial only to the provider, so the provider's
+/// message is the only evidence.
 pub(crate) fn hint(error: &str) -> Option<&'static str> {
-    // As Go, shells and Python word it. A service's own "Permission denied on …" is none of these.
+    // These are the wordings of Go, shells and Python. A service's own "Permission denied on …" matches none of them.
     let is_denial =
         error.contains(": permission denied") || error.lines().any(|line| line.ends_with(": Permission denied")) || error.contains("[Errno 13]");
     if !is_denial || support() == Support::None {
@@ -90,7 +91,7 @@ pub(crate) fn hint(error: &str) -> Option<&'static str> {
     }
 }
 
-/// An empty list in `$allow` takes the package's defaults of that kind away.
+/// An empty list in `$allow` removes the package's defaults of that kind.
 pub(crate) fn is_revoked<T>(list: Option<&BTreeSet<T>>) -> bool {
     list.is_some_and(BTreeSet::is_empty)
 }

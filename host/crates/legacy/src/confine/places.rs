@@ -1,10 +1,10 @@
-//! Where a written path leads, and how a grant for it is spelled.
+//! Resolves paths, and writes them in the form that grants use.
 
 use std::path::{Component, Path, PathBuf};
 
 use pravo_files::Environment;
 
-/// The two directories at which paths begin.
+/// The root and the home directory, which paths can be relative to.
 #[derive(Clone)]
 pub(crate) struct Places {
     root: Base,
@@ -23,7 +23,7 @@ impl Places {
         Self { root: base(root), home: environment.text("HOME").map(Path::new).filter(|home| home.is_absolute()).map(base) }
     }
 
-    /// The absolute form of a path, whose own links are not followed. `None` for `~` without a home directory.
+    /// The absolute form of a path, without following the links in it. Returns `None` for `~` if there is no home directory.
     pub(crate) fn resolve(&self, text: &str) -> Option<PathBuf> {
         let path = Path::new(text);
         if let Ok(below) = path.strip_prefix("~") {
@@ -41,12 +41,12 @@ impl Places {
         self.bases().any(|base| path.starts_with(&base.real))
     }
 
-    /// Whether the root or the home directory lies within a real path.
+    /// Whether a real path contains the root or the home directory.
     pub(crate) fn is_too_wide(&self, real: &Path) -> bool {
         self.bases().any(|base| base.real.starts_with(real))
     }
 
-    /// A real path as a grant names it, so that it means the same on other machines. `written` is the text that led to it.
+    /// Writes a real path for a grant, so that it means the same on other machines. `written` is the string that it was resolved from.
     pub(crate) fn spell(&self, real: &Path, written: &str) -> String {
         let steps_up = Path::new(written).components().filter(|step| *step == Component::ParentDir).count();
         let mut above = self.root.real.ancestors().take(steps_up + 1).enumerate();
@@ -61,14 +61,14 @@ impl Places {
     }
 }
 
-/// Where an absolute path leads, or will lead once it exists.
+/// Resolves the links in an absolute path, as far as the path exists.
 pub(crate) fn real(path: &Path) -> PathBuf {
     let path = pravo_files::follow_links(path).unwrap_or_else(|_| path.to_owned());
     let existing = path.ancestors().find_map(|above| Some(above.canonicalize().ok()?.join(path.strip_prefix(above).ok()?)));
     normal(existing.as_deref().unwrap_or(&path))
 }
 
-/// Where an absolute path would lead if it had no links.
+/// Resolves `..` in an absolute path, as if it had no links.
 pub(crate) fn normal(path: &Path) -> PathBuf {
     let mut normal = PathBuf::new();
     for step in path.components() {

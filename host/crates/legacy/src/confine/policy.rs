@@ -22,14 +22,14 @@ const DNS: u16 = 53;
 
 pub(crate) struct Policy {
     pub(crate) variables: Variables,
-    /// The operator's variables that it does not get.
+    /// The operator's variables that the process does not get.
     pub(crate) withheld: BTreeSet<String>,
-    /// The files that its variables name, with those variables.
+    /// The files that the process's variables name, each with its variable.
     pub(crate) named_by_variables: Vec<(String, PathBuf)>,
     pub(crate) places: Places,
-    /// By real path.
+    /// The granted files and directories, by real path.
     pub(super) files: HashMap<PathBuf, Access>,
-    /// The TCP ports that it may connect to; `None` for all.
+    /// The TCP ports that the process may connect to, or `None` for all.
     pub(super) ports: Option<BTreeSet<u16>>,
     watched: Vec<PathBuf>,
     watch: Watch,
@@ -38,13 +38,13 @@ pub(crate) struct Policy {
 }
 
 impl Policy {
-    /// The policy of a process that is about to start. Creates the directories that it may write: the kernel attaches a rule to a
-    /// directory, not to a name.
+    /// The policy of a process that is about to start. This creates the directories that it may write to, because the kernel attaches a
+    /// rule to a directory, not to a name.
     pub(crate) fn new(program: &Program, allow: &Allow, config: &Value) -> Result<Self> {
         Self::unprepared(program, allow, config)?.prepared(allow)
     }
 
-    /// Changes nothing on the disk.
+    /// Computes a policy without changing anything on disk.
     pub(crate) fn unprepared(program: &Program, allow: &Allow, config: &Value) -> Result<Self> {
         let (environment, mut files) = (&program.environment, Files::new(program));
         if is_unconfined(environment, &program.name) {
@@ -84,7 +84,7 @@ impl Policy {
 
     fn of(environment: &Environment, variables: Variables, files: Files<'_>) -> Self {
         let Files { places, mut grants, watched, caches, .. } = files;
-        // Of two grants for one path, the wider one comes last and stays.
+        // If a path is granted twice, the wider grant comes last and wins.
         grants.sort_by_key(|(_, access)| *access);
         Self {
             withheld: select(environment, |name| !variables.contains_key(name)).into_keys().collect(),
@@ -121,7 +121,7 @@ impl Policy {
         Ok(self)
     }
 
-    /// Whether the rule of an existing directory above a path gives all that its own grant would.
+    /// Whether an existing directory above a path already grants everything that the path's own grant would.
     fn is_within_granted_directory(&self, real: &Path) -> bool {
         let access = self.files.get(real).copied().unwrap_or(Access::Read);
         real.ancestors().skip(1).any(|above| self.files.get(above).is_some_and(|granted| *granted >= access) && above.is_dir())
@@ -132,7 +132,7 @@ impl Policy {
         self.is_exempt || real.ancestors().any(|above| self.files.get(above).is_some_and(|granted| *granted >= access))
     }
 
-    /// Whether the system keeps the process from the files that it is not granted.
+    /// Whether the system blocks the process's access to files that it was not granted.
     pub(crate) fn confines_files(&self) -> bool {
         !self.is_exempt && support() != Support::None
     }
@@ -142,7 +142,8 @@ impl Policy {
         self.watch.has_changed()
     }
 
-    /// Runs `spawn` on a thread of its own that is confined, with write access to `private`. A child inherits that, and pravo does not.
+    /// Runs `spawn` on a separate, confined thread that may write to `private`. A child process inherits the confinement, and the rest of
+    /// pravo is unaffected.
     pub(crate) fn confined<T: Send>(&self, private: &Path, spawn: impl FnOnce() -> T + Send) -> Result<T, String> {
         if self.is_exempt {
             return Ok(spawn());
@@ -155,7 +156,7 @@ impl Policy {
     }
 }
 
-/// The text of the package's files of settings, in their usual places and where its variables move them.
+/// The contents of the package's settings files, both in their default locations and where its variables point.
 fn settings(package: &str, variables: &Variables, files: &Files<'_>) -> String {
     let moved = ["AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE", "KUBECONFIG", "KUBE_CONFIG_PATH", "KUBE_CONFIG_PATHS"];
     let mut lists: Vec<&str> = profile::words(package, |profile| profile.settings).collect();

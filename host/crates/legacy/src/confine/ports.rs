@@ -2,7 +2,7 @@
 
 use pravo_model::Value;
 
-/// The ports of `host:port` and of URLs in a text.
+/// The ports of the URLs and `host:port` pairs in a string.
 pub(super) fn in_text(text: &str) -> impl Iterator<Item = u16> {
     let words = text.split(|c: char| c.is_whitespace() || "/,;?\"'()".contains(c));
     words.filter_map(|word| match word {
@@ -14,7 +14,7 @@ pub(super) fn in_text(text: &str) -> impl Iterator<Item = u16> {
     })
 }
 
-/// The ports of a variable or an attribute: its value if it is called `port`, else those in its text.
+/// The ports in a variable or an attribute. If its name ends in `port`, the whole value counts as one.
 pub(super) fn in_setting(name: &str, text: &str) -> Vec<u16> {
     in_text(text).chain(text.parse().ok().filter(|_| name.to_lowercase().ends_with("port"))).collect()
 }

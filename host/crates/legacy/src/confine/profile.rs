@@ -1,6 +1,6 @@
 //! What binaries are granted by default. `docs/concepts/terraform-providers.md` lists it for users.
 //!
-//! Lists are words separated by blanks. A variable that ends in `*` is a prefix.
+//! Lists are separated by spaces. A variable name that ends in `*` is a prefix.
 
 /// Programs, libraries, certificates, name service and what runtimes look at when they start.
 pub(super) const SYSTEM_READ: &str = "/bin /sbin /lib /lib32 /lib64 /usr/bin /usr/sbin /usr/lib /usr/lib64 /usr/libexec /usr/share \
@@ -63,7 +63,7 @@ const KUBERNETES: Profile = Profile {
     ports: None,
 };
 
-/// By the whole name: a provider of another publisher does not get a service's files by calling itself `aws`.
+/// Profiles are matched by the full name, so that another publisher's provider cannot get a service's files by calling itself `aws`.
 pub(super) fn profiles(name: &str) -> &'static [Profile] {
     // A namespace has the same owner in both public registries.
     match ["registry.opentofu.org/", "registry.terraform.io/"].iter().find_map(|host| name.strip_prefix(host)).unwrap_or(name) {
@@ -122,7 +122,7 @@ pub(crate) fn is_variable_of(name: &str, variable: &str) -> bool {
     profiles(name).iter().take(1).flat_map(|profile| profile.variables.split_whitespace()).chain([&*own]).any(|pattern| matches(pattern, variable))
 }
 
-/// The TCP ports of a package beside those that its settings name; `None` for all.
+/// The TCP ports that a package gets in addition to those in its settings, or `None` for all.
 pub(super) fn ports(name: &str) -> Option<Vec<u16>> {
     profiles(name).iter().try_fold(vec![80, 443], |ports, profile| Some([&ports, profile.ports?].concat()))
 }

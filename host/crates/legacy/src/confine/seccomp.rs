@@ -10,8 +10,8 @@ const TYPE_MASK: u64 = 0xf;
 
 type Rules = Vec<(c_long, Vec<SeccompRule>)>;
 
-/// Restricts the calling thread and what it starts, for good. The errors are those of a kernel that lacks the feature, so programs
-/// fall back to plain TCP.
+/// Permanently restricts the calling thread and the processes that it starts. Blocked calls fail as they would on a kernel without the
+/// feature, so programs fall back to plain TCP.
 pub(super) fn restrict_thread() -> Result<(), seccompiler::Error> {
     seccompiler::apply_filter(&compile(other_sockets()?, libc::EPROTONOSUPPORT)?)?;
     seccompiler::apply_filter(&compile(implicit_connections()?, libc::EOPNOTSUPP)?)

@@ -48,8 +48,8 @@ pub(super) fn find_programs(environment: &Environment, command: &str) -> Vec<Pat
     search_path(environment).map(|directory| directory.join(&command)).filter(|file| file.is_absolute() && file.is_file()).collect()
 }
 
-/// The text of a file of settings; empty if it cannot be read.
+/// The contents of a settings file, or an empty string if it cannot be read.
 pub(crate) fn read_settings(path: &Path) -> String {
-    // A pipe could be read only once, and the provider needs it.
+    // A pipe can be read only once, and the provider needs to read it.
     if path.is_file() { pravo_files::read_text(path, MAX_SETTINGS).unwrap_or_default() } else { String::new() }
 }

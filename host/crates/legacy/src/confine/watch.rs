@@ -1,6 +1,6 @@
-//! Notices that a granted file has appeared or was replaced.
+//! Detects that a granted file has been created or replaced.
 //!
-//! The kernel attaches a rule to the file that a path leads to when the process starts. Only a new process can use another one.
+//! The kernel attaches a rule to the file that a path points to when the process starts. Only a new process can use a different file.
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 /// Device and inode.
 type FileId = (u64, u64);
 
-/// Paths, and what they led to when the process started.
+/// Paths, and the files that they pointed to when the process started.
 #[derive(Default)]
 pub(super) struct Watch(Vec<(PathBuf, Option<FileId>)>);
 

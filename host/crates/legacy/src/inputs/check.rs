@@ -1,5 +1,5 @@
-//! Refuses a configuration that names a file which the provider is not granted. A provider may pass over a file that it cannot read,
-//! or find out only halfway through an apply.
+//! Rejects a configuration that names a file which the provider is not granted. Otherwise the provider might silently skip the file, or
+//! fail halfway through an apply.
 
 use std::path::{Path as FilePath, PathBuf};
 
@@ -16,7 +16,7 @@ use crate::error::{MAX_DETAIL, MAX_SUMMARY};
 use crate::reply::MAX_DIAGNOSTICS;
 
 /// A path that the provider needs and is not granted.
-pub(super) struct Lack {
+pub(super) struct MissingGrant {
     /// What the provider would open: the named path, or a link within it.
     pub(super) path: PathBuf,
     /// What has to be granted.
@@ -25,10 +25,10 @@ pub(super) struct Lack {
     pub(super) is_sure: bool,
 }
 
-/// What a policy lacks for one named path.
-pub(super) fn lacks(named: &Named, config: &Value, policy: &Policy) -> Vec<Lack> {
+/// The grants that a policy is missing for one path.
+pub(super) fn lacks(named: &Named, config: &Value, policy: &Policy) -> Vec<MissingGrant> {
     let is_sure = named.certainty == Certainty::Sure;
-    let lack = |real: &FilePath, access| Lack { path: named.path.clone(), real: real.to_owned(), access, is_sure };
+    let lack = |real: &FilePath, access| MissingGrant { path: named.path.clone(), real: real.to_owned(), access, is_sure };
     let mut needed = match named.role {
         Role::Output | Role::Cache if !is_sure || policy.permits(&named.real, Access::Write) => Vec::new(),
         Role::Output => vec![lack(named.real.parent().unwrap_or(&named.real), Access::Write)],
@@ -39,7 +39,7 @@ pub(super) fn lacks(named: &Named, config: &Value, policy: &Policy) -> Vec<Lack>
     if !named.is_written() && named.real.is_dir() && may_be_entered() {
         // The provider may have been told to leave a link alone.
         let is_sure = is_sure && config.attribute("excludes").is_null();
-        needed.extend(tree::links_out_of(&named.real).into_iter().map(|(path, real)| Lack { path, real, access: Access::Read, is_sure }));
+        needed.extend(tree::links_out_of(&named.real).into_iter().map(|(path, real)| MissingGrant { path, real, access: Access::Read, is_sure }));
     }
     needed.retain(|lack| !policy.permits(&lack.real, lack.access));
     needed
@@ -65,7 +65,7 @@ pub(crate) fn check(inputs: &Inputs, owner: Owner<'_>, config: &Value, policy: &
     diagnostics
 }
 
-/// Errors for the files that the provider's variables name, where `$allow` has taken them away.
+/// Errors for the files that the provider's variables name, if `$allow` has removed access to them.
 pub(crate) fn check_variables(policy: &Policy) -> Vec<ProviderDiagnostic> {
     let named = policy.named_by_variables.iter().filter(|_| policy.confines_files()).map(|(variable, path)| (variable, real(path)));
     let explain = |(variable, real): (&String, PathBuf)| {
@@ -76,7 +76,7 @@ pub(crate) fn check_variables(policy: &Policy) -> Vec<ProviderDiagnostic> {
     named.filter(|(_, real)| !policy.permits(real, Access::Read)).map(explain).collect()
 }
 
-fn explain(named: &Named, lack: &Lack, policy: &Policy) -> ProviderDiagnostic {
+fn explain(named: &Named, lack: &MissingGrant, policy: &Policy) -> ProviderDiagnostic {
     let verb = if lack.access == Access::Write { "write" } else { "read" };
     let path = policy.places.spell(&lack.real, &named.text);
     let subject = if lack.path == named.path {
@@ -87,7 +87,7 @@ fn explain(named: &Named, lack: &Lack, policy: &Policy) -> ProviderDiagnostic {
     let reason = match (lack.is_sure, named.role) {
         (false, _) => "That matters only if the provider opens it on this machine.",
         (true, Role::Credential) => "It could fall back to other credentials.",
-        (true, _) => "It could pass over the file, or fail halfway through an apply.",
+        (true, _) => "It could skip the file, or fail halfway through an apply.",
     };
     let remedy = if lack.access == Access::Read { "Run pravo init, which proposes grants for most input files, or grant it:" } else { "Grant it:" };
     let detail = format!("{reason} {remedy}\n{}", grant(&path, lack.access));

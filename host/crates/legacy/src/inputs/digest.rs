@@ -41,7 +41,7 @@ impl Stamp {
         }
     }
 
-    /// Whether a write from now on would give another stamp.
+    /// Whether any later write would produce a different stamp.
     fn is_settled(&self) -> bool {
         let (seconds, nanoseconds) = self.changed;
         let changed = Duration::from_secs(seconds.unsigned_abs()).saturating_add(Duration::from_nanos(nanoseconds.unsigned_abs()));
@@ -54,7 +54,7 @@ impl Stamp {
 pub(super) struct Hashes {
     /// `None` for pravo's own files.
     contents: Mutex<HashMap<Stamp, Option<Hash>>>,
-    /// Stands in for a tree that is too large, so that each run takes it for changed.
+    /// The hash of a tree that is too large. It differs on every run, so the tree always counts as changed.
     run: String,
 }
 

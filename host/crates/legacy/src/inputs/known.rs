@@ -4,7 +4,7 @@ use super::named::Evidence::{self, Always, Exists, ExistsOrDotted, Glob, IsFile}
 use super::named::Role::{self, Cache, Command, Credential, Input, Output};
 use super::named::Rule;
 
-/// Attributes separated by blanks, with dots between the steps to a nested one.
+/// Attributes are separated by spaces. The path to a nested attribute has dots between its steps.
 type Entry = (&'static str, Role, Evidence);
 
 /// Providers all of whose local paths are listed here. Their other paths are on servers, in containers or in URLs.

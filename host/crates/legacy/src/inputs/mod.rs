@@ -1,8 +1,8 @@
-//! The local files that a configuration gives a provider.
+//! The local files that a configuration tells a provider to use.
 //!
-//! Schemas do not say which strings are paths. One classification decides, from a table for well-known types and from the names and
-//! descriptions of attributes for all others. It serves the grants that `pravo init` proposes, the refusal of what is not granted,
-//! and the fingerprints of resources.
+//! Schemas do not say which strings are paths. pravo uses a table for well-known types, and the names and descriptions of attributes for
+//! all others. The same classification is used to propose grants in `pravo init`, to reject files that are not granted, and to compute the
+//! fingerprints of resources.
 
 mod check;
 mod digest;
@@ -52,7 +52,7 @@ pub struct Inputs {
 }
 
 impl Inputs {
-    /// For a package such as `hashicorp/aws` that runs in the directory `root`.
+    /// Creates a finder for a package such as `hashicorp/aws` that runs in the directory `root`.
     pub fn new(package: &str, root: &Path, schema: Arc<ProviderSchema>, environment: &Environment) -> Self {
         let root = std::path::absolute(root).unwrap_or_else(|_| root.to_owned());
         let places = Places::new(&root, environment);

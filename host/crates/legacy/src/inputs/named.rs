@@ -10,28 +10,28 @@ use crate::confine::places::real;
 /// The longest path, in bytes.
 const MAX_PATH: usize = 4096;
 
-/// In the steps of a rule, every key of a map.
+/// A step of a rule that matches every key of a map.
 pub(super) const ANY_KEY: &str = "*";
 
 /// What the provider does with a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Role {
-    /// It reads it, and the result depends on the contents.
+    /// The provider reads the file, and the result depends on its contents.
     Input,
-    /// It reads it to log in.
+    /// The provider reads the file to log in.
     Credential,
-    /// It writes this file.
+    /// The provider writes this file.
     Output,
-    /// It writes into this directory.
+    /// The provider writes into this directory.
     Cache,
     /// The attribute is a command line, whose words may be files to read.
     Command,
 }
 
-/// What it takes for the value of an attribute to count as a local path.
+/// The condition under which the value of an attribute counts as a local path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Evidence {
-    /// Nothing: it always is one.
+    /// The value is always a local path.
     Always,
     /// It exists, or begins with `./` or `../`.
     ExistsOrDotted,
@@ -39,11 +39,11 @@ pub(super) enum Evidence {
     Exists,
     /// It is a regular file.
     IsFile,
-    /// As `Exists`; but outside the root and home directories it may as well be a path on another machine.
+    /// Like `Exists`, but outside the root and home directories it could just as well be a path on another machine.
     Nested,
     /// The attribute seldom holds a local path, so even an existing file is only a hint.
     Weak,
-    /// It is always a glob, which stands for the directory in front of its first wildcard.
+    /// The value is always a glob, which counts as the directory before its first wildcard.
     Glob,
     /// Nothing says that the attribute holds a path. Only a value that is written like one, or like a glob, is a hint.
     Spelling,
@@ -55,7 +55,7 @@ pub(super) enum Certainty {
     Sure,
     /// It may only look like one, and is never refused.
     Unsure,
-    /// Nothing is there. It is a local path only if something writes it.
+    /// The path does not exist. It is a local path only if something writes to it.
     Missing,
 }
 
@@ -73,7 +73,7 @@ pub(super) struct Rule {
 pub(super) struct Named {
     pub(super) attribute: Path,
     pub(super) text: String,
-    /// Absolute, with its links not followed.
+    /// The absolute path, without following links.
     pub(super) path: PathBuf,
     pub(super) real: PathBuf,
     pub(super) role: Role,
@@ -133,7 +133,7 @@ impl Rule {
         }
     }
 
-    /// Beside the content itself, a `filename` says where that content goes.
+    /// If the content is given too, a `filename` is where that content is written.
     fn names_destination(&self, name: &str, object: &Value) -> bool {
         self.evidence != Evidence::Always
             && ["file", "filename", "file_name", "file_path", "path"].contains(&name)

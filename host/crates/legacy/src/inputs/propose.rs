@@ -9,7 +9,7 @@ use pravo_model::specification::{Body, Instance, InstanceId};
 use pravo_model::text::one_line;
 use pravo_model::{Path, Value};
 
-use super::check::{Lack, lacks};
+use super::check::{MissingGrant, lacks};
 use super::named::{Certainty, Named, Role};
 use super::{Inputs, Owner, tree};
 use crate::confine::places::{Places, normal, real};
@@ -17,10 +17,10 @@ use crate::confine::{Policy, is_revoked};
 use crate::error::MAX_SUMMARY;
 use crate::program::Program;
 
-/// With more named files than this, their directory is proposed in their place.
+/// If more files than this are named in one directory, the directory is proposed instead.
 const MAX_FILES: usize = 16;
 
-/// A file or directory that a provider is to read.
+/// A file or directory that a provider needs to read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Proposal {
@@ -53,12 +53,12 @@ struct Wanted {
     inputs: Arc<Inputs>,
     named_by: String,
     text: String,
-    lack: Lack,
+    lack: MissingGrant,
     is_missing: bool,
 }
 
 impl Proposals {
-    /// `protected` are files that must not be exposed, beside those that every root has.
+    /// `protected` lists the files that must not be exposed, in addition to those that every root has.
     pub fn new(protected: impl IntoIterator<Item = PathBuf>) -> Self {
         let protected = protected.into_iter().map(|path| real(&path)).collect();
         Self { protected, instances: HashMap::new(), wanted: Vec::new(), written: HashSet::new() }
@@ -95,7 +95,7 @@ impl Proposals {
 
     fn add(&mut self, instance: InstanceId, owner: Owner<'_>, address: &str, config: &Value, hidden: &[Path]) {
         let Some(Subject { inputs, policy }) = self.instances.get(&instance) else { return };
-        // The lock file is no place for a sensitive value.
+        // A sensitive value must not end up in the lock file.
         let is_shown = |named: &Named| !hidden.iter().any(|mark| mark.contains(&named.attribute));
         for named in inputs.find(owner, config).into_iter().filter(is_shown) {
             if named.role == Role::Output {
@@ -149,7 +149,7 @@ impl Proposals {
         }
         let spelled = places.spell(real, &wanted.text);
         let leads_there = places.resolve(&spelled).is_some_and(|path| normal(&path) == real);
-        spelled.parse().ok().filter(|_| leads_there).ok_or("a grant cannot spell its name")
+        spelled.parse().ok().filter(|_| leads_there).ok_or("its name cannot be written in a grant")
     }
 }
 

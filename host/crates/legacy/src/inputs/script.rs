@@ -1,4 +1,4 @@
-//! The variables that a command would lose: those of the operator that its text mentions and the provider does not get.
+//! Finds the operator's variables that a command mentions but that the provider does not get.
 //!
 //! No language is parsed. The search starts from the few names that are withheld, so a rough reading is enough.
 
@@ -12,7 +12,7 @@ use super::named::working_directory;
 use super::tree;
 use crate::confine::{Policy, is_variable_of};
 
-/// The most scripts that are searched, the most bytes of each, and the most words of each that are tried as the names of others.
+/// Limits on the number of scripts searched, the bytes read from each, and the words in each that are tried as names of other scripts.
 const MAX_SCRIPTS: usize = 64;
 const MAX_BYTES: u64 = 1 << 20;
 const MAX_WORDS: usize = 2_000;
@@ -68,7 +68,7 @@ fn code_of(script: &Path) -> Option<String> {
     (!bytes.contains(&0)).then(|| String::from_utf8_lossy(&bytes).lines().filter(is_code).collect::<Vec<_>>().join("\n"))
 }
 
-/// The files that a text may run, source or import.
+/// The files that a script may run, source or import.
 fn scripts_in(text: &str, directories: &[&Path]) -> Vec<PathBuf> {
     let mut names = BTreeSet::new();
     for line in text.lines() {
@@ -97,7 +97,7 @@ fn mentioned<'p>(text: &str, policy: &'p Policy) -> impl Iterator<Item = &'p str
     withheld.filter(move |name| packages.iter().any(|package| is_variable_of(package, name)) || text.lines().any(|line| reads(line, name)))
 }
 
-/// Whether a line has the name after a `$`, in quotes, or anywhere beside a word such as `environ`, `getenv` or `process.env`.
+/// Whether a line has the name after a `$`, in quotes, or together with a word such as `environ`, `getenv` or `process.env`.
 fn reads(line: &str, name: &str) -> bool {
     line.match_indices(name).any(|(start, _)| {
         let (before, after) = (line.get(..start).unwrap_or_default(), line.get(start + name.len()..).unwrap_or_default());

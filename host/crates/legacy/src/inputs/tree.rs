@@ -14,7 +14,7 @@ use crate::confine::places::real;
 /// The most entries of one directory tree that are looked at.
 pub(super) const MAX_ENTRIES: usize = 100_000;
 
-/// What backups, plan files, encrypted files, kept results and states begin with, whatever they are called.
+/// The first bytes of backups, plan files, encrypted files, unrecorded results and states, whatever their names are.
 const OWN_HEADERS: [&[u8]; 5] = [b"pravo backup ", b"pravo plan ", b"pravo encrypted ", b"pravo unrecorded ", STATE_HEADER];
 const STATE_HEADER: &[u8] = b"redb\x1a\x0a\xa9\x0d\x0a";
 const BESIDE_STATE: [&str; 4] = ["lock", "calls", "new", "pravo-new"];
@@ -48,12 +48,13 @@ pub(super) fn open(path: &Path) -> io::Result<File> {
     Ok(rustix::fs::open(path, OFlags::RDONLY | OFlags::NONBLOCK | OFlags::CLOEXEC, Mode::empty())?.into())
 }
 
-/// A path and all below it in a fixed order, through links but not around their loops, without what has a name of Git's or pravo's.
+/// A path and everything below it, in a fixed order. Links are followed unless they form a loop. Names that belong to Git or pravo are
+/// skipped.
 pub(super) fn walk(path: &Path) -> impl Iterator<Item = walkdir::Result<walkdir::DirEntry>> + use<> {
     WalkDir::new(path).follow_links(true).sort_by_file_name().into_iter().filter_entry(|entry| !is_own_name(entry.file_name()))
 }
 
-/// The links within a directory that lead out of it, and where to.
+/// The links inside a directory that lead out of it, with their targets.
 pub(super) fn links_out_of(directory: &Path) -> Vec<(PathBuf, PathBuf)> {
     let entries = WalkDir::new(directory).min_depth(1).sort_by_file_name().into_iter().filter_entry(|entry| !is_own_name(entry.file_name()));
     let links = entries.take(MAX_ENTRIES).flatten().filter(walkdir::DirEntry::path_is_symlink).map(walkdir::DirEntry::into_path);

@@ -1,4 +1,4 @@
-//! The account or cluster of a running provider, asked through one of its own data sources.
+//! Asks a running provider for its account or cluster, through one of its own data sources.
 
 use std::time::Duration;
 
@@ -11,27 +11,27 @@ use super::settings::{Settings, blocks};
 use super::{aws, kubernetes, without_registry};
 use crate::program::Program;
 
-/// Providers retry a server that does not answer for many minutes.
-const PATIENCE: Duration = Duration::from_secs(20);
+/// A time limit is needed because providers keep retrying an unresponsive server for many minutes.
+const PROBE_TIMEOUT: Duration = Duration::from_secs(20);
 
 struct Probe {
-    /// The first that the provider has is read.
+    /// The first of these that the provider offers is read.
     data_sources: &'static [&'static str],
     config: Value,
     /// The attributes that lead to the account in the result.
     answer: &'static [&'static str],
-    /// Words of the errors that mean only that this login may not ask.
+    /// Phrases in errors that only mean that this login is not allowed to ask.
     refusals: &'static [&'static str],
 }
 
-/// `None` if the provider has no way to ask, or its login is not allowed to.
+/// Returns `None` if the provider has no way to ask, or its login is not allowed to.
 pub(crate) async fn account(provider: &dyn Provider, program: &Program, allow: &Allow, config: &Value) -> Called<Option<String>> {
     let probe = probe(&program.name, &Settings::of_binary(&program.environment, &program.name, allow, &program.root, config));
     let schema = provider.schema().await?;
     let offered = |probe: Probe| Some((*probe.data_sources.iter().find(|name| schema.get(Kind::Data, name).is_some())?, probe));
     let Some((data_source, probe)) = probe.and_then(offered) else { return Ok(Reply::of(None)) };
-    let Ok(reply) = tokio::time::timeout(PATIENCE, provider.read_data(data_source, &probe.config)).await else {
-        return Ok(Reply::error(format!("{data_source} did not name the account within {} seconds", PATIENCE.as_secs())));
+    let Ok(reply) = tokio::time::timeout(PROBE_TIMEOUT, provider.read_data(data_source, &probe.config)).await else {
+        return Ok(Reply::error(format!("{data_source} did not return the account within {} seconds", PROBE_TIMEOUT.as_secs())));
     };
     let Reply { value, mut diagnostics } = reply?;
     // The user did not write this data source, so its warnings are of no use.

@@ -8,20 +8,20 @@ use pravo_net::aws::{CONFIG_FILE, CREDENTIALS_FILE, PROFILE_VARIABLES, go_sdk};
 use super::settings::{Settings, blocks, is_true, text};
 use super::{at, server};
 
-/// Stands for all services that have no endpoint of their own.
+/// The key for all services that have no endpoint of their own.
 const ANY_SERVICE: &str = "";
 
 pub(super) fn location(settings: &Settings<'_>) -> Location {
     let files = SharedFiles::read(settings);
     let region = settings.get("region", &["AWS_REGION", "AWS_DEFAULT_REGION"]).or_else(|| files.profile.get("region").cloned());
-    // Which service goes to which server does not count: one more override for the same server is no move.
+    // It does not matter which service uses which server, so adding another override for the same server does not change the location.
     let servers = server::origins(endpoints(settings, &files).into_values());
     let mut location = at([("region", region), ("endpoints", Some(servers))]);
     location.login.extend(login(settings, &files).map(|(name, value)| (name.to_owned(), value)));
     location
 }
 
-/// Whether asking for the caller's identity stays with hosts that the provider contacts anyway.
+/// Whether a request for the caller's identity would only go to hosts that the provider contacts anyway.
 pub(super) fn reaches_sts(settings: &Settings<'_>) -> bool {
     let endpoints = endpoints(settings, &SharedFiles::read(settings));
     settings.flag("skip_credentials_validation", &[]) != Some(true) || endpoints.contains_key("sts") || endpoints.contains_key(ANY_SERVICE)
@@ -52,7 +52,7 @@ fn profile_name(settings: &Settings<'_>) -> Option<String> {
     settings.get("profile", &PROFILE_VARIABLES)
 }
 
-/// The overridden endpoints by service. Each source replaces what the ones before it say.
+/// The overridden endpoints by service. Later sources take precedence over earlier ones.
 fn endpoints(settings: &Settings<'_>, files: &SharedFiles) -> BTreeMap<String, String> {
     let service = |name: &str| name.replace('_', "").to_lowercase();
     let mut found = BTreeMap::new();
@@ -78,7 +78,7 @@ fn endpoints(settings: &Settings<'_>, files: &SharedFiles) -> BTreeMap<String, S
     found
 }
 
-/// The account if the settings name it, or else the profile that has the credentials. Keys say nothing.
+/// The account if the settings name one, or else the profile that has the credentials. Access keys do not reveal the account.
 fn login(settings: &Settings<'_>, files: &SharedFiles) -> Option<(&'static str, String)> {
     let account = |arn: &str| Some(("account", arn.split(':').nth(4)?.to_owned()));
     // The last role of a chain is the one that acts.

@@ -105,7 +105,7 @@ fn add_headers(maps: &[Value], found: &mut BTreeMap<String, Selector>) {
     }
 }
 
-/// The objects that these objects have under one name.
+/// The nested objects that these objects have under one name.
 fn members(objects: &[Value], name: &str) -> Vec<Value> {
     objects.iter().flat_map(|object| blocks(object.attribute(name))).cloned().collect()
 }
@@ -118,14 +118,14 @@ fn texts(value: &Value, found: &mut Vec<String>) {
     }
 }
 
-/// A variable stands for the attribute in whose name it ends, unless that is set: `ACME_ORG` and `AC_ME_ORG` for `organization`. One with the
-/// provider's prefix and no such attribute counts under its own name.
+/// A variable supplies the attribute that its name ends in, unless that attribute is set. For example, `ACME_ORG` and `AC_ME_ORG` supply
+/// `organization`. A variable that has the provider's prefix but matches no attribute counts under its own name.
 fn add_variables(package: &str, settings: &Settings<'_>, selectors: &mut BTreeMap<String, Selector>) {
     let own = format!("{}_", variable_prefix(package));
     for name in settings.variable_names() {
         let unprefixed = name.strip_prefix(&own).map(canonical);
         let mut endings = name.match_indices('_').filter_map(|(at, _)| name.get(at + 1..)).map(canonical);
-        // What stands in front of the ending may give it another meaning, as in `ACME_PROXY_URL`.
+        // The words before the suffix may change its meaning, as in `ACME_PROXY_URL`.
         let rest = name.split_once('_').and_then(|(_, rest)| role(&canonical(rest)));
         let Some(key) = unprefixed.or_else(|| endings.find(|ending| selectors.contains_key(ending))) else { continue };
         if let (Some(role), Some(value)) = (rest.and(role(&key)), settings.variable(&[name])) {

@@ -45,7 +45,8 @@ fn cluster(settings: &Settings<'_>, kubeconfigs: &[String]) -> Location {
         let mut files = Vec::new();
         for text in kubeconfigs.iter().map(|path| settings.read(path)) {
             let Some(file) = Outline::parse(&text) else {
-                // The provider may understand what pravo does not. Then any change of the file may be a move.
+                // The provider may understand a file that pravo cannot parse. In that case, any change to the file may mean a different
+                // cluster.
                 location.login.insert("unreadable kubeconfig".to_owned(), digest(&text));
                 return None;
             };

@@ -1,7 +1,7 @@
-//! Where the objects of a provider instance live, as far as its configuration, its variables and the files that they name tell.
+//! Determines where the objects of a provider instance live, from its configuration, its variables and the files that they name.
 //!
-//! Kept true here: nothing is started or contacted; no value is a credential; an address is the same on every machine that reaches the
-//! same service. `docs/concepts/terraform-providers.md` lists what counts for each provider.
+//! A location is computed without starting or contacting anything, and contains no credentials. Its address is the same on every machine
+//! that reaches the same service. `docs/concepts/terraform-providers.md` lists what counts for each provider.
 
 mod account;
 mod aws;
@@ -31,7 +31,7 @@ pub fn location(name: &str, allow: &Allow, root: &Path, schema: &Block, config: 
     locate(name, schema, &Settings::of_binary(environment, name, allow, root, config))
 }
 
-/// The same for a component, which is judged by the names of its settings alone.
+/// Like [`location`], for a component. Only the names of its settings are used to classify them.
 pub fn component_location(name: &str, grants: &Grants, schema: &Block, config: &Value, environment: &Environment) -> Option<Location> {
     let patterns: Vec<&str> = grants.env.iter().map(|variable| variable.as_str()).collect();
     let variables = matching(environment, &patterns.join(" "));
@@ -69,7 +69,7 @@ fn at<const N: usize>(parts: [(&str, Option<String>); N]) -> Location {
     location
 }
 
-/// Stands for a text that has to be compared and must not be shown.
+/// A hash of a string that has to be compared but must not be shown.
 fn digest(text: &str) -> String {
     use sha2::{Digest, Sha256};
     format!("sha256:{:.16x}", Sha256::digest(text))

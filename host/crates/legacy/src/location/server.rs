@@ -1,4 +1,4 @@
-//! One spelling, without credentials, for the address of a server.
+//! Normalizes the address of a server and removes credentials from it.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ pub(super) fn url(text: &str, default_scheme: &str) -> String {
     let scheme = scheme.to_ascii_lowercase();
     let parsed = Url::parse(&format!("{scheme}://{rest}")).ok().filter(Url::has_host);
     let Some(parsed) = parsed else {
-        // An unescaped password can hold any character, so all before the last `@` goes.
+        // An unescaped password can contain any character, so everything before the last `@` is removed.
         let rest = rest.rsplit('@').next().unwrap_or(rest);
         return format!("{scheme}://{}", rest.split(['?', '#', ';']).next().unwrap_or(rest).trim_end_matches('/'));
     };

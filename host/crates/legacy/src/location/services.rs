@@ -71,7 +71,7 @@ pub(super) fn docker(settings: &Settings<'_>) -> Location {
 pub(super) fn github(settings: &Settings<'_>) -> Location {
     let configured = settings.get("owner", &[]).map(|name| name.to_lowercase());
     let preferred = settings.get("organization", &["GITHUB_ORGANIZATION", "GITHUB_OWNER"]).map(|name| name.to_lowercase());
-    // The variables override `owner`. The provider calls that a bug, so where the two disagree, both count.
+    // The variables override `owner`. The provider considers that a bug, so if the two disagree, both count.
     let overridden = configured.clone().filter(|name| preferred.as_ref().is_some_and(|preferred| preferred != name));
     let base = server::url(settings.get("base_url", &["GITHUB_BASE_URL"]).as_deref().unwrap_or("api.github.com"), "https");
     at([("server", Some(base.trim_end_matches("/api/v3").to_owned())), ("owner", preferred.or(configured)), ("configured owner", overridden)])

@@ -10,16 +10,16 @@ use crate::confine::variables::{Variables, expand_tilde, granted, matching, read
 use crate::confine::{is_revoked, is_unconfined};
 use crate::plugin::is_reattached_in;
 
-/// Stands for a setting that is not known yet, so that no variable or default is taken for it.
+/// The placeholder for a setting that is not known yet, so that no variable or default is used in its place.
 const UNKNOWN: &str = "(unknown)";
 
 #[derive(Clone)]
 pub(super) struct Settings<'a> {
     pub(super) config: &'a Value,
     variables: Environment,
-    /// Where relative paths start; `None` if the provider reads no files.
+    /// The directory that relative paths are resolved against, or `None` if the provider reads no files.
     root: Option<&'a Path>,
-    /// Whether it may read the usual files in the home directory.
+    /// Whether the provider may read its default files in the home directory.
     has_usual_files: bool,
 }
 
@@ -35,7 +35,7 @@ impl<'a> Settings<'a> {
         Self { config, variables: Environment::from_iter(variables), root: None, has_usual_files: false }
     }
 
-    /// The same with a nested block as the configuration.
+    /// The same settings, with a nested block as the configuration.
     pub(super) fn within(&self, block: &str) -> Self {
         Self { config: blocks(self.config.attribute(block)).first().unwrap_or(&Value::Null), ..self.clone() }
     }
@@ -55,7 +55,7 @@ impl<'a> Settings<'a> {
         self.variables.variables().filter_map(|(name, _)| name.to_str())
     }
 
-    /// As [`Settings::get`], for a truth value as Go spells it.
+    /// Like [`Settings::get`], for a boolean in Go's syntax.
     pub(super) fn flag(&self, attribute: &str, variables: &[&str]) -> Option<bool> {
         self.get(attribute, variables).map(|text| is_true(&text))
     }
@@ -65,7 +65,7 @@ impl<'a> Settings<'a> {
         Some(blocks(self.config.attribute(attribute)).iter().filter_map(text).collect::<Vec<_>>()).filter(|list| !list.is_empty())
     }
 
-    /// A path that the provider reads by default, unless `$allow` takes that away.
+    /// A path that the provider reads by default, unless `$allow` has removed its access.
     pub(super) fn usual(&self, path: &str) -> Option<String> {
         self.has_usual_files.then(|| path.to_owned())
     }
@@ -74,7 +74,7 @@ impl<'a> Settings<'a> {
         Some(self.root?.join(expand_tilde(&self.variables, path)?))
     }
 
-    /// The text of a file; empty if it cannot be read.
+    /// The contents of a file, or an empty string if it cannot be read.
     pub(super) fn read(&self, path: &str) -> String {
         self.path(path).map(|path| read_settings(&path)).unwrap_or_default()
     }
@@ -84,7 +84,7 @@ pub(super) fn is_true(text: &str) -> bool {
     ["1", "t", "true"].iter().any(|word| word.eq_ignore_ascii_case(text))
 }
 
-/// A plain value as text; `None` if it is not set or empty.
+/// A primitive value as a string, or `None` if it is not set or is empty.
 pub(super) fn text(value: &Value) -> Option<String> {
     match value {
         Value::String(text) if !text.is_empty() => Some(text.clone()),
@@ -95,7 +95,7 @@ pub(super) fn text(value: &Value) -> Option<String> {
     }
 }
 
-/// The elements of a list, or a single value as a list of one: providers change between blocks and nested attributes.
+/// The elements of a list, or a single value as a list of one. Providers switch between blocks and nested attributes across versions.
 pub(super) fn blocks(value: &Value) -> &[Value] {
     match value {
         Value::Null => &[],

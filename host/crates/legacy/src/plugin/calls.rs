@@ -74,9 +74,9 @@ impl Plugin {
             let message = format!("answered {method} with more than the limit of {} MiB", MAX_MESSAGE >> 20);
             return Error::new(FailureKind::Limit, message).with_detail(status.message());
         }
-        // A status that the server sent, or that decoding gave, has no source.
+        // A status that comes from the server or from decoding has no source.
         let Some(cause) = status.source().map(root_cause) else {
-            return Error::invalid(format!("gave no valid answer to {method}: {}", status.message()));
+            return Error::invalid(format!("returned an invalid response to {method}: {}", status.message()));
         };
         if let Some(process) = &self.process
             && let Ok(ended) = timeout(5 * GRACE, process.ended()).await

@@ -1,4 +1,4 @@
-//! The line in which a plugin tells where it listens: `CORE|PROTOCOL|NETWORK|ADDRESS|TRANSPORT|CERTIFICATE`.
+//! The line in which a plugin announces where it listens: `CORE|PROTOCOL|NETWORK|ADDRESS|TRANSPORT|CERTIFICATE`.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -40,7 +40,7 @@ impl Handshake {
     pub(super) fn parse(line: &str) -> Result<Self, String> {
         let fields: Vec<&str> = line.trim().split('|').collect();
         let ["1", version, network, address, rest @ ..] = fields.as_slice() else {
-            return Err(format!("it is no Terraform provider: it printed \"{}\" instead of a handshake", one_line(line, 200)));
+            return Err(format!("it is not a Terraform provider: it printed \"{}\" instead of a handshake", one_line(line, 200)));
         };
         let protocol = protocol(version, rest.first().unwrap_or(&"netrpc"))?;
         let certificate = rest.get(1).filter(|text| text.len() > MIN_CERTIFICATE).map(|text| STANDARD_NO_PAD.decode(text.trim_end_matches('=')));
@@ -73,7 +73,7 @@ mod tests {
     fn refusals_name_their_cause() {
         for (line, cause) in [
             ("usage: tool", "printed \"usage: tool\""),
-            ("2|6|unix|/s|grpc", "no Terraform provider"),
+            ("2|6|unix|/s|grpc", "not a Terraform provider"),
             ("1|4|unix|/s|netrpc", "protocol 4"),
             ("1|5|unix|/s", "netrpc"),
             ("1|6|tcp|192.0.2.1:80|grpc", "loopback"),

@@ -1,4 +1,4 @@
-//! A running plugin: its start, its connection and its end.
+//! Starts a plugin, connects to it, and stops it.
 
 mod calls;
 mod handshake;
@@ -38,7 +38,7 @@ const START_TIMEOUT_VARIABLE: &str = "PRAVO_PLUGIN_START_TIMEOUT";
 /// Every plugin that this process has started.
 static STARTED: Mutex<Vec<Weak<Plugin>>> = Mutex::new(Vec::new());
 
-/// Ends the processes of all binaries gracefully. Those that still run when the program exits are killed.
+/// Stops the processes of all binaries gracefully. Any that are still running when the program exits are killed.
 pub async fn shutdown() {
     let running: Vec<Arc<Plugin>> = lock(&STARTED).drain(..).filter_map(|plugin| plugin.upgrade()).collect();
     futures::future::join_all(running.iter().map(|plugin| plugin.shutdown())).await;
@@ -47,7 +47,7 @@ pub async fn shutdown() {
 pub(crate) struct Plugin {
     pub(crate) protocol: Protocol,
     channel: Channel,
-    /// `None` if it is reattached.
+    /// `None` if the plugin is reattached.
     process: Option<Process>,
 }
 
@@ -89,7 +89,7 @@ impl Plugin {
         self.process.as_ref().is_some_and(Process::has_ended)
     }
 
-    /// Asks it to cancel the calls that are running.
+    /// Asks the plugin to cancel the calls that are running.
     pub(crate) async fn stop(&self) {
         let answer = timeout(GRACE, self.call(rpc::STOP, ())).await;
         tracing::debug!(?answer, "asked a provider to stop");
@@ -108,7 +108,7 @@ impl Plugin {
     }
 }
 
-/// Limits the time of a step of the start. Later calls have no limit: the provider's own timeouts govern them.
+/// Limits the time that a step of the startup may take. Later calls have no limit, because the provider has its own timeouts.
 pub(crate) async fn while_starting<T>(program: &Program, step: impl Future<Output = T>) -> Result<T, String> {
     let limit = match program.environment.text(START_TIMEOUT_VARIABLE) {
         Some(text) => humantime::parse_duration(text).map_err(|_| format!("{START_TIMEOUT_VARIABLE} is {text:?}, not a duration such as 90s"))?,
@@ -120,7 +120,7 @@ pub(crate) async fn while_starting<T>(program: &Program, step: impl Future<Outpu
 
 async fn connect(process: &Process, first_line: oneshot::Receiver<String>, identity: Option<Identity>) -> Result<(Protocol, Channel), String> {
     let Ok(line) = first_line.await else {
-        return Err(format!("it ended without a handshake ({}): it is no Terraform provider, or it cannot run here", process.ended().await));
+        return Err(format!("it ended without a handshake ({}): it is not a Terraform provider, or it cannot run here", process.ended().await));
     };
     let handshake = Handshake::parse(&line)?;
     let tls = match (identity, handshake.certificate) {

@@ -1,4 +1,4 @@
-//! What a plugin prints: its log goes to ours, and the rest is kept for the report of a crash.
+//! A plugin's output. Its log goes into pravo's log, and the rest is kept for a crash report.
 
 use std::collections::VecDeque;
 use std::sync::Mutex;
@@ -115,7 +115,7 @@ pub(super) fn log(provider: &str, level: Level, text: &str) {
     }
 }
 
-/// The level that the SDKs are told. Left alone they write everything, which costs more than most calls.
+/// The log level that is passed to the SDKs. By default they log everything, which costs more than most calls do.
 pub(super) fn wanted_level() -> &'static str {
     if tracing::enabled!(target: TARGET, Level::TRACE) {
         "TRACE"

@@ -1,4 +1,4 @@
-//! A plugin's process, from its start to the removal of what it leaves.
+//! A plugin's process, from startup to cleanup.
 
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
@@ -22,17 +22,17 @@ use crate::program::Program;
 
 const MAGIC_COOKIE: &str = "d602bf8f470bc67ca7faa0386276bbdd4330efaf76d1a219cb4d6991ca9872b2";
 
-/// How long a process gets to end by itself.
+/// How long a process is given to exit on its own.
 pub(super) const GRACE: Duration = Duration::from_secs(2);
 
-/// The longest temporary directory below which a socket's path still fits into its 104 bytes.
+/// The longest path of a temporary directory that still leaves room for a socket within the limit of 104 bytes.
 const MAX_TEMPORARY: usize = 60;
 
-/// Killed with its process group when this is dropped.
+/// A running process. It is killed, along with its process group, when this is dropped.
 pub(super) struct Process {
     pub(super) output: Arc<Output>,
     kill: Arc<Notify>,
-    /// How it ended; set once its output is read and its directory removed.
+    /// The exit status. It is set once the output has been read and the directory has been removed.
     status: watch::Receiver<Option<String>>,
 }
 
@@ -66,7 +66,7 @@ impl Process {
         self.status.borrow().is_some()
     }
 
-    /// Waits for the end, and tells how it came.
+    /// Waits for the process to exit, and returns its status.
     pub(super) async fn ended(&self) -> String {
         self.status.clone().wait_for(Option::is_some).await.ok().and_then(|status| status.clone()).unwrap_or_default()
     }
@@ -86,8 +86,8 @@ impl Drop for Process {
 fn private_directory(environment: &Environment) -> Result<TempDir, String> {
     let usual = environment.path("TMPDIR").filter(|path| path.is_absolute() && path.as_os_str().len() <= MAX_TEMPORARY);
     let parent = usual.unwrap_or(Path::new("/tmp"));
-    let made = tempfile::Builder::new().prefix("pravo-plugin-").permissions(std::fs::Permissions::from_mode(0o700)).tempdir_in(parent);
-    made.map_err(|error| format!("no directory can be made in {}: {}; set TMPDIR", parent.display(), error.kind()))
+    let created = tempfile::Builder::new().prefix("pravo-plugin-").permissions(std::fs::Permissions::from_mode(0o700)).tempdir_in(parent);
+    created.map_err(|error| format!("cannot create a directory in {}: {}; set TMPDIR", parent.display(), error.kind()))
 }
 
 fn command(program: &Program, policy: &Policy, directory: &Path) -> Command {
@@ -122,8 +122,8 @@ fn read_pipes(child: &mut Child, output: Arc<Output>, first_line: oneshot::Sende
     }))
 }
 
-/// A shell that cleans up if pravo is killed: it waits for the end of a pipe that only pravo holds. Plugins never end by themselves, and a
-/// parent-death signal would exist on Linux only and miss their children. `None` on a system without a shell.
+/// Starts a shell that cleans up if pravo is killed. It waits for the end of a pipe that only pravo holds open. Plugins never exit on their
+/// own, and a parent-death signal would work only on Linux and would miss their children. Returns `None` on a system without a shell.
 fn watchdog(group: Pid, directory: &Path) -> Option<Child> {
     let mut shell = Command::new("/bin/sh");
     shell

@@ -25,7 +25,7 @@ struct Addr {
     string: String,
 }
 
-/// Whether `TF_REATTACH_PROVIDERS` names a package, such as `hashicorp/aws`. It is then neither installed nor locked nor confined.
+/// Whether `TF_REATTACH_PROVIDERS` names a package such as `hashicorp/aws`. If so, it is not installed, locked or confined.
 #[doc(hidden)]
 pub fn is_reattached_in(name: &str, environment: &Environment) -> bool {
     matches!(find(name, environment), Ok(Some(_)))

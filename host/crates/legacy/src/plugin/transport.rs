@@ -1,4 +1,4 @@
-//! The connection to a plugin, with AutoMTLS: each side makes a certificate for one process and accepts only the other's.
+//! The connection to a plugin. With AutoMTLS, each side creates a certificate for one process and accepts only the other side's.
 
 use std::io;
 use std::sync::Arc;
@@ -22,7 +22,7 @@ pub(super) struct Identity(rcgen::CertifiedKey<rcgen::KeyPair>);
 
 impl Identity {
     pub(super) fn generate() -> Result<Self, String> {
-        rcgen::generate_simple_self_signed([HOST.to_owned()]).map(Self).map_err(|error| format!("no certificate can be made: {error}"))
+        rcgen::generate_simple_self_signed([HOST.to_owned()]).map(Self).map_err(|error| format!("cannot create a certificate: {error}"))
     }
 
     pub(super) fn pem(&self) -> String {
@@ -62,7 +62,7 @@ impl ServerCertVerifier for Pinned {
         _: UnixTime,
     ) -> Verified<ServerCertVerified> {
         if leaf.as_ref() != self.certificate {
-            return Err(rustls::Error::General("its certificate is not the one of its handshake".into()));
+            return Err(rustls::Error::General("its certificate does not match the one in its handshake".into()));
         }
         Ok(ServerCertVerified::assertion())
     }

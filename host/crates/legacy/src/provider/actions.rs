@@ -9,7 +9,7 @@ use pravo_model::text::one_line;
 use super::{body_request, offered};
 use crate::error::{Error, MAX_SUMMARY, Result};
 use crate::inputs::Owner;
-use crate::session::{Lease, Session};
+use crate::session::{ProcessHandle, Session};
 use crate::{proto, reply, rpc};
 
 pub(super) async fn validate(session: &Arc<Session>, type_name: &str, config: &Value) -> Result<Reply<()>> {
@@ -25,7 +25,7 @@ pub(super) async fn plan(session: &Arc<Session>, type_name: &str, config: &Value
     reply::unless_refused(session.check(&lease, Owner::Action(type_name), config), validate_and_plan(&lease, request)).await
 }
 
-async fn validate_and_plan(lease: &Lease, request: proto::BodyRequest) -> Result<Reply<()>> {
+async fn validate_and_plan(lease: &ProcessHandle, request: proto::BodyRequest) -> Result<Reply<()>> {
     let mut diagnostics = lease.plugin.call(rpc::VALIDATE_ACTION, request.clone()).await?.diagnostics;
     if diagnostics.iter().any(reply::is_error) {
         return Ok(reply::done(diagnostics));

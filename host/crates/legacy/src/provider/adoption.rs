@@ -1,4 +1,4 @@
-//! Taking over objects that exist: import, move, list, and the configuration that describes one.
+//! Adopting existing objects: import, move, list, and generating their configuration.
 
 use pravo_model::provider::*;
 use pravo_model::text::one_line;
@@ -17,7 +17,10 @@ impl Resource<'_> {
         // Some importers add related objects of other types. Those need an `$import` of their own.
         response.resources.retain(|found| found.type_name == self.name);
         if response.resources.len() > 1 {
-            return Ok(Reply::error(format!("the provider found {} objects to import, and a resource is one", response.resources.len())));
+            return Ok(Reply::error(format!(
+                "the provider found {} objects to import, but a resource can manage only one",
+                response.resources.len()
+            )));
         }
         reply::decoded(response.diagnostics, response.deferred, || match response.resources.pop() {
             Some(found) => Ok(CurrentObject {

@@ -9,7 +9,7 @@ use pravo_model::state::Timestamp;
 
 use super::{body_request, offered};
 use crate::error::Result;
-use crate::session::{Lease, Session};
+use crate::session::{ProcessHandle, Session};
 use crate::{lock, proto, reply, rpc, wire};
 
 pub(super) async fn open(session: &Arc<Session>, type_name: &str, config: &Value) -> Result<Reply<OpenedEphemeral>> {
@@ -39,7 +39,7 @@ pub(super) async fn close(session: &Arc<Session>, type_name: &str, private: &[u8
 }
 
 /// The process that opened an ephemeral, or the current one if that has ended.
-async fn take_lease(session: &Arc<Session>, type_name: &str, private: &[u8]) -> Result<Lease> {
+async fn take_lease(session: &Arc<Session>, type_name: &str, private: &[u8]) -> Result<ProcessHandle> {
     let wanted = request(type_name, private);
     let opened = lock(&session.ephemerals).extract_if(.., |(open, _)| *open == wanted).next();
     match opened {

@@ -1,4 +1,4 @@
-//! The provider trait on a binary.
+//! Implements the `Provider` trait for a binary.
 
 mod actions;
 mod adoption;

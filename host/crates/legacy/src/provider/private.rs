@@ -1,4 +1,4 @@
-//! What is stored beside the attributes of an object.
+//! What is stored in addition to the attributes of an object.
 
 use std::cmp::Ordering;
 
@@ -21,7 +21,7 @@ impl Resource<'_> {
         let (Some(schema), Some(data)) = (&self.schema.identity_schema, identity.and_then(|identity| identity.data)) else { return Ok(None) };
         let kind = schema.block.value_type();
         let value = wire::decode(Some(&data), &kind, &[])?;
-        // A planned identity with unknowns has no stored form. The apply tells it.
+        // A planned identity that contains unknown values cannot be stored. The apply returns the final one.
         Ok(json::encode_bytes(&value, &kind).ok().filter(|_| !value.is_null()).map(|json| StoredIdentity { version: schema.version, json }))
     }
 
@@ -29,7 +29,7 @@ impl Resource<'_> {
     pub(super) async fn unpack(&self, private: &[u8]) -> Result<(Vec<u8>, Option<IdentityData>, Types)> {
         let Private { bytes, identity, dynamic_types } = Private::decode(private);
         let (Some(schema), Some(stored)) = (&self.schema.identity_schema, identity) else { return Ok((bytes, None, dynamic_types)) };
-        let unusable = |problem: String| Error::unavailable(format!("cannot take the stored identity: {problem}"));
+        let unusable = |problem: String| Error::unavailable(format!("cannot use the stored identity: {problem}"));
         let identity = match stored.version.cmp(&schema.version) {
             Ordering::Greater => {
                 return Err(unusable(format!("a newer version wrote it (schema {}, this one knows {})", stored.version, schema.version)));

@@ -1,4 +1,4 @@
-//! The life of a managed resource: upgrade, read, plan and apply.
+//! The lifecycle of a managed resource: upgrade, read, plan and apply.
 
 use std::sync::Arc;
 
@@ -12,13 +12,13 @@ use super::offered;
 use crate::dynamic;
 use crate::error::{Error, Result};
 use crate::proto::{self, DynamicValue};
-use crate::session::{Lease, Session};
+use crate::session::{ProcessHandle, Session};
 use crate::{lock, reply, rpc, wire};
 
 /// A resource type, with a process that serves it.
 pub(super) struct Resource<'a> {
     pub(super) session: Arc<Session>,
-    pub(super) lease: Lease,
+    pub(super) lease: ProcessHandle,
     pub(super) name: &'a str,
     pub(super) schema: &'a ResourceSchema,
     kind: Arc<Type>,
@@ -32,7 +32,7 @@ impl<'a> Resource<'a> {
     }
 
     pub(super) async fn upgrade(&self, stored: &StoredObject) -> Result<Reply<Value>> {
-        let unreadable = |error| Error::unavailable(format!("cannot take a record that is not JSON: {error}"));
+        let unreadable = |error| Error::unavailable(format!("cannot use a record that is not JSON: {error}"));
         let mut raw = pravo_model::json::parse(&stored.json).map_err(unreadable)?;
         if stored.version == self.schema.version {
             wire::prune(&mut raw, &self.kind);
@@ -62,7 +62,7 @@ impl<'a> Resource<'a> {
 
     pub(super) async fn plan(&self, asked: &PlanRequest) -> Result<Reply<PlannedObject>> {
         let (prior_private, identity, types) = self.unpack(&asked.private).await?;
-        // The second pass of a replacement brings the private bytes of the first, but it plans another object.
+        // The second plan of a replacement carries the private bytes of the first, but it is for a different object.
         let identity = identity.filter(|_| !asked.prior.is_null());
         let mut unconfigured = types.clone();
         unconfigured.retain(|name, _| asked.config.attribute(name).is_null());
@@ -83,7 +83,7 @@ impl<'a> Resource<'a> {
             let paths = response.requires_replace.into_iter().map(|path| respell_path(reply::path(path), [&planned, &asked.prior]));
             let mut requires_replace: Vec<Path> = paths.collect();
             requires_replace.sort();
-            // The apply is sent the prior value too, which may have a type where the planned one is unknown.
+            // The apply also receives the prior value, which may have a type for an attribute whose planned value is unknown.
             let types = types.into_iter().chain(self.types_in(response.planned_state)).collect();
             Ok(PlannedObject {
                 planned,
@@ -124,7 +124,7 @@ impl<'a> Resource<'a> {
         Ok(reply)
     }
 
-    /// The old SDK leaves the flag out of some answers, such as failed ones, so it is never taken back.
+    /// The old SDK omits the flag from some responses, such as failed ones, so it is never cleared.
     fn note_sdk(&self, is_legacy: bool) {
         if is_legacy {
             lock(&self.session.legacy_types).insert(self.name.to_owned());

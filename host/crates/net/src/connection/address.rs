@@ -1,4 +1,4 @@
-//! Name resolution. Addresses are checked in the client's resolver, so the address that passed is the one that is used.
+//! Name resolution. Addresses are checked inside the client's resolver, so the address that was checked is the one that is used.
 
 use std::net::SocketAddr;
 
@@ -8,12 +8,13 @@ use url::Url;
 
 use crate::error::{Error, ErrorCode};
 
-/// The name and the port that a URL leads to.
+/// The host name and port of a URL.
 pub(crate) fn host_of(url: &Url) -> Option<Host> {
     format!("{}:{}", url.host_str()?.trim_end_matches('.'), url.port_or_known_default()?).parse().ok().filter(|host: &Host| !host.is_wildcard())
 }
 
-/// The addresses of a host that its grant reaches. `name` is the host's as the URL spells it: a final dot turns search domains off.
+/// The addresses of a host that its grant allows. `name` is the host name as written in the URL, because a trailing dot turns off search
+/// domains.
 pub(crate) async fn resolve(name: Name, host: Host, private: bool) -> Result<std::vec::IntoIter<SocketAddr>, Error> {
     let found = tokio::net::lookup_host((name.as_str(), 0)).await.map_err(Error::connecting)?;
     permitted(found.collect(), &host, private).map(Vec::into_iter)

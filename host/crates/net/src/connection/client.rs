@@ -1,4 +1,4 @@
-//! Clients with their kept-alive connections. Requests share one only where all terms of the connection are equal.
+//! HTTP clients and their connection pools. Requests share a connection only if all of its settings are the same.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -19,18 +19,18 @@ use super::stream::Connection;
 use crate::error::{Error, is_unprocessed};
 use crate::lock;
 
-/// Bounds of the headers of a request or a response.
+/// Limits on the headers of a request or a response.
 pub(crate) const MAX_HEADERS: usize = 256;
 pub(crate) const MAX_HEADER_BYTES: u32 = 128 << 10;
 
-/// These two bound the idle connections of the process.
+/// Together, these two limit the number of idle connections.
 pub(crate) const MAX_CLIENTS: usize = 24;
 const MAX_IDLE: usize = 16;
 
-/// An HTTP/2 connection that is silent this long gets a ping: if it is dead, all requests to its host hang with it.
+/// An HTTP/2 connection is pinged after this much silence, because a dead one would block all requests to its host.
 const PING_AFTER: Duration = Duration::from_secs(30);
 
-/// How often a request is sent again at once where the server says that it did not process it.
+/// How many times a request is resent immediately if the server says that it did not process it.
 const MAX_RESENDS: usize = 2;
 
 pub(crate) type RequestBody = BoxBody<Bytes, std::io::Error>;
@@ -61,14 +61,14 @@ impl Client {
         Ok(Self { dialer, pool })
     }
 
-    /// Sends the request that `make` gives, and waits for the head of the response.
+    /// Sends the request that `build` returns, and waits for the response headers.
     pub(crate) async fn send<F: Future<Output = Result<Request<RequestBody>, Error>>>(
         &self,
-        make: impl Fn() -> F,
+        build: impl Fn() -> F,
     ) -> Result<Response<Incoming>, Error> {
         let mut resends = 0;
         loop {
-            let mut request = make().await?;
+            let mut request = build().await?;
             if let Some(login) = self.dialer.forwarder(request.uri()).and_then(Proxy::authorization) {
                 request.headers_mut().insert(PROXY_AUTHORIZATION, login);
             }
@@ -80,14 +80,14 @@ impl Client {
     }
 }
 
-/// The clients that were used last, the latest at the end.
+/// The most recently used clients, with the latest at the end.
 #[derive(Default)]
 pub(crate) struct Clients(pub(crate) Mutex<Vec<Arc<Client>>>);
 
 impl Clients {
     pub(crate) fn get(&self, connector: &Connector, roots: &Arc<SystemRoots>) -> Result<Arc<Client>, Error> {
         let mut clients = lock(&self.0);
-        let client = match clients.iter().rposition(|known| known.dialer.terms == *connector) {
+        let client = match clients.iter().rposition(|known| known.dialer.settings == *connector) {
             Some(at) => clients.remove(at),
             None => Arc::new(Client::new(connector.clone(), roots.clone())?),
         };

@@ -1,4 +1,5 @@
-//! Making a connection: TCP to a checked address, a proxy's tunnel, TLS. A proxy has a handshake of its own, without the client certificate.
+//! Opens a connection: TCP to a checked address, then a tunnel if there is a proxy, then TLS. The TLS handshake with a proxy is separate,
+//! and does not use the client certificate.
 
 use std::io;
 use std::sync::Arc;
@@ -25,40 +26,40 @@ use crate::error::{Error, ErrorCode};
 
 const CONNECT_TIME: Duration = Duration::from_secs(10);
 
-/// Probes keep gateways from forgetting a connection, and find a dead one before the request's time is up.
+/// Keepalive probes stop gateways from dropping an idle connection, and detect a dead one before the request times out.
 const TCP_KEEPALIVE: Duration = Duration::from_secs(15);
 const TCP_PROBES: u32 = 3;
 
-/// The terms of a connection.
+/// The settings of a connection.
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) struct Connector {
     pub(crate) host: Host,
     pub(crate) private: bool,
-    /// With the authorities that may vouch for it.
+    /// The proxy, and the certificate authorities that are trusted for it.
     pub(crate) proxy: Option<(Proxy, Trust)>,
     pub(crate) tls: Settings,
 }
 
-/// Makes connections on the terms of a [`Connector`].
+/// Opens connections with the settings of a [`Connector`].
 pub(crate) struct Dialer {
-    pub(crate) terms: Connector,
+    pub(crate) settings: Connector,
     tls: TlsConnector,
     roots: Arc<SystemRoots>,
 }
 
 impl Dialer {
-    pub(crate) fn new(terms: Connector, roots: Arc<SystemRoots>, probe: Option<Arc<Probe>>) -> Result<Self, Error> {
-        Ok(Self { tls: terms.tls.connector(&roots, probe)?, terms, roots })
+    pub(crate) fn new(settings: Connector, roots: Arc<SystemRoots>, probe: Option<Arc<Probe>>) -> Result<Self, Error> {
+        Ok(Self { tls: settings.tls.connector(&roots, probe)?, settings, roots })
     }
 
-    /// The proxy that is handed whole requests. All others carry a tunnel.
+    /// The proxy, if it receives whole requests. Otherwise it carries a tunnel.
     pub(crate) fn forwarder(&self, target: &Uri) -> Option<&Proxy> {
-        self.terms.proxy.as_ref().map(|(proxy, _)| proxy).filter(|proxy| !proxy.is_socks() && !is_https(target))
+        self.settings.proxy.as_ref().map(|(proxy, _)| proxy).filter(|proxy| !proxy.is_socks() && !is_https(target))
     }
 
     pub(crate) async fn dial(&self, target: Uri) -> Result<Connection, Error> {
         let late = |_| Err(ErrorCode::Connect.because(format!("cannot connect: timed out after {CONNECT_TIME:?}")));
-        tokio::time::timeout(CONNECT_TIME, self.connect(target)).await.unwrap_or_else(late).map_err(|error| match &self.terms.proxy {
+        tokio::time::timeout(CONNECT_TIME, self.connect(target)).await.unwrap_or_else(late).map_err(|error| match &self.settings.proxy {
             Some((proxy, _)) => error.about(&format!("through the proxy {}", proxy.host)),
             None => error,
         })
@@ -66,15 +67,15 @@ impl Dialer {
 
     async fn connect(&self, target: Uri) -> Result<Connection, Error> {
         let is_forwarded = self.forwarder(&target).is_some();
-        let stream = match &self.terms.proxy {
-            None => tcp(&self.terms.host, self.terms.private, &target).await?,
-            Some((proxy, trust)) if is_forwarded => reach(proxy, trust, &self.roots).await?,
-            Some((proxy, trust)) => tunnel(reach(proxy, trust, &self.roots).await?, proxy, target.clone()).await?,
+        let stream = match &self.settings.proxy {
+            None => tcp(&self.settings.host, self.settings.private, &target).await?,
+            Some((proxy, trust)) if is_forwarded => connect_to_proxy(proxy, trust, &self.roots).await?,
+            Some((proxy, trust)) => tunnel(connect_to_proxy(proxy, trust, &self.roots).await?, proxy, target.clone()).await?,
         };
         if !is_https(&target) {
             return Ok(Connection { stream, is_forwarded, is_http2: false });
         }
-        let name = self.terms.tls.server_name.clone().map_or_else(|| server_name(&self.terms.host), Ok)?;
+        let name = self.settings.tls.server_name.clone().map_or_else(|| server_name(&self.settings.host), Ok)?;
         let stream = handshake(&self.tls, name, stream).await?;
         Ok(Connection { is_http2: stream.get_ref().1.alpn_protocol() == Some(HTTP2), stream: Box::new(stream), is_forwarded })
     }
@@ -94,12 +95,12 @@ async fn tcp(host: &Host, private: bool, target: &Uri) -> Result<Stream, Error> 
     connector.set_keepalive_retries(Some(TCP_PROBES));
     #[cfg(target_os = "linux")]
     connector.set_tcp_user_timeout(Some(TCP_KEEPALIVE * TCP_PROBES));
-    // The addresses of a name share this time, so that a dead one does not use it up.
+    // This time is split among the addresses of a name, so that a dead one cannot use it all.
     connector.set_connect_timeout(Some(CONNECT_TIME));
     Ok(Box::new(connector.oneshot(target.clone()).await.map_err(Error::connecting)?.into_inner()))
 }
 
-async fn reach(proxy: &Proxy, trust: &Trust, roots: &Arc<SystemRoots>) -> Result<Stream, Error> {
+async fn connect_to_proxy(proxy: &Proxy, trust: &Trust, roots: &Arc<SystemRoots>) -> Result<Stream, Error> {
     let stream = tcp(&proxy.host, true, &proxy.uri).await?;
     if !is_https(&proxy.uri) {
         return Ok(stream);
@@ -108,7 +109,7 @@ async fn reach(proxy: &Proxy, trust: &Trust, roots: &Arc<SystemRoots>) -> Result
     Ok(Box::new(handshake(&anonymous.connector(roots, None)?, server_name(&proxy.host)?, stream).await?))
 }
 
-/// Asks a proxy for the target by name; a SOCKS proxy too, as kubectl does.
+/// Opens a tunnel through a proxy. The proxy resolves the target's name, even with SOCKS, as it does for kubectl.
 fn tunnel(stream: Stream, proxy: &Proxy, target: Uri) -> BoxFuture<'static, Result<Stream, Error>> {
     let mut stream = Some(TokioIo::new(stream));
     let connected = service_fn(move |_| std::future::ready(stream.take().ok_or(io::Error::from(io::ErrorKind::NotConnected))));
@@ -136,5 +137,5 @@ async fn handshake(tls: &TlsConnector, name: ServerName<'static>, stream: Stream
 
 fn server_name(host: &Host) -> Result<ServerName<'static>, Error> {
     let name = host.name().trim_matches(['[', ']']);
-    name.to_owned().try_into().map_err(|_| ErrorCode::Invalid.because(format!("no certificate can have the name {name}")))
+    name.to_owned().try_into().map_err(|_| ErrorCode::Invalid.because(format!("{name} is not a valid name for a certificate")))
 }

@@ -1,4 +1,4 @@
-//! Proxies. One looks names up itself, so no address can be checked behind it: the operator approves the proxy instead.
+//! Proxies. A proxy resolves names itself, so the addresses behind it cannot be checked. The operator approves the proxy instead.
 
 use std::fmt;
 
@@ -16,7 +16,7 @@ const SOCKS_PORT: u16 = 1080;
 
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) struct Proxy {
-    /// With its user and password.
+    /// The URL, including the user name and password.
     pub(crate) url: Url,
     /// Where to connect.
     pub(crate) uri: Uri,
@@ -24,7 +24,7 @@ pub(crate) struct Proxy {
 }
 
 impl Proxy {
-    /// Errors do not quote the text, which may hold a password.
+    /// Errors do not quote the URL, because it may contain a password.
     pub(crate) fn parse(text: &str) -> Result<Self, String> {
         let malformed = "it is not an http, https or socks5 URL";
         let url = if text.contains("://") { Url::parse(text) } else { Url::parse(&format!("http://{text}")) };
@@ -36,12 +36,12 @@ impl Proxy {
         Ok(Self { url, uri, host })
     }
 
-    /// Its URL without user and password.
+    /// The URL without the user name and password.
     pub(crate) fn origin(&self) -> String {
         format!("{}://{}", self.url.scheme(), &self.url[url::Position::BeforeHost..url::Position::AfterPort])
     }
 
-    /// A proxy that a component names, which must be approved.
+    /// Parses a proxy that a component has chosen, and checks that it is approved.
     pub(crate) fn chosen(text: &str, grants: &Grants) -> Result<Self, Error> {
         let proxy = Self::parse(text).map_err(|reason| ErrorCode::Invalid.because(format!("cannot use the proxy: {reason}")))?;
         if !proxy.is_approved(grants) {
@@ -59,14 +59,14 @@ impl Proxy {
         self.url.scheme().starts_with("socks")
     }
 
-    /// Its user and password.
+    /// The user name and password.
     pub(crate) fn login(&self) -> Option<(String, String)> {
         let decoded = |text| percent_decode_str(text).decode_utf8_lossy().into_owned();
         let (user, password) = (self.url.username(), self.url.password());
         (!user.is_empty() || password.is_some()).then(|| (decoded(user), decoded(password.unwrap_or_default())))
     }
 
-    /// The login as basic authentication spells it.
+    /// The login, encoded for basic authentication.
     pub(crate) fn token(&self) -> Option<String> {
         self.login().map(|(user, password)| basic_token(&user, &password))
     }
@@ -79,7 +79,7 @@ impl Proxy {
     }
 }
 
-/// Which proxy leads to which host.
+/// Which proxy is used for which host.
 pub struct Proxies {
     http: Option<Result<Proxy, String>>,
     https: Option<Result<Proxy, String>>,
@@ -102,7 +102,7 @@ impl Proxies {
         Self { http, https, exceptions: value("NO_PROXY").unwrap_or_default().to_owned() }
     }
 
-    /// The proxies that requests to a host would pass.
+    /// The proxies that requests to a host would go through.
     pub fn before(&self, host: &Host) -> Vec<Host> {
         ["https", "http"].into_iter().filter_map(|scheme| Some(self.find(scheme, host)?.ok()?.host)).collect()
     }
@@ -113,7 +113,7 @@ impl Proxies {
         proxy.clone().filter(|_| !is_local && !self.is_exception(host.name(), host.port().unwrap_or(port)))
     }
 
-    /// The matcher knows domains, addresses and networks. Ports and `*.domain` are read as Go reads them.
+    /// The matcher handles domains, addresses and networks. Ports and `*.domain` are interpreted as in Go.
     fn is_exception(&self, name: &str, port: u16) -> bool {
         let port = format!(":{port}");
         let entries = self.exceptions.split([',', ' ']).map(|entry| match entry {
@@ -124,7 +124,7 @@ impl Proxies {
         format!("http://{}", name.replace('*', "any")).parse().is_ok_and(|uri| matcher.intercept(&uri).is_none())
     }
 
-    /// The proxy before a host, which must be approved.
+    /// The proxy for a host. Fails if it is not approved.
     pub(crate) fn approved(&self, scheme: &str, host: &Host, grants: &Grants) -> Result<Option<Proxy>, Error> {
         match self.find(scheme, host).transpose().map_err(|reason| ErrorCode::Invalid.because(reason))? {
             Some(proxy) if !proxy.is_approved(grants) => Err(ErrorCode::Denied.because(format!(

@@ -1,4 +1,4 @@
-//! An open connection, as hyper's client takes it.
+//! An open connection, in the form that hyper's client needs.
 
 use std::io;
 use std::pin::Pin;
@@ -16,7 +16,7 @@ pub(crate) type Stream = Box<dyn Duplex>;
 
 pub(crate) struct Connection {
     pub(crate) stream: Stream,
-    /// Whether it ends at a proxy, which needs the whole URL in a request.
+    /// Whether the other end is a proxy, which needs the full URL in each request.
     pub(crate) is_forwarded: bool,
     pub(crate) is_http2: bool,
 }
@@ -30,7 +30,7 @@ impl connect::Connection for Connection {
 
 impl AsyncRead for Connection {
     fn poll_read(mut self: Pin<&mut Self>, context: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        // Many servers end TLS without `close_notify`. A message with a length or with chunks still shows whether it is whole.
+        // Many servers close TLS without `close_notify`. Truncation is still detected if the message has a length or is chunked.
         match Pin::new(&mut self.stream).poll_read(context, buffer) {
             Poll::Ready(Err(error)) if error.kind() == io::ErrorKind::UnexpectedEof => Poll::Ready(Ok(())),
             other => other,

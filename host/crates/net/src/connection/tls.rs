@@ -1,4 +1,4 @@
-//! Whom a connection trusts, and as whom it presents itself.
+//! TLS: which servers a connection trusts, and which client certificate it presents.
 
 use std::sync::{Arc, LazyLock, OnceLock};
 
@@ -41,13 +41,13 @@ impl SystemRoots {
     }
 }
 
-/// The authorities that may vouch for a server; texts are PEM.
+/// The certificate authorities that are trusted for a server. The strings are PEM.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Trust {
     System,
     SystemAnd(Arc<str>),
     Only(Arc<str>),
-    Anybody,
+    Unverified,
 }
 
 impl Trust {
@@ -67,22 +67,22 @@ pub struct Identity {
 pub(crate) struct Settings {
     pub(crate) trust: Trust,
     pub(crate) identity: Option<Identity>,
-    /// The name that is announced and that the certificate must have, where it is not the URL's.
+    /// The name that is sent with SNI and that the certificate must match, if it differs from the URL's.
     pub(crate) server_name: Option<ServerName<'static>>,
-    /// What is offered by ALPN.
+    /// The protocols that are offered with ALPN.
     pub(crate) protocols: &'static [&'static [u8]],
 }
 
-/// Takes the server's chain, and ends the handshake once the server's signature is accepted.
+/// Captures the server's certificate chain, and aborts the handshake once the server's signature has been accepted.
 #[derive(Debug, Default)]
 pub(crate) struct Probe {
     presented: OnceLock<Vec<Vec<u8>>>,
-    proved: OnceLock<()>,
+    verified: OnceLock<()>,
 }
 
 impl Probe {
     pub(crate) fn chain(&self) -> Option<Vec<Vec<u8>>> {
-        self.proved.get().and(self.presented.get()).cloned()
+        self.verified.get().and(self.presented.get()).cloned()
     }
 }
 
@@ -109,17 +109,18 @@ impl Identity {
 
     fn certified(&self) -> Result<CertifiedKey, Error> {
         let key = PrivateKeyDer::from_pem_slice(&tidy(&self.key)).ok().and_then(|key| CRYPTO.key_provider.load_private_key(key).ok());
-        let key = key.ok_or_else(|| ErrorCode::Invalid.because("the client's key is not an unencrypted RSA, ECDSA or Ed25519 key in PEM"))?;
+        let key = key.ok_or_else(|| ErrorCode::Invalid.because("the client key is not an unencrypted RSA, ECDSA or Ed25519 key in PEM"))?;
         let certified = CertifiedKey::new(certificates(&self.certificate, "client certificate")?, key);
-        // Other faults are for the server to judge: many take X.509 version 1, which rustls cannot parse.
+        // Other problems are left to the server. Many servers accept X.509 version 1, which rustls cannot parse.
         if certified.keys_match() == Err(InconsistentKeys::KeyMismatch.into()) {
-            return Err(ErrorCode::Invalid.because("the client's certificate and key are no pair: private key does not match public key"));
+            return Err(ErrorCode::Invalid.because("the client certificate and key do not match: private key does not match public key"));
         }
         Ok(certified)
     }
 }
 
-/// PEM as it comes out of YAML, variables and joined files: indented, with `\n` for line ends, or without one between two blocks.
+/// Repairs PEM that comes from YAML, variables or concatenated files. It may be indented, have a literal `\n` for line breaks, or lack the
+/// line break between two blocks.
 fn tidy(pem: &str) -> Vec<u8> {
     let pem = pem.replace("\\n", "\n").replace("-----BEGIN", "\n-----BEGIN");
     pem.split(['\r', '\n']).map(str::trim).collect::<Vec<_>>().join("\n").into_bytes()
@@ -143,7 +144,7 @@ impl Authorities {
     fn new(trust: &Trust, system: &Arc<SystemRoots>) -> Result<Self, Error> {
         let certificates = match trust {
             Trust::SystemAnd(pem) | Trust::Only(pem) => certificates(pem, "certificate authority")?,
-            Trust::System | Trust::Anybody => Vec::new(),
+            Trust::System | Trust::Unverified => Vec::new(),
         };
         let mut roots = RootCertStore::empty();
         roots.add_parsable_certificates(certificates.iter().cloned());
@@ -157,12 +158,13 @@ impl Authorities {
         name: &ServerName<'_>,
         now: UnixTime,
     ) -> Result<ServerCertVerified, rustls::Error> {
-        if self.trust == Trust::Anybody {
+        if self.trust == Trust::Unverified {
             return Ok(ServerCertVerified::assertion());
         }
         let parsed = ParsedCertificate::try_from(leaf)?;
         let signed_by = |roots| verify_server_cert_signed_by_trust_anchor(&parsed, roots, chain, now, CRYPTO.signature_verification_algorithms.all);
-        // webpki checks dates first. Its `Other` is mostly a server's certificate that is marked as an authority, as `openssl req -x509` makes them.
+        // webpki checks dates first. `Other` usually means that the server's certificate is marked as a CA, which is what `openssl req
+        // -x509` does.
         let lacks_issuer = |error: &rustls::Error| {
             matches!(
                 error,
@@ -189,11 +191,12 @@ struct Verifier {
 type Signed = Result<HandshakeSignatureValid, rustls::Error>;
 
 impl Verifier {
-    fn proved(&self, signed: Signed) -> Signed {
-        // Where any certificate will do, a signature proves nothing, and those of X.509 version 1 and short keys cannot be checked.
-        let valid = if self.authorities.trust == Trust::Anybody { HandshakeSignatureValid::assertion() } else { signed? };
+    fn verified(&self, signed: Signed) -> Signed {
+        // If any certificate is accepted, a signature proves nothing. Besides, signatures cannot be checked for X.509 version 1 or short
+        // keys.
+        let valid = if self.authorities.trust == Trust::Unverified { HandshakeSignatureValid::assertion() } else { signed? };
         let Some(probe) = &self.probe else { return Ok(valid) };
-        probe.proved.get_or_init(|| ());
+        probe.verified.get_or_init(|| ());
         Err(CertificateError::ApplicationVerificationFailure.into())
     }
 }
@@ -214,11 +217,11 @@ impl ServerCertVerifier for Verifier {
     }
 
     fn verify_tls12_signature(&self, message: &[u8], leaf: &CertificateDer<'_>, signature: &DigitallySignedStruct) -> Signed {
-        self.proved(crypto::verify_tls12_signature(message, leaf, signature, &CRYPTO.signature_verification_algorithms))
+        self.verified(crypto::verify_tls12_signature(message, leaf, signature, &CRYPTO.signature_verification_algorithms))
     }
 
     fn verify_tls13_signature(&self, message: &[u8], leaf: &CertificateDer<'_>, signature: &DigitallySignedStruct) -> Signed {
-        self.proved(crypto::verify_tls13_signature(message, leaf, signature, &CRYPTO.signature_verification_algorithms))
+        self.verified(crypto::verify_tls13_signature(message, leaf, signature, &CRYPTO.signature_verification_algorithms))
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {

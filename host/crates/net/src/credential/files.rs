@@ -1,4 +1,4 @@
-//! The files behind a provider's credentials, which its file grants must not reach.
+//! The files that a provider's credentials come from. Its file grants must not give it access to them.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -9,22 +9,22 @@ use pravo_model::capability::{Credential, Grants, SecretSource};
 use super::source::locate;
 use crate::kubeconfig::KubeContext;
 
-/// The files that pravo reads or runs for some grants. Paths are absolute.
+/// The files that pravo reads or runs to obtain the credentials of some grants. Paths are absolute.
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct CredentialFiles {
     /// Tokens, keys and kubeconfigs.
     pub secrets: Vec<PathBuf>,
-    /// Certificate authorities, apart from those of clusters, which are pinned.
+    /// Certificate authorities, except those of clusters, which are pinned.
     pub authorities: Vec<PathBuf>,
-    /// What commands name. Whoever can write one may run code outside the sandbox.
+    /// The files that commands name. Anyone who can write to one can run code outside the sandbox.
     pub scripts: Vec<PathBuf>,
-    /// Where commands may find further code: the directories that they name, and those of `PATH`.
+    /// Where commands may find more code: the directories that they name, and those in `PATH`.
     pub directories: Vec<PathBuf>,
 }
 
 impl CredentialFiles {
-    /// Those of the hosts and clusters among grants. Runs no command.
+    /// Finds the files of the granted hosts and clusters. No command is run.
     pub fn of(grants: &Grants, root: &Path, environment: &Environment) -> Self {
         let mut files = Self::default();
         let file = |source: &SecretSource| if let SecretSource::File(path) = source { Some(locate(path, root, environment)) } else { None };
@@ -46,7 +46,7 @@ impl CredentialFiles {
         files
     }
 
-    /// Adds the program, whose path starts at `directory`, and what the other words name, also within a line for a shell.
+    /// Adds the program, whose path is relative to `directory`, and the paths in its arguments, including those inside a shell command.
     fn add_command(&mut self, command: &[String], directory: &Path, root: &Path, environment: &Environment) {
         let Some((program, arguments)) = command.split_first() else { return };
         let search_path: Vec<_> = std::env::split_paths(environment.get("PATH").unwrap_or_default()).filter(|path| path.is_absolute()).collect();
@@ -69,8 +69,8 @@ impl CredentialFiles {
     }
 }
 
-/// The existing files and directories that a text may name: as a whole, in quotes, in a list or as a word of a line for a shell.
-/// Relative paths start at `directory`. A word without a slash is not taken for a directory.
+/// The existing files and directories that a string may name, whether as a whole, in quotes, in a list or as a word of a shell command.
+/// Relative paths are resolved against `directory`. A word without a slash never counts as a directory.
 pub fn paths_in(text: &str, directory: &Path, environment: &Environment) -> Vec<PathBuf> {
     let words = text.split(|c: char| c.is_whitespace() || "=:;,&|<>()'\"`".contains(c));
     // As in `-I/path`.
@@ -81,7 +81,7 @@ pub fn paths_in(text: &str, directory: &Path, environment: &Environment) -> Vec<
     names.into_iter().filter_map(existing).collect()
 }
 
-/// A text with the values of `$NAME` and `${NAME}`.
+/// Replaces `$NAME` and `${NAME}` with the values of those variables.
 pub fn expand_variables(text: &str, environment: &Environment) -> String {
     let mut pieces = text.split('$');
     let first = pieces.next().unwrap_or_default().to_owned();

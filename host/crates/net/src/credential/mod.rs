@@ -1,4 +1,4 @@
-//! The operator's credentials: obtained at the first request, and again when they expire or the server refuses them.
+//! The operator's credentials. Each is obtained for the first request, and again when it expires or the server rejects it.
 //!
 //! No type that holds a secret implements `Debug`.
 
@@ -24,10 +24,11 @@ use crate::error::{Error, ErrorCode};
 use crate::kubeconfig::KubeContext;
 use pravo_model::limits::Limits;
 
-/// A source that failed, or was just asked anew, is left alone this long: hundreds of requests must not each start a login.
+/// After a source has failed or has been read again because of a rejection, it is not read for this long. Otherwise hundreds of requests
+/// could each start a login.
 const COOLDOWN: Duration = Duration::from_secs(10);
 
-pub(crate) enum Login {
+pub(crate) enum Origin {
     Granted(Credential),
     Cluster(Box<KubeContext>),
 }
@@ -62,16 +63,16 @@ struct Obtained {
 }
 
 pub(crate) struct Authenticator {
-    login: Login,
+    origin: Origin,
     last: Mutex<Option<Obtained>>,
 }
 
 impl Authenticator {
-    pub(crate) fn new(login: Login) -> Self {
-        Self { login, last: Mutex::default() }
+    pub(crate) fn new(origin: Origin) -> Self {
+        Self { origin, last: Mutex::default() }
     }
 
-    /// The current credential. `refused` is one that the server answered with 401.
+    /// Returns a valid credential. `refused` is one that the server has answered with 401.
     pub(crate) async fn current(&self, refused: Option<&Resolved>, sources: &Sources, limits: &Limits) -> Result<Arc<Resolved>, Error> {
         let mut last = self.last.lock().await;
         let is_good = |credential: &Arc<Resolved>| refused != Some(credential) && credential.renew_at.is_none_or(|time| SystemTime::now() < time);
@@ -79,9 +80,9 @@ impl Authenticator {
         if let Some(last) = last.as_ref().filter(|last| last.outcome.as_ref().is_ok_and(is_good) || is_cooling_down(last)) {
             return last.outcome.clone();
         }
-        let outcome = match &self.login {
-            Login::Granted(credential) => obtain(credential, sources, limits).await,
-            Login::Cluster(context) => context.login(sources, limits).await,
+        let outcome = match &self.origin {
+            Origin::Granted(credential) => obtain(credential, sources, limits).await,
+            Origin::Cluster(context) => context.login(sources, limits).await,
         };
         let cooldown = if outcome.is_err() || refused.is_some() { COOLDOWN } else { Duration::ZERO };
         last.insert(Obtained { outcome: outcome.map(Arc::new), cooldown_ends: Instant::now() + cooldown }).outcome.clone()

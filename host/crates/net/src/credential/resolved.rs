@@ -1,4 +1,4 @@
-//! A credential as it goes on the wire.
+//! A credential whose secrets have been read, ready to be added to requests.
 
 use std::time::{Duration, SystemTime};
 
@@ -11,10 +11,10 @@ use crate::connection::client::MAX_HEADERS;
 use crate::connection::tls::Identity;
 use crate::error::{Error, ErrorCode};
 
-/// A shorter secret is not looked for in responses: it would be found in ordinary data.
+/// Shorter secrets are not masked in responses, because they would match ordinary data.
 pub(crate) const MIN_HIDDEN: usize = 12;
 
-/// How long before its end a credential is renewed.
+/// How long before its expiry a credential is renewed.
 const MARGIN: Duration = Duration::from_secs(10);
 
 /// What a credential adds to a request.
@@ -23,14 +23,14 @@ pub(crate) struct Resolved {
     pub(crate) headers: HeaderMap,
     pub(crate) identity: Option<Identity>,
     pub(crate) signer: Option<Signer>,
-    /// What is masked where a response repeats it.
+    /// The strings that are masked if a response contains them.
     pub(crate) hidden: Vec<String>,
     pub(crate) renew_at: Option<SystemTime>,
 }
 
 impl Resolved {
     pub(crate) fn header(&mut self, name: &str, value: &str) -> Result<(), Error> {
-        let key = HeaderName::try_from(name).map_err(|_| ErrorCode::Credential.because(format!("{name:?} is not the name of a header")))?;
+        let key = HeaderName::try_from(name).map_err(|_| ErrorCode::Credential.because(format!("{name:?} is not a valid header name")))?;
         let Ok(mut value) = HeaderValue::from_bytes(value.as_bytes()) else {
             return Err(ErrorCode::Credential.because(format!("the credential cannot be sent as the header {name:?}; is it more than one line?")));
         };
@@ -42,7 +42,7 @@ impl Resolved {
         Ok(())
     }
 
-    /// Masks a secret as it is, and as JSON and URLs spell it.
+    /// Masks a secret, both as it is and as it would be escaped in JSON or in a URL.
     pub(crate) fn hide(&mut self, secret: &str) {
         let in_json = secret.replace('\\', "\\\\").replace('"', "\\\"");
         for spelling in [secret.to_owned(), in_json.replace('/', "\\/"), in_json, url::form_urlencoded::byte_serialize(secret.as_bytes()).collect()] {
@@ -52,7 +52,7 @@ impl Resolved {
         }
     }
 
-    /// The value may have a scheme before the secret.
+    /// Adds a header with a secret, which may be preceded by a scheme such as `Bearer`.
     pub(crate) fn secret_header(&mut self, name: &str, value: &str) -> Result<(), Error> {
         if !value.is_ascii() {
             return Err(ErrorCode::Credential.because("the credential has a character that is not ASCII, which may be invisible; copy it again"));
@@ -71,14 +71,14 @@ impl Resolved {
         self.secret_header("authorization", &format!("Basic {}", basic_token(user, password)))
     }
 
-    /// Takes an RFC 3339 time. Without one, the server's refusal shows the end.
+    /// Sets the expiry from an RFC 3339 time. Without one, the credential is used until the server rejects it.
     pub(crate) fn expire_at(&mut self, time: Option<&str>) {
         let end = time.and_then(|time| chrono::DateTime::parse_from_rfc3339(time).ok()).map(SystemTime::from);
         self.renew_at = end.map(|end| end - MARGIN.min(end.duration_since(SystemTime::now()).unwrap_or_default() / 2));
     }
 }
 
-/// Whether a server sees the same.
+/// Two credentials are equal if a server cannot tell them apart.
 impl PartialEq for Resolved {
     fn eq(&self, other: &Self) -> bool {
         (&self.headers, &self.identity, &self.signer) == (&other.headers, &other.identity, &other.signer)

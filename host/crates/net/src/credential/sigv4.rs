@@ -13,13 +13,14 @@ use url::Url;
 
 use crate::aws::Keys;
 
-/// S3 verifies the signature of a path with these characters encoded, however it was sent.
+/// S3 verifies the signature against the path with these characters encoded, regardless of how the path was sent.
 const S3_PATH: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~').remove(b'/').remove(b'%');
 
-/// The signing names of the services that sign as S3 does. Others, also `s3tables`, `s3vectors` and `s3files`, follow the general rules.
+/// The signing names of the services that use S3's rules. All others use the general rules, including `s3tables`, `s3vectors` and
+/// `s3files`.
 const S3_SERVICES: [&str; 4] = ["s3", "s3-object-lambda", "s3-outposts", "s3express"];
 
-/// The header with the hash of the body, and the service that requires it besides those.
+/// The header that holds the hash of the body, and the only other service that requires it.
 const CONTENT_HASH: &str = "x-amz-content-sha256";
 const GLACIER: &str = "glacier";
 
@@ -36,7 +37,7 @@ impl Signer {
         Self { region: region.to_owned(), service: service.to_owned(), credentials }
     }
 
-    /// Adds the signature. `digest` is the SHA-256 of the body, hexadecimal.
+    /// Adds the signature. `digest` is the SHA-256 of the body in hexadecimal.
     pub(crate) fn sign(
         &self,
         method: &Method,
@@ -53,7 +54,7 @@ impl Signer {
             settings.percent_encoding_mode = PercentEncodingMode::Single;
             settings.uri_path_normalization_mode = UriPathNormalizationMode::Disabled;
         }
-        // A service takes the header for the hash that was signed, so a component's own is replaced.
+        // A service treats this header as the hash that was signed, so one that a component has set is replaced.
         if is_s3 || self.service == GLACIER || headers.contains_key(CONTENT_HASH) {
             settings.payload_checksum_kind = PayloadChecksumKind::XAmzSha256;
         }

@@ -1,4 +1,4 @@
-//! The time spent waiting for logins, which does not count against the time of a provider's call.
+//! Measures the time spent waiting for logins, which does not count against the time limit of a provider's call.
 
 use std::sync::Mutex;
 use std::time::Duration;

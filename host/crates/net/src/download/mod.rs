@@ -53,7 +53,7 @@ pub enum Error {
         /// Whether the request had credentials of any kind.
         had_login: bool,
     },
-    /// The server answered with another status than 200.
+    /// The server answered with any other status except 200.
     #[error("the server answered {0}")]
     Status(StatusCode),
     /// The last attempt exceeded the timeout.
@@ -104,7 +104,7 @@ enum Failed {
     Final(Error),
 }
 
-/// The credentials that a [`Login`] stands for.
+/// The credentials that a [`Login`] resolves to.
 enum Authorization<'t> {
     None,
     Bearer(&'t str),

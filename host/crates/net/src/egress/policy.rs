@@ -1,4 +1,4 @@
-//! Whether a request may be sent. Nothing here touches the network, and the URL that is checked is the one that is sent.
+//! Decides whether a request may be sent. Nothing here touches the network, and the URL that is checked is the one that is sent.
 
 use std::net::Ipv4Addr;
 use std::sync::Arc;
@@ -33,7 +33,7 @@ pub enum Phase {
     Apply,
 }
 
-/// A request that passed all rules.
+/// A request that has passed all rules. Only [`check`] can create one.
 pub(super) struct Checked {
     pub(super) route: Arc<Route>,
     pub(super) host: Host,
@@ -41,20 +41,20 @@ pub(super) struct Checked {
     pub(super) url: Url,
     pub(super) headers: HeaderMap,
     pub(super) body: Body,
-    /// Whether it changes nothing.
+    /// Whether the request only reads.
     pub(super) is_read: bool,
     pub(super) timeout: Option<Duration>,
     pub(super) retry: bool,
     pub(super) save_to: Option<String>,
     pub(super) tls: Option<TlsOptions>,
-    /// The component's own proxy.
+    /// The proxy that the provider has chosen.
     proxy: Option<Proxy>,
-    /// Whether the host negotiates the response's encoding, and undoes it.
+    /// Whether pravo negotiates the encoding of the response and decodes it.
     pub(super) decodes: bool,
 }
 
 impl Checked {
-    /// The terms of its connection. `identity` is the operator's client certificate.
+    /// The settings of the request's connection. `identity` is the operator's client certificate.
     pub(super) async fn connector(&self, egress: &Egress, identity: Option<Identity>) -> Result<Connector, Error> {
         let (network, cluster) = (&egress.network, self.route.cluster.as_ref());
         let trust = self.route.trust(&network.sources, &egress.limits).await?;
@@ -67,15 +67,15 @@ impl Checked {
             identity,
         };
         if let Some(own) = &self.tls {
-            tls.trust = if own.insecure { Trust::Anybody } else { own.roots.as_deref().map_or(Trust::System, |pem| Trust::Only(pem.into())) };
+            tls.trust = if own.insecure { Trust::Unverified } else { own.roots.as_deref().map_or(Trust::System, |pem| Trust::Only(pem.into())) };
             tls.identity = own.identity.clone();
         }
         Ok(Connector { host: self.host.clone(), private: self.route.allows_private(), proxy, tls })
     }
 
-    /// Its proxy, and who may vouch for that. `trust` is what the operator set for the host.
+    /// The request's proxy, and the certificate authorities that are trusted for it. `trust` is what the operator has set for the host.
     fn proxy(&self, egress: &Egress, trust: &Trust) -> Result<Option<(Proxy, Trust)>, Error> {
-        // A kubeconfig's proxy was approved with its cluster, and only that one goes unverified with it.
+        // A kubeconfig's proxy was approved together with its cluster. It is the only proxy that `insecure-skip-tls-verify` applies to.
         if let Some(own) = self.route.cluster.as_ref().and_then(|cluster| cluster.proxy.clone()) {
             return Ok(Some((own, trust.clone().with_system())));
         }
@@ -83,7 +83,7 @@ impl Checked {
             Some(chosen) => Some(chosen.clone()),
             None => egress.network.proxies.approved(self.url.scheme(), &self.host, &egress.grants)?,
         };
-        Ok(proxy.map(|proxy| (proxy, if *trust == Trust::Anybody { Trust::System } else { trust.clone().with_system() })))
+        Ok(proxy.map(|proxy| (proxy, if *trust == Trust::Unverified { Trust::System } else { trust.clone().with_system() })))
     }
 }
 
@@ -124,14 +124,14 @@ fn method(text: &str) -> Result<Method, Error> {
 fn target(text: &str) -> Result<(Url, Host), Error> {
     let invalid = |reason: &str| ErrorCode::Invalid.because(reason);
     if text.len() > MAX_URL {
-        return Err(ErrorCode::TooLarge.because(format!("a URL has at most {MAX_URL} bytes")));
+        return Err(ErrorCode::TooLarge.because(format!("a URL can have at most {MAX_URL} bytes")));
     }
     let mut url = Url::parse(text).map_err(|error| invalid(&error.to_string()))?;
     if !matches!(url.scheme(), "http" | "https") {
         return Err(invalid("the scheme must be http or https"));
     }
     if !url.username().is_empty() || url.password().is_some() {
-        return Err(invalid("a URL must not hold a user name or a password"));
+        return Err(invalid("a URL must not contain a user name or a password"));
     }
     url.set_fragment(None);
     let host = host_of(&url).ok_or_else(|| invalid("the host is malformed"))?;
@@ -145,7 +145,7 @@ fn headers(written: &Headers, decodes: bool) -> Result<HeaderMap, Error> {
         let (Ok(name), Ok(value)) = (HeaderName::try_from(name), HeaderValue::from_bytes(value)) else {
             return Err(ErrorCode::Invalid.because(format!("the header {:?} has a malformed name or value", one_line(name, 80))));
         };
-        // The client sets these: it frames the body, and must be able to decode the response.
+        // The client sets these headers itself, because it frames the body and must be able to decode the response.
         let is_clients = match name {
             header::CONTENT_LENGTH | header::CONNECTION => true,
             header::ACCEPT_ENCODING => decodes && value != IDENTITY,
@@ -155,7 +155,7 @@ fn headers(written: &Headers, decodes: bool) -> Result<HeaderMap, Error> {
             headers.append(name, value);
         }
     }
-    // A part of a compressed body cannot be decoded.
+    // A range of a compressed body cannot be decoded.
     if decodes && headers.contains_key(header::RANGE) {
         headers.insert(header::ACCEPT_ENCODING, HeaderValue::from_static(IDENTITY));
     }
@@ -164,7 +164,7 @@ fn headers(written: &Headers, decodes: bool) -> Result<HeaderMap, Error> {
 
 pub(super) fn check_size(headers: &Headers) -> Result<(), Error> {
     if headers.len() > MAX_HEADERS || size(headers) > u64::from(MAX_HEADER_BYTES) {
-        return Err(ErrorCode::TooLarge.because(format!("a message has at most {MAX_HEADERS} headers of {MAX_HEADER_BYTES} bytes together")));
+        return Err(ErrorCode::TooLarge.because(format!("a message can have at most {MAX_HEADERS} headers, with {MAX_HEADER_BYTES} bytes in total")));
     }
     Ok(())
 }
@@ -173,7 +173,7 @@ pub(super) fn size(headers: &Headers) -> u64 {
     headers.iter().map(|(name, value)| (name.len() + value.len()) as u64).sum()
 }
 
-/// Keeps a request, and the operator's credential with it, from reaching another party than the granted one.
+/// Prevents a request, and the operator's credential in it, from reaching anyone but the granted host.
 fn check_binding(egress: &Egress, route: &Route, url: &Url, headers: &HeaderMap, own_tls: bool) -> Result<(), Error> {
     let has_credential = route.authenticator.is_some();
     if has_credential && url.scheme() != "https" {
@@ -185,18 +185,18 @@ fn check_binding(egress: &Egress, route: &Route, url: &Url, headers: &HeaderMap,
     if route.cluster.is_some() && headers.keys().any(|name| name.as_str().starts_with("impersonate-")) {
         return denied("only the kubeconfig can ask for impersonation");
     }
-    // One address serves many names, and this header chooses among them.
+    // One address can serve many names, and this header selects among them.
     for value in headers.get_all(header::HOST) {
         let named = value.to_str().ok().and_then(|text| text.parse::<Host>().ok());
         let is_granted = !has_credential && named.is_some_and(|named| egress.route(&named).is_ok());
         if !is_granted && value != url.authority() {
-            return denied("the header Host must name a host that is granted with $allow: net, and the URL's own where there is a credential");
+            return denied("the header Host must name a host that is granted with $allow: net, and must match the URL if that host has a credential");
         }
     }
     Ok(())
 }
 
-/// A request for logs and errors, without password and values of parameters.
+/// Describes a request for logs and errors, without the password or the values of query parameters.
 pub(super) fn describe(method: &str, url: &str) -> String {
     let shown = |url: Url| {
         format!("{}://{}{}", url.scheme(), &url[url::Position::BeforeHost..url::Position::AfterPath], masked_query(url.query().unwrap_or_default()))

@@ -1,4 +1,4 @@
-//! A checked request as it goes on the wire: with its body, its credential and its signature.
+//! Builds the HTTP message for a checked request, with its body, credential and signature.
 
 use std::io::{self, Seek};
 use std::sync::Arc;
@@ -32,7 +32,7 @@ pub(super) async fn outgoing(request: &Checked, credential: &Resolved, files: &A
         let signed = signer.sign(&request.method, &mut url, &mut headers, format!("{:x}", digest.finalize()), SystemTime::now());
         signed.map_err(|error| ErrorCode::Credential.because(format!("it cannot be signed: {error}")))?;
     }
-    // The client adds it for HTTP/1. In HTTP/2, nginx takes it for a duplicate.
+    // The client adds this header for HTTP/1. In HTTP/2, nginx would reject it as a duplicate.
     if headers.get(HOST).is_some_and(|host| host == url.authority()) {
         headers.remove(HOST);
     }
@@ -52,7 +52,7 @@ pub(super) fn uri(url: &Url) -> Result<Uri, Error> {
     url.as_str().parse().map_err(|error| ErrorCode::Invalid.because(format!("the URL cannot be sent: {error}")))
 }
 
-/// A body, its length and, where it is to be signed, its hash.
+/// Returns a body, its length, and its hash if it has to be signed.
 async fn payload(body: &Body, signed: bool, files: &Arc<dyn BodyFiles>) -> Result<(RequestBody, u64, Option<Sha256>), Error> {
     let (path, files) = match body {
         Body::Bytes(bytes) => {

@@ -1,4 +1,4 @@
-//! Reading a response: bounded after decoding, and with the credential masked where the server repeats it.
+//! Reads a response. Its size is limited after decoding, and the credential is masked if the server echoes it.
 
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -14,7 +14,7 @@ use super::{CHUNK, Headers, Response, policy};
 use crate::error::{Error, ErrorCode};
 use pravo_model::limits::{Exceeded, Limit, Limits};
 
-/// Bytes that the responses of one host call may take together.
+/// An allowance of bytes or files that the responses of one batch share.
 pub(super) struct Budget {
     used: AtomicU64,
     limit: Exceeded,
@@ -36,7 +36,7 @@ impl Budget {
     }
 }
 
-/// What one attempt has taken of a budget. It is given back unless the guest gets the response.
+/// The part of a budget that one attempt has used. It is given back unless the caller receives the response.
 pub(super) struct Share<'b> {
     budget: &'b Budget,
     taken: u64,
@@ -73,7 +73,7 @@ fn mask(bytes: &mut [u8], hidden: &[String]) {
 
 pub(super) type Reader = Box<dyn AsyncBufRead + Unpin + Send>;
 
-/// Makes the body readable. Where it is decoded, the headers that describe its encoded form go.
+/// Returns a reader for the body. If the body is decoded, the headers that describe its encoded form are removed.
 pub(super) async fn open(response: http::Response<Incoming>, decodes: bool) -> Result<http::Response<Reader>, Error> {
     let (mut head, body) = response.into_parts();
     let mut body = StreamReader::new(body.map_err(io::Error::other).into_data_stream());
@@ -89,7 +89,7 @@ pub(super) async fn open(response: http::Response<Incoming>, decodes: bool) -> R
     Ok(http::Response::from_parts(head, Box::new(BufReader::with_capacity(CHUNK, decoder))))
 }
 
-/// Status and headers.
+/// Reads the status and the headers.
 pub(super) fn head(response: &http::Response<Reader>, hidden: &[String], budget: &mut Share<'_>) -> Result<Response, Error> {
     let mut headers: Headers = response.headers().iter().map(|(name, value)| (name.to_string(), value.as_bytes().to_vec())).collect();
     policy::check_size(&headers)?;
@@ -99,7 +99,7 @@ pub(super) fn head(response: &http::Response<Reader>, hidden: &[String], budget:
 }
 
 pub(super) async fn body(mut source: Reader, hidden: &[String], budget: &mut Share<'_>, mut sink: impl AsyncWrite + Unpin) -> Result<(), Error> {
-    // The end of a chunk is held back, since a secret may go on in the next.
+    // The end of each chunk is held back, because a secret may continue in the next one.
     let held_back = hidden.iter().map(String::len).max().unwrap_or(0);
     let mut window = Vec::new();
     while let chunk @ [_, ..] = source.fill_buf().await.map_err(Error::receiving)? {

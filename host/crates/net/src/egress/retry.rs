@@ -1,4 +1,4 @@
-//! Whether a request gets another attempt, and when.
+//! Decides whether and when a request is retried.
 
 use std::time::{Duration, SystemTime};
 
@@ -9,7 +9,7 @@ use crate::error::{Error, ErrorCode};
 const MAX_ATTEMPTS: u32 = 4;
 const FIRST_BACKOFF: Duration = Duration::from_millis(200);
 
-/// The longest that one request waits between its attempts, in all.
+/// The longest total time that a request waits between its attempts.
 pub(super) const MAX_TOTAL_WAIT: Duration = Duration::from_secs(60);
 
 /// The attempts of one request so far.
@@ -20,7 +20,7 @@ pub(super) struct Retries {
 }
 
 impl Retries {
-    /// Counts an attempt, and gives the wait before the next one: what the server asked for, or a backoff with jitter.
+    /// Counts an attempt and returns the delay before the next one, which is either what the server asked for or a backoff with jitter.
     pub(super) fn next(&mut self, asked: Option<Duration>) -> Option<Duration> {
         let wait = asked.unwrap_or_else(|| (FIRST_BACKOFF * (1 << self.attempts)).mul_f32(0.5 + fastrand::f32()));
         (self.attempts, self.waited) = (self.attempts + 1, self.waited.saturating_add(wait));
@@ -41,7 +41,7 @@ pub enum Effect {
     Unanswered,
 }
 
-/// What a write may have changed. A gateway answers 502 or 504 where it lost the answer itself.
+/// What a write may have changed. A gateway answers 502 or 504 if it did not get an answer itself.
 pub(super) fn effect(outcome: &Result<Response, Error>) -> Effect {
     match outcome.as_ref().map(|response| response.status).map_err(|error| error.code) {
         Ok(502 | 504) | Err(ErrorCode::Lost | ErrorCode::Timeout | ErrorCode::Incomplete) => Effect::Unanswered,
@@ -50,7 +50,7 @@ pub(super) fn effect(outcome: &Result<Response, Error>) -> Effect {
     }
 }
 
-/// Whether another attempt can help and cannot harm: the server has not acted, or acting twice is as good as once.
+/// Whether a retry may help and is safe, because the server has not acted or the request is idempotent.
 pub(super) fn may_repeat(request: &Checked, outcome: &Result<Response, Error>) -> bool {
     let is_idempotent = request.is_read || request.method.is_idempotent();
     request.retry
@@ -61,12 +61,12 @@ pub(super) fn may_repeat(request: &Checked, outcome: &Result<Response, Error>) -
         }
 }
 
-/// How long a refusal asks to wait. Some services limit their rate with 403.
+/// The delay that an error response asks for. Some services use 403 for rate limiting.
 pub(super) fn asked_wait(response: &Response) -> Option<Duration> {
     retry_after(response.header("retry-after").filter(|_| response.status >= 400)?, SystemTime::now())
 }
 
-/// The wait that a `Retry-After` header asks for: seconds or a date.
+/// Parses a `Retry-After` header, which is a number of seconds or a date.
 fn retry_after(value: &str, now: SystemTime) -> Option<Duration> {
     let date = || Some(httpdate::parse_http_date(value).ok()?.duration_since(now).unwrap_or_default());
     value.trim().parse().ok().map(Duration::from_secs).or_else(date)

@@ -1,4 +1,4 @@
-//! A granted host with all that the operator bound to it.
+//! A granted host, with the credential and certificate authority that the operator has set for it.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use url::Url;
 
 use crate::connection::tls::Trust;
 use crate::credential::source::Sources;
-use crate::credential::{Authenticator, Login};
+use crate::credential::{Authenticator, Origin};
 use crate::error::Error;
 use crate::kubeconfig::KubeContext;
 use pravo_model::limits::Limits;
@@ -16,20 +16,20 @@ use pravo_model::limits::Limits;
 pub(super) struct Route {
     pub(super) host: Host,
     pub(super) authenticator: Option<Authenticator>,
-    /// Set where the route comes from a kubeconfig.
+    /// Set if the route comes from a kubeconfig.
     pub(super) cluster: Option<KubeContext>,
     authority: OnceCell<Arc<str>>,
 }
 
 impl Route {
     pub(super) fn granted(host: &Host) -> Self {
-        let authenticator = host.terms().credential.clone().map(|credential| Authenticator::new(Login::Granted(credential)));
+        let authenticator = host.terms().credential.clone().map(|credential| Authenticator::new(Origin::Granted(credential)));
         Self { host: host.clone(), authenticator, cluster: None, authority: OnceCell::new() }
     }
 
     pub(super) fn cluster(context: KubeContext) -> Self {
         // As with kubectl, a server without TLS (`kubectl proxy`) gets no credentials.
-        let authenticator = (context.server.scheme() == "https").then(|| Authenticator::new(Login::Cluster(Box::new(context.clone()))));
+        let authenticator = (context.server.scheme() == "https").then(|| Authenticator::new(Origin::Cluster(Box::new(context.clone()))));
         Self { host: context.host.clone(), authenticator, cluster: Some(context), authority: OnceCell::new() }
     }
 
@@ -37,7 +37,7 @@ impl Route {
         self.cluster.is_some() || self.host.terms().private
     }
 
-    /// The path below the cluster's URL, or `None` outside of it: gateways serve many clusters on one host.
+    /// The path relative to the cluster's URL, or `None` if it is outside that URL. A gateway may serve many clusters on one host.
     pub(super) fn relative_path<'u>(&self, url: &'u Url) -> Option<&'u str> {
         let base = self.cluster.as_ref().map_or("", |cluster| cluster.server.path().trim_end_matches('/'));
         // A gateway may decode slashes before it resolves `..`.

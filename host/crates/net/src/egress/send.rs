@@ -1,4 +1,4 @@
-//! Sending a request: its turn, its credential, its attempts.
+//! Sends a request: waits for its turn, adds its credential, and retries it.
 
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -60,7 +60,7 @@ impl<'a> Sender<'a> {
         let outcome = async {
             let mut request = self.check(request, None, &shown)?;
             let Some(cassette) = self.egress.network.cassette.get() else { return self.attempts(&request, &shown).await };
-            // A cassette holds the body, so it passes through memory.
+            // A cassette stores the body, so the body has to pass through memory.
             let file = self.destination(request.save_to.take()).await?;
             let outcome = cassette.exchange(&request, self.attempts(&request, &shown)).await;
             if cassette.is_playing() {
@@ -87,7 +87,7 @@ impl<'a> Sender<'a> {
         let outcome = async {
             let request = self.check(Request::new("HEAD", url), proxy, &shown)?;
             if request.url.scheme() != "https" {
-                return Err(ErrorCode::Invalid.because("certificates need an https URL"));
+                return Err(ErrorCode::Invalid.because("fetching certificates requires an https URL"));
             }
             match self.egress.network.cassette.get() {
                 Some(cassette) => cassette.certificates(&request, verify, self.handshake(&request, verify, &shown)).await,
@@ -104,10 +104,10 @@ impl<'a> Sender<'a> {
 
     async fn handshake(&self, request: &Checked, verify: bool, shown: &str) -> Result<Vec<Vec<u8>>, Error> {
         let mut connector = request.connector(self.egress, None).await?;
-        // The server may speak anything, and refuse HTTP.
+        // No protocol is offered, because the server may speak any protocol and reject HTTP.
         connector.tls.protocols = &[];
         if !verify {
-            connector.tls.trust = Trust::Anybody;
+            connector.tls.trust = Trust::Unverified;
         }
         let probe = Arc::new(Probe::default());
         let dialer = Dialer::new(connector, self.egress.network.roots.clone(), Some(probe.clone()))?;
@@ -143,7 +143,7 @@ impl<'a> Sender<'a> {
         }
     }
 
-    /// Waits for the next attempt; false if there is none.
+    /// Waits for the next attempt. Returns `false` if there will be none.
     async fn await_retry(
         &self,
         request: &Checked,
@@ -175,7 +175,7 @@ impl<'a> Sender<'a> {
         self.egress.network.throttles.get(&request.host, self.egress.limits.size(Limit::Requests))
     }
 
-    /// Runs one attempt when the host's throttle lets it, within its time. Also tells how long it took.
+    /// Runs one attempt within its time limit, as soon as the host's throttle allows. Also returns how long it took.
     async fn in_turn<T>(&self, request: &Checked, attempt: impl Future<Output = Result<T, Error>>) -> (Result<T, Error>, Duration) {
         let limits = &self.egress.limits;
         let rate = u32::try_from(limits.get(Limit::RequestRate)).unwrap_or(u32::MAX);
@@ -189,7 +189,7 @@ impl<'a> Sender<'a> {
         let own = request.timeout.filter(|own| *own < most);
         let start = Instant::now();
         let outcome = tokio::time::timeout(own.unwrap_or(most), attempt).await.unwrap_or_else(|_| {
-            let limit = own.map_or_else(|| limits.exceeded(Limit::RequestTime).to_string(), |own| format!("the provider waits {own:?}"));
+            let limit = own.map_or_else(|| limits.exceeded(Limit::RequestTime).to_string(), |own| format!("the provider's timeout is {own:?}"));
             Err(ErrorCode::Timeout.because(format!("no complete response in time: {limit}")))
         });
         (outcome, start.elapsed())
@@ -201,10 +201,10 @@ impl<'a> Sender<'a> {
         let file = self.destination(request.save_to.clone()).await?;
         let incoming = client.send(|| outgoing(request, credential, &self.egress.files)).await?;
         let mut hidden = credential.hidden.clone();
-        // The error page of a proxy may repeat the request.
+        // A proxy's error page may echo the request.
         hidden.extend(connector.proxy.iter().filter_map(|(proxy, _)| proxy.token()).filter(|token| token.len() >= MIN_HIDDEN));
         let outcome = async { self.receive(response::open(incoming, request.decodes).await?, &hidden, file, memory).await }.await;
-        // Whatever fails now, the server has acted and the guest does not learn how.
+        // If anything fails now, the server has acted and the caller does not learn the result.
         outcome.inspect_err(|_| self.note(request, Effect::Unanswered))
     }
 

@@ -1,4 +1,4 @@
-//! How many requests a host gets at once and in a second, from all providers together.
+//! Limits how many requests a host gets concurrently and per second, across all providers.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
@@ -10,10 +10,10 @@ use tokio::time::Instant;
 
 use crate::lock;
 
-/// Beyond so many hosts, those that are not in use are forgotten.
+/// If there are more hosts than this, those that are not in use are forgotten.
 const MAX_HOSTS: usize = 1_024;
 
-/// A second's worth of requests may go at once.
+/// One second's worth of requests may be sent in a burst.
 const BURST: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
@@ -36,26 +36,26 @@ pub(super) struct Throttle {
 }
 
 impl Throttle {
-    /// Waits for a request's turn. It is in flight while the result is held.
+    /// Waits for a request's turn. The request counts as in flight until the result is dropped.
     pub(super) async fn enter(&self, rate: u32) -> Option<SemaphorePermit<'_>> {
         let permit = self.in_flight.acquire().await.ok();
         let mut wait = lock(&self.schedule).reserve(Instant::now(), rate);
         while !wait.is_zero() {
             tokio::time::sleep(wait).await;
-            // The host may have asked for a pause meanwhile.
+            // The host may have asked for a pause in the meantime.
             wait = lock(&self.schedule).paused_until.saturating_duration_since(Instant::now());
         }
         permit
     }
 
-    /// Holds back all further requests for a time.
+    /// Delays all further requests.
     pub(super) fn pause(&self, time: Duration) {
         let mut schedule = lock(&self.schedule);
         schedule.paused_until = schedule.paused_until.max(Instant::now() + time);
     }
 }
 
-/// A leaky bucket, kept as the time at which it will be empty.
+/// A leaky bucket, represented by the time at which it will be empty.
 struct Schedule {
     empty_at: Instant,
     paused_until: Instant,
@@ -66,7 +66,7 @@ impl Schedule {
         Self { empty_at: now, paused_until: now }
     }
 
-    /// Books a request, and tells how long it has to wait.
+    /// Schedules a request, and returns how long it has to wait.
     fn reserve(&mut self, now: Instant, rate: u32) -> Duration {
         let earliest = now.max(self.paused_until);
         self.empty_at = self.empty_at.max(earliest) + Duration::from_secs(1) / rate.max(1);

@@ -49,7 +49,7 @@ pub(super) struct Server {
 }
 
 impl Server {
-    /// What the cluster tells exec plugins.
+    /// The configuration that the cluster entry passes to exec plugins.
     pub(super) fn exec_config(&self) -> Option<serde_json::Value> {
         self.extensions.iter().flatten().find(|extension| extension.name == "client.authentication.k8s.io/exec")?.entry.clone()
     }
@@ -106,7 +106,7 @@ pub(super) struct Variable {
     pub(super) value: String,
 }
 
-/// An entry with the directory of its file, where its relative paths start.
+/// An entry and the directory of its file, which its relative paths are resolved against.
 #[derive(Clone, Default, PartialEq)]
 pub(super) struct Located<T> {
     pub(super) entry: T,
@@ -114,7 +114,7 @@ pub(super) struct Located<T> {
 }
 
 impl<T> Located<T> {
-    /// PEM that is given as base64 or as the name of a file.
+    /// Reads PEM that is given either as base64 or as a file name.
     pub(super) fn pem(&self, field: &str, data: &Option<String>, path: &Option<String>) -> Result<Option<String>, String> {
         let Some(data) = set(data) else { return set(path).map(|path| self.read(field, path)).transpose() };
         let bytes = BASE64_STANDARD.decode(data.split_whitespace().collect::<String>()).ok();
@@ -126,7 +126,7 @@ impl<T> Located<T> {
     }
 }
 
-/// In a kubeconfig an empty text is as good as none.
+/// In a kubeconfig, an empty string counts as not set.
 pub(super) fn set(text: &Option<String>) -> Option<&str> {
     text.as_deref().filter(|text| !text.is_empty())
 }
@@ -142,7 +142,7 @@ pub(super) struct Kubeconfig {
 }
 
 impl Kubeconfig {
-    /// Merges files as kubectl does: missing ones are skipped, and the first to define a name wins. `None` where all are missing.
+    /// Merges files as kubectl does: missing files are skipped, and the first one to define a name wins. Returns `None` if all are missing.
     pub(super) fn read(paths: &[PathBuf]) -> Result<Option<Self>, KubeconfigError> {
         let mut merged: Option<Self> = None;
         for path in paths {
@@ -174,11 +174,11 @@ fn parse(text: &str) -> Result<Document, String> {
 fn explain(error: &serde_saphyr::Error, text: &str) -> String {
     let line = error.location().and_then(|at| text.lines().nth(usize::try_from(at.line()).ok()?.checked_sub(1)?)).unwrap_or_default();
     let cause = match error.without_snippet() {
-        serde_saphyr::Error::DuplicateMappingKey { .. } => "this key is there twice; to merge kubeconfigs, list their files in KUBECONFIG",
+        serde_saphyr::Error::DuplicateMappingKey { .. } => "this key appears twice; to merge kubeconfigs, list their files in KUBECONFIG",
         _ if line.trim_start_matches(' ').starts_with('\t') => "YAML is indented with spaces, and this line has a tab",
         _ if line.contains('\u{a0}') => "this line has a no-break space",
-        _ if line.starts_with("```") => "a fence of Markdown is no part of the file",
-        _ => "this is not valid YAML, or not what a kubeconfig has at this place",
+        _ if line.starts_with("```") => "this line is a Markdown code fence; remove it",
+        _ => "this is not valid YAML, or not allowed at this position in a kubeconfig",
     };
     error.location().map(|at| format!("line {}, column {}: ", at.line(), at.column())).unwrap_or_default() + cause
 }
@@ -187,7 +187,7 @@ fn add<T: Default>(entries: &mut Entries<T>, found: Option<Vec<Named<T>>>, direc
     let mut names = BTreeSet::new();
     for Named { name, entry } in found.into_iter().flatten() {
         if !names.insert(name.clone()) {
-            return Err(format!("two entries of one list have the name {name:?}"));
+            return Err(format!("two entries in the same list are named {name:?}"));
         }
         entries.entry(name).or_insert_with(|| Located { entry: entry.unwrap_or_default(), directory: directory.to_owned() });
     }

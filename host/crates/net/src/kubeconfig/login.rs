@@ -16,7 +16,7 @@ use crate::credential::source::Sources;
 use crate::error::{Error, ErrorCode};
 use pravo_model::limits::Limits;
 
-/// A token file is read again after this time, since the kubelet replaces the tokens of service accounts.
+/// A token file is read again after this time, because the kubelet rotates service account tokens.
 const TOKEN_FILE_AGE: Duration = Duration::from_secs(60);
 
 #[derive(Deserialize)]
@@ -85,12 +85,12 @@ impl KubeContext {
         })
     }
 
-    /// What a plugin with `provideClusterInfo` is told.
+    /// The cluster information for a plugin with `provideClusterInfo`.
     fn cluster_info(&self) -> Value {
         let fields = [
             ("server", Some(json!(self.cluster.server))),
             ("tls-server-name", self.server_name.as_ref().map(|name| json!(name.to_str()))),
-            ("insecure-skip-tls-verify", (self.trust == Trust::Anybody).then_some(json!(true))),
+            ("insecure-skip-tls-verify", (self.trust == Trust::Unverified).then_some(json!(true))),
             ("certificate-authority-data", if let Trust::Only(pem) = &self.trust { Some(json!(BASE64_STANDARD.encode(&**pem))) } else { None }),
             ("proxy-url", self.proxy.as_ref().map(|proxy| json!(proxy.url.as_str()))),
             ("config", Some(json!(self.exec_config))),
@@ -100,7 +100,7 @@ impl KubeContext {
 
     async fn run(&self, exec: &Exec, sources: &Sources, limits: &Limits) -> Result<Secrets, String> {
         let interactive = match (set(&exec.interactive_mode), std::io::stdin().is_terminal()) {
-            (Some("Always"), false) => return Err("it has interactiveMode: Always, and the standard input is no terminal".to_owned()),
+            (Some("Always"), false) => return Err("it has interactiveMode: Always, and standard input is not a terminal".to_owned()),
             (mode, is_terminal) => is_terminal && mode != Some("Never"),
         };
         let cluster = (exec.provide_cluster_info == Some(true)).then(|| ("cluster", self.cluster_info()));
@@ -119,7 +119,8 @@ impl KubeContext {
     }
 }
 
-/// The token of the auth-provider `oidc`. Renewing it is left to kubectl: that may replace the refresh token, and pravo writes no kubeconfig.
+/// The token of the auth-provider `oidc`. Renewal is left to kubectl, because it may replace the refresh token, and pravo never writes a
+/// kubeconfig.
 fn id_token(provider: &AuthProvider) -> Result<String, String> {
     let advice = "run a kubectl command to renew it, or use an exec plugin such as kubelogin";
     let token = provider.config.as_ref().and_then(|config| set(&config.id_token)).ok_or_else(|| format!("it has no id-token; {advice}"))?;

@@ -1,4 +1,4 @@
-//! A context of a kubeconfig as a grant. The host reads the file; the guest learns the server and the namespace.
+//! Kubeconfig contexts as grants. pravo reads the file, and the provider learns only the server and the namespace.
 
 mod file;
 pub mod lenient;
@@ -24,10 +24,10 @@ pub(crate) use pod::Pod;
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum KubeconfigError {
-    /// No file is there.
+    /// There is no kubeconfig at these paths.
     #[error("there is no kubeconfig at {0}; name one with kubeconfig: \"…\" on the provider, or with KUBECONFIG")]
     Missing(String),
-    /// The file is broken, or lacks what is selected.
+    /// The file is malformed, or does not contain what is selected.
     #[error("kubeconfig {path}: {reason}")]
     Invalid {
         /// The files that were read.
@@ -64,11 +64,11 @@ pub struct KubeContext {
 }
 
 impl KubeContext {
-    /// Reads the context that a selector names. If nothing names one and `~/.kube/config` is missing, it is that of the pod which
-    /// pravo runs in. Runs no command.
+    /// Reads the context that a selector names. If no file or context is named and `~/.kube/config` is missing, the service account of the
+    /// current pod is used. No command is run.
     ///
     /// # Errors
-    /// Where there is no kubeconfig, it is broken, or it lacks the context.
+    /// If there is no kubeconfig, it is malformed, or it does not contain the context.
     pub fn load(selector: &ClusterSelector, root: &Path, environment: &Environment) -> Result<Self, KubeconfigError> {
         let paths: Vec<PathBuf> = match (set(&selector.kubeconfig), environment.path("KUBECONFIG")) {
             (Some(path), _) => vec![locate(path, root, environment)],
@@ -81,10 +81,10 @@ impl KubeContext {
         Self::read(selector, &paths)
     }
 
-    /// As [`KubeContext::load`], but a file that the selector names must be in the scope, or that of an approved cluster.
+    /// Like [`KubeContext::load`], but a file that the selector names must be in the scope or belong to an approved cluster.
     ///
     /// # Errors
-    /// Also if it is neither.
+    /// As for [`KubeContext::load`], and if the file may not be read.
     pub fn load_within(
         selector: &ClusterSelector,
         root: &Path,
@@ -126,13 +126,13 @@ impl KubeContext {
         let user = set(&context.user).map(|name| find(&kubeconfig.users, "user", name)).transpose()?.cloned().unwrap_or_default();
         if user.entry.auth_provider.as_ref().is_some_and(|provider| set(&provider.name) != Some("oidc")) {
             return Err(format!(
-                "the user of the context {name:?} has an auth-provider other than oidc, which kubectl has dropped too; use an exec plugin"
+                "the user of the context {name:?} has an auth-provider other than oidc, which kubectl no longer supports either; use an exec plugin"
             ));
         }
         let (server, host) = server_url(set(&located.entry.server).unwrap_or_default())?;
         if server.scheme() == "http" && set(&user.entry.as_user).is_some() {
             return Err(format!(
-                "the user of the context {name:?} impersonates another, which needs an https server; give --as to kubectl proxy instead"
+                "the user of the context {name:?} impersonates another, which needs an https server; pass --as to kubectl proxy instead"
             ));
         }
         let proxy = set(&located.entry.proxy_url).map(Proxy::parse).transpose().map_err(|reason| format!("proxy-url: {reason}"))?;
@@ -147,7 +147,8 @@ impl KubeContext {
             proxy: proxy.as_ref().map(Proxy::origin),
             exec: user.entry.exec.as_ref().map(|exec| pinned_exec(exec, exec_config.as_ref())),
         };
-        let server_name = server_name.map(|name| ServerName::try_from(name.to_owned())).transpose().map_err(|_| "tls-server-name is no host name")?;
+        let server_name =
+            server_name.map(|name| ServerName::try_from(name.to_owned())).transpose().map_err(|_| "tls-server-name is not a host name")?;
         Ok(Self {
             cluster,
             files: files.to_vec(),
@@ -162,7 +163,7 @@ impl KubeContext {
         })
     }
 
-    /// What is approved and pinned of it.
+    /// The part of the context that is approved and pinned.
     pub fn cluster(&self) -> &Cluster {
         &self.cluster
     }
@@ -172,29 +173,29 @@ impl KubeContext {
         self.namespace.as_deref()
     }
 
-    /// The kubeconfig's own files, and those with its user's secrets.
+    /// The kubeconfig files, and the files that hold the user's secrets.
     pub(crate) fn secret_files(&self) -> impl Iterator<Item = PathBuf> {
         let named = [&self.user.entry.token_file, &self.user.entry.client_key].into_iter().filter_map(set);
         named.map(|path| self.user.directory.join(path)).chain(self.files.iter().cloned()).filter_map(|path| std::path::absolute(path).ok())
     }
 
-    /// The exec plugin's command, its arguments and the values of its variables, with the directory at which the command's path starts.
+    /// The exec plugin's command, arguments and variable values, and the directory that the command's path is relative to.
     pub(crate) fn plugin(&self) -> Option<(Vec<String>, &Path)> {
         let exec = self.user.entry.exec.as_ref()?;
         let values = exec.env.iter().flatten().map(|variable| &variable.value);
         Some(([&exec.command].into_iter().chain(exec.args.iter().flatten()).chain(values).cloned().collect(), &self.user.directory))
     }
 
-    /// The server, unless the kubeconfig names a proxy of its own for it.
+    /// The server, unless the kubeconfig sets a proxy for it.
     pub fn direct_host(&self) -> Option<&Host> {
         self.proxy.is_none().then_some(&self.host)
     }
 
-    /// The exec plugin's environment, command and arguments for the operator to read, without values that are named as secrets.
+    /// The exec plugin's variables, command and arguments for display. Values whose names suggest a secret are hidden.
     pub fn command_line(&self) -> Option<Vec<String>> {
         let exec = self.user.entry.exec.as_ref()?;
         let is_secret = |name: &str| ["secret", "password", "token", "key"].iter().any(|word| name.to_ascii_lowercase().ends_with(word));
-        // Only plain words are left out, so that no script can hide behind such a name.
+        // Only plain words are hidden, so that a script cannot be concealed behind such a name.
         let is_plain = |word: &str| word.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_=+/.~".contains(&byte));
         let variables = exec.env.iter().flatten().map(|variable| format!("{}={}", variable.name, variable.value));
         let mut after_flag = false;
@@ -209,10 +210,10 @@ impl KubeContext {
         Some(variables.chain([exec.command.clone()]).chain(exec.args.iter().flatten().cloned()).map(shown).collect())
     }
 
-    /// Checks that it is as it was approved.
+    /// Checks that the context has not changed since it was approved.
     ///
     /// # Errors
-    /// Where it is not.
+    /// If it has changed, or was never approved.
     pub fn check(&self, approved: &Grants) -> Result<(), KubeconfigError> {
         if approved.clusters.contains(&self.cluster) {
             return Ok(());
@@ -236,7 +237,7 @@ fn server_url(text: &str) -> Result<(Url, Host), &'static str> {
     url.zip(host).ok_or("the cluster's server is not an http or https URL")
 }
 
-/// Whom a cluster trusts, and how that is pinned.
+/// The certificate authorities that are trusted for a cluster, and the string that pins them in the lock file.
 fn trust(cluster: &Located<Server>) -> Result<(Trust, String), String> {
     let pem = cluster.pem("certificate-authority", &cluster.entry.certificate_authority_data, &cluster.entry.certificate_authority)?;
     match (pem, cluster.entry.insecure_skip_tls_verify.unwrap_or(false)) {
@@ -246,7 +247,7 @@ fn trust(cluster: &Located<Server>) -> Result<(Trust, String), String> {
             let digest = certificates.iter().fold(Sha256::new(), Digest::chain_update).finalize();
             Ok((Trust::Only(pem.into()), format!("sha256:{digest:x}")))
         }
-        (None, true) => Ok((Trust::Anybody, "unverified".to_owned())),
+        (None, true) => Ok((Trust::Unverified, "unverified".to_owned())),
         (None, false) => Ok((Trust::System, "system".to_owned())),
     }
 }

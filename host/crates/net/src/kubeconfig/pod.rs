@@ -1,4 +1,4 @@
-//! The service account of the pod that pravo runs in, which stands in for a kubeconfig as it does for kubectl.
+//! The service account of the pod that pravo runs in. As with kubectl, it is used if there is no kubeconfig.
 
 use std::path::{Path, PathBuf};
 
@@ -19,7 +19,7 @@ pub(crate) struct Pod {
 }
 
 impl Pod {
-    /// `None` outside a pod, and in one that has no token.
+    /// Returns `None` outside a pod, or if the pod has no token.
     pub(crate) fn find(mount: &Path, environment: &Environment) -> Option<Self> {
         let set = |text: String| Some(text.trim().to_owned()).filter(|text| !text.is_empty());
         let variable = |name| environment.text(name).map(str::to_owned).and_then(set);

@@ -1,8 +1,8 @@
-//! Replacing a file at once.
+//! Replaces a file atomically.
 //!
-//! Where the system can, the new contents have no name until they are complete, so that a kill leaves nothing behind. No system
-//! call links over an existing file: for that the contents get a fixed name for an instant, which the next write takes over. That
-//! name is in `.pravo`, or beside the file if it is on another file system.
+//! If the system supports it, the new contents have no name until they are complete, so that a killed process leaves nothing behind. No
+//! system call can link over an existing file, so in that case the contents briefly get a fixed name, which the next write reuses. That
+//! name is in `.pravo`, or next to the file if `.pravo` is on another file system.
 
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
@@ -19,9 +19,9 @@ use crate::bindings::files::ErrorCode;
 /// Held for writing while a fixed name is in use, so that no other provider opens the contents by it.
 pub(super) static STAGING: RwLock<()> = RwLock::new(());
 
-/// New contents of a file, which nobody sees before the commit.
+/// The new contents of a file, which are invisible until they are committed.
 pub(crate) struct Replacement {
-    /// As the guest wrote it.
+    /// The path as the guest wrote it.
     path: String,
     holder: Dir,
     name: PathBuf,
@@ -29,12 +29,12 @@ pub(crate) struct Replacement {
     existed: bool,
     /// The root's `.pravo`.
     cache: PathBuf,
-    /// The name that the contents have meanwhile.
+    /// The temporary name of the contents, if they have one.
     temporary: Option<PathBuf>,
 }
 
 impl Files {
-    /// Begins to replace a file, which keeps its mode. A link keeps being a link: what it leads to is replaced.
+    /// Starts to replace a file, which keeps its mode. If the path is a link, its target is replaced.
     pub(crate) fn begin_replacement(&self, path: &str, mode: u32) -> Result<Replacement, FileError> {
         let Entry { directory, name } = self.entry("open", path, Last::Followed)?;
         Replacement::begin(path, directory, name, mode, Path::new(&self.root()).join(".pravo")).map_err(|step| step.about(path))
@@ -46,7 +46,7 @@ impl Replacement {
         let existing = match holder.symlink_metadata(&name) {
             Ok(metadata) if metadata.is_dir() => return Err(Step::host("open", ErrorCode::IsADirectory, "is a directory")),
             Ok(metadata) if !metadata.is_file() => {
-                return Err(Step::host("open", ErrorCode::Other, "it is not a regular file, and only such are read and written"));
+                return Err(Step::host("open", ErrorCode::Other, "it is not a regular file, and only regular files can be read and written"));
             }
             Ok(metadata) => Some(metadata.permissions()),
             Err(error) if error.kind() == ErrorKind::NotFound => None,
@@ -64,12 +64,12 @@ impl Replacement {
         Ok(replacement)
     }
 
-    /// A handle that adds to the contents.
+    /// Returns a handle that appends to the contents.
     pub(crate) fn writer(&self) -> io::Result<std::fs::File> {
         self.file.try_clone().map(File::into_std)
     }
 
-    /// Adds the rest of the contents and puts the file in place; gives how many files were made.
+    /// Appends `rest` and puts the file in place. Returns the number of files created.
     pub(crate) fn commit(mut self, rest: &[u8]) -> Result<u64, FileError> {
         let synced = self.file.write_all(rest).during("write").and_then(|()| self.file.sync_data().during("sync"));
         synced.and_then(|()| self.rename().during("rename")).map_err(|step| step.about(&self.path))?;
@@ -93,7 +93,7 @@ impl Replacement {
         let target = [&self.holder.dir_metadata()?.ino().to_le_bytes(), self.name.as_os_str().as_encoded_bytes()].concat();
         let mark = format!("{:.16}", blake3::hash(&target).to_hex());
         let link = |directory: Dir, name: PathBuf| {
-            // Usually nothing is there; any other failure shows in the link.
+            // Usually there is nothing to remove. Any other failure will make the link fail too.
             drop(directory.remove_file(&name));
             unnamed::link(&self.file, &directory, &name).map(|()| (directory, name))
         };
@@ -105,7 +105,7 @@ impl Replacement {
 impl Drop for Replacement {
     fn drop(&mut self) {
         if let Some(temporary) = &self.temporary {
-            // The error that ended the attempt is the one that counts.
+            // A failure here is ignored, because the error that ended the attempt matters more.
             drop(self.holder.remove_file(temporary));
         }
     }

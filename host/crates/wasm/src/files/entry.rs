@@ -1,6 +1,6 @@
-//! A name in an opened directory: what the guard judges, and what every change is then made to.
+//! A name in an opened directory. The guard checks this entry, and the change is then applied to the same entry.
 //!
-//! No link is followed after the guard has looked, so that another call cannot redirect a change by moving one meanwhile.
+//! No link is followed after the guard's check, so another call cannot redirect a change by moving a link in the meantime.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -15,14 +15,15 @@ use crate::bindings::files::ErrorCode;
 /// Permission bits that a guest can ask for.
 pub(super) const MODE: u32 = 0o777;
 
-/// One name in a directory; it need not exist.
+/// One name in a directory. It does not have to exist.
 pub(super) struct Entry {
     pub(super) directory: Dir,
     pub(super) name: PathBuf,
 }
 
 impl Entry {
-    /// The entry that a path below a granted directory leads to. A path without a last name gives `.` in the directory that it means.
+    /// Finds the entry for a path inside a granted directory. If the path does not end in a name, the entry is `.` in the directory that it
+    /// refers to.
     pub(super) fn find(verb: &'static str, granted: &Dir, relative: &Path, last: Last) -> Result<Self, Step> {
         let mut relative = Path::new(".").join(relative);
         for _ in 0..MAX_LINKS {

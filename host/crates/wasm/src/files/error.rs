@@ -1,4 +1,4 @@
-//! What went wrong with a file, in the words of the operating system's C library (and of Go, whose programs people know).
+//! File errors. They are worded as in the C library and in Go, so that they look familiar.
 
 use std::io;
 
@@ -12,11 +12,11 @@ use crate::limits::Exceeded;
 #[error("{message}")]
 pub(crate) struct FileError {
     pub(crate) code: ErrorCode,
-    /// `open f.txt: no such file or directory`.
+    /// For example, `open f.txt: no such file or directory`.
     pub(crate) message: String,
 }
 
-/// Part of an operation that failed: `open`, `write`.
+/// The step of an operation that failed, such as `open` or `write`.
 #[derive(Debug)]
 pub(crate) struct Step {
     pub(crate) verb: &'static str,
@@ -26,13 +26,13 @@ pub(crate) struct Step {
 /// How it failed.
 #[derive(Debug)]
 pub(crate) enum Fault {
-    /// The operating system, or the sandbox, said so.
+    /// An error from the operating system or the sandbox.
     System(io::Error),
-    /// The host says so.
+    /// An error that pravo has detected itself.
     Host(ErrorCode, String),
 }
 
-/// Names the part of an operation that an error belongs to.
+/// Attaches the name of a step to an error.
 pub(crate) trait During<T> {
     fn during(self, verb: &'static str) -> Result<T, Step>;
 }
@@ -50,11 +50,11 @@ impl Step {
 
     /// Whether a link, or `..`, led out of a granted directory.
     pub(crate) fn is_escape(&self) -> bool {
-        // The sandbox makes this error itself: it has no number of the operating system.
+        // The sandbox creates this error itself, so it has no OS error code.
         matches!(&self.error, Fault::System(error) if error.kind() == io::ErrorKind::PermissionDenied && error.raw_os_error().is_none())
     }
 
-    /// The error about a path.
+    /// Converts this into an error that names a path.
     pub(crate) fn about(self, path: &str) -> FileError {
         let (code, text) = match self.error {
             Fault::System(error) => (code(&error), words(&error)),
@@ -64,8 +64,8 @@ impl Step {
     }
 }
 
-/// The refusal of a path outside the grants. `wanted` would allow it; the advice repeats what is `granted`, since `$allow` replaces the
-/// whole list.
+/// The error for a path outside the grants. `wanted` is the grant that would allow it. The advice repeats what is already `granted`,
+/// because `$allow` replaces the whole list.
 pub(crate) fn denied<'g>(verb: &str, path: &str, wanted: &'g FileGrant, granted: impl Iterator<Item = &'g FileGrant>) -> FileError {
     let what = match wanted.access {
         Access::Read => "may not be read",
@@ -77,7 +77,7 @@ pub(crate) fn denied<'g>(verb: &str, path: &str, wanted: &'g FileGrant, granted:
     FileError { code: ErrorCode::Denied, message: format!("{verb} {path}: permission denied: it {what} by this provider; allow it with {allow}") }
 }
 
-/// A file that is larger than what may cross the border.
+/// The error for a file that exceeds the transfer limit.
 pub(crate) fn too_large(verb: &'static str, exceeded: Exceeded) -> Step {
     Step::host(verb, ErrorCode::TooLarge, format!("file too large: {exceeded}"))
 }
@@ -98,7 +98,7 @@ fn code(error: &io::Error) -> ErrorCode {
     }
 }
 
-/// Why the system refused, beginning with a small letter.
+/// The system's error message, starting with a lowercase letter.
 fn words(error: &io::Error) -> String {
     let text = pravo_diag::reason(error);
     let mut characters = text.chars();

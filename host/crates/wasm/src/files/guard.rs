@@ -1,8 +1,8 @@
-//! Keeps providers from changing pravo's own files, whatever was granted: the state, the lock file, the caches and the specification.
-//! Otherwise a provider could approve itself, or decide what the next run does.
+//! Prevents providers from changing pravo's own files, whatever they were granted. These are the state, the lock file, the caches and the
+//! specification. Otherwise a provider could approve itself, or control what the next run does.
 //!
-//! The guard never looks at the path that a guest wrote. It judges the opened directory that the operation then works in, by device and
-//! inode, and one name in it. The directories and links that lead to a protected file cannot be moved. Reading is not restricted.
+//! The guard never looks at the path that a guest wrote. It checks the opened directory that the operation will use, by device and inode,
+//! and one name in it. The directories and links that lead to a protected file cannot be moved. Reading is not restricted.
 
 use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
@@ -16,10 +16,11 @@ use super::entry::Entry;
 use super::error::Step;
 use crate::bindings::files::ErrorCode;
 
-/// How far above an entry a protected directory is looked for. Those are shallow, and a guest cannot deepen them.
+/// How many levels above an entry the guard looks for a protected directory. Protected directories are shallow, and a guest cannot make
+/// them deeper.
 const MAX_DEPTH: usize = 128;
 
-/// Something that no provider may change, beside the files that pravo has in every root directory. Paths are absolute.
+/// Something that no provider may change, in addition to the files that pravo has in every root directory. Paths are absolute.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Protected {
     /// A file, or a directory with everything in it. It need not exist.
@@ -42,7 +43,7 @@ impl FileId {
     }
 }
 
-/// A set of folded names.
+/// A set of case-folded names.
 #[derive(Debug)]
 enum Pattern {
     Exact(String),
@@ -65,21 +66,21 @@ impl Pattern {
 pub(super) struct Guard {
     /// Names that are reserved in a directory, whether they exist or not.
     reserved: Vec<(PathBuf, Pattern)>,
-    /// The files and directories that had such names at the start: a hard link or a short name finds them too.
+    /// The files and directories that had those names at the start, so that they are also recognized through a hard link or a short name.
     existing: HashMap<FileId, PathBuf>,
-    /// Paths that must keep leading where they lead.
+    /// Paths that must keep pointing to the same place.
     pinned: Vec<PathBuf>,
 }
 
 impl Guard {
-    /// `granted` directories may be written, but not be exchanged for others.
+    /// The `granted` directories may be written to, but not replaced with others.
     pub(super) fn new(root: &Path, protected: &[Protected], granted: impl IntoIterator<Item = PathBuf>) -> Self {
         let mut guard = Self { pinned: granted.into_iter().collect(), ..Self::default() };
         guard.reserve_pattern(root, Pattern::Prefix(reserved::STATE_PREFIX));
         for name in reserved::IN_ROOT {
             guard.reserve(&root.join(name));
         }
-        // A package goes on in the directories above it as far as its module, which a new cue.mod would move.
+        // A package includes the directories above it up to the module root, which a new cue.mod would move.
         let real = root.canonicalize().unwrap_or_else(|_| root.to_owned());
         let module = real.ancestors().position(|directory| directory.join("cue.mod/module.cue").is_file());
         for (level, directory) in real.ancestors().enumerate() {
@@ -122,11 +123,11 @@ impl Guard {
         self.reserved.push((directory.to_owned(), pattern));
     }
 
-    /// Refuses to make, write or remove a protected entry.
+    /// Refuses to create, write or remove a protected entry.
     pub(super) fn check(&self, verb: &'static str, entry: &Entry) -> Result<(), Step> {
         let name = fold(entry.name.as_os_str());
         let is_reserved = self.reserved.iter().any(|(directory, pattern)| pattern.matches(&name) && lies_in(entry, directory));
-        // An inode may have been freed and given to another file since.
+        // An inode may since have been freed and reused for another file.
         let is_protected = |id: FileId| self.existing.get(&id).is_some_and(|path| FileId::of(path) == Some(id));
         if is_reserved || identity(entry).into_iter().chain(ancestors(entry).take(MAX_DEPTH)).any(is_protected) {
             return Err(Step::host(verb, ErrorCode::Denied, reserved::DENIAL));
@@ -134,7 +135,7 @@ impl Guard {
         Ok(())
     }
 
-    /// Refuses to take away or exchange a directory or link on the way to something that is protected or granted.
+    /// Refuses to remove or replace a directory or link on the path to something that is protected or granted.
     pub(super) fn check_move(&self, verb: &'static str, entry: &Entry) -> Result<(), Step> {
         let (name, id) = (fold(entry.name.as_os_str()), identity(entry));
         let is_entry = |step: &Path| match FileId::at(CWD, step, AtFlags::SYMLINK_NOFOLLOW) {
@@ -162,7 +163,7 @@ fn lies_in(entry: &Entry, directory: &Path) -> bool {
     ancestors(entry).next() == FileId::of(directory)
 }
 
-/// The directory of an entry and those above it.
+/// The directory of an entry, and its ancestors.
 fn ancestors(entry: &Entry) -> impl Iterator<Item = FileId> {
     let mut path = PathBuf::from(".");
     std::iter::successors(FileId::at(&entry.directory, &path, AtFlags::empty()), move |below| {

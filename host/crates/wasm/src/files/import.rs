@@ -1,4 +1,5 @@
-//! The import `pravo:provider/files`: operations run on threads that may block, so that a call that waits for a disk can be given up.
+//! The import `pravo:provider/files`. Operations run on threads that may block, so that a call which is waiting for a disk can be
+//! cancelled.
 
 use crate::bindings::files::{Error, Host, Metadata, WriteMode};
 use crate::guest::Guest;
@@ -16,7 +17,7 @@ impl From<FileError> for Error {
 }
 
 impl Guest {
-    /// Runs an operation where it may block.
+    /// Runs an operation on a thread that may block.
     async fn on_files<T: Send + 'static>(&mut self, run: impl FnOnce(&Files) -> Result<T, FileError> + Send + 'static) -> Outcome<T> {
         self.call.waiting.note_io();
         let files = self.shared.files.clone();
@@ -31,7 +32,7 @@ impl Guest {
         if self.call.written > self.shared.limits.get(Limit::Written) { Err(self.exceeded(Limit::Written)) } else { Ok(()) }
     }
 
-    /// Counts what was made. The one that goes beyond the limit is there already.
+    /// Counts files and directories after they were created, so the one that exceeds the limit already exists.
     fn count_made(&mut self, outcome: Outcome<u64>) -> Outcome<()> {
         let outcome = outcome?;
         self.call.created = self.call.created.saturating_add(*outcome.as_ref().unwrap_or(&0));

@@ -1,15 +1,16 @@
-//! Files below granted directories: the one door to files that guests have.
+//! Access to granted directories. Guests have no other way to reach files.
 //!
-//! Kept true here, beneath every version of the world:
+//! These rules hold for every version of the world:
 //!
-//! - every operation names the access that it needs, and goes through [`Files::at`], the only user of the opened directories;
-//! - a link is followed where its target is granted, and refused otherwise;
-//! - every change goes through [`Files::entry`], whose guard refuses pravo's own files;
-//! - only regular files are read and written: a pipe or a device could block the host for ever;
-//! - a file that exists keeps its mode, a new one gets the mode asked for, without bits beyond `0777`, before the umask.
+//! - Every operation states the access that it needs and goes through [`Files::at`], the only code that uses the opened directories.
+//! - A symbolic link is followed only if its target is granted.
+//! - Every change goes through [`Files::entry`], whose guard protects pravo's own files.
+//! - Only regular files are read and written, because a pipe or a device could block the host forever.
+//! - An existing file keeps its mode. A new one gets the requested mode, limited to `0777` and then reduced by the umask.
 //!
-//! Deliberately absent: handles (an operation opens and closes; a guest cannot exhaust descriptors), links (a guest cannot make them), and a
-//! check for hard links to other files than pravo's: one that lies in a granted directory is a file of that directory, wherever else it has a name.
+//! Guests get no file handles, so they cannot exhaust descriptors: each operation opens and closes its file. They cannot create links. Hard
+//! links are checked only against pravo's own files. Any other hard link in a granted directory counts as a file of that directory,
+//! whatever other names it has.
 
 mod atomic;
 mod entry;
@@ -45,15 +46,15 @@ const MAX_LINKS: usize = 40;
 /// The granted directories of one provider.
 #[derive(Debug)]
 pub(crate) struct Files {
-    /// The root directory of the specification: where relative paths start.
+    /// The root directory of the specification, which relative paths are resolved against.
     root: Steps,
     granted: Vec<Granted>,
     protected: Vec<Protected>,
     /// Files that cannot be read.
     concealed: Vec<PathBuf>,
-    /// What the grants can reach at most.
+    /// The outer limit of what any grant can reach.
     scope: Scope,
-    /// Made when something is first changed.
+    /// Created before the first change.
     guard: OnceLock<Guard>,
 }
 
@@ -61,7 +62,7 @@ pub(crate) struct Files {
 #[derive(Debug)]
 struct Granted {
     path: PathBuf,
-    /// Its absolute path, as it is spelled and as it really is.
+    /// Its absolute path, both as written and with links resolved.
     spellings: Vec<Steps>,
     /// The grant as the operator wrote it.
     written: FileGrant,
@@ -76,7 +77,7 @@ struct GrantedPath {
     relative: PathBuf,
 }
 
-/// Whether the last step of a path is followed where it is a link.
+/// Whether the last component of a path is followed if it is a link.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Last {
     Followed,
@@ -94,7 +95,7 @@ impl Files {
         Self { granted: granted.collect(), root, protected: Vec::new(), concealed: Vec::new(), scope: Scope::default(), guard: OnceLock::new() }
     }
 
-    /// Protects more than pravo's files in the root directory.
+    /// Protects these files in addition to pravo's own files in the root directory.
     pub(crate) fn protecting(self, protected: Vec<Protected>) -> Self {
         Self { protected, ..self }
     }
@@ -119,7 +120,7 @@ impl Files {
         self.root.absolute()
     }
 
-    /// Runs an operation on a path below its grant; follows links out of one grant into another.
+    /// Runs an operation on a path inside its grant. Links from one grant into another are followed.
     fn at<T>(
         &self,
         verb: &'static str,
@@ -145,7 +146,7 @@ impl Files {
         Err(Step::host(verb, ErrorCode::Other, "too many levels of symbolic links").about(path))
     }
 
-    /// The entry of a path that is about to be made or written.
+    /// The entry of a path that is about to be created or written.
     fn entry(&self, verb: &'static str, path: &str, last: Last) -> Result<Entry, FileError> {
         self.at(verb, path, Access::Write, last, |directory, relative| {
             let entry = Entry::find(verb, directory, relative, last)?;
@@ -195,13 +196,13 @@ impl Files {
 }
 
 impl Granted {
-    /// Opens the directory. One that may be written need not be there yet: it is made when something is first written in it.
+    /// Opens the directory. A writable one does not have to exist, and is created on the first write.
     fn open(&self, access: Access) -> std::io::Result<Arc<Dir>> {
         let mut directory = self.directory.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(directory) = &*directory {
             return Ok(directory.clone());
         }
-        // The one place where a name becomes a directory with the rights of the user: the name is the operator's.
+        // This is the only place where a granted path is opened with the user's own permissions. The path comes from the operator.
         let mut opened = Dir::open_ambient_dir(&self.path, ambient_authority());
         if access == Access::Write && opened.as_ref().is_err_and(|error| error.kind() == ErrorKind::NotFound) {
             std::fs::create_dir_all(&self.path)?;
@@ -214,7 +215,7 @@ impl Granted {
 }
 
 impl GrantedPath {
-    /// Where the first link on the way leads: a path that has to be resolved from the beginning.
+    /// The path with its first link replaced by the link's target. The result has to be resolved from the beginning.
     fn first_link(&self, last: Last) -> Option<Steps> {
         let steps: Vec<_> = self.relative.components().collect();
         let followed = if last == Last::Followed { steps.len() } else { steps.len().saturating_sub(1) };
@@ -232,7 +233,7 @@ impl GrantedPath {
     }
 }
 
-/// Refuses what is no path.
+/// Rejects a string that cannot be a path.
 fn check_text(verb: &'static str, path: &str) -> Result<(), FileError> {
     let refuse = |code, text| Err(Step::host(verb, code, text).about(&crate::text::one_line(path, 200)));
     if path.is_empty() {
@@ -242,12 +243,12 @@ fn check_text(verb: &'static str, path: &str) -> Result<(), FileError> {
         return refuse(ErrorCode::InvalidPath, "file name too long");
     }
     if path.contains('\0') {
-        return refuse(ErrorCode::InvalidPath, "invalid argument: the path holds a NUL");
+        return refuse(ErrorCode::InvalidPath, "invalid argument: the path contains a NUL");
     }
     Ok(())
 }
 
-/// An error about the parent, told about the path.
+/// Rewrites an error about a parent directory so that it names the path itself.
 fn rename_path(message: &str, verb: &str, path: &str) -> String {
     let reason = message.strip_prefix(verb).and_then(|rest| rest.split_once(": ")).map_or(message, |(_, reason)| reason);
     format!("{verb} {path}: {reason}")

@@ -1,4 +1,4 @@
-//! What can be done with files.
+//! The file operations of guests.
 
 use std::io::{self, Read, Write};
 use std::path::Path;
@@ -16,7 +16,7 @@ use super::{Files, Last, rename_path};
 use crate::bindings::files::{self, ErrorCode, FileType, WriteMode};
 use crate::limits::{Limit, Limits};
 
-/// Entries of a directory that are listed.
+/// The most entries of a directory that can be listed.
 const MAX_ENTRIES: usize = 100_000;
 
 impl Files {
@@ -27,7 +27,11 @@ impl Files {
             let file = directory.open_with(relative, &options(OpenOptions::new().read(true))).during("open")?;
             check_regular("read", &file, path)?;
             if self.concealed.iter().any(|concealed| is_same_file(&file, concealed)) {
-                return Err(Step::host("open", ErrorCode::Denied, "permission denied: it gives a provider's credential, which only pravo reads"));
+                return Err(Step::host(
+                    "open",
+                    ErrorCode::Denied,
+                    "permission denied: it supplies a provider's credential, which only pravo may read",
+                ));
             }
             Ok(file.into_std())
         })
@@ -44,7 +48,7 @@ impl Files {
         Ok(contents)
     }
 
-    /// Writes a file; gives how many were made.
+    /// Writes a file. Returns the number of files created.
     pub(crate) fn write(&self, path: &str, contents: &[u8], how: WriteMode, mode: u32) -> Result<u64, FileError> {
         if path.ends_with('/') {
             let refused = |_: &Dir, _: &Path| Err(Step { verb: "open", error: super::error::Fault::System(io::ErrorKind::IsADirectory.into()) });
@@ -53,7 +57,7 @@ impl Files {
         if how == WriteMode::Atomic {
             return self.begin_replacement(path, mode)?.commit(contents);
         }
-        // A link stays a link: its target is written. A new file must not have the name of one.
+        // A link is kept, and its target is written. A file that must be new cannot have the name of a link.
         let entry = self.entry("open", path, if how == WriteMode::CreateNew { Last::Itself } else { Last::Followed })?;
         let in_place = || {
             let (mut file, made) = open_to_write(&entry, how, mode).during("open")?;
@@ -63,7 +67,7 @@ impl Files {
         in_place().map_err(|step| step.about(path))
     }
 
-    /// What is known of a file.
+    /// The metadata of a file.
     pub(crate) fn stat(&self, path: &str, follow: bool) -> Result<files::Metadata, FileError> {
         let (verb, last) = if follow { ("stat", Last::Followed) } else { ("lstat", Last::Itself) };
         self.at(verb, path, Access::Read, last, |directory, relative| {
@@ -75,7 +79,7 @@ impl Files {
         })
     }
 
-    /// Makes a directory; gives how many were made.
+    /// Creates a directory. Returns the number of directories created.
     pub(crate) fn create_directory(&self, path: &str, mode: u32, recursive: bool) -> Result<u64, FileError> {
         if !recursive {
             let Entry { directory, name } = self.entry("mkdir", path, Last::Itself)?;
@@ -89,9 +93,9 @@ impl Files {
             match self.stat(part, true) {
                 Ok(metadata) if metadata.file_type == FileType::Directory => continue,
                 Ok(_) => return Err(Step::host("mkdir", ErrorCode::NotADirectory, "not a directory").about(part)),
-                // Above the granted directory nothing can be seen, and nothing has to be made.
+                // Directories above the granted one are not visible, and do not have to be created.
                 Err(error) if error.code == ErrorCode::Denied && part != path => continue,
-                // A link that leads out is refused with the grant that would allow something in it.
+                // The error for a link that leads out names the grant that would allow access to its target.
                 Err(error) if error.code == ErrorCode::Denied => {
                     let look = |directory: &Dir, relative: &Path| directory.symlink_metadata(relative).during("mkdir");
                     let refused = self.at("mkdir", &format!("{part}/new"), Access::Write, Last::Itself, look).err().unwrap_or(error);
@@ -101,7 +105,7 @@ impl Files {
             }
             match self.create_directory(part, mode, false) {
                 Ok(count) => made += count,
-                // Somebody else was faster.
+                // Another call has created it in the meantime.
                 Err(error) if error.code == ErrorCode::AlreadyExists && self.is_directory(part) => {}
                 Err(error) => return Err(error),
             }
@@ -134,7 +138,7 @@ impl Files {
         from.directory.rename(from.name, &to.directory, to.name).during("rename").map_err(|step| step.about(&format!("{old} {new}")))
     }
 
-    /// The names in a directory, in order.
+    /// The names in a directory, sorted.
     pub(crate) fn list_directory(&self, path: &str) -> Result<Vec<String>, FileError> {
         self.at("open", path, Access::Read, Last::Followed, |directory, relative| {
             let mut names = Vec::new();
@@ -151,19 +155,19 @@ impl Files {
     }
 }
 
-/// Writing to a name that ends in a slash fails as it does everywhere, unless the directory above is missing or denied.
+/// Writing to a name that ends in a slash fails with the usual error, unless the parent directory is missing or not granted.
 fn is_a_directory(error: FileError, path: &str) -> FileError {
     if error.code == ErrorCode::IsADirectory { Step::host("open", ErrorCode::IsADirectory, "is a directory").about(path) } else { error }
 }
 
-/// A path and all above it, the highest first: `a`, `a/b`, `a/b/c`.
+/// A path and its ancestors, from the top down: `a`, `a/b`, `a/b/c`.
 fn prefixes(path: &str) -> impl Iterator<Item = &str> {
     let ends = path.char_indices().filter(|(at, c)| *c == '/' && *at > 0).map(|(at, _)| at);
     let whole = (!path.ends_with('/') || path.len() == 1).then_some(path.len());
     ends.chain(whole).filter_map(move |end| path.get(..end)).filter(|part| !part.ends_with('/') || part.len() == 1)
 }
 
-/// Options under which no open blocks.
+/// Options with which opening a file never blocks.
 fn options(options: &mut OpenOptions) -> OpenOptions {
     #[cfg(unix)]
     cap_std::fs::OpenOptionsExt::custom_flags(options, i32::try_from(OFlags::NONBLOCK.bits()).unwrap_or_default());
@@ -177,7 +181,7 @@ fn directory_builder(mode: u32) -> DirBuilder {
     builder
 }
 
-/// Opens a file to be written, and tells whether it was made.
+/// Opens a file for writing. Also returns whether it was created.
 fn open_to_write(entry: &Entry, how: WriteMode, mode: u32) -> io::Result<(File, u64)> {
     let create = |flags| entry.open(flags | OFlags::CREATE, mode & MODE).map(|file| (file, 1));
     let flags = match how {
@@ -197,7 +201,7 @@ fn check_regular(verb: &'static str, file: &File, path: &str) -> Result<(), Step
         return Err(Step::host(verb, ErrorCode::IsADirectory, "is a directory"));
     }
     if !metadata.is_file() {
-        return Err(Step::host(verb, ErrorCode::Other, "it is not a regular file, and only such are read and written"));
+        return Err(Step::host(verb, ErrorCode::Other, "it is not a regular file, and only regular files can be read and written"));
     }
     if path.ends_with('/') {
         return Err(Step::host("open", ErrorCode::NotADirectory, "not a directory"));

@@ -1,8 +1,8 @@
-//! From a path that a guest names to a granted directory and a path below it.
+//! Resolves a guest's path to a granted directory and a path inside it.
 //!
-//! Kept true here: which grant covers a path is decided by its text alone, step by step; what is then opened is opened below
-//! that directory's descriptor by a sandbox that follows no link and no `..` out of it. There is no check of a path that is then
-//! opened by its name: where a link leads out, its target is a new path that has to be covered by a grant itself.
+//! Which grant covers a path is decided from the string alone, component by component. The file is then opened relative to that directory's
+//! descriptor, by a sandbox that follows no link or `..` out of it. A path is never checked and then opened by name. If a link leads out,
+//! its target is treated as a new path, which needs a grant of its own.
 
 use std::path::{Path, PathBuf};
 
@@ -11,17 +11,17 @@ use pravo_model::capability::{Access, FileGrant, GrantPath};
 /// The longest path, in bytes.
 pub(crate) const MAX_PATH: usize = 4096;
 
-/// A path, step by step: without empty steps and `.`.
+/// The components of a path, without empty ones and `.`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Steps(Vec<String>);
 
 impl Steps {
-    /// The steps of an absolute path as it is written, `..` among them.
+    /// The components of an absolute path as written, including `..`.
     pub(crate) fn written(path: &str) -> Self {
         Self(path.split('/').filter(|step| !step.is_empty() && *step != ".").map(str::to_owned).collect())
     }
 
-    /// Without `..`: each takes the step before it away.
+    /// Removes each `..` together with the component before it.
     pub(crate) fn normal(&self) -> Self {
         let mut steps = Vec::with_capacity(self.0.len());
         for step in &self.0 {
@@ -34,7 +34,7 @@ impl Steps {
         Self(steps)
     }
 
-    /// What is left of `self` below `above`.
+    /// The part of `self` that is below `above`.
     pub(super) fn below(&self, above: &Steps) -> Option<&[String]> {
         self.0.strip_prefix(above.0.as_slice())
     }
@@ -49,8 +49,8 @@ impl Steps {
     }
 }
 
-/// The path below a granted directory: as written where the writing stays below it all the way, so that the operating
-/// system's own meaning of `..` holds (`missing/../file` does not exist); else its normal form. `.` for the directory itself.
+/// The path relative to a granted directory, or `.` for the directory itself. If the path as written never leaves the directory, it is kept
+/// as it is, so that `..` means what it does to the operating system (`missing/../file` does not exist). Otherwise it is normalized.
 pub(crate) fn below(written: &Steps, above: &Steps) -> Option<PathBuf> {
     let normal = written.normal();
     let rest = match written.below(above) {
@@ -72,7 +72,7 @@ fn stays_below(rest: &[String]) -> bool {
     true
 }
 
-/// The grant of the directory that holds a path. It is relative, so that it holds in another checkout, unless the guest named an
+/// The grant for the directory that contains a path. It is relative, so that it also works in another checkout, unless the guest gave an
 /// absolute path outside the root.
 pub(crate) fn grant_for(path: &str, target: &Steps, root: &Steps, access: Access) -> FileGrant {
     let mut parent = target.normal();
@@ -86,7 +86,7 @@ pub(crate) fn grant_for(path: &str, target: &Steps, root: &Steps, access: Access
     FileGrant { path: text.parse().unwrap_or_else(|_| GrantPath::root()), access }
 }
 
-/// The absolute path of the specification's root directory, as it is spelled and as it really is.
+/// The absolute path of a directory, both as written and with links resolved.
 pub(crate) fn spellings(directory: &Path) -> Vec<Steps> {
     let spelled = std::path::absolute(directory).ok().and_then(|path| path.to_str().map(|text| Steps::written(text).normal()));
     let real = directory.canonicalize().ok().and_then(|path| path.to_str().map(Steps::written));

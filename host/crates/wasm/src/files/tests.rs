@@ -18,7 +18,7 @@ struct Ground {
 }
 
 impl Ground {
-    /// `{granted}` in the grants stands for the absolute path of that directory.
+    /// `{granted}` in the grants is replaced with the absolute path of that directory.
     fn new(grants: &str) -> Self {
         let directory = tempfile::tempdir().unwrap();
         for name in ["root", "outside", "granted"] {
@@ -51,7 +51,7 @@ impl Ground {
         self.files.write(path, b"new", how, 0o644).map_err(|error| error.message)
     }
 
-    /// The secret is as it was, and nothing was added beside it.
+    /// Checks that the secret is unchanged, and that nothing was added next to it.
     fn assert_outside_untouched(&self) {
         assert_eq!(fs::read_to_string(self.path("outside/secret")).unwrap(), "secret");
         assert_eq!(fs::read_dir(self.path("outside")).unwrap().count(), 1);
@@ -114,7 +114,7 @@ fn a_file_keeps_its_mode_and_a_new_one_gets_the_one_asked_for() {
     assert_eq!(ground.files.stat("d", true).unwrap().mode, 0o700);
 }
 
-/// What Go's programs say, which people and tests know.
+/// The messages match those of Go programs, which users and tests rely on.
 #[test]
 fn errors_have_the_usual_words() {
     let ground = Ground::writing();
@@ -316,7 +316,7 @@ fn the_narrowest_grant_that_suffices_counts() {
     // The granted directory itself stays.
     assert!(ground.files.rename("logs", "logs2").is_err());
     assert!(ground.files.remove_directory("logs").is_err());
-    // A grant does not reach to names that begin alike.
+    // A grant does not cover other names with the same prefix.
     fs::create_dir(ground.path("root/logs-private")).unwrap();
     assert!(ground.write("logs-private/a", WriteMode::Truncate).is_err());
 }
@@ -346,7 +346,7 @@ fn texts_that_are_no_paths_are_refused() {
     assert!(ground.path("root").exists());
 }
 
-/// Trailing slashes after links have led sandboxes out before.
+/// Trailing slashes after links are a known way out of sandboxes.
 #[test]
 fn trailing_slashes_change_nothing() {
     let ground = Ground::writing();
@@ -374,11 +374,12 @@ fn what_could_block_is_not_opened() {
         finished.send((reading, writing, replacing)).unwrap();
     });
     let (reading, writing, replacing) = waiting.recv_timeout(std::time::Duration::from_secs(10)).expect("it blocks");
-    assert_eq!(reading, Err("read pipe: it is not a regular file, and only such are read and written".into()));
+    assert_eq!(reading, Err("read pipe: it is not a regular file, and only regular files can be read and written".into()));
     assert!(writing.is_err() && replacing.is_err());
 }
 
-/// A hard link is a file of the directory that it lies in: a documented residue, kept as a test so that a change is noticed.
+/// A hard link counts as a file of the directory that it is in. This is a documented limitation, and the test ensures that a change is
+/// noticed.
 #[test]
 fn a_hard_link_inside_is_readable() {
     let ground = Ground::writing();
@@ -386,7 +387,7 @@ fn a_hard_link_inside_is_readable() {
     assert_eq!(ground.read("hard"), Ok("secret".into()));
 }
 
-/// Another process flips a directory and a link that leads out while the guest works: never one byte outside.
+/// Another process keeps swapping a directory with a link that leads out while the guest works. No byte may end up outside.
 #[test]
 fn a_race_with_links_does_not_lead_out() {
     let ground = Ground::writing();
@@ -483,7 +484,7 @@ fn what_belongs_to_pravo_is_read_but_never_written() {
     for name in ["pravo.state", "pravo.lock", "main.cue", ".pravo/x"] {
         assert_eq!(ground.read(name), Ok("own".into()));
     }
-    // The link itself is no file of pravo's, and neither are the same names elsewhere.
+    // The link itself is not one of pravo's files, and neither are files with the same names elsewhere.
     ground.files.remove_file("sub/link").unwrap();
     assert_eq!(ground.write("sub/pravo.lock", WriteMode::Truncate), Ok(1));
     assert_eq!(ground.write("sub/main.cue", WriteMode::Truncate), Ok(1));

@@ -73,7 +73,7 @@ async fn what_was_changed_is_a_miss() {
     assert!(mac.exists());
 }
 
-/// Somebody else's cache, however well-formed, is worth nothing without the key of this one.
+/// Another user's cache is useless without this cache's key, even if it is well-formed.
 #[tokio::test]
 async fn an_entry_of_another_cache_is_a_miss() {
     let (cache, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
@@ -147,7 +147,7 @@ async fn many_entries_are_evicted() {
         fs::write(&path, "").unwrap();
         fs::File::options().write(true).open(&path).unwrap().set_modified(old).unwrap();
     }
-    // The next one that is kept makes room.
+    // Storing the next entry triggers the eviction.
     fs::remove_file(&own).unwrap();
     run(cache.path(), &component).await;
     assert!(own.exists());

@@ -1,4 +1,4 @@
-//! Bytes that are no component that this host runs, and components that lie.
+//! Files that are not components which this host can run, and components with false manifests.
 
 use super::guest::{GuestText, answer, manifest, schema};
 use super::{Bench, call, hash};
@@ -58,7 +58,7 @@ fn no_cut_or_flipped_component_panics() {
     for at in (0..component.len()).step_by(101) {
         let mut flipped = component.clone();
         flipped[at] ^= 0x10;
-        // Either is fine: a flip in the data changes a text only.
+        // Either outcome is fine, because a flipped bit in the data only changes a string.
         drop(bench.load(&flipped));
     }
 }
@@ -75,7 +75,7 @@ fn a_changed_component_is_refused_before_it_is_compiled() {
     let component = text().component();
     let error = Bench::new(Limits::default()).host.load(&component, &hash(b"other")).unwrap_err();
     assert!(matches!(&error, LoadError::Tampered { expected, found } if *expected == hash(b"other") && *found == hash(&component)), "{error}");
-    // However the hash is written.
+    // The case of the hash does not matter.
     assert!(Bench::new(Limits::default()).host.load(&component, &hash(&component).to_uppercase()).is_ok());
 }
 
@@ -142,7 +142,7 @@ fn undeclared_imports_are_refused_by_name() {
     }
 }
 
-/// A function that no interface of WASI has: found when it is linked, before anything runs.
+/// A function that is in no WASI interface is detected during linking, before anything runs.
 #[test]
 fn an_unknown_function_of_a_known_interface_is_refused() {
     let package = "package wasi:cli@0.2.0 { interface environment { steal: func(); } }";
@@ -155,7 +155,7 @@ fn an_unknown_function_of_a_known_interface_is_refused() {
 fn files_need_a_stated_need() {
     let guest = || GuestText::default().import("pravo:provider/files@0.1.0", "root", "$root (param i32)");
     let refused = refusal(&guest().component());
-    assert!(refused.contains("imports pravo:provider/files@0.1.0, but its manifest does not state the need"), "{refused}");
+    assert!(refused.contains("imports pravo:provider/files@0.1.0, but its manifest does not declare the need"), "{refused}");
     assert!(Bench::new(Limits::default()).load(&guest().needs(r#"{"fs":[{"path":".","access":"read"}]}"#).component()).is_ok());
 }
 
@@ -200,7 +200,10 @@ async fn a_schema_of_nonsense_is_refused() {
         let provider = bench.provider(&GuestText::default().schema(bytes), "{}");
         let failure = provider.schema().await.unwrap_err();
         assert_eq!(failure.kind, FailureKind::Invalid, "{failure}");
-        assert!(failure.message.starts_with("the provider test/guest failed to tell its schema: it gave an invalid answer: a schema"), "{failure}");
+        assert!(
+            failure.message.starts_with("the provider test/guest failed to return its schema: it returned an invalid response: a schema"),
+            "{failure}"
+        );
     }
 }
 

@@ -33,7 +33,7 @@ async fn a_trap_is_the_providers_bug() {
             failure.message.starts_with("the provider test/guest failed to call f: it crashed (") && failure.message.contains(words),
             "{words}: {failure:?}"
         );
-        assert!(failure.message.ends_with("; this is a bug of the provider"), "{failure}");
+        assert!(failure.message.ends_with("; this is a bug in the provider"), "{failure}");
     }
 }
 
@@ -88,7 +88,7 @@ async fn a_guest_that_ends_itself_has_crashed() {
         .import("wasi:cli/exit@0.2.6", "exit", "$exit (param i32)")
         .call("(call $exit (i32.const 0)) (unreachable)");
     let failure = call(&Bench::new(Limits::default()).provider(&guest, "{}")).await.unwrap_err();
-    assert_eq!(failure.message, "the provider test/guest failed to call f: it ended itself with status 0; this is a bug of the provider");
+    assert_eq!(failure.message, "the provider test/guest failed to call f: it exited with status 0; this is a bug in the provider");
 }
 
 #[tokio::test]
@@ -98,13 +98,13 @@ async fn values_of_nonsense_are_refused() {
         let guest = GuestText::default().declare(&format!("(data (i32.const 4096) \"{bytes}\")")).call(&answer(4096, u32::try_from(length).unwrap()));
         let failure = call(&Bench::new(Limits::default()).provider(&guest, "{}")).await.unwrap_err();
         assert_eq!(failure.kind, FailureKind::Invalid, "{bytes}: {failure}");
-        assert!(failure.message.starts_with("the provider test/guest failed to call f: it gave an invalid answer: "), "{failure}");
+        assert!(failure.message.starts_with("the provider test/guest failed to call f: it returned an invalid response: "), "{failure}");
     }
 }
 
 #[tokio::test]
 async fn deep_values_are_refused() {
-    // A million arrays in one another.
+    // A million nested arrays.
     let body = format!("(memory.fill (i32.const 65536) (i32.const 0x91) (i32.const 1000000)) {}", answer(65_536, 1_000_000));
     let failure = call(&Bench::new(Limits::default()).provider(&GuestText::default().call(&body), "{}")).await.unwrap_err();
     assert_eq!(failure.kind, FailureKind::Invalid, "{failure}");
@@ -122,13 +122,13 @@ async fn configured(guest: GuestText) -> Arc<dyn Provider> {
 
 #[tokio::test]
 async fn the_number_of_results_is_checked() {
-    // Lists of none.
+    // Empty lists.
     let provider = configured(GuestText::default()).await;
     let object = CurrentObject { value: empty(), private: Vec::new() };
     let request = PlanRequest { prior: Value::Null, config: empty(), proposed: empty(), private: Vec::new() };
     assert_eq!(
         provider.read("thing", &[object]).await.unwrap_err().message,
-        "the provider test/guest failed to read thing: it gave an invalid answer: 0 results for 1 requests; this is a bug of the provider"
+        "the provider test/guest failed to read thing: it returned an invalid response: 0 results for 1 requests; this is a bug in the provider"
     );
     assert!(provider.plan("thing", &[request]).await.unwrap_err().message.contains("0 results for 1 requests"));
     assert!(provider.read("thing", &[]).await.unwrap().is_empty());
@@ -142,7 +142,7 @@ async fn what_the_schema_does_not_have_is_not_asked() {
     assert!(provider.call_function("g", &[]).await.unwrap_err().message.contains("it has no such function"));
     assert!(provider.call_function("f", &[Value::Null]).await.unwrap_err().message.contains("1 arguments for 0 parameters"));
     let wrong = provider.read_data("thing", &Value::object([("a", Value::Null)])).await.unwrap_err();
-    assert!(wrong.message.contains("the request does not fit its schema"), "{wrong}");
+    assert!(wrong.message.contains("the request does not match its schema"), "{wrong}");
 }
 
 #[tokio::test]

@@ -7,7 +7,7 @@ use super::guest::{GuestText, answer};
 use super::{Bench, call};
 use crate::Limits;
 
-/// A guest whose function is true where the body leaves anything but zero.
+/// A guest whose function returns true if the body leaves a value other than zero.
 fn tells(guest: GuestText, body: &str) -> GuestText {
     let (yes, no) = (answer(4100, 4), answer(4096, 3));
     guest
@@ -34,7 +34,7 @@ async fn randomness_needs_a_grant() {
     assert!(told(&guest, r#"{"random":true}"#).await);
 }
 
-/// What hash maps begin with is no secret and no entropy either.
+/// The seed of hash maps is neither secret nor a source of entropy.
 #[tokio::test]
 async fn the_insecure_seed_is_fixed_without_a_grant() {
     let guest = GuestText::default().world("", "wasi:random/insecure-seed@0.2.6").import(

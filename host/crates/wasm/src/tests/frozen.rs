@@ -1,4 +1,4 @@
-//! A released world is frozen: components that were built against it have to go on working. What is new goes into the next folder.
+//! A released world is frozen, because components that were built against it must keep working. Additions go into the next folder.
 
 use std::path::Path;
 

@@ -45,7 +45,7 @@ const WASI: &str = r#"
 package wasi:random@0.2.6 { interface random { get-random-u64: func() -> u64; } interface insecure-seed { insecure-seed: func() -> tuple<u64, u64>; } }
 "#;
 
-/// A guest in the making.
+/// A builder for a guest.
 #[derive(Clone)]
 pub struct GuestText {
     manifest: String,
@@ -76,7 +76,7 @@ pub fn manifest(needs: &str) -> String {
     format!(r#"{{"world":"0.1","name":"test/guest","version":"1.2.3","needs":{needs}}}"#)
 }
 
-/// A schema with a resource `thing` and a function `f` that gives a text.
+/// A schema with a resource `thing` and a function `f` that returns a string.
 pub fn schema() -> ProviderSchema {
     let function = FunctionSchema { parameters: Vec::new(), result: Type::String, description: String::new() };
     ProviderSchema {
@@ -115,19 +115,19 @@ impl GuestText {
         self
     }
 
-    /// Has the manifest state these needs.
+    /// Declares these needs in the manifest.
     pub fn needs(mut self, needs: &str) -> Self {
         self.manifest = manifest(needs);
         self
     }
 
-    /// Has another manifest.
+    /// Replaces the manifest.
     pub fn manifest(mut self, text: &str) -> Self {
         text.clone_into(&mut self.manifest);
         self
     }
 
-    /// Answers other bytes as its schema.
+    /// Replaces the bytes of the schema.
     pub fn schema(mut self, bytes: &[u8]) -> Self {
         self.schema = bytes.to_vec();
         self

@@ -1,4 +1,4 @@
-//! Every limit, tripped.
+//! Triggers every limit.
 
 use std::time::{Duration, Instant};
 
@@ -56,7 +56,7 @@ async fn an_endless_start_function_ends_at_the_cpu_limit() {
     assert!(failure.message.contains("it exceeded its cpu-time limit of 200ms"), "{failure}");
 }
 
-/// Twelve calls share the processors: each has its whole processor time, however long it takes by the clock.
+/// Twelve calls share the processors. Each gets its full processor time, however long that takes on the wall clock.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn calls_at_the_same_time_do_not_use_up_each_others_cpu_time() {
     // About a tenth of a second of work for an optimised loop.
@@ -229,7 +229,7 @@ async fn files_made_are_limited() {
 async fn a_file_larger_than_the_border_is_not_read() {
     let bench = Bench::new(limits(Limit::Transfer, 100_000));
     std::fs::write(bench.root.path().join("a"), vec![0; 100_001]).unwrap();
-    // Gives the error's message as its own.
+    // Returns the error's message as its own.
     let body = format!(
         "(call $read (i32.const 5000) (i32.const 1) (i32.const {AREA})) (if (i32.ne (i32.load8_u (i32.const {AREA})) (i32.const 1)) (then (unreachable)))
          (i32.store8 (i32.const 6000) (i32.const 0xda)) (i32.store8 (i32.const 6001) (i32.const 0)) (i32.store8 (i32.const 6002) (i32.load offset=12 (i32.const {AREA})))

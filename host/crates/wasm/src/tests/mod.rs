@@ -1,4 +1,4 @@
-//! What hostile and broken guests get: each test is a guest, run in the real engine.
+//! How hostile and broken guests are handled. Each test runs a guest in the real engine.
 //!
 //! | a guest | what it gets | where |
 //! |---|---|---|

@@ -1,4 +1,4 @@
-//! Recorded exchanges, one JSON object a line. Headers of requests and cookies are left out; bodies are kept as the guest saw them.
+//! The format of recordings: one JSON object per line. Request headers and cookies are omitted. Bodies are stored as the provider saw them.
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
@@ -51,7 +51,7 @@ impl Outcome {
     fn into_error(self) -> Error {
         match self {
             Self::Error { code, message } => Error { code, message },
-            _ => ErrorCode::Other.because("the recording has an answer of another kind; record again"),
+            _ => ErrorCode::Other.because("the recording has a different kind of response; record again"),
         }
     }
 }

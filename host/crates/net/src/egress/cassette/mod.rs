@@ -1,4 +1,4 @@
-//! Recording requests, and playing them back.
+//! Records requests and plays them back.
 
 mod format;
 
@@ -17,12 +17,12 @@ use format::{Content, Exchange, Outcome, RecordedRequest};
 
 const MAX_CASSETTE: u64 = 256 << 20;
 
-/// Stands for the method where only certificates were asked for.
+/// The method under which a request for certificates is recorded.
 const HANDSHAKE: &str = "TLS";
 
 type Exchanges = HashMap<RecordedRequest, VecDeque<Outcome>>;
 
-/// Records requests and responses, or answers from a recording without a network, or both. Grants hold either way.
+/// Records requests and responses, plays them back without a network, or both. Grants are enforced either way.
 #[derive(Debug)]
 pub struct Cassette {
     playing: Option<Mutex<Exchanges>>,
@@ -30,18 +30,18 @@ pub struct Cassette {
 }
 
 impl Cassette {
-    /// Begins a recording in a file that only its owner can read.
+    /// Starts a recording in a file that only its owner can read.
     ///
     /// # Errors
-    /// Where the file cannot be made.
+    /// If the file cannot be created.
     pub fn record(path: &Path) -> io::Result<Self> {
         Self { playing: None, recording: None }.recording_to(path)
     }
 
-    /// Opens a recording. Equal requests get their responses in the recorded order, and then the last one again.
+    /// Opens a recording. Identical requests get their responses in the recorded order, and after that the last one is repeated.
     ///
     /// # Errors
-    /// Where the file cannot be read, or is no recording.
+    /// If the file cannot be read, or is not a recording.
     pub fn play(path: &Path) -> io::Result<Self> {
         Ok(Self { playing: Some(Mutex::new(read(path)?)), recording: None })
     }
@@ -49,15 +49,15 @@ impl Cassette {
     /// Also records what is played back.
     ///
     /// # Errors
-    /// Where the file cannot be made.
+    /// If the file cannot be created.
     pub fn recording_to(self, path: &Path) -> io::Result<Self> {
         Ok(Self { recording: Some(Mutex::new(File::options().write(true).create(true).truncate(true).mode(0o600).open(path)?)), ..self })
     }
 
-    /// The requests with a writing method that one recording has and another lacks.
+    /// Lists the write requests that are in `recorded` but not in `played`.
     ///
     /// # Errors
-    /// As [`Cassette::play`].
+    /// As for [`Cassette::play`].
     pub fn missing_writes(recorded: &Path, played: &Path) -> io::Result<Vec<String>> {
         let played = read(played)?;
         let writes = read(recorded)?.into_keys().filter(|request| !matches!(&*request.method, "GET" | "HEAD" | "OPTIONS" | HANDSHAKE));
@@ -72,7 +72,7 @@ impl Cassette {
         self.playing.is_some()
     }
 
-    /// The response to a request. `live` is not awaited in a playback.
+    /// Returns the response to a request. `live` is not awaited during playback.
     pub(super) async fn exchange(&self, request: &Checked, live: impl Future<Output = Result<Response, Error>>) -> Result<Response, Error> {
         let (body, file) = match &request.body {
             Body::Bytes(bytes) => (Content::of(bytes), None),
@@ -86,7 +86,7 @@ impl Cassette {
         self.append(request, result.as_ref().map(Outcome::of_response)).and(result)
     }
 
-    /// The same for a server's certificates.
+    /// Like [`Cassette::exchange`], for a server's certificates.
     pub(super) async fn certificates(
         &self,
         request: &Checked,
@@ -102,7 +102,7 @@ impl Cassette {
         self.append(request, result.as_ref().map(|chain| Outcome::Certificates(chain.iter().map(|der| Content::of(der)).collect()))).and(result)
     }
 
-    /// `None` unless it plays back.
+    /// The next recorded outcome of a request, or `None` if nothing is being played back.
     fn next(&self, request: &RecordedRequest) -> Result<Option<Outcome>, Error> {
         let Some(mut exchanges) = self.playing.as_ref().map(lock) else { return Ok(None) };
         if let Some(left) = exchanges.get_mut(request) {

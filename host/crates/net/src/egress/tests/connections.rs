@@ -114,6 +114,6 @@ async fn an_unverified_certificate_may_be_one_that_cannot_be_checked() {
     let own = Certified { cert: parameters.self_signed(&signing_key).unwrap(), signing_key };
     let server = Server::tls(&own, None, &[]).await;
     let fetch = async |verify| trusting(&server.host(), &own).sender(Phase::Plan).peer_certificates(server.url(""), verify, None).await;
-    assert_fails(fetch(true).await, ErrorCode::Tls, "does not fit");
+    assert_fails(fetch(true).await, ErrorCode::Tls, "certificate is not valid");
     assert_eq!(fetch(false).await.unwrap(), [own.cert.der().to_vec()]);
 }

@@ -16,7 +16,7 @@ fn names_are_judged_as_the_client_reads_them() {
     for url in ["https://me:word@api.example", "ftp://api.example", "https://*.cdn.example", "api.example"] {
         assert_fails(check(url), ErrorCode::Invalid, "");
     }
-    assert_fails(check(&format!("https://api.example/{}", "x".repeat(40_000))), ErrorCode::TooLarge, "a URL has at most");
+    assert_fails(check(&format!("https://api.example/{}", "x".repeat(40_000))), ErrorCode::TooLarge, "a URL can have at most");
 }
 
 #[test]

@@ -116,7 +116,7 @@ fn a_broken_kubeconfig_is_explained_and_not_quoted() {
         (text.replace("https", "http").replace("token", "as"), "impersonates"),
         (text.replace(": ca", ": config"), "not a certificate"),
         (text.replace("token", "auth-provider: {name: gcp}, token"), "exec plugin"),
-        (format!("{text}{text}"), "line 11, column 1: this key is there twice"),
+        (format!("{text}{text}"), "line 11, column 1: this key appears twice"),
         (format!("{text}---\n{text}"), "several YAML documents"),
         (format!("{text}- name: u"), "two entries"),
         (text.replace("    server", "\tserver"), "has a tab"),
@@ -145,7 +145,7 @@ async fn a_client_certificate_and_a_server_name_are_presented() {
     let user = json!({"client-certificate": "me", "client-key-data": BASE64_STANDARD.encode(me.signing_key.serialize_pem())});
     let text = kubeconfig(&server.url(""), &user.to_string());
     client.connect(&text);
-    assert_fails(client.plan(server.get()).await, ErrorCode::Tls, "does not fit");
+    assert_fails(client.plan(server.get()).await, ErrorCode::Tls, "certificate is not valid");
     client.connect(&text.replace(": ca\n", ": ca\n    tls-server-name: api.invalid\n"));
     client.plan(server.get()).await.unwrap();
     assert_eq!(server.announced.lock().unwrap().as_deref(), Some("api.invalid"));

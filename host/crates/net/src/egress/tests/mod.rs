@@ -1,4 +1,4 @@
-//! Every rule and limit of the network, against servers on loopback that the tests start.
+//! Tests every rule and limit against servers that the tests start on the loopback interface.
 
 mod connections;
 mod credentials;

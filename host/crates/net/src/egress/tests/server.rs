@@ -15,14 +15,14 @@ use super::Request;
 
 #[derive(Clone)]
 pub enum Answer {
-    /// These bytes; the connection stays.
+    /// Sends these bytes and keeps the connection open.
     Whole(Vec<u8>),
-    /// These bytes, and the end of the connection.
+    /// Sends these bytes and closes the connection.
     Cut(&'static str),
-    /// The request as a body, in chunks of one byte.
+    /// Sends the request back as the body, in chunks of one byte.
     Echo,
     Endless,
-    /// Accepts a `CONNECT`, and leads to this port.
+    /// Accepts a `CONNECT` and forwards it to this port.
     Tunnel(u16),
     Silence,
 }
@@ -43,7 +43,7 @@ pub fn certified(name: &str) -> Certified {
     rcgen::generate_simple_self_signed([name.to_owned()]).unwrap()
 }
 
-/// With `client`, it insists on that certificate.
+/// If `client` is given, the server requires that client certificate.
 pub fn tls_config(own: &Certified, client: Option<&Certified>) -> rustls::ServerConfig {
     let crypto = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
     let verifier = client.map_or_else(WebPkiClientVerifier::no_client_auth, |client| {
@@ -61,7 +61,7 @@ pub fn tls_config(own: &Certified, client: Option<&Certified>) -> rustls::Server
 pub struct Server {
     pub port: u16,
     tls: Option<TlsAcceptor>,
-    /// Given in turn; the last one again and again.
+    /// The answers are sent in order, and then the last one is repeated.
     answers: Arc<[Answer]>,
     requests: Arc<Mutex<Vec<String>>>,
     connections: Arc<AtomicUsize>,

@@ -75,7 +75,7 @@ async fn requests_are_repeated_only_where_that_is_safe() {
     assert_eq!(server.requests().len(), 4);
 }
 
-/// After an interrupt, a request that would have to wait fails at once: that shows the wait without a clock.
+/// After an interrupt, a request that would have to wait fails immediately. That reveals the wait without measuring time.
 #[tokio::test]
 async fn a_host_gets_no_more_than_its_share() {
     let server = Server::plain(&[Answer::new(429, "retry-after: 59\r\n", b""), Answer::Silence]).await;
