@@ -27,6 +27,7 @@ const CALLS: &[&str] = &[
     "load_from_file",
     "load_history(",
     "load_native_certs(",
+    "load_certs_from_paths(",
     "from_env(",
     "aws_config::",
     "google_cloud_auth::",
@@ -81,7 +82,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
         "It is a login or the operator's configuration, which `trust/logins.rs` checks before.",
         &[
             ("crates/net/src/aws/files.rs", 1),
-            ("crates/net/src/system.rs", 1),
+            ("crates/net/src/system.rs", 3),
             ("crates/registry/src/user.rs", 1),
             ("crates/state/src/remote/aws/fetch.rs", 5),
             ("crates/state/src/remote/azure.rs", 1),

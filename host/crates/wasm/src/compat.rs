@@ -18,16 +18,6 @@ pub fn default_cache_directory() -> Option<PathBuf> {
     cache_directory_in(&Environment::of_process())
 }
 
-#[doc(hidden)]
-pub fn paths_in(text: &str, directory: &Path) -> Vec<PathBuf> {
-    credential::paths_in(text, directory, &Environment::of_process())
-}
-
-#[doc(hidden)]
-pub fn expand_variables(text: &str) -> String {
-    credential::expand_variables(text, &Environment::of_process())
-}
-
 impl WasmHost {
     /// Creates a host whose providers get their variables, credentials and proxies from the environment of this process.
     pub fn new(options: HostOptions) -> Self {
@@ -167,11 +157,6 @@ impl KubeContext {
     /// If there is no kubeconfig, it is malformed, or it does not contain the context.
     pub fn load(selector: &ClusterSelector, root: &Path) -> Result<Self, KubeconfigError> {
         kubeconfig::KubeContext::load(selector, root, &Environment::of_process()).map(Self).map_err(KubeconfigError::of)
-    }
-
-    #[doc(hidden)]
-    pub fn load_within(selector: &ClusterSelector, root: &Path, approved: &Grants, scope: &pravo_files::Scope) -> Result<Self, KubeconfigError> {
-        kubeconfig::KubeContext::load_within(selector, root, approved, scope, &Environment::of_process()).map(Self).map_err(KubeconfigError::of)
     }
 
     /// The part of the context that is approved and pinned.

@@ -53,7 +53,7 @@ mod tests;
 use pravo_model::{limits, text};
 
 pub use cache::cache_directory_in;
-pub use compat::{Cassette, CredentialFiles, KubeContext, KubeconfigError, Proxies, default_cache_directory, expand_variables, paths_in};
+pub use compat::{Cassette, CredentialFiles, KubeContext, KubeconfigError, Proxies, default_cache_directory};
 pub use component::{HostOptions, LoadedComponent, WasmHost};
 pub use files::Protected;
 pub use limits::{Exceeded, Limit, LimitError, Limits};

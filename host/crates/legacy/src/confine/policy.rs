@@ -111,7 +111,7 @@ impl Policy {
             }
         }
         for cache in &self.caches {
-            // Where pravo cannot create it, an unconfined provider could not either.
+            // If pravo cannot create it, an unconfined provider could not either.
             if let Err(error) = DirBuilder::new().recursive(true).mode(0o700).create(cache) {
                 tracing::debug!(cache = %cache.display(), %error, "cannot create a provider's cache");
             }

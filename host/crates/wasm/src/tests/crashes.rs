@@ -177,7 +177,7 @@ async fn every_operation_reaches_the_guest() {
     assert!(configured(trap("[method]configured.open")).await.open("thing", &empty()).await.unwrap_err().message.contains("open thing"));
     assert!(configured(trap("[method]configured.renew")).await.renew("thing", b"x").await.unwrap_err().message.contains("renew thing"));
     assert!(configured(trap("[method]configured.close")).await.close("thing", b"x").await.unwrap_err().message.contains("close thing"));
-    // And none of them fails where the guest answers.
+    // And none of them fails if the guest answers.
     let provider = configured(GuestText::default()).await;
     assert!(provider.validate(Subject::Provider, &empty()).await.unwrap().value.is_some());
     assert!(provider.validate(Subject::Body(Kind::Data, "thing"), &empty()).await.unwrap().value.is_some());

@@ -40,7 +40,7 @@ const EXPORTS: [(&str, &str); 14] = [
     ("[method]configured.close", "i32 i32 i32 i32 i32"),
 ];
 
-/// What the tests' worlds may import beside the provider world.
+/// What the tests' worlds may import in addition to the provider world.
 const WASI: &str = r#"
 package wasi:random@0.2.6 { interface random { get-random-u64: func() -> u64; } interface insecure-seed { insecure-seed: func() -> tuple<u64, u64>; } }
 "#;
