@@ -58,7 +58,7 @@ pub(super) fn run(context: &CommandContext, arguments: &Graph) -> Outcome {
 /// The graph of a specification. Neither the state nor a provider is asked.
 pub(super) fn edges(workspace: &Workspace) -> Result<Edges, Failure> {
     let mut graph = Edges::default();
-    pravo_engine::bodies(&workspace.loaded().conversations(), |body| {
+    pravo_engine::for_each_body(&workspace.loaded().front_end(), |body| {
         if body.kind != Kind::Ephemeral {
             let dependencies = body.references.into_iter().chain(body.depends_on);
             graph.edges.extend(dependencies.map(|dependency| (body.address.clone(), dependency)));

@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::path::Path;
 
 use clap::Args;
-use pravo_engine::{Listing, QueryRequest};
+use pravo_engine::{Engine, Listing};
 use pravo_model::provider::ListRequest;
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Entries, Segment, Value};
@@ -55,15 +55,10 @@ pub(super) async fn run(context: &CommandContext, arguments: &Query) -> Outcome 
         return Err(Failure::message("query.filter", "the filter reads what is not known yet: run pravo apply first"));
     }
     let limit = arguments.limit as usize;
-    let request = QueryRequest {
-        conversations: &workspace.loaded().conversations(),
-        providers: workspace.providers(),
-        state: &*workspace.view()?,
-        type_name: &arguments.type_name,
-        instance: arguments.provider.as_ref(),
-        list: ListRequest { config, include_objects: arguments.import, limit },
-    };
-    let listing = pravo_engine::query(request).await.map_err(|failure| workspace.loaded().with_sources(failure))?;
+    let (front_end, list) = (workspace.loaded().front_end(), ListRequest { config, include_objects: arguments.import, limit });
+    let engine = Engine::new(&front_end, workspace.providers());
+    let listing = engine.query(&*workspace.view()?, &arguments.type_name, arguments.provider.as_ref(), list).await;
+    let listing = listing.map_err(|failure| workspace.loaded().with_sources(failure))?;
     let terminal = &context.terminal;
     terminal.report(&listing.warnings, workspace.loaded().sources());
     if arguments.import {

@@ -1,14 +1,15 @@
 //! A root directory with its specification, its providers and its state.
 
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::thread::JoinHandle;
 
 use pravo_diag::SourceMap;
 use pravo_engine::{Conversations, Interrupt};
 use pravo_model::settings::RootSettings;
-use pravo_model::specification::Settings;
+use pravo_model::specification::{Demand, Settings, Specification};
 use pravo_model::state::{StateStore, StateView};
-use pravo_specification::{Options, Root};
+use pravo_specification::{Options, Rejected, Root};
 use pravo_state::State;
 use pravo_workspace::{Environment, LoadedRoot};
 
@@ -61,9 +62,9 @@ impl Context {
     /// If the specification has errors, or if `pravo init` has to run first.
     pub fn open(&self, evaluation: &Evaluation) -> Result<Workspace, Failure> {
         let (loaded, store, lock) = self.startup().enter()?.open(evaluation)?.into_parts();
-        let (settings, root_settings) = loaded.settings();
+        let root_settings = loaded.settings().clone();
         let providers = Arc::new(HostProviders(loaded.providers().clone()));
-        Ok(Workspace { settings: settings.clone(), root_settings: root_settings.clone(), providers, store: Box::new(store), lock, loaded })
+        Ok(Workspace { settings: Settings::from(&root_settings), root_settings, providers, store: Box::new(store), lock, loaded })
     }
 
     /// Opens only the state.
@@ -112,21 +113,38 @@ impl Workspace {
 
     /// Starts conversations with the specification.
     pub fn conversations(&self) -> impl Conversations + use<> {
-        self.loaded.conversations()
+        let (root, providers) = (self.loaded.root().clone(), self.loaded.providers().clone());
+        move || started(root.start(&|package| providers.schema(package)))
     }
 
     /// Starts conversations whose output is the value of an expression.
     pub fn asking(&self, expression: &str) -> impl Conversations + use<> {
-        self.loaded.conversations_for(expression)
+        let (root, providers, expression) = (self.loaded.root().clone(), self.loaded.providers().clone(), expression.to_owned());
+        move || started(root.ask(&|package| providers.schema(package), &expression))
     }
 
     /// Starts the conversation of an apply on another thread.
     pub fn conversation_ahead(&self) -> impl Conversations + use<> {
-        self.loaded.conversation_ahead()
+        let (conversations, ahead) = (self.conversations(), self.conversations());
+        let thread = std::thread::Builder::new().name("evaluation".to_owned()).stack_size(8 << 20).spawn(move || {
+            let mut specification = ahead.begin()?;
+            specification.demand(Demand::Meta);
+            specification.prepare();
+            Ok(specification)
+        });
+        let thread = Mutex::new(thread.ok());
+        move || match thread.lock().unwrap_or_else(PoisonError::into_inner).take().map(JoinHandle::join) {
+            Some(Ok(conversation)) => conversation,
+            _ => conversations.begin(),
+        }
     }
 
     /// The source files of the specification.
     pub fn sources(&self) -> SourceMap {
         self.loaded.sources().clone()
     }
+}
+
+fn started(result: Result<Box<dyn Specification>, Rejected>) -> Result<Box<dyn Specification>, pravo_engine::Failure> {
+    result.map_err(|rejected| pravo_engine::Failure::new(rejected.diagnostics, rejected.sources))
 }

@@ -67,7 +67,6 @@ pub use undo::Undo;
 #[doc(hidden)]
 pub use self::{
     apply::{ApplyRun, Reviewer},
-    compat::transitional::{apply_in_rounds, output, plan_publishing},
     front_end::{FrontEnd, ahead::EvaluatedAhead},
     inspect::evaluate::{Evaluation, for_each_body},
     inspect::outline::{Difference, Outline},

@@ -11,7 +11,7 @@ mod undo;
 use std::collections::HashSet;
 use std::path::PathBuf;
 
-use pravo_engine::{Applied, ApplyRequest, Conversations, Plan};
+use pravo_engine::{Applied, EvaluatedAhead, FrontEnd, Plan};
 use pravo_model::state::{StateLock, StateStore as _};
 
 use self::publisher::Publisher;
@@ -61,10 +61,13 @@ pub struct PendingApply<'w> {
     origin: Origin<'w>,
 }
 
+/// The stack size of an evaluation on a thread of its own, which is the same as the main thread's.
+const STACK: usize = 8 << 20;
+
 /// Where a plan came from, and what its apply evaluates.
 enum Origin<'w> {
-    Planned(Box<dyn Conversations>),
-    Saved(Box<dyn Conversations>),
+    Planned(Box<dyn FrontEnd>),
+    Saved(Box<dyn FrontEnd>),
     Undo(&'w pravo_engine::Undo),
 }
 
@@ -98,7 +101,7 @@ impl Workspace {
         }
         self.state_check().report(&*self.view()?)?;
         let plan = CheckedPlan::new(plan, Policies::load(&self.loader, &self.protect_policies(policies))?);
-        Ok(PendingApply { locked, origin: Origin::Saved(self.conversations_for_apply(&plan)), plan })
+        Ok(PendingApply { locked, origin: Origin::Saved(self.front_end_for_apply(&plan)), plan })
     }
 
     fn take_lock(&self, operation: Operation) -> Result<LockedWorkspace<'_>, Error> {
@@ -110,9 +113,10 @@ impl Workspace {
         Ok(LockedWorkspace { workspace: self, lock, operation })
     }
 
-    /// Evaluation starts right away, unless there will be nothing to do.
-    fn conversations_for_apply(&self, plan: &CheckedPlan) -> Box<dyn Conversations> {
-        if plan.is_refused() || plan.is_empty() { Box::new(self.loaded.conversations()) } else { Box::new(self.loaded.conversation_ahead()) }
+    /// Starts evaluating on another thread while the plan is shown and approved, unless there will be nothing to do.
+    fn front_end_for_apply(&self, plan: &CheckedPlan) -> Box<dyn FrontEnd> {
+        let front_end = self.loaded.front_end();
+        if plan.is_refused() || plan.is_empty() { Box::new(front_end) } else { Box::new(EvaluatedAhead::new(front_end, &plan.plan, STACK)) }
     }
 }
 
@@ -123,7 +127,7 @@ impl<'w> LockedWorkspace<'w> {
     /// The same as [`Workspace::plan`].
     pub async fn plan(self, options: &PlanOptions) -> Result<PendingApply<'w>, Error> {
         let plan = self.workspace.plan(options).await?;
-        Ok(PendingApply { origin: Origin::Planned(self.workspace.conversations_for_apply(&plan)), locked: self, plan })
+        Ok(PendingApply { origin: Origin::Planned(self.workspace.front_end_for_apply(&plan)), locked: self, plan })
     }
 }
 
@@ -146,21 +150,14 @@ impl PendingApply<'_> {
         }
         let review = Review { workspace, reviewer, first: &plan, origin: &origin };
         let publisher = Publisher::new(lock.write()?);
-        let request = ApplyRequest {
-            plan: &plan.plan,
-            conversations: match &origin {
-                Origin::Planned(conversations) | Origin::Saved(conversations) => &**conversations,
-                Origin::Undo(undo) => *undo,
-            },
-            providers: workspace.providers(),
-            store: &workspace.store,
-            writer: publisher.clone(),
-            command: operation.name().to_owned(),
-            lock: workspace.lock_file_hash.clone(),
-            observer: workspace.loader.observer.clone(),
-            interrupt: workspace.loader.interrupt.clone(),
+        let front_end: &dyn FrontEnd = match &origin {
+            Origin::Planned(front_end) | Origin::Saved(front_end) => &**front_end,
+            Origin::Undo(undo) => *undo,
         };
-        let applied = pravo_engine::apply_in_rounds(request, &plan.policies.for_engine(), &review).await;
+        let policies = plan.policies.for_engine();
+        let engine = workspace.engine(front_end).with_policies(&policies);
+        let run = engine.apply(&plan.plan, &workspace.store, publisher.clone(), operation.name(), &workspace.lock_file_hash);
+        let applied = run.run_in_rounds(&review).await;
         let published = publishing::run(&review, &publisher, applied.as_ref().is_ok_and(Applied::is_complete)).await;
         let concluded = publisher.conclude().await.and(published);
         // Releases the lock.

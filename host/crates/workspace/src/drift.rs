@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use pravo_engine::{DriftReport, DriftRequest};
+use pravo_engine::DriftReport;
 use pravo_model::state::StateStore as _;
 
 use crate::{Error, Workspace};
@@ -26,15 +26,6 @@ impl Workspace {
             writer = Some(Arc::from(self.store.write(COMMAND)?));
             view = self.view()?;
         }
-        let request = DriftRequest {
-            conversations: &self.loaded.conversations(),
-            providers: self.providers(),
-            state: &*view,
-            accept: writer,
-            command: COMMAND.to_owned(),
-            observer: self.loader.observer.clone(),
-            interrupt: self.loader.interrupt.clone(),
-        };
-        pravo_engine::drift(request).await.map_err(|failure| self.loaded.with_sources(failure))
+        self.engine(&self.loaded.front_end()).drift(&*view, writer, COMMAND).await.map_err(|failure| self.loaded.with_sources(failure))
     }
 }

@@ -254,11 +254,10 @@ impl Loader {
     /// Evaluates `$settings`, with the providers' schemas if they are installed.
     pub(crate) fn settings(&self) -> Result<RootSettings, Error> {
         let root = self.parse()?;
-        let (_, settings) = match ProviderSet::load(self, root.requirements()) {
-            Ok(providers) => root.all_settings(&|package| providers.schema(package))?,
-            Err(_) => root.all_settings(&|_| Ok(Arc::default()))?,
-        };
-        Ok(settings)
+        Ok(match ProviderSet::load(self, root.requirements()) {
+            Ok(providers) => root.root_settings(&|package| providers.schema(package))?,
+            Err(_) => root.root_settings(&|_| Ok(Arc::default()))?,
+        })
     }
 }
 

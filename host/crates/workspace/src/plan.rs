@@ -7,7 +7,7 @@ mod roots;
 use std::path::PathBuf;
 
 use pravo_diag::{Diagnostic, SourceMap};
-use pravo_engine::{Departures, Plan, PlanRequest, Refresh};
+use pravo_engine::{Departures, Plan, Refresh};
 use pravo_model::Address;
 use pravo_model::plan::PlanDocument;
 use pravo_model::state::{IntentAction, StateView, Status};
@@ -109,18 +109,10 @@ impl Workspace {
         let view = self.view()?;
         let state_warnings = self.state_check().importing(options.import.is_some()).check(&*view)?;
         missing::note_absence(&self.loader, &self.settings().state, &self.store, &*view)?;
-        let conversations = self.loaded.conversations();
-        let request = PlanRequest {
-            conversations: &conversations,
-            providers: self.providers(),
-            state: &*view,
-            options: self.engine_options(options, &*view)?,
-            policies: &[],
-            observer: self.loader.observer.clone(),
-            interrupt: self.loader.interrupt.clone(),
-        };
+        let front_end = self.loaded.front_end();
+        let run = self.engine(&front_end).plan(&*view, self.engine_options(options, &*view)?).relocating(&options.relocate);
         let published = published::read(&*view)?;
-        let plan = pravo_engine::plan_publishing(request, &options.relocate, self.settings().publishes, published.as_ref()).await;
+        let plan = run.publishing(self.settings().publishes, published.as_ref()).run().await;
         // A lock-file mismatch takes precedence over plan errors.
         self.loaded.verify_providers()?;
         let mut plan = plan.map_err(|mut failure| {

@@ -1,26 +1,22 @@
 //! A specification with its settings and providers, but without a state.
 
-use std::sync::{Arc, Mutex, PoisonError};
-use std::thread::JoinHandle;
+use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, SourceMap};
-use pravo_engine::{Conversations, EvaluateRequest, Known, Validated, Wanted};
+use pravo_engine::{Engine, FrontEnd, Known, Validation, Wanted};
+use pravo_model::front_end::Purpose;
 use pravo_model::settings::RootSettings;
-use pravo_model::specification::{Demand, Settings, Specification, VersionConstraint};
+use pravo_model::specification::VersionConstraint;
 use pravo_specification::{Rejected, Root};
 
 use crate::providers::ProviderSet;
 use crate::roots::Roots;
 use crate::{Error, Loader, protected};
 
-/// The stack size of an evaluation on a thread of its own, which is the same as the main thread's.
-const STACK: usize = 8 << 20;
-
 /// A root whose specification, settings and providers are loaded. See [`Loader::load`].
 pub struct LoadedRoot {
     pub(crate) root: Arc<Root>,
     pub(crate) providers: ProviderSet,
-    pub(crate) settings: Settings,
     pub(crate) root_settings: RootSettings,
 }
 
@@ -28,7 +24,6 @@ pub struct LoadedRoot {
 pub(crate) struct UnlinkedRoot {
     root: Root,
     providers: ProviderSet,
-    settings: Settings,
     pub(crate) root_settings: RootSettings,
 }
 
@@ -48,25 +43,25 @@ impl UnlinkedRoot {
     pub(crate) fn read(loader: &Loader) -> Result<Self, Error> {
         let root = loader.parse()?;
         let providers = ProviderSet::load(loader, root.requirements())?;
-        let (settings, root_settings) = root.all_settings(&|package| providers.schema(package))?;
-        check_version(&settings, root.sources())?;
+        let root_settings = root.root_settings(&|package| providers.schema(package))?;
+        check_version(&root_settings, root.sources())?;
         loader.guarded(|guard| guard.check_settings(&root_settings, &loader.parameters))?;
-        Ok(Self { root, providers, settings, root_settings })
+        Ok(Self { root, providers, root_settings })
     }
 
     /// Fills in `$roots`, and protects the sources, states and keys from components.
     pub(crate) fn link(self, loader: &Loader, roots: &Roots) -> Result<LoadedRoot, Error> {
-        let (Self { mut root, providers, settings, root_settings }, directory) = (self, loader.directory());
+        let (Self { mut root, providers, root_settings }, directory) = (self, loader.directory());
         roots.give_to(&mut root)?;
         providers.protect(protected::sources(directory, root.sources()));
         providers.protect(protected::states(directory, &root_settings));
         tracing::debug!(root = %directory.display(), files = root.sources().iter().count(), "read the specification");
-        Ok(LoadedRoot { root: Arc::new(root), providers, settings, root_settings })
+        Ok(LoadedRoot { root: Arc::new(root), providers, root_settings })
     }
 }
 
 /// Checks `$settings.pravo` against the version that is running.
-fn check_version(settings: &Settings, sources: &SourceMap) -> Result<(), Error> {
+fn check_version(settings: &RootSettings, sources: &SourceMap) -> Result<(), Error> {
     let Some(VersionConstraint { constraint: text, span }) = &settings.pravo else { return Ok(()) };
     let running = env!("CARGO_PKG_VERSION");
     let wrong = |what: String| {
@@ -99,7 +94,7 @@ impl LoadedRoot {
 
 #[doc(hidden)]
 impl LoadedRoot {
-    pub fn root(&self) -> &Root {
+    pub fn root(&self) -> &Arc<Root> {
         &self.root
     }
 
@@ -107,17 +102,17 @@ impl LoadedRoot {
         &self.providers
     }
 
-    pub fn settings(&self) -> (&Settings, &RootSettings) {
-        (&self.settings, &self.root_settings)
+    pub fn settings(&self) -> &RootSettings {
+        &self.root_settings
     }
 
     /// Like [`LoadedRoot::validate`], but without the warnings about the root's files.
     pub async fn validate_resources(&self, must_be_concrete: bool) -> Result<(Vec<Diagnostic>, SourceMap), Error> {
-        let (view, conversations, providers) = (pravo_state::empty()?, self.conversations(), self.providers.shared());
-        let request = EvaluateRequest { conversations: &conversations, providers, state: &*view, known: Known::Nothing, wanted: Wanted::All };
-        let Validated { specification, warnings, .. } = pravo_engine::validate(request).await.map_err(|failure| self.with_sources(failure))?;
-        let incomplete = if must_be_concrete { specification.not_concrete() } else { Vec::new() };
-        let sources = specification.sources().clone();
+        let (view, front_end) = (pravo_state::empty()?, self.front_end());
+        let evaluation = Engine::new(&front_end, self.providers.shared()).evaluation(&*view, Known::Nothing, Wanted::All);
+        let Validation { mut conversation, warnings, .. } = evaluation.validate().await.map_err(|failure| self.with_sources(failure))?;
+        let incomplete = conversation.outputs().filter(|_| must_be_concrete).map(|outputs| outputs.not_concrete()).unwrap_or_default();
+        let sources = conversation.sources().clone();
         if incomplete.is_empty() { Ok((warnings, sources)) } else { Err(Error::new(incomplete, sources)) }
     }
 
@@ -126,32 +121,17 @@ impl LoadedRoot {
         self.providers.verify(self.root.requirements())
     }
 
-    /// Starts conversations with the specification.
-    pub fn conversations(&self) -> impl Conversations + Clone + use<> {
-        let (root, providers) = (self.root.clone(), self.providers.clone());
-        move || started(root.start(&|package| providers.schema(package)))
+    /// The front end through which the engine evaluates this root.
+    pub fn front_end(&self) -> impl FrontEnd + use<> {
+        self.front_end_for(None)
     }
 
-    /// Starts conversations whose output is the value of an expression.
-    pub fn conversations_for(&self, expression: &str) -> impl Conversations + use<> {
-        let (root, providers, expression) = (self.root.clone(), self.providers.clone(), expression.to_owned());
-        move || started(root.ask(&|package| providers.schema(package), &expression))
-    }
-
-    /// Starts the conversation of an apply on another thread, so that it is evaluated while the plan is shown and approved.
-    pub fn conversation_ahead(&self) -> impl Conversations + use<> {
-        let conversations = self.conversations();
-        let ahead = conversations.clone();
-        let thread = std::thread::Builder::new().name("evaluation".to_owned()).stack_size(STACK).spawn(move || {
-            let mut specification = ahead.begin()?;
-            specification.demand(Demand::Meta);
-            specification.prepare();
-            Ok(specification)
-        });
-        let thread = Mutex::new(thread.ok());
-        move || match thread.lock().unwrap_or_else(PoisonError::into_inner).take().map(JoinHandle::join) {
-            Some(Ok(conversation)) => conversation,
-            _ => conversations.begin(),
+    /// Like [`LoadedRoot::front_end`]. If there is an `expression`, the output is its value.
+    pub(crate) fn front_end_for(&self, expression: Option<&str>) -> impl FrontEnd + use<> {
+        let (root, providers, expression) = (self.root.clone(), self.providers.clone(), expression.map(str::to_owned));
+        move |purpose: &Purpose| {
+            root.converse(&|package| providers.schema(package), purpose, expression.as_deref())
+                .map_err(|Rejected { diagnostics, sources, .. }| pravo_engine::Failure::new(diagnostics, sources))
         }
     }
 
@@ -163,8 +143,4 @@ impl LoadedRoot {
         }
         error
     }
-}
-
-fn started(result: Result<Box<dyn Specification>, Rejected>) -> Result<Box<dyn Specification>, pravo_engine::Failure> {
-    result.map_err(|rejected| pravo_engine::Failure::new(rejected.diagnostics, rejected.sources))
 }

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use pravo_engine::{Conversations, EvaluateRequest, Known, Wanted};
+use pravo_engine::{Engine, FrontEnd, Known, Wanted};
 use pravo_model::provider::Providers;
 use pravo_model::settings::RootSettings;
 use pravo_model::specification::Output;
@@ -88,12 +88,12 @@ impl Workspace {
     pub async fn output(&self, path: Option<&str>) -> Result<Output, Error> {
         let view = self.view()?;
         missing::note_absence(&self.loader, &self.settings().state, &self.store, &*view)?;
-        self.evaluate_in(&*view, &self.loaded.conversations(), path).await
+        self.evaluate_in(&*view, &self.loaded.front_end(), path).await
     }
 
     /// Evaluates an expression against the state.
     pub async fn evaluate(&self, expression: &str) -> Result<Output, Error> {
-        self.evaluate_in(&*self.view()?, &self.loaded.conversations_for(expression), None).await
+        self.evaluate_in(&*self.view()?, &self.loaded.front_end_for(Some(expression)), None).await
     }
 }
 
@@ -102,14 +102,23 @@ impl Workspace {
         &self.loaded.root_settings
     }
 
-    /// Evaluates a field against the state.
-    pub(crate) async fn field(&self, path: &str) -> Result<Output, Error> {
-        self.evaluate_in(&*self.view()?, &self.loaded.conversations(), Some(path)).await
+    /// An engine that reports its progress and can be interrupted.
+    pub(crate) fn engine<'a>(&self, front_end: &'a dyn FrontEnd) -> Engine<'a> {
+        self.quiet_engine(front_end).with_observer(self.loader.observer.clone()).with_interrupt(self.loader.interrupt.clone())
     }
 
-    async fn evaluate_in(&self, state: &dyn StateView, conversations: &dyn Conversations, path: Option<&str>) -> Result<Output, Error> {
+    /// An engine that reports no progress and ignores interrupts.
+    pub(crate) fn quiet_engine<'a>(&self, front_end: &'a dyn FrontEnd) -> Engine<'a> {
+        Engine::new(front_end, self.providers())
+    }
+
+    /// Evaluates a field against the state.
+    pub(crate) async fn field(&self, path: &str) -> Result<Output, Error> {
+        self.evaluate_in(&*self.view()?, &self.loaded.front_end(), Some(path)).await
+    }
+
+    async fn evaluate_in(&self, state: &dyn StateView, front_end: &dyn FrontEnd, path: Option<&str>) -> Result<Output, Error> {
         let wanted = path.map_or(Wanted::All, |path| Wanted::Path(path.to_owned()));
-        let request = EvaluateRequest { conversations, providers: self.providers(), state, known: Known::Records, wanted };
-        pravo_engine::output(request, path).await.map_err(|failure| self.loaded.with_sources(failure))
+        self.quiet_engine(front_end).evaluation(state, Known::Records, wanted).output(path).await.map_err(|failure| self.loaded.with_sources(failure))
     }
 }

@@ -4,7 +4,6 @@ mod adopt;
 mod requests;
 #[cfg(test)]
 mod tests;
-pub(crate) mod transitional;
 
 use std::sync::Arc;
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use pravo_diag::Diagnostic;
-use pravo_engine::{PlanOptions, PlanRequest};
+use pravo_engine::PlanOptions;
 use pravo_model::specification::Kind;
 use pravo_model::state::{StateView, TransactionId};
 
@@ -27,7 +27,7 @@ impl Workspace {
         self.loaded.verify_providers()?;
         let view = self.view()?;
         self.state_check().report(&*view)?;
-        let inner = pravo_engine::Undo::prepare(&self.loaded.conversations(), self.providers(), &*view, undoable(&*view, transaction)?).await?;
+        let inner = self.quiet_engine(&self.loaded.front_end()).prepare_undo(&*view, undoable(&*view, transaction)?).await?;
         Ok(Undo { workspace: self, inner })
     }
 }
@@ -36,16 +36,8 @@ impl Undo<'_> {
     pub async fn plan(&self, policies: &[PathBuf]) -> Result<CheckedPlan, Error> {
         let Self { workspace, inner } = self;
         let policies = workspace.protect_policies(policies);
-        let mut plan = pravo_engine::plan(PlanRequest {
-            conversations: inner,
-            providers: workspace.providers(),
-            state: &*workspace.view()?,
-            options: PlanOptions { departures: inner.departures.clone(), lock: workspace.lock_file_hash.clone(), ..PlanOptions::default() },
-            policies: &[],
-            observer: workspace.loader.observer.clone(),
-            interrupt: workspace.loader.interrupt.clone(),
-        })
-        .await?;
+        let options = PlanOptions { departures: inner.departures.clone(), lock: workspace.lock_file_hash.clone(), ..PlanOptions::default() };
+        let mut plan = workspace.engine(inner).plan(&*workspace.view()?, options).run().await?;
         inner.review(&mut plan)?;
         Ok(CheckedPlan::new(plan, Policies::load(&workspace.loader, &policies)?))
     }

@@ -3,7 +3,7 @@
 //! `init` asks for them last, since it takes the providers' schemas to evaluate which cluster an instance selects. Other machines
 //! and other tags select others, so an approval stays until its selector leads to another cluster.
 
-use pravo_engine::{EvaluateRequest, Known, Wanted};
+use pravo_engine::{Known, Wanted};
 use pravo_model::capability::{Capabilities, ClusterSelector, Grants};
 use pravo_model::specification::Instance;
 use pravo_net::egress::Proxies;
@@ -68,9 +68,8 @@ async fn extended(loader: &Loader, lock: &LockFile) -> Result<(LockFile, Vec<Str
 
 async fn instances(loader: &Loader) -> Result<Vec<Instance>, Error> {
     let workspace = loader.open()?;
-    let (view, conversations, providers) = (workspace.view()?, workspace.loaded.conversations(), workspace.providers());
-    let request = EvaluateRequest { conversations: &conversations, providers, state: &*view, known: Known::Records, wanted: Wanted::Nothing };
-    Ok(pravo_engine::instances(request).await)
+    let (view, front_end) = (workspace.view()?, workspace.loaded.front_end());
+    Ok(workspace.quiet_engine(&front_end).evaluation(&*view, Known::Records, Wanted::Nothing).instances().await)
 }
 
 /// The contexts that the instances of a provider select. A kubeconfig may be missing: an apply may have to make it first.

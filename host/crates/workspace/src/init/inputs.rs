@@ -6,9 +6,10 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use pravo_engine::Conversations as _;
+use pravo_engine::FrontEnd as _;
 use pravo_legacy::{Inputs, Proposal, Proposals};
-use pravo_model::specification::{Answer, Demand, Event, Instance};
+use pravo_model::front_end::{Event, Purpose};
+use pravo_model::specification::{Answer, Demand, Instance};
 use pravo_wasm::Protected;
 
 use super::Resolution;
@@ -58,24 +59,23 @@ impl<'a> Search<'a> {
 
     /// `None` if the specification has an error.
     fn run(&mut self) -> Option<()> {
-        let mut specification = self.workspace.loaded.conversations().begin().ok()?;
-        specification.demand(Demand::Nothing);
+        let mut conversation = self.workspace.loaded.front_end().start(&Purpose::provision(Demand::Nothing)).ok()?;
         loop {
-            let progress = specification.advance().ok()?;
-            let mut goes_on = progress.more;
-            for event in progress.events {
+            let batch = conversation.advance().ok()?;
+            let mut goes_on = batch.more;
+            for event in batch.events {
                 match event {
                     Event::Instance(instance) => self.add_instance(&instance)?,
                     Event::Body(body) => self.proposals.add_body(&body),
                     Event::Question(question) => {
-                        specification.answer(question.id, Answer::Unknown { sensitive: false, ephemeral: false });
+                        conversation.answer(question.id, Answer::Unknown { sensitive: false, ephemeral: false });
                         goes_on = true;
                     }
-                    Event::Group(_) => {}
+                    Event::Action(action) => self.proposals.add_action(&action),
+                    _ => {}
                 }
             }
-            specification.take_actions().iter().for_each(|action| self.proposals.add_action(action));
-            if progress.done || !goes_on {
+            if batch.done || !goes_on {
                 return Some(());
             }
         }

@@ -33,7 +33,7 @@ pub(super) fn check_protection_is_known(workspace: &Workspace, plan: &Plan) -> R
         return Ok(());
     }
     let mut visible = std::collections::HashSet::new();
-    pravo_engine::bodies(&workspace.loaded.conversations(), |body| _ = visible.insert(body.address))?;
+    pravo_engine::for_each_body(&workspace.loaded.front_end(), |body| _ = visible.insert(body.address))?;
     let Some(hidden) = plan.document.changes.iter().find(|change| !visible.contains(&change.address)) else { return Ok(()) };
     let summary = format!("destroy refused: without the values of $roots, pravo cannot tell whether {} has prevent_destroy", hidden.address);
     let help = "remove prevent_destroy from the specification, or apply the other root again";

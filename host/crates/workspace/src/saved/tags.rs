@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
-use pravo_engine::{Difference, EvaluateRequest, Known, Outline, PUBLISH, Plan, Wanted};
+use pravo_engine::{Difference, Known, Outline, PUBLISH, Plan, Wanted};
 use pravo_model::settings::StateSettings;
 use pravo_specification::Root;
 use pravo_specification::load::{TagDefaults, Tags};
@@ -97,24 +97,23 @@ impl Comparison<'_> {
         let loader = loader.clone().with_parameters(Parameters { tags: tags.arguments(), tag_files: Vec::new(), ..loader.parameters.clone() });
         let reader = loader.reader()?.with_defaults(TagDefaults::default()).with_ephemeral_tags(marked);
         let mut root = Root::load_with(reader, &loader.parameters.options())?;
-        let (settings, root_settings) = root.all_settings(&|package| providers.schema(package))?;
+        let root_settings = root.root_settings(&|package| providers.schema(package))?;
         self.workspace.roots.give_to(&mut root)?;
-        Ok(LoadedRoot { root: Arc::new(root), providers, settings, root_settings })
+        Ok(LoadedRoot { root: Arc::new(root), providers, root_settings })
     }
 
     async fn outline(&self, variant: &LoadedRoot, known: Known) -> Result<Outline, Error> {
-        let (providers, state) = (self.workspace.providers(), self.workspace.view()?);
+        let (front_end, state) = (variant.front_end(), self.workspace.view()?);
         let publishes = variant.root_settings.publishes && self.plan.publication().is_some() && !self.plan.is_destroy();
         let wanted = if publishes { Wanted::Path(PUBLISH.to_owned()) } else { Wanted::Nothing };
-        let conversations = variant.conversations();
-        Ok(Outline::of(EvaluateRequest { conversations: &conversations, providers, state: &*state, known, wanted }).await?)
+        Ok(self.workspace.quiet_engine(&front_end).evaluation(&*state, known, wanted).outline().await?)
     }
 
     fn compare_settings(&self, planned: &LoadedRoot, variant: &LoadedRoot) -> Result<Difference, Error> {
         let (then, now) = (&planned.root_settings, &variant.root_settings);
         let mut rest = now.clone();
         (rest.state, rest.roots) = (then.state.clone(), then.roots.clone());
-        if rest != *then || planned.settings != variant.settings || !then.roots.keys().eq(now.roots.keys()) {
+        if rest != *then || !then.roots.keys().eq(now.roots.keys()) {
             return Ok(Difference::At("$settings".to_owned()));
         }
         let place = |state: &StateSettings| self.workspace.loader.store(state).map(|state| state.place());

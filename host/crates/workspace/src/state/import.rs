@@ -1,7 +1,7 @@
 //! Imports the objects in a Terraform state.
 
 use pravo_diag::{Diagnostic, SourceMap};
-use pravo_engine::migrate::{Fate, ForeignRecord, Migration, migrate};
+use pravo_engine::migrate::{Fate, ForeignRecord, Migration};
 use pravo_model::Address;
 use pravo_model::specification::Kind;
 use pravo_model::state::{StateStore as _, TransactionRecord};
@@ -32,7 +32,7 @@ impl Workspace {
         let state_check = self.state_check().importing(true);
         state_check.report(&*self.view()?)?;
         let lock = self.store.lock(COMMAND)?;
-        let migration = migrate(&self.loaded.conversations(), self.providers(), &*self.view()?, records).await;
+        let migration = self.quiet_engine(&self.loaded.front_end()).migrate(&*self.view()?, records).await;
         let Migration { changes, fates, diagnostics, sources, .. } = migration.map_err(|failure| self.loaded.with_sources(failure))?;
         let mut result = Imported { imported: Vec::new(), present: 0, remaining: 0, diagnostics, sources };
         let mut unplaced = Vec::new();

@@ -173,7 +173,7 @@ impl Guard {
         let parameters = Parameters { tag_files: parameters.tag_files.iter().filter_map(reviewed).collect(), ..parameters.clone() };
         let reader = parameters.reader(&self.target(), self.scope_of_target(), &self.environment)?;
         let root = Root::load_with(reader.sharing_tags(), &parameters.options())?;
-        Ok(root.all_settings(&|_| Ok(Arc::default()))?.1)
+        Ok(root.root_settings(&|_| Ok(Arc::default()))?)
     }
 }
 
