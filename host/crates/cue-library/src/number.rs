@@ -203,7 +203,7 @@ impl Number {
         }
     }
 
-    /// `x / y`, always a decimal; `None` where y is zero.
+    /// `x / y`, always as a decimal. `None` if `y` is zero.
     pub fn divide(&self, other: &Self) -> Option<Self> {
         let (a, b) = (self.to_decimal()?, other.to_decimal()?);
         if b.is_zero() {

@@ -184,7 +184,7 @@ pub enum Constraint {
 pub struct Field {
     /// From the label to the last attribute.
     pub span: Span,
-    /// The label, with a prefix alias where there is one.
+    /// The label, with its prefix alias if it has one.
     pub label: Label,
     /// `~X` or `~(K,V)`, with the experiment `aliasv2`.
     pub alias: Option<Box<PostfixAlias>>,
@@ -222,7 +222,7 @@ pub struct PostfixAlias {
 pub enum Label {
     /// `name`, `#Name`, `_name`, `_#Name`, or a keyword such as `for`.
     Identifier(Identifier),
-    /// `"any string"`, or one of `null`, `true`, `false`, which stand for their names.
+    /// `"any string"`, or one of `null`, `true` and `false` used as a name.
     Literal(Literal),
     /// `"a\(x)"`
     Interpolation(Box<Interpolation>),

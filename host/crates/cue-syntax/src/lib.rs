@@ -1,8 +1,7 @@
 //! CUE syntax: lexer, parser, literals, syntax tree and formatter.
 //!
-//! Kept true here: the parser never panics, never recurses deeper than [`MAXIMUM_DEPTH`], and reports several errors
-//! of one file in one run; what it skips is a `Bad` node of the tree. Deliberately absent: names are not resolved and
-//! nothing is evaluated.
+//! The parser never panics, never recurses deeper than [`MAXIMUM_DEPTH`], and reports several errors per file in one run. Input
+//! that it skips becomes a `Bad` node in the tree. This crate does not resolve names or evaluate anything.
 
 pub mod ast;
 pub mod experiments;

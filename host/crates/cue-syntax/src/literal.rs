@@ -227,9 +227,9 @@ mod tests {
             ("'''\n  x\n  '''", "[120]"),
             (
                 "\"\"\"\n\t\ta\n\tb\n\t\t\"\"\"",
-                "error: a line of this multi-line string does not start with the white space in front of the closing quotation marks",
+                "error: a line of this multi-line string does not start with the white space that precedes the closing quotation marks",
             ),
-            ("\"\"\"\na\"\"\"", "error: the closing quotation marks of a multi-line string must stand on a line of their own"),
+            ("\"\"\"\na\"\"\"", "error: the closing quotation marks of a multi-line string must be on a line of their own"),
         ] {
             assert_eq!(text(literal), expected, "{literal}");
         }

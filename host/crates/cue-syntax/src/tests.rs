@@ -69,11 +69,11 @@ fn refused() {
         ("}", "1:1: expected a declaration or the end of the file, found '}'"),
         ("a: \"x", "1:4: this string is not terminated"),
         ("a: \"\\q\"", "1:5: unknown escape sequence; write \\\\ for a backslash"),
-        ("a: 012", "1:4: an integer cannot start with 0; octal numbers start with 0o, and a file mode is a text: \"0644\""),
-        ("a: 1__0", "1:6: only one '_' may stand between two digits of a number"),
-        ("a: \"\"\"x\"\"\"", "1:4: a multi-line string must begin on the line behind its quotation marks"),
-        ("a~X: 1", "1:2: '~' behind a label needs an experiment"),
-        ("a: b...", "1:5: '...' behind a value needs an experiment"),
+        ("a: 012", "1:4: an integer cannot start with 0; octal numbers start with 0o, and a file mode is a string: \"0644\""),
+        ("a: 1__0", "1:6: only one '_' is allowed between two digits of a number"),
+        ("a: \"\"\"x\"\"\"", "1:4: a multi-line string must begin on the line after its opening quotation marks"),
+        ("a~X: 1", "1:2: '~' after a label needs an experiment"),
+        ("a: b...", "1:5: '...' after a value needs an experiment"),
         ("if a {b: 1} else {b: 2}", "1:13: 'else' needs an experiment"),
         ("@experiment(aliasv2)\nX=a: 1", "2:2: 'X=' aliases are not allowed with @experiment(aliasv2)"),
         ("@experiment(nonsense)\na: 1", "1:1: unknown experiment \"nonsense\""),
@@ -84,10 +84,10 @@ fn refused() {
         ("a: \\", "1:4: illegal character '\\\\'"),
         ("a: 1 ; b: 2", "1:6: missing ',' in struct literal"),
         ("import \"a b\"", "1:8: invalid import path \"a b\""),
-        ("X=5", "1:2: expected ':' behind a label, found '='"),
+        ("X=5", "1:2: expected ':' after a label, found '='"),
         (
             "a: \"\"\"\n\t\tx\n\ty\n\t\t\"\"\"",
-            "1:4: a line of this multi-line string does not start with the white space in front of the closing quotation marks",
+            "1:4: a line of this multi-line string does not start with the white space that precedes the closing quotation marks",
         ),
         ("a: 1\0", "1:5: a NUL character is not allowed in CUE"),
     ] {
@@ -105,15 +105,15 @@ fn what_other_languages_have_comes_with_advice() {
         ("a: if b {1} else {2}", "`[if x {1}, 2][0]`"),
         ("a: 'it''s'", "backslash"),
         ("a = 1", "`name: value`"),
-        ("a-b: 1", "quotation marks"),
+        ("a-b: 1", "must be quoted"),
         ("a: 1 # one", "//"),
         ("a: b and c", "&&"),
         ("a: 1 2", "with commas"),
-        ("a: P {b: 1}", "joined by &"),
+        ("a: P {b: 1}", "fields with &"),
         ("a: [{} {}]", "with commas"),
         ("a {\n}", "`name: {…}`"),
         ("variable \"a\" {}", "@tag(name)"),
-        ("a: <<-EOT\nx y\nEOT", "several lines"),
+        ("a: <<-EOT\nx y\nEOT", "multi-line string"),
         ("a: [for x in b : x]", "[for x in xs {x}]"),
         ("a: b[*].id", "{x.id}"),
     ] {
@@ -147,7 +147,7 @@ fn deep_nesting_is_an_error_not_a_crash() {
     for link in [".a", "[0]", "()", " + 1", " & {}"] {
         let text = format!("x: y{}", link.repeat(100_000));
         let found = errors(&text);
-        assert!(found.iter().any(|error| error.contains("follow each other")), "{link}: {found:?}");
+        assert!(found.iter().any(|error| error.contains("operators are chained")), "{link}: {found:?}");
     }
 }
 

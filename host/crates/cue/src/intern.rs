@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use crate::Map;
 
-/// Number of a text.
+/// The ID of an interned string.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Text(pub u32);
 
@@ -28,7 +28,7 @@ pub enum LabelKind {
     Anonymous,
 }
 
-/// A label: its kind and its text or index.
+/// A label: its kind, and its name or index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Label(u32);
 
@@ -76,12 +76,12 @@ impl Label {
         self.0
     }
 
-    /// Its text's number, or its index.
+    /// The ID of its name, or its index.
     pub fn id(self) -> u32 {
         self.0 >> 3
     }
 
-    /// The text of a label that is no index.
+    /// The name of a label that is not an index.
     pub fn text(self) -> Text {
         Text(self.id())
     }
@@ -107,7 +107,7 @@ impl Label {
     }
 }
 
-/// Texts by number.
+/// Interned strings.
 #[derive(Clone, Debug, Default)]
 pub struct Interner {
     texts: Vec<Arc<str>>,
@@ -116,7 +116,7 @@ pub struct Interner {
 }
 
 impl Interner {
-    /// The number of a text.
+    /// Interns a string, and returns its ID.
     pub fn text(&mut self, text: &str) -> Text {
         if let Some(number) = self.numbers.get(text) {
             return Text(*number);
@@ -129,12 +129,12 @@ impl Interner {
         Text(number)
     }
 
-    /// The number of a text that is there.
+    /// The ID of a string, if it has been interned.
     pub fn find(&self, text: &str) -> Option<Text> {
         self.numbers.get(text).copied().map(Text)
     }
 
-    /// The text of a number.
+    /// The string with this ID.
     pub fn get(&self, text: Text) -> &Arc<str> {
         static EMPTY: std::sync::LazyLock<Arc<str>> = std::sync::LazyLock::new(|| Arc::from(""));
         self.texts.get(text.0 as usize).unwrap_or(&EMPTY)
@@ -167,7 +167,7 @@ impl Interner {
         if label.is_hidden() { text.split_once('\0').unwrap_or((text, "")) } else { (text, "") }
     }
 
-    /// The number of texts.
+    /// The number of interned strings.
     pub fn len(&self) -> usize {
         self.texts.len()
     }
@@ -183,7 +183,7 @@ impl Interner {
     }
 }
 
-/// Whether a text can stand as a field name without quotes.
+/// Whether a string can be used as a field name without quotes.
 pub fn is_identifier(text: &str) -> bool {
     let rest = text.strip_prefix("_#").or_else(|| text.strip_prefix('#')).unwrap_or(text);
     let mut chars = rest.chars();

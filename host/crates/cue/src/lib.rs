@@ -1,7 +1,7 @@
 //! The CUE language: parser, formatter, evaluator, standard packages, data files and export.
 //!
-//! Nothing here reads files, writes them, or prints: sources come as texts in a [`pravo_diag::SourceMap`], packages come
-//! from a [`program::Loader`], and what goes wrong is a [`pravo_diag::Diagnostic`].
+//! Nothing here reads files, writes files or prints. Sources come from a [`pravo_diag::SourceMap`], packages come from a
+//! [`program::Loader`], and errors are reported as [`pravo_diag::Diagnostic`]s.
 //!
 //! | step | from | to | by |
 //! |---|---|---|---|
@@ -12,8 +12,30 @@
 //! | look up | session, label | [`Node`] | [`session::Session::field`], [`session::Session::shape`] |
 //! | export | node | [`export::tree::Tree`], then JSON, YAML, CUE | [`export::tree_of`] and the modules of [`export`] |
 //!
-//! A program is immutable and may be shared; a session is one evaluation of it, and its [`session::Limits`] bound what it
-//! may cost, whatever the program says.
+//! A program is immutable and can be shared. A session is one evaluation of it, and [`session::Limits`] bound the cost of that
+//! evaluation for any program.
+//!
+//! # Where to look
+//!
+//! There are three stages: the syntax tree ([`syntax`]), the program (`compile`, [`program`]) and the [`session`]. The evaluator
+//! is a stack of layers, each of which uses only those before it: `graph` holds the data; `limits`, `order`, `hosting` and
+//! `schedule` each have private state; `rules` and `report` evaluate nothing; `eval` is the recursive core; `inspect` reads
+//! results; `session` is the public interface. `tests/layers.rs` enforces this.
+//!
+//! | Question | Module |
+//! |---|---|
+//! | Which states does a node go through, and where should I start reading? | `eval` |
+//! | How do phases run on an explicit stack, and how are tasks parked and deadlocks broken? | `schedule` |
+//! | How does a reference take on the conjuncts of its target? | `eval::references` |
+//! | How are structural cycles detected from the references that a conjunct came through? | `rules::cycles` |
+//! | How are disjunctions first filtered and then forked? | `eval::disjunctions` |
+//! | Which fields does a closed struct allow, for each occurrence of a definition? | `rules::closedness` |
+//! | In which order are fields listed? | `order` |
+//! | How do questions, answers, traces, marks and origins work? | `hosting` |
+//! | How does an unknown value keep its type? | `rules::unknowns` |
+//! | Why is a dependency set that many nodes share stored only once? | `hosting::sets` |
+//! | Why does a wide definition cost only what is used? | `eval::structs` |
+//! | What does an unset attribute read as, and how are reads of ignored attributes noticed? | `eval::unset`, `hosting::watched` |
 //!
 //! # Example
 //!
@@ -86,8 +108,9 @@
 //! ```
 
 // The modules are layers; each uses only those before it, which tests/layers.rs checks:
-// program, graph, limits, order, hosting, schedule, rules, report, eval, inspect, session, packages, compile, export.
+// program, graph, limits, order, hosting, schedule, rules, report, eval, inspect, session, packages, compile, export, compat.
 pub mod builtin;
+mod compat;
 mod compile;
 mod eval;
 pub mod export;
@@ -109,6 +132,7 @@ mod suggest;
 pub use ::pravo_cue_syntax as syntax;
 pub use pravo_cue_library::{IntegerDivision, Kinds, Node, Number, Value, data};
 
-pub use graph::{QuestionId, QuestionId as Ask};
+pub use compat::Ask;
+pub use graph::QuestionId;
 pub use intern::{Label, LabelKind, Text, is_identifier};
 pub use map::{Map, Set};

@@ -37,7 +37,7 @@ pub struct Limits {
     pub nodes: u32,
     /// Branches of disjunctions that are tried.
     pub branches: u64,
-    /// Bytes of the session's tables, texts and numbers included.
+    /// Bytes in the session's tables, including strings and numbers.
     pub bytes: usize,
     /// Nodes inside each other.
     pub depth: u32,
@@ -52,7 +52,7 @@ impl Default for Limits {
 /// What a session did, as counts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Stats {
-    /// Nodes that were made.
+    /// The number of nodes that were created.
     pub nodes: u64,
     /// Conjuncts that were unified.
     pub conjuncts: u64,

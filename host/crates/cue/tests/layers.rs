@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 /// From the bottom up.
 const LAYERS: &[&str] = &[
     "map", "intern", "suggest", "builtin", "program", "graph", "limits", "order", "hosting", "schedule", "rules", "report", "eval", "inspect",
-    "session", "packages", "compile", "export",
+    "session", "packages", "compile", "export", "compat",
 ];
 
 /// The upward uses that the public API requires.
@@ -16,6 +16,8 @@ const EXCEPTIONS: &[&str] = &[
     "eval/caller.rs uses session",
     // `program::build` is a re-export.
     "program/mod.rs uses compile",
+    // `session::AskSet` is a re-export.
+    "session/mod.rs uses compat",
 ];
 
 fn rank(module: &str) -> Option<usize> {

@@ -20,7 +20,7 @@ pub(super) fn decode(text: &str) -> Result<Value, DecodeError> {
         let start = reader.at;
         let row = reader.row()?;
         if *width.get_or_insert(row.len()) != row.len() {
-            return Err(DecodeError::at("this row has another number of fields than the first", &text, start));
+            return Err(DecodeError::at("this row has a different number of fields than the first row", &text, start));
         }
         rows.push(Value::List(row));
     }
@@ -58,7 +58,7 @@ impl<'t> CsvReader<'t> {
         let rest = self.rest();
         let field = rest.get(..rest.find([',', '\n']).unwrap_or(rest.len())).unwrap_or("");
         if let Some(quote) = field.find('"') {
-            return Err(DecodeError::at("a quotation mark in a field without quotation marks", self.text, self.at + quote));
+            return Err(DecodeError::at("unexpected quotation mark in an unquoted field", self.text, self.at + quote));
         }
         self.at += field.len();
         Ok(Value::string(field))
@@ -69,7 +69,7 @@ impl<'t> CsvReader<'t> {
         loop {
             let rest = self.rest();
             let Some(quote) = rest.find('"') else {
-                return Err(DecodeError::at("the quoted field has no end", self.text, self.at));
+                return Err(DecodeError::at("the quoted field is not terminated", self.text, self.at));
             };
             out.push_str(rest.get(..quote).unwrap_or(""));
             self.at += quote + 1;

@@ -32,7 +32,7 @@ pub(super) fn stream(text: &str) -> Result<Vec<Value>, DecodeError> {
     }
 }
 
-const LONE_SURROGATE: &str = "the string has half of a surrogate pair, which is no character";
+const LONE_SURROGATE: &str = "the string contains an unpaired surrogate";
 
 struct JsonReader<'t> {
     text: &'t str,
@@ -48,7 +48,7 @@ impl<'t> JsonReader<'t> {
     fn document(mut self) -> Result<Value, DecodeError> {
         let value = self.value(0)?;
         self.skip_whitespace();
-        if self.at < self.text.len() { Err(self.error("something follows the JSON value")) } else { Ok(value) }
+        if self.at < self.text.len() { Err(self.error("unexpected text after the JSON value")) } else { Ok(value) }
     }
 
     fn error(&self, message: impl Into<String>) -> DecodeError {
@@ -79,7 +79,7 @@ impl<'t> JsonReader<'t> {
     fn value(&mut self, depth: usize) -> Result<Value, DecodeError> {
         self.skip_whitespace();
         match self.peek() {
-            None => Err(self.error("the JSON text ends where a value should be")),
+            None => Err(self.error("unexpected end of the JSON text: expected a value")),
             Some(b'{' | b'[') if depth >= MAXIMUM_DEPTH => {
                 Err(self.error(format!("lists and objects are nested deeper than {MAXIMUM_DEPTH} levels")))
             }
@@ -94,7 +94,7 @@ impl<'t> JsonReader<'t> {
                         return Ok(value);
                     }
                 }
-                Err(self.error("a JSON value should be here"))
+                Err(self.error("expected a JSON value"))
             }
         }
     }
@@ -109,12 +109,12 @@ impl<'t> JsonReader<'t> {
         loop {
             self.skip_whitespace();
             if self.peek() != Some(b'"') {
-                return Err(self.error("the name of a member should be here, in quotation marks"));
+                return Err(self.error("expected the name of a member, in quotation marks"));
             }
             let name: Arc<str> = self.string()?.into();
             self.skip_whitespace();
             if !self.take(b':') {
-                return Err(self.error("a colon should be here"));
+                return Err(self.error("expected a colon"));
             }
             fields.push((name, self.value(depth + 1)?));
             self.skip_whitespace();
@@ -122,7 +122,7 @@ impl<'t> JsonReader<'t> {
                 return Ok(Value::Struct(fields));
             }
             if !self.take(b',') {
-                return Err(self.error("a comma or a closing brace should be here"));
+                return Err(self.error("expected a comma or a closing brace"));
             }
         }
     }
@@ -141,7 +141,7 @@ impl<'t> JsonReader<'t> {
                 return Ok(Value::List(elements));
             }
             if !self.take(b',') {
-                return Err(self.error("a comma or a closing bracket should be here"));
+                return Err(self.error("expected a comma or a closing bracket"));
             }
         }
     }
@@ -167,7 +167,7 @@ impl<'t> JsonReader<'t> {
             valid &= self.digits();
         }
         if !valid || matches!(self.peek(), Some(b'0'..=b'9')) {
-            return Err(self.error("this is not how JSON spells a number"));
+            return Err(self.error("invalid JSON number"));
         }
         let number = literal::number(self.text.get(start..self.at).unwrap_or(""));
         Ok(Value::Number(match number.map_err(|error| self.error(error.to_string()))? {
@@ -183,7 +183,7 @@ impl<'t> JsonReader<'t> {
         loop {
             let rest = self.rest();
             let plain = rest.find(|c: char| c == '"' || c == '\\' || u32::from(c) < 0x20);
-            let plain = plain.ok_or_else(|| self.error("the string has no end"))?;
+            let plain = plain.ok_or_else(|| self.error("the string is not terminated"))?;
             out.push_str(rest.get(..plain).unwrap_or(""));
             self.at += plain;
             match self.peek() {
@@ -227,7 +227,7 @@ impl<'t> JsonReader<'t> {
                 }
                 return Ok(char::from_u32(first));
             }
-            _ => return Err(self.error("JSON has no such escape")),
+            _ => return Err(self.error("invalid escape sequence in a JSON string")),
         };
         self.at += 2;
         Ok(Some(plain))

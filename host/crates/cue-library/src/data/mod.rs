@@ -1,10 +1,10 @@
 //! Data files: JSON, YAML, TOML, CSV, text and bytes, read into values.
 //!
-//! Kept true here: a decoder returns the same value as CUE's decoder for that format, or an error with a position. It never
-//! panics or nests deeper than [`MAXIMUM_DEPTH`], and its output is linear in its input (YAML alias expansion has its own
-//! limit). Duplicate keys are preserved for the evaluator to unify.
+//! A decoder returns the same value as CUE's decoder for that format, or an error with a position. It never panics or nests
+//! deeper than [`MAXIMUM_DEPTH`], and its output is linear in its input (YAML alias expansion has its own limit). Duplicate keys
+//! are preserved for the evaluator to unify.
 //!
-//! Deliberately absent: I/O, and comments, which a value cannot hold.
+//! Decoders do no I/O, and drop comments because a value cannot contain them.
 
 mod csv;
 mod decoder;

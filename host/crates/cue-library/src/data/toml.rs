@@ -90,7 +90,7 @@ impl TomlReader<'_> {
         match literal::number(float.as_str()) {
             Ok(literal::Number::Float(value)) => Ok(Value::Number(Number::from(value))),
             Ok(literal::Number::Integer(value)) => Ok(Value::Number(Number::from(value))),
-            Err(_) => Err(self.error(format!("CUE has no number {:?}", float.as_str()), span)),
+            Err(_) => Err(self.error(format!("CUE cannot represent the number {:?}", float.as_str()), span)),
         }
     }
 }

@@ -167,7 +167,7 @@ pub(super) fn from_float(value: f64) -> Result {
         Number::Infinity(value < 0.0)
     } else {
         let digits = format!("{value:e}");
-        let decimal: BigDecimal = digits.parse().map_err(|_| Failure::eval("the result is no number"))?;
+        let decimal: BigDecimal = digits.parse().map_err(|_| Failure::eval("the result is not a number"))?;
         Number::from(decimal)
     }))
 }

@@ -226,7 +226,7 @@ fn match_count(a: &[Value], host: &mut dyn Host) -> Result {
         Ok(()) => boolean(true),
         Err(limit @ Failure::Limit(_)) => Err(limit),
         Err(_) if !host.validates() => boolean(false),
-        Err(_) => Err(Failure::eval(format!("{count} elements of the list match, which is not the number that is wanted"))),
+        Err(_) => Err(Failure::eval(format!("{count} elements of the list match, which is not the required number"))),
     }
 }
 

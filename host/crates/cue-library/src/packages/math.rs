@@ -205,7 +205,7 @@ fn natural_logarithm(x: &BigDecimal) -> Result<BigDecimal> {
     let exponent = i64::try_from(x.digits()).unwrap_or(i64::MAX).saturating_sub(1).saturating_sub(scale);
     let first = BigDecimal::new(digits, scale.saturating_add(exponent)).to_f64().unwrap_or(1.0);
     let start = first.ln() + exponent as f64 * std::f64::consts::LN_10;
-    let mut sum = BigDecimal::from_f64(start).ok_or_else(|| Failure::eval("the result is no number"))?;
+    let mut sum = BigDecimal::from_f64(start).ok_or_else(|| Failure::eval("the result is not a number"))?;
     // Each iteration of Halley's method triples the number of correct digits.
     for _ in 0..3 {
         let power = exponential(&sum)?;

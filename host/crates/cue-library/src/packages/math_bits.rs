@@ -42,7 +42,7 @@ fn set(a: &[Value], _: &mut dyn Host) -> Result {
     let (mut number, at, bit) = (args::big(a, 0)?, args::integer(a, 1)?, args::unsigned(a, 2)?);
     let at = u64::try_from(at).map_err(|_| Failure::eval("negative bit index"))?;
     if bit > 1 {
-        return Err(Failure::eval("a bit is 0 or 1"));
+        return Err(Failure::eval("a bit must be 0 or 1"));
     }
     args::check_bits(at)?;
     number.set_bit(at, bit == 1);
@@ -54,7 +54,7 @@ pub(super) fn jacobi(a: &[Value], _: &mut dyn Host) -> Result {
     let (x, y) = (args::big(a, 0)?, args::big(a, 1)?);
     let one = BigInt::from(1);
     if !y.bit(0) {
-        return Err(Failure::eval(format!("the second argument of Jacobi must be odd, and is {y}")));
+        return Err(Failure::eval(format!("the second argument of Jacobi must be odd, but is {y}")));
     }
     let mut sign: i64 = if y < BigInt::from(0) && x < BigInt::from(0) { -1 } else { 1 };
     let mut y: BigUint = y.magnitude().clone();

@@ -1,8 +1,8 @@
 //! The standard packages.
 //!
-//! Kept true here: functions are pure and check the budget before large allocations; an invalid argument is an error, never
-//! a panic. Signatures are data, so the evaluator checks kinds, concreteness and arity in one place. Deliberately absent:
-//! packages with side effects (`tool/…`), which are not part of evaluation.
+//! Functions are pure, and check the budget before large allocations. An invalid argument is an error, never a panic. Signatures
+//! are data, so the evaluator checks kinds, concreteness and arity in one place. Packages with side effects (`tool/…`) are not
+//! part of evaluation, and are not included.
 
 mod arguments;
 mod crypto;

@@ -120,7 +120,7 @@ pub fn compile(pattern: &str) -> Result<Pattern> {
     let regex = regex::RegexBuilder::new(&translated).size_limit(4 << 20).nest_limit(200).build().map_err(error)?;
     let parsed = regex_syntax::parse(&translated).unwrap_or_else(|_| Hir::empty());
     if !repeats_at_most(&parsed, MAXIMUM_REPETITIONS) {
-        return Err(Failure::eval(format!("error parsing regexp {pattern:?}: more than {MAXIMUM_REPETITIONS} repetitions within each other")));
+        return Err(Failure::eval(format!("error parsing regexp {pattern:?}: more than {MAXIMUM_REPETITIONS} nested repetitions")));
     }
     let (characters, ranges) = expanded_size(&parsed);
     Ok(Pattern { regex, characters, ranges })
@@ -152,7 +152,7 @@ fn translate(pattern: &str) -> Result<String> {
             _ => translator.token(c)?,
         };
         if is_repeated && was_repeated {
-            return Err(translator.error("a repetition cannot be repeated, but in parentheses"));
+            return Err(translator.error("a repetition can only be repeated if it is in parentheses"));
         }
         if is_repeated {
             translator.out.extend(translator.characters.next_if_eq(&'?'));
@@ -212,7 +212,7 @@ impl Translator<'_> {
         match c {
             '(' => {
                 if let Some(flag) = unknown_flag(&self.characters) {
-                    return Err(self.error(&format!("there is no flag {flag}")));
+                    return Err(self.error(&format!("unknown flag {flag}")));
                 }
                 self.out.push('(');
                 self.out.extend(self.characters.next_if_eq(&'?'));

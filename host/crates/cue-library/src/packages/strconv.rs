@@ -187,7 +187,7 @@ fn format_float(a: &[Value], host: &mut dyn Host) -> Result {
             Some(code) => char::from(code),
             None => return Err(Failure::eval("format value out of range [0, 255]")),
         },
-        _ => return Err(Failure::eval("the format is a string of one character")),
+        _ => return Err(Failure::eval("the format must be a string of one character")),
     };
     let value = args::float(a, 0)?;
     let single = match args::integer(a, 3)? {

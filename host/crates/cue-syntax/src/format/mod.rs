@@ -1,8 +1,8 @@
 //! The CUE formatter.
 //!
-//! Kept true here: the output parses and has the same meaning, all comments are preserved, and formatting is idempotent.
-//! Blank lines and line breaks between elements and operands follow the source; other whitespace is normalised. The output
-//! matches `cue fmt` wherever that is correct; see `verbatim` for comments that cannot be placed safely.
+//! The output parses and has the same meaning, all comments are preserved, and formatting is idempotent. Blank lines and line
+//! breaks between elements and operands follow the source; other whitespace is normalised. The output matches `cue fmt` wherever
+//! that is correct; see `verbatim` for comments that cannot be placed safely.
 
 mod braces;
 mod columns;

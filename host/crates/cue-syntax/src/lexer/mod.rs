@@ -1,8 +1,8 @@
 //! The lexer.
 //!
-//! Kept true here: every call makes progress or returns end of file; automatically inserted commas are tokens with
-//! [`Space::Elided`]; leading whitespace is measured from the previous token. Only the parser knows which parenthesis closes
-//! an interpolation, so it must call [`Lexer::resume_interpolation`] there.
+//! Every call makes progress or returns end of file. Automatically inserted commas are tokens with [`Space::Elided`], and leading
+//! whitespace is measured from the previous token. Only the parser knows which parenthesis closes an interpolation, so it must
+//! call [`Lexer::resume_interpolation`] there.
 
 mod attribute;
 mod number;
@@ -27,7 +27,7 @@ pub struct LexicalError {
     pub message: String,
 }
 
-/// Reads tokens from a text.
+/// Splits source code into tokens.
 pub struct Lexer<'a> {
     text: &'a str,
     at: usize,
@@ -57,7 +57,7 @@ fn is_identifier_part(c: char) -> bool {
 }
 
 impl<'a> Lexer<'a> {
-    /// A lexer at the start of a text. A byte order mark at the start is skipped.
+    /// Creates a lexer at the start of `text`, skipping a byte order mark.
     pub fn new(text: &'a str) -> Self {
         let mut lexer = Self {
             text,
@@ -246,7 +246,7 @@ impl<'a> Lexer<'a> {
         self.at += 1;
         if hashes > 1 {
             self.at = start + hashes;
-            self.error(start, self.at, "'#' in a row are only allowed in front of a raw string");
+            self.error(start, self.at, "repeated '#' is only allowed before a raw string");
             return (TokenKind::Illegal, self.insert_comma);
         }
         if !self.character().is_some_and(is_digit) {
@@ -316,7 +316,7 @@ impl<'a> Lexer<'a> {
         if self.eat(b'.') {
             return (TokenKind::Ellipsis, true);
         }
-        self.error(start, self.at, "'..' is not CUE; use '.' to select or '...' to leave open");
+        self.error(start, self.at, "'..' is not valid CUE; use '.' to select a field, or '...' to leave a struct or list open");
         (TokenKind::Illegal, false)
     }
 }

@@ -42,7 +42,7 @@ impl<'a> Lexer<'a> {
                     self.at += 1;
                 }
                 if !self.eat(b'\n') {
-                    self.error(start, self.at, "a multi-line string must begin on the line behind its quotation marks");
+                    self.error(start, self.at, "a multi-line string must begin on the line after its opening quotation marks");
                     return TokenKind::String;
                 }
                 self.string_body(quote, true)
@@ -133,7 +133,7 @@ impl<'a> Lexer<'a> {
         };
         if !indent.starts_with(self.text.get(start..self.at).unwrap_or("")) {
             let end = self.at + quote.marks;
-            let message = "a line of this multi-line string does not start with the white space in front of the closing quotation marks";
+            let message = "a line of this multi-line string does not start with the white space that precedes the closing quotation marks";
             self.error(quote.start, end, message);
         }
     }
@@ -179,7 +179,7 @@ impl<'a> Lexer<'a> {
             self.at += 1;
         }
         if value > if base == 8 { 255 } else { 0x0010_ffff } {
-            self.error(start, self.at, "this escape sequence is no Unicode code point");
+            self.error(start, self.at, "this escape sequence is not a Unicode code point");
         }
         false
     }

@@ -16,19 +16,19 @@ pub enum LiteralError {
     #[error("the exponent of {0} is too large")]
     Exponent(String),
     /// More digits than a number may have.
-    #[error("the number has {0} digits; at most {DIGITS} are possible")]
+    #[error("the number has {0} digits; at most {DIGITS} are allowed")]
     TooLong(usize),
     /// Mismatched quotes, an invalid escape or an illegal character.
     #[error("invalid string literal")]
     Syntax,
     /// No newline follows the opening quotes of a multi-line string.
-    #[error("a multi-line string must begin on the line behind its quotation marks")]
+    #[error("a multi-line string must begin on the line after its opening quotation marks")]
     OpeningLine,
     /// The closing quotes of a multi-line string are not on their own line.
-    #[error("the closing quotation marks of a multi-line string must stand on a line of their own")]
+    #[error("the closing quotation marks of a multi-line string must be on a line of their own")]
     ClosingLine,
     /// A line lacks the indentation of the closing quotes.
-    #[error("a line of this multi-line string does not start with the white space in front of the closing quotation marks")]
+    #[error("a line of this multi-line string does not start with the white space that precedes the closing quotation marks")]
     Indentation,
     /// An unpaired surrogate in a `\u` escape.
     #[error("a \\u escape is half of a surrogate pair")]

@@ -152,7 +152,7 @@ pub fn is_plain_label(name: &str) -> bool {
     starts && characters.all(|c| is_letter(c) || is_digit(c) || c == '_' || c == '$')
 }
 
-/// A regular field's name as a label, in quotation marks where it needs them.
+/// Formats a regular field's name as a label, quoting it if necessary.
 pub fn quote_label(name: &str) -> String {
     if is_plain_label(name) { name.to_owned() } else { Form::STRING.quote(name) }
 }

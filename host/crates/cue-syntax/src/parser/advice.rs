@@ -4,7 +4,7 @@ use super::super::ast::Space;
 use super::super::token::TokenKind as T;
 use super::Parser;
 
-const SPLAT: &str = "a field of all elements is collected by `[for x in xs {x.id}]`";
+const SPLAT: &str = "to collect a field from all elements, write `[for x in xs {x.id}]`";
 
 impl Parser<'_> {
     /// A hint for the unexpected current token, if it matches a known mistake.
@@ -18,22 +18,22 @@ impl Parser<'_> {
             return Some(advice);
         }
         Some(match (self.token.kind, word) {
-            (T::Colon, _) if is_in_for(before) => "a list is made by `[for x in xs {x}]`, a struct by `{for k, v in m {(k): v}}`",
+            (T::Colon, _) if is_in_for(before) => "build a list with `[for x in xs {x}]`, and a struct with `{for k, v in m {(k): v}}`",
             (T::RightBracket, _) if before.ends_with("[*") => SPLAT,
             (T::Star, _) if before.ends_with('.') => SPLAT,
             (T::LeftBrace, _) if !before.ends_with('}') => {
-                "a block is a field with a struct, `name: {…}`; a definition and fields are joined by &, `#Name & {…}`"
+                "write a block as a field with a struct, `name: {…}`, and combine a definition and fields with &, `#Name & {…}`"
             }
             (T::Semicolon, _) => "CUE has no semicolons: end a declaration with a line break or a comma",
-            (T::Option, _) if before.ends_with('?') => "a default is written `*1 | int`; whether there is a field, `a != _|_` says",
-            (T::Bind, _) => "a field is written `name: value`, and its default `*1 | int`",
-            (T::Colon, _) => "a label with other signs than letters, digits, _ and $ needs quotation marks",
-            (T::String | T::Interpolation, _) if is_glued => "within a string, a quotation mark is written with a backslash: \\' or \\\"",
+            (T::Option, _) if before.ends_with('?') => "write a default as `*1 | int`, and test whether a field exists with `a != _|_`",
+            (T::Bind, _) => "write a field as `name: value`, and a default as `*1 | int`",
+            (T::Colon, _) => "a label with characters other than letters, digits, _ and $ must be quoted",
+            (T::String | T::Interpolation, _) if is_glued => "escape a quotation mark inside a string with a backslash: \\' or \\\"",
             (T::Identifier, _) if matches!(&*self.token.text, "and" | "or") => "the operators are && and ||",
             (T::Identifier, _) if self.token.text == "#" || before.ends_with('#') => "a comment starts with //",
             (T::Slash, _) if rest.starts_with("/*") => "a comment starts with //, on every line",
             (T::Func, _) => "func is a reserved word",
-            (_, "if" | "for") => "a choice is written `[if x {1}, 2][0]`, and fields that depend on something `{if x {a: 1}}`",
+            (_, "if" | "for") => "write a conditional value as `[if x {1}, 2][0]`, and conditional fields as `{if x {a: 1}}`",
             (_, "not") => "the operator is !",
             _ if before.ends_with('?') => "there is no operator ?: in CUE; write `[if x {1}, 2][0]`",
             _ => return None,
@@ -47,7 +47,7 @@ impl Parser<'_> {
         let marker = rest.strip_prefix('-').unwrap_or(rest);
         let after = marker.trim_start_matches(|c: char| c.is_ascii_alphanumeric() || c == '_');
         if marker.starts_with(|c: char| c.is_ascii_alphabetic()) && after.starts_with(['\r', '\n']) {
-            let help = "a text of several lines stands between \"\"\" and \"\"\", each followed by a line break; \\(name) puts a value in";
+            let help = "enclose a multi-line string in \"\"\" and \"\"\", each followed by a line break; \\(name) interpolates a value";
             self.error_with_help(start, (self.text.len() - after.len()) as u32, "CUE has no here-documents", help);
             self.give_up();
         }
@@ -86,12 +86,12 @@ fn is_in_for(before: &str) -> bool {
 /// A hint with the equivalent of an HCL block type.
 fn hcl_block(keyword: &str) -> Option<&'static str> {
     Some(match keyword {
-        "resource" => "this is HCL; here a resource is a field: `name: $provider.#Resource.type & {…}`",
-        "data" => "this is HCL; here a data source is a field: `name: $provider.#Data.type & {…}`",
-        "provider" => "this is HCL; here a provider is imported, and its instance is a field: `$name: name.#Provider & {…}`",
-        "variable" => "this is HCL; here a parameter is a field with a tag: `name: string @tag(name)`",
-        "output" | "locals" => "this is HCL; here outputs and local values are plain fields: `name: value`",
-        "module" => "this is HCL; here a module is a definition: `name: #Module & {…}`",
+        "resource" => "this is HCL; in pravo, a resource is a field: `name: $provider.#Resource.type & {…}`",
+        "data" => "this is HCL; in pravo, a data source is a field: `name: $provider.#Data.type & {…}`",
+        "provider" => "this is HCL; in pravo, a provider is imported, and its instance is a field: `$name: name.#Provider & {…}`",
+        "variable" => "this is HCL; in pravo, a variable is a field with a tag: `name: string @tag(name)`",
+        "output" | "locals" => "this is HCL; in pravo, outputs and local values are plain fields: `name: value`",
+        "module" => "this is HCL; in pravo, a module is a definition: `name: #Module & {…}`",
         _ => return None,
     })
 }

@@ -106,7 +106,7 @@ impl Parser<'_> {
     fn try_clause(&mut self, first: bool) -> Result<Clause, Identifier> {
         let (start, space) = self.clause_keyword(first)?;
         if !self.experiments.try_ {
-            let help = "write @experiment(try) at the head of the file";
+            let help = "write @experiment(try) at the top of the file";
             self.error_with_help(start, start + 3, "'try' needs an experiment", help);
         }
         let binding = self.at(T::Identifier).then(|| {
@@ -128,14 +128,14 @@ impl Parser<'_> {
         let single = matches!(clauses, [Clause::If(_) | Clause::Try(_)]);
         let (end, name) = (self.token.end, self.token.kind.name());
         if !self.experiments.try_ {
-            let help = "write @experiment(try) at the head of the file";
+            let help = "write @experiment(try) at the top of the file";
             self.error_with_help(start, end, format!("{name} needs an experiment"), help);
         }
         if single && keyword != FallbackKeyword::Else {
-            self.error(start, end, "use 'else' behind a single 'if' or 'try'");
+            self.error(start, end, "use 'else' after a single 'if' or 'try'");
         }
         if !single && keyword == FallbackKeyword::Else {
-            self.error(start, end, "use 'otherwise' behind several clauses or a 'for'");
+            self.error(start, end, "use 'otherwise' after several clauses or a 'for'");
         }
         self.next();
         let body = self.struct_();

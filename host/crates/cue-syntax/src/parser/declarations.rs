@@ -5,7 +5,7 @@ use crate::ast::*;
 use crate::token::TokenKind as T;
 
 /// The help text for `a = 1`, which parses as an alias without a field.
-const ASSIGNMENT_HELP: &str = "a field is written `name: value`, an alias `X=name: value`";
+const ASSIGNMENT_HELP: &str = "write a field as `name: value`, and an alias as `X=name: value`";
 
 /// The result of parsing at a position where a label may start.
 enum LabelOrOther {
@@ -162,7 +162,7 @@ impl Parser<'_> {
             _ => {
                 match &label {
                     Label::Alias(alias) => self.refuse_assignment(alias.equals),
-                    _ => self.error_expected("':' behind a label"),
+                    _ => self.error_expected("':' after a label"),
                 }
                 if self.at(T::Comma) {
                     self.next();
@@ -180,7 +180,7 @@ impl Parser<'_> {
 
     /// Reports `name = value`, which was read as an alias without a field.
     fn refuse_assignment(&mut self, equals: Place) {
-        self.error_with_help(equals.offset, equals.offset + 1, "expected ':' behind a label, found '='", ASSIGNMENT_HELP);
+        self.error_with_help(equals.offset, equals.offset + 1, "expected ':' after a label, found '='", ASSIGNMENT_HELP);
     }
 
     fn constraint(&mut self) -> Option<Constraint> {
@@ -198,7 +198,7 @@ impl Parser<'_> {
             && list.elements.len() != 1
         {
             let span = list.span;
-            let help = "write [string]: for all fields, or an expression for the labels that are meant";
+            let help = "write [string]: for all fields, or an expression that matches the labels you want";
             self.error_with_help(span.start, span.end, "the brackets of a pattern need exactly one expression", help);
         }
     }
@@ -300,8 +300,8 @@ impl Parser<'_> {
         }
         let start = self.token.start;
         if !self.experiments.postfix_alias {
-            let help = "write @experiment(aliasv2) at the head of the file, or X=label";
-            self.error_with_help(start, start + 1, "'~' behind a label needs an experiment", help);
+            let help = "write @experiment(aliasv2) at the top of the file, or X=label";
+            self.error_with_help(start, start + 1, "'~' after a label needs an experiment", help);
         }
         self.next();
         let mut label = None;

@@ -212,7 +212,7 @@ impl Parser<'_> {
             }
             kind if kind.is_keyword() => SelectorName::Identifier(self.key_identifier()),
             _ => {
-                self.error_expected("a field name behind '.'");
+                self.error_expected("a field name after '.'");
                 let span = self.span(self.token.start, self.token.start);
                 let space = self.token.space;
                 self.next();
@@ -283,8 +283,8 @@ impl Parser<'_> {
         let place = self.place();
         if !self.experiments.explicit_open {
             let (start, end) = (self.token.start, self.token.end);
-            let help = "write @experiment(explicitopen) at the head of the file";
-            self.error_with_help(start, end, "'...' behind a value needs an experiment", help);
+            let help = "write @experiment(explicitopen) at the top of the file";
+            self.error_with_help(start, end, "'...' after a value needs an experiment", help);
         }
         self.comments.open();
         self.next();
@@ -309,7 +309,7 @@ impl Parser<'_> {
             }
             other => {
                 let span = other.span();
-                self.error(span.start, span.end, "only a name can stand in front of '='");
+                self.error(span.start, span.end, "only a name is allowed before '='");
                 Some(value)
             }
         }
@@ -321,7 +321,7 @@ impl Parser<'_> {
         let off = self.experiments.postfix_alias;
         if off {
             let (start, end) = (self.token.start, self.token.end);
-            let help = "write the alias behind the label: label~X or label~(K,V)";
+            let help = "write the alias after the label: label~X or label~(K,V)";
             self.error_with_help(start, end, "'X=' aliases are not allowed with @experiment(aliasv2)", help);
         }
         self.next();

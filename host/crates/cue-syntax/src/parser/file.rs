@@ -106,7 +106,7 @@ impl Parser<'_> {
     fn enable(&mut self, attribute: &Attribute) {
         if let Err(error) = self.experiments.enable(attribute.body(), self.options.version) {
             let span = attribute.span;
-            let help = "known are structcmp, explicitopen, aliasv2, try and shortcircuit";
+            let help = "the known experiments are structcmp, explicitopen, aliasv2, try and shortcircuit";
             self.error_with_help(span.start, span.end, error.to_string(), help);
         }
     }
@@ -118,7 +118,7 @@ impl Parser<'_> {
         let name = self.identifier();
         if is_definition(&name.name) {
             let message = format!("invalid package name {}", name.name);
-            self.error_with_help(name.span.start, name.span.end, message, "a package name is a plain identifier");
+            self.error_with_help(name.span.start, name.span.end, message, "a package name must be a plain identifier");
         }
         let span = self.span_from(start);
         self.expect_comma();

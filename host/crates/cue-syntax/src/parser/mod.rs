@@ -1,8 +1,7 @@
 //! A recursive-descent parser.
 //!
-//! Kept true here: every loop makes progress, and nesting and chains are bounded. After an error the parser resumes at the
-//! next comma; it suppresses further parse errors on the same line and stops after more than ten errors. Unparsable input
-//! becomes a `Bad` node.
+//! Every loop makes progress, and nesting and chains are bounded. After an error the parser resumes at the next comma. It
+//! suppresses further parse errors on the same line, and stops after more than ten errors. Unparsable input becomes a `Bad` node.
 
 mod advice;
 mod clauses;
@@ -243,7 +242,7 @@ impl<'a> Parser<'a> {
         let message = format!("this is nested deeper than {MAXIMUM_DEPTH} levels");
         self.last_error_line = None;
         let (start, end) = (self.token.start, self.token.end);
-        self.error_with_help(start, end, message, "give inner parts names of their own and refer to them");
+        self.error_with_help(start, end, message, "move the inner parts into separate fields and refer to them");
         self.give_up();
         false
     }
@@ -258,7 +257,7 @@ impl<'a> Parser<'a> {
         if *length <= MAXIMUM_CHAIN {
             return true;
         }
-        let message = format!("more than {MAXIMUM_CHAIN} operators follow each other here");
+        let message = format!("more than {MAXIMUM_CHAIN} operators are chained here");
         self.last_error_line = None;
         let (start, end) = (self.token.start, self.token.end);
         self.error_with_help(start, end, message, "split the expression into several fields");
@@ -310,7 +309,7 @@ impl<'a> Parser<'a> {
         }
         let (start, end) = (self.token.start, self.token.end);
         if self.at(TokenKind::LeftBrace) && !self.text.get(..self.last_end as usize).is_some_and(|before| before.ends_with('}')) {
-            self.error_with_help(start, end, "missing '&' in front of '{'", "a value and further fields are joined by &: `name: #Type & {…}`");
+            self.error_with_help(start, end, "missing '&' before '{'", "combine a value and additional fields with &: `name: #Type & {…}`");
             return true;
         }
         let message = format!("missing ',' in {context}");

@@ -90,7 +90,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
     }
 
     fn clash(&mut self, identifier: &ast::Identifier) {
-        let text = format!("cannot have both a field and an alias or let named \"{}\", not even one within the other", identifier.name);
+        let text = format!("cannot have both a field and an alias or let named \"{}\", even in nested scopes", identifier.name);
         self.error("cue.alias", text, identifier.span, "rename one of them");
     }
 
@@ -100,7 +100,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             if !used {
                 let text = format!("unreferenced alias or let clause {}", identifier.name);
                 let is_type = self.predeclared(&identifier.name, identifier.span).is_some();
-                let help = if is_type { "a default is marked with *, and stands beside the type: `*1 | int`" } else { "remove it, or use it" };
+                let help = if is_type { "mark a default with *, and write it next to the type: `*1 | int`" } else { "remove it, or use it" };
                 self.error("cue.unused", text, identifier.span, help);
             }
         }

@@ -75,7 +75,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
     fn check_close_all(&mut self, call: &ast::Call) {
         if !self.experiments.explicit_open {
             let text = "__closeAll may only be used when explicitopen is enabled".into();
-            self.error("cue.call", text, call.span, "add @experiment(explicitopen) at the head of the file");
+            self.error("cue.call", text, call.span, "add @experiment(explicitopen) at the top of the file");
         } else if !matches!(call.arguments.first().map(unparenthesised), Some(Expression::Struct(_) | Expression::List(_))) {
             self.error("cue.call", "argument must be a struct or list literal".into(), call.span, "");
         }
@@ -93,7 +93,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 Err(error) => {
                     if matches!(error, literal::LiteralError::Fraction(_)) {
                         // The parser lets it pass: it can be laid out.
-                        self.error("cue.source", error.to_string(), span, "write it without the suffix, or with one that gives a whole number");
+                        self.error("cue.source", error.to_string(), span, "write it without the suffix, or with one that results in a whole number");
                     }
                     self.code.add(Expr::Bad, span)
                 }
@@ -150,7 +150,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 Expression::Comprehension(comprehension) => Element::Comprehension(self.comprehension(comprehension).0),
                 Expression::Alias(alias) => {
                     let text = "alias values not allowed in this position".into();
-                    self.error("cue.alias", text, alias.name.span, "give the list an alias, or name the element by a let");
+                    self.error("cue.alias", text, alias.name.span, "give the list an alias, or name the element with a let");
                     Element::Value(Slot { value: self.code.add(Expr::Bad, alias.span), framed: false })
                 }
                 value => Element::Value(self.slot(Scope::default(), value)),

@@ -62,7 +62,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
     /// What is likely meant by a name that means nothing.
     fn advice(&mut self, name: &str) -> String {
         if self.scopes.is_quoted(name) {
-            return format!("a label in quotation marks has no name: write {name}: without them, or give the field an alias, X=\"{name}\":");
+            return format!("a quoted label cannot be referenced: write {name}: without quotes, or give the field an alias, X=\"{name}\":");
         }
         if let Some(path) = standard(name) {
             let imported = self.targets.iter().position(|target| matches!(target, ImportTarget::Standard(package, _) if package.path == path));

@@ -119,9 +119,9 @@ fn a_name_that_means_nothing_comes_with_advice() {
     for (text, expected) in [
         ("a: True", "did you mean \"true\"?"),
         ("port: 1, a: prot", "did you mean \"port\"?"),
-        ("\"p\": 1, a: p", "a label in quotation marks has no name: write p: without them, or give the field an alias, X=\"p\":"),
+        ("\"p\": 1, a: p", "a quoted label cannot be referenced: write p: without quotes, or give the field an alias, X=\"p\":"),
         ("import foo \"strings\"\na: strings.ToUpper(\"a\")", "the package is imported under the name foo"),
-        ("a: string = \"x\"", "a default is marked with *, and stands beside the type: `*1 | int`"),
+        ("a: string = \"x\"", "mark a default with *, and write it next to the type: `*1 | int`"),
     ] {
         let mut sources = SourceMap::new();
         let file = sources.add("file", text);

@@ -120,7 +120,7 @@ impl Evaluator {
             }
             return Ok(());
         }
-        let reason = Reason::Text("a function is no value: call it".into());
+        let reason = Reason::Text("a function is not a value: call it".into());
         self.fail_at(ErrorCode::Eval, node, reason, conjunct.expr);
         Ok(())
     }

@@ -123,7 +123,7 @@ impl Evaluator {
                 length.is_none() && state.tasks.iter().any(|task| matches!(task, Task::List(_)))
             };
             if kinds == Kinds::LIST && self.graph.state(over).is_some_and(unknown) {
-                let reason = Reason::Text("cannot range over a list that is being made".into());
+                let reason = Reason::Text("cannot range over a list that is still being built".into());
                 return Ok(Some(Operand::Bottom(self.bottom_at(ErrorCode::Incomplete, node, reason, source))));
             }
             self.graph.set(over, Flags::ITERATED);
@@ -278,7 +278,7 @@ impl Evaluator {
         };
         let arc_label = Label::regular(text);
         if presence == Presence::Member && self.graph.has(node, Flags::ITERATED) && self.graph.find_arc(node, arc_label).is_none() {
-            let text = format!("adding field {} is not allowed: the fields were gone through already", self.graph.scalars.texts.get(text));
+            let text = format!("adding field {} is not allowed: the fields have already been iterated over", self.graph.scalars.texts.get(text));
             self.fail_at(ErrorCode::Eval, node, Reason::Text(text), label);
             return Ok(());
         }

@@ -149,7 +149,7 @@ impl Evaluator {
                 return self.unify_operand(node, other, conjunct);
             }
             Operand::Scalar(_) => {
-                let reason = Reason::Text("and and or need a list".into());
+                let reason = Reason::Text("`and` and `or` need a list".into());
                 self.fail_at(ErrorCode::Eval, node, reason, conjunct.expr);
                 return Ok(());
             }

@@ -92,7 +92,7 @@ impl Evaluator {
                 return Ok(Target::Bottom(self.bottom_at(code, at, Reason::NotConcrete(kinds), expr)));
             }
             Operand::Scalar(_) => {
-                let reason = Reason::Text("invalid index: it must be a string or an integer that is not negative".into());
+                let reason = Reason::Text("invalid index: it must be a string or a non-negative integer".into());
                 return Ok(Target::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, expr)));
             }
         };
@@ -105,7 +105,7 @@ impl Evaluator {
             self.ensure(node)?;
             let node = self.graph.deref(node);
             if self.graph.node(node).kinds & Kinds::LIST == Kinds::NONE && !self.graph.is_undecided(node) && !self.graph.has(node, Flags::UNKNOWN) {
-                let reason = Reason::Text("invalid index: a struct is indexed by a string".into());
+                let reason = Reason::Text("invalid index: a struct must be indexed with a string".into());
                 return Ok(Target::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, expr)));
             }
             // Which element this is depends on whatever produced the earlier ones.

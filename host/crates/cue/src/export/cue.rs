@@ -1,6 +1,7 @@
 //! Values as CUE.
 //!
-//! The text is written without care for its looks, and then laid out like any other CUE: so it can be read again.
+//! The text is first written without regard to layout, and then formatted like any other CUE, which guarantees that it can be
+//! parsed again.
 
 pub use pravo_cue_library::encode::cue::literal;
 pub(super) use pravo_cue_library::encode::cue::{kinds_text, scalar};
@@ -22,8 +23,8 @@ pub struct Options {
     pub all: bool,
 }
 
-/// A value as CUE, its defaults taken, each level indented by four blanks. `files` are those of the package, whose imports are repeated
-/// where something that is not evaluated refers to them.
+/// Formats a value as CUE, with defaults applied and each level indented by four spaces. `files` are the package's files; their imports
+/// are repeated if an unevaluated expression refers to them.
 pub fn evaluated(tree: &Tree, options: Options, files: &[ast::File]) -> String {
     let mut out = String::new();
     let writer = ValueWriter { options, is_schema: false, lets: Lets::of(files) };

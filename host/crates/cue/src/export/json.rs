@@ -10,11 +10,11 @@ use crate::session::{LimitExceeded, Session};
 /// The deepest value that is written from a session.
 const MAXIMUM_DEPTH: usize = 400;
 
-/// A settled node of a session as [`pretty`] writes its value, without a tree between; `None` where something in it is not
-/// concrete: what and why, a tree tells.
+/// Formats a settled node like [`pretty`], without building a tree first. Returns `None` if any part is not concrete; build a
+/// tree to find out which part and why.
 ///
 /// # Errors
-/// Where the text takes more than what is left of the session's budget.
+/// Fails if the output exceeds the session's remaining budget.
 pub fn pretty_node(session: &mut Session, node: Node) -> Result<Option<String>, LimitExceeded> {
     let mut out = String::new();
     let written = write_node(&mut out, session, node, 0)?;

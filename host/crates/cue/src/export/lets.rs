@@ -1,6 +1,6 @@
-//! Lets of the sources, for values that are not evaluated and refer to them.
+//! The `let`s in the sources that unevaluated values refer to.
 //!
-//! A `let` is shown in the struct that declares it, and only where something that is shown refers to it.
+//! A `let` is shown in the struct that declares it, and only if something that is shown refers to it.
 
 use std::collections::HashMap;
 
@@ -27,13 +27,13 @@ impl Lets {
         lets
     }
 
-    /// Whether there is none.
+    /// Whether there are no `let`s.
     pub fn is_empty(&self) -> bool {
         self.scopes.is_empty()
     }
 
-    /// The lets that a text refers to and that are declared in structs at these spans, or in files; with those that they refer to, in the
-    /// order of the sources.
+    /// The `let`s that `text` refers to, directly or transitively, and that are declared in the structs at `spans` or at file level. They
+    /// are in source order.
     pub fn used(&self, spans: Option<&[Span]>, text: &str) -> Vec<(&str, &Expression)> {
         let mut here: Vec<Option<Span>> = spans.map_or_else(|| vec![None], |spans| spans.iter().copied().map(Some).collect());
         here.sort_unstable();

@@ -1,6 +1,6 @@
 //! Values as text: JSON, YAML and CUE.
 //!
-//! Everything here starts from a [`tree::Tree`], so that nothing depends on how a value came to be; only
+//! Everything here starts from a [`tree::Tree`], so that the output does not depend on how a value was computed. Only
 //! [`definition()`] starts from the sources.
 
 mod astutil;

@@ -72,7 +72,7 @@ impl<'a> Problems<'a> {
         self.source(node, &spans, depth)
     }
 
-    /// The expressions that a value is made of, as one text; `depth` is how many labels lead to it.
+    /// The expressions that make up a value, as one string. `depth` is the number of labels that lead to it.
     pub fn source(&self, node: Node, spans: &[Span], depth: usize) -> Option<String> {
         let mut spans = spans.to_vec();
         spans.sort_by_key(|span| (span.file.0, span.start, span.end));

@@ -22,9 +22,9 @@ pub struct Tree {
     pub openness: Openness,
     /// Whether `close` has closed it: the struct itself, and nothing in it.
     pub closes_alone: bool,
-    /// Where its declarations stand, in the order of the sources.
+    /// The positions of its declarations, in source order.
     pub spans: Vec<Span>,
-    /// How it is written, where that is shown: a literal that is an element of a list, an optional field that is an error.
+    /// Its source text, if that is what is shown: for a literal list element, or an optional field that is an error.
     pub written: Option<Arc<str>>,
 }
 
@@ -34,7 +34,7 @@ pub enum Openness {
     /// An ordinary struct.
     #[default]
     Open,
-    /// `...` says so.
+    /// It has an explicit `...`.
     Ellipsis,
     /// By a definition or `close`.
     Closed,
@@ -56,7 +56,7 @@ pub enum Content {
     },
     /// Any value of some kinds: `int`, `_`, `(int | string)`.
     Kinds(Kinds),
-    /// Constraints that hold together, and the kinds that are left: `>0 & <10`.
+    /// A conjunction of constraints, and the kinds that remain possible: `>0 & <10`.
     Constraints {
         /// The kinds.
         kinds: Kinds,
@@ -84,7 +84,7 @@ pub enum Constraint {
         /// `x`
         operand: Box<Tree>,
     },
-    /// `strings.MinRunes(3)`: a call that takes the value as a further, first argument; as CUE text.
+    /// A validator as CUE text, such as `strings.MinRunes(3)`: a call that takes the value as an implicit first argument.
     Validator(Arc<str>),
 }
 
@@ -97,7 +97,7 @@ pub struct Field {
     pub class: Class,
     /// Whether it is hidden in another package.
     pub foreign: bool,
-    /// `?` or `!`, where it is not a field that is there.
+    /// `?` or `!`, if the field is only a constraint.
     pub constraint: Option<crate::syntax::ast::Constraint>,
     /// The value.
     pub value: Tree,
@@ -186,11 +186,11 @@ pub struct Problem {
     pub path: String,
     /// All spans that contributed; the first is the primary one.
     pub spans: Vec<Span>,
-    /// Where it is incomplete: the expression that is left, as CUE text.
+    /// For an incomplete value, the remaining expression as CUE text.
     pub source: Option<String>,
-    /// Errors that it is made of.
+    /// The errors that caused it.
     pub causes: Vec<Problem>,
-    /// Where it is incomplete: whether the value is a struct so far, whose fields are those of the tree.
+    /// For an incomplete value, whether it is a struct so far, with the fields of the tree.
     pub is_struct: bool,
 }
 

@@ -49,11 +49,11 @@ fn concrete_inside(tree: &Tree) -> Result<Value, Unfit> {
     })
 }
 
-/// The concrete value of a settled node, without a tree between, which would evaluate every optional field and pattern. `None` where
-/// something is not concrete: what and why, a tree tells.
+/// The concrete value of a settled node. This avoids building a tree, which would evaluate every optional field and pattern. Returns
+/// `None` if any part is not concrete; build a tree to find out which part and why.
 ///
 /// # Errors
-/// Where the value and its text take more than what is left of the session's budget.
+/// Fails if the value and its text exceed the session's remaining budget.
 pub fn concrete_node(session: &mut Session, node: Node) -> Result<Option<Value>, LimitExceeded> {
     let value = read_node(session, node, 0, &mut 0)?;
     session.hold(0, node)?;
@@ -101,7 +101,7 @@ impl Unfit {
 /// Something that is not concrete.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Unfinished {
-    /// Whether more must be said, or references go round.
+    /// Whether the value is incomplete or part of a reference cycle.
     pub code: Code,
     /// Its path.
     pub path: String,

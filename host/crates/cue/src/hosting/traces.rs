@@ -21,11 +21,11 @@ impl Marks {
     }
 }
 
-/// A set of nodes; [`Session::nodes`](crate::session::Session::nodes) gives them.
+/// A set of nodes. [`Session::nodes`](crate::session::Session::nodes) lists them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct NodeSet(SetId);
 
-/// A set of questions; [`Session::questions`](crate::session::Session::questions) gives them.
+/// A set of questions. [`Session::questions`](crate::session::Session::questions) lists them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct QuestionSet(SetId);
 

@@ -7,7 +7,8 @@ use crate::graph::{Flags, Graph, Phase};
 use crate::intern::Label;
 use crate::{Node, Set};
 
-/// A field of a hosted node that another node has read. Of a struct or list that is only which members it has: each member is a read of its own.
+/// A field of a hosted node that another node has read. For a struct or list, this only covers which members it has; reading a member is a
+/// separate read.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct WatchedRead {

@@ -9,7 +9,7 @@ use super::literals::{Element, LoweredComprehension, LoweredLet, StructLiteral};
 use crate::intern::{Interner, Text};
 use crate::{Map, Number, Set};
 
-/// What an import gives.
+/// The result of an import.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Imported {
     /// A package of the program.
@@ -43,19 +43,20 @@ pub struct Code {
     pub imports: Vec<Imported>,
     /// Functions of standard packages, with the path of the package.
     pub functions: Vec<(&'static str, crate::builtin::Function)>,
-    /// Where the name of a pattern's label is used, with the value of the pattern; sorted.
+    /// Each use of a pattern's label name, with the value of that pattern. Sorted.
     pub pattern_labels: Vec<(Span, Span)>,
     /// Expressions that came from a file with the experiment `shortcircuit`, sorted.
     pub short_circuit: Vec<ExprId>,
-    /// What the comments above fields say, by the expressions of their values; kept only where a package can ask for it.
+    /// The doc comments of fields, keyed by the expressions of their values. They are only kept if an imported package can ask
+    /// for them.
     pub documentation: Map<ExprId, Vec<Text>>,
     /// Whether it is kept.
     pub is_documented: bool,
     /// Values with an alias (`X=a & {…}`), sorted. The alias means the node that the value is unified with.
     pub carried: Vec<ExprId>,
-    /// Values of patterns and of `...` in lists, and the operands that they are made of.
+    /// The values of patterns and of `...` in lists, and their operands.
     pub general: Set<ExprId>,
-    /// Texts.
+    /// Interned strings.
     pub interner: Interner,
 }
 

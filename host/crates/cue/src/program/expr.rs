@@ -26,7 +26,7 @@ pub struct Operands {
     pub count: u32,
 }
 
-/// Operators of two operands that give a scalar.
+/// Binary operators that produce a scalar.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Operator {
     /// `+`
@@ -125,7 +125,7 @@ pub enum Expr {
     Int(i64),
     /// Any other number, in [`Code::numbers`](super::Code::numbers).
     Number(u32),
-    /// A text.
+    /// A string.
     Text(Text),
     /// Bytes, in [`Code::bytes`](super::Code::bytes).
     Bytes(u32),
@@ -173,7 +173,7 @@ pub enum Expr {
     },
     /// `x[low:high]`: operands x, low, high; a missing one is [`Expr::Bad`].
     Slice(Operands),
-    /// `"a\(x)"`: texts and expressions in turns.
+    /// `"a\(x)"`: alternating strings and expressions.
     Interpolation {
         /// The pieces.
         pieces: Operands,

@@ -129,9 +129,9 @@ pub struct LoweredComprehension {
     pub clauses: Vec<LoweredClause>,
     /// What it yields.
     pub value: ExprId,
-    /// What it yields where the clauses yield nothing; evaluated in the frame around.
+    /// What it yields if the clauses yield nothing. It is evaluated in the enclosing frame.
     pub fallback: Option<ExprId>,
-    /// The labels that it may add; `None` where that is not known.
+    /// The labels that it may add, or `None` if they are not known.
     pub labels: Option<Vec<Label>>,
     /// Its span.
     pub span: Span,

@@ -70,7 +70,7 @@ impl Report<'_> {
                 if !self.graph.declares_constraint(node, label) && self.is_self_reference(node, data.node) =>
             {
                 let name = paths::label_text(self.graph, self.graph.node(data.node).label);
-                Some(format!("if another {name} further out is meant, refer to it by a `let`: let other = {name}"))
+                Some(format!("if you meant an outer {name}, refer to it through a `let`: let other = {name}"))
             }
             Reason::NotAllowed(label, by) => self.nearest_field(by, label, Label::is_regular),
             Reason::Undefined(label, node) if node != NO_NODE && is_public(label) => self.nearest_field(node, label, is_public),
@@ -86,11 +86,11 @@ impl Report<'_> {
             | Reason::Operands(Operator::Add, number, Kinds::STRING)
                 if Kinds::NUMBER.contains(number) =>
             {
-                Some(r#"a number becomes text by interpolation: "\(x)""#.into())
+                Some(r#"convert a number to a string with interpolation: "\(x)""#.into())
             }
-            Reason::Operands(Operator::Add, Kinds::LIST, Kinds::LIST) => Some("lists are put together by list.Concat".into()),
+            Reason::Operands(Operator::Add, Kinds::LIST, Kinds::LIST) => Some("use list.Concat to concatenate lists".into()),
             Reason::Operands(Operator::Multiply, Kinds::LIST, _) | Reason::Operands(Operator::Multiply, _, Kinds::LIST) => {
-                Some("a list is repeated by list.Repeat".into())
+                Some("use list.Repeat to repeat a list".into())
             }
             Reason::OptionalReference(label) => {
                 Some(format!("guard it with `if x.{} != _|_`, or give the field a value", paths::label_text(self.graph, label)))

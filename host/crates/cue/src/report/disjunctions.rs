@@ -51,10 +51,10 @@ impl Report<'_> {
             let (shown, more) = others.split_at(others.len().min(SHOWN));
             let more = if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };
             let shown: Vec<String> = shown.iter().map(|other| self.culprit_text(*other)).collect();
-            return format!("{} is none of {}{more}", self.culprit_text(value), shown.join(", "));
+            return format!("{} is not one of {}{more}", self.culprit_text(value), shown.join(", "));
         }
         let why = self.with_path(closest, data.node);
-        format!("none of the {} branches fits; the closest fails with: {why}", failed.len())
+        format!("none of the {} branches matches; the closest fails with: {why}", failed.len())
     }
 
     /// Why the other branches do not fit.

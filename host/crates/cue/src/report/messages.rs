@@ -23,7 +23,7 @@ impl Report<'_> {
                 if !self.graph.declares_constraint(*node, *label) && self.is_self_reference(*node, data.node) =>
             {
                 let (own, label) = (paths::label_text(self.graph, self.graph.node(data.node).label), paths::label_text(self.graph, *label));
-                format!("{own} is this field itself here, and it has no field {label}")
+                format!("{own} refers to this field itself, which has no field {label}")
             }
             Reason::Undefined(label, _) => format!("undefined field: {}", paths::label_text(self.graph, *label)),
             Reason::MayChange(label, _) => {
@@ -45,7 +45,7 @@ impl Report<'_> {
             Reason::Explicit => "explicit error (_|_ literal) in source".into(),
             Reason::Compile => "the source has an error here".into(),
             Reason::Disjunction(failed) => match failed.as_slice() {
-                [] => "no branch of the disjunction fits".into(),
+                [] => "no branch of the disjunction matches".into(),
                 [only] => self.bottom_text(*only),
                 many => {
                     let texts: Vec<String> = many.iter().take(4).map(|bottom| self.bottom_text(*bottom)).collect();

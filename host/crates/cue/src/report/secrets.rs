@@ -9,7 +9,7 @@ use crate::intern::Label;
 use crate::program::NOWHERE;
 
 /// Replaces the message.
-const HIDDEN: &str = "a (sensitive value) does not fit; the reason is hidden, for it may tell the value";
+const HIDDEN: &str = "a (sensitive value) is invalid; the reason is hidden because it could reveal the value";
 
 impl Report<'_> {
     /// Whether an error, or one of its parts, may reveal a sensitive value.

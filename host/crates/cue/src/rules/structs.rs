@@ -19,7 +19,7 @@ pub(crate) fn insert_arc(graph: &mut Graph, tracer: &Tracer, node: Node, label: 
         return (arc, false);
     }
     if graph.has(node, Flags::SIZED) && presence == Presence::Member && label.is_regular() {
-        let text = format!("adding field {} is not allowed: the fields were counted already", graph.scalars.texts.get(label.text()));
+        let text = format!("adding field {} is not allowed: the fields have already been counted", graph.scalars.texts.get(label.text()));
         let bottom = errors::create(graph, tracer, ErrorCode::Eval, node, Reason::Text(text), Vec::new());
         graph.fail(node, bottom);
     }

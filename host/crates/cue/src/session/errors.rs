@@ -14,8 +14,8 @@ impl Session {
         (data.bottom != BottomId::NONE).then(|| self.eval.report().diagnostic(data.bottom))
     }
 
-    /// The errors behind a node's own: of the branches of an empty disjunction, and of branches that were filtered out before the last one
-    /// failed.
+    /// The errors that underlie a node's own error: those of the branches of an empty disjunction, and of branches that were filtered out
+    /// before the last one failed.
     pub fn error_parts(&self, node: Node) -> Vec<(ErrorCode, Diagnostic)> {
         let bottom = self.eval.graph.node(self.eval.graph.deref(node)).bottom;
         let Some(data) = self.eval.graph.bottom_data(bottom).filter(|_| bottom != BottomId::NONE) else { return Vec::new() };

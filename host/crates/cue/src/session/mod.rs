@@ -1,7 +1,7 @@
-//! One evaluation of a program: the public face of the evaluator.
+//! One evaluation of a program. This is the evaluator's public interface.
 //!
-//! Say what is needed ([`Session::want`]), evaluate ([`Session::run`]), answer open questions ([`Session::answer`]) and run again, then
-//! read values and errors. There is no input or output here, and no knowledge of providers or resources.
+//! Request the nodes that you need ([`Session::want`]), evaluate ([`Session::run`]), answer open questions ([`Session::answer`]) and
+//! run again, then read values and errors. A session does no I/O, and knows nothing about providers or resources.
 
 mod control;
 mod errors;
@@ -18,7 +18,8 @@ pub use outcome::{OpenComprehension, Outcome};
 pub use pravo_cue_library::INTEGER_BITS;
 pub use traces::Origin;
 
+pub use crate::compat::AskSet;
 pub use crate::graph::{ErrorCode as Code, quote};
-pub use crate::hosting::{Answer, Marks, NodeSet, Question, QuestionSet, QuestionSet as AskSet, Trace, WatchedRead};
+pub use crate::hosting::{Answer, Marks, NodeSet, Question, QuestionSet, Trace, WatchedRead};
 pub use crate::inspect::{Choice, FieldArc, FieldClass, Shape};
 pub use crate::limits::{LimitExceeded, Limits, Stats};

@@ -102,7 +102,7 @@ impl Session {
         arcs.map(|arc| self.eval.graph.deref(arc)).collect()
     }
 
-    /// Whether a node is a definition, a pattern's or optional field's value, or stands in one: a template.
+    /// Whether a node is a template: a definition, the value of a pattern or optional field, or anything inside one of those.
     pub fn is_template(&self, node: Node) -> bool {
         self.eval.graph.has(self.eval.graph.deref(node), Flags::TEMPLATE)
     }
@@ -172,12 +172,12 @@ impl Session {
         spans::of_conjuncts(&self.eval.graph, node)
     }
 
-    /// The fields of a node that are only constraints (`a?: …`), made into nodes on demand.
+    /// The fields of a node that are only constraints (`a?: …`). Their nodes are created on demand.
     pub fn constraints(&mut self, node: Node) -> Result<Vec<FieldArc>, LimitExceeded> {
         fields::constraints(&mut self.eval, node)
     }
 
-    /// The label and value of each pattern constraint, as nodes made on demand.
+    /// The label and value of each pattern constraint. Their nodes are created on demand.
     pub fn patterns(&mut self, node: Node) -> Result<Vec<(Node, Node)>, LimitExceeded> {
         fields::patterns(&mut self.eval, node)
     }

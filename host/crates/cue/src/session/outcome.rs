@@ -19,7 +19,7 @@ use crate::{Kinds, Node, QuestionId, Value};
 pub enum Outcome {
     /// It waits for these questions.
     Waiting(Vec<QuestionId>),
-    /// A value, in which [`Value::Partial`] stands for what is not concrete or not known.
+    /// A value, in which [`Value::Partial`] represents the parts that are not concrete or not known.
     Value(Value),
     /// Not known before the apply, as a whole.
     Pending(Kinds),
@@ -50,7 +50,7 @@ impl Session {
         self.outcome_of(self.eval.graph.deref(owner), true)
     }
 
-    /// What the body of a hosted node waits for, or the errors in it; `None` where it is evaluated as far as it can be.
+    /// What the body of a hosted node is waiting for, or the errors in it. `None` if it has been evaluated as far as possible.
     pub fn unfinished(&self, owner: Node) -> Option<Outcome> {
         self.unfinished_of(self.eval.graph.deref(owner), true)
     }
@@ -185,12 +185,12 @@ impl Session {
         out
     }
 
-    /// Whether a field of a hosted node is there only because the template declares it: it is no part of the body.
+    /// Whether a field of a hosted node exists only because the template declares it, and so is not part of the body.
     pub fn is_only_declared(&self, node: Node) -> bool {
         attributes::is_only_declared(&self.eval.graph, node)
     }
 
-    /// The kind of the hosted template that a node is made from.
+    /// The kind of the hosted template that a node is unified with.
     pub fn host_kind(&self, node: Node) -> Option<&str> {
         owners::host_kind(&self.eval.graph, node)
     }

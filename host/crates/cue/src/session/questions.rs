@@ -45,11 +45,6 @@ impl Session {
         (0..self.eval.questions.count()).map(QuestionId).filter(|question| self.is_open(*question)).collect()
     }
 
-    /// Another name for [`Self::open_questions`].
-    pub fn open_asks(&self) -> Vec<QuestionId> {
-        self.open_questions()
-    }
-
     /// The nodes that wait directly for the answer to a question.
     pub fn waiters(&self, question: QuestionId) -> Vec<Node> {
         self.eval.questions.get(question).map_or_else(Vec::new, |data| data.waiters.clone())

@@ -45,7 +45,7 @@ impl System {
             "windows" => Ok(Self::Windows),
             "plan9" => Ok(Self::Plan9),
             name if LIKE_UNIX.contains(&name) => Ok(Self::Unix),
-            _ => Err(Failure::eval(format!("{name:?} is not a system whose paths are known"))),
+            _ => Err(Failure::eval(format!("unknown operating system {name:?}"))),
         }
     }
 }

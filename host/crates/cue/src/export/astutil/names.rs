@@ -27,7 +27,7 @@ pub(crate) enum Resolution {
     PostfixAlias(Span),
     /// A label in quotation marks, which no name refers to.
     Quoted,
-    /// An imported package: its path, and its local name where that differs from the path's own.
+    /// An imported package: its path, and its local name if that differs from the default.
     Import(String, String),
 }
 
@@ -45,7 +45,7 @@ struct NameScope {
 #[derive(Default)]
 pub(crate) struct Names {
     meanings: HashMap<Span, Resolution>,
-    /// Every name of a field, of a reference or behind a dot.
+    /// Every name that is used as a field, a reference or a selector.
     pub used: HashSet<String>,
     scopes: Vec<NameScope>,
     /// The path of the value that is looked at, if it has one.
@@ -93,7 +93,7 @@ impl Names {
         names
     }
 
-    /// What an identifier means; `None` where it is predeclared.
+    /// What an identifier resolves to. `None` if it is predeclared.
     pub fn meaning(&self, identifier: &Identifier) -> Option<&Resolution> {
         self.meanings.get(&identifier.span)
     }

@@ -21,7 +21,7 @@ const IN_ORDER: u32 = 4;
 const MAXIMUM_DIGITS: u32 = 14;
 
 impl Suffixes {
-    /// The first name made of a base that is free.
+    /// The first unused name that is derived from `base`.
     pub fn name(&mut self, base: &str, is_free: impl Fn(&str) -> bool) -> String {
         let in_order = std::iter::once(base.to_owned()).chain((1..=IN_ORDER).map(|number| format!("{base}_{number}")));
         if let Some(name) = in_order.into_iter().find(|name| is_free(name)) {
@@ -38,7 +38,7 @@ impl Suffixes {
         }
     }
 
-    /// The first name made of a base and a number that is free; all numbers are drawn.
+    /// The first unused name that consists of `base` and a number. All numbers are drawn from the generator.
     pub fn number(&mut self, base: &str, is_free: impl Fn(&str) -> bool) -> String {
         let mut digits = 1;
         loop {

@@ -1,4 +1,4 @@
-//! The state of writing one field as a file of its own.
+//! The state for writing one field as a separate file.
 
 use std::collections::HashSet;
 use std::sync::Arc;

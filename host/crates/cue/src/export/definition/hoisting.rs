@@ -136,8 +136,8 @@ impl Writer {
     }
 }
 
-/// The field of a package that an expression names, as a file of its own; `tree` is the value of the package. `None` where the expression
-/// names no field, or the sources do not tell all of it.
+/// Formats the package's field that `expression` names as a separate file. `tree` is the value of the package. Returns `None` if the
+/// expression does not name a field, or the sources do not fully determine it.
 pub fn definition_at(files: &[File], tree: Tree, expression: &Expression) -> Option<String> {
     let path = paths::named_path(expression)?;
     let (open_fields, external) = (Vec::new(), Vec::new());

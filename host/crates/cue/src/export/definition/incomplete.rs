@@ -1,4 +1,4 @@
-//! The source text that stands for an incomplete value.
+//! The source text that is printed for an incomplete value.
 
 use super::file::embedded;
 use super::writer::Writer;

@@ -1,4 +1,4 @@
-//! The order of merged fields: one that agrees with the order in every struct, where there is such an order.
+//! Orders merged fields consistently with their order in every struct, if that is possible.
 
 use std::collections::{HashMap, HashSet};
 

@@ -81,7 +81,9 @@ impl Schemas<'_> {
                     _ => draft.add("not", object("pattern", pattern)),
                 }
             }
-            _ => return Err(Failure::eval(format!("the bound {} has no form for a value of type {}", operator.text(), operand.kinds())).into()),
+            _ => {
+                return Err(Failure::eval(format!("the bound {} cannot be expressed for a value of type {}", operator.text(), operand.kinds())).into());
+            }
         }
         Ok(())
     }

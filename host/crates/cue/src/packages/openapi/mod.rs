@@ -62,7 +62,7 @@ fn marshal(arguments: &[Value], host: &mut dyn Host) -> Result<Value, Failure> {
     let [Value::Handle(config), Value::Handle(schema)] = *arguments else { return Err(Failure::eval("the arguments are not two constraints")) };
     let session = host.session().ok_or_else(|| Failure::eval("there is no evaluation to read a schema from"))?;
     match document::write(session, config, schema) {
-        Ok(document) => json::compact(&document).map(Value::string).map_err(|_| Failure::eval("a value of the schema has no form in JSON")),
+        Ok(document) => json::compact(&document).map(Value::string).map_err(|_| Failure::eval("a value of the schema cannot be represented in JSON")),
         Err(Refusal::Failure(failure)) => Err(failure),
         Err(Refusal::Unknown) => Ok(Value::Partial { kinds: Kinds::STRING, unknown: true }),
         Err(Refusal::Stop(stop)) => {

@@ -47,7 +47,7 @@ fn disjunctions_take_defaults() {
     check("a: {t: \"x\", v: 1} | {t: \"y\", w: 2}, b: a & {t: \"y\"}", "{a: struct, b: {t: \"y\", w: 2}}");
     check("a: (*1 | 2) & (1 | *2)", "{a: int}");
     check("a: (1 | 2 | 3) & (2 | 3 | 4) & (int | string), b: a & 3, c: (1 | 2) & (2 | 3)", "{a: int, b: 3, c: 2}");
-    check("a: 1 | 2, a: 3", "a: 3 is none of 1, 2");
+    check("a: 1 | 2, a: 3", "a: 3 is not one of 1, 2");
 }
 
 #[test]
@@ -371,7 +371,7 @@ fn defaults_of_defaults_are_told_apart_by_all_leaves() {
 
 #[test]
 fn a_field_that_hides_the_one_that_is_meant_is_told() {
-    check("pet: id: 1, two: keepers: pet: pet.id", "two.keepers.pet: pet is this field itself here, and it has no field id");
+    check("pet: id: 1, two: keepers: pet: pet.id", "two.keepers.pet: pet refers to this field itself, which has no field id");
 }
 
 #[test]
@@ -458,7 +458,7 @@ fn an_error_says_what_it_found_and_what_was_wanted() {
 #[test]
 fn the_branch_of_the_right_kind_is_the_closest() {
     let source = "#V: {name: string, port: int}, v: string | #V, v: {name: \"x\", prt: 1}";
-    check(source, "v: none of the 2 branches fits; the closest fails with: v.prt: field not allowed");
+    check(source, "v: none of the 2 branches matches; the closest fails with: v.prt: field not allowed");
     assert_eq!(help(source, "v"), "did you mean \"port\"?");
 }
 
@@ -467,7 +467,7 @@ fn what_a_package_or_operator_does_not_have_is_told_by_what_it_has() {
     assert_eq!(help("import \"strings\"\na: strings.ToUper(\"a\")", "a"), "did you mean \"ToUpper\"?");
     assert_eq!(help("x: {#Size: 1, source: 2}, a: x.Size + 1", "a"), "did you mean \"#Size\"?");
     assert_eq!(help("x: {#Size: 1, source: 2}, a: x.#Sizes + 1", "a"), "did you mean \"#Size\"?");
-    assert_eq!(help("a: [1] + [2]", "a"), "lists are put together by list.Concat");
+    assert_eq!(help("a: [1] + [2]", "a"), "use list.Concat to concatenate lists");
 }
 
 #[test]
@@ -584,5 +584,5 @@ fn null_is_not_the_closest_branch() {
     session.want(root, crate::session::Want::Final);
     session.run().expect("within the limits");
     let error = session.member(root, "x").and_then(|x| session.error(x)).expect("an error");
-    assert_eq!(error.summary, "x: none of the 2 branches fits; the closest fails with: conflicting values 3 and {a:int}");
+    assert_eq!(error.summary, "x: none of the 2 branches matches; the closest fails with: conflicting values 3 and {a:int}");
 }

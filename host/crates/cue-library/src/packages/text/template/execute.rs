@@ -184,7 +184,7 @@ impl<'d> State<'d> {
             return self.function(name, others, dot, last);
         }
         if !others.is_empty() || last.is_some() {
-            return Err(error("can't give argument to what is no function"));
+            return Err(error("can't give an argument to a value that is not a function"));
         }
         if matches!(first, Operand::Nil) {
             return Err(error("nil is not a command"));
@@ -232,7 +232,7 @@ impl<'d> State<'d> {
 
     fn short_circuit(&mut self, or: bool, operands: &'d [Operand], dot: &MaybeValue<'d>, last: Option<MaybeValue<'d>>) -> Result<MaybeValue<'d>> {
         if operands.is_empty() && last.is_none() {
-            return Err(error("and and or need an argument"));
+            return Err(error("`and` and `or` need an argument"));
         }
         let mut value = None;
         for operand in operands {

@@ -57,7 +57,7 @@ pub(super) fn builtin(name: &str, arguments: &[&Value], literals: &[bool], budge
         ("le", [a, b]) => boolean(order(a, b)? != Ordering::Greater),
         ("gt", [a, b]) => boolean(order(a, b)? == Ordering::Greater),
         ("ge", [a, b]) => boolean(order(a, b)? != Ordering::Less),
-        ("call", _) => Err(error("call of what is no function")),
+        ("call", _) => Err(error("call of a value that is not a function")),
         _ => Err(error(format!("wrong number or type of arguments for {name}"))),
     }
 }

@@ -157,7 +157,7 @@ fn terminated(rest: &str, length: usize) -> Result<()> {
     match after.chars().next() {
         None | Some(' ' | '\t' | '\r' | '\n' | '.' | ',' | '|' | ':' | ')' | '(') => Ok(()),
         Some(_) if after.starts_with("}}") => Ok(()),
-        Some(c) => Err(Failure::eval(format!("template: bad character {c:?} behind a name"))),
+        Some(c) => Err(Failure::eval(format!("template: bad character {c:?} after a name"))),
     }
 }
 

@@ -175,7 +175,7 @@ impl<'t> Parser<'t> {
         self.spaces();
         match self.next() {
             Some(Token::Quoted(text)) => unquote(text),
-            _ => Err(error(format!("a quoted name should follow in the {context}"))),
+            _ => Err(error(format!("expected a quoted name in the {context}"))),
         }
     }
 
@@ -267,7 +267,7 @@ impl<'t> Parser<'t> {
                     self.at += 1;
                     self.spaces();
                     if matches!(self.peek(), Some(Token::Close | Token::RightParen)) {
-                        return Err(error("missing command behind a pipe"));
+                        return Err(error("missing command after a pipe"));
                     }
                     break;
                 }
