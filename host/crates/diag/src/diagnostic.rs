@@ -4,41 +4,41 @@ use serde::{Deserialize, Serialize};
 
 use crate::Span;
 
-/// How bad it is.
+/// The severity of a diagnostic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Severity {
-    /// The run goes on.
+    /// The run continues.
     Warning,
     /// The command fails.
     Error,
 }
 
-/// A place that a diagnostic points at.
+/// A source location that a diagnostic points to.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Label {
-    /// Where.
+    /// The location.
     pub span: Span,
-    /// What is to be said of it; may be empty.
+    /// A note about the location. May be empty.
     pub message: String,
 }
 
-/// Something that went wrong or deserves a warning: what, where, why, and what to do.
+/// An error or a warning: what happened, where, why, and what to do.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Diagnostic {
-    /// How bad it is.
+    /// Whether it is an error or a warning.
     pub severity: Severity,
     /// A short stable name, such as `cue.eval` or `provider.rejected`.
     pub code: String,
-    /// What happened, on one line; what stands after `Error: `.
+    /// What happened, in one line. This is shown after `Error: `.
     pub summary: String,
-    /// Why, in as many lines as it needs; may be empty.
+    /// Why it happened, in any number of lines. May be empty.
     pub detail: String,
-    /// The CUE path or the address that it is about; may be empty.
+    /// The CUE path or address that it concerns. May be empty.
     pub path: String,
-    /// The places; the first is the primary one.
+    /// The source locations. The first is the primary one.
     pub labels: Vec<Label>,
-    /// What to do; may be empty.
+    /// What to do about it. May be empty.
     pub help: String,
 }
 
@@ -61,14 +61,14 @@ impl Diagnostic {
         Self { severity: Severity::Warning, ..Self::error(code, summary) }
     }
 
-    /// Adds a place; the first that is added is the primary one.
+    /// Adds a source location. The first one added is the primary one.
     #[must_use]
     pub fn at(mut self, span: Span, message: impl Into<String>) -> Self {
         self.labels.push(Label { span, message: message.into() });
         self
     }
 
-    /// Adds a place without a message, where it is known.
+    /// Adds a source location without a message, if one is known.
     #[must_use]
     pub fn at_known(self, span: Option<Span>) -> Self {
         match span {
@@ -77,14 +77,14 @@ impl Diagnostic {
         }
     }
 
-    /// Sets why.
+    /// Sets the explanation.
     #[must_use]
     pub fn with_detail(mut self, detail: impl Into<String>) -> Self {
         self.detail = detail.into();
         self
     }
 
-    /// Sets what to do.
+    /// Sets the advice on what to do.
     #[must_use]
     pub fn with_help(mut self, help: impl Into<String>) -> Self {
         self.help = help.into();

@@ -1,8 +1,7 @@
 //! Spans, sources and diagnostics as data, and their rendering.
 //!
-//! Kept true here: a diagnostic is data until the edge. Nothing in this crate prints, and nothing formats a
-//! message before somebody shows it. Deliberately absent: error codes that steer control flow (each crate has its own
-//! enums for that) and any knowledge of CUE or providers.
+//! A diagnostic stays structured data until it is displayed, and nothing in this crate prints. Error codes are for users and
+//! tools; each crate has its own enums for control flow. This crate knows nothing about CUE or providers.
 
 mod diagnostic;
 mod nearest;

@@ -1,9 +1,9 @@
 //! Suggestions for misspelt names.
 
-/// Longer names get no suggestion: comparing costs the square of the length.
+/// Longer names get no suggestion, because the comparison takes quadratic time.
 const LONGEST: usize = 200;
 
-/// The candidate that is nearest to `name`, if at most a third of its letters are inserted, deleted, replaced or swapped.
+/// The candidate that is closest to `name`, if at most a third of its letters are inserted, deleted, replaced or swapped.
 pub fn nearest<'a>(name: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let length = name.chars().count();
     let limit = (length / 3).max(1);

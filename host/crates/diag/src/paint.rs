@@ -1,21 +1,21 @@
-//! Colours, decided once: a [`Paint`] that is plain writes the same text without them.
+//! Terminal colours. Callers decide once whether to use them; a plain [`Paint`] writes the same text without colours.
 
 use std::borrow::Cow;
 
-/// A colour or a weight.
+/// A colour or font weight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Color {
-    /// Something is made.
+    /// Something is created.
     Green,
-    /// Something goes away, or went wrong.
+    /// Something is deleted, or has failed.
     Red,
     /// Something changes.
     Yellow,
     /// Something is read, or explained.
     Cyan,
-    /// What does not matter much.
+    /// Less important text.
     Dim,
-    /// What matters.
+    /// Emphasized text.
     Bold,
 }
 

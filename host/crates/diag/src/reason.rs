@@ -1,6 +1,6 @@
-//! Why the operating system refused something, for people.
+//! Human-readable messages for operating system errors.
 
-/// The words of the operating system without its number: `No such file or directory`.
+/// The operating system's message without the error number, such as `No such file or directory`.
 pub fn reason(error: &std::io::Error) -> String {
     let text = error.to_string();
     text.split(" (os error").next().unwrap_or(&text).to_owned()

@@ -1,8 +1,7 @@
-//! Text and JSON of diagnostics.
+//! Renders diagnostics as text and JSON.
 //!
-//! The text form is `Error: summary`, then for each place `  --> file:line:column`, the source line and a caret, then
-//! the detail and the advice. Control characters of foreign texts are shown escaped, so that a message cannot
-//! move the cursor.
+//! The text form is `Error: summary`, then `--> file:line:column`, the source line and a caret for each location, and then the
+//! detail and the advice. Control characters are escaped, so that untrusted text cannot move the cursor.
 
 use std::borrow::Cow;
 use std::fmt::Write as _;
@@ -25,7 +24,7 @@ fn clean(text: &str) -> String {
     out
 }
 
-/// One diagnostic as text, ending in a line break, without a blank line in front.
+/// Renders one diagnostic as text, with a trailing line break and no leading blank line.
 pub fn render(diagnostic: &Diagnostic, sources: &SourceMap, style: Style) -> String {
     let (word, color) = match diagnostic.severity {
         Severity::Error => ("Error", Color::Red),
@@ -49,7 +48,7 @@ pub fn render(diagnostic: &Diagnostic, sources: &SourceMap, style: Style) -> Str
     out
 }
 
-/// Whether a text has a path in it, as a word of its own.
+/// Whether `text` contains `path` as a whole word.
 fn names(text: &str, path: &str) -> bool {
     let is_part = |c: char| c.is_alphanumeric() || c == '_';
     text.match_indices(path).any(|(at, _)| !text[..at].ends_with(is_part) && !text[at + path.len()..].starts_with(is_part))
@@ -58,7 +57,7 @@ fn names(text: &str, path: &str) -> bool {
 /// How many characters of a line are shown.
 const WIDEST: usize = 240;
 
-/// The part of a line around a place, and what of it stands in front of the place; all of a line that is not too long.
+/// Shortens a long line to the part around a location. Returns that part, and its prefix up to the location.
 fn around<'l>(line: &'l str, before: &'l str) -> (Cow<'l, str>, Cow<'l, str>) {
     if line.len() <= WIDEST || line.chars().count() <= WIDEST {
         return (line.into(), before.into());
@@ -95,7 +94,7 @@ fn render_label(out: &mut String, label: &Label, sources: &SourceMap, style: Sty
     let _ = writeln!(out, "{gutter} {bar} {pad}{carets}{message}");
 }
 
-/// Several diagnostics as text: a blank line before each.
+/// Renders several diagnostics as text, with a blank line before each.
 pub fn render_all(diagnostics: &[Diagnostic], sources: &SourceMap, style: Style) -> String {
     diagnostics.iter().map(|diagnostic| format!("\n{}", render(diagnostic, sources, style))).collect()
 }
@@ -122,7 +121,7 @@ struct JsonDiagnostic<'a> {
     help: &'a str,
 }
 
-/// One diagnostic as a serialisable JSON object with resolved places.
+/// Converts a diagnostic to a serialisable JSON object, with its locations resolved to files, lines and columns.
 pub fn to_json<'a>(diagnostic: &'a Diagnostic, sources: &SourceMap) -> impl serde::Serialize + use<'a> {
     let places = diagnostic.labels.iter().filter_map(|label| {
         let (source, position) = sources.locate(label.span)?;

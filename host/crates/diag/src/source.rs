@@ -1,11 +1,11 @@
-//! Source texts by number, and byte ranges in them.
+//! Source files, and byte ranges in them.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-/// Number of a source in its [`SourceMap`].
+/// The index of a source in its [`SourceMap`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct FileId(pub u32);
 
@@ -26,7 +26,7 @@ impl Span {
         Self { file, start, end }
     }
 
-    /// The smallest range that covers both; `self` where they are of different sources.
+    /// The smallest range that covers both. Returns `self` if they are in different sources.
     pub fn to(self, other: Span) -> Span {
         if self.file != other.file {
             return self;
@@ -44,7 +44,7 @@ pub struct Position {
     pub column: u32,
 }
 
-/// One source text with the path that it is shown under.
+/// The content of a source, and the path to display for it.
 #[derive(Clone, Debug)]
 pub struct Source {
     path: PathBuf,
@@ -69,7 +69,7 @@ impl Source {
         &self.text
     }
 
-    /// Line and column of a byte offset; an offset past the end is the end.
+    /// The line and column of a byte offset. An offset past the end is clamped.
     pub fn position(&self, offset: u32) -> Position {
         let offset = offset.min(self.text.len() as u32);
         let line = self.line_starts.partition_point(|start| *start <= offset).max(1);
@@ -77,7 +77,7 @@ impl Source {
         Position { line: line as u32, column: offset - start + 1 }
     }
 
-    /// The text of a line (from 1), without its line break; empty where there is no such line.
+    /// The text of a line (counted from 1), without its line break. Empty if there is no such line.
     pub fn line(&self, line: u32) -> &str {
         let Some(start) = (line as usize).checked_sub(1).and_then(|i| self.line_starts.get(i)) else {
             return "";
@@ -87,7 +87,7 @@ impl Source {
     }
 }
 
-/// All sources of a run. Texts are shared, so that a clone is cheap.
+/// All sources of a run. Their contents are shared, so cloning is cheap.
 #[derive(Clone, Debug, Default)]
 pub struct SourceMap {
     sources: Vec<Arc<Source>>,
@@ -101,13 +101,13 @@ impl SourceMap {
         Self::default()
     }
 
-    /// Adds a text under the path that messages show; the id is good for this map and its clones.
+    /// Adds a source, with the path to display for it. The ID is valid for this map and its clones.
     pub fn add(&mut self, path: impl Into<PathBuf>, text: impl Into<Arc<str>>) -> FileId {
         self.sources.push(Arc::new(Source::new(path.into(), text.into())));
         FileId(self.sources.len() as u32 - 1)
     }
 
-    /// The source of an id, if it is of this map.
+    /// The source with this ID, if it belongs to this map.
     pub fn get(&self, file: FileId) -> Option<&Source> {
         self.sources.get(file.0 as usize).map(|source| &**source)
     }
@@ -118,27 +118,28 @@ impl SourceMap {
         Some((source, source.position(span.start)))
     }
 
-    /// Keeps a text out of the lines that diagnostics quote.
+    /// Hides a secret in the source lines that diagnostics quote.
     pub fn conceal(&mut self, secret: &str) {
         self.secrets.push(secret.into());
     }
 
-    /// Notes a secret whose text is not known yet, so that any input may turn out to be a part of it.
+    /// Records that there is a secret whose value is not known yet, so any input may turn out to be part of it.
     pub fn note_unknown_secret(&mut self) {
         self.has_unknown_secret = true;
     }
 
-    /// Whether [`SourceMap::secrets`] lacks one.
+    /// Whether there is a secret that [`SourceMap::secrets`] does not include.
     pub fn has_unknown_secret(&self) -> bool {
         self.has_unknown_secret
     }
 
-    /// The texts given to [`SourceMap::conceal`].
+    /// The strings that were passed to [`SourceMap::conceal`].
     pub fn secrets(&self) -> impl Iterator<Item = &str> {
         self.secrets.iter().map(|secret| &**secret)
     }
 
-    /// A line with an asterisk for each byte of a secret, so that columns stay. A very short secret counts only in quotes.
+    /// Replaces each byte of a secret with an asterisk, so that columns do not shift. Very short secrets are only masked in
+    /// quotes.
     pub(crate) fn masked(&self, line: &str) -> String {
         let mut masked = line.to_owned();
         for secret in self.secrets().flat_map(str::lines).filter(|secret| !secret.is_empty()) {

@@ -1,7 +1,7 @@
 //! How pravo reads and writes its user's files, and the [`Environment`] in which it finds them.
 //!
-//! Reading is bounded and accepts every Unicode encoding that editors and shells write. Writing is atomic: a full disk or a kill leaves
-//! the old contents or the new ones. Providers do not come through here; their files are the sandbox's.
+//! Reads are bounded, and accept every Unicode encoding that editors and shells write. Writes are atomic: a full disk or a kill leaves
+//! either the old contents or the new ones. Providers do not use this crate; their file access goes through the sandbox.
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
 

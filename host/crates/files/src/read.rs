@@ -12,7 +12,7 @@ pub fn extension(path: &Path) -> Option<String> {
 /// Reads a stream to its end.
 ///
 /// # Errors
-/// Those of the stream, and [`ErrorKind::FileTooLarge`] beyond `limit` bytes.
+/// Fails if the stream does, and with [`ErrorKind::FileTooLarge`] if it has more than `limit` bytes.
 pub fn read_stream(stream: impl Read, limit: u64) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     stream.take(limit.saturating_add(1)).read_to_end(&mut bytes)?;
@@ -23,7 +23,7 @@ pub fn read_stream(stream: impl Read, limit: u64) -> io::Result<Vec<u8>> {
 /// Reads a file.
 ///
 /// # Errors
-/// Those of the system, and [`ErrorKind::FileTooLarge`] beyond `limit` bytes.
+/// Fails on I/O errors, and with [`ErrorKind::FileTooLarge`] if the file has more than `limit` bytes.
 pub fn read_bytes(path: &Path, limit: u64) -> io::Result<Vec<u8>> {
     let file = File::open(path)?;
     check_size(file.metadata()?.len(), limit)?;
@@ -47,9 +47,10 @@ fn check_size(size: u64, limit: u64) -> io::Result<()> {
     Err(io::Error::new(ErrorKind::FileTooLarge, format!("the file is larger than {limit}")))
 }
 
-/// Decodes UTF-8, UTF-16 or UTF-32, and drops the byte order mark. Line ends stay as they are.
+/// Decodes UTF-8, UTF-16 or UTF-32, and drops the byte order mark. Line endings are preserved.
 ///
-/// Without a mark, the zero bytes of leading ASCII characters tell the encoding, as in RFC 4627, section 3.
+/// Without a byte order mark, the encoding is inferred from the zero bytes in leading ASCII characters, as in RFC 4627, section
+/// 3.
 ///
 /// # Errors
 /// [`ErrorKind::InvalidData`], with the line and column of the first bad byte in its message.

@@ -1,16 +1,17 @@
-//! Which files may be read at the request of code that nobody has reviewed.
+//! Restricts which files unreviewed code can cause pravo to read.
 
 use std::io::{self, ErrorKind};
 use std::path::{Component, Path, PathBuf};
 
 /// The files that may be read. The default is all files.
 ///
-/// A path is judged by where it leads after links. A restricted scope never includes Git's own files, where a pipeline's
-/// checkout step leaves its token: nothing at or below a name `.git`, in any letter case.
+/// Paths are checked after resolving symbolic links. A restricted scope never includes Git's own files, where a pipeline's
+/// checkout step leaves its token. That excludes everything at or below a directory or file named `.git`, in any letter case.
 #[derive(Clone, Debug, Default)]
+#[doc(hidden)]
 pub struct Scope(Option<Bounds>);
 
-/// All paths are real.
+/// All paths have their links resolved.
 #[derive(Clone, Debug)]
 struct Bounds {
     checkout: PathBuf,
@@ -24,7 +25,7 @@ impl Scope {
         Self(Some(Bounds { checkout: real_path(top).unwrap_or_else(|| top.to_owned()), further: Vec::new(), git_directories: Vec::new() }))
     }
 
-    /// Adds a file, or a directory with all that is below it.
+    /// Adds a file, or a directory and everything below it.
     #[must_use]
     pub fn with(mut self, path: &Path) -> Self {
         if let Some(bounds) = &mut self.0 {
@@ -39,17 +40,17 @@ impl Scope {
         self.with(Path::new("/"))
     }
 
-    /// Leaves out a Git directory that has another name than `.git`.
+    /// Excludes a Git directory that is not named `.git`.
     #[must_use]
     pub fn without_git_directory(mut self, path: &Path) -> Self {
         if let Some(bounds) = &mut self.0 {
-            // A worktree may lie within its repository's directory.
+            // A worktree may be inside its repository's directory.
             bounds.git_directories.extend(real_path(path).filter(|path| !bounds.checkout.starts_with(path)));
         }
         self
     }
 
-    /// Checks that a path leads into the scope. The file need not exist.
+    /// Checks that a path resolves to a location in the scope. The file need not exist.
     ///
     /// # Errors
     /// [`ErrorKind::PermissionDenied`], with the reason as its message.
@@ -70,7 +71,7 @@ impl Scope {
     /// As [`read_bytes`](crate::read_bytes), within the scope.
     ///
     /// # Errors
-    /// Also those of [`Scope::check`].
+    /// Also fails if [`Scope::check`] does.
     pub fn read_bytes(&self, path: &Path, limit: u64) -> io::Result<Vec<u8>> {
         self.check(path)?;
         crate::read_bytes(path, limit)
@@ -79,18 +80,18 @@ impl Scope {
     /// As [`read_text`](crate::read_text), within the scope.
     ///
     /// # Errors
-    /// Also those of [`Scope::check`].
+    /// Also fails if [`Scope::check`] does.
     pub fn read_text(&self, path: &Path, limit: u64) -> io::Result<String> {
         crate::decode_text(self.read_bytes(path, limit)?)
     }
 }
 
-/// Whether a name is that of Git's directory, or of the file that stands for it in a worktree or a submodule.
+/// Whether a name is that of Git's directory, or of the file that replaces it in a worktree or submodule.
 fn is_git_name(name: &std::ffi::OsStr) -> bool {
     name.eq_ignore_ascii_case(".git")
 }
 
-/// Where a path leads. Its last steps need not exist, unless one of them is `..`.
+/// Resolves the links in a path. Its last components need not exist, unless one of them is `..`.
 fn real_path(path: &Path) -> Option<PathBuf> {
     let path = std::path::absolute(path).ok()?;
     let (existing, rest) = path.ancestors().find_map(|above| Some((above.canonicalize().ok()?, path.strip_prefix(above).ok()?)))?;

@@ -1,4 +1,4 @@
-//! Atomic writing: to a temporary file beside the target, which is then renamed.
+//! Atomic writes: the data goes to a temporary file next to the target, which is then renamed.
 
 use std::fs::{self, File, OpenOptions, Permissions};
 use std::io::{self, ErrorKind, Write as _};
@@ -16,10 +16,10 @@ const ORDINARY: u32 = 0o666;
 /// The mode of a file that only its owner may read.
 const PRIVATE: u32 = 0o600;
 
-/// Where a symbolic link leads, also if nothing is there yet. Any other path leads to itself.
+/// Resolves a symbolic link, even if its target does not exist yet. Any other path is returned unchanged.
 ///
 /// # Errors
-/// Where links form a loop.
+/// Fails if the links form a loop.
 pub fn follow_links(path: &Path) -> io::Result<PathBuf> {
     let mut path = path.to_owned();
     for _ in 0..MAX_LINKS {
@@ -30,10 +30,10 @@ pub fn follow_links(path: &Path) -> io::Result<PathBuf> {
     Err(io::Error::other("Too many levels of symbolic links"))
 }
 
-/// Writes a file atomically and durably. Links are followed; an existing file keeps its mode and, where the system allows, its owner.
+/// Writes a file atomically and durably. Links are followed. An existing file keeps its mode and, if the system allows it, its owner.
 ///
 /// # Errors
-/// Those of the system, also for a file that is read-only. The file is then as it was.
+/// Fails on I/O errors, including if the file is read-only. The file is then unchanged.
 pub fn replace(path: &Path, contents: &[u8]) -> io::Result<()> {
     replace_with(path, contents, None)
 }
@@ -49,7 +49,7 @@ pub fn replace_private(path: &Path, contents: &[u8]) -> io::Result<()> {
 /// Writes a new file atomically and durably.
 ///
 /// # Errors
-/// Those of the system, [`ErrorKind::AlreadyExists`] among them. Nothing is then left behind.
+/// Fails on I/O errors, including [`ErrorKind::AlreadyExists`]. Nothing is left behind.
 pub fn create_new(path: &Path, contents: &[u8]) -> io::Result<()> {
     create_with(path, contents, ORDINARY)
 }
@@ -58,6 +58,7 @@ pub fn create_new(path: &Path, contents: &[u8]) -> io::Result<()> {
 ///
 /// # Errors
 /// As [`create_new`].
+#[doc(hidden)]
 pub fn create_new_private(path: &Path, contents: &[u8]) -> io::Result<()> {
     create_with(path, contents, PRIVATE)
 }
@@ -73,7 +74,7 @@ fn create_with(path: &Path, contents: &[u8], mode: u32) -> io::Result<()> {
 fn replace_with(path: &Path, contents: &[u8], mode: Option<u32>) -> io::Result<()> {
     let existing = match OpenOptions::new().write(true).open(path) {
         Ok(file) if file.metadata()?.is_file() => Some(file.metadata()?),
-        // A pipe or a device, such as /dev/null, must stay what it is.
+        // A pipe or a device, such as /dev/null, must not be replaced by a regular file.
         Ok(mut stream) => return stream.write_all(contents),
         Err(error) if error.kind() == ErrorKind::NotFound => None,
         Err(error) => return Err(error),
@@ -82,7 +83,7 @@ fn replace_with(path: &Path, contents: &[u8], mode: Option<u32>) -> io::Result<(
     let temporary = write_beside(&target, contents, if existing.is_some() { PRIVATE } else { mode.unwrap_or(ORDINARY) })?;
     let file = temporary.as_file();
     if let (Some(existing), None) = (existing, mode) {
-        // Only root may give a file away, and only a member may set its group.
+        // Only root can change a file's owner, and only a member of a group can assign a file to it.
         let _ = fchown(file, Some(existing.uid()), Some(existing.gid())).or_else(|_| fchown(file, None, Some(existing.gid())));
         file.set_permissions(Permissions::from_mode(existing.mode()))?;
     }
@@ -100,7 +101,7 @@ fn write_beside(target: &Path, contents: &[u8], mode: u32) -> io::Result<NamedTe
     Ok(temporary)
 }
 
-/// Makes a rename durable. Some file systems cannot sync a directory; the file is in its place all the same.
+/// Makes a rename durable. Some file systems cannot sync a directory, but the file is in place regardless.
 fn sync_directory(target: &Path) {
     let _ = File::open(directory_of(target)).and_then(|directory| directory.sync_all());
 }

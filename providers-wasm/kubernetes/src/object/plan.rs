@@ -16,7 +16,7 @@ use crate::refusal::Status;
 use crate::secrets;
 
 pub fn all(mut plans: Vec<(&mut Plan<Object>, &Context)>) {
-    // The SDK leaves `object` known where nothing changes.
+    // The SDK leaves `object` known if nothing changes.
     plans.retain(|(plan, _)| plan.planned.object.is_unknown());
     let Some((_, first)) = plans.first() else { return };
     first.configuration.discovered.forget_failures();

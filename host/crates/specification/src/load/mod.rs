@@ -91,6 +91,7 @@ impl Reader {
     ///
     /// # Errors
     /// As [`Reader::new`].
+    #[doc(hidden)]
     pub fn within(directory: &Path, tags: Tags, scope: Scope) -> Result<Self, Rejected> {
         let absolute = fs::canonicalize(directory).map_err(|error| {
             let help = "use -C to specify a directory that contains .cue files";
@@ -126,12 +127,14 @@ impl Reader {
 
     /// Adds a file or directory to the reader's scope.
     #[must_use]
+    #[doc(hidden)]
     pub fn allowing(self, path: &Path) -> Self {
         Self { scope: self.scope.with(path), ..self }
     }
 
     /// Marks the fields of these tags as ephemeral, so that their values are never stored.
     #[must_use]
+    #[doc(hidden)]
     pub fn with_ephemeral_tags(mut self, names: &[String]) -> Self {
         self.injector.ephemeral = names.to_vec();
         self
@@ -169,6 +172,7 @@ impl Reader {
     }
 
     /// The directories of that module and of its replacements.
+    #[doc(hidden)]
     pub fn module_directories(&self) -> impl Iterator<Item = &Path> {
         self.module.iter().chain(&self.replacements).map(|module| module.directory.as_path())
     }

@@ -50,6 +50,7 @@ impl TagDefaults {
     }
 
     /// The default value for the tag with this name.
+    #[doc(hidden)]
     pub fn named(&self, name: &str) -> Option<&String> {
         self.by_name.get(name).or_else(|| self.by_name.get(&name.to_uppercase()))
     }
@@ -73,11 +74,13 @@ pub struct TagUsage {
 impl TagUsage {
     /// Whether a tag may set a sensitive field. This compares labels, because the mark can be on another declaration of the same
     /// field.
+    #[doc(hidden)]
     pub fn may_be_sensitive(&self, tag: &str) -> bool {
         self.labels.get(tag).is_some_and(|labels| !labels.is_disjoint(&self.sensitive_labels))
     }
 
     /// The tags that set a field for which [`TagDefaults::by_name`] has a different value.
+    #[doc(hidden)]
     pub fn overriding(&self) -> impl Iterator<Item = &str> {
         self.overriding.iter().map(String::as_str)
     }

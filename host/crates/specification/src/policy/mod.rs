@@ -23,6 +23,7 @@ use crate::imports::policy_imports;
 use crate::load::{Package, Reader, Tags};
 
 /// A loaded policy.
+#[doc(hidden)]
 pub struct CuePolicy {
     package: Package,
     imported: Vec<Package>,
@@ -41,6 +42,7 @@ pub fn load(path: &Path) -> Result<Box<dyn Policy>, Rejected> {
 ///
 /// # Errors
 /// As [`load`].
+#[doc(hidden)]
 pub fn load_within(path: &Path, scope: Scope) -> Result<CuePolicy, Rejected> {
     let directory = if path.is_dir() { path } else { path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new(".")) };
     let mut reader = Reader::within(directory, Tags::default(), scope)?;
