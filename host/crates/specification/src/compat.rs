@@ -12,7 +12,7 @@ impl Root {
     /// level). If no schemas are available yet, empty ones work for most specifications.
     ///
     /// # Errors
-    /// If the settings cannot be evaluated.
+    /// Fails if the settings cannot be evaluated.
     pub fn settings(&self, schemas: Schemas<'_>) -> Result<Settings, Rejected> {
         Ok(Settings::from(&self.root_settings(schemas)?))
     }
@@ -20,7 +20,7 @@ impl Root {
     /// Like [`Root::settings`], but also returns the settings that commands act on.
     ///
     /// # Errors
-    /// If the settings cannot be evaluated.
+    /// Fails if the settings cannot be evaluated.
     pub fn all_settings(&self, schemas: Schemas<'_>) -> Result<(Settings, RootSettings), Rejected> {
         self.root_settings(schemas).map(|settings| (Settings::from(&settings), settings))
     }
@@ -28,7 +28,7 @@ impl Root {
     /// Starts an evaluation of the root. It must use the schemas that the settings were read with.
     ///
     /// # Errors
-    /// If a provider package has no schema, or the settings are invalid.
+    /// Fails if a provider package has no schema, or the settings are invalid.
     pub fn start(&self, schemas: Schemas<'_>) -> Result<Box<dyn Specification>, Rejected> {
         self.new_conversation(schemas, None).map(as_specification)
     }

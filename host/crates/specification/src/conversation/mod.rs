@@ -8,7 +8,7 @@
 //! 4. [`Bodies`] emits the resources whose configuration is evaluated, each after its instance.
 //! 5. [`Questions`] emits what the evaluator needs from the engine. An answer wakes what waited for it.
 //!
-//! No event leaves once there is an error. If no part can proceed and the engine owes no answer, there is a cycle.
+//! No events are emitted after an error. If no part can make progress and the engine has no answer pending, there is a cycle.
 
 mod bodies;
 mod body;
@@ -54,7 +54,7 @@ use crate::evaluator::RootEvaluator;
 use crate::load::Package;
 use crate::requirements::ProviderRequirement;
 
-/// What is known of a root before a conversation begins.
+/// What is known about a root before a conversation begins.
 pub(crate) struct RootInfo {
     pub(crate) inputs: Vec<Input>,
     pub(crate) settings: EngineSettings,

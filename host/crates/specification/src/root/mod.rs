@@ -36,10 +36,10 @@ pub struct Options {
     pub limits: Limits,
 }
 
-/// Gives the schema of a provider package.
+/// Looks up the schema of a provider package.
 pub type Schemas<'a> = &'a dyn Fn(&str) -> Result<Arc<ProviderSchema>, ProviderFailure>;
 
-/// A root that was read: what it needs is known, nothing is evaluated.
+/// A root that has been loaded. Its requirements are known, but nothing has been evaluated.
 pub struct Root {
     reader: Reader,
     root: Package,
@@ -49,11 +49,11 @@ pub struct Root {
     /// The root and its imports, without generated packages.
     own: Arc<Vec<Package>>,
     published: Published,
-    /// The evaluation that gave the settings; the first conversation continues it.
+    /// The evaluation that produced the settings. The first conversation continues it.
     started: Mutex<Option<Started>>,
 }
 
-/// An evaluation that has got as far as the settings.
+/// An evaluation that has progressed as far as the settings.
 struct Started {
     evaluator: RootEvaluator,
     sources: SourceMap,
@@ -64,7 +64,8 @@ impl Root {
     /// Reads the root in a directory, and everything that it imports.
     ///
     /// # Errors
-    /// What cannot be read or parsed, unknown imports, fields of provider instances that are no literals.
+    /// Fails if a file cannot be read or parsed, an import is unknown, or a provider instance's `$version`, `$source` or `$allow`
+    /// is not a literal.
     pub fn load(directory: &Path, options: &Options) -> Result<Self, Rejected> {
         Self::load_with(Reader::new(directory, options.tags.clone())?, options)
     }
@@ -80,10 +81,10 @@ impl Root {
         }
     }
 
-    /// A root of any package, with everything that it imports.
+    /// Creates a root from any package, and loads everything that it imports.
     ///
     /// # Errors
-    /// What cannot be read or parsed, unknown imports, fields of provider instances that are no literals.
+    /// As [`Root::load`].
     pub fn of(mut reader: Reader, root: Package, options: &Options) -> Result<Self, Rejected> {
         match Self::read(&mut reader, &root) {
             Ok((imports, requirements)) => {
@@ -109,11 +110,11 @@ impl Root {
         Ok((imports, requirements))
     }
 
-    /// Unifies `$roots.NAME` with what that root publishes, and makes it an input of plans. One of the values, or all of them together,
-    /// may be unknown: what `$roots` says about those is then set aside, defaults included.
+    /// Unifies `$roots.NAME` with the values that the named root publishes, and records them as an input of plans. Individual values,
+    /// or all of them, may be unknown. The declarations in `$roots` for unknown values are then ignored, including their defaults.
     ///
     /// # Errors
-    /// Where the values are nested more deeply than CUE allows.
+    /// Fails if the values are nested more deeply than CUE allows.
     pub fn read_root(&mut self, name: &str, published: &Output) -> Result<(), Rejected> {
         self.started = Mutex::default();
         if !published.value.is_wholly_known() {
@@ -123,10 +124,10 @@ impl Root {
         added.map_err(|diagnostics| Rejected { diagnostics, sources: self.sources().clone() })
     }
 
-    /// Parses a text in the form of `$settings.state`.
+    /// Parses a string that has the form of `$settings.state`.
     ///
     /// # Errors
-    /// What is wrong with it.
+    /// Fails if it is not valid CUE, or not a valid state setting.
     pub fn state_settings(directory: &Path, text: &str) -> Result<StateSettings, Rejected> {
         let mut reader = Reader::new(directory, Tags::default())?;
         let package = parse_generated(reader.sources_mut(), "argument", format!("$settings: state: {{{text}\n}}"));
@@ -144,32 +145,35 @@ impl Root {
         self.reader.sources()
     }
 
-    /// The tags that it was read with, defaults that were used among them.
+    /// The tags that it was loaded with, including the defaults that were used.
     pub fn tags(&self) -> &Tags {
         self.reader.tags()
     }
 
-    /// The tags on which `$settings.state` may depend, whatever their values are. Giving any name of a set makes that choice.
+    /// The tags that `$settings.state` may depend on, regardless of their values. Each set is one choice, and setting any
+    /// tag in it makes that choice.
+    #[doc(hidden)]
     pub fn state_tags(&self) -> BTreeSet<BTreeSet<String>> {
         self.reader.state_tags(&self.root)
     }
 
-    /// What is valid CUE, and most likely not what its author meant.
+    /// Warnings about valid CUE that is probably not what the author meant.
     pub fn warnings(&self) -> Vec<Diagnostic> {
         crate::advice::warnings(&self.root.files, self.sources())
     }
 
-    /// The names of the fields that are written at the top of its files.
+    /// The names of the top-level fields in its files.
     pub fn field_names(&self) -> BTreeSet<String> {
         self.root.files.iter().flat_map(|file| literals::fields(&file.declarations)).map(|(name, _)| name).collect()
     }
 
-    /// Whether a tag gave a value to a sensitive field.
+    /// Whether a tag set a sensitive field.
     pub fn has_sensitive_tag(&self) -> bool {
         self.reader.tag_usage().has_secret
     }
 
     /// How its files use the tags.
+    #[doc(hidden)]
     pub fn tag_usage(&self) -> &TagUsage {
         self.reader.tag_usage()
     }
@@ -179,10 +183,10 @@ impl Root {
         &self.root
     }
 
-    /// All packages that are imported, those that are generated among them.
+    /// All imported packages, including generated ones.
     ///
     /// # Errors
-    /// Where a provider package has no schema.
+    /// Fails if a provider package has no schema.
     pub fn packages(&self, sources: &mut SourceMap, schemas: Schemas<'_>) -> Result<Vec<Package>, Vec<Diagnostic>> {
         let mut packages: Vec<Package> = self.imports.packages.values().cloned().collect();
         // This scans all sources, so it is skipped if no provider is imported.
@@ -212,7 +216,7 @@ impl Root {
     /// level). If no schemas are available yet, empty ones work for most specifications.
     ///
     /// # Errors
-    /// If the settings cannot be evaluated.
+    /// Fails if the settings cannot be evaluated.
     #[doc(hidden)]
     pub fn root_settings(&self, schemas: Schemas<'_>) -> Result<RootSettings, Rejected> {
         let evaluated = self.evaluate(schemas, None)?;
@@ -226,7 +230,7 @@ impl Root {
     /// If there is an `expression`, its value is the output without a path. It can refer to the root's fields and the standard packages.
     ///
     /// # Errors
-    /// If a provider package has no schema, the expression or the path of an output is malformed, or the settings are invalid.
+    /// Fails if a provider package has no schema, the expression or the path of an output is malformed, or the settings are invalid.
     #[doc(hidden)]
     pub fn converse(&self, schemas: Schemas<'_>, purpose: &Purpose, expression: Option<&str>) -> Result<Box<dyn Conversation>, Rejected> {
         let (mut conversation, _) = self.new_conversation(schemas, expression)?;

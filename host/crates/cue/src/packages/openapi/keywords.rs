@@ -82,7 +82,9 @@ impl Schemas<'_> {
                 }
             }
             _ => {
-                return Err(Failure::eval(format!("the bound {} cannot be expressed for a value of type {}", operator.text(), operand.kinds())).into());
+                return Err(
+                    Failure::eval(format!("the bound {} cannot be expressed for a value of type {}", operator.text(), operand.kinds())).into()
+                );
             }
         }
         Ok(())
