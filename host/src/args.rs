@@ -1,8 +1,8 @@
-//! The command line: the options of all commands, and the spelling that comes before clap sees it. What one command takes stands beside
-//! what it does, in `commands`.
+//! The global options, the list of commands, and the rewriting of arguments before clap parses them. Each command defines its own arguments in
+//! `commands`.
 //!
-//! Long options work with one dash or two: an argument with one dash whose name is a long option of any command gets its second
-//! dash before clap sees it, so that `-target` is never read as `-t arget`.
+//! Long options work with one dash or two. If an argument has one dash and its name is a long option of any command, a second dash is added, so
+//! that `-target` is never read as `-t arget`.
 
 use std::collections::BTreeSet;
 use std::ffi::{OsStr, OsString};
@@ -93,7 +93,7 @@ pub enum Command {
     Eval(Eval),
     /// Check the specification without reading or changing anything
     Validate(Validate),
-    /// Bring CUE files into their canonical layout
+    /// Format CUE files
     Fmt(Fmt),
     /// Print the dependencies between resources
     Graph(Graph),
@@ -112,14 +112,14 @@ pub enum Command {
     Version(Version),
 }
 
-/// Reads a command line.
+/// Parses a command line.
 ///
 /// # Errors
-/// What is wrong with it, and the answers to `--help` and `--version`.
+/// If it is not valid, or if it asks for `--help` or `--version`.
 pub fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Cli, clap::Error> {
     let arguments = rewrite(arguments);
     Cli::try_parse_from(&arguments).map_err(|error| {
-        // clap takes an unknown long option with one dash for short ones, and names only its first letter.
+        // clap treats an unknown long option with one dash as a group of short options, and reports only its first letter.
         let names = long_names();
         let refused = error.get(ContextKind::InvalidArg).map(ToString::to_string).unwrap_or_default();
         let is_long = |name: &str| {
@@ -132,7 +132,7 @@ pub fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Cli, clap:
     })
 }
 
-/// Gives long options with one dash their second one.
+/// Adds the second dash to long options that have only one.
 pub fn rewrite(arguments: impl IntoIterator<Item = OsString>) -> Vec<OsString> {
     let names = long_names();
     with_second_dashes(arguments, &|name| names.contains(name))

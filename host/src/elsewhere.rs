@@ -1,9 +1,9 @@
-//! What the commands and options of Terraform and `cue` are here, for those who type them out of habit.
+//! pravo's equivalents of Terraform's and `cue`'s commands and options, for users who type those out of habit.
 
 use clap::Error;
 use clap::error::{ContextKind, ContextValue};
 
-/// What to do instead of what a command line asks for, where that is known from Terraform.
+/// Returns advice if the unknown command or option is one from Terraform or `cue`.
 pub fn advice(error: &Error) -> Option<&'static str> {
     let text = |kind| match error.get(kind) {
         Some(ContextValue::String(text)) => Some(text.as_str()),
@@ -14,9 +14,9 @@ pub fn advice(error: &Error) -> Option<&'static str> {
 
 fn command(name: &str) -> Option<&'static str> {
     Some(match name {
-        "taint" | "untaint" => "pravo apply --replace ADDR makes an object anew",
+        "taint" | "untaint" => "pravo apply --replace ADDR replaces an object",
         "refresh" => "pravo drift compares every record with the infrastructure, and pravo drift --accept records what it finds",
-        "workspace" => "each environment has a state of its own, $settings: state: redb: path: \"\\(env).state\", chosen by a tag",
+        "workspace" => "each environment has its own state, $settings: state: redb: path: \"\\(env).state\", chosen by a tag",
         "force-unlock" => "a lock ends by itself when its holder is gone; pravo state lock shows it, and --break ends a remote one at once",
         "test" => "pravo validate checks a specification, pravo plan --policy FILE asserts what a plan may do, pravo provider test tests a provider",
         "export" => "pravo eval --out json does what cue export does",
@@ -27,7 +27,7 @@ fn command(name: &str) -> Option<&'static str> {
     })
 }
 
-/// What takes the place of an option, which is named with or without its dashes.
+/// The equivalent of an option, which may be given with or without its dashes.
 pub(crate) fn option(name: &str) -> Option<&'static str> {
     Some(match name.trim_start_matches('-') {
         "var" => "-t name=value sets the field that has @tag(name)",
@@ -36,8 +36,8 @@ pub(crate) fn option(name: &str) -> Option<&'static str> {
         "input" => "pravo never asks for values; --auto-approve applies without a question",
         "parallelism" => "it is a setting of the root: $settings: parallelism: 4",
         "refresh-only" => return command("refresh"),
-        "recursive" => "pravo fmt always goes through the directories below",
-        "backend-config" => "$settings.state says where the state lies, and may use tags",
+        "recursive" => "pravo fmt always includes subdirectories",
+        "backend-config" => "$settings.state says where the state is stored, and may use tags",
         _ => return None,
     })
 }

@@ -37,9 +37,9 @@ impl Evaluation {
     }
 }
 
-/// A number of bytes with an optional unit: `512MiB`, `2GB`, `1000`.
+/// Parses a number of bytes with an optional unit, such as `512MiB`, `2GB` or `1000`.
 fn parse_size(text: &str) -> Result<u64, String> {
-    let error = || "a size is a number with a unit: B, KB, MB, GB, KiB, MiB or GiB".to_owned();
+    let error = || "expected a number with a unit: B, KB, MB, GB, KiB, MiB or GiB".to_owned();
     let unit_at = text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len());
     let (digits, unit) = text.split_at(unit_at);
     let number = u64::from_str(digits).map_err(|_| error())?;

@@ -1,50 +1,50 @@
-//! How a command ends: the one place where results become exit codes.
+//! The results of commands, and their exit codes.
 
 use std::process::ExitCode;
 
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_workspace::Error;
 
-/// The exit code of a process that a signal ended at once.
+/// The exit code if a signal ends the process immediately.
 pub const INTERRUPTED: i32 = 130;
 
-/// The end of a command that did what it was asked for.
+/// The result of a command that ran to its end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Done {
-    /// 0.
+    /// Exit code 0.
     Success,
-    /// 2: `--detailed-exitcode` with something to do, `drift` with a difference.
+    /// Exit code 2: `--detailed-exitcode` found changes, or `drift` found drift.
     Difference,
-    /// 1, and everything was said already: an incomplete apply, a declined question, a check that found something.
+    /// Exit code 1, with the reason already printed: an incomplete apply, a declined prompt or a failed check.
     Failed,
 }
 
-/// The end of a command that could not: 1.
+/// An error that ends a command with exit code 1.
 #[derive(Clone, Debug, Default)]
 pub struct Failure {
-    /// Why.
+    /// What went wrong.
     pub diagnostics: Vec<Diagnostic>,
     /// The sources that the diagnostics point into.
     pub sources: SourceMap,
 }
 
 impl Failure {
-    /// From diagnostics with their sources.
+    /// Creates a failure from diagnostics and their sources.
     pub fn new(diagnostics: Vec<Diagnostic>, sources: SourceMap) -> Self {
         Self { diagnostics, sources }
     }
 
-    /// From one diagnostic without places.
+    /// Creates a failure from a diagnostic that refers to no source file.
     pub fn of(diagnostic: Diagnostic) -> Self {
         Self { diagnostics: vec![diagnostic], sources: SourceMap::new() }
     }
 
-    /// From a text; `code` is the stable name.
+    /// Creates a failure from a stable error code and a message.
     pub fn message(code: &str, summary: impl Into<String>) -> Self {
         Self::of(Diagnostic::error(code, summary))
     }
 
-    /// A file that could not be read or written.
+    /// Creates a failure for a file that could not be read or written.
     pub fn file(what: &str, path: &std::path::Path, error: &std::io::Error) -> Self {
         Error::file(what, path, error).into()
     }
@@ -80,7 +80,7 @@ impl From<pravo_model::provider::ProviderFailure> for Failure {
     }
 }
 
-/// What a command gives.
+/// What a command returns.
 pub type Outcome = Result<Done, Failure>;
 
 /// The exit code of an outcome.
@@ -92,7 +92,7 @@ pub fn code(outcome: &Outcome) -> ExitCode {
     }
 }
 
-/// An error of the registry as the end of a command.
+/// Converts a registry error.
 pub fn registry_failure(error: &pravo_registry::Error) -> Failure {
     Error::registry_in(error, &pravo_workspace::Environment::of_process()).into()
 }

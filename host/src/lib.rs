@@ -49,7 +49,7 @@ pub fn main() -> ExitCode {
         Ok(cli) => cli,
         Err(error) => {
             if !error.use_stderr() {
-                // Help and version are answers.
+                // clap reports `--help` and `--version` as errors, but they are not failures.
                 let _ = error.print();
                 return ExitCode::SUCCESS;
             }
@@ -90,9 +90,9 @@ fn run(cli: Cli, terminal: &Arc<Terminal>) -> Outcome {
     let command = if trust.is_reviewed() { cli.command } else { command_with_absolute_paths(&directory)? };
     let startup = Startup { terminal: terminal.clone(), directory, environment, interrupt: Interrupt::new(), lock_timeout: cli.global.wait };
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
-    let runtime = runtime.map_err(|error| Failure::message("runtime", format!("no threads can be started: {error}")))?;
+    let runtime = runtime.map_err(|error| Failure::message("runtime", format!("cannot start threads: {error}")))?;
     let outcome = runtime.block_on(async {
-        // With a handler, a write beyond the file size limit fails like any other, and does not end the process.
+        // With a handler, a write beyond the file size limit fails like any other write instead of killing the process.
         let _file_too_large = signal(SignalKind::from_raw(rustix::process::Signal::XFSZ.as_raw()));
         let signals = tokio::spawn(handle_signals(terminal.clone(), startup.interrupt.clone(), stops_gracefully(&command)));
         let outcome = commands::dispatch(&startup, command).await;
@@ -100,27 +100,27 @@ fn run(cli: Cli, terminal: &Arc<Terminal>) -> Outcome {
         signals.abort();
         outcome
     });
-    // A failed run may leave calls behind that need its timers. They end with the process, which ends now.
+    // A failed run may leave behind calls that still need the runtime's timers. They end with the process, which is about to exit.
     std::mem::forget(runtime);
     outcome
 }
 
-/// The command of this process, for a run that may leave its working directory.
+/// Parses the command line again with absolute paths, for a run that may leave its working directory.
 fn command_with_absolute_paths(directory: &Path) -> Result<Command, Failure> {
     let matches = with_absolute_paths(Cli::command(), directory).try_get_matches_from(args::rewrite(std::env::args_os()));
     matches.and_then(|matches| Command::from_arg_matches(&matches)).map_err(|error| Failure::message("arguments", error.to_string()))
 }
 
-/// Whether a command ends gracefully when it is asked to; others have nothing to lose.
+/// Whether a command stops gracefully on a signal. The others have nothing to lose by exiting immediately.
 fn stops_gracefully(command: &Command) -> bool {
     matches!(command, Command::Plan(_) | Command::Apply(_) | Command::Destroy(_) | Command::Undo(_) | Command::Drift(_))
 }
 
-/// Turns signals into wishes to end: the first starts nothing new, the second shortens the wait, the third ends the process. In
-/// commands that do not listen, the first one does.
+/// Handles interrupts. After the first signal nothing new is started, the second shortens the wait, and the third exits the process. Commands
+/// that do not stop gracefully exit on the first.
 async fn handle_signals(terminal: Arc<Terminal>, interrupt: Interrupt, stops_gracefully: bool) {
     let (Ok(mut interrupts), Ok(mut terminations)) = (signal(SignalKind::interrupt()), signal(SignalKind::terminate())) else { return };
-    // Whoever runs it with nohup wants it to go on.
+    // Under `nohup`, the run is meant to continue.
     let mut hangups = if ignores_hangups() { None } else { signal(SignalKind::hangup()).ok() };
     for count in 1_u8.. {
         tokio::select! {
@@ -136,7 +136,7 @@ async fn handle_signals(terminal: Arc<Terminal>, interrupt: Interrupt, stops_gra
     }
 }
 
-/// Whether the process was started with the signal of a closed terminal ignored.
+/// Whether the process was started with `SIGHUP` ignored.
 fn ignores_hangups() -> bool {
     const HANGUP: u64 = 1;
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();

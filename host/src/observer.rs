@@ -1,4 +1,4 @@
-//! Hears the events of a run, and writes them: as lines with a live line below, or as JSON, one object a line.
+//! Prints the events of a run, either as text with a live status line or as one JSON object per line.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -13,14 +13,14 @@ use crate::render::paint::Color;
 use crate::render::run::{RunLine, invocation_line, run_line};
 use crate::terminal::Terminal;
 
-/// Writes lines.
+/// Prints events as lines of text.
 #[derive(Debug)]
 pub struct LineObserver {
     terminal: Arc<Terminal>,
     flight: Mutex<Flight>,
 }
 
-/// What is in flight, for the live line.
+/// The operations in progress, for the live line.
 #[derive(Debug, Default)]
 struct Flight {
     running: BTreeMap<String, String>,
@@ -29,12 +29,12 @@ struct Flight {
 }
 
 impl LineObserver {
-    /// To a terminal.
+    /// Creates an observer that prints to `terminal`.
     pub fn new(terminal: Arc<Terminal>) -> Self {
         Self { terminal, flight: Mutex::default() }
     }
 
-    /// What the provider said last, for the line about a long operation: a log has no live line.
+    /// The provider's latest progress message. It is added to the "Still …" line, because a log has no live line.
     fn progress(&self, event: &RunEvent) -> Option<String> {
         let RunEvent::Still { address, .. } = event else { return None };
         let flight = self.flight.lock().unwrap_or_else(PoisonError::into_inner);
@@ -68,7 +68,7 @@ impl LineObserver {
 }
 
 impl Flight {
-    /// One short line: what runs, with what the provider says, and what is done.
+    /// A short summary of what is running, its progress message, and how much is done.
     fn text(&self, columns: usize) -> String {
         let Some((address, message)) = self.running.iter().next() else {
             return if self.finished == 0 && self.reads > 0 { format!("{} read", self.reads) } else { String::new() };
@@ -83,7 +83,7 @@ impl Flight {
     }
 }
 
-/// The beginning of a text that fits in so many columns. Characters that may be two columns wide are taken to be so.
+/// Truncates a string to a number of columns. Characters that might be two columns wide are counted as two.
 fn within(text: &str, columns: usize) -> String {
     let mut left = columns;
     let fits = |c: &char| {
@@ -113,14 +113,14 @@ impl Observer for LineObserver {
     }
 }
 
-/// Writes JSON to stdout, one object a line.
+/// Prints events to stdout, one JSON object per line.
 #[derive(Debug)]
 pub struct JsonObserver {
     terminal: Arc<Terminal>,
 }
 
 impl JsonObserver {
-    /// To a terminal's stdout.
+    /// Creates an observer that prints to the stdout of `terminal`.
     pub fn new(terminal: Arc<Terminal>) -> Self {
         Self { terminal }
     }
@@ -147,14 +147,14 @@ impl Observer for JsonObserver {
     }
 }
 
-/// Writes only what is looked at, to stderr: for commands whose stdout is a document.
+/// Prints only reads and interrupts, to stderr. This is for commands that print a document on stdout.
 #[derive(Debug)]
 pub struct QuietObserver {
     lines: LineObserver,
 }
 
 impl QuietObserver {
-    /// To a terminal's stderr.
+    /// Creates an observer that prints to the stderr of `terminal`.
     pub fn new(terminal: Arc<Terminal>) -> Self {
         Self { lines: LineObserver::new(terminal) }
     }

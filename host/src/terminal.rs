@@ -1,9 +1,8 @@
-//! The two streams of a run, and what is drawn on a terminal.
+//! The standard streams, and the live status line on a terminal.
 //!
-//! Kept true here: stdout has what was found and done, stderr everything else; lines of the two streams come out in the
-//! order in which they were written. Colours and the live line are for terminals only. A reader that went away (`| head`)
-//! ends nothing: an apply must not die of it. Text that stdout does not take for another reason, such as a full disk, is
-//! an error in the end.
+//! Results go to stdout and everything else to stderr, and lines appear in the order in which they were written. Colours and the live line are
+//! used only on a terminal. A closed pipe (`| head`) is ignored, because it must not abort an apply. Any other failure to write to stdout, such
+//! as a full disk, is reported as an error when the command ends.
 
 use std::io::{BufRead as _, ErrorKind, IsTerminal, Read as _, Write};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
@@ -17,10 +16,10 @@ use crate::render::paint::Paint;
 /// Erases the line that the cursor is on.
 const ERASE: &str = "\r\u{1b}[2K";
 
-/// The longest live line.
+/// The maximum width of the live line.
 const MAXIMUM_COLUMNS: usize = 78;
 
-/// The longest line that is read.
+/// The maximum length of a line of input.
 const MAXIMUM_LINE: u64 = 1 << 20;
 
 /// Where a command writes.
@@ -33,12 +32,12 @@ pub struct Terminal {
     /// Whether a live line is drawn on stderr.
     live: bool,
     drawn: Mutex<String>,
-    /// Why text that was meant for stdout is lost.
+    /// The first error that caused output on stdout to be lost.
     lost: OnceLock<std::io::Error>,
 }
 
 impl Terminal {
-    /// Looks at the streams and the environment once.
+    /// Inspects the streams and the environment once.
     pub fn new(no_color: bool) -> Self {
         let environment = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
         let dumb = std::env::var_os("TERM").is_some_and(|term| term == "dumb");
@@ -62,7 +61,7 @@ impl Terminal {
         if !drawn.is_empty() {
             let _ = std::io::stderr().write_all(ERASE.as_bytes());
         }
-        // A stream that is closed loses text and nothing else.
+        // Writing to a closed stream loses the text, but has no other effect.
         if to_stdout {
             let mut stdout = std::io::stdout().lock();
             let written = stdout.write_all(text.as_bytes()).and_then(|()| stdout.flush());
@@ -77,7 +76,7 @@ impl Terminal {
         }
     }
 
-    /// Why stdout did not take all that was written to it; a reader that went away is no reason.
+    /// The error that caused output on stdout to be lost, if any. A closed pipe does not count.
     pub fn lost(&self) -> Option<&std::io::Error> {
         self.lost.get()
     }
@@ -97,7 +96,7 @@ impl Terminal {
         self.write(false, &format!("{line}\n"));
     }
 
-    /// Writes diagnostics to stderr, a blank line before each.
+    /// Writes diagnostics to stderr, each after a blank line.
     pub fn report(&self, diagnostics: &[Diagnostic], sources: &SourceMap) {
         if !diagnostics.is_empty() {
             let diagnostics: Vec<Diagnostic> =
@@ -106,7 +105,7 @@ impl Terminal {
         }
     }
 
-    /// Draws the live line, where there is a terminal; an empty text takes it away.
+    /// Draws the live line if stderr is a terminal. An empty string erases it.
     pub fn live(&self, text: &str) {
         if !self.live {
             return;
@@ -119,7 +118,7 @@ impl Terminal {
         }
     }
 
-    /// How many columns the live line may take: one that wraps could not be erased.
+    /// The width that the live line may have. A line that wraps could not be erased.
     pub fn columns(&self) -> usize {
         let width = terminal_size::terminal_size_of(std::io::stderr()).map_or(0, |(width, _)| usize::from(width.0));
         if width == 0 { MAXIMUM_COLUMNS } else { MAXIMUM_COLUMNS.min(width - 1) }
@@ -130,7 +129,7 @@ impl Terminal {
         self.live
     }
 
-    /// Asks on stderr, and reads one line from stdin. Only `yes` is yes; a wish to end is no.
+    /// Asks a question on stderr and reads one line from stdin. Only `yes` confirms, and an interrupt declines.
     pub async fn confirm(&self, question: &str, explanation: &str, interrupt: &Interrupt) -> bool {
         self.live("");
         let bold = self.err.paint(crate::render::paint::Color::Bold, question).into_owned();
@@ -148,10 +147,10 @@ impl Terminal {
         answer.is_some_and(|answer| answer.trim() == "yes")
     }
 
-    /// Writes a prompt to stderr, and reads one line from stdin; `None` at its end, and on a wish to end.
+    /// Writes a prompt to stderr and reads one line from stdin. Returns `None` at the end of the input or on an interrupt.
     pub async fn ask(&self, prompt: &str, interrupt: &Interrupt) -> Option<String> {
         self.write(false, prompt);
-        // Nothing ends the reading of a line but a line: after a wish to end, it ends with the process.
+        // A blocking read cannot be cancelled, so after an interrupt it stays pending until the process exits.
         let reading = tokio::task::spawn_blocking(|| {
             let mut answer = String::new();
             std::io::stdin().lock().take(MAXIMUM_LINE).read_line(&mut answer).map(|_| answer)

@@ -27,7 +27,7 @@ pub struct Apply {
     /// A saved plan, which is applied exactly and without confirmation
     #[arg(value_name = "FILE", value_hint = ValueHint::FilePath, conflicts_with_all = ["refresh", "targets", "excludes", "replace", "retry", "retry_all", "relocate", "invoke", "destroy"])]
     pub file: Option<PathBuf>,
-    /// What is planned.
+    /// What to plan.
     #[command(flatten)]
     pub planning: Planning,
     /// Destroy all objects in the state
@@ -45,7 +45,7 @@ pub struct Apply {
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "Examples:\n  pravo destroy\n  pravo destroy --target web --auto-approve")]
 pub struct Destroy {
-    /// What is planned.
+    /// What to plan.
     #[command(flatten)]
     pub planning: Planning,
     /// Skip the confirmation prompt
@@ -83,7 +83,7 @@ pub struct Import {
     pub show_sensitive: bool,
 }
 
-/// What the commands take.
+/// The arguments that `apply`, `destroy`, `import` and `undo` have in common.
 pub(super) struct Arguments {
     file: Option<PathBuf>,
     planning: Planning,
@@ -194,7 +194,7 @@ async fn approved(context: &CommandContext, arguments: &Arguments, plan: &Checke
     };
     let approved = context.terminal.confirm(question, explanation, &context.interrupt).await;
     if !approved && !std::io::stdin().is_terminal() {
-        context.terminal.note("There is no terminal to ask on: --auto-approve goes on without the question.");
+        context.terminal.note("There is no terminal to confirm on. Use --auto-approve to skip the confirmation.");
     }
     approved
 }
@@ -219,7 +219,11 @@ impl Reviewer for Prompt<'_> {
             terminal.line(&document.to_string());
         } else {
             let subject = round.map_or_else(|| "This change of $publish".to_owned(), |round| format!("Round {round}"));
-            let what = if arguments.file.is_some() { "is not part of the saved plan, and is left to do" } else { "follows from the changes so far" };
+            let what = if arguments.file.is_some() {
+                "is not part of the saved plan, and still has to be applied"
+            } else {
+                "follows from the changes so far"
+            };
             terminal.line(&format!("\n{subject} {what}:\n"));
             planning::show(terminal, plan, arguments.planning.show_sensitive);
         }
@@ -230,7 +234,7 @@ impl Reviewer for Prompt<'_> {
     }
 }
 
-/// Says what was done, and ends the command.
+/// Prints the errors and the summary of an apply.
 fn finish(context: &CommandContext, arguments: &Arguments, is_destroy: bool, applied: &Applied) -> Outcome {
     let terminal = &context.terminal;
     if arguments.json {
@@ -245,7 +249,7 @@ fn finish(context: &CommandContext, arguments: &Arguments, is_destroy: bool, app
     Ok(if applied.is_complete() { Done::Success } else { Done::Failed })
 }
 
-/// The last line.
+/// The summary at the end of an apply.
 fn summary(applied: &Applied, destroy: bool, paint: Paint) -> String {
     let counts = &applied.transaction;
     let id = counts.id;

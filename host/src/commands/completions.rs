@@ -1,4 +1,4 @@
-//! `pravo completions`: a script that has the shell ask pravo, which knows the addresses and types of the root.
+//! `pravo completions`: a script that makes the shell call pravo, which knows the root's addresses and types.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -14,7 +14,7 @@ use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
 use crate::terminal::Terminal;
 
-/// The environment variable by which the script asks.
+/// The environment variable that the script sets when it calls pravo.
 const VARIABLE: &str = "PRAVO_COMPLETE";
 
 /// `pravo completions`
@@ -41,7 +41,7 @@ pub(crate) fn answer_shell(command_line: fn() -> clap::Command) {
     CompleteEnv::with_factory(|| with_candidates(command_line())).var(VARIABLE).complete();
 }
 
-/// Gives candidates to every argument that takes an address, a type or a field.
+/// Adds completion to every argument that takes an address, a type or a field.
 fn with_candidates(command: clap::Command) -> clap::Command {
     let is_output = command.get_name() == "output";
     let complete = |argument: Arg| {
@@ -56,7 +56,7 @@ fn with_candidates(command: clap::Command) -> clap::Command {
     command.mut_args(complete).mut_subcommands(with_candidates)
 }
 
-/// Names in the root that the words typed so far mean. A root that cannot be read has none.
+/// Returns names from the root that the partial command line selects, or `None` if that root cannot be read.
 fn candidates(names: fn(&Workspace) -> BTreeSet<String>) -> Option<Vec<CompletionCandidate>> {
     let words: Vec<String> = std::env::args_os().filter_map(|word| word.into_string().ok()).collect();
     // bash splits NAME=VALUE into three words.

@@ -57,7 +57,7 @@ async fn drift(context: &CommandContext, arguments: &Drift) -> Outcome {
     terminal.report(&report.errors, &report.sources);
     if !report.errors.is_empty() {
         if let Some(transaction) = &report.transaction {
-            terminal.note(&format!("\nNote: what could be read was recorded in spite of the errors. [txn {}]", transaction.id));
+            terminal.note(&format!("\nNote: despite the errors, everything that could be read was recorded. [txn {}]", transaction.id));
         }
         return Ok(Done::Failed);
     }

@@ -49,7 +49,7 @@ pub struct Eval {
     /// Accepted for compatibility with `cue`; pravo always reports all errors
     #[arg(short = 'E', long, hide = true)]
     pub all_errors: bool,
-    /// Where data belongs.
+    /// Where to place data files.
     #[command(flatten)]
     pub placing: Placing,
     /// The output format; defaults to the format that the name of --outfile implies, or cue
@@ -83,14 +83,14 @@ pub enum EvalForm {
 pub(super) fn run(context: &CommandContext, arguments: &Eval) -> Outcome {
     let loaded = Loaded::from_arguments(&context.loader(&arguments.evaluation), &arguments.files, Data::Merged, &arguments.placing)?;
     if !arguments.show_sensitive && loaded.iter().any(|loaded| loaded.has_sensitive_tag) {
-        let error = Diagnostic::error("cue.tag", "a tag sets a sensitive field, and pravo eval hides nothing");
+        let error = Diagnostic::error("cue.tag", "a tag sets a sensitive field, and pravo eval does not hide values");
         return Err(Failure::of(error.with_help("pravo output hides sensitive values; --show-sensitive prints them here")));
     }
     let form = arguments.out.or_else(|| arguments.outfile.as_deref().and_then(form_of)).unwrap_or(EvalForm::Cue);
     let file = arguments.outfile.as_deref().filter(|path| *path != Path::new("-"));
     let written = file.is_some().then(String::new);
     let mut printed = Printer { context, arguments, form, several: loaded.len() > 1, count: 0, written };
-    // Nothing is printed where any package is wrong.
+    // Nothing is printed if any package has an error.
     let packages = loaded.into_iter().map(|loaded| Package::evaluate(loaded, form, arguments));
     for package in packages.collect::<Result<Vec<_>, _>>()? {
         printed.package(package)?;
@@ -101,7 +101,7 @@ pub(super) fn run(context: &CommandContext, arguments: &Eval) -> Outcome {
     Ok(Done::Success)
 }
 
-/// The form that the name of a file says.
+/// The output format that a file name implies.
 fn form_of(path: &Path) -> Option<EvalForm> {
     match pravo_files::extension(path)?.as_str() {
         "json" => Some(EvalForm::Json),
@@ -112,12 +112,12 @@ fn form_of(path: &Path) -> Option<EvalForm> {
     }
 }
 
-/// Writes a file; one that is there is replaced by force only.
+/// Writes a file. An existing one is replaced only with `force`.
 fn write(path: &Path, text: &str, force: bool) -> Result<(), Failure> {
     let written = if force { pravo_files::replace(path, text.as_bytes()) } else { pravo_files::create_new(path, text.as_bytes()) };
     written.map_err(|error| match error.kind() {
         std::io::ErrorKind::AlreadyExists => {
-            Failure::of(Diagnostic::error("file", format!("{} is there already", path.display())).with_help("replace it with --force"))
+            Failure::of(Diagnostic::error("file", format!("{} already exists", path.display())).with_help("replace it with --force"))
         }
         _ => Failure::file("write", path, &error),
     })
@@ -138,7 +138,7 @@ impl Package {
     fn evaluate(mut loaded: Loaded, form: EvalForm, arguments: &Eval) -> Result<Self, Failure> {
         let (has_data, is_whole) = (loaded.has_data(), loaded.is_whole());
         let expressions = loaded.asked(&arguments.expressions)?;
-        // JSON needs no more than values: the syntax trees make room for them.
+        // JSON needs only the values, so the syntax trees can be freed early.
         let files = if form == EvalForm::Json { Arc::default() } else { loaded.files() };
         let found = loaded.evaluate(&expressions)?;
         if !(arguments.ignore && form == EvalForm::Cue) {
@@ -147,7 +147,7 @@ impl Package {
         Ok(Self { found, files, has_data, expressions, is_whole })
     }
 
-    /// What an expression means, with all that may be added; `tree` is its value.
+    /// Formats an expression with its definitions and constraints. `tree` is its value.
     fn definition(&mut self, expression: Option<&Expression>, tree: &Tree) -> Result<String, Failure> {
         let written = match expression {
             Some(expression) if self.is_whole => definition_at(&self.files, self.found.package()?, expression),
@@ -164,7 +164,7 @@ struct Printer<'a> {
     form: EvalForm,
     several: bool,
     count: usize,
-    /// What goes to a file.
+    /// The output so far, if it goes to a file.
     written: Option<String>,
 }
 
@@ -175,13 +175,13 @@ impl Printer<'_> {
             (EvalForm::Cue | EvalForm::Def, Some(name)) if !text.lines().any(|line| line.starts_with("package ")) => {
                 self.print(&format!("package {name}\n\n{text}"))
             }
-            // JSON has these characters within strings only.
+            // In JSON, these characters can only occur inside strings.
             (EvalForm::Json, _) if self.arguments.escape => self.print(&text.replace('<', "\\u003c").replace('>', "\\u003e").replace('&', "\\u0026")),
             _ => self.print(text),
         }
     }
 
-    /// Takes out of a tree what is not to be shown.
+    /// Removes the fields that should not be shown.
     fn select(&self, found: &Evaluated, tree: &mut Tree) -> Result<(), Failure> {
         let Eval { shown, expressions, ignore, .. } = self.arguments;
         if !shown.all && expressions.is_empty() {
@@ -257,24 +257,24 @@ impl Printer<'_> {
         }
     }
 
-    /// A value in a form that has no place for constraints.
+    /// Formats a value in a data format, which cannot express constraints.
     fn data(&self, value: &Value) -> Result<String, Failure> {
         let refused = |why: String| Failure::message("cue.export", why);
         match (self.form, value) {
-            (EvalForm::Yaml, _) => yaml::document(value).map_err(|_| refused("a value has no form in YAML".to_owned())),
+            (EvalForm::Yaml, _) => yaml::document(value).map_err(|_| refused("a value cannot be represented in YAML".to_owned())),
             (EvalForm::Toml, _) => toml::document(value).map_err(refused),
             (EvalForm::Text, Value::String(text)) => Ok(format!("{text}\n")),
-            (EvalForm::Text, _) => Err(refused("only a string is a text: choose one with -e".to_owned())),
-            _ => json::pretty(value).map_err(|_| refused("a value has no form in JSON".to_owned())),
+            (EvalForm::Text, _) => Err(refused("only a string can be printed as text: select one with -e".to_owned())),
+            _ => json::pretty(value).map_err(|_| refused("a value cannot be represented in JSON".to_owned())),
         }
     }
 
-    /// Whether each value has the expression that it is of above it.
+    /// Whether each value is preceded by a comment with its expression.
     fn is_titled(&self) -> bool {
         self.form == EvalForm::Cue && self.arguments.expressions.len() > 1
     }
 
-    /// What stands between two values.
+    /// Prints the separator between two values.
     fn separate(&mut self) {
         self.count += 1;
         if self.count == 1 {
@@ -288,7 +288,7 @@ impl Printer<'_> {
     }
 }
 
-/// The text of a value; where it only repeats the expression that was asked for, why that has no value yet.
+/// Returns the formatted value. If that would only repeat the expression, returns the reason why it has no value yet.
 fn answer(expression: Option<&Expression>, tree: &Tree, text: String) -> String {
     match (expression, tree.problem()) {
         (Some(expression), Some(problem)) if text.trim_end() == laid_out(expression) => format!("_|_ // {}\n", problem.message),
@@ -296,12 +296,12 @@ fn answer(expression: Option<&Expression>, tree: &Tree, text: String) -> String 
     }
 }
 
-/// An expression of the command line in the layout of `pravo fmt`.
+/// Formats an expression from the command line as `pravo fmt` would.
 fn laid_out(expression: &Expression) -> String {
     format_expression(expression, "", Default::default())
 }
 
-/// Ends the command where something is wrong for good.
+/// Fails if there are errors that more information could not resolve.
 fn refuse(evaluated: &Evaluated) -> Result<(), Failure> {
     let wrong: Vec<Diagnostic> = evaluated.wrong();
     if wrong.is_empty() { Ok(()) } else { Err(Failure::new(wrong, evaluated.sources().clone())) }
@@ -312,7 +312,7 @@ fn unfit_failure(evaluated: &Evaluated, unfit: &Unfit) -> Failure {
         Unfit::Problem(path, problem) => evaluated.failure(path, problem),
         Unfit::Open(path) => {
             let what = if path.is_empty() { "the value" } else { path };
-            Failure::message("cue.incomplete", format!("{what} is not concrete: this form has no place for constraints"))
+            Failure::message("cue.incomplete", format!("{what} is not concrete: this format cannot express constraints"))
         }
     }
 }

@@ -42,7 +42,7 @@ pub(super) fn run(context: &CommandContext, arguments: &Fmt) -> Outcome {
         match one(arguments, &file) {
             Ok(true) => differing.push(file),
             Ok(false) => {}
-            // Every file that cannot be read is told, not only the first.
+            // Report every file that cannot be read, not only the first.
             Err(more) => merge(&mut failure, more),
         }
     }
@@ -52,7 +52,7 @@ pub(super) fn run(context: &CommandContext, arguments: &Fmt) -> Outcome {
     Ok(checked(context, arguments, &differing))
 }
 
-/// Names the files that differ, where they are only looked at.
+/// With `--check`, lists the files that need formatting.
 fn checked(context: &CommandContext, arguments: &Fmt, differing: &[PathBuf]) -> Done {
     if !arguments.check || differing.is_empty() {
         return Done::Success;
@@ -80,7 +80,7 @@ fn merge(all: &mut Failure, more: Failure) {
     }
 }
 
-/// Formats a file in its place, as UTF-8. Whether it differed.
+/// Formats a file in place, as UTF-8. Returns whether it needed formatting.
 fn one(arguments: &Fmt, file: &Path) -> Result<bool, Failure> {
     let unreadable = |error| Failure::file("read", shown(file), &error);
     let bytes = pravo_files::read_bytes(file, MAXIMUM_BYTES).map_err(unreadable)?;
@@ -120,15 +120,15 @@ pub(super) fn formatted(path: &Path, text: &str, simplify: bool) -> Result<Strin
     Ok(format_file(&parsed.file, text, Format { simplify }))
 }
 
-/// The `.cue` files of a path, sorted. Below a directory, files and directories that are part of no package are left alone.
+/// Collects the `.cue` files at a path, sorted. Within a directory, anything that cannot be part of a package is skipped.
 fn collect(path: &Path, files: &mut Vec<PathBuf>) -> Result<(), Failure> {
-    // A pattern for everything below a directory, which a directory stands for as well.
+    // `dir/...` means the same as `dir` here.
     let path = match path.file_name() {
         Some(name) if name == "..." => path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new(".")),
         _ => path,
     };
     if !path.is_dir() {
-        // What holds data has a layout of its own.
+        // Data files are not formatted.
         if !matches!(Encoding::of(path), Some(Encoding::Data(_))) {
             files.push(path.to_owned());
         }

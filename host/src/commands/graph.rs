@@ -1,4 +1,4 @@
-//! `pravo graph`, and the forms of graphs.
+//! `pravo graph`, and the output formats for graphs.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -45,7 +45,7 @@ pub enum GraphForm {
 pub struct Edges {
     /// Every address.
     pub nodes: BTreeSet<Address>,
-    /// Pairs: the first depends on the second.
+    /// In each pair, the first address depends on the second.
     pub edges: BTreeSet<(Address, Address)>,
 }
 
@@ -55,7 +55,7 @@ pub(super) fn run(context: &CommandContext, arguments: &Graph) -> Outcome {
     Ok(Done::Success)
 }
 
-/// The graph of a specification. Neither the state nor a provider is asked.
+/// Computes the graph of a specification, without reading the state or starting a provider.
 pub(super) fn edges(workspace: &Workspace) -> Result<Edges, Failure> {
     let mut graph = Edges::default();
     pravo_engine::for_each_body(&workspace.loaded().front_end(), |body| {
@@ -68,7 +68,7 @@ pub(super) fn edges(workspace: &Workspace) -> Result<Edges, Failure> {
     Ok(graph)
 }
 
-/// A graph in one of its forms, lines sorted.
+/// Formats a graph, with its lines sorted.
 pub(super) fn text(graph: &Edges, form: GraphForm) -> String {
     match form {
         GraphForm::Text => lines(graph),

@@ -20,7 +20,7 @@ pub(super) fn run(command_line: clap::Command, arguments: &Manual) -> Outcome {
     written.map(|()| Done::Success).map_err(|error| Failure::file("write the manual to", &arguments.into, &error))
 }
 
-/// The command line, with the full name of each subcommand worked out.
+/// Builds the command, which computes the full name of each subcommand.
 fn built(command_line: clap::Command) -> clap::Command {
     let mut command = command_line.disable_help_subcommand(true);
     command.build();

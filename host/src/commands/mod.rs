@@ -78,6 +78,6 @@ fn check_allowed(trust: &Trust, command: &Command) -> Result<(), Error> {
         | Command::Completions(_)
         | Command::Manual(_)
         | Command::Version(_) => Ok(()),
-        Command::Provider(_) => trust.require_review("make, build or publish providers"),
+        Command::Provider(_) => trust.require_review("create, build or publish providers"),
     }
 }

@@ -54,16 +54,16 @@ pub(super) async fn run(context: &CommandContext, arguments: &Output) -> Outcome
     Ok(Done::Success)
 }
 
-/// A scalar as it is. Whoever asks for exactly this path may see it.
+/// Formats a scalar without quotes. Sensitive values are shown, because the user has asked for exactly this path.
 fn raw(field: &Field, path: &str) -> Result<String, Failure> {
     match &field.value {
         Value::String(text) => Ok(text.clone()),
         Value::Number(number) => Ok(number.to_string()),
         Value::Bool(truth) => Ok(truth.to_string()),
         Value::Unknown => Ok(require_known(&field.value, path).map(|()| String::new())?),
-        Value::Null => Err(Failure::message("output.raw", format!("{path} is null: --raw prints a text, a number or a truth value"))),
+        Value::Null => Err(Failure::message("output.raw", format!("{path} is null: --raw can only print a string, number or boolean"))),
         Value::List(_) | Value::Map(_) => {
-            Err(Failure::message("output.raw", format!("{path} is a list or a struct: --raw prints a text, a number or a truth value; use --json")))
+            Err(Failure::message("output.raw", format!("{path} is a list or a struct: --raw can only print a string, number or boolean; use --json")))
         }
     }
 }

@@ -15,7 +15,7 @@ use crate::observer::{LineObserver, QuietObserver};
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "Examples:\n  pravo plan\n  pravo plan --out plan.bin -refresh=all\n  pravo plan --target web --detailed-exitcode")]
 pub struct Plan {
-    /// What is planned.
+    /// What to plan.
     #[command(flatten)]
     pub planning: Planning,
     /// Plan to destroy all objects in the state

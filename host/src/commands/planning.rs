@@ -50,7 +50,7 @@ pub struct Planning {
     /// Show sensitive values
     #[arg(long)]
     pub show_sensitive: bool,
-    /// What `pravo import` adopts.
+    /// The address and the ID for `pravo import`.
     #[arg(skip)]
     pub import: Option<(Address, String)>,
 }
@@ -103,7 +103,7 @@ pub(super) fn show(terminal: &Terminal, checked: &CheckedPlan, show_sensitive: b
     terminal.print(&changes_text(&plan.document, plan.published(), View { paint: terminal.out, show_sensitive }));
     terminal.report(&plan.document.warnings, &plan.sources);
     if plan.is_partial() {
-        terminal.note("\nNote: --target or --exclude was given; this plan is not about the whole specification.");
+        terminal.note("\nNote: --target or --exclude was given; this plan does not cover the whole specification.");
     }
     terminal.report(&plan.blocked, &plan.sources);
     for (violation, sources) in checked.violations() {
@@ -131,7 +131,7 @@ pub(super) fn document(checked: &CheckedPlan, show_sensitive: bool) -> Json {
     document
 }
 
-/// The document of a plan that failed.
+/// The JSON document for a plan that failed.
 pub(super) fn failed_document(failure: &Failure) -> Json {
     plan_document(
         &pravo_model::plan::PlanDocument::default(),

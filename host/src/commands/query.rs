@@ -52,7 +52,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Query) -> Outcome 
         None => Value::Map(Entries::new()),
     };
     if !config.is_wholly_known() {
-        return Err(Failure::message("query.filter", "the filter reads what is not known yet: run pravo apply first"));
+        return Err(Failure::message("query.filter", "the filter refers to a value that is not known yet: run pravo apply first"));
     }
     let limit = arguments.limit as usize;
     let (front_end, list) = (workspace.loaded().front_end(), ListRequest { config, include_objects: arguments.import, limit });
@@ -96,7 +96,7 @@ fn as_cue(workspace: &Workspace, listing: &Listing, type_name: &str) -> Result<S
     super::fmt::formatted(Path::new("query"), &text, false)
 }
 
-/// The name, with a number behind it where it is taken.
+/// Appends a number to the name if it is already taken.
 fn unique(name: &str, taken: &mut HashSet<String>) -> String {
     let mut candidates = std::iter::once(name.to_owned()).chain((taken.len() + 1..).map(|number| format!("{name}_{number}")));
     candidates.find(|candidate| taken.insert(candidate.clone())).unwrap_or_default()

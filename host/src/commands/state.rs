@@ -34,7 +34,7 @@ use crate::render::plan::View;
 pub struct State {
     #[command(subcommand)]
     command: Command,
-    /// Tags may say where the state is, so every subcommand takes them.
+    /// Tags may select the state, so every subcommand accepts them.
     #[command(flatten)]
     evaluation: Evaluation,
 }

@@ -26,7 +26,7 @@ pub struct Validate {
     /// Require every value to be concrete; =false allows incomplete values
     #[arg(short = 'c', long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     pub concrete: Option<bool>,
-    /// Where data belongs.
+    /// Where to place data files.
     #[command(flatten)]
     pub placing: Placing,
     /// Accepted for compatibility with `cue`; pravo always continues after an error and reports them all
@@ -67,7 +67,7 @@ enum Checked {
     Specification(Vec<Diagnostic>, SourceMap),
     /// Plain CUE.
     Plain,
-    /// Plain CUE that is not complete, which was told already.
+    /// Plain CUE that is incomplete, which has already been reported.
     Open,
 }
 
@@ -76,19 +76,19 @@ async fn check(context: &CommandContext, arguments: &Validate) -> Result<Checked
     let read = || Loaded::from_arguments(&loader, &arguments.files, Data::Apart, &arguments.placing);
     let directory = match arguments.files.as_slice() {
         [] => Some(context.directory().to_owned()),
-        // Another directory is a root if it has a lock file; else it is a package that uses this root's providers.
+        // Another directory is a root if it has a lock file. Otherwise it is a package that uses this root's providers.
         [only] => only.canonicalize().ok().filter(|path| path == context.directory() || path.join(pravo_registry::lock::FILE).is_file()),
         _ => None,
     };
     let Some(directory) = directory else { return plain(context, arguments, read()?) };
-    // What cannot be read as plain CUE may lack `pravo init`, which the specification's own way says better.
+    // If the files cannot be read as plain CUE, `pravo init` may be needed, and opening them as a root gives the better message.
     match read() {
         Ok(loaded) if loaded.iter().all(|loaded| !loaded.is_specification) => plain(context, arguments, loaded),
         _ => specification(context, &loader.for_directory(&directory), arguments).await,
     }
 }
 
-/// A root, with its providers.
+/// Validates a root with its providers.
 async fn specification(context: &CommandContext, loader: &Loader, arguments: &Validate) -> Result<Checked, Failure> {
     let workspace = loader.open()?;
     context.terminal.report(&workspace.root().warnings(), workspace.root().sources());
@@ -96,7 +96,7 @@ async fn specification(context: &CommandContext, loader: &Loader, arguments: &Va
     Ok(Checked::Specification(warnings, sources))
 }
 
-/// Packages and files as CUE alone. Where nothing says whether all must be concrete, what is not is told in one sentence, and is a failure.
+/// Validates packages and files as plain CUE. Without `--concrete`, incomplete values fail the command with a one-line note.
 fn plain(context: &CommandContext, arguments: &Validate, loaded: Vec<Loaded>) -> Result<Checked, Failure> {
     let mut open = false;
     for package in loaded {
@@ -114,7 +114,7 @@ fn plain(context: &CommandContext, arguments: &Validate, loaded: Vec<Loaded>) ->
         }
     }
     if open && !arguments.json {
-        context.terminal.note("Not every value is concrete: --concrete tells which, and --concrete=false accepts them.");
+        context.terminal.note("Some values are not concrete: --concrete lists them, and --concrete=false accepts them.");
     }
     Ok(if open { Checked::Open } else { Checked::Plain })
 }

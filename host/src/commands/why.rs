@@ -1,4 +1,4 @@
-//! `pravo why`: the chain of causes of an action.
+//! `pravo why`: the chain of causes behind a change.
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ pub struct Why {
     /// The address of a resource, or of a group
     #[arg(value_name = "ADDR")]
     pub address: Address,
-    /// What is planned.
+    /// What to plan.
     #[command(flatten)]
     pub planning: Planning,
 }

@@ -12,10 +12,10 @@ pub fn records(text: &str) -> Result<Vec<ForeignRecord>, String> {
     pravo_workspace::tfstate::records(text)
 }
 
-/// The current managed objects among the [`records`] of a file, at their addresses without the type.
+/// Returns the current managed objects in a state file, at their addresses without the type.
 ///
 /// # Errors
-/// What is wrong with the file, or with the first malformed object.
+/// If the file or one of its objects is malformed.
 pub fn objects(text: &[u8]) -> Result<Vec<Foreign>, String> {
     let text = pravo_files::decode_text(text.to_vec()).map_err(|error| error.to_string())?;
     let mut found = Vec::new();
@@ -61,7 +61,7 @@ mod tests {
     #[test]
     fn other_files_are_refused() {
         for (text, expected) in [
-            ("x", "no state of Terraform"),
+            ("x", "not a Terraform state"),
             (r#"{"version": 3, "modules": []}"#, "version 3"),
             (" ", "empty"),
             (r#"{"version": 3, "backend": {}}"#, "backend"),

@@ -1,8 +1,8 @@
-//! What is named on a command line: packages, CUE files, data files and standard input.
+//! The inputs on a command line: packages, CUE files, data files and standard input.
 //!
-//! Kept true here: an argument whose name ends like a file's is a file, `-` is standard input, anything else is a package: a directory, a
-//! pattern such as `./...`, or an import path of the module; `:name` behind it chooses one of several packages of a directory. A form and a
-//! colon in front of files, `json: -`, say how they are read.
+//! An argument with a known extension is a file, and `-` is standard input. Anything else is a package: a directory, a pattern such as `./...`,
+//! or an import path in the module. The suffix `:name` selects one of several packages in a directory. A prefix such as `json:` sets the format
+//! of a file.
 
 use std::path::{Path, PathBuf};
 
@@ -17,12 +17,12 @@ const JSON_SCHEMA: &str = "jsonschema";
 /// How many directories a pattern may match.
 const MAXIMUM_DIRECTORIES: usize = 10_000;
 
-/// A package that is named.
+/// A package on the command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Named {
     /// Its directory.
     pub directory: PathBuf,
-    /// The name behind a colon.
+    /// The package name after the colon, if any.
     pub name: Option<String>,
 }
 
@@ -41,18 +41,18 @@ impl Source {
     }
 }
 
-/// What arguments name.
+/// The inputs that the arguments refer to.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Inputs {
-    /// Packages, each a value of its own.
+    /// Packages, which are evaluated separately.
     pub packages: Vec<Named>,
     /// CUE files, all of one package.
     pub files: Vec<Source>,
     /// Data.
     pub data: Vec<(Source, Encoding)>,
-    /// The data that `jsonschema:` stands in front of.
+    /// The files with the prefix `jsonschema:`.
     pub json_schemas: Vec<Source>,
-    /// The data that a form stands in front of: it is no schema, whatever it says of itself.
+    /// The files with a format prefix. They are never treated as schemas, whatever they contain.
     pub plain_data: Vec<Source>,
 }
 
@@ -87,8 +87,8 @@ impl Inputs {
                 Some(Encoding::Cue) => inputs.files.push(source),
                 Some(encoding) => inputs.data.push((source, encoding)),
                 None if directory.join(&path).is_file() => {
-                    let summary = format!("{}: the end of the name does not say how the file is read", path.display());
-                    let help = "write the form in front of it, as in `json: NAME`; there are cue, json, jsonl, yaml, toml, csv, text and binary";
+                    let summary = format!("{}: cannot determine the format of the file from its extension", path.display());
+                    let help = "put the format before it, as in `json: NAME`; the formats are cue, json, jsonl, yaml, toml, csv, text and binary";
                     return Err(Failure::of(pravo_diag::Diagnostic::error("file", summary).with_help(help)));
                 }
                 None => inputs.packages.extend(packages(directory, &path, readable)?),
@@ -103,7 +103,7 @@ impl Inputs {
         Ok(inputs)
     }
 
-    /// The files and directories that the operator has named, with those that named CUE files may embed from.
+    /// The files and directories that the operator has named, and the directories that named CUE files may embed from.
     pub(super) fn places(&self) -> impl Iterator<Item = &Path> {
         let beside = self.files.iter().filter_map(|source| source.path()?.parent());
         let data = self.data.iter().filter_map(|(source, _)| source.path());
@@ -111,7 +111,7 @@ impl Inputs {
     }
 }
 
-/// Whether a word in front of a colon is a form, not a path.
+/// Whether the word before a colon is a format rather than a path.
 fn is_form(word: &str) -> bool {
     word.split(['+', '.']).next().is_some_and(|first| first == JSON_SCHEMA || Encoding::named(first).is_some())
 }
@@ -128,7 +128,7 @@ fn packages(directory: &Path, path: &Path, scope: &Scope) -> Result<Vec<Named>, 
     let place = imported.unwrap_or_else(|| PathBuf::from(place));
     if place.file_name().is_none_or(|last| last != "...") {
         let directory = directory.join(place);
-        // An import path means the package that has its name, where there are several.
+        // If the directory has several packages, an import path selects the one with the same name.
         let name = name.or_else(|| last.filter(|last| holds(&directory, last)).map(str::to_owned));
         return Ok(vec![Named { directory, name }]);
     }
@@ -147,7 +147,7 @@ fn of_module(directory: &Path, path: &str, scope: &Scope) -> Option<PathBuf> {
     Reader::within(directory, Tags::default(), scope.clone()).ok()?.module()?.package_directory(path)
 }
 
-/// Whether a pattern goes past a directory of this name.
+/// Whether patterns skip directories with this name.
 pub fn is_left_out(name: &str) -> bool {
     name.starts_with(['.', '_']) || matches!(name, "cue.mod" | "testdata")
 }
@@ -178,7 +178,7 @@ fn below(directory: &Path, found: &mut Vec<PathBuf>) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Whether a directory has a package of a name.
+/// Whether a directory contains a package with this name.
 fn holds(directory: &Path, package: &str) -> bool {
     let files = std::fs::read_dir(directory).into_iter().flatten().flatten();
     files.map(|entry| entry.path()).any(|path| package_of(&path).as_deref() == Some(package))
@@ -214,7 +214,7 @@ mod tests {
     fn a_file_whose_name_says_nothing_is_refused() {
         let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
         let refused = Inputs::parse(&directory, &["README.md".into()]).unwrap_err();
-        assert_eq!(refused.diagnostics[0].summary, "README.md: the end of the name does not say how the file is read");
+        assert_eq!(refused.diagnostics[0].summary, "README.md: cannot determine the format of the file from its extension");
         assert_eq!(parse(&["text:", "README.md"]).data, [(Source::File("README.md".into()), Encoding::Data(Format::Text))]);
     }
 }

@@ -1,4 +1,4 @@
-//! An evaluated package: its values, and what is wrong with them.
+//! An evaluated package, with its values and its errors.
 
 use pravo_cue::export::tree::{Code, Problem, Tree};
 use pravo_cue::export::values::{MAXIMUM_FOUND, Unfinished, concrete_node, unfinished};
@@ -10,7 +10,7 @@ use pravo_diag::{Diagnostic, SourceMap};
 
 use crate::exit::Failure;
 
-/// What must be right.
+/// The parts that are checked for errors.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Checked {
     /// The package, and expressions.
@@ -23,15 +23,15 @@ pub(super) enum Checked {
 pub struct Evaluated {
     session: Session,
     root: Node,
-    /// The struct that holds the expressions, where there are some.
+    /// The struct that holds the expressions, if there are any.
     asked: Option<Node>,
     checked: Checked,
-    /// Whether the value is that of a schema that the command line names: where that is not known, nothing can be checked.
+    /// Whether the value is a schema that the command line names. If that schema is incomplete, nothing can be checked.
     has_schema: bool,
     sources: SourceMap,
 }
 
-/// What is not concrete as a diagnostic.
+/// A diagnostic for a value that is not concrete.
 fn open(found: Unfinished) -> Diagnostic {
     let Unfinished { code, path, message, spans } = found;
     let code = if code == Code::Cycle { "cue.cycle" } else { "cue.incomplete" };
@@ -40,7 +40,7 @@ fn open(found: Unfinished) -> Diagnostic {
     spans.into_iter().fold(diagnostic, |diagnostic, span| diagnostic.at(span, ""))
 }
 
-/// A diagnostic without the names of the fields that hold expressions.
+/// Removes the names of the internal fields that hold expressions from a diagnostic.
 pub fn told(mut diagnostic: Diagnostic) -> Diagnostic {
     for text in [&mut diagnostic.summary, &mut diagnostic.path, &mut diagnostic.detail, &mut diagnostic.help] {
         *text = without_asked(text);
@@ -49,10 +49,10 @@ pub fn told(mut diagnostic: Diagnostic) -> Diagnostic {
 }
 
 impl Evaluated {
-    /// Evaluates what a session holds; `wrong` is what is wrong with the program as it is written.
+    /// Runs a session. `wrong` holds the program's static errors.
     ///
     /// # Errors
-    /// That, and limits.
+    /// If there are static errors, or if a limit is exceeded.
     pub(super) fn of(mut session: Session, checked: Checked, has_schema: bool, sources: SourceMap, wrong: Vec<Diagnostic>) -> Result<Self, Failure> {
         let (root, asked) = (session.root(), session.asked());
         let mut evaluated = Self { session, root, asked, checked, has_schema, sources };
@@ -83,9 +83,9 @@ impl Evaluated {
         }
     }
 
-    /// What is wrong with the source as it is written, and what is wrong with the values that do not hang on that.
+    /// The static errors, and the evaluation errors that do not result from them.
     fn with_source_errors(mut self, mut wrong: Vec<Diagnostic>) -> Failure {
-        // Without its packages, nothing is what it would be.
+        // If an import has failed, all other errors are unreliable.
         let is_whole = wrong.iter().all(|diagnostic| diagnostic.code != "cue.import");
         if is_whole && self.run().is_ok() {
             wrong.extend(self.wrong().into_iter().filter(|diagnostic| diagnostic.code != "cue.source"));
@@ -99,18 +99,18 @@ impl Evaluated {
         Failure::new(vec![diagnostic], self.sources.clone())
     }
 
-    /// The values that are to be shown: of the expressions, or of the package.
+    /// The values to show: those of the expressions, or else that of the package.
     ///
     /// # Errors
-    /// A limit.
+    /// If a limit is exceeded.
     pub fn trees(&mut self) -> Result<Vec<Tree>, Failure> {
         self.shown_nodes().into_iter().map(|node| self.tree(node)).collect()
     }
 
-    /// Like [`Self::trees`], with all that a definition says of further fields and elements.
+    /// Like [`Self::trees`], but including the constraints on additional fields and elements.
     ///
     /// # Errors
-    /// A limit.
+    /// If a limit is exceeded.
     pub fn schemas(&mut self) -> Result<Vec<Tree>, Failure> {
         self.shown_nodes().into_iter().map(|node| schema_of(&mut self.session, node, &self.sources).map_err(|limit| self.exceeded(&limit))).collect()
     }
@@ -125,7 +125,7 @@ impl Evaluated {
     /// The value of the package.
     ///
     /// # Errors
-    /// A limit.
+    /// If a limit is exceeded.
     pub fn package(&mut self) -> Result<Tree, Failure> {
         self.tree(self.root)
     }
@@ -134,28 +134,27 @@ impl Evaluated {
         tree_of(&mut self.session, node, &self.sources).map_err(|limit| self.exceeded(&limit))
     }
 
-    /// The values that are to be shown as JSON, straight from what was evaluated; `None` where something
-    /// is not concrete: what and why, a tree tells.
+    /// Writes the values as JSON without building trees. Returns `None` if something is not concrete; [`Self::trees`] then shows what and why.
     ///
     /// # Errors
-    /// A limit.
+    /// If a limit is exceeded.
     pub fn json(&mut self) -> Result<Option<String>, Failure> {
         let texts = self.shown_nodes().into_iter().map(|node| pravo_cue::export::json::pretty_node(&mut self.session, node));
         texts.collect::<Result<_, _>>().map_err(|limit| self.exceeded(&limit))
     }
 
-    /// The same as values, for the other forms of data.
+    /// Like [`Self::json`], but returns values, for the other data formats.
     ///
     /// # Errors
-    /// A limit.
+    /// If a limit is exceeded.
     pub fn values(&mut self) -> Result<Option<Vec<Value>>, Failure> {
         let values = self.shown_nodes().into_iter().map(|node| concrete_node(&mut self.session, node));
         values.collect::<Result<_, _>>().map_err(|limit| self.exceeded(&limit))
     }
 
-    /// What is wrong for good; no more of it than anybody reads.
+    /// The errors that more information could not resolve. Their number is limited.
     pub fn wrong(&self) -> Vec<Diagnostic> {
-        // Of a package that was evaluated only as far as expressions needed it, the errors on their way count.
+        // If only what the expressions need was evaluated, only the errors found along the way count.
         let is_told = self.asked.is_some_and(|asked| self.session.errors(asked).into_iter().any(|(_, code)| code.is_final()));
         let root = (self.checked == Checked::All || !is_told).then_some(self.root);
         let errors = [root, self.asked].into_iter().flatten().flat_map(|node| self.session.errors(node));
@@ -173,7 +172,7 @@ impl Evaluated {
     /// Everything that is not concrete.
     ///
     /// # Errors
-    /// A limit.
+    /// If a limit is exceeded.
     pub fn unfinished(&mut self) -> Result<Vec<Diagnostic>, Failure> {
         if concrete_node(&mut self.session, self.root).map_err(|limit| self.exceeded(&limit))?.is_some() {
             return Ok(Vec::new());
@@ -182,13 +181,13 @@ impl Evaluated {
         Ok(unfinished(&tree).into_iter().map(open).map(told).collect())
     }
 
-    /// Everything that is not concrete in a tree, as a failure; `None` where all is.
+    /// Returns a failure for the values in a tree that are not concrete, or `None` if there are none.
     pub fn open_failure(&self, tree: &Tree) -> Option<Failure> {
         let found: Vec<Diagnostic> = unfinished(tree).into_iter().map(open).map(told).collect();
         (!found.is_empty()).then(|| Failure::new(found, self.sources.clone()))
     }
 
-    /// A problem of a tree as a failure.
+    /// Converts a problem in a tree to a failure.
     pub fn failure(&self, path: &str, problem: &Problem) -> Failure {
         let mut diagnostic =
             Diagnostic::error("cue.eval", if path.is_empty() { problem.message.clone() } else { format!("{path}: {}", problem.message) });

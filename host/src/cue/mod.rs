@@ -1,6 +1,6 @@
 //! Plain evaluation: CUE files without a plan, a state or a provider's code.
 //!
-//! What only a provider can tell is unknown here. Provider packages are there where `pravo init` has run.
+//! Values that only a provider can compute are unknown here. Provider packages are available once `pravo init` has run.
 
 pub mod arguments;
 mod evaluated;
@@ -35,11 +35,11 @@ pub struct Loaded {
     files: Arc<Vec<File>>,
     /// Data that the package is unified with.
     data: Arc<Vec<File>>,
-    /// Expressions in the package that the data is unified with in its place.
+    /// Expressions that the data is unified with instead of the whole package.
     schemas: Arc<Vec<Expression>>,
     /// Whether it is a specification: it has providers or settings.
     pub is_specification: bool,
-    /// Whether a tag gave a value to a sensitive field.
+    /// Whether a tag has set a sensitive field.
     pub has_sensitive_tag: bool,
     /// Whether the command line names its files, and not the package.
     by_files: bool,
@@ -49,12 +49,12 @@ pub struct Loaded {
     limits: Limits,
 }
 
-/// What becomes of data beside a package.
+/// How data files are combined with a package.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Data {
     /// All of it is part of the package.
     Merged,
-    /// Each value is checked against the package for itself.
+    /// Each document is checked against the package separately.
     Apart,
 }
 
@@ -88,7 +88,7 @@ impl Loaded {
             let mut reader = reader.clone().sharing_tags();
             let (package, documents) = reading::read(&mut reader, named, &inputs).map_err(|errors| Failure::new(errors, reader.sources().clone()))?;
             usage.merge(reader.tag_usage());
-            // A root has its providers pinned beside it.
+            // A directory with its own lock file is a root, and uses its own providers.
             let home = named.map(|named| named.directory.as_path()).filter(|home| home.join(pravo_registry::lock::FILE).is_file());
             let one = Self::of(&loader.for_directory(home.unwrap_or(loader.directory())), Root::of(reader, package, options)?, options)?;
             loaded.extend(Self { by_files, ..one }.with(documents, data, placing)?);
@@ -107,14 +107,14 @@ impl Loaded {
         Self::of(loader, root, options)
     }
 
-    /// The package with the documents of its data files where they belong; with each for itself, if that is wanted.
+    /// Places the documents from data files in the package. Returns one package for each document if they are evaluated separately.
     fn with(mut self, data_files: Vec<Vec<File>>, data: Data, placing: &Placing) -> Result<Vec<Self>, Failure> {
         if data_files.iter().all(Vec::is_empty) {
             return Ok(vec![self]);
         }
         if data == Data::Apart && self.files.is_empty() {
             let help = "name the CUE files, the package or the JSON Schema that the data is checked against";
-            return Err(Failure::of(Diagnostic::error("cue.arguments", "there is data, and no schema").with_help(help)));
+            return Err(Failure::of(Diagnostic::error("cue.arguments", "there is data, but no schema").with_help(help)));
         }
         self.schemas = placing.schemas(&mut self.sources)?.into();
         let mut placed = Vec::new();
@@ -163,24 +163,24 @@ impl Loaded {
         !self.data.is_empty()
     }
 
-    /// Whether its value is that of the package, with data or without, and not of a schema in it.
+    /// Whether the result is the whole package, with or without data, rather than a schema within it.
     pub fn is_whole(&self) -> bool {
         self.schemas.is_empty()
     }
 
-    /// Reads expressions that are asked of the package.
+    /// Parses expressions that are to be evaluated in the package.
     ///
     /// # Errors
-    /// What is wrong with them.
+    /// If one has a syntax error.
     pub fn asked(&mut self, expressions: &[String]) -> Result<Vec<Expression>, Failure> {
         placing::parse(expressions, "--expression", &mut self.sources)
     }
 
-    /// Evaluates the package, and expressions whose names are its fields. Of files that are named without data, only what the expressions need has to be
-    /// right.
+    /// Evaluates the package, and expressions that refer to its fields. If files were named without data, only errors in what the expressions
+    /// need are reported.
     ///
     /// # Errors
-    /// What is wrong with the program as it is written, and limits.
+    /// If the program has static errors, or if a limit is exceeded.
     pub fn evaluate(mut self, expressions: &[Expression]) -> Result<Evaluated, Failure> {
         let main = Main { path: &self.path, files: &self.files, data: &self.data, schemas: &self.schemas, expressions };
         let program = build_main(&main, &mut Packages(self.imported), &mut self.sources);
@@ -191,7 +191,7 @@ impl Loaded {
     }
 }
 
-/// A field of a specification's own, such as `$settings`.
+/// Whether a field is one that pravo interprets, such as `$settings`.
 fn is_setting(declaration: &Declaration) -> bool {
     matches!(declaration, Declaration::Field(field) if matches!(&field.label, Label::Identifier(name) if name.name.starts_with('$')))
 }

@@ -1,4 +1,4 @@
-//! Where data belongs: at the root of the package, below labels, or at an expression.
+//! Places data at the top of a package, under labels, or at an expression.
 
 use std::collections::HashMap;
 
@@ -12,7 +12,7 @@ use pravo_diag::{Diagnostic, SourceMap};
 use super::Loaded;
 use crate::exit::Failure;
 
-/// Where data belongs.
+/// The options that say where data is placed.
 #[derive(Clone, Debug, Default, Args)]
 pub struct Placing {
     /// Unify data with this expression instead of the whole package; repeatable
@@ -37,24 +37,24 @@ pub struct Placing {
 
 fn package_name(text: &str) -> Result<String, &'static str> {
     let is_identifier = text.starts_with(|c: char| !c.is_numeric()) && text.chars().all(|c| c.is_alphanumeric() || c == '_');
-    if is_identifier { Ok(text.to_owned()) } else { Err("the name of a package is an identifier") }
+    if is_identifier { Ok(text.to_owned()) } else { Err("a package name must be an identifier") }
 }
 
-/// Expressions of the command line.
+/// Parses expressions from the command line.
 pub(super) fn parse(texts: &[String], option: &str, sources: &mut SourceMap) -> Result<Vec<Expression>, Failure> {
     let parsed = texts.iter().map(|text| read_expression(sources, option, text)).collect::<Result<_, _>>();
     parsed.map_err(|diagnostics| Failure::new(diagnostics, sources.clone()))
 }
 
 impl Placing {
-    /// Refuses to place nothing.
+    /// Fails if these options are given without any data file.
     pub(super) fn check(&self, data: usize) -> Result<(), Failure> {
         if data > 0 || self.schemas.is_empty() && self.path.is_empty() {
             return Ok(());
         }
         let option = if self.schemas.is_empty() { "--path" } else { "--schema" };
-        let help = "name a file such as data.yaml beside the package";
-        Err(Failure::of(Diagnostic::error("cue.arguments", format!("{option} is about data, and there is none")).with_help(help)))
+        let help = "name a file such as data.yaml in addition to the package";
+        Err(Failure::of(Diagnostic::error("cue.arguments", format!("{option} applies to data files, but none was given")).with_help(help)))
     }
 
     /// The expressions that data is unified with.
@@ -62,7 +62,7 @@ impl Placing {
         parse(&self.schemas, "--schema", sources)
     }
 
-    /// Whether documents are unified with each other, where the command allows it.
+    /// Whether documents are unified with each other, if the command allows it.
     pub(super) fn merges(&self) -> bool {
         self.merge.unwrap_or(self.schemas.is_empty())
     }
@@ -173,7 +173,7 @@ fn written(text: &str) -> Result<Vec<Label>, Failure> {
     Ok(labels)
 }
 
-/// The label that an expression gives in the scope of the data.
+/// Evaluates an expression in the scope of the data to get a label.
 fn computed(package: &Loaded, value: &File, text: &str) -> Result<Label, Failure> {
     let (files, schemas) = (Default::default(), Default::default());
     let mut data = Loaded { files, schemas, data: vec![value.clone()].into(), ..package.clone() };
@@ -186,7 +186,7 @@ fn computed(package: &Loaded, value: &File, text: &str) -> Result<Label, Failure
     let tree = evaluated.trees()?.into_iter().next();
     let Some(Value::String(name)) = tree.as_ref().and_then(|tree| concrete(tree).ok()) else {
         let help = "a label is a string, such as an attribute of the data; static labels end with a colon: -l 'servers:'";
-        return Err(Failure::of(Diagnostic::error("cue.arguments", format!("--path {text} is no string")).with_help(help)));
+        return Err(Failure::of(Diagnostic::error("cue.arguments", format!("--path {text} is not a string")).with_help(help)));
     };
     Ok(Label::Literal(string(value.span, &name)))
 }

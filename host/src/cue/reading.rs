@@ -10,7 +10,7 @@ use pravo_specification::load::{Encoding, MAXIMUM_BYTES, Package, Reader, is_jso
 use super::arguments::{Inputs, Named, Source};
 use crate::exit::Failure;
 
-/// The package, with the CUE files and JSON Schemas beside it; and the documents of each data file.
+/// Returns the package, including the named CUE files and JSON Schemas, and the documents in each data file.
 pub(super) fn read(reader: &mut Reader, named: Option<&Named>, inputs: &Inputs) -> Result<(Package, Vec<Vec<File>>), Vec<Diagnostic>> {
     let mut package = files_of(reader, &inputs.files)?;
     if let Some(named) = named {
@@ -23,7 +23,7 @@ pub(super) fn read(reader: &mut Reader, named: Option<&Named>, inputs: &Inputs) 
         let says_schema = !inputs.plain_data.contains(source) && documents.first().is_some_and(is_json_schema);
         data.push((source, says_schema, documents));
     }
-    // A schema without data beside it is data itself.
+    // If there is no data to check, a schema is treated as data itself.
     let has_data = data.iter().any(|(_, says_schema, _)| !says_schema);
     for (_, _, documents) in data.extract_if(.., |(source, says_schema, _)| inputs.json_schemas.contains(source) || *says_schema && has_data) {
         for schema in &documents {
@@ -33,7 +33,7 @@ pub(super) fn read(reader: &mut Reader, named: Option<&Named>, inputs: &Inputs) 
     Ok((package, data.into_iter().map(|(.., documents)| documents).collect()))
 }
 
-/// The package of files that are named.
+/// Builds a package from the files that were named.
 fn files_of(reader: &mut Reader, files: &[Source]) -> Result<Package, Vec<Diagnostic>> {
     let mut paths = Vec::new();
     for file in files {
@@ -46,7 +46,7 @@ fn files_of(reader: &mut Reader, files: &[Source]) -> Result<Package, Vec<Diagno
             }
         }
     }
-    // The order of names is that of a directory, whatever that of the arguments.
+    // Files are sorted as in a directory, regardless of the order of the arguments.
     paths.sort();
     reader.named(&paths)
 }
@@ -58,10 +58,10 @@ fn documents(reader: &mut Reader, source: &Source, encoding: Encoding) -> Result
     }
 }
 
-/// The text on standard input.
+/// Reads standard input.
 ///
 /// # Errors
-/// Where it cannot be read, or is larger than files may be.
+/// If it cannot be read, or exceeds the size limit for files.
 pub fn standard_input() -> Result<String, Failure> {
     read_input(pravo_files::decode_text)
 }

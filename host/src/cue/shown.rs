@@ -34,7 +34,7 @@ impl Shown {
     }
 }
 
-/// Whether the specification says nothing of a field and need not: a provider's types, and attributes that are left to the provider.
+/// Whether a field comes only from a provider package, such as a provider's types or an attribute that is left to the provider.
 pub fn is_left_to_provider(field: &Field, sources: &SourceMap) -> bool {
     let is_generated = |span: &pravo_diag::Span| sources.get(span.file).is_some_and(|source| source.path().starts_with("pravo.dev/providers"));
     field.constraint != Some(Constraint::Required) && !field.value.spans.is_empty() && field.value.spans.iter().all(is_generated)

@@ -1,7 +1,8 @@
-//! The body of a diff: members with signs, one a line, nested structs and lists indented, texts line by line.
+//! The body of a diff: one member per line with its sign. Nested structs and lists are indented, and multi-line strings are compared line by
+//! line.
 //!
-//! Kept true here: what is marked as sensitive is never written, whatever changed around it; what did not change is
-//! counted, not shown. Deliberately absent: schemas. A diff is made from two values and marks alone.
+//! A sensitive value is never written, whatever has changed around it. Unchanged parts are counted instead of shown. A diff is computed from two
+//! values and their marks alone, without a schema.
 
 mod align;
 #[cfg(test)]
@@ -21,7 +22,7 @@ use super::text::{MAX_DEPTH, UNKNOWN, label, plain_line, scalar};
 
 /// How many elements of a list are shown before and after a change.
 const NEAR_ELEMENTS: usize = 1;
-/// How many lines of a text.
+/// The same for the lines of a string.
 const NEAR_LINES: usize = 3;
 
 /// What happens to one line.
@@ -53,7 +54,7 @@ impl Sign {
     }
 }
 
-/// The signs of a value that is written whole, and of what lies in it.
+/// The sign of a value that is written in full, and the sign of its members.
 #[derive(Clone, Copy)]
 struct Signs {
     own: Sign,
@@ -66,12 +67,12 @@ impl From<Sign> for Signs {
     }
 }
 
-/// What a body is made from.
+/// The input of a diff.
 #[derive(Clone, Copy, Debug)]
 pub struct Body<'a> {
-    /// Attributes before; null where there is none.
+    /// The attributes before the change, or null if there is no object.
     pub before: &'a Value,
-    /// Attributes after; null where there is none.
+    /// The attributes after the change, or null if there is no object.
     pub after: &'a Value,
     /// What must not be shown.
     pub hidden: &'a Marks,
@@ -150,7 +151,7 @@ impl Level {
         }
     }
 
-    /// What identifies an object is shown also where it stays.
+    /// Attributes that identify an object are shown even if they are unchanged.
     fn always_shown(self, name: &str) -> bool {
         self == Level::Attributes && matches!(name, "id" | "name")
     }
@@ -214,7 +215,7 @@ impl Writer<'_> {
         self.hidden_count(cursor, unchanged, level.noun());
     }
 
-    /// One value before and after. `head` stands in front of it, `tail` behind it.
+    /// Writes one value before and after the change, between `head` and `tail`.
     fn pair(&mut self, old: Option<&Value>, new: Option<&Value>, cursor: Cursor<'_>, head: &str, tail: &str) {
         let sign = match (old, new) {
             (None, _) => Sign::Add,
@@ -327,7 +328,7 @@ impl Writer<'_> {
         self.line(cursor, Sign::Keep, &format!("]{tail}"));
     }
 
-    /// Elements that stay: those next to a change tell where in the list it is, the others are counted.
+    /// Writes unchanged elements. Those next to a change are shown as context, and the others are counted.
     fn neighbours(&mut self, same: &[Value], start: usize, follows_change: bool, precedes_change: bool, cursor: Cursor<'_>) {
         let far = far_from_change(same.len(), NEAR_ELEMENTS, follows_change, precedes_change);
         for (offset, element) in same.iter().enumerate() {
@@ -341,8 +342,7 @@ impl Writer<'_> {
 
     fn list_operation(&mut self, operation: DiffOp, old: &[Value], new: &[Value], cursor: Cursor<'_>) {
         let (old_range, new_range) = (operation.old_range(), operation.new_range());
-        // Structs at the same place are compared member by member, anything else goes and comes.
-        // Marks go by index, so elements that have shifted are not compared where some are hidden.
+        // Structs at the same index are compared member by member. Anything else is shown as removed and added.
         let pairs = old_range == new_range || old_range.len() == new_range.len() && cursor.hidden.is_empty();
         let removed = old.get(old_range.clone()).unwrap_or_default();
         let added = new.get(new_range.clone()).unwrap_or_default();
@@ -392,19 +392,19 @@ impl Writer<'_> {
     }
 }
 
-/// Which of so many members that stay are not among the `near` ones next to a change.
+/// The unchanged members that are not within `near` of a change.
 fn far_from_change(count: usize, near: usize, follows_change: bool, precedes_change: bool) -> Range<usize> {
     let start = if follows_change { near.min(count) } else { 0 };
     let end = if precedes_change { count.saturating_sub(near).max(start) } else { count };
     start..end
 }
 
-/// Which lines are not next to a change. A single one is no shorter as a count.
+/// The lines that are not next to a change. A single line is kept, because a count would be no shorter.
 fn far_lines(count: usize, follows_change: bool, precedes_change: bool) -> Range<usize> {
     Some(far_from_change(count, NEAR_LINES, follows_change, precedes_change)).filter(|far| far.len() > 1).unwrap_or_default()
 }
 
-/// Whether two texts are compared line by line: one of them has several lines, and the lines tell all of the difference.
+/// Whether to compare two strings line by line: one of them has several lines, and the lines show the whole difference.
 fn is_multiline(old: &str, new: &str) -> bool {
     let several = |text: &str| text.lines().nth(1).is_some();
     (several(old) || several(new)) && (old == new || !old.lines().eq(new.lines())) && !old.contains('\r') && !new.contains('\r')

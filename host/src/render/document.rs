@@ -1,4 +1,4 @@
-//! The JSON documents: plan, state, records, events. Their form is described in the reference, and has a version.
+//! The JSON documents for plans, states, records and events. Their format is versioned, and is described in the manual.
 
 use pravo_diag::{Diagnostic, SourceMap, to_json};
 use pravo_engine::{Applied, RunEvent};
@@ -10,7 +10,7 @@ use serde_json::{Value as Json, json};
 use super::json::{path_to_json, redacted, unknown_paths};
 use super::plan::View;
 
-/// Version of the documents: a change that breaks readers makes it grow.
+/// The format version. It is increased by any change that would break readers.
 pub const FORMAT_VERSION: &str = "1";
 
 /// The parts that every document begins with.
@@ -99,7 +99,7 @@ fn drift_json(drift: &Drift, view: View, paths: &dyn Fn(&[pravo_model::Path]) ->
     })
 }
 
-/// What differs from the records, as a document.
+/// Drift as a document.
 pub fn drift_document(drift: &[Drift], read: u64, diagnostics: Vec<Json>, view: View) -> Json {
     let mut document = head("drift");
     let paths = |paths: &[pravo_model::Path]| Json::Array(paths.iter().map(path_to_json).collect());
@@ -109,7 +109,7 @@ pub fn drift_document(drift: &[Drift], read: u64, diagnostics: Vec<Json>, view: 
     Json::Object(document)
 }
 
-/// What a command was doing when something was to be said, where the code does not tell.
+/// What the command was doing when a diagnostic arose. It is used if the diagnostic's code does not determine the phase.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Phase {
     /// Planning.
@@ -118,7 +118,7 @@ pub enum Phase {
     Apply,
 }
 
-/// Diagnostics as JSON objects with resolved places and the phase in which they arose.
+/// Converts diagnostics to JSON objects, with resolved source positions and the phase in which they arose.
 pub fn write_diagnostics(diagnostics: &[Diagnostic], sources: &SourceMap, during: Phase) -> Vec<Json> {
     let diagnostics = pravo_specification::advise(diagnostics, sources);
     let objects = diagnostics.iter().map(|diagnostic| {
@@ -131,7 +131,7 @@ pub fn write_diagnostics(diagnostics: &[Diagnostic], sources: &SourceMap, during
     objects.collect()
 }
 
-/// The diagnostic with the places in files before those in generated packages: what somebody can change comes first.
+/// Sorts a diagnostic's labels so that the user's own files come before generated packages.
 pub fn own_first(diagnostic: &Diagnostic, sources: &SourceMap) -> Diagnostic {
     let mut diagnostic = diagnostic.clone();
     let generated = |span| sources.locate(span).is_some_and(|(source, _)| source.path().starts_with("pravo.dev"));
@@ -139,11 +139,11 @@ pub fn own_first(diagnostic: &Diagnostic, sources: &SourceMap) -> Diagnostic {
     diagnostic
 }
 
-/// The phase that a diagnostic belongs to. Its code begins with what was done; what is told by nobody else was found while evaluating.
+/// The phase of a diagnostic, derived from the first part of its code. Any other code comes from evaluation.
 fn phase(code: &str, during: Phase) -> &'static str {
     match (code.split('.').next().unwrap_or_default(), during) {
         ("import" | "upgrade", _) | ("action", Phase::Plan) => "plan",
-        // Also what is only validated, evaluated or called now, because something in it was not known before.
+        // This includes anything that is validated, evaluated or called only now because it contained unknowns before.
         ("apply", _) | (_, Phase::Apply) => "apply",
         ("provider" | "engine" | "state" | "plan" | "read" | "configure" | "ephemeral", Phase::Plan) => "plan",
         _ => "validate",
@@ -180,7 +180,7 @@ pub fn applied_json(applied: &Applied) -> Json {
     })
 }
 
-/// An object's attributes as a value: for showing only, without its schema.
+/// Decodes an object's attributes without its schema. The result is only suitable for display.
 pub fn attributes(object: &Object) -> Value {
     pravo_workspace::values::attributes(object)
 }

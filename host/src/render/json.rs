@@ -1,4 +1,4 @@
-//! Values as JSON: numbers exact, unknowns left out.
+//! Converts values to JSON. Numbers stay exact, and unknowns are omitted.
 
 use pravo_model::{Path, PathStep, Value};
 use serde_json::Value as Json;
@@ -18,7 +18,7 @@ fn step_to_json(step: &PathStep) -> Json {
     }
 }
 
-/// The paths of the unknown parts of a value, as JSON: the topmost ones, in order.
+/// The paths of the outermost unknown parts of a value, in order.
 pub fn unknown_paths(value: &Value) -> Json {
     let mut found = Vec::new();
     collect_unknown(value, &mut Vec::new(), &mut found);

@@ -1,7 +1,7 @@
 //! A plan as Markdown for a pull request: the counts, a list of the changes, and the diff folded away.
 //!
-//! Whatever comes from the specification or a provider stands in code spans or in a fence that it cannot close. The whole fits into
-//! one comment on GitHub, which takes 65,536 characters.
+//! Anything from the specification or a provider is put in a code span or a fence that it cannot close. The result fits into one GitHub comment,
+//! which is limited to 65,536 characters.
 
 use pravo_engine::{Plan, Provenance, PublishAction, PublishedChange};
 use pravo_model::plan::{Action, PlanDocument, ResourceChange};
@@ -35,7 +35,7 @@ fn markdown(plan: &PlanDocument, published: &[PublishedChange], provenance: Opti
         _ => format!("{} {}", plan_line(plan.summary, Paint::plain()), published::summary_line(published, Paint::plain())),
     };
     let mut changes: Vec<&ResourceChange> = plan.changes.iter().collect();
-    // What destroys something comes first, and is the last to be left out.
+    // Destructive changes come first, so that they are the last to be omitted.
     changes.sort_by_key(|change| !destroys(change));
     let drift = plan.drift.iter().map(|drift| format!("- changed outside of pravo: {}", code(drift.address.as_str())));
     let warnings = plan.warnings.iter().map(|warning| format!("- warning: {}", code(&warning.summary)));
@@ -44,7 +44,7 @@ fn markdown(plan: &PlanDocument, published: &[PublishedChange], provenance: Opti
 
     let mut blocks = vec![format!("### {title}\n")];
     blocks.extend(provenance.map(state_and_tags));
-    blocks.extend(is_partial.then(|| "This plan is about a part of the specification only.\n".to_owned()));
+    blocks.extend(is_partial.then(|| "This plan covers only part of the specification.\n".to_owned()));
     blocks.push(if unlisted > 0 { format!("{list}- and {unlisted} more\n") } else { list });
     blocks.push(details(&changes_text(plan, published, View { show_sensitive, ..View::default() })));
     blocks.retain(|block| !block.is_empty());
@@ -80,7 +80,7 @@ fn details(text: &str) -> String {
     format!("<details><summary>Details</summary>\n\n{fence}diff\n{diff}{fence}\n\n{note}</details>\n")
 }
 
-/// A line with its sign in the first column, where it gives the line a colour.
+/// Moves a line's sign to the first column, where it determines the line's colour.
 fn diff_line(line: &str) -> String {
     let cut = if line.len() > LINE_BYTES { "…" } else { "" };
     let (line, _) = line.split_at(line.floor_char_boundary(LINE_BYTES));
@@ -91,7 +91,7 @@ fn diff_line(line: &str) -> String {
     }
 }
 
-/// The first lines that fit the bounds, and how many do not.
+/// Returns the lines that fit within the limits, and the number of those that do not.
 fn fitting(lines: impl Iterator<Item = String>, most_lines: usize, most_bytes: usize) -> (String, usize) {
     let (mut lines, mut text) = (lines.enumerate().peekable(), String::new());
     while let Some((_, line)) = lines.next_if(|(index, line)| *index < most_lines && text.len() + line.len() < most_bytes) {
@@ -105,7 +105,7 @@ fn code(text: &str) -> String {
     format!("{delimiter}{padding}{}{padding}{delimiter}", text.replace(char::is_control, " "))
 }
 
-/// A run of backticks that is longer than any in a text.
+/// Returns a run of backticks that is longer than any in `text`.
 fn backticks(text: &str, least: usize) -> String {
     "`".repeat(text.split(|c| c != '`').map(|run| run.len() + 1).fold(least, usize::max))
 }

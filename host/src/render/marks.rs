@@ -1,4 +1,4 @@
-//! Sets of paths, walked alongside a value: which parts are hidden, which force a replacement.
+//! Sets of paths that are traversed together with a value, to find the parts that are hidden or that force a replacement.
 //!
 //! A value does not say whether a member is an attribute or a key of a map, so both kinds of step match a member by name.
 //! An element of a set is found by its value.
@@ -9,7 +9,7 @@ use pravo_model::{Path, PathStep, Value};
 use pravo_workspace::values;
 use serde_json::{Map, Value as Json};
 
-/// A set of paths below one place.
+/// A set of paths, relative to one position in a value.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Marks {
     here: bool,
@@ -19,7 +19,7 @@ pub struct Marks {
 }
 
 impl Marks {
-    /// From paths.
+    /// Creates a set from paths.
     pub fn new<'a>(paths: impl IntoIterator<Item = &'a Path>) -> Self {
         let mut root = Self::default();
         for path in paths {
@@ -36,7 +36,7 @@ impl Marks {
         root
     }
 
-    /// Whether this very place is in the set.
+    /// Whether the current position itself is in the set.
     pub fn here(&self) -> bool {
         self.here
     }
@@ -68,7 +68,7 @@ impl Marks {
     }
 }
 
-/// What stands in the place of a value that must not be shown.
+/// The placeholder for a value that must not be shown.
 pub const SENSITIVE: &str = values::SENSITIVE;
 
 /// A value as JSON. An unknown member of a struct is left out; an unknown element of a list, or an unknown as a whole, is null.
@@ -76,7 +76,7 @@ pub fn value_to_json(value: &Value) -> Json {
     values::to_json(value)
 }
 
-/// A value as JSON with [`SENSITIVE`] in the place of every marked part.
+/// Converts a value to JSON, with [`SENSITIVE`] instead of every marked part.
 pub fn redacted(value: &Value, hidden: &Marks) -> Json {
     if hidden.here() && !value.is_null() {
         return Json::String(SENSITIVE.to_owned());

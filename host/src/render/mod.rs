@@ -1,7 +1,7 @@
-//! What people read: diffs, plans, the lines of a run, diagnostics, JSON documents.
+//! Renders diffs, plans, progress lines, diagnostics and JSON documents.
 //!
-//! Kept true here: rendering takes data and gives text; only the terminal and the commands write to streams. Texts of providers
-//! and files are escaped where they could move the cursor.
+//! These functions take data and return strings. Only the terminal and the commands write to streams. Text from providers and files is escaped if
+//! it could move the cursor.
 
 pub mod diff;
 pub mod document;

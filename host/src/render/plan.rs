@@ -1,4 +1,4 @@
-//! What a plan shows: a header and a body for each change, sorted by address, then the `Plan:` and `Graph:` lines.
+//! Renders a plan: a header and a body for each change, sorted by address, then the `Plan:` and `Graph:` lines.
 
 use std::fmt::Write as _;
 
@@ -28,12 +28,12 @@ impl View {
     }
 }
 
-/// The whole plan as `plan` prints it: what changed outside, the actions, the two summary lines.
+/// The whole plan as `pravo plan` prints it: the drift, the changes and the two summary lines.
 pub fn plan_text(plan: &PlanDocument, view: View) -> String {
     changes_text(plan, &[], view)
 }
 
-/// The lines that name the state and the stage. The default state without tags goes without saying.
+/// The lines that name the state and the stage. They are omitted for the default state without tags.
 pub(crate) fn heading(Provenance { state, tags, .. }: &Provenance) -> Option<String> {
     let state_line = format!("State: {}", plain_line(state));
     match tags.as_slice() {
@@ -83,7 +83,7 @@ pub fn graph_line(counts: GraphCounts) -> String {
     format!("Graph: {counts}")
 }
 
-/// What is said where there is nothing to do.
+/// The line for a plan without changes.
 pub fn no_changes_line(counts: GraphCounts, paint: Paint) -> String {
     let head = paint.paint(Color::Green, "No changes.");
     let mut line = format!("{head} The specification matches the state.");
@@ -97,7 +97,7 @@ pub fn no_changes_line(counts: GraphCounts, paint: Paint) -> String {
     line
 }
 
-/// What changed outside of pravo, each with a header and a body.
+/// Writes a header and a body for each object that has changed outside of pravo.
 pub fn write_drift(out: &mut String, drift: &[Drift], view: View) {
     for found in drift {
         let gone = found.after.is_null();
@@ -156,7 +156,7 @@ pub(super) fn write_header(out: &mut String, text: &str, paint: Paint) {
     let _ = writeln!(out, "  {}", paint.paint(Color::Bold, &format!("# {text}")));
 }
 
-/// The headers of a change without their `#`: a move and an adoption stand above what is done besides.
+/// The headers of a change, without their `#`. A move and an import come before the change itself.
 pub(super) fn headers(change: &ResourceChange) -> Vec<String> {
     let ResourceChange { address, type_name, .. } = change;
     let mut headers = Vec::new();
@@ -196,7 +196,7 @@ fn sign(action: Action) -> (&'static str, Color) {
     }
 }
 
-/// What forces a replacement where no attribute does.
+/// The reason for a replacement that no attribute forces.
 fn remark(change: &ResourceChange) -> &'static str {
     match change.reason {
         Reason::Tainted if change.action.is_replace() => " # tainted",

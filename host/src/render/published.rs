@@ -1,4 +1,4 @@
-//! The changes of published values: as text, as JSON, and as a policy sees them.
+//! Renders the changes to published values as text and as JSON.
 
 use std::fmt::Write as _;
 

@@ -1,4 +1,4 @@
-//! The lines of a run, as people know them: `pet: Creating...`, `pet: Creation complete after 0s [id=…]`.
+//! Progress lines in Terraform's style, such as `pet: Creating...` and `pet: Creation complete after 0s [id=…]`.
 
 use std::time::Duration;
 
@@ -7,12 +7,12 @@ use pravo_model::Address;
 
 use super::text::plain_line;
 
-/// Where a line of a run goes.
+/// A progress line, and the stream that it goes to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RunLine {
-    /// What is done: stdout.
+    /// A line about a change, for stdout.
     Done(String),
-    /// What is looked at: stderr.
+    /// A line about a refresh or an interrupt, for stderr.
     Looked(String),
 }
 
@@ -35,7 +35,7 @@ pub fn run_line(event: &RunEvent) -> Option<RunLine> {
             Some(RunLine::Done(format!("{address}: {what} complete after {}{}", seconds(*elapsed), bracketed(id))))
         }
         RunEvent::Stopping => Some(RunLine::Looked(
-            "\nInterrupted: nothing new is started, what is in flight is waited for. Interrupt again to wait no longer than needed.\n".to_owned(),
+            "\nInterrupted: waiting for the operations in progress, and starting no new ones. Interrupt again to shorten the wait.\n".to_owned(),
         )),
         RunEvent::Reading { .. } | RunEvent::Progress { .. } | RunEvent::Failed { .. } | RunEvent::Skipped { .. } | RunEvent::Warning { .. } => None,
     }

@@ -12,7 +12,7 @@ use super::text::plain_line;
 const MAX_DEPTH: usize = 3;
 /// The column at which descriptions are wrapped.
 const WIDTH: usize = 100;
-/// The topic that stands for the provider's own configuration.
+/// The topic for the provider's own configuration.
 const CONFIGURATION: &str = "provider";
 
 /// The kinds of things that a provider offers, with their names.
@@ -27,7 +27,7 @@ pub(crate) fn offers(schema: &ProviderSchema) -> [(&'static str, Vec<&str>); 6] 
     ]
 }
 
-/// A page being written. A provider's text cannot control the terminal through it.
+/// A page that is being written. Text from the provider is escaped, so it cannot control the terminal.
 pub(crate) struct Page<'s> {
     schema: &'s ProviderSchema,
     /// The arguments of the resource that force a replacement, if that is known.
@@ -44,7 +44,7 @@ impl<'s> Page<'s> {
         self.text
     }
 
-    /// The names of all that the provider offers.
+    /// Lists everything that the provider offers.
     pub fn overview(&mut self, name: &str) {
         self.line(0, &format!("{name} {}", self.schema.version));
         self.paragraph(1, &self.schema.provider.description);
@@ -55,7 +55,7 @@ impl<'s> Page<'s> {
         self.heading(&format!("pravo provider docs {name} TYPE shows one of them; the type {CONFIGURATION} is the configuration."));
     }
 
-    /// Everything of a name, or the block at a path in it. Writes nothing if there is none.
+    /// Describes everything that has this name, or the nested block at `path`. Writes nothing if there is no match.
     pub fn topic(&mut self, name: &str, path: &[&str]) {
         let schema = self.schema;
         let block = |found: Option<&'s ResourceSchema>| found.map(|found| &found.block);
@@ -87,9 +87,9 @@ impl<'s> Page<'s> {
     fn lifecycle(&mut self, resource: &ResourceSchema) {
         match self.replacing {
             None => self.heading("Only a plan can tell which changes force a replacement."),
-            Some(_) => self.heading("Other changes may force a replacement too; a plan tells."),
+            Some(_) => self.heading("Other changes may force a replacement too; a plan will show them."),
         }
-        self.line(0, "To adopt an object, if the type supports it, add: $import: \"ID\"");
+        self.line(0, "To import an object, if the type supports it, add: $import: \"ID\"");
         if let Some(identity) = &resource.identity_schema {
             self.line(0, "or its identity, $import: {…} with:");
             self.attributes(1, &identity.block.attributes);

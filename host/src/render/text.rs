@@ -1,16 +1,16 @@
-//! Values as text for people: quoted strings, brackets, `(known after apply)`, `(sensitive value)`.
+//! Formats strings, names and scalars for display.
 
 use pravo_model::Value;
 use pravo_model::text::turns_direction;
 use pravo_workspace::values;
 
-/// What stands in the place of an unknown.
+/// The placeholder for an unknown value.
 pub const UNKNOWN: &str = values::UNKNOWN;
 
 /// The deepest nesting that is written out; deeper parts are shown as an ellipsis.
 pub const MAX_DEPTH: usize = 64;
 
-/// A text in double quotes on one line. What could move the cursor is escaped.
+/// Quotes a string on one line, and escapes any character that could move the cursor.
 pub fn quote(text: &str) -> String {
     let mut out = String::with_capacity(text.len() + 2);
     out.push('"');
@@ -29,7 +29,7 @@ pub fn quote(text: &str) -> String {
     out
 }
 
-/// A line of a text without its line break, with what could move the cursor escaped.
+/// Escapes any character in a line that could move the cursor.
 pub fn plain_line(line: &str) -> String {
     if !line.chars().any(|c| (c.is_control() && c != '\t') || turns_direction(c)) {
         return line.to_owned();
@@ -37,14 +37,14 @@ pub fn plain_line(line: &str) -> String {
     line.chars().map(|c| if (c.is_control() && c != '\t') || turns_direction(c) { format!("\\u{:04x}", c as u32) } else { c.to_string() }).collect()
 }
 
-/// The name of a member: bare where it is an identifier, else in quotes.
+/// Formats the name of a member, in quotes unless it is an identifier.
 pub fn label(name: &str) -> String {
     let mut chars = name.chars();
     let first = chars.next().is_some_and(|c| c.is_alphabetic() || c == '_' || c == '$');
     if first && name.chars().all(|c| c.is_alphanumeric() || matches!(c, '_' | '$')) { name.to_owned() } else { quote(name) }
 }
 
-/// A value that fits on one line: a scalar, an unknown, an empty list or map; `None` for others.
+/// Formats a scalar, an unknown, or an empty list or map. Returns `None` for values that need several lines.
 pub fn scalar(value: &Value) -> Option<String> {
     match value {
         Value::Null => Some("null".to_owned()),
@@ -58,7 +58,7 @@ pub fn scalar(value: &Value) -> Option<String> {
     }
 }
 
-/// `a, b and 3 more`.
+/// Lists the first few items, as in `a, b and 3 more`.
 pub fn some_of(all: impl IntoIterator<Item: ToString>, most: usize) -> String {
     values::some_of(all, most)
 }

@@ -1,4 +1,4 @@
-//! Moments as text.
+//! Formats timestamps.
 
 /// Milliseconds since 1970 as `2026-11-30T04:48:03Z`.
 pub fn utc(milliseconds: u64) -> String {

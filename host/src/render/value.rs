@@ -1,4 +1,4 @@
-//! Values for people, without signs: what `show`, `state show` and `output` print.
+//! Formats values without diff signs, for `show`, `state show` and `output`.
 
 use pravo_model::Value;
 
@@ -6,7 +6,7 @@ use super::diff::{write_plain, write_value};
 use super::marks::Marks;
 use super::paint::Paint;
 
-/// The members of an object, one a line and aligned; null ones are left out.
+/// Formats the members of an object, one per line and aligned. Null members are omitted.
 pub fn members_text(object: &Value, hidden: &Marks, paint: Paint) -> String {
     if hidden.here() {
         return value_text(object, hidden, paint);
@@ -16,14 +16,14 @@ pub fn members_text(object: &Value, hidden: &Marks, paint: Paint) -> String {
     unindented(&out)
 }
 
-/// One value.
+/// Formats a single value.
 pub fn value_text(value: &Value, hidden: &Marks, paint: Paint) -> String {
     let mut out = String::new();
     write_value(&mut out, value, hidden, paint);
     unindented(&out)
 }
 
-/// Lines without the two columns of the sign.
+/// Removes the two columns that are reserved for the sign.
 fn unindented(text: &str) -> String {
     text.lines().map(|line| format!("{}\n", line.strip_prefix("  ").unwrap_or(line))).collect()
 }

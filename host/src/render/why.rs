@@ -1,4 +1,4 @@
-//! Why something is planned: every action with what it comes from, and below it the actions that it follows.
+//! Explains a plan: each change with its cause, followed by the changes that it depends on.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -12,7 +12,7 @@ use super::marks::Marks;
 use super::paint::Color;
 use super::plan::{View, headers};
 
-/// The actions of a plan, each followed by those that it depends on.
+/// Lists the changes in a plan, each followed by those that it depends on.
 pub fn why_text(plan: &Plan, view: View) -> String {
     let document = &plan.document;
     let gone = document.drift.iter().filter(|found| found.after.is_null()).map(|found| &found.address).collect();
@@ -70,25 +70,25 @@ fn write_cause(out: &mut String, change: &ResourceChange, gone: bool, causes: &[
     }
 }
 
-/// What no attribute tells.
+/// The reason for a change, unless its attributes already show it.
 fn reason(change: &ResourceChange, gone: bool) -> Option<&'static str> {
     Some(match change.reason {
         _ if gone => "its object has been deleted outside of pravo",
         Reason::New => "it has no record",
         Reason::LeftSpecification => "it is no longer in the specification",
-        Reason::Tainted => "its creation failed half-way",
+        Reason::Tainted => "its creation failed partway",
         Reason::Requested => "--replace asks for it",
         Reason::Drift => "the object differs from its record",
         Reason::Destroy => "--destroy asks for it",
         Reason::Deposed => "a failed replacement left it",
-        Reason::Deferred => "what it reads is not known before the apply, or changes with it",
-        Reason::ProviderUnknown => "the configuration of its provider is not known before the apply",
+        Reason::Deferred => "its inputs are not known until the apply, or the apply changes them",
+        Reason::ProviderUnknown => "the configuration of its provider is not known until the apply",
         Reason::Retry => "--retry asks for it",
         Reason::Configuration | Reason::Dependency => return None,
     })
 }
 
-/// The attributes that an update or a replacement comes from: those that force the replacement, or all that differ.
+/// The attributes that cause an update or a replacement: those that force the replacement, or else all that differ.
 fn differing(change: &ResourceChange) -> (Value, Value) {
     let (Some(before), Some(after)) = (change.before.as_map(), change.after.as_map()) else { return (Value::Null, Value::Null) };
     let forces = Marks::new(&change.replace_paths);

@@ -59,7 +59,7 @@ fn from_a_tag() {
     let secret = object("Secret", r"\(_name)", r#"manifest: stringData: url: "db://app:\(_password)@db""#);
     let project = cluster.project(&format!("_name: string @tag(name)\n_password: string @tag(password)\na: {secret}"));
     for summary in ["1 added", "0 added"] {
-        run(&project, "plan --out saved -t name=tagged -t password=hunter-tag", 0, &["the tag password may be in a secret"]);
+        run(&project, "plan --out saved -t name=tagged -t password=hunter-tag", 0, &["the tag password may be part of a secret"]);
         assert_hidden(&saved(&project));
         run(&project, "apply saved", 1, &["leaves out the tag password"]);
         run(&project, "apply saved -t password=other", 1, &["the tag password has another value"]);

@@ -73,7 +73,7 @@ fn no_command_writes() {
     for line in ["drift --accept", "state rm a", "state mv a b", "state lock --break", "state rekey", "state recover", "state move-to x"] {
         request.refuses(line, "does not change the state");
     }
-    request.refuses("provider build", "does not make, build or publish providers");
+    request.refuses("provider build", "does not create, build or publish providers");
     for line in ["init --check", "validate", "drift", "state list", "state lock"] {
         request.run(line).exits(0);
     }
@@ -155,7 +155,7 @@ fn credentials_and_authorities_in_the_checkout_are_those_of_the_target_branch() 
         let request = PullRequest::on(project(&grant("a.invalid", r#"credential: bearer: file: "token""#)));
         request.run("plan").exits(0);
         request.change.write(name, "new");
-        request.refuses("plan", &format!("{name:?} gives a credential or an authority"));
+        request.refuses("plan", &format!("{name:?} holds a credential or a certificate authority"));
         request.target.write(name, "new");
         request.run("plan").exits(0);
     }

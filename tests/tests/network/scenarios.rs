@@ -33,7 +33,7 @@ home: $pages.#Resource.page & {{url: "{url}", {fields}}}"#
     let played = test(r#"text: "a""#, "", "").exits(0).stdout;
     assert!(played.contains("scenario one: ok"), "{played}");
     test(r#"text: "b""#, "", "").exits(1).says(&["the recording has no request to this URL with this body"]);
-    test(r#"text: "a", keep: true"#, "", "").exits(1).says(&["recorded, and not sent", &format!("DELETE {url}")]);
+    test(r#"text: "a", keep: true"#, "", "").exits(1).says(&["recorded, but not sent", &format!("DELETE {url}")]);
     assert!(server.take().is_empty());
 
     let project = Sandbox::with(&source.read("pages/scenarios/one/main.cue").unwrap());

@@ -54,7 +54,7 @@ fn a_purged_secret_is_in_no_page_of_the_file() {
     assert_eq!(holders(&sandbox), ["pravo.state", "secret"]);
     sandbox.pravo("state prune --purge secret").exits(0);
     assert_eq!(holders(&sandbox), ["secret"]);
-    sandbox.pravo("undo 2 --auto-approve").exits(1).says(&["a secret was purged from what pet was"]);
+    sandbox.pravo("undo 2 --auto-approve").exits(1).says(&["a secret was purged from the earlier version of pet"]);
     sandbox.pravo("undo 3 --auto-approve").exits(0);
     sandbox.pravo("plan --detailed-exitcode -t n=1").exits(0);
 }

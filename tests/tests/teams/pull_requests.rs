@@ -191,7 +191,7 @@ fn a_key_that_the_pipeline_put_into_the_checkout_is_refused() {
     let runner = Runner::new("");
     runner.merge("infra/state.cue", "package demo\n$settings: state: encryption: keys: [{file: \"state.key\"}]\n");
     runner.write("change/infra/state.key", &SECRET.repeat(3));
-    runner.refuses("plan", "\"state.key\" gives a credential");
+    runner.refuses("plan", "\"state.key\" holds a credential");
 }
 
 #[test]
@@ -286,7 +286,7 @@ fn no_variable_leads_a_login_into_the_checkout() {
     ] {
         runner.run("state list", &[(name, value)]).exits(1).says(&[&format!("does not start a login program while {name} names")]);
     }
-    runner.run("plan", &[("KUBECONFIG", "@/change/infra/helper")]).exits(1).says(&["gives a credential or an authority"]);
+    runner.run("plan", &[("KUBECONFIG", "@/change/infra/helper")]).exits(1).says(&["holds a credential or a certificate authority"]);
     runner.write("home/bin/other", "");
     runner.link("home/bin/az", "@/change/infra/helper");
     runner.run("plan", &[("PATH", "/usr/bin:/bin:@/home/bin")]).exits(1).says(&["on PATH leads into the checkout"]);
@@ -322,13 +322,13 @@ fn login_files_in_the_checkout_are_those_of_the_target_branch() {
     let files = ["AWS_CONFIG_FILE", "GOOGLE_APPLICATION_CREDENTIALS", "AZURE_FEDERATED_TOKEN_FILE", "PGPASSFILE", "PGSSLROOTCERT", "SSL_CERT_FILE"];
     let directories = [("HOME", "@/change/infra"), ("AZURE_CONFIG_DIR", ".aws"), ("PRAVO_CONFIG_DIR", ".")];
     for variable in files.map(|name| (name, "login")).into_iter().chain(directories) {
-        runner.run("eval", &[variable]).exits(1).says(&["gives a credential or an authority"]);
+        runner.run("eval", &[variable]).exits(1).says(&["holds a credential or a certificate authority"]);
     }
     let url = denying_store().replace("http", "postgres");
     runner.write("home/.pg_service.conf", "[team]\nhost=127.0.0.1\nport=1\nsslkey=login\n");
     for url in [format!("{url}/d?sslrootcert=l%6Fgin").as_str(), "host=127.0.0.1 port=1 passfile = 'login'", "service=team"] {
         runner.merge("infra/state.cue", &format!("package demo\n$settings: state: postgres: {{url: {url:?}, name: \"n\"}}\n"));
-        runner.refuses("plan", "\"login\" gives a credential or an authority");
+        runner.refuses("plan", "\"login\" holds a credential or a certificate authority");
     }
 }
 

@@ -48,7 +48,7 @@ async fn retry_takes_a_group_or_all() {
 #[tokio::test]
 async fn state_rm_forgets_interrupted_creates_and_state_mv_does_not_overwrite_one() {
     let sandbox = killed().await;
-    sandbox.pravo("state mv first db").exits(1).says(&["first cannot move to db: a create was cut off there"]);
+    sandbox.pravo("state mv first db").exits(1).says(&["first cannot move to db: a create was interrupted there"]);
     sandbox.pravo("state rm web nothing").exits(1).says(&["there is no record of nothing"]);
     assert_eq!(sandbox.pravo("state rm web db").exits(0).stdout, "db was forgotten\nweb.a was forgotten\nweb.b was forgotten\n");
     assert!(sandbox.pravo("plan").exits(0).stdout.contains("Plan: 3 to add"));

@@ -1,8 +1,8 @@
-//! Tells a new state from one that is missing, left behind, replaced or Terraform's.
+//! Distinguishes a new state from one that is missing, was left behind, was replaced or belongs to Terraform.
 //!
-//! A store answers all of these alike, with an empty state, and a plan from that creates everything a second time. Evidence that no
-//! correct use can explain is an error, which `pravo state create` overrides. Other evidence is a warning. For a state with transactions,
-//! the only cost is one small file.
+//! A store returns an empty state in all of these cases, and a plan from that would create everything a second time. Evidence that no correct use
+//! can explain is an error, which `pravo state create` overrides. Other evidence is a warning. For a state with transactions, the check costs
+//! only the reading of one small file.
 
 mod known;
 mod terraform;
@@ -18,14 +18,14 @@ use crate::{Error, Loader, Workspace};
 
 const START_EMPTY: &str = "to start with an empty state, run pravo state create";
 
-/// Checks that the state which the settings and tags of a root name is the one that was meant.
+/// Checks that the state selected by a root's settings and tags is the intended one.
 #[derive(Clone, Copy)]
 pub(crate) struct StateCheck<'a> {
     pub(crate) loader: &'a Loader,
     pub(crate) root: &'a Root,
     pub(crate) settings: &'a RootSettings,
     pub(crate) state: &'a State,
-    /// Whether the command adopts existing objects, which is the right answer to a state of Terraform.
+    /// Whether the command imports existing objects, which is the right thing to do if Terraform has a state.
     pub(crate) is_importing: bool,
 }
 
@@ -40,14 +40,14 @@ impl StateCheck<'_> {
         Self { is_importing, ..self }
     }
 
-    /// The warnings about the state, or the refusal to take it for a new one.
+    /// Returns warnings about the state, or fails if an empty state is certainly not a new one.
     pub(crate) fn check(self, view: &dyn StateView) -> Result<Vec<Diagnostic>, Error> {
         let mut known = KnownStates::read(self.loader);
         let Some(last) = view.last_transaction()? else {
             let (errors, warnings): (Vec<_>, Vec<_>) = self.examine_empty(&known).into_iter().partition(Diagnostic::is_error);
             return if errors.is_empty() { self.with_kept_files(warnings) } else { Err(Error::new(errors, SourceMap::new())) };
         };
-        // A warning stays until a command has written to this state.
+        // The warning is repeated until a command has written to this state.
         if let Some(warning) = self.examine_used(&known, view, &last)? {
             return self.with_kept_files(vec![warning]);
         }
@@ -55,19 +55,19 @@ impl StateCheck<'_> {
         Ok(Vec::new())
     }
 
-    /// For a state that is empty or replaced. Results that it does not take may have been kept for the one that was there before.
+    /// An empty or replaced state may reject locally saved results because they belong to the state that was there before.
     fn with_kept_files(self, mut warnings: Vec<Diagnostic>) -> Result<Vec<Diagnostic>, Error> {
         warnings.extend(foreign_results(self.state, &self.state.kept_files()?));
         Ok(warnings)
     }
 
-    /// The same for a command that has no plan to carry the warnings.
+    /// Like [`StateCheck::check`], but reports the warnings directly, for a command that has no plan to attach them to.
     pub(crate) fn report(self, view: &dyn StateView) -> Result<(), Error> {
         self.loader.warn(&self.check(view)?);
         note_absence(self.loader, &self.settings.state, self.state, view)
     }
 
-    /// Notes that this checkout has written to the state.
+    /// Remembers that this checkout has written to the state.
     pub(crate) fn accept(self) {
         let noted = self.state.view().and_then(|view| KnownStates::read(self.loader).remember(self.place(), self.root, &*view));
         if let Err(error) = noted {
@@ -75,7 +75,7 @@ impl StateCheck<'_> {
         }
     }
 
-    /// Notes that the states which these tags led to earlier are left behind on purpose.
+    /// Remembers that the states which these tags used to select are left behind on purpose.
     pub(crate) fn start_over(self) {
         KnownStates::read(self.loader).forget(&Stage::of(self.root));
         self.accept();
@@ -126,7 +126,7 @@ impl StateCheck<'_> {
         for trace in traces {
             found.extend(match trace {
                 Trace::Snapshot(name) => Some(self.remains(&name)),
-                // Earlier versions kept no note. Other stages and other roots have their caches in the same directory.
+                // Earlier versions did not record known states. Other stages and other roots have their caches in the same directory.
                 Trace::Cache if known.is_empty() && stage.is_only_one() && self.settings.roots.is_empty() => Some(self.cached()),
                 Trace::TerraformKey(name) if !self.is_importing => Some(self.terraform(&name, Severity::Error)),
                 Trace::TerraformNearby(name) if !self.is_importing => Some(self.terraform(&name, Severity::Warning)),
@@ -143,7 +143,7 @@ impl StateCheck<'_> {
     fn earlier_states(self, known: &KnownStates, stage: &Stage) -> Vec<Diagnostic> {
         let (place, default) = (self.place(), KnownPlace::default_file());
         let relevant = known.iter().filter(|earlier| earlier.has_records && earlier.stage.applies_to(self.root));
-        // If the name is the same, the environment has chosen another server. If other tags count now, this may be a new stage.
+        // If the name is the same, the environment has selected another server. If different tags select the state now, this may be a new stage.
         let is_certain = |earlier: &Known| earlier.stage == *stage && earlier.place.name != place.name;
         let mut found: Vec<Diagnostic> = relevant
             .filter_map(|earlier| match (&earlier.place, earlier.place.file()) {
@@ -157,7 +157,7 @@ impl StateCheck<'_> {
         found
     }
 
-    /// `None` for a file without records. A remote state is taken to be as it was last seen.
+    /// Returns `None` for a file without records. A remote state is assumed to be as it was last seen.
     fn left_behind(self, earlier: &KnownPlace, is_certain: bool) -> Option<Diagnostic> {
         if earlier.file().is_some_and(|file| has_no_records(self.loader, file)) {
             return None;
@@ -196,7 +196,7 @@ fn refusal(finding: Diagnostic, advice: &str) -> Diagnostic {
     Diagnostic { severity: Severity::Error, ..finding }.with_help(format!("{advice}; {START_EMPTY}"))
 }
 
-/// Names the kept results that a state does not take.
+/// Warns about locally saved results that belong to another state.
 pub(crate) fn foreign_results(state: &State, files: &KeptFiles) -> Option<Diagnostic> {
     (!files.foreign.is_empty()).then(|| {
         Diagnostic::warning("state.unrecorded", format!("the results in {} were kept for another state than {state}", files.foreign.join(", ")))
@@ -205,14 +205,14 @@ pub(crate) fn foreign_results(state: &State, files: &KeptFiles) -> Option<Diagno
     })
 }
 
-/// A file that is encrypted or damaged may have some.
+/// Returns `false` for a file that is encrypted or damaged, because it may have records.
 fn has_no_records(loader: &Loader, file: &str) -> bool {
     let is_empty = |view: Box<dyn StateView>| Ok(view.heads()?.is_empty() && view.intents()?.is_empty());
     RedbStore::new_in(loader.directory().join(file), loader.environment()).and_then(|store| store.view()).and_then(is_empty).unwrap_or(false)
 }
 
-/// Says so if the settings name a place without a state, which is all that a fresh checkout can know about a mistyped key.
-/// The default file is not mentioned: nobody can have mistyped it.
+/// Adds a note if there is no state where the settings point, which is all that a fresh checkout can know about a mistyped key. The default file
+/// is not mentioned, because nobody can have mistyped it.
 pub(crate) fn note_absence(loader: &Loader, settings: &StateSettings, state: &State, view: &dyn StateView) -> Result<(), Error> {
     if settings.location != StateSettings::default().location && view.last_transaction()?.is_none() {
         loader.reporter.note(&format!("Note: there is no state at {}; an apply creates a new one.", state.place()));

@@ -1,4 +1,4 @@
-//! The files of a run that no component may change, beside those that every root has.
+//! The files that no component may change, in addition to those that are protected in every root.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -8,7 +8,7 @@ use pravo_model::settings::{KeySource, Location, RootSettings, StateSettings};
 use pravo_specification::load::Encoding;
 use pravo_wasm::Protected;
 
-/// The packages that CUE sources were read from. Their paths start at `directory`.
+/// The packages that the CUE sources were read from. The sources' paths are relative to `directory`.
 pub(crate) fn sources(directory: &Path, sources: &SourceMap) -> BTreeSet<Protected> {
     let files = sources.iter().map(|(_, source)| directory.join(source.path()));
     let read = files.filter(|path| Encoding::of(path) == Some(Encoding::Cue) && path.is_file());
@@ -25,14 +25,14 @@ pub(crate) fn states(directory: &Path, settings: &RootSettings) -> impl Iterator
     settings.roots.values().chain([&settings.state]).flat_map(|state| of_settings(directory, state))
 }
 
-/// A state file, and the files that the store keeps beside it.
+/// A state file, and the files that the store keeps next to it.
 fn state(path: &Path) -> Vec<Protected> {
     let target = pravo_files::follow_links(path).unwrap_or_else(|_| path.to_owned());
     let beside = ["lock", "calls", "new", "pravo-new"].map(|extension| target.with_added_extension(extension));
     beside.into_iter().chain([path.to_owned()]).map(Protected::Path).collect()
 }
 
-/// The files that the settings of a state name: the state, its keys, and scripts that print a key, which run outside the sandbox.
+/// The files that a state's settings name: the state, its keys, and any scripts that print a key, because those run outside the sandbox.
 fn of_settings(directory: &Path, settings: &StateSettings) -> Vec<Protected> {
     let named = settings.keys.iter().flat_map(|key| match key {
         KeySource::Passphrase(_) => &[],

@@ -1,4 +1,4 @@
-//! The values that a root has left in its state for other roots.
+//! The values that a root stores in its state for other roots.
 
 pub(crate) use pravo_engine::PUBLISHED;
 use pravo_model::specification::Output;
@@ -7,14 +7,14 @@ use pravo_model::state::{Object, StateView};
 use crate::Error;
 use crate::values::{attributes, to_json};
 
-/// What the root of a state has published.
+/// Reads the published values from a state.
 pub(crate) fn read(state: &dyn StateView) -> Result<Option<Output>, Error> {
     let Some(bytes) = state.annotation(PUBLISHED)? else { return Ok(None) };
     let object: Object = serde_json::from_slice(&bytes).map_err(|_| Error::message("state.damaged", "the published values cannot be read"))?;
     Ok(Some(Output { value: attributes(&object), sensitive: object.sensitive }))
 }
 
-/// The annotation [`PUBLISHED`] for some values: an [`Object`] as JSON.
+/// Encodes values for the [`PUBLISHED`] annotation, as an [`Object`] in JSON.
 pub(crate) fn encode(values: &Output) -> Result<Vec<u8>, Error> {
     let attributes = to_json(&values.value).to_string().into_bytes();
     let object = Object { attributes, schema_version: 0, private: Vec::new(), sensitive: values.sensitive.clone() };

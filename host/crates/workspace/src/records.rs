@@ -1,6 +1,6 @@
-//! Records as they may be shown: with the marks of their schemas, which the state does not hold.
+//! Prepares records for display by adding the sensitive marks from their schemas, which the state does not store.
 //!
-//! Kept true here: where a schema is not at hand, nothing of an object is shown.
+//! If a schema is not available, every attribute is hidden.
 
 mod sensitive;
 
@@ -19,7 +19,7 @@ use crate::Loader;
 use crate::providers::{schema, wasm_host};
 use crate::values::attributes;
 
-/// Schemas of the providers that a root has.
+/// The schemas of a root's providers. The default has none.
 #[derive(Default)]
 pub struct Schemas {
     /// `None` if the root has no lock file that can be read.
@@ -28,7 +28,7 @@ pub struct Schemas {
 }
 
 impl Schemas {
-    /// Those of a root; nothing is read yet but the lock file.
+    /// Reads the lock file. Schemas are read when they are needed.
     pub fn new(loader: &Loader) -> Self {
         Self { source: LockFile::read(loader.directory()).ok().flatten().map(|lock| (loader.clone(), lock)), known: RefCell::default() }
     }
@@ -47,7 +47,7 @@ impl Schemas {
         Inventory::new(loader.directory(), loader.environment()).binary(&name).ok()??.schema().map(Arc::new)
     }
 
-    /// The record for showing, not for storing: with all its marks, and with plain values in attributes of any type.
+    /// Adds all sensitive marks to a record, and unwraps its dynamically typed attributes. The result must not be stored.
     pub fn mark(&self, mut record: Record) -> Record {
         let schema = self.get(&record.binding.package);
         let schema = schema.as_ref().and_then(|schema| schema.get(record.head.kind, &record.type_name));
@@ -78,7 +78,7 @@ fn every_attribute(object: &Object) -> Vec<Path> {
     names.map(|name| Path(vec![PathStep::Attribute(name)])).collect()
 }
 
-/// Replaces each `{"value": V, "type": T}`, as which an attribute of any type is stored, by `V`.
+/// Replaces each `{"value": V, "type": T}`, which is how a dynamically typed attribute is stored, with `V`.
 fn unwrap_dynamic(stored: &mut Json, kind: &Type) {
     match (kind, &mut *stored) {
         (Type::Dynamic, Json::Object(wrapper)) => {

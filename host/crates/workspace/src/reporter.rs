@@ -82,9 +82,9 @@ fn diagnostic(notice: Notice) -> Diagnostic {
             let warning = Diagnostic::warning("state.unrecorded", format!("the result for {} could not be recorded", some_of(addresses, NAMED)));
             warning.with_help(match kept {
                 Ok(file) => {
-                    format!("It is kept in {}. The next apply in this directory records it, and so does pravo state recover.", file.display())
+                    format!("It is saved in {}. The next apply in this directory will record it, or you can run pravo state recover.", file.display())
                 }
-                Err(error) => format!("Nor could it be kept here ({error}). The next run looks for the object."),
+                Err(error) => format!("It could not be saved locally either ({error}). The next run will look for the object."),
             })
         }
         Notice::Recovered(addresses) => {

@@ -52,7 +52,7 @@ impl UnlinkedRoot {
     /// Fills in `$roots`, and protects the sources, states and keys from components.
     pub(crate) fn link(self, loader: &Loader, roots: &Roots) -> Result<LoadedRoot, Error> {
         let (Self { mut root, providers, root_settings }, directory) = (self, loader.directory());
-        roots.give_to(&mut root)?;
+        roots.fill_in(&mut root)?;
         providers.protect(protected::sources(directory, root.sources()));
         providers.protect(protected::states(directory, &root_settings));
         tracing::debug!(root = %directory.display(), files = root.sources().iter().count(), "read the specification");
@@ -71,7 +71,7 @@ fn check_version(settings: &RootSettings, sources: &SourceMap) -> Result<(), Err
     };
     let constraint: pravo_registry::Constraint = text.parse().map_err(|error| wrong(format!("$settings.pravo: {error}")))?;
     let fits = running.parse().is_ok_and(|version| constraint.allows(&version));
-    if fits { Ok(()) } else { Err(wrong(format!("the specification asks for pravo {text}, and this is pravo {running}"))) }
+    if fits { Ok(()) } else { Err(wrong(format!("the specification requires pravo {text}, but this is pravo {running}"))) }
 }
 
 impl LoadedRoot {

@@ -1,7 +1,7 @@
 //! What a root reads from the roots in `$settings.roots`.
 //!
-//! A root may outlive those that it reads. So each apply remembers their values in its own state, and a destroy falls back on these.
-//! What was not remembered is unknown to the destroy. It never takes a default instead, which could point a provider elsewhere.
+//! A root may outlive the roots that it reads. So each apply remembers their values in its own state, and a destroy falls back on those. A value
+//! that was not remembered is unknown to the destroy. It never uses a default instead, because that could point a provider elsewhere.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Error, Loader, published, values};
 
-/// The annotation. It holds a [`Remembered`] for each root, as JSON.
+/// The name of the annotation that holds a [`Remembered`] for each root, as JSON.
 const REMEMBERED: &str = "values of other roots";
 
 /// What an apply read from one root.
@@ -32,7 +32,7 @@ struct Remembered {
 pub(crate) struct Roots {
     values: BTreeMap<String, Output>,
     encrypted: BTreeSet<String>,
-    /// About the roots whose values are no longer published.
+    /// Warnings about roots whose values are no longer published.
     pub(crate) warnings: Vec<Diagnostic>,
 }
 
@@ -53,7 +53,7 @@ impl Roots {
         Ok(roots)
     }
 
-    /// The same for a destroy, with what `own` remembers in place of values that are gone.
+    /// The same for a destroy, which uses the values remembered in `own` for any that are gone.
     pub(crate) fn read_for_destroy(loader: &Loader, settings: &RootSettings, own: &State) -> Result<Self, Error> {
         let mut roots = Self::default();
         let mut remembered = if settings.roots.is_empty() { BTreeMap::new() } else { remembered(&*own.view()?)? };
@@ -92,7 +92,7 @@ impl Roots {
     }
 
     /// Fills in the `$roots` of a specification.
-    pub(crate) fn give_to(&self, root: &mut Root) -> Result<(), Error> {
+    pub(crate) fn fill_in(&self, root: &mut Root) -> Result<(), Error> {
         Ok(self.values.iter().try_for_each(|(name, values)| root.read_root(name, values))?)
     }
 
@@ -112,7 +112,7 @@ impl Roots {
         self.values.values().all(|values| values.value.is_wholly_known())
     }
 
-    /// What an apply has to write, unless `own` has it already. Nothing is copied from an encrypted state to an unencrypted one.
+    /// The annotation that an apply has to write, unless `own` already has it. Nothing is copied from an encrypted state to an unencrypted one.
     pub(crate) fn annotation(&self, own: &dyn StateView) -> Result<Option<Annotation>, Error> {
         let copied = self.values.iter().filter(|(name, _)| own.is_encrypted() || !self.encrypted.contains(*name));
         let roots: BTreeMap<&String, Remembered> = copied.map(|(name, values)| (name, Remembered::of(values))).collect();
@@ -141,7 +141,7 @@ impl Remembered {
     }
 }
 
-/// What cannot be decoded counts as not remembered.
+/// An annotation that cannot be decoded counts as empty.
 fn remembered(state: &dyn StateView) -> Result<BTreeMap<String, Remembered>, Error> {
     Ok(state.annotation(REMEMBERED)?.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default())
 }

@@ -22,7 +22,7 @@ impl Loader {
             bytes = self.open_state()?.store().keys().decrypt(bytes, &format!("the plan {}", file.display()))?;
         }
         let unreadable =
-            |error| Diagnostic::error("plan.file", format!("{}: {error}", file.display())).with_help("make a new one with pravo plan --out");
+            |error| Diagnostic::error("plan.file", format!("{}: {error}", file.display())).with_help("create a new one with pravo plan --out");
         Plan::decode(&bytes).map_err(|error| Error::of(unreadable(error)))
     }
 }
@@ -34,7 +34,7 @@ impl Workspace {
         let (keys, mut plan) = (self.store.keys(), plan.plan.without_secrets(self.providers(), &*self.view()?).map_err(Error::of)?);
         if keys.is_empty() {
             for tag in plan.withhold_tags() {
-                let note = format!("\nNote: the value of the tag {tag} may be in a secret and is not saved; give it to the apply again.");
+                let note = format!("\nNote: the value of the tag {tag} may be part of a secret, so it is not saved; pass it again when you apply.");
                 self.loader.reporter.note(&note);
             }
         }
@@ -52,6 +52,6 @@ pub fn check_plan_destination(loader: &Loader, file: &Path) -> Result<(), Error>
     if start.is_empty() || Plan::is_file(&start) || Keys::is_encrypted(&start) {
         return Ok(());
     }
-    let diagnostic = Diagnostic::error("plan.file", format!("{} is there and is no plan: it is not written over", file.display()));
+    let diagnostic = Diagnostic::error("plan.file", format!("{} already exists and is not a plan, so it will not be overwritten", file.display()));
     Err(Error::of(diagnostic.with_help("name another file after --out")))
 }

@@ -78,7 +78,7 @@ impl RootState {
             rejected
         })?;
         if is_same_place(&wanted, &self.settings) {
-            let summary = format!("$settings.state names {store} already: move the state first, and change the settings afterwards");
+            let summary = format!("$settings.state already names {store}: move the state first, and change the settings afterwards");
             return Err(Error::message("state.store", summary));
         }
         if wanted.keys.is_empty() {

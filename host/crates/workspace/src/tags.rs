@@ -1,4 +1,4 @@
-//! Where tags come from. `-t` wins over `--tag-file`, a later file over an earlier one, files over `PRAVO_TAG_NAME`, and that over `-T`.
+//! The sources of tags. From highest to lowest precedence: `-t`, later tag files, earlier tag files, `PRAVO_TAG_NAME` variables, `-T`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -13,10 +13,10 @@ use pravo_specification::load::{Encoding, MAXIMUM_BYTES, TagDefaults, Tags};
 
 use crate::Error;
 
-/// What the name of an environment variable with a tag starts with.
+/// The prefix of environment variables that set tags.
 const PREFIX: &str = "PRAVO_TAG_";
 
-/// A file of tags. It is read once, since it may be a pipe.
+/// A file of tags. It is read only once, because it may be a pipe.
 #[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct TagFile {
@@ -37,7 +37,7 @@ impl TagFile {
         self.tags.get_or_init(|| self.read(environment)).clone()
     }
 
-    /// Errors quote nothing of the file: it may hold secrets.
+    /// Errors never quote the file, because it may hold secrets.
     fn read(&self, environment: &Environment) -> Result<Tags, Error> {
         let text = pravo_files::read_text(&environment.working_directory().join(&self.path), MAXIMUM_BYTES)
             .map_err(|error| Error::file("read the tags in", &self.path, &error))?;
@@ -45,21 +45,21 @@ impl TagFile {
             Some(Encoding::Data(format @ (Format::Json | Format::Yaml | Format::Toml))) => from_data(format, &text),
             _ => from_lines(&text),
         };
-        let help = "a file of tags has NAME=VALUE on each line, or is JSON, YAML or TOML with texts, numbers and truth values";
+        let help = "a file of tags has NAME=VALUE on each line, or is JSON, YAML or TOML with strings, numbers and booleans";
         tags.map_err(|why| Error::of(Diagnostic::error("cue.tag", format!("{}: {why}", self.path.display())).with_help(help)))
     }
 }
 
 fn from_data(format: Format, text: &str) -> Result<Tags, String> {
     let documents = data::decode(format, text.as_bytes()).map_err(|error| format!("syntax error at line {}, column {}", error.line, error.column))?;
-    let [Value::Struct(fields)] = documents.as_slice() else { return Err("it is not one mapping of names to values".to_owned()) };
+    let [Value::Struct(fields)] = documents.as_slice() else { return Err("it is not a single mapping of names to values".to_owned()) };
     let tag = |(name, value): &(Arc<str>, Value)| match value {
         Value::String(text) => Ok((name.to_string(), Some(text.to_string()))),
         Value::Number(_) if format == Format::Yaml && !is_written_so(text, name, &pravo_cue::export::cue::literal(value)) => {
-            Err(format!("YAML reads the value of {name} as a number with other digits, as it reads 0644 as 420: put it in quotes"))
+            Err(format!("YAML reads the value of {name} as a different number, just as it reads 0644 as 420: put it in quotes"))
         }
         Value::Number(_) | Value::Bool(_) => Ok((name.to_string(), Some(pravo_cue::export::cue::literal(value)))),
-        _ => Err(format!("the value of {name} is no text, number or truth value")),
+        _ => Err(format!("the value of {name} is not a string, number or boolean")),
     };
     Ok(Tags { values: fields.iter().map(tag).collect::<Result<_, _>>()? })
 }
@@ -85,7 +85,7 @@ fn from_lines(text: &str) -> Result<Tags, String> {
     Ok(Tags { values: tags.into_iter().collect() })
 }
 
-/// A value without its quotes, and without a comment behind it.
+/// Strips the quotes and any trailing comment from a value.
 fn unquote(value: &str) -> Option<String> {
     let Some(quote) = value.trim_start().chars().next().filter(|first| matches!(first, '"' | '\'')) else {
         return Some(value.split(" #").next()?.split("\t#").next()?.trim().to_owned());
@@ -100,7 +100,7 @@ fn unquote(value: &str) -> Option<String> {
     text.filter(|_| rest.is_empty() || rest.trim_start().starts_with('#'))
 }
 
-/// The tags of `over`, and those of `under` that have other names.
+/// Merges two sets of tags. If both have a name, `over` wins.
 pub(crate) fn overlay(under: Tags, mut over: Tags) -> Tags {
     let names: BTreeSet<String> = over.values.iter().map(|(name, _)| name.clone()).collect();
     over.values.extend(under.values.into_iter().filter(|(name, _)| !names.contains(name)));
@@ -118,7 +118,7 @@ pub(crate) fn from_environment(environment: &Environment) -> Result<TagDefaults,
     Ok(defaults)
 }
 
-/// What `-T` offers, under the names and with the values that `cue` has.
+/// The system variables for `-T`, with the same names and values as in `cue`.
 pub(crate) fn system_variables(directory: &Path, environment: &Environment) -> BTreeMap<String, String> {
     let as_in_go = |name: &'static str| match name {
         "macos" => "darwin",

@@ -21,18 +21,18 @@ pub(super) struct LineEditor<'w> {
 }
 
 impl<'w> LineEditor<'w> {
-    /// `None` where the terminal allows no editing.
+    /// Returns `None` if the terminal does not support editing.
     pub(super) fn new(workspace: &'w Workspace, root: &Path) -> Option<Self> {
         let config = Config::builder().behavior(Behavior::PreferTerm).completion_type(CompletionType::List).auto_add_history(true);
         let mut editor = Editor::with_config(config.history_ignore_space(true).max_history_size(HISTORY).ok()?.build()).ok()?;
         editor.set_helper(Some(Names(workspace)));
         let history = root.join(".pravo/console-history");
-        // The console works without a history, as in a root that cannot be written.
+        // The console also works without a history, for example in a read-only root.
         let _ = editor.load_history(&history);
         Some(Self { editor, history })
     }
 
-    /// The next entry; `None` at the end. Blocks.
+    /// Blocks until the next entry is read. Returns `None` at the end of the input.
     pub(super) fn read(&mut self) -> Option<String> {
         let entry = self.editor.readline("> ");
         let _ = self.editor.append_history(&self.history);
@@ -81,7 +81,7 @@ impl rustyline::completion::Completer for Names<'_> {
     }
 }
 
-/// The reference that a text ends in, such as `servers["a"].na`.
+/// The reference at the end of a string, such as `servers["a"].na`.
 fn reference_before(text: &str) -> &str {
     let mut depth = 0_usize;
     let is_outside = |c: char| {

@@ -1,20 +1,20 @@
-//! Where an expression of several lines ends.
+//! Finds the end of an expression that spans several lines.
 
 use crate::context::CommandContext;
 
-/// An entry ends here, whatever is open.
+/// An entry ends at this size, even if brackets are still open.
 const MAXIMUM_BYTES: usize = 16 << 20;
 
 /// What the lines so far have left open.
 #[derive(Default)]
 pub(super) struct Nesting {
-    /// The closing brackets and quotes that are due, innermost last.
+    /// The closing brackets and quotes that are still expected, innermost last.
     due: Vec<String>,
     after_operator: bool,
 }
 
 impl Nesting {
-    /// Whether a text needs another line.
+    /// Whether the input continues on another line.
     pub(super) fn is_unfinished(text: &str) -> bool {
         let mut nesting = Self::default();
         text.split('\n').fold(false, |_, line| nesting.goes_on_after(line))
@@ -26,7 +26,7 @@ impl Nesting {
         while !rest.is_empty() {
             rest = if self.open_quote().is_some() { self.step_in_text(rest) } else { self.step_in_code(rest) };
         }
-        // A text of one line that is not closed is a mistake, which the parser tells.
+        // An unclosed single-line string is an error, which the parser reports.
         let is_broken = self.open_quote().is_some_and(|quote| quote.trim_end_matches('#').len() == 1);
         !is_broken && (self.after_operator || !self.due.is_empty())
     }
@@ -71,7 +71,7 @@ fn skip_character(text: &str) -> &str {
     text.strip_prefix(|_| true).unwrap_or_default()
 }
 
-/// The next entry of a script; `None` at its end.
+/// Reads the next entry from a pipe. Returns `None` at the end of the input.
 pub(super) async fn read_piped(context: &CommandContext) -> Option<String> {
     let (mut entry, mut nesting) = (String::new(), Nesting::default());
     while let Some(line) = context.terminal.ask("", &context.interrupt).await {

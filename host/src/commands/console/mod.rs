@@ -21,8 +21,8 @@ Type a CUE expression. Its names are the fields of the specification, and the st
   pet.id
   strings.ToUpper(pet.id)
   [for name, server in servers {name}]
-An open bracket or an operator at the end goes on in the next line.
-Tab completes names, Up and Ctrl-R find earlier lines, Ctrl-C drops the line, exit or Ctrl-D ends.";
+An open bracket or a trailing operator continues the expression on the next line.
+Tab completes names, Up and Ctrl-R find earlier lines, Ctrl-C discards the line, and exit or Ctrl-D quits.";
 
 /// `pravo console`
 #[derive(Clone, Debug, Args)]
@@ -57,7 +57,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Console) -> Outcom
             Some(expression) => failed |= !show(context, &workspace, view, expression).await,
         }
     }
-    // Whoever types sees what failed; a script is told.
+    // An interactive user has seen the errors, but a script needs the exit code.
     Ok(if failed && !is_typed { Done::Failed } else { Done::Success })
 }
 

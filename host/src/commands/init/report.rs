@@ -1,4 +1,4 @@
-//! What `pravo init` says about providers and the lock file.
+//! The output of `pravo init` about providers and the lock file.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! `pravo provider build` and `test`: cargo makes the component, and pravo looks at it as it would at any other.
+//! `pravo provider build` and `test`: cargo builds the component, and pravo inspects it like any other.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -11,7 +11,7 @@ use super::{inspect, scenarios};
 use crate::context::CommandContext;
 use crate::exit::{Failure, Outcome};
 
-/// What components are built for.
+/// The compilation target of components.
 const TARGET: &str = "wasm32-wasip2";
 
 pub(super) async fn run(context: &CommandContext, directory: &Path) -> Outcome {
@@ -33,20 +33,20 @@ async fn show(context: &CommandContext, component: &Path) -> Outcome {
     Ok(outcome)
 }
 
-/// Builds the component, and gives its path.
+/// Builds the component and returns its path.
 pub(super) fn build(directory: &Path) -> Result<PathBuf, Failure> {
-    // Where rustup cannot have the target, another cargo can.
+    // If rustup cannot install the target, another cargo can be used.
     let program = std::env::var_os("PRAVO_WASM_CARGO").unwrap_or_else(|| OsString::from("cargo"));
     let mut command = Command::new(program);
     command.args(["build", "--release", "--target", TARGET, "--message-format", "json-render-diagnostics"]).current_dir(directory);
     let messages = cargo(command.stdout(Stdio::piped()))?;
     artifact(&messages).ok_or_else(|| {
         let help = "Cargo.toml needs a [lib] with crate-type = [\"cdylib\"]";
-        Failure::of(Diagnostic::error("provider.build", "the crate makes no component").with_help(help))
+        Failure::of(Diagnostic::error("provider.build", "the crate does not produce a component").with_help(help))
     })
 }
 
-/// Runs cargo, and gives what it writes to a stdout that is not the operator's.
+/// Runs cargo, and returns its stdout if that is piped.
 fn cargo(command: &mut Command) -> Result<Vec<u8>, Failure> {
     let run = command.stdin(Stdio::null()).stderr(Stdio::inherit()).spawn().and_then(std::process::Child::wait_with_output);
     let output = run.map_err(|error| {
@@ -56,18 +56,18 @@ fn cargo(command: &mut Command) -> Result<Vec<u8>, Failure> {
     if output.status.success() {
         return Ok(output.stdout);
     }
-    let help = format!("what cargo says stands above; `rustup target add {TARGET}` installs what components are built for");
+    let help = format!("see cargo's output above; `rustup target add {TARGET}` installs the target for components");
     Err(Failure::of(Diagnostic::error("provider.cargo", "cargo failed").with_help(help)))
 }
 
-/// A message of cargo, as far as it is of interest.
+/// The relevant part of a JSON message from cargo.
 #[derive(Deserialize)]
 struct Message {
     #[serde(default)]
     filenames: Vec<PathBuf>,
 }
 
-/// The last component among what cargo made: dependencies come first.
+/// Returns the last component that cargo built, because dependencies come first.
 fn artifact(messages: &[u8]) -> Option<PathBuf> {
     let messages = serde_json::Deserializer::from_slice(messages).into_iter::<Message>().map_while(Result::ok);
     messages.flat_map(|message| message.filenames).filter(|path| path.extension().is_some_and(|extension| extension == "wasm")).last()

@@ -1,4 +1,4 @@
-//! `pravo provider new`: a crate that is a working provider.
+//! `pravo provider new`: creates a crate with a working provider.
 
 use std::path::Path;
 
@@ -12,7 +12,7 @@ use crate::exit::{Done, Failure, Outcome};
 const SOURCE: &str = include_str!("../../../../sdk/template/lib.rs");
 const MANIFEST: &str = include_str!("../../../../sdk/template/Cargo.toml.template");
 
-/// What the template is called.
+/// The name of the provider in the template.
 const NAME: &str = "greeting";
 /// Where its manifest looks for the SDK.
 const SDK: &str = "../pravo/sdk";
@@ -25,7 +25,7 @@ pub(super) fn run(context: &CommandContext, package: &Package, sdk: Option<&Path
         let help = "the SDK is the folder `sdk` of pravo's sources: name it with --sdk";
         return Err(Failure::of(Diagnostic::error("provider.sdk", format!("there is no SDK in {}", folder.display())).with_help(help)));
     }
-    std::fs::create_dir(&directory).map_err(|error| Failure::file("make", Path::new(package.name()), &error))?;
+    std::fs::create_dir(&directory).map_err(|error| Failure::file("create", Path::new(package.name()), &error))?;
     for (name, text) in files(package, &written.to_string_lossy()) {
         let path = directory.join(name);
         let made = path.parent().map_or(Ok(()), std::fs::create_dir_all).and_then(|()| std::fs::write(&path, text));

@@ -46,13 +46,13 @@ async fn open(context: &CommandContext, name: &str) -> Result<(String, Arc<Provi
     }
     let (manifest, provider) = inspect::start(context, name, &inspect::component(context, name)?)?;
     let schema = provider.schema().await?;
-    // A component plans only once it is configured. It has no grants here; if it refuses, the page says less.
+    // A component can plan only once it is configured. It has no grants here, so this may fail, and then the page has fewer details.
     _ = provider.configure(&object(&schema.provider, |_| Value::Null, &Value::Null)).await;
     Ok((manifest.package.short(), schema, provider))
 }
 
-/// The arguments whose change forces a replacement. Schemas do not say, so the provider plans a change of all of them to unknown values.
-/// `None` if it cannot do that without a configuration or a real object.
+/// Finds the arguments that force a replacement. Schemas do not include this, so the provider is asked to plan changing all of them to unknown
+/// values. Returns `None` if it cannot do that without a configuration or a real object.
 async fn probe(provider: &dyn Provider, type_name: &str, block: &Block) -> Option<BTreeSet<Name>> {
     let id = Value::String("id".to_owned());
     let (prior, config, proposed) =

@@ -40,13 +40,13 @@ pub(super) async fn run(context: &CommandContext, provider: &str, json: bool, cu
     Ok(Done::Success)
 }
 
-/// What a component says of itself, and the schema that it gives when it runs.
+/// Returns a component's manifest, and the schema that it reports when it runs.
 pub(super) async fn look(context: &CommandContext, name: &str, bytes: &[u8]) -> Result<(Manifest, Arc<ProviderSchema>), Failure> {
     let (manifest, provider) = start(context, name, bytes)?;
     Ok((manifest, provider.schema().await?))
 }
 
-/// An instance of a component, without any grant.
+/// Starts a component without any grants.
 pub(super) fn start(context: &CommandContext, name: &str, bytes: &[u8]) -> Result<(Manifest, Arc<dyn Provider>), Failure> {
     let manifest = Manifest::read_within(bytes, inventory(&context.base)?.component_limit()).map_err(|error| {
         let diagnostic = pravo_diag::Diagnostic::error("provider.component", format!("{name}: {error}"));
@@ -59,12 +59,12 @@ pub(super) fn start(context: &CommandContext, name: &str, bytes: &[u8]) -> Resul
     Ok((manifest, provider))
 }
 
-/// An import path, or its short form.
+/// Parses an import path or its short form.
 fn package(name: &str) -> Option<Package> {
     name.parse().or_else(|_| Package::from_short(name)).ok()
 }
 
-/// The package of a name, with the root's providers, if the root has it as a Terraform binary.
+/// If the name refers to one of the root's binary providers, returns its package and the root's providers.
 pub(super) fn binary(context: &CommandContext, name: &str) -> Result<Option<(Package, ProviderSet)>, Failure> {
     let Some(package) = package(name).filter(|_| !context.directory().join(name).is_file()) else { return Ok(None) };
     let wanted = [ProviderRequirement { package: package.to_string(), ..ProviderRequirement::default() }];

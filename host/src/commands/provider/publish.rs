@@ -1,4 +1,4 @@
-//! `pravo provider publish`: a component takes its place in a directory of providers.
+//! `pravo provider publish`: copies a component to a provider directory.
 
 use std::path::Path;
 

@@ -56,7 +56,7 @@ impl<'a> Scenario<'a> {
         if !self.record {
             return converged.and_then(|()| self.step(DESTROY));
         }
-        // Also after a failure: a recording makes real objects.
+        // Destroy even after a failure, because recording creates real objects.
         if let Err(mut failure) = self.step(DESTROY) {
             self.copy.disable_cleanup(true);
             let left = Diagnostic::error("provider.scenario", format!("objects may be left; their state is in {}", self.copy.path().display()));
@@ -73,7 +73,7 @@ impl<'a> Scenario<'a> {
         Ok(())
     }
 
-    /// Every step is recorded in the copy. A playback fails also where the provider leaves out a write.
+    /// Every step is recorded in the copy. Playback also fails if the provider omits a recorded write.
     fn step(&self, arguments: &[&str]) -> Result<(), Failure> {
         let [recorded, sent] = [self.original, self.copy.path()].map(|directory| directory.join(recording(arguments)));
         if self.record {
@@ -81,7 +81,11 @@ impl<'a> Scenario<'a> {
         }
         self.pravo(arguments, &[(REPLAY, &recorded), (RECORD, &sent)])?;
         let missing = Cassette::missing_writes(&recorded, &sent).map_err(|error| Failure::file("read the recording", &recorded, &error))?;
-        if missing.is_empty() { Ok(()) } else { Err(self.failure(arguments, &format!("These were recorded, and not sent:\n{}", missing.join("\n")))) }
+        if missing.is_empty() {
+            Ok(())
+        } else {
+            Err(self.failure(arguments, &format!("These requests were recorded, but not sent:\n{}", missing.join("\n"))))
+        }
     }
 
     fn pravo(&self, arguments: &[&str], cassettes: &[(&str, &Path)]) -> Result<(), Failure> {
@@ -110,7 +114,7 @@ fn recording(arguments: &[&str]) -> String {
     format!("{}.jsonl", arguments.first().unwrap_or(&"pravo"))
 }
 
-/// Without pravo's own files: a scenario starts from nothing.
+/// Skips pravo's own files, so that a scenario starts from scratch.
 fn copy_tree(from: &Path, to: &Path) -> io::Result<()> {
     fs::create_dir_all(to)?;
     for entry in fs::read_dir(from)? {

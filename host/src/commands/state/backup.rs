@@ -26,6 +26,6 @@ pub(super) fn restore(context: &CommandContext, state: &State, file: &Path) -> O
     let bytes = pravo_files::read_bytes(file, MAX_BYTES).map_err(|error| Failure::file("read the backup", file, &error))?;
     let last = state.restore(&bytes, &file.to_string_lossy())?;
     context.terminal.line(&format!("The state {state} is restored, up to transaction {last}."));
-    context.terminal.line("It knows nothing of what was applied after the backup: check with pravo plan --refresh=all.");
+    context.terminal.line("It does not include changes that were applied after the backup: check with pravo plan --refresh=all.");
     Ok(Done::Success)
 }

@@ -1,4 +1,4 @@
-//! The copies of a state that neither a purge nor a new key reaches.
+//! The copies of a state that a purge or a new key does not affect.
 
 use pravo_model::settings::Location;
 

@@ -25,7 +25,7 @@ pub(super) async fn mv_between(context: &CommandContext, state: &RootState, from
 
 pub(super) async fn rm(context: &CommandContext, state: &RootState, wanted: &[Address]) -> Outcome {
     for Removed { address, had_deposed, .. } in state.remove_records(wanted).await? {
-        let deposed = if had_deposed { ", with what a replacement had left to be deleted" } else { "" };
+        let deposed = if had_deposed { ", including the old object that a replacement had yet to delete" } else { "" };
         context.terminal.line(&format!("{address} was forgotten{deposed}"));
     }
     Ok(Done::Success)

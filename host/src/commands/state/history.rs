@@ -24,7 +24,7 @@ struct Logged {
     #[serde(flatten)]
     record: TransactionRecord,
     origin: Option<Origin>,
-    /// Whose records it wrote, removed or moved.
+    /// The addresses of the records that it wrote, removed or moved.
     addresses: BTreeSet<Address>,
 }
 
@@ -49,7 +49,7 @@ impl Logged {
         let TransactionRecord { id, command, begun, ended, added, changed, destroyed, imported, failed } = &self.record;
         let imported = if *imported > 0 { format!("{imported} imported, ") } else { String::new() };
         let failed = if *failed > 0 { format!(", {failed} failed") } else { String::new() };
-        let open = if ended.is_none() { " (cut off, or still running)" } else { "" };
+        let open = if ended.is_none() { " (interrupted, or still running)" } else { "" };
         let counts = format!("{imported}{added} added, {changed} changed, {destroyed} destroyed{failed}{open}");
         let Origin { user, host, job, .. } = self.origin.clone().unwrap_or_default();
         let who = if self.origin.is_some() { format!("{user}@{host}") } else { String::new() };
@@ -71,7 +71,7 @@ pub(super) fn log(context: &CommandContext, view: &dyn StateView, wanted: &[Addr
     Ok(Done::Success)
 }
 
-/// Counts what a transaction did that did not come to its end, by what it wrote.
+/// Derives the counts of an unfinished transaction from the records that it wrote.
 fn count(view: &dyn StateView, transaction: &mut TransactionRecord) -> Result<(), Failure> {
     let (before, id) = (TransactionId(transaction.id.saturating_sub(1)), TransactionId(transaction.id));
     let written: BTreeSet<Address> = view.history(before, id)?.into_iter().map(|entry| entry.address).collect();
@@ -88,7 +88,7 @@ fn count(view: &dyn StateView, transaction: &mut TransactionRecord) -> Result<()
     Ok(())
 }
 
-/// The records that were written or moved between two transactions, first and last, by address.
+/// Prints how the records differ between two transactions, sorted by address.
 pub(super) fn diff(context: &CommandContext, view: &dyn StateView, from: u64, to: u64, show_sensitive: bool) -> Outcome {
     if from > to {
         return Err(Failure::message("state.transaction", format!("transaction {from} is later than {to}: name the earlier one first")));

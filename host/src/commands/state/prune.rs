@@ -35,10 +35,10 @@ pub(super) struct Arguments {
     dry_run: bool,
 }
 
-/// Whoever writes `6m` here is more likely to mean months than minutes, and would lose all history.
+/// Someone who writes `6m` here probably means months rather than minutes, and would lose all history.
 fn age(text: &str) -> Result<Duration, String> {
     if text.strip_suffix('m').is_some_and(|number| number.trim().parse::<f64>().is_ok()) {
-        return Err("write the unit out: months or min".to_owned());
+        return Err("spell out the unit: months or min".to_owned());
     }
     humantime::parse_duration(text).map_err(|error| error.to_string())
 }

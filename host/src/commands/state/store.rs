@@ -1,4 +1,4 @@
-//! `pravo state lock`, `recover`, `rekey`, `move-to` and `unfreeze`: the state as a whole.
+//! `pravo state lock`, `recover`, `rekey`, `move-to` and `unfreeze`, which act on the state as a whole.
 
 use pravo_state::State;
 use pravo_workspace::records::Schemas;
@@ -36,7 +36,10 @@ pub(super) fn lock(context: &CommandContext, state: &State, json: bool) -> Outco
 pub(super) fn break_lock(context: &CommandContext, state: &State) -> Outcome {
     match state.break_lock()? {
         None => say(context, "The state is not locked."),
-        Some(holder) => say(context, &format!("Broke the lock of {holder}.\nIf that run is alive it stops, but calls that it has begun go on.")),
+        Some(holder) => say(
+            context,
+            &format!("Broke the lock of {holder}.\nIf that run is still alive, it will stop, but provider calls that it has started will continue."),
+        ),
     }
 }
 
@@ -47,7 +50,7 @@ pub(super) fn recover(context: &CommandContext, state: &RootState, discard: bool
         (true, _) if !files.foreign.is_empty() => "No results were kept for this state.",
         (true, _) => "Nothing is left to record.",
         (false, true) => "These results are discarded.",
-        (false, false) => "These results are in no record.",
+        (false, false) => "These results could not be recorded.",
     };
     for record in left {
         context.terminal.line(&record_text(&schemas.mark(record), View { paint: context.terminal.out, show_sensitive }));
@@ -60,7 +63,7 @@ pub(super) fn rekey(context: &CommandContext, state: &RootState, decrypt: bool) 
     if decrypt {
         return say(context, "The state is decrypted. Remove encryption from $settings.state.");
     }
-    context.terminal.line("The state is encrypted anew. Only the keys in $settings.state open it.");
+    context.terminal.line("The state has been re-encrypted. Only the keys in $settings.state can open it.");
     say(context, &format!("\nThese copies keep their earlier keys, or stay unencrypted:{}", copies(&state.settings().location)))
 }
 

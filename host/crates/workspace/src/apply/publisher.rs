@@ -1,4 +1,4 @@
-//! `$publish`: an apply leaves values in the state for other roots.
+//! Writes the values of `$publish` in the transaction of an apply.
 
 use std::sync::{Arc, OnceLock};
 
@@ -10,7 +10,8 @@ use pravo_model::state::{Annotation, Change, StateError, StateWriter, Transactio
 use crate::published::{self, PUBLISHED};
 use crate::{Error, Workspace};
 
-/// A writer whose transaction stays open after the engine has finished, so that values are published in it and under its lock.
+/// A writer that keeps its transaction open after the engine has finished, so that values are published in the same transaction and under the
+/// same lock.
 pub(super) struct Publisher {
     writer: Box<dyn StateWriter>,
     outcome: OnceLock<TransactionRecord>,
@@ -35,7 +36,7 @@ impl Publisher {
         Ok(())
     }
 
-    /// Remembers what was read from other roots, for a destroy that comes after theirs.
+    /// Remembers the values that were read from other roots, in case those roots are destroyed before this one.
     pub(super) async fn remember_roots(&self, workspace: &Workspace) -> Result<(), Error> {
         if workspace.settings().roots.is_empty() {
             return Ok(());

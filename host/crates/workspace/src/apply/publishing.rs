@@ -1,4 +1,4 @@
-//! The last step of an apply: what it leaves in the state for other roots, and what it has read from them.
+//! The last step of an apply, which stores the values that it publishes and those that it has read from other roots.
 
 use pravo_diag::Diagnostic;
 use pravo_engine::{PUBLISH, Plan, Publication, PublishAction};
@@ -10,7 +10,7 @@ use super::rounds::Review;
 use crate::values::{require_known, some_of};
 use crate::{Error, Workspace};
 
-/// After an apply that is not complete, the new values may not be true, so the old ones stay.
+/// After an incomplete apply the new values may be wrong, so the old ones are kept.
 pub(super) async fn run(review: &Review<'_>, publisher: &Publisher, is_complete: bool) -> Result<(), Error> {
     let (workspace, plan) = (review.workspace, &review.first.plan);
     if !publisher.has_transaction() || matches!(review.origin, Origin::Undo(_)) {
@@ -49,7 +49,7 @@ async fn evaluate(workspace: &Workspace) -> Result<Option<Output>, Error> {
     Ok(Some(values))
 }
 
-/// A warning if other roots still read values that a partial apply has made untrue.
+/// Warns if other roots still read values that a partial apply has made outdated.
 async fn outdated(workspace: &Workspace) -> Result<Option<Diagnostic>, Error> {
     let Some(published) = crate::published::read(&*workspace.view()?)?.filter(|_| workspace.settings().publishes) else { return Ok(None) };
     let Ok(current) = workspace.field(PUBLISH).await else { return Ok(None) };

@@ -58,7 +58,7 @@ fn undoable(view: &dyn StateView, transaction: u64) -> Result<TransactionId, Err
     let (transaction, before) = (existing(view, transaction)?, TransactionId(transaction.saturating_sub(1)));
     for address in view.history(before, TransactionId(u64::MAX))?.into_iter().map(|entry| entry.address).collect::<BTreeSet<_>>() {
         if view.record_at(&address, before)?.is_some_and(|record| record.head.kind == Kind::Resource && pravo_state::is_purged(&record)) {
-            let text = format!("transaction {transaction} cannot be undone: a secret was purged from what {address} was before it");
+            let text = format!("transaction {transaction} cannot be undone: a secret was purged from the earlier version of {address}");
             return Err(Error::of(Diagnostic::error("undo.purged", text).with_help("revert the specification and apply it instead")));
         }
     }

@@ -1,7 +1,7 @@
-//! Clusters and proxies: grants that come from the operator's environment.
+//! Clusters and proxies, which are grants that depend on the operator's environment.
 //!
-//! `init` asks for them last, since it takes the providers' schemas to evaluate which cluster an instance selects. Other machines
-//! and other tags select others, so an approval stays until its selector leads to another cluster.
+//! `init` asks about them last, because it needs the providers' schemas to evaluate which cluster an instance selects. Other machines and other
+//! tags may select other clusters, so an approval stays until its selector leads to a different cluster.
 
 use pravo_engine::{Known, Wanted};
 use pravo_model::capability::{Capabilities, ClusterSelector, Grants};
@@ -41,13 +41,13 @@ impl Connections {
     }
 }
 
-/// A line for each cluster and proxy that a lock file lacks. None where that cannot be told: a job that only installs may lack the
-/// credentials of the state.
+/// Returns a line for each cluster and proxy that a lock file lacks. Returns none if that cannot be determined, because a job that only installs
+/// providers may lack the state's credentials.
 pub async fn unapproved(loader: &Loader, lock: &LockFile) -> Vec<String> {
     extended(loader, lock).await.map(|(_, lines)| lines).unwrap_or_default()
 }
 
-/// The lock with this environment's clusters and proxies, and a line for each change.
+/// Adds this environment's clusters and proxies to a lock. Also returns a line for each change.
 async fn extended(loader: &Loader, lock: &LockFile) -> Result<(LockFile, Vec<String>), Error> {
     let mut entries: Vec<_> = lock.components().cloned().collect();
     let instances = if entries.iter().any(|entry| entry.needs.kubeconfig) { instances(loader).await? } else { Vec::new() };
@@ -72,7 +72,7 @@ async fn instances(loader: &Loader) -> Result<Vec<Instance>, Error> {
     Ok(workspace.quiet_engine(&front_end).evaluation(&*view, Known::Records, Wanted::Nothing).instances().await)
 }
 
-/// The contexts that the instances of a provider select. A kubeconfig may be missing: an apply may have to make it first.
+/// The contexts that a provider's instances select. A missing kubeconfig is not an error, because an apply may have to create it first.
 fn selected(loader: &Loader, entry: &LockedComponent, instances: &[Instance]) -> Result<Vec<KubeContext>, Error> {
     let mut contexts = Vec::new();
     for instance in instances.iter().filter(|instance| entry.needs.kubeconfig && instance.binding.package == entry.package.to_string()) {
@@ -87,7 +87,7 @@ fn selected(loader: &Loader, entry: &LockedComponent, instances: &[Instance]) ->
     Ok(contexts)
 }
 
-/// Adds these clusters, and the proxies before all hosts. Gives a line for each thing that is new.
+/// Approves these clusters, and the proxies for all hosts. Returns a line for each change.
 fn extend(approved: &mut Grants, contexts: &[KubeContext], configured: &Proxies) -> Vec<String> {
     let mut lines = Vec::new();
     for context in contexts {
@@ -95,7 +95,7 @@ fn extend(approved: &mut Grants, contexts: &[KubeContext], configured: &Proxies)
         if approved.clusters.insert(new.clone()) {
             lines.push(format!("needs {new}"));
             lines.extend(context.command_line().map(|words| format!("needs pravo to run {words:?}")));
-            // People reach one cluster with different plugins and proxies: those approvals stand side by side.
+            // People connect to the same cluster with different plugins and proxies, so those approvals coexist.
             let moved = approved
                 .clusters
                 .extract_if(.., |old| old.selector == new.selector && (&old.server, &old.authority) != (&new.server, &new.authority));

@@ -1,7 +1,7 @@
-//! Read grants for the local files that the specification gives to binary providers.
+//! Grants to read the local files that the specification passes to binary providers.
 //!
-//! They are asked for after the rest, since it takes the providers' schemas to evaluate the specification. Other tags may name other
-//! files, so an approval stays until it is deleted from the lock file.
+//! `init` asks about them after the other grants, because it needs the providers' schemas to evaluate the specification. Other tags may name
+//! other files, so an approval stays until it is deleted from the lock file.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -42,7 +42,7 @@ pub fn propose(loader: &Loader, resolution: &Resolution) -> Vec<Proposal> {
     proposals
 }
 
-/// An evaluation in which nothing is known of the state, so that it finds the same files before and after an apply.
+/// An evaluation that ignores the state, so that it finds the same files before and after an apply.
 struct Search<'a> {
     workspace: Workspace,
     resolution: &'a Resolution,

@@ -18,13 +18,13 @@ use crate::Loader;
 const FILE: &str = ".pravo/known-states.json";
 const FORMAT: u32 = 1;
 const MAX_BYTES: u64 = 1 << 20;
-/// The states that were noted longest ago are dropped beyond this number.
+/// Beyond this number, the oldest entries are dropped.
 const MAX_STATES: usize = 256;
 
-/// Where a state is.
+/// Where a state is, in the form that this file stores.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct KnownPlace {
-    /// What the settings say. A file's path stays relative, so that a checkout can be moved.
+    /// The name in the settings. A file's path stays relative, so that a checkout can be moved.
     pub(super) name: String,
     /// The full location of a remote state, a part of which may come from the environment.
     remote: Option<String>,
@@ -53,7 +53,7 @@ impl fmt::Display for KnownPlace {
     }
 }
 
-/// The tags that can choose the state, each with a short hash of its value: one may hold a password for the store.
+/// The tags that can select the state. Only a short hash of each value is stored, because one may be the store's password.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Stage(BTreeMap<String, String>);
 
@@ -62,7 +62,7 @@ impl Stage {
         Self(root.state_tags().into_iter().flatten().map(|name| (name.clone(), value_hash(root, &name))).collect())
     }
 
-    /// Whether no tag can choose another.
+    /// Whether the root has only one state, whatever its tags are.
     pub(super) fn is_only_one(&self) -> bool {
         self.0.is_empty()
     }
@@ -92,7 +92,8 @@ pub(super) struct Known {
 }
 
 impl Known {
-    /// Whether another transaction has the number of the one that was seen. A pruned one cannot be compared. No store is asked.
+    /// Whether the remembered transaction number now belongs to a different transaction. A pruned one cannot be compared. This sends no request
+    /// to the store.
     pub(super) fn is_superseded(&self, view: &dyn StateView, last: &TransactionRecord) -> Result<bool, StateError> {
         let differs = |now: &TransactionRecord| now.id == self.transaction && self.begun.is_some_and(|begun| begun != now.begun);
         Ok(if last.id > self.transaction { view.transactions()?.iter().any(differs) } else { differs(last) })
@@ -106,7 +107,7 @@ struct Document {
 }
 
 pub(super) struct KnownStates {
-    /// `None` for code that nobody has reviewed, which may have brought the file along.
+    /// `None` for a pull request, which could have committed the file.
     file: Option<PathBuf>,
     /// Oldest first.
     states: Vec<Known>,
@@ -133,7 +134,7 @@ impl KnownStates {
         self.iter().find(|known| known.place == *place)
     }
 
-    /// Notes a state if it has transactions and has changed since it was noted.
+    /// Remembers a state if it has transactions and has changed since it was last seen.
     pub(super) fn remember(&mut self, place: KnownPlace, root: &Root, view: &dyn StateView) -> Result<(), StateError> {
         let Some(last) = view.last_transaction()?.filter(|_| self.file.is_some()) else { return Ok(()) };
         let (id, begun) = (view.project_id(), Some(last.begun));

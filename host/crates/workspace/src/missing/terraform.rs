@@ -1,4 +1,4 @@
-//! Finds a state of Terraform in the root directory, or the settings of a backend that has one.
+//! Looks for a Terraform state in the root directory, or for the settings of a Terraform backend.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -11,32 +11,33 @@ const STATE: &str = "terraform.tfstate";
 const WORKSPACES: &str = "terraform.tfstate.d";
 /// `terraform init` stores the settings of the backend here, under the name of a state.
 const WORKING_DIRECTORY: &str = ".terraform";
-/// A larger file is taken to have resources.
+/// A larger file is assumed to have resources.
 const MAX_BYTES: u64 = 16 << 20;
 
 #[derive(Deserialize)]
 struct File {
     resources: Option<Vec<IgnoredAny>>,
-    /// In place of `resources` before Terraform 0.12.
+    /// Used instead of `resources` before Terraform 0.12.
     modules: Option<Vec<IgnoredAny>>,
     encrypted_data: Option<IgnoredAny>,
     backend: Option<IgnoredAny>,
 }
 
-/// Where the first one is, for a message.
+/// Describes the location of the first one, for a message.
 pub(super) fn in_directory(root: &Path) -> Option<String> {
     let workspaces = std::fs::read_dir(root.join(WORKSPACES)).into_iter().flatten().flatten();
     let mut states: Vec<PathBuf> = workspaces.map(|entry| Path::new(WORKSPACES).join(entry.file_name()).join(STATE)).collect();
     states.sort();
     let has_resources = |file: File| file.encrypted_data.is_some() || file.resources.or(file.modules).is_some_and(|list| !list.is_empty());
-    let state = [PathBuf::from(STATE)].into_iter().chain(states).find(|state| holds(&root.join(state), has_resources));
+    let state = [PathBuf::from(STATE)].into_iter().chain(states).find(|state| may_have(&root.join(state), has_resources));
     let backend = Path::new(WORKING_DIRECTORY).join(STATE);
-    let in_backend = || holds(&root.join(&backend), |file| file.backend.is_some()).then(|| format!("the backend that {} names", backend.display()));
+    let in_backend =
+        || may_have(&root.join(&backend), |file| file.backend.is_some()).then(|| format!("the backend that {} names", backend.display()));
     state.map(|state| state.display().to_string()).or_else(in_backend)
 }
 
 /// Whether a file has a property, or cannot be shown to lack it.
-fn holds(path: &Path, property: impl Fn(File) -> bool) -> bool {
+fn may_have(path: &Path, property: impl Fn(File) -> bool) -> bool {
     path.is_file()
         && match pravo_files::read_text(path, MAX_BYTES) {
             Ok(text) => !text.trim().is_empty() && serde_json::from_str(&text).map_or(true, property),

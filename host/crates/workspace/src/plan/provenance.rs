@@ -1,4 +1,4 @@
-//! Names the state and the stage that a plan is for.
+//! Records which state and which stage a plan is for.
 
 use std::path::{Component, Path, PathBuf};
 
@@ -12,7 +12,7 @@ use crate::{Error, Workspace};
 /// A longer tag is data rather than the name of a stage.
 const LONGEST_TAG: usize = 100;
 
-/// Shorter secrets cannot be told from parts of a state's name.
+/// A shorter secret cannot be distinguished from an ordinary part of a state's name.
 const SHORTEST_SECRET: usize = 8;
 
 /// Where the state of a workspace is.
@@ -23,10 +23,10 @@ pub(crate) fn place(workspace: &Workspace) -> Place {
     Place::new(full, relative)
 }
 
-/// The provenance of a plan that was just made from `state`.
+/// The provenance of a plan that was just computed from `state`.
 pub(crate) fn of(workspace: &Workspace, state: &dyn StateView, plan: &Plan) -> Result<Provenance, Error> {
     let mut id = [0; 16];
-    getrandom::fill(&mut id).map_err(|error| Error::message("plan.id", format!("the system gives no random numbers: {error}")))?;
+    getrandom::fill(&mut id).map_err(|error| Error::message("plan.id", format!("cannot get random numbers from the system: {error}")))?;
     let mut provenance = Provenance::new(u128::from_le_bytes(id), state, place(workspace))?;
     for tag in plan.tags() {
         let (name, value) = tag.split_once('=').unwrap_or((tag, ""));
@@ -34,8 +34,10 @@ pub(crate) fn of(workspace: &Workspace, state: &dyn StateView, plan: &Plan) -> R
         if is_marked && value.len() >= SHORTEST_SECRET {
             provenance.state = provenance.state.replace(value, SENSITIVE);
         }
-        let is_secret =
-            is_marked || plan.secret_tags().contains(tag) || pravo_legacy::looks_like_credential(name, value) || logs_in(workspace, value);
+        let is_secret = is_marked
+            || plan.secret_tags().contains(tag)
+            || pravo_legacy::looks_like_credential(name, value)
+            || is_state_credential(workspace, value);
         if !is_secret && tag.len() <= LONGEST_TAG && !tag.contains(char::is_control) {
             provenance.tags.push(tag.clone());
         }
@@ -43,15 +45,15 @@ pub(crate) fn of(workspace: &Workspace, state: &dyn StateView, plan: &Plan) -> R
     Ok(provenance)
 }
 
-/// Whether a text is in the URL of a state, but not in its place, which leaves out the credentials.
-fn logs_in(workspace: &Workspace, text: &str) -> bool {
+/// Whether a string appears in the URL of a state but not in its place, which omits the credentials.
+fn is_state_credential(workspace: &Workspace, text: &str) -> bool {
     let settings = workspace.settings();
     let mut states = settings.roots.values().chain([&settings.state]);
     states.any(|state| matches!(&state.location, Location::Postgres { url: Some(url), .. } if url.contains(text)))
         && !workspace.store.place().contains(text)
 }
 
-/// The path that leads from a directory to a file, which need not exist.
+/// The path of a file relative to a directory. The file need not exist.
 fn relative_to(directory: &Path, file: &Path) -> PathBuf {
     let resolved = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
     let (directory, file) =

@@ -8,9 +8,9 @@ use pravo_model::state::StateView;
 use crate::values::some_of;
 use crate::{Error, Workspace};
 
-/// Refuses a plan that takes over the state of a root that it reads, as after `$settings.state` was copied from that root.
+/// Refuses a plan that would take over the state of a root that it reads, which happens if `$settings.state` was copied from that root.
 ///
-/// A root may read its own state, if every stage reads the same one. It then keeps publishing at least some of those values.
+/// A root may legitimately read its own state, if all of its stages read the same one. It then keeps publishing at least some of those values.
 pub(super) fn check_own_state(workspace: &Workspace, plan: &Plan, published: Option<&Output>) -> Result<(), Error> {
     let count = published.and_then(|published| published.value.as_map()).map_or(0, |values| values.len());
     let withdrawn = plan.published().iter().filter(|change| change.action == PublishAction::Delete).count();
@@ -27,7 +27,7 @@ pub(super) fn check_own_state(workspace: &Workspace, plan: &Plan, published: Opt
     Ok(())
 }
 
-/// Refuses to destroy a resource that an unknown value of another root hides, if it may have `prevent_destroy`.
+/// Refuses to destroy a resource that is hidden by an unknown value from another root, because it might have `prevent_destroy`.
 pub(super) fn check_protection_is_known(workspace: &Workspace, plan: &Plan) -> Result<(), Error> {
     if !workspace.loaded.sources().iter().any(|(_, source)| source.text().contains("prevent_destroy")) {
         return Ok(());

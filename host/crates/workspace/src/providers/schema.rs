@@ -10,7 +10,8 @@ use pravo_wasm::WasmHost;
 
 use super::unavailable;
 
-/// The schema of a locked component. A bundled one is asked if the cache lacks it, so that another build of pravo needs no `init`.
+/// Returns the schema of a locked component. If the cache lacks that of a bundled one, the component is asked, so a different build of pravo
+/// needs no `init`.
 pub(crate) fn of_component(locked: &LockedComponent, cache: &Cache, host: &WasmHost) -> Result<Arc<ProviderSchema>, ProviderFailure> {
     let hash = locked.hash;
     if let Some(schema) = cache.schema(hash) {
@@ -20,12 +21,12 @@ pub(crate) fn of_component(locked: &LockedComponent, cache: &Cache, host: &WasmH
     let (bundled, name) = (locked.bundled().ok_or_else(missing)?, locked.package.short());
     let loaded = host.load(bundled.bytes, &hash.hex()).map_err(|error| unavailable(format!("provider {name}: {error}")))?;
     let schema = wait_for(async { loaded.provider(&name, &Capabilities::default()).schema().await })?;
-    // Without the cache, the next run asks again.
+    // If this fails, the next run asks again.
     let _ = cache.store_schema(hash, &schema);
     Ok(schema)
 }
 
-/// Waits for a provider's answer. Callers are synchronous, on any thread, so this has a runtime of its own.
+/// Blocks until a provider answers. Callers are synchronous and may be on any thread, so this uses its own runtime.
 pub(super) fn wait_for<T: Send>(answer: impl Future<Output = Result<T, ProviderFailure>> + Send) -> Result<T, ProviderFailure> {
     let wait =
         || tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(|error| unavailable(error.to_string()))?.block_on(answer);

@@ -1,11 +1,11 @@
-//! What a schema marks as sensitive, as paths of a value.
+//! Finds the values that a schema marks as sensitive.
 
 use std::collections::BTreeMap;
 
 use pravo_model::schema::{Attribute, AttributeKind, Block, Nesting};
 use pravo_model::{Name, Path, PathStep, Value};
 
-/// Paths of the parts of an object that its schema marks. Bounded by the value and the schema, which their decoders bound.
+/// Returns the paths in an object that its schema marks. The recursion is bounded, because the decoders limit the depth of values and schemas.
 pub fn marked(block: &Block, object: &Value) -> Vec<Path> {
     let mut found = Vec::new();
     in_block(block, object, &Path::root(), &mut found);
@@ -37,7 +37,7 @@ fn in_attributes(attributes: &BTreeMap<Name, Attribute>, object: &Value, at: &Pa
     }
 }
 
-/// The objects of a nested thing, with their steps.
+/// The objects in a nested block or attribute, each with its path step.
 fn elements(nesting: Nesting, value: &Value) -> Vec<(Option<PathStep>, &Value)> {
     match (nesting, value) {
         (Nesting::Single | Nesting::Group, value) => vec![(None, value)],

@@ -1,7 +1,7 @@
-//! The tags of a saved plan's apply. They are those of the plan, except that credentials may differ.
+//! A saved plan is applied with the tags that it was planned with, except that credentials may differ.
 //!
-//! A tag supplies credentials if its new value changes how a state is reached or how a provider logs in, and nothing else. That is found
-//! out by evaluating the specification with both values.
+//! A tag supplies credentials if its new value changes how pravo logs in to a store or a provider, and nothing else. To find that out, the
+//! specification is evaluated with both values.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -38,7 +38,7 @@ async fn open(loader: &Loader, plan: &mut Plan) -> Result<Workspace, Error> {
     if let Some(tag) = workspace.root().tag_usage().overriding().find(|tag| given.values.iter().all(|(name, _)| name != tag)) {
         return Err(refusal(tag, "A PRAVO_TAG_ variable gives its field another value."));
     }
-    // The plan has only a hash of a tag that it withholds, and the apply checks that.
+    // For a withheld tag, the plan has only a hash, which the apply checks.
     let now = workspace.root().tags().clone();
     let is_withheld =
         |name: &str| saved.values.iter().all(|(saved, _)| saved != name) && plan.inputs().iter().any(|input| input.name == format!("tag:{name}"));
@@ -51,7 +51,7 @@ async fn open(loader: &Loader, plan: &mut Plan) -> Result<Workspace, Error> {
     }
     let (changed, comparison) = (Vec::from_iter(changed), Comparison { workspace: &workspace, plan });
     comparison.check(&saved, &now, &changed).await?;
-    // The marks stay on, for what the apply can evaluate only once its unknowns are known.
+    // The tags stay marked as ephemeral, for the parts that the apply can evaluate only once their unknowns are known.
     workspace.loaded.root = comparison.load(&now, &changed)?.root;
     plan.allow_other_credentials(changed);
     Ok(workspace)
@@ -63,7 +63,7 @@ struct Comparison<'a> {
 }
 
 impl Comparison<'_> {
-    /// Checks each changed tag on its own, so that a credential does not cover for another tag.
+    /// Checks each changed tag on its own, so that a credential cannot mask a change in another tag.
     async fn check(&self, saved: &Tags, now: &Tags, changed: &[String]) -> Result<(), Error> {
         let planned = self.load(saved, &[])?;
         // Old records may break a constraint that the planned values will satisfy.
@@ -98,7 +98,7 @@ impl Comparison<'_> {
         let reader = loader.reader()?.with_defaults(TagDefaults::default()).with_ephemeral_tags(marked);
         let mut root = Root::load_with(reader, &loader.parameters.options())?;
         let root_settings = root.root_settings(&|package| providers.schema(package))?;
-        self.workspace.roots.give_to(&mut root)?;
+        self.workspace.roots.fill_in(&mut root)?;
         Ok(LoadedRoot { root: Arc::new(root), providers, root_settings })
     }
 
@@ -132,6 +132,6 @@ impl Comparison<'_> {
 }
 
 fn refusal(tag: &str, detail: &str) -> Error {
-    let help = "only tags that supply credentials may differ; check -t, --tag-file and the PRAVO_TAG_ variables, or make a new plan";
+    let help = "only tags that supply credentials may differ; check -t, --tag-file and the PRAVO_TAG_ variables, or create a new plan";
     Error::of(Diagnostic::error("plan.stale", format!("the plan is stale: the tag {tag} has another value")).with_detail(detail).with_help(help))
 }

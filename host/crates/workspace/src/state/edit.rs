@@ -26,11 +26,13 @@ impl RootState {
         let interrupted = with_abandoned_intent(&*view)?;
         for (old, new) in &moves {
             if view.record(new)?.is_some() {
-                return Err(Error::message("state.address", format!("{old} cannot move to {new}: there is a record already")));
+                return Err(Error::message("state.address", format!("{old} cannot move to {new}: that address already has a record")));
             }
             if interrupted.contains(new) {
-                let error =
-                    Diagnostic::error("state.address", format!("{old} cannot move to {new}: a create was cut off there, and its object may exist"));
+                let error = Diagnostic::error(
+                    "state.address",
+                    format!("{old} cannot move to {new}: a create was interrupted there, and its object may exist"),
+                );
                 return Err(Error::of(error.with_help(format!("look for the object; pravo state rm '{new}' forgets the create"))));
             }
         }
@@ -60,7 +62,7 @@ impl RootState {
         let (lock, view) = (self.writable()?.lock("state rm")?, self.store.view()?);
         let known: BTreeSet<Address> = addresses(&*view, &[])?.into_iter().chain(with_abandoned_intent(&*view)?).collect();
         if let Some(unknown) = wanted.iter().find(|wanted| !known.iter().any(|address| wanted.contains(address))) {
-            return Err(no_record(unknown, ", nor of anything below it"));
+            return Err(no_record(unknown, " or of anything under it"));
         }
         let found: BTreeSet<Address> = known.into_iter().filter(|address| wanted.iter().any(|wanted| wanted.contains(address))).collect();
         let open = view.intents()?.into_iter().filter(|intent| found.contains(&intent.address));
@@ -73,7 +75,7 @@ impl RootState {
 
 fn at_and_below(view: &dyn StateView, address: &Address) -> Result<Vec<Address>, Error> {
     let found = addresses(view, std::slice::from_ref(address))?;
-    if found.is_empty() { Err(no_record(address, ", nor of anything below it")) } else { Ok(found) }
+    if found.is_empty() { Err(no_record(address, " or of anything under it")) } else { Ok(found) }
 }
 
 /// The addresses at which any change was interrupted. If it was a create, there is no record yet.

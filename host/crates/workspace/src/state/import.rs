@@ -54,16 +54,14 @@ impl Workspace {
     }
 }
 
-/// One warning for the instances of a resource block that the specification has no place for.
+/// A single warning for all instances of a resource block that have no matching resource in the specification.
 fn left_out(instances: &[&ForeignRecord]) -> Option<Diagnostic> {
     let (ForeignRecord { name, places, type_name, .. }, others) = instances.split_first()?;
     let (typed, plain) = (places.first()?, places.last()?);
     let summary = format!("{name} was left out: the specification has no {} at {plain} or {typed}", type_name.escape_debug());
     let others: Vec<String> = others.iter().map(|other| format!("{} was left out too", other.name)).collect();
     let help = match type_name.as_str() {
-        "terraform_data" => {
-            "this type is built into Terraform and stands for no real object: a plain field or a null_resource takes its place".to_owned()
-        }
+        "terraform_data" => "this type is built into Terraform and has no real object: use a plain field or a null_resource instead".to_owned(),
         _ => format!("add the resource there, or anywhere with $from: {}, and import again", pravo_cue::session::quote(typed.as_str())),
     };
     Some(Diagnostic::warning("tfstate.left", summary).with_detail(others.join("\n")).with_help(help))

@@ -1,4 +1,4 @@
-//! Terraform's addresses, and the places in a specification that they stand for.
+//! Terraform's addresses, and the addresses in a specification that correspond to them.
 
 use std::fmt::{self, Write as _};
 
@@ -16,7 +16,7 @@ pub(super) struct InstanceAddress<'a> {
 }
 
 impl InstanceAddress<'_> {
-    /// The places with and without the type: `web.eu.random_pet.name[0]` and `web.eu.name[0]`.
+    /// The candidate addresses, with and without the type: `web.eu.random_pet.name[0]` and `web.eu.name[0]`.
     pub fn places(&self) -> Result<Vec<Address>, String> {
         let field = |name: &str| Segment::Field(name.to_owned());
         let calls = module_calls(self.module).ok_or("its module address is malformed")?;

@@ -18,7 +18,7 @@ struct Keyed {
     index_key: Json,
 }
 
-/// Attributes and identities stay verbatim: their provider reads them.
+/// Attributes and identities are kept verbatim, because only their provider interprets them.
 #[derive(Deserialize)]
 struct Instance<'a> {
     status: Option<String>,
@@ -82,7 +82,7 @@ impl Instance<'_> {
             identity: self.identity.map(|json| StoredIdentity { version: self.identity_schema_version, json: json.get().into() }),
             ..Private::default()
         };
-        // A path ends before a step that is not understood, which hides more, never less.
+        // A path is cut off before a step that is not understood, which can only hide more.
         let sensitive = self.sensitive_attributes.iter().flatten().map(|steps| Path(steps.iter().map_while(Step::converted).collect())).collect();
         Ok(Object { attributes: attributes.into(), schema_version: self.schema_version, private: private.encode(), sensitive })
     }

@@ -1,6 +1,6 @@
 //! The state files of Terraform and OpenTofu, version 4.
 //!
-//! Each resource instance is decoded by itself, so that one that is malformed does not hide the others.
+//! Each resource instance is decoded separately, so a malformed one does not affect the others.
 
 mod address;
 mod instance;
@@ -50,10 +50,10 @@ enum Mode {
     Ephemeral,
 }
 
-/// The resource instances of a state file, in its order.
+/// Returns the resource instances in a state file, in the order in which they appear.
 ///
 /// # Errors
-/// What is wrong with the file as a whole.
+/// If the file as a whole is not a state that can be read.
 pub fn records(text: &str) -> Result<Vec<ForeignRecord>, String> {
     let mut reader = Reader::default();
     for (index, entry) in resources(text)?.into_iter().enumerate() {
@@ -70,20 +70,20 @@ fn resources(text: &str) -> Result<Vec<&RawValue>, String> {
     if text.trim().is_empty() {
         return not_the_state("it is empty");
     }
-    match serde_json::from_str(text).map_err(|error| format!("it is no state of Terraform: {error}"))? {
+    match serde_json::from_str(text).map_err(|error| format!("it is not a Terraform state: {error}"))? {
         File { encrypted_data: Some(_), .. } => Err("it is encrypted: tofu state pull prints it in plain text".to_owned()),
         File { version: Some(VERSION), resources, .. } => Ok(resources.unwrap_or_default()),
         File { format_version: Some(_), .. } => not_the_state("it is the output of terraform show -json"),
         File { backend: Some(_), .. } => not_the_state("it holds the settings of a backend"),
-        File { version: None, .. } => Err("it is no state of Terraform: it has no version".to_owned()),
+        File { version: None, .. } => Err("it is not a Terraform state: it has no version".to_owned()),
         File { version: Some(version), .. } => {
-            let advice = if version < VERSION { ": write it anew with a newer Terraform" } else { "" };
+            let advice = if version < VERSION { ": upgrade it with a newer Terraform" } else { "" };
             Err(format!("it has version {version} of the format, and only version {VERSION} is read{advice}"))
         }
     }
 }
 
-/// Decodes a part of the file. A position within the part would mislead, and is left out.
+/// Decodes a part of the file. Errors omit the position, because it would be relative to the part.
 fn parse<'a, T: Deserialize<'a>>(part: &'a RawValue) -> Result<T, String> {
     serde_json::from_str(part.get()).map_err(|error| error.to_string().split(" at line ").take(1).collect())
 }

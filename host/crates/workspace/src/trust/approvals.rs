@@ -1,7 +1,7 @@
 //! What the target branch of a pull request approves.
 //!
-//! A pull request can edit `pravo.lock` and `$settings`. With `PRAVO_APPROVALS` naming the same root on its target branch, only
-//! what that one approves counts, nothing is written, and nothing that the pull request can choose runs outside the sandbox.
+//! A pull request can edit `pravo.lock` and `$settings`, so both are compared with the same root on the target branch. Only what that root
+//! approves counts.
 
 use std::io;
 use std::path::PathBuf;
@@ -53,13 +53,13 @@ impl Loader {
 }
 
 impl Guard {
-    /// Keeps components out of Git's files, and their commands for credentials out of the checkout.
+    /// Keeps components out of Git's files, and runs their credential commands outside the checkout.
     pub(crate) fn confine(&self, host: &WasmHost) {
         host.set_scope(self.checkout.scope.clone());
         host.set_command_directory(OUTSIDE.into());
     }
 
-    /// The trusted lock file, as messages name it.
+    /// The name of the trusted lock file in messages.
     fn lock_name(&self) -> PathBuf {
         if self.target().is_dir() { self.approvals.join(pravo_registry::lock::FILE) } else { self.approvals.clone() }
     }
@@ -104,7 +104,7 @@ impl Guard {
         files.flat_map(|files| files.secrets.into_iter().chain(files.authorities)).try_for_each(|file| self.check_unchanged(&file))
     }
 
-    /// Checks that the files of components are in the checkout, or those that the target branch names.
+    /// Checks that each component file is in the checkout or is one that the target branch names.
     pub(crate) fn check_sources(&self, sources: impl IntoIterator<Item = Origin>) -> Result<(), Error> {
         for source in sources {
             let is_outside = source.file(&self.root).is_some_and(|file| !self.checkout.contains(&file));
@@ -127,8 +127,8 @@ impl Guard {
         if files.scripts.is_empty() && files.directories.is_empty() { Ok(()) } else { self.check_programs() }
     }
 
-    /// Checks that the states, keys and policies outside the checkout are the target branch's. A store gets the operator's
-    /// credentials, a key could be guessed from what it encrypts, and an error in a policy quotes its file.
+    /// Checks that any states, keys and policies outside the checkout are also the target branch's. Otherwise the change could send the
+    /// operator's credentials to its own store, guess a key from what it encrypts, or make a policy error quote any file.
     pub(crate) fn check_settings(&self, settings: &RootSettings, parameters: &Parameters) -> Result<(), Error> {
         let has_settings = self.target().is_dir();
         let trusted = if has_settings { self.trusted_settings(parameters)? } else { RootSettings::default() };
@@ -137,7 +137,7 @@ impl Guard {
         let is_inside = |file: &str| self.checkout.contains(&self.root.join(file));
         let is_approved_key = |key: &KeySource| match key {
             KeySource::File(file) if is_inside(file) => true,
-            // Refused in any case, with its own reason.
+            // `admit_state` always refuses this, with a more specific message.
             KeySource::Command(_) => true,
             key => trusted_keys().any(|known| known == key),
         };
@@ -163,8 +163,8 @@ impl Guard {
         Err(Error::of(Diagnostic::error("approvals.settings", summary).with_help(help)))
     }
 
-    /// With the tags of this run, of which the target branch need not know all. A tag file in the checkout would let the change
-    /// choose what the target branch names, so that branch's own copy is read, if it has one.
+    /// Evaluates the target branch's settings with this run's tags, some of which it may not declare. A tag file in the checkout would let the
+    /// change choose those settings, so the target branch's copy is read instead, if there is one.
     fn trusted_settings(&self, parameters: &Parameters) -> Result<RootSettings, Error> {
         let reviewed = |file: &TagFile| match self.on_target(&self.resolve(file.path())) {
             Some(copy) => copy.is_file().then(|| TagFile::new(copy)),
@@ -177,7 +177,7 @@ impl Guard {
     }
 }
 
-/// A component sees the variables that it is granted, so those stay with the code that was reviewed.
+/// A component can read the variables that it is granted, so those grants apply only to the exact code that was reviewed.
 fn approved_for(entry: &LockedComponent, trusted: &LockFile) -> Grants {
     let Some(reviewed) = trusted.component(&entry.package) else { return Grants::default() };
     let mut approved = reviewed.approved.clone();

@@ -5,10 +5,10 @@ use std::path::{Component, Path, PathBuf};
 
 use pravo_files::Scope;
 
-/// A file `.git` has one line with a path.
+/// A `.git` file contains a single line with a path.
 const MAX_GIT_FILE: u64 = 64 << 10;
 
-/// The Git working tree around a root, with its submodules; without one the outermost CUE module, or else the root itself.
+/// The Git working tree that contains a root, including its submodules. Without Git, it is the outermost CUE module, or else the root.
 pub(super) struct Checkout {
     pub(super) top: PathBuf,
     root: PathBuf,
@@ -27,17 +27,17 @@ impl Checkout {
         Self { is_git: tree.is_some(), top, scope, root }
     }
 
-    /// Whether an absolute path ends inside, after links. Its last steps need not exist.
+    /// Whether an absolute path is inside the checkout once links are resolved. Its last components need not exist.
     pub(super) fn contains(&self, path: &Path) -> bool {
         self.scope.check(path).is_ok()
     }
 
-    /// The way from the top to the root.
+    /// The path of the root relative to the top of the checkout.
     pub(super) fn path_to_root(&self) -> &Path {
         self.root.strip_prefix(&self.top).unwrap_or(Path::new(""))
     }
 
-    /// The way from the root to a file, if that exists inside.
+    /// The path of a file relative to the root, if the file exists in the checkout.
     pub(super) fn relative_to_root(&self, file: &Path) -> Option<PathBuf> {
         // A link within the checkout is compared under its own name, since the change can redirect it.
         let file = if file.starts_with(&self.top) { file.to_owned() } else { file.canonicalize().ok()? };
@@ -45,10 +45,11 @@ impl Checkout {
         (file.exists() && self.contains(&file)).then(|| std::iter::repeat_n(Component::ParentDir, up).chain(rest.components()).collect())
     }
 
-    /// A link that leads out or nowhere, or that stands where pravo writes. Through one, an approved path could reach any file of the machine.
+    /// Finds a link that points out of the checkout, is dangling, or takes the place of a file that pravo writes. Such a link could redirect an
+    /// approved path to any file on the machine.
     ///
-    /// The target branch's own links are no exception: the change chooses the paths that go through them, and other checks take a path
-    /// that ends outside the checkout for the operator's.
+    /// Links that the target branch also has are no exception. The change chooses the paths that go through them, and other checks assume that a
+    /// path outside the checkout is the operator's.
     pub(super) fn stray_link(&self) -> io::Result<Option<PathBuf>> {
         let mut directories = vec![PathBuf::new()];
         while let Some(directory) = directories.pop() {
@@ -67,7 +68,7 @@ impl Checkout {
     }
 }
 
-/// What the file `.git` of a worktree or a submodule names.
+/// The directory that the `.git` file of a worktree or a submodule points to.
 fn git_directory(tree: &Path) -> Option<PathBuf> {
     let text = pravo_files::read_text(&tree.join(".git"), MAX_GIT_FILE).ok()?;
     Some(text.strip_prefix("gitdir:")?.trim().into())

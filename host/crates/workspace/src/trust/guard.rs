@@ -2,9 +2,9 @@
 //!
 //! There are three kinds of access, and each has one check:
 //!
-//! - a file that the change names is read through a [`Scope`], or checked against the same scope before;
-//! - a file that gives a credential or a login is outside the checkout, or the target branch has the same (`check_unchanged`);
-//! - a program starts outside the checkout, and neither its words nor its variables lead there (`check_programs`).
+//! - a file that the change names is read through a [`Scope`], or is checked against the same scope first;
+//! - a file that holds a credential or a login is outside the checkout, or is identical on the target branch (`check_unchanged`);
+//! - a program starts outside the checkout, and neither its arguments nor its variables point into it (`check_programs`).
 //!
 //! `tests/tests/teams/doors.rs` lists every place in the code that reads a file or starts a program, and fails if there is a new one.
 
@@ -20,7 +20,7 @@ use crate::{Error, Trust};
 pub(super) const VARIABLE: &str = Trust::VARIABLE;
 pub(super) const MAX_FILE: u64 = 4 << 20;
 
-/// The rules for one root. All that they depend on is in this value and in the file system.
+/// The rules for one root. They depend only on this value and on the file system.
 pub(crate) struct Guard {
     /// The target branch's root or lock file, as the operator wrote it.
     pub(super) approvals: PathBuf,
@@ -57,12 +57,12 @@ impl Guard {
         self.environment.working_directory().join(path)
     }
 
-    /// The absolute path of the approvals; an empty one stays empty, and cannot be read.
+    /// The absolute path of the approvals. An empty path stays empty, so reading it fails.
     pub(super) fn target(&self) -> PathBuf {
         if self.approvals.as_os_str().is_empty() { PathBuf::new() } else { self.resolve(&self.approvals) }
     }
 
-    /// The root on the target branch, or the directory of the lock file that stands for it.
+    /// The root on the target branch, or the directory of the lock file that was named instead.
     pub(super) fn target_directory(&self) -> PathBuf {
         Some(self.target()).filter(|target| target.is_dir()).unwrap_or_else(|| self.target().with_file_name("."))
     }
@@ -72,7 +72,7 @@ impl Guard {
         self.checkout.contains(&self.resolve(path))
     }
 
-    /// The checkout, and the modules that the target branch uses.
+    /// The files that the root may read: the checkout, and the modules that the target branch uses.
     pub(crate) fn scope(&self) -> Scope {
         let target = Reader::within(&self.target(), Tags::default(), self.scope_of_target()).ok();
         target.iter().flat_map(Reader::module_directories).fold(self.checkout.scope.clone(), Scope::with)
@@ -83,17 +83,17 @@ impl Guard {
         if self.checkout.contains(policy) { self.scope() } else { self.scope().with_all_but_git() }
     }
 
-    /// A target within the checkout must not take the change's module for its own.
+    /// If the target is inside the checkout, it must not mistake the change's module for its own.
     pub(super) fn scope_of_target(&self) -> Scope {
         let scope = Checkout::around(&self.target()).scope;
         if self.checkout.contains(&self.target()) { scope } else { scope.with_all_but_git() }
     }
 
-    /// What every command checks before it reads anything.
+    /// The checks that run before anything in the root is read.
     pub(crate) fn enter(&self) -> Result<(), Error> {
         let link = self.checkout.stray_link().map_err(|error| Error::file("search the checkout of", &self.root, &error))?;
         if let Some(link) = link {
-            let what = format!("accept the link {link:?}: it leads out of the checkout or nowhere, or stands for a file of pravo");
+            let what = format!("accept the link {link:?}: it leads out of the checkout or nowhere, or takes the place of a file that pravo writes");
             let help = "remove the link in the job before pravo runs, even if the target branch has it too; \
                         create virtual environments and build directories outside the checkout";
             return Err(refusal(&what, help));
@@ -102,7 +102,7 @@ impl Guard {
         if self.checkout.is_git && target.is_git {
             check_path_to_root(&self.checkout.top.join(target.path_to_root()), &self.root)?;
         }
-        // Naming the root itself asks for a plan that only reads, with the approvals as they are.
+        // The operator may name the root itself, which means a read-only plan with the root's own approvals.
         let is_own = [self.root.clone(), self.root.join(pravo_registry::lock::FILE)].contains(&self.target());
         if self.checkout.contains(&self.target()) && !is_own && (!target.is_git || target.top == self.checkout.top) {
             let what = format!("take approvals from {:?}, which is in the checkout: the change may have written them", self.approvals);
@@ -116,15 +116,15 @@ impl Guard {
         Some(self.target_directory().join(self.checkout.relative_to_root(file)?))
     }
 
-    /// A change can edit and embed any file of its checkout. So a file there that gives a credential, a login or an authority must be
-    /// the target branch's, which its author knows anyway.
+    /// A change can edit and embed any file in its checkout. So a credential, login or certificate authority there must be identical to the
+    /// target branch's copy, which the author can read anyway.
     pub(super) fn check_unchanged(&self, file: &Path) -> Result<(), Error> {
         let Some(relative) = self.checkout.relative_to_root(file) else { return Ok(()) };
         let [own, reviewed] = [&self.root, &self.target_directory()].map(|root| pravo_files::read_bytes(&root.join(&relative), MAX_FILE).ok());
         if own.is_some() && own == reviewed {
             return Ok(());
         }
-        let summary = format!("{relative:?} gives a credential or an authority, and the target branch does not have it with this content");
+        let summary = format!("{relative:?} holds a credential or a certificate authority, and the target branch does not have an identical copy");
         let help = "keep it outside the checkout, where the change can neither read nor edit it; or review and merge it first";
         Err(Error::of(Diagnostic::error("approvals.credential_file", summary).with_help(help)))
     }

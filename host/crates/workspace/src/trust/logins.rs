@@ -1,7 +1,7 @@
-//! The guard's checks of what logins use: files of the operator, and programs, which run outside the sandbox.
+//! The guard's checks for logins, which read the operator's files and start programs outside the sandbox.
 //!
-//! Libraries read these files and start these programs where no check can step in. So all that leads them there is checked before:
-//! the environment, the login files and the working directory.
+//! Third-party libraries do this where pravo cannot intervene. So everything that directs them is checked in advance: the environment, the login
+//! files and the working directory.
 
 use std::borrow::Cow;
 use std::ffi::OsStr;
@@ -23,7 +23,7 @@ const FILE_SUFFIXES: [&str; 13] =
 /// The login file in the directory of `gcloud`.
 const GOOGLE_LOGIN: &str = "application_default_credentials.json";
 
-/// The login files that are read without a variable, below the home directory.
+/// The login files in the home directory, which are read even if no variable names them.
 const IN_HOME: [&str; 9] = [
     ".aws/config",
     ".aws/credentials",
@@ -36,8 +36,8 @@ const IN_HOME: [&str; 9] = [
     ".netrc",
 ];
 
-/// Variables that may name the checkout, since no program finds code through them: those by which shells and CI systems describe
-/// the job, and those that pravo checks or ignores itself. A final `*` is any rest.
+/// Variables that may point into the checkout, because no program loads code through them. Shells and CI systems use some to describe the job,
+/// and pravo checks or ignores the others itself. A trailing `*` matches any suffix.
 const DESCRIPTIVE: [&str; 25] = [
     "PWD",
     "OLDPWD",
@@ -106,12 +106,12 @@ impl Guard {
         }
     }
 
-    /// Whichever state the change names: it could embed a credential that the pipeline has put into the checkout.
+    /// This applies whichever state is used, because the change could embed a credential that the pipeline has put into the checkout.
     pub(super) fn check_login_files(&self) -> Result<(), Error> {
         self.login_files().try_for_each(|file| self.check_unchanged(&self.resolve(file.written)))
     }
 
-    /// Checks all that could lead a program into the checkout. One login may call another, so it does not matter which is started.
+    /// Checks everything that could lead a program into the checkout. One login may call another, so it does not matter which is started.
     pub(super) fn check_programs(&self) -> Result<(), Error> {
         self.check_variables()?;
         self.check_links_on_path()?;
@@ -159,12 +159,12 @@ impl Guard {
         }
     }
 
-    /// A place in the checkout that a text names for a program that runs outside.
+    /// Finds a path in `text` that would point into the checkout for a program that runs outside it.
     fn named_in(&self, text: &str) -> Option<PathBuf> {
         paths_in(text, OUTSIDE.as_ref(), &self.environment).into_iter().find(|path| self.checkout.contains(path))
     }
 
-    /// Those that exist, and pravo's own configuration.
+    /// The login files that exist, including pravo's own configuration.
     fn login_files(&self) -> impl Iterator<Item = LoginFile> {
         let file = |named_by: &str, written: PathBuf| LoginFile { named_by: named_by.to_owned(), written };
         let named = self.variables().filter_map(move |(name, value)| Some(file(&name, self.login_file(&name, value)?)));
@@ -181,7 +181,7 @@ impl Guard {
         names_one.then(|| self.expand(value)).filter(|path| !path.as_os_str().is_empty() && self.resolve(path).exists())
     }
 
-    /// A path as logins read it: without white space around it, and with the home directory where no shell has put it in.
+    /// Interprets a path as logins do: trims white space, and expands the home directory if no shell has done so.
     fn expand(&self, value: &OsStr) -> PathBuf {
         value.to_str().map_or_else(|| value.into(), |text| self.environment.expand_home(text.trim()))
     }
