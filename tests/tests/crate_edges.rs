@@ -83,6 +83,7 @@ const OWNED: [(&str, &str); 5] =
     [("wasmtime", "pravo-wasm"), ("wasmtime-wasi", "pravo-wasm"), ("tonic", "pravo-legacy"), ("redb", "pravo-state"), ("clap", "pravo")];
 
 /// Libraries for parsing command lines or talking to a terminal. Crates whose names start with one of these and `_` or `-` count too.
+/// `termcolor` is not listed, because wasmtime always depends on it for its disassembler.
 const TERMINAL: &[&str] = &[
     "anstream",
     "clap",
@@ -97,7 +98,6 @@ const TERMINAL: &[&str] = &[
     "reedline",
     "rpassword",
     "rustyline",
-    "termcolor",
     "terminal",
     "termion",
 ];
