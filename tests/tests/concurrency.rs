@@ -135,8 +135,8 @@ pet: $trace.#Resource.trace_object & {name: "pet"}
     let (writer, _) = creating(&sandbox).await;
     sandbox.pravo("plan --out next.plan").exits(0);
     drop(writer);
-    sandbox.pravo("apply next.plan").exits(1).says(&["the plan is stale: a run was cut off while it worked on next"]);
-    let plan = sandbox.pravo("plan").exits(1).says(&["next: a create was cut off before its answer"]);
+    sandbox.pravo("apply next.plan").exits(1).says(&["the plan is stale: a run was interrupted while changing next"]);
+    let plan = sandbox.pravo("plan").exits(1).says(&["next: a create was interrupted before the provider responded"]);
     assert!(plan.stdout.starts_with("Held back: next.\n"), "{}", plan.stdout);
     sandbox.pravo("apply --auto-approve --retry next").exits(0);
 }

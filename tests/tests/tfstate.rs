@@ -68,7 +68,7 @@ fn a_later_run_goes_on_where_the_first_stopped() {
 fn two_old_addresses_never_land_on_one() {
     let sandbox = root("a: b: #Pet");
     let state = [pets("a", &[pet("keyed", json!({"index_key": "b"}))]), with(single("b", json!({})), json!({"module": "module.a"}))];
-    import(&sandbox, &state).exits(1).says(&["module.a.random_pet.b would go to a.b too", "$from: \"random_pet.a.b\"", "0 imported"]);
+    import(&sandbox, &state).exits(1).says(&["module.a.random_pet.b also matches a.b", "$from: \"random_pet.a.b\"", "0 imported"]);
     sandbox.write("more.cue", "package demo\nother: #Pet & {$from: \"random_pet.a.b\"}\n");
     import(&sandbox, &state).exits(0);
     prints(&sandbox, "output other.id", &["keyed"]);

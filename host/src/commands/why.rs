@@ -33,7 +33,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Why) -> Outcome {
     context.terminal.live("");
     let (plan, view) = (checked.inner(), View { paint: context.terminal.out, show_sensitive: arguments.planning.show_sensitive });
     if plan.is_empty() {
-        context.terminal.line(&format!("Nothing is planned for {}, nor for what it depends on.", arguments.address));
+        context.terminal.line(&format!("No changes are planned for {} or its dependencies.", arguments.address));
     } else {
         context.terminal.print(&why_text(plan, view));
     }

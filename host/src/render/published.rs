@@ -24,8 +24,8 @@ pub(super) fn write_change(out: &mut String, change: &PublishedChange, view: Vie
         PublishAction::Create if change.name == PUBLISH => "may gain values whose names are known after apply",
         PublishAction::Create => "will be published",
         PublishAction::Update if change.before == change.after => "will change in what is sensitive",
-        PublishAction::Update => "will change",
         PublishAction::Delete => "will no longer be published",
+        _ => "will change",
     };
     write_header(out, &format!("{} {what}", path(change)), view.paint);
     if change.before != change.after {

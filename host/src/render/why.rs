@@ -19,7 +19,7 @@ pub fn why_text(plan: &Plan, view: View) -> String {
     let mut out = String::new();
     for named in &plan.targets {
         if !document.changes.iter().any(|change| named.contains(&change.address)) {
-            let _ = writeln!(out, "Nothing is planned for {named} itself, but for what it depends on.");
+            let _ = writeln!(out, "{named} has no planned changes, but its dependencies do.");
         }
     }
     chain(&mut out, &document.changes, &gone, &plan.dependencies().collect(), view);

@@ -132,7 +132,7 @@ fn requests_follow_the_manifest() -> Result<()> {
     ] {
         assert_fails(post(&lab, url), message);
     }
-    assert_fails(lab.allow(r#"{"net": ["*.b.example"]}"#), "no such wildcard");
+    assert_fails(lab.allow(r#"{"net": ["*.b.example"]}"#), "does not declare this wildcard");
     lab.allow(r#"{"net": ["b.example"]}"#)?;
     assert_fails(post(&lab, "https://api.a.example/v1/search?q=1"), "is not granted");
     post(&lab, "https://b.example/v1/search?q=1").map(drop)

@@ -1,7 +1,7 @@
-//! The cloud: objects in places, and the credentials that open them. It knows nothing of plans or records.
+//! The cloud: objects in places, and the credentials for accessing them. It knows nothing about plans or records.
 //!
-//! A place is a region of an account (`east/prod`), or a cluster. The project has no business in the region `north` or the account
-//! `stranger`, where somebody else keeps objects under every name that the project may use.
+//! A place is a region of an account (`east/prod`), or a cluster. The project must never touch the region `north` or the account `stranger`,
+//! where somebody else keeps objects under every name that the project may use.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -25,7 +25,7 @@ pub fn object_name(kind: Type, number: u32) -> String {
     format!("{}-{}", kind.name(), char::from(b'a' + number as u8))
 }
 
-/// A token for an account. `source` tells where it was handed out.
+/// A token for an account. `source` says where it was issued.
 pub fn token(source: &str, account: &str, generation: u32) -> String {
     format!("{source}{SECRET}{account}:{generation}")
 }
@@ -41,7 +41,7 @@ pub fn with(object: &Value, name: &str, value: impl Into<Value>) -> Value {
     Value::Map(entries)
 }
 
-/// Names one object in the whole cloud.
+/// Identifies one object in the whole cloud.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Locator {
     pub place: String,
@@ -65,10 +65,10 @@ impl fmt::Display for Locator {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Owner {
     Stranger,
-    /// pravo has asked for it on behalf of this address, and no record has named it yet.
+    /// pravo has requested it for this address, and no record refers to it yet.
     Requested(Address),
     Pravo,
-    /// The operator has given it up, along with the cluster that it is in.
+    /// The operator has abandoned it, along with its cluster.
     Nobody,
 }
 
@@ -79,7 +79,7 @@ pub struct Object {
     pub owner: Owner,
 }
 
-/// Why the cloud turns a request down.
+/// Why the cloud rejects a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Refusal {
     InvalidToken,
@@ -171,7 +171,7 @@ impl Cloud {
         Ok(planned.clone())
     }
 
-    /// Deletes an object, if it exists, and everything in it. Returns what went with it.
+    /// Deletes an object, if it exists, and everything in it. Returns the objects that were deleted with it.
     pub fn delete(&mut self, locator: &Locator) -> Vec<Locator> {
         if self.objects.remove(locator).is_none() {
             return Vec::new();

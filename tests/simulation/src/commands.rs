@@ -19,7 +19,7 @@ use crate::project::Project;
 use crate::specification::ProjectConversation;
 use crate::world::Shared;
 
-/// In simulated time.
+/// The timeout for a command, in simulated time.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The machine that pravo runs on.
@@ -27,7 +27,7 @@ pub struct Machine {
     pub world: Shared,
     pub inventory: Inventory,
     parallelism: usize,
-    /// Of the state as the last apply left it; opened when it is needed.
+    /// A view of the state after the last apply. It is opened on demand.
     view: Option<Box<dyn StateView>>,
     disk: Box<dyn Disk>,
 }
@@ -135,7 +135,7 @@ async fn with_timeout<T>(command: impl Future<Output = T>) -> Checked<T> {
     tokio::time::timeout(TIMEOUT, command).await.map_err(|_| Invariant::NothingPanicsOrHangs.violated("the command never ends"))
 }
 
-/// The operator in front of the plans of further rounds.
+/// The operator who reviews the plans of further rounds.
 struct Review<'a> {
     world: &'a Shared,
     project: &'a Project,

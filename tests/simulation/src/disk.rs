@@ -32,7 +32,7 @@ impl Storage {
 }
 
 pub trait Disk: StateStore {
-    /// Ends a writer as a kill does. A power cut also loses the notes of which calls have begun, since they are not synced.
+    /// Ends a writer as a kill would. A power cut also loses the notes about which calls have begun, since they are not synced.
     fn crash(&self, writer: Arc<dyn StateWriter>, lost_power: bool);
 }
 

@@ -41,7 +41,7 @@ pub enum Setting {
 }
 
 impl Project {
-    /// Makes an edit, unless it makes no sense here. That keeps a history meaningful when the shrinker drops some of its steps.
+    /// Makes an edit, unless it is not possible in this project. That keeps a history meaningful when the shrinker drops some of its steps.
     pub fn edit(&mut self, edit: &Edit) -> bool {
         let mut edited = self.clone();
         let is_possible = edited.try_edit(edit).is_some() && edited.is_valid();
@@ -51,7 +51,7 @@ impl Project {
         is_possible
     }
 
-    /// The edit that would take another one back. `self` is the project before both.
+    /// The edit that reverts another one. `self` is the project before both.
     pub fn inverse(&self, edit: &Edit) -> Option<Edit> {
         Some(match edit {
             Edit::Add(id, _) => Edit::Remove(*id),

@@ -1,4 +1,4 @@
-//! Makes a history from a seed.
+//! Generates a history from a seed.
 
 use fastrand::Rng;
 use pravo_engine::Refresh;
@@ -60,7 +60,7 @@ struct Generator {
     /// The project after the edits so far.
     project: Project,
     steps: Vec<Step>,
-    /// Takes the last edit back.
+    /// Reverts the last edit.
     undo: Option<Edit>,
     last_id: Id,
     has_saved_plan: bool,
@@ -188,7 +188,7 @@ impl Generator {
         };
         let key = Login::Key(self.fresh_id());
         let login = self.pick([Login::Profile, Login::Profile, Login::Literal, Login::DataSource, Login::Ephemeral, key, key]);
-        // Nothing could tell the tokens of two accounts apart if the provider cannot name the account.
+        // If the provider cannot name the account, nothing can distinguish the tokens of two accounts.
         let home = match home {
             Home::Region(region, _) if !self.tells_account && login != Login::Profile => Home::Region(region, ACCOUNTS[0]),
             home => home,

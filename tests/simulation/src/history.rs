@@ -16,7 +16,7 @@ pub struct History {
 #[derive(Clone, Debug, PartialEq)]
 pub enum Step {
     Edit(Edit),
-    /// All tokens are revoked, and those that are written out are replaced.
+    /// All tokens are revoked, and the literal ones are replaced.
     RotateTokens,
     /// Somebody changes or deletes a managed object, chosen by its position among them.
     Drift {
@@ -29,7 +29,7 @@ pub enum Step {
     ApplySavedPlan(Conditions),
     /// The operator applies, and follows pravo's advice, until there is nothing left to do.
     Converge,
-    /// The same with `destroy`.
+    /// Likewise with `destroy`.
     TearDown,
 }
 
@@ -45,7 +45,7 @@ pub struct Options {
     pub relocate: Vec<Address>,
 }
 
-/// What a run of pravo is up against.
+/// The faults that a run of pravo faces.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Conditions {
     /// The seed of the latencies.
@@ -69,9 +69,10 @@ pub enum Trouble {
 /// How a write fails.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Fault {
-    /// An error, and nothing is done.
+    /// It returns an error and does nothing.
     Rejected,
-    /// An error with a misleading object: an old SDK's update is not done but answers with the plan; anything else is done.
+    /// It returns an error with a misleading object. An update in the old SDK is not performed but returns the plan. Any other write is
+    /// performed.
     Misleading,
     CrashBefore,
     CrashAfter,
@@ -82,7 +83,7 @@ impl Fault {
 }
 
 impl Options {
-    /// Whether the plan is about making everything as specified.
+    /// Whether the plan aims to make everything match the specification.
     pub fn is_whole(&self) -> bool {
         !self.destroy && self.target.is_none() && self.exclude.is_none()
     }

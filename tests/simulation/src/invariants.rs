@@ -1,4 +1,4 @@
-//! What must hold. The checks compare with the cloud and the project, and never with another calculation of the engine's logic.
+//! The invariants. The checks compare against the cloud and the project, and never reimplement the engine's logic.
 
 use std::fmt;
 
@@ -132,7 +132,7 @@ fn check_trigger(plan: &Plan, project: &Project, resource: &Resource) -> Checked
         .require(!(is_triggered && is_updated), || format!("{} is updated in spite of replace_triggered_by", resource.address))
 }
 
-/// Checks the state after a command, and notes which objects it has come to name.
+/// Checks the state after a command, and notes which objects it now refers to.
 pub fn check_state(project: &Project, inventory: &Inventory, cloud: &mut Cloud) -> Checked {
     for (locator, object) in &mut cloud.objects {
         let is_accounted_for = match &mut object.owner {

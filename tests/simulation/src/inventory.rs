@@ -16,7 +16,7 @@ pub struct Entry {
     pub current: Option<Locator>,
     pub deposed: Vec<Locator>,
     pub create_before_destroy: bool,
-    /// Whether it says that there may be an object that it cannot name.
+    /// Whether it says that an object may exist which it cannot identify.
     pub is_uncertain: bool,
 }
 
@@ -45,7 +45,7 @@ impl Inventory {
         self.entries.iter().any(|entry| entry.current.as_ref() == Some(locator) || entry.deposed.contains(locator))
     }
 
-    /// The object of a resource. A file whose create was cut off is found by its name.
+    /// The object of a resource. A file whose create was interrupted is found by its name.
     pub fn locate(&self, project: &Project, id: Id) -> Option<Locator> {
         let resource = &project.resources[&id];
         let entry = self.entries.iter().find(|entry| entry.address == resource.address)?;

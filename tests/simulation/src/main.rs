@@ -1,9 +1,9 @@
 //! A seeded simulation: the real engine and the real state store against a cloud in memory, under random edits, failures and kills.
 //!
-//! A seed becomes a history (`generate`), which is played (`replay`) and checked (`invariants`). A failing history is shrunk and printed
-//! with everything that pravo did in it. The same seed always gives the same run.
+//! A seed becomes a history (`generate`), which is played (`replay`) and checked (`invariants`). A failing history is shrunk and printed with
+//! everything that pravo did in it. The same seed always produces the same run.
 //!
-//! With `PRAVO_SIMULATION_STORE=model`, a much faster model of the state store stands in for the real one.
+//! With `PRAVO_SIMULATION_STORE=model`, a much faster model of the state store replaces the real one.
 //!
 //! ```sh
 //! PRAVO_SIMULATION_SEEDS=100000 PRAVO_SIMULATION_FIRST_SEED=0 cargo test -p pravo-simulation -- --nocapture

@@ -6,7 +6,7 @@ use pravo_model::Address;
 
 use crate::schema::Type;
 
-/// Names a resource or an instance for the whole history, whatever its address is.
+/// Identifies a resource or an instance for the whole history, regardless of its address.
 pub type Id = u32;
 
 #[derive(Clone, Debug, PartialEq, Hash)]
@@ -34,14 +34,14 @@ pub enum Note {
     IdOf(Id),
 }
 
-/// How a resource names its parent.
+/// How a resource refers to its parent.
 #[derive(Clone, Copy, Debug, PartialEq, Hash)]
 pub enum Link {
     /// By a reference that is known after the apply.
     Id,
     /// By a reference that is known at once.
     Name,
-    /// By writing the name out, so that there is no dependency.
+    /// By a literal name, so that there is no dependency.
     Literal,
 }
 
@@ -51,14 +51,14 @@ pub struct Instance {
     pub home: Home,
     pub login: Login,
     pub aim: Aim,
-    /// An instance that has left the specification is remembered, since the operator may have to bring it back.
+    /// An instance that was removed from the specification is remembered, since the operator may have to bring it back.
     pub present: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Hash)]
 pub enum Home {
     Region(&'static str, &'static str),
-    /// In the cluster that this resource makes.
+    /// In the cluster that this resource creates.
     Cluster(Id),
 }
 
@@ -116,7 +116,7 @@ impl Instance {
         matches!(self.aim, Aim::WrongRegion | Aim::WrongAccount)
     }
 
-    /// Whether only a running provider can tell that it is astray.
+    /// Whether only a running provider can detect that it points to the wrong place.
     pub fn is_astray_by_token(&self) -> bool {
         self.aim == Aim::WrongAccount && self.login != Login::Profile
     }
@@ -137,11 +137,11 @@ pub fn instance_address(id: Id) -> Address {
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Project {
     pub instances: BTreeMap<Id, Instance>,
-    /// Keys and clusters stay here for good, but are in the specification only while an instance is configured from them.
+    /// Keys and clusters stay here permanently, but are in the specification only while an instance is configured from them.
     pub resources: BTreeMap<Id, Resource>,
     /// The instance that provides the keys, clusters and tokens of the others.
     pub root: Id,
-    /// Of the tokens that are written out.
+    /// The generation of the literal tokens.
     pub generation: u32,
 }
 
@@ -171,7 +171,7 @@ impl Project {
         self.instances[&resource.instance].home
     }
 
-    /// Whether some cloud could be as this project says.
+    /// Whether a cloud could exist that matches this project.
     pub fn is_valid(&self) -> bool {
         let (mut addresses, mut names) = (BTreeSet::new(), Vec::new());
         self.present_resources().all(|(id, resource)| {

@@ -63,7 +63,7 @@ impl Client {
         world.cloud.connect(self.config.get().expect("the provider is configured"))
     }
 
-    /// A file whose create was cut off has only its name.
+    /// A file whose create was interrupted has only its name.
     fn locate(&self, world: &World, value: &Value) -> Result<Locator, Refusal> {
         let id = value.attribute("id").as_str().or(value.attribute("name").as_str()).expect("an object has an id or a name");
         Ok(Locator { place: self.connect(world)?, id: id.to_owned() })
@@ -101,7 +101,7 @@ impl Client {
         }
     }
 
-    /// What a call of `apply` does and answers. `None` stands for a crash.
+    /// Performs a call of `apply` and returns its response. `None` means a crash.
     fn carry_out(&self, world: &mut World, kind: Type, request: &ApplyRequest, create: Write) -> Result<Option<Reply<Value>>, Refusal> {
         let write = match (&request.prior, &request.planned) {
             (Value::Null, _) => create,

@@ -46,7 +46,7 @@ impl Replay {
         }
     }
 
-    /// An instance that is still there may read something that does not exist yet. Only an apply can make that.
+    /// An instance that is still there may read something that does not exist yet. Only an apply can create that.
     pub fn configure_instances(&mut self, options: &mut Options) {
         let needed = self.machine.inventory.entries.iter().map(|entry| self.project.instance_at(&entry.instance));
         let missing: Vec<Id> = needed.filter(|id| !self.project.instances[id].present).collect();
@@ -60,7 +60,7 @@ impl Replay {
         }
     }
 
-    /// The object that an interrupted create has left, if any.
+    /// The object that an interrupted create left behind, if any.
     fn stray(&self, address: &Address) -> Option<Locator> {
         let id = self.project.claimant(address).map(|(id, _)| id);
         let is_meant = |asked: &Address| asked == address || id.is_some() && self.project.claimant(asked).map(|(id, _)| id) == id;
@@ -80,7 +80,7 @@ impl Replay {
         self.project.resources.entry(id).and_modify(|resource| resource.import = Some(stray.id));
     }
 
-    /// Deletes by hand what an interrupted create has left, and says that there is nothing.
+    /// Deletes by hand whatever an interrupted create left behind, and tells pravo that there is no object.
     fn retry(&mut self, address: Address, options: &mut Options) {
         self.advise("advice: --retry");
         if let Some(stray) = self.stray(&address) {
@@ -98,7 +98,7 @@ impl Replay {
         self.project.claimant(&entry.address).map_or_else(|| self.project.instance_at(&entry.instance), |(_, resource)| resource.instance)
     }
 
-    /// Takes back what points to another place, or else confirms that the place of the named instances is the same.
+    /// Reverts whatever points to a different place, or else confirms that the place of the named instances is the same.
     pub fn settle_locations(&mut self, named: Vec<Address>, options: &mut Options) {
         let has_left = named.iter().any(|instance| !self.project.instances[&self.project.instance_at(instance)].present);
         if self.point_back() || self.recreate_moved_resources() {
@@ -112,7 +112,7 @@ impl Replay {
         self.give_up_old_clusters();
     }
 
-    /// An object cannot move to another place, so its resource gets a new address: the old object is deleted, and a new one made.
+    /// An object cannot move to another place, so its resource gets a new address: the old object is deleted, and a new one is created.
     fn recreate_moved_resources(&mut self) -> bool {
         let home = |id: Id| self.project.instances[&id].home;
         let has_moved = |entry: &&Entry| home(self.project.instance_at(&entry.instance)) != home(self.instance_for(entry));
@@ -126,7 +126,7 @@ impl Replay {
         !moved.is_empty()
     }
 
-    /// What is in a cluster that has a successor goes with that cluster, and need not be deleted by pravo.
+    /// The contents of a cluster that has a successor are deleted with that cluster, so pravo need not delete them.
     fn give_up_old_clusters(&mut self) {
         let current: Vec<String> = self.project.instances.values().filter_map(|instance| self.place(instance.home)).collect();
         let mut world = self.machine.world.lock();
@@ -147,7 +147,7 @@ impl Replay {
         }
     }
 
-    /// A run that was killed may have deleted a key and kept its record. Only an apply makes a new one.
+    /// A run that was killed may have deleted a key and kept its record. Only an apply creates a new one.
     pub fn replace_vanished_keys(&mut self, options: &mut Options) {
         let mut keys = self.machine.inventory.entries.iter().filter(|entry| entry.kind == Type::Key).flat_map(|entry| &entry.current);
         if keys.any(|key| !self.machine.world.lock().cloud.objects.contains_key(key)) {
@@ -167,7 +167,7 @@ impl Replay {
         self.project.instances.entry(id).and_modify(|instance| instance.aim = Aim::Home);
     }
 
-    /// Without a record, pravo cannot know where an instance belongs. Such a mistake is not its fault, so it is not made.
+    /// Without a record, pravo cannot know where an instance belongs. It could not detect such a mistake, so the operator does not make one.
     pub fn correct_undetectable_aims(&mut self) {
         let has_record = |id: Id| self.machine.inventory.entries.iter().any(|entry| entry.current.is_some() && self.instance_for(entry) == id);
         let astray = self.project.present_instances().filter(|(id, instance)| instance.is_astray() && !has_record(*id));

@@ -16,11 +16,11 @@ use crate::project::{Link, Project};
 use crate::schema::Type;
 use crate::world::{Counts, Process, Shared};
 
-/// What came of a history.
+/// The result of a history.
 pub struct Report {
     pub violation: Option<Violation>,
     pub counts: Counts,
-    /// Empty unless it was asked for.
+    /// Empty unless it was requested.
     pub log: Vec<String>,
 }
 
@@ -49,7 +49,7 @@ pub struct Replay {
     saved: Option<(Vec<u8>, Project, Options)>,
     /// Whether the cloud may have been changed from outside since everything was last read.
     pub drifted: bool,
-    /// Whether "No changes" has passed its test, and nothing has happened since.
+    /// Whether "No changes" has been verified, and nothing has happened since.
     pub is_confirmed: bool,
     pub pending: Pending,
 }
@@ -112,7 +112,7 @@ impl Replay {
         (self.drifted, self.pending) = (true, Pending::Anything);
     }
 
-    /// Starts a run of pravo, and plans. A "No changes" is put to the test.
+    /// Starts a run of pravo, and plans. A "No changes" is verified.
     pub fn plan(&mut self, options: &Options, conditions: &Conditions) -> Checked<Result<Plan, Failure>> {
         self.correct_undetectable_aims();
         self.machine.world.lock().process = Process::new(&conditions.troubles, conditions.pace);

@@ -14,13 +14,13 @@ pub const DEFAULT_TIER: &str = "standard";
 /// A resource type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Type {
-    /// Its name is its id, and a duplicate is refused. It holds other objects.
+    /// Its name is its id, and a duplicate is rejected. It holds other objects.
     Database,
     /// Its name is its id, and a duplicate overwrites it. The schema does not say so.
     Entry,
     /// Like an entry, but the schema declares the name as its identity.
     File,
-    /// The server makes its id. It holds other objects.
+    /// The server generates its id. It holds other objects.
     Network,
     /// A credential for the account that it is named after, valid as long as it exists.
     Key,
@@ -86,7 +86,7 @@ fn sensitive(attribute: Attribute) -> Attribute {
     Attribute { sensitive: true, ..attribute }
 }
 
-/// Besides the resources there are a data source `lease` and an ephemeral `session`. Both give the current token of an account.
+/// Besides the resources there are a data source `lease` and an ephemeral `session`. Both return the current token of an account.
 pub static SCHEMA: LazyLock<Arc<ProviderSchema>> = LazyLock::new(|| {
     let text = || ValueType::String;
     let login = || ResourceSchema { block: schema([("account", required(text())), ("token", sensitive(computed(text())))]), ..Default::default() };

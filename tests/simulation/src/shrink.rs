@@ -15,7 +15,7 @@ pub fn shrink(mut history: History, storage: Storage, invariant: Invariant) -> H
     history
 }
 
-/// Histories with one step less, then those with one simpler step.
+/// Histories with one step fewer, then those with one simpler step.
 fn candidates(history: &History) -> Vec<History> {
     let with = |index: usize, replacement: Option<Step>| {
         let mut candidate = history.clone();

@@ -13,7 +13,7 @@ use crate::cloud::{ALIAS, FOREIGN_ACCOUNT, FOREIGN_REGION, token, with};
 use crate::project::{self, Aim, Home, Id, Link, Login, Note, Project, Resource, address, instance_address};
 use crate::schema::PACKAGE;
 
-/// Attributes, of which some wait for answers.
+/// Attributes, some of which are waiting for answers.
 #[derive(Default)]
 struct Draft {
     config: Value,
@@ -59,10 +59,10 @@ pub struct ProjectConversation {
     sources: SourceMap,
     span: Span,
     hash: u64,
-    /// Instances and bodies that have not been handed out yet.
+    /// Instances and bodies that have not been emitted yet.
     instances: Vec<(Id, Draft)>,
     bodies: Vec<(Body, Draft)>,
-    /// Instances that have, and whether they read something that failed.
+    /// Instances that have been emitted, and whether they read something that failed.
     announced: Vec<(InstanceId, bool)>,
     questions: Vec<Event>,
     answers: Vec<Option<Answer>>,

@@ -21,7 +21,7 @@ pub struct World {
     /// Whether the provider can ask which account it is in.
     pub tells_account: bool,
     pub process: Process,
-    /// Clusters of which the operator has said that their objects are now to be looked for in their successors.
+    /// Clusters whose objects the operator has relocated to their successors.
     pub former_clusters: Vec<String>,
     /// The first violation that was noticed in the middle of a command.
     pub violation: Option<Violation>,
@@ -45,7 +45,7 @@ pub struct Process {
     /// The writes that approved plans have shown and that have not been sent yet.
     pub approved: Vec<Write>,
     pub providers_started: u32,
-    /// The writes that the cloud has turned down.
+    /// The writes that the cloud has rejected.
     pub refusals: Vec<Refusal>,
 }
 
@@ -72,7 +72,7 @@ impl Process {
         self.troubles.contains(&trouble)
     }
 
-    /// Whether the machine went down with the process, so that only what was synced is left.
+    /// Whether the machine went down together with the process, so that only what was synced is left.
     pub fn lost_power(&self) -> bool {
         self.has(Trouble::PowerCut(self.moments))
     }
@@ -151,7 +151,7 @@ impl Shared {
         })))
     }
 
-    /// The log is still wanted after a panic.
+    /// The log must stay readable after a panic.
     pub fn lock(&self) -> MutexGuard<'_, World> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }

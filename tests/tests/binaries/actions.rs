@@ -52,8 +52,8 @@ fn a_failed_action_skips_the_change_that_it_precedes() {
 fn what_cannot_be_invoked_is_refused_by_the_plan() {
     let Some(sandbox) = fixture("framework", LOGGING, &triggering("1", "a.id")) else { return };
     sandbox.pravo("plan").exits(1).says(&["cycle: a -> first -> a"]);
-    sandbox.pravo("plan --invoke made").exits(1).says(&["made reads something that is not applied yet"]);
-    sandbox.pravo("plan --invoke a").exits(1).says(&["a is no action of the specification"]);
+    sandbox.pravo("plan --invoke made").exits(1).says(&["made reads something that has not been applied yet"]);
+    sandbox.pravo("plan --invoke a").exits(1).says(&["a is not an action in the specification"]);
     rewrite(&sandbox, r#"a: $p.#Resource.trace_object & {name: "a", $lifecycle: after_create: ["first"]}"#);
     sandbox.pravo("validate").exits(1).says(&["$lifecycle.after_create has an element that does not refer to an action"]);
 }

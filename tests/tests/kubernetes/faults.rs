@@ -80,7 +80,7 @@ fn lost_answers() {
     run(&project, DESTROY, 0, &[]);
 
     proxy.fail(|line| is_write(line).then_some(Fault::Lose));
-    run(&project, APPLY, 1, &["ConfigMap/default/lost", "the next run looks for it"]);
+    run(&project, APPLY, 1, &["ConfigMap/default/lost", "the next run checks it"]);
     proxy.fail(|_| None);
     run(&project, CHECK, 0, &[]);
     cluster.kubectl(r#"patch configmap lost -p {"data":{"a":"2"}}"#);
@@ -96,7 +96,7 @@ fn misleading_answers() {
     let project = project_at(&proxy.kubeconfig(), &map("garbled", "1"));
     for (fault, found) in [(Fault::Garble(500), 1), (Fault::Garble(200), 1), (Fault::Answer(500, JSON, "{}"), 0)] {
         proxy.fail(move |line| is_write(line).then_some(fault));
-        run(&project, APPLY, 1, &["ConfigMap/default/garbled", "the next run looks for it"]);
+        run(&project, APPLY, 1, &["ConfigMap/default/garbled", "the next run checks it"]);
         proxy.fail(|_| None);
         run(&project, DESTROY, 0, &[&format!(r#""destroyed":{found}"#)]);
         assert_eq!(cluster.kubectl("get configmap garbled --ignore-not-found"), "");

@@ -47,7 +47,7 @@ fn a_file_that_keeps_its_name_survives_create_before_destroy() {
     let file = |name, content| format!(r#"f: #File & {{filename: {name}, content: "{content}", $lifecycle: create_before_destroy: true}}"#);
     let root = Root::new(&file("\"1\"", "one"));
     root.run(APPLY);
-    root.set(&file("\"1\"", "two")).prints(0, APPLY, "Warning: f is destroyed first, in spite of create_before_destroy");
+    root.set(&file("\"1\"", "two")).prints(0, APPLY, "Warning: f is destroyed first, despite create_before_destroy");
     assert_eq!(root.0.read("1").unwrap(), "two");
     root.set(&format!("n: $random.#Resource.random_integer & {{min: 1, max: 1}}\n{}", file("n.id", "three")));
     root.prints(0, APPLY, "the previous object is not destroyed");

@@ -106,10 +106,10 @@ fn a_purge_ends_the_warning_about_stored_credentials() {
     let exposed = vec![(pravo_engine::EXPOSED_ANNOTATION.to_owned(), Some(br#"["$random"]"#.into()))];
     tokio::runtime::Builder::new_current_thread().build().unwrap().block_on(writer.commit_annotated(Vec::new(), exposed)).unwrap();
     drop(writer);
-    sandbox.pravo("plan").exits(0).says(&["holds credentials of $random", "pravo state prune --purge FILE"]);
+    sandbox.pravo("plan").exits(0).says(&["contains credentials for $random", "pravo state prune --purge FILE"]);
     sandbox.write("secret", LEAKED);
     sandbox.pravo("state prune --purge secret").exits(0);
-    assert!(!sandbox.pravo("plan").exits(0).stderr.contains("holds credentials"));
+    assert!(!sandbox.pravo("plan").exits(0).stderr.contains("contains credentials"));
 }
 
 #[test]

@@ -60,7 +60,7 @@ Graph: planned 0 of 0.
     root.pravo("apply saved --policy rules").exits(1).says(&["gone: is read"]);
     root.pravo("apply saved").exits(0);
     root.pravo("plan --detailed-exitcode --policy rules").exits(0);
-    root.pravo("apply saved").exits(1).says(&["it was applied already"]);
+    root.pravo("apply saved").exits(1).says(&["it was already applied"]);
 }
 
 #[test]

@@ -48,7 +48,7 @@ fn another_state_in_the_same_place_is_refused() {
     }
     dev.pravo("plan --out saved").exits(0);
     copy(&dev, "saved", &prod, "saved");
-    refuses(&prod, &[], "apply saved", &["the plan was made from another state than the one that is at pravo.state now"]);
+    refuses(&prod, &[], "apply saved", &["the plan was made from a different state than the one that is at pravo.state now"]);
 
     std::fs::remove_file(prod.path().join("pravo.state")).unwrap();
     prod.pravo("apply saved").exits(1).says(&["but there is no state at pravo.state"]);
@@ -197,7 +197,7 @@ fn a_provider_may_log_in_with_another_token_but_not_to_another_server() {
     root.set("VAULT_ADDR", &format!("{}/other", vault.url()))
         .pravo("apply saved")
         .exits(1)
-        .says(&["$vault points to another location than it did when the plan was made"]);
+        .says(&["$vault points to a different location than it did when the plan was created"]);
     root.set("VAULT_ADDR", &vault.url()).set("PRAVO_TAG_TOKEN", "root").pravo("apply saved").exits(0);
     assert_eq!(vault.read("sys/policies/acl/rule")["name"], "rule");
     root.assert_settled();

@@ -42,7 +42,7 @@ fn each_address_of_a_mixed_transaction_is_undone_in_its_own_way_even_after_a_mov
     let sandbox = mixed();
     sandbox.pravo("state mv adopted first").exits(0);
     sandbox.pravo("state mv new adopted").exits(0);
-    let undone = sandbox.pravo("undo 2 --auto-approve").exits(0).says(&["kept cannot be undone in full: its record was dropped"]);
+    let undone = sandbox.pravo("undo 2 --auto-approve").exits(0).says(&["kept cannot be fully undone: its record was dropped"]);
     let expected = [
         "adopted (local_file) will be destroyed",
         "first (random_uuid) will no longer be managed by pravo, but will not be destroyed",
@@ -68,8 +68,8 @@ async fn a_mixed_transaction_of_an_earlier_version_is_not_guessed_at() {
     writer.commit_annotated(Vec::new(), vec![(ledger(1), None), (ledger(2), None)]).await.unwrap();
     writer.finish(TransactionRecord::default()).await.unwrap();
     let undone = sandbox.pravo("undo 2 --auto-approve").exits(0).says(&[
-        "new cannot be undone in full: the history does not say whether its object was created or imported",
-        "lost cannot be undone in full: the history does not say whether its object was destroyed or forgotten",
+        "new cannot be fully undone: the history does not say whether its object was created or imported",
+        "lost cannot be fully undone: the history does not say whether its object was destroyed or forgotten",
     ]);
     assert_eq!(undone.stdout, "There is nothing that can be undone.\n");
 }
@@ -86,7 +86,7 @@ fn what_drift_found_gone_comes_back_and_what_left_for_another_root_does_not() {
     let undone = sandbox
         .pravo("undo 2 --dry-run")
         .exits(0)
-        .says(&["removed cannot be undone in full: its record was dropped", "given cannot be undone in full: its record has moved between roots"]);
+        .says(&["removed cannot be fully undone: its record was dropped", "given cannot be fully undone: its record has moved between roots"]);
     assert_eq!(actions(&undone), ["gone (local_file) will be created"]);
 }
 

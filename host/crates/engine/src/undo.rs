@@ -1,7 +1,7 @@
-//! The way back to an earlier state: its records become a specification, which is planned and applied like any other.
+//! Rolls back to an earlier state. Its records become a specification, which is planned and applied like any other.
 //!
-//! Only addresses that changed since get a body. An object is destroyed only if the history shows that it was created, and created only
-//! if the history shows that it is gone.
+//! Only addresses that have changed since then get a body. An object is destroyed only if the history shows that it was created, and created
+//! only if the history shows that it is gone.
 
 mod body;
 mod events;
@@ -33,14 +33,14 @@ use crate::run::options::Departures;
 /// Later than every transaction.
 const NOW: TransactionId = TransactionId(u64::MAX);
 
-/// What leads back to the state before a transaction.
+/// A rollback to the state before a transaction.
 pub struct Undo {
-    /// For the options of its plan.
+    /// The value for [`PlanOptions::departures`](crate::PlanOptions::departures) in its plan.
     pub departures: Departures,
     pub(crate) replay: Replay,
     /// The objects as they were.
     wanted: BTreeMap<Address, Value>,
-    /// What the specification of today guards with `prevent_destroy`.
+    /// The resources that the current specification protects with `prevent_destroy`.
     protected: HashSet<Address>,
     warnings: Vec<Diagnostic>,
     services: Arc<Services>,
@@ -53,25 +53,26 @@ impl FrontEnd for Undo {
 }
 
 fn irreversible(address: &Address, why: &str) -> Diagnostic {
-    Diagnostic::warning("undo.irreversible", format!("{address} cannot be undone in full: {why}"))
+    Diagnostic::warning("undo.irreversible", format!("{address} cannot be fully undone: {why}"))
 }
 
-/// What a change does not bring back of the object that is wanted.
+/// A warning if a change does not fully restore the earlier object.
 fn shortfall(change: &ResourceChange, wanted: &Entries) -> Option<Diagnostic> {
     let is_new = change.action == Action::Create || change.action.is_replace();
     let is_lost = |planned: &Value, wanted: &Value| planned != wanted && (is_new || planned.is_wholly_known());
     let lost: Vec<&str> = wanted.iter().filter(|(name, value)| is_lost(change.after.attribute(name), value)).map(|(name, _)| name.as_str()).collect();
-    let detail = if lost.is_empty() { String::new() } else { format!("These may differ from what they were: {}.", lost.join(", ")) };
-    let why = if is_new { "it becomes a new object, without what the old one held" } else { "not all that has changed can be configured" };
+    let detail = if lost.is_empty() { String::new() } else { format!("These attributes may differ from their earlier values: {}.", lost.join(", ")) };
+    let why =
+        if is_new { "it is created as a new object, without the data of the old one" } else { "some of the changed attributes cannot be configured" };
     (is_new || !lost.is_empty()).then(|| irreversible(&change.address, why).with_detail(detail))
 }
 
-/// A record that stands for a managed object.
+/// The record, if it has a managed object.
 fn living(record: Option<Record>) -> Option<Record> {
     record.filter(|record| record.head.kind == Kind::Resource && record.object.is_some())
 }
 
-/// Whether two records agree in all but their locations, which are nothing to undo.
+/// Whether two records have the same object, ignoring their locations, which an undo does not restore.
 fn is_same_object(mut old: Record, mut new: Record) -> bool {
     [&mut old, &mut new].into_iter().for_each(crate::records::location::forget);
     old.object == new.object
@@ -154,19 +155,20 @@ impl Undo {
             if intent.transaction <= then {
                 self.departures.keep.insert(intent.address);
             } else if self.departures.keep.contains(&intent.address) {
-                self.warnings.push(irreversible(&intent.address, "a run was cut off while it worked on it").with_help("pravo apply clears that up"));
+                self.warnings
+                    .push(irreversible(&intent.address, "a run was interrupted while changing it").with_help("run pravo apply to recover from that"));
             }
         }
         for (before, address) in state.moves(then, NOW)? {
-            self.warnings.push(irreversible(&address, &format!("it was called {before}, and keeps its new address")));
+            self.warnings.push(irreversible(&address, &format!("it was moved from {before}, and keeps its new address")));
         }
         Ok(())
     }
 
-    /// Adds warnings to its plan for what does not come back.
+    /// Adds warnings to its plan about everything that cannot be restored.
     ///
     /// # Errors
-    /// Where the plan destroys what `prevent_destroy` guards.
+    /// If the plan destroys something that `prevent_destroy` protects.
     pub fn review(&self, plan: &mut Plan) -> Result<(), Failure> {
         let document = &mut plan.document;
         let mut destroyed = document.changes.iter().filter(|change| change.action == Action::Delete || change.action.is_replace());
@@ -174,7 +176,7 @@ impl Undo {
             let text = format!("undo refused: $lifecycle.prevent_destroy is set on {}", change.address);
             return Err(Failure::of(Diagnostic::error("plan.prevent_destroy", text)));
         }
-        let unplanned = |address| (address, irreversible(address, "what has changed cannot be configured"));
+        let unplanned = |address| (address, irreversible(address, "the changed attributes cannot be configured"));
         let mut short: BTreeMap<&Address, Diagnostic> = self.wanted.keys().map(unplanned).collect();
         for change in document.changes.iter().filter(|change| change.deposed.is_none()) {
             let Some(wanted) = self.wanted.get(&change.address).and_then(Value::as_map) else { continue };
@@ -184,14 +186,16 @@ impl Undo {
         document.warnings.extend(short.values().cloned());
         for body in &self.replay.bodies {
             if let Some(other) = body.depends_on.iter().find(|other| short.contains_key(other)) {
-                document.warnings.push(irreversible(&body.address, &format!("it gets the values that {other} had then, such as an id that is gone")));
+                document
+                    .warnings
+                    .push(irreversible(&body.address, &format!("it gets the earlier values of {other}, such as an id that no longer exists")));
             }
         }
         document.warnings.extend(self.warnings.iter().cloned());
         Ok(())
     }
 
-    /// Closes the ephemerals that providers were configured with, and gives the warnings of that.
+    /// Closes the ephemerals that providers were configured with, and returns any warnings.
     pub async fn close(&self) -> Vec<Diagnostic> {
         self.services.ephemerals.close().await
     }

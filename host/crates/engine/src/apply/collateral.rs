@@ -1,7 +1,7 @@
-//! The records whose objects a deletion may take with it: the contents of a database, or another resource that is the same object.
+//! The records whose objects may be deleted along with another, such as the contents of a database, or another resource that is the same object.
 //!
-//! They are marked as unverified before the first deletion starts, and stay so until they are read: by the next round, or by the next plan
-//! if this apply fails or is killed.
+//! They are marked as unverified before the first deletion starts, and stay that way until they are read, either by the next round or by the
+//! next plan if this apply fails or is killed.
 
 mod names;
 
@@ -27,7 +27,7 @@ pub(super) struct Collateral {
 }
 
 impl Collateral {
-    /// Also returns the changes that mark the affected records. `state` has the plan's moves and findings already.
+    /// Also returns the changes that mark the affected records. `state` already includes the plan's moves and findings.
     pub(super) fn find(content: &Content, state: &dyn StateView, providers: &dyn Providers) -> Result<(Self, Vec<Change>), StateError> {
         let with_action = |is_wanted: fn(Action) -> bool| {
             content.targets.iter().filter(move |target| is_wanted(target.action)).map(|target| target.address.clone())
@@ -36,7 +36,7 @@ impl Collateral {
         if deleted.is_empty() {
             return Ok(Default::default());
         }
-        // The object that stays may be the very one that goes.
+        // The object that is kept may turn out to be the same one that is deleted.
         let affected = with_action(|action| matches!(action, Action::CreateThenDelete | Action::DeleteDeposed)).collect();
         let mut collateral = Self { has_deletions: true, names: Names::default(), affected };
 
@@ -51,7 +51,8 @@ impl Collateral {
             *stored = stored.union(&target.dependencies);
         }
         collateral.spread(deleted, directory, &edges);
-        // An interrupted create may have left an object whose names are not known. It could be inside any other object, and hold any other.
+        // An interrupted create may have left an object whose names are not known. It could be inside any other object, and could contain any
+        // other.
         let is_reached = |record: &Record| record.object.is_none() && collateral.affected.contains(&record.address);
         if resources().any(|record| record.head.status == Status::Uncertain || is_reached(record)) {
             collateral.affected.extend(edges.keys().cloned());
@@ -64,7 +65,7 @@ impl Collateral {
         Ok((collateral, marks))
     }
 
-    /// Follows names and dependencies in turn, since an object that goes with another takes its own contents along.
+    /// Alternates between following names and dependencies, since an object that is deleted with another also loses its own contents.
     fn spread(&mut self, mut going: Vec<Address>, mut directory: Directory<'_>, edges: &Edges) {
         while !going.is_empty() {
             let mut next = 0;

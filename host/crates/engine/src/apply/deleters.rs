@@ -1,6 +1,6 @@
-//! The provider configurations with which an apply deletes.
+//! The provider configurations that an apply uses for deletions.
 //!
-//! A deletion cannot always wait for the apply's own evaluation: there, a configuration may wait for a step that waits for the deletion. So
+//! A deletion cannot always wait for the apply's own evaluation, in which a configuration may wait for a step that waits for the deletion. So
 //! a configuration that reads anything is evaluated once beforehand, from the records and from freshly read credentials.
 
 use std::collections::HashSet;
@@ -51,13 +51,13 @@ impl<'a> Deleters<'a> {
                 self.before.add(instance, None);
             }
         };
-        // Old values may break a constraint of the new specification. That matters only if a configuration is missing for it.
+        // Old values may violate a constraint of the new specification. That matters only if it leaves a deletion without a configuration.
         let surveyed = survey.run(specification.as_mut(), keep).await;
         self.errors.extend(surveyed.err().into_iter().flat_map(|failure| failure.diagnostics));
         Ok(())
     }
 
-    /// The provider for the deletion of an object of an instance; `None` while the apply's evaluation has not reached the instance.
+    /// The provider for deleting an object of an instance. `None` while the apply's evaluation has not reached that instance.
     pub(super) fn slot(&self, pool: &Pool, live: &Instances, instance: &Address, binding: &ProviderBinding) -> Result<Option<Arc<Slot>>, Diagnostic> {
         let slot = match &self.content.deleters {
             Some(deleters) if deleters.constant.contains(instance) => match live.at(instance) {

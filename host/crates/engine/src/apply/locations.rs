@@ -1,4 +1,5 @@
-//! A saved plan is applied with the variables and credentials of another job. Its providers must still point where they did in the plan.
+//! A saved plan is applied with the variables and credentials of another job. Its providers must still point to the same locations as in the
+//! plan.
 //!
 //! Existing objects carry their own locations. This check is for those that do not exist yet.
 
@@ -39,7 +40,7 @@ pub(super) async fn check_constant(request: &ApplyRun<'_>, services: &Services) 
 
 pub(super) async fn check(pool: &Pool, slot: &Slot, instance: &Address, planned: &Location, diagnostics: &mut Vec<Diagnostic>) -> Result<(), Failed> {
     let Some(Mismatch(detail)) = pool.mismatch(slot, planned, diagnostics).await? else { return Ok(()) };
-    let error = Diagnostic::error(DISPLACED, format!("{instance} points to another location than it did when the plan was made"));
-    diagnostics.push(error.with_detail(detail).with_help("give the apply credentials for the same account and server, or make a new plan"));
+    let error = Diagnostic::error(DISPLACED, format!("{instance} points to a different location than it did when the plan was created"));
+    diagnostics.push(error.with_detail(detail).with_help("run the apply with credentials for the same account and server, or create a new plan"));
     Err(Failed)
 }

@@ -1,4 +1,16 @@
-//! Applying a plan.
+//! Applies a plan.
+//!
+//! | Question | Module |
+//! | --- | --- |
+//! | What does an apply take and return? | `request` |
+//! | Is the plan still valid? | `stale`, `locations` |
+//! | How do bodies reach their steps, and results the specification? | `run`, `results` |
+//! | Which step may start, and what does a failure skip? | `schedule` |
+//! | What does one step do? | `step` |
+//! | When are intents and results committed? | `turns` |
+//! | What are the records in the middle of an apply? | `overlay`, `pending` |
+//! | Which configuration deletes an object, and what else may disappear with it? | `deleters`, `collateral` |
+//! | How do several rounds form one transaction? | `rounds` |
 
 mod collateral;
 mod deleters;
@@ -53,7 +65,7 @@ impl ApplyRun<'_> {
     }
 }
 
-/// What one round did.
+/// The result of one round.
 struct AppliedRound {
     applied: Applied,
     /// Whether its deletions may have left unverified records.
@@ -124,10 +136,11 @@ async fn steps(request: &ApplyRun<'_>, services: &Arc<Services>, specification: 
         request.writer.commit_annotated(Vec::new(), vec![mark]).await?;
     }
     if !annotations.is_empty() {
-        // Later runs can do without them, and a store need not keep any. One that cannot be written at all fails the next commit.
+        // Later runs can do without them, and a store need not support annotations. If the store cannot be written at all, the next commit fails.
         let _ = request.writer.commit_annotated(Vec::new(), annotations).await;
     }
-    // A destroy forgets its data sources with the findings, and any other plan records them with those.
+    // Writing the findings removes the records of data sources in a destroy, but updates them in any other plan. The survey needs those
+    // records, so it runs first in a destroy and second otherwise.
     if content.destroy {
         deleters.survey(request, services).await?;
     }
@@ -171,7 +184,7 @@ async fn steps(request: &ApplyRun<'_>, services: &Arc<Services>, specification: 
     Ok(AppliedRound { applied: applier.applied, has_marked: context.collateral.has_deletions() })
 }
 
-/// What later runs have to know about the state as a whole, as far as it is new.
+/// The new facts about the state as a whole that later runs need to know.
 fn annotations(request: &ApplyRun<'_>, state: &dyn StateView) -> Result<Vec<Annotation>, Failure> {
     let mut annotations = Vec::from_iter(Ledger::annotation(request.plan, state, request.writer.transaction())?);
     let (exposed, seen) = (stored::exposed(&*request.engine.providers, state)?, &request.plan.content.renewing);
@@ -186,7 +199,7 @@ fn annotations(request: &ApplyRun<'_>, state: &dyn StateView) -> Result<Vec<Anno
     Ok(annotations)
 }
 
-/// Writes what a plan found out, in one commit, before any step.
+/// Writes the plan's findings (moves, refreshed records and so on) in one commit, before any step.
 async fn write_findings(request: &ApplyRun<'_>, key: &[u8; 32], is_encrypted: bool) -> Result<(), Failure> {
     let content = &request.plan.content;
     let moves = content.moves.iter().map(|(from, to)| Change::Move { from: from.clone(), to: to.clone() });
@@ -213,12 +226,12 @@ async fn write_findings(request: &ApplyRun<'_>, key: &[u8; 32], is_encrypted: bo
     Ok(())
 }
 
-/// Configurations that became known in the apply, and those that no record needs any more.
+/// The changes that store configurations which became known during the apply, and remove those that no record needs any more.
 fn instance_changes(content: &Content, applier: &mut Applier<'_>, pool: &Pool) -> Result<Vec<Change>, Diagnostic> {
     let changed = applier.instances.changed(pool).into_iter().filter(|one| !content.instances.contains(one) && !content.displaced.contains(&one.0));
     let mut changes: Vec<Change> = changed.map(|(address, record)| Change::PutInstance(address, Box::new(record))).collect();
     let left: Vec<Address> = applier.instances.left();
-    // Without a conversation every instance looks as if it had left.
+    // Without a conversation, every instance would look as if it had been removed.
     if !left.is_empty() && !content.steps.is_empty() {
         let used = applier.overlay.instances()?;
         changes.extend(left.into_iter().filter(|address| !used.contains(address)).map(Change::RemoveInstance));

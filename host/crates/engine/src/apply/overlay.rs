@@ -1,7 +1,6 @@
-//! The records as they are while an apply goes on.
+//! The current records while an apply is running.
 //!
-//! Kept true here: no view of the state is kept for long, since the state cannot use the room of what was written over while somebody
-//! looks at how it was before.
+//! No view of the state is kept open for long, because an open read transaction keeps the store from reusing freed pages.
 
 use std::collections::HashMap;
 
@@ -11,7 +10,7 @@ use pravo_model::state::{Record, StateError, StateStore, StateView};
 
 use crate::run::failure::state_diagnostic;
 
-/// How many records are written before a view is let go.
+/// The number of records that are written before the view is closed.
 const FRESH: usize = 64;
 
 /// The state with the changes of this run.
@@ -35,7 +34,7 @@ impl<'a> Overlay<'a> {
         Ok(&**self.view.insert(view))
     }
 
-    /// A record was written or removed, and that is durable.
+    /// Notes that a record was durably written or removed.
     pub(super) fn write(&mut self, address: &Address, record: Option<Record>) {
         if self.view.is_none() {
             return;
@@ -46,13 +45,13 @@ impl<'a> Overlay<'a> {
         }
     }
 
-    /// Reads the state anew from now on.
+    /// Closes the view, so that the next read sees the current state.
     pub(super) fn reopen(&mut self) {
         self.view = None;
         self.written.clear();
     }
 
-    /// The record of an address as it is now.
+    /// The current record of an address.
     pub(super) fn get(&mut self, address: &Address) -> Result<Option<Record>, Diagnostic> {
         if let Some(written) = self.written.get(address) {
             return Ok(written.clone());

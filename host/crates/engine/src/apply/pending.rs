@@ -1,4 +1,4 @@
-//! Fingerprints that only the apply can compute: of records without an action whose bodies held unknowns in the plan, or whose
+//! Fingerprints that only the apply can compute. They belong to unchanged records whose bodies contained unknowns during the plan, or whose
 //! state had no key yet.
 
 use std::collections::HashMap;
@@ -18,7 +18,7 @@ pub(super) struct PendingFingerprints {
 impl PendingFingerprints {
     pub(super) fn new(content: &Content, key: &[u8; 32]) -> Self {
         let other_key = plan_key(key) != content.key;
-        // In these plans "no action" does not mean that a record matches its body.
+        // In these plans having no change does not mean that a record matches its body.
         let was_compared = !content.adopts_only && !content.destroy && !content.follows;
         let is_open = |head: &Head| head.status == Status::Ready && if head.fingerprint.is_some() { other_key } else { was_compared };
         let puts = content.puts.iter().map(|record| (&record.address, &record.head));
@@ -38,7 +38,7 @@ impl PendingFingerprints {
         self.heads.contains_key(address)
     }
 
-    /// Whether a difference was ignored is not known here, so it is assumed: at worst the resource is planned once more.
+    /// Whether a difference was ignored is not known here, so it is assumed. At worst, the resource is planned once more.
     pub(super) fn settle(&mut self, address: &Address, fingerprints: Fingerprints) {
         if let Some(head) = self.heads.remove(address) {
             self.changes.push(Change::Head(address.clone(), Box::new(Head { fingerprint: Some(fingerprints.ignoring), ..head })));

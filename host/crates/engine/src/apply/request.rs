@@ -1,4 +1,4 @@
-//! What an apply takes and gives.
+//! The arguments and the result of an apply.
 
 use std::sync::Arc;
 
@@ -34,17 +34,17 @@ impl<'a> Engine<'a> {
 /// What an apply did.
 #[derive(Clone, Debug, Default)]
 pub struct Applied {
-    /// The transaction with its counts: what was done, not what was planned.
+    /// The transaction, with counts of what was actually done rather than planned.
     pub transaction: TransactionRecord,
-    /// Every error, in the order in which they happened; where there is one, the command fails.
+    /// Every error, in the order in which they happened. The command fails if there are any.
     pub errors: Vec<Diagnostic>,
     /// The sources that the errors point into.
     pub sources: SourceMap,
-    /// What failed, sorted.
+    /// The addresses that failed, sorted.
     pub failed: Vec<Address>,
-    /// What was left alone because something that it depends on failed or the operator ended the run, sorted.
+    /// The addresses that were skipped because a dependency failed or the run was interrupted, sorted.
     pub skipped: Vec<Address>,
-    /// Whether the operator ended it.
+    /// Whether the operator interrupted it.
     pub interrupted: bool,
 }
 

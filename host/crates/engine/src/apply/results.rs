@@ -40,7 +40,7 @@ impl Results {
         self.objects.contains_key(owner)
     }
 
-    /// Sets the object of an address, or that there will be none.
+    /// Sets the object of an address, or notes that there will be none.
     pub(super) fn resolve(&mut self, owner: &Address, object: Option<Produced>) {
         self.objects.insert(owner.clone(), object);
         for (question, path) in self.waiting.remove(owner).unwrap_or_default() {
@@ -48,7 +48,7 @@ impl Results {
         }
     }
 
-    /// Answers the questions about some owners with "unknown"; whether there were any.
+    /// Answers the questions about some owners with "unknown". Returns whether there are answers to deliver.
     pub(super) fn give_up(&mut self, is_left_out: impl Fn(&Address) -> bool) -> bool {
         for (question, _) in self.waiting.extract_if(|owner, _| is_left_out(owner)).flat_map(|(_, questions)| questions) {
             self.answers.push(question, UNKNOWN);

@@ -19,10 +19,10 @@ use crate::run::options::PlanOptions;
 /// Each layer of providers that are configured from another's resources takes a round, and so does re-creating what was lost.
 const MOST_ROUNDS: usize = 10;
 
-/// Decides about the further rounds of an apply.
+/// Approves or declines the further rounds of an apply.
 #[async_trait]
 pub trait Reviewer: Send + Sync {
-    /// Shows the plan of a round, counted from 1, and says whether it may be applied. Rounds that change nothing are not shown.
+    /// Shows the plan of a round, counted from 1, and returns whether it may be applied. Rounds that change nothing are not shown.
     async fn approve(&self, round: usize, plan: &Plan) -> bool;
 }
 
@@ -76,16 +76,16 @@ impl Rounds<'_> {
         Ok(())
     }
 
-    /// Whether another round can achieve anything. Warns of unverified records that it cannot read.
+    /// Whether another round can achieve anything. Warns about unverified records that it cannot read.
     fn has_work(&self, previous: &Plan, has_marked: bool) -> Result<bool, Failure> {
         let (content, has_ended) = (&previous.content, !self.total.errors.is_empty() || self.total.interrupted);
         let heads = match has_marked.then(|| self.request.store.view()?.heads()) {
-            // The next destroy goes on with what is left, and a state that fails has been reported.
+            // The next destroy continues with what is left, and a failure of the state has already been reported.
             Some(heads) if has_ended && (content.destroy || heads.is_err()) => return Ok(false),
             heads => heads.transpose()?.unwrap_or_default(),
         };
         let unverified = heads.into_iter().filter(|(_, head)| is_unverified(head)).map(|(address, _)| address);
-        // A plan file from before there were rounds does not say what it was limited to.
+        // A plan file from a version without rounds does not record what it was limited to.
         let remaining = content.remaining.as_ref().filter(|_| !content.destroy && !has_ended);
         let (covered, others): (Vec<_>, Vec<Address>) = unverified.partition(|address| remaining.is_some_and(|remaining| remaining.covers(address)));
         self.warn(unread_warning(&others).iter());
@@ -110,16 +110,16 @@ impl Rounds<'_> {
         warnings.for_each(|warning| self.request.engine.observer.event(RunEvent::Warning { diagnostic: Box::new(warning.clone()) }));
     }
 
-    /// Ends the apply without a plan's changes.
+    /// Ends the apply without applying a plan.
     fn leave(&mut self, plan: &Plan, why: &str) -> Failure {
         let changes = plan.document.changes.iter().map(|change| &change.address);
         self.total.skipped = changes.chain(&plan.document.held_back).cloned().collect();
         self.total.skipped.sort();
         self.total.skipped.dedup();
-        Failure::of(Diagnostic::error("apply.incomplete", why).with_help("what was done so far is recorded; plan and apply again to do the rest"))
+        Failure::of(Diagnostic::error("apply.incomplete", why).with_help("the changes so far have been recorded; plan and apply again to finish"))
     }
 
-    /// Adds the result of a round. What earlier rounds held back and this one could not plan either is among what it skipped.
+    /// Adds the result of a round. Its skipped addresses include any that earlier rounds held back and that it could not plan either.
     fn add(&mut self, round: Applied) {
         let (total, counts) = (&self.total.transaction, &round.transaction);
         let transaction = pravo_model::state::TransactionRecord {
@@ -135,6 +135,6 @@ impl Rounds<'_> {
 
 fn unread_warning(addresses: &[Address]) -> Option<Diagnostic> {
     let names = (!addresses.is_empty()).then(|| some_of(addresses))?;
-    let warning = Diagnostic::warning("apply.unverified", format!("a deletion may have affected {names}, which this apply has not read again"));
-    Some(warning.with_help("the next plan that includes them reads them, and creates again what is gone"))
+    let warning = Diagnostic::warning("apply.unverified", format!("a deletion may have affected {names}, which this apply did not refresh"));
+    Some(warning.with_help("the next plan that includes them refreshes them and recreates any that are gone"))
 }

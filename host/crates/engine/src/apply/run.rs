@@ -1,6 +1,6 @@
 //! The apply's side of the conversation: bodies go to their steps, and results answer the questions.
 //!
-//! A step starts once all that it needs is durable and its body is known. What depends on a failure is skipped; the rest goes on.
+//! A step starts once all its prerequisites are durable and its body is known. Steps that depend on a failure are skipped, and the rest continue.
 
 mod finish;
 mod start;
@@ -32,7 +32,7 @@ use crate::providers::instances::{self, Instances, unavailable};
 use crate::records::fingerprint::Fingerprints;
 use crate::run::failure::state_diagnostic;
 
-/// What a job brings back.
+/// The result of a job.
 enum FinishedStep {
     Step(Box<StepResult>),
     Call(Call, Option<Value>, Vec<Diagnostic>),
@@ -55,9 +55,9 @@ pub(super) struct Applier<'a> {
     results: Results,
     pending_fingerprints: PendingFingerprints,
     jobs: JoinSet<FinishedStep>,
-    /// Addresses with a running step: those of one address never overlap.
+    /// The addresses that have a running step. Steps for one address never overlap.
     busy: HashSet<Address>,
-    /// Replacements whose new object exists: when they began, and its id.
+    /// Replacements whose new object exists, each with its start time and the new object's id.
     replacing: HashMap<Address, (Instant, Option<String>)>,
     skipped: HashSet<Address>,
     pub(super) applied: Applied,
@@ -109,7 +109,7 @@ impl Participant for Applier<'_> {
     }
 
     async fn wait(&mut self, _done: bool) -> Result<bool, Infallible> {
-        // What the plan left out and has no record stays unknown.
+        // Anything that the plan left out and that has no record stays unknown.
         Ok(self.join().await || self.results.give_up(|owner| self.schedule.producer(owner).is_none()))
     }
 }
@@ -142,10 +142,10 @@ impl<'a> Applier<'a> {
         !self.request.plan.content.steps.is_empty() || !self.pending_fingerprints.is_empty()
     }
 
-    /// Takes all steps.
+    /// Runs all steps.
     pub(super) async fn run(&mut self, specification: &mut dyn Conversation) {
         if let Ok(Ending::Invalid(errors)) = converse(specification, self, None).await {
-            // A result broke a constraint. The steps that have their bodies still run.
+            // A result violated a constraint. The steps that already have their bodies still run.
             self.applied.errors.extend(errors);
             for address in specification.locator().invalid_bodies() {
                 if let Some(step) = self.schedule.producer(&address).filter(|step| self.schedule.state(*step).is_pending()) {

@@ -1,4 +1,4 @@
-//! The states of an apply's steps: what may start, and what a failure takes along.
+//! Tracks the steps of an apply: which may start, and which are skipped after a failure.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
@@ -76,7 +76,7 @@ impl<'a> Schedule<'a> {
         schedule
     }
 
-    /// What a step does; `None` for one that only joins others.
+    /// What a step does. `None` for a barrier, which only orders other steps.
     pub(super) fn task(&self, id: StepId) -> Option<(&'a Work, &'a Arc<StepTarget>)> {
         let task = self.steps.get(id.0)?.task.as_ref()?;
         Some((&task.work, self.targets.get(task.target)?))
@@ -110,7 +110,7 @@ impl<'a> Schedule<'a> {
         }
     }
 
-    /// The steps in some states.
+    /// The steps whose state matches.
     pub(super) fn find(&self, wanted: impl Fn(StepState) -> bool) -> Vec<StepId> {
         (0..self.states.len()).map(StepId).filter(|id| wanted(self.state(*id))).collect()
     }
@@ -149,7 +149,7 @@ impl<'a> Schedule<'a> {
         }
     }
 
-    /// Ends a step as failed or skipped; returns the steps that are skipped because of it.
+    /// Ends a step as failed or skipped. Returns the steps that are skipped because of it.
     pub(super) fn abort(&mut self, id: StepId, state: StepState) -> Vec<StepId> {
         self.set(id, state);
         let (mut skipped, mut open) = (Vec::new(), self.take_dependents(id));

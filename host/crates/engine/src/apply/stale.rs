@@ -1,4 +1,4 @@
-//! Whether a plan still fits the state and the specification that it was made from.
+//! Checks that a plan still matches the state and the specification that it was made from.
 
 use std::collections::{HashMap, HashSet};
 
@@ -11,13 +11,13 @@ use pravo_model::{Address, Dependencies};
 use crate::plan::{Basis, Content, abandoned};
 use crate::records::record;
 
-const HELP: &str = "make a new plan: what it rests on has changed since it was made";
+const HELP: &str = "create a new plan: its inputs have changed since it was created";
 
 pub(crate) fn stale(why: &str) -> Diagnostic {
     Diagnostic::error("plan.stale", format!("the plan is stale: {why}")).with_help(HELP)
 }
 
-/// Why the plan must not be applied, if so.
+/// The reason why the plan must not be applied, if there is one.
 pub(super) fn check(content: &Content, state: &dyn StateView, lock: &str, inputs: &[Input]) -> Result<Option<Diagnostic>, StateError> {
     if let Some(provenance) = content.saved()
         && let Some(stale) = provenance.staleness(state, content.publication.is_some())?
@@ -30,8 +30,9 @@ pub(super) fn check(content: &Content, state: &dyn StateView, lock: &str, inputs
     let mut tags = content.inputs.iter().filter_map(|planned| Some((planned, planned.name.strip_prefix("tag:")?)));
     let is_saved = |tag: &str| content.tags.iter().any(|saved| saved.split('=').next() == Some(tag));
     if let Some((_, tag)) = tags.find(|(planned, tag)| !is_saved(tag) && inputs.iter().all(|now| now.name != planned.name)) {
-        let missing = Diagnostic::error("plan.tag", format!("the saved plan leaves out the tag {tag}, whose value may be in a secret"));
-        return Ok(Some(missing.with_help(format!("give it again, as for the plan: with -t, --tag-file or PRAVO_TAG_{tag}"))));
+        let missing =
+            Diagnostic::error("plan.tag", format!("the saved plan does not include the tag {tag}, because its value may be part of a secret"));
+        return Ok(Some(missing.with_help(format!("pass the same value as for the plan, with -t, --tag-file or PRAVO_TAG_{tag}"))));
     }
     let counts = |input: &&Input| input.name.strip_prefix("tag:").is_none_or(|tag| content.credential_tags.iter().all(|name| name != tag));
     let [planned, inputs] = [content.inputs.as_slice(), inputs].map(|inputs| inputs.iter().filter(counts).cloned().collect::<Vec<_>>());
@@ -49,10 +50,10 @@ pub(super) fn check(content: &Content, state: &dyn StateView, lock: &str, inputs
     let abandoned = abandoned(state.abandoned()?.iter());
     let differs = |one: &&(Address, u64), others: &[(Address, u64)]| !others.contains(one);
     if let Some((address, _)) = content.basis.abandoned.iter().find(|intent| differs(intent, &abandoned)) {
-        return Ok(Some(stale(&format!("what a run that was cut off left of {address} was cleared up"))));
+        return Ok(Some(stale(&format!("the interrupted change to {address} has been resolved"))));
     }
     if let Some((address, _)) = abandoned.iter().find(|intent| differs(intent, &content.basis.abandoned)) {
-        return Ok(Some(stale(&format!("a run was cut off while it worked on {address}"))));
+        return Ok(Some(stale(&format!("a run was interrupted while changing {address}"))));
     }
     for address in &content.basis.absent {
         if state.record(address)?.is_some() {
@@ -65,16 +66,16 @@ pub(super) fn check(content: &Content, state: &dyn StateView, lock: &str, inputs
     Ok(new_dependent(content, state)?.map(|(new, address)| stale(&format!("{new} depends on {address} now"))))
 }
 
-/// Why a saved plan must not be applied with the local files of this job, if so. Nobody has reviewed what it would upload.
+/// An error if the local files in this job differ from those of the saved plan, since nobody has reviewed what it would upload.
 pub(super) fn check_input_files(content: &Content, providers: &dyn Providers) -> Option<Diagnostic> {
     content.saved()?;
     let mut planned = content.input_files.iter().filter_map(|(index, hash)| Some((content.targets.get(*index)?, *hash)));
     let (target, _) = planned.find(|(target, hash)| target.input_files(providers) != Some(*hash))?;
-    let help = "make a new plan; if the plan job builds these files, pass them on to the apply job together with the plan";
+    let help = "create a new plan; if the plan job builds these files, pass them on to the apply job together with the plan";
     Some(stale(&format!("the local files that {} reads have changed or are missing", target.address)).with_help(help))
 }
 
-/// A resource that was recorded after a saved plan that destroys everything.
+/// A resource that was recorded after a plan to destroy everything was saved.
 fn missed_by_destroy(content: &Content, state: &dyn StateView) -> Result<Option<Address>, StateError> {
     let Some(provenance) = content.saved().filter(|_| content.destroy && !content.partial) else { return Ok(None) };
     let planned: HashSet<&Address> = content.basis.records.iter().map(|(address, _)| address).collect();
@@ -102,7 +103,7 @@ fn new_dependent(content: &Content, state: &dyn StateView) -> Result<Option<(Add
     Ok(gained)
 }
 
-/// Plans of pravo 0.1.0 name the files outside their root by absolute paths.
+/// Plans from pravo 0.1.0 identify files outside their root by absolute paths.
 fn is_same_input(planned: &Input, now: &Input) -> bool {
     let is_absolute_name = || planned.name.starts_with('/') && std::path::Path::new(&planned.name).ends_with(now.name.trim_start_matches("../"));
     planned.hash == now.hash && (planned.name == now.name || is_absolute_name())

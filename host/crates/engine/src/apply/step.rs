@@ -1,7 +1,7 @@
-//! One step of an apply: the plan repeated and compared, the intent, the call, the result.
+//! One step of an apply: replan and compare, write the intent, call the provider, and record the result.
 //!
-//! Kept true here: the intent is durable before the provider is called, and the result before the step is done. A call that
-//! ended without an answer leaves its intent open: the next run finds out what became of it.
+//! The intent is durable before the provider is called, and the result is durable before the step is done. A call that ends without a
+//! response leaves its intent open, so that the next run finds out what happened.
 
 mod call;
 mod create_update;
@@ -36,7 +36,7 @@ use crate::run::failure::state_diagnostic;
 use crate::run::observer::{Observer, Operation, RunEvent};
 use crate::validity::Problem;
 
-/// How often a long operation says that it still goes on.
+/// How often a long operation reports that it is still running.
 const STILL: Duration = Duration::from_secs(10);
 
 /// What all steps of an apply share.
@@ -49,13 +49,13 @@ pub(super) struct StepContext {
     /// Where the provider instances of a saved plan have to point.
     pub(super) locations: BTreeMap<Address, Location>,
     pub(super) parallelism: usize,
-    /// The plan's, for digests.
+    /// The plan's key, for digests.
     pub(super) key: [u8; 32],
     pub(super) observer: Arc<dyn Observer>,
     pub(super) writer: Arc<dyn StateWriter>,
-    /// A permit for each step that is planned again.
+    /// Limits how many steps replan at the same time.
     pub(super) preparing: Arc<Semaphore>,
-    /// One for each call.
+    /// Limits how many provider calls run at the same time.
     pub(super) turns: Arc<Turns>,
 }
 
@@ -66,16 +66,16 @@ pub(super) struct StepJob {
     pub(super) target: Arc<StepTarget>,
     pub(super) subject: Subject,
     pub(super) slot: Arc<Slot>,
-    /// The body, where something is made or read.
+    /// The body, unless the step is a deletion.
     pub(super) body: Option<Box<Body>>,
     pub(super) fingerprints: Option<Fingerprints>,
-    /// The record as it is now.
+    /// The current record.
     pub(super) record: Option<Record>,
-    /// Since when the replacement goes on, and the id of the new object.
+    /// When the replacement began, and the id of the new object.
     pub(super) replacing: Option<(Instant, Option<String>)>,
     /// Whether a deletion was not yet done when the step started.
     pub(super) precedes_deletions: bool,
-    /// What is committed together with a successful result.
+    /// Changes that are committed together with a successful result.
     pub(super) taints: Vec<Change>,
 }
 
@@ -88,7 +88,7 @@ pub(super) enum StepOutcome {
     Read,
     Invoked,
     Unchanged,
-    /// The run ended before the step had its turn: it can be taken by the next one.
+    /// The run ended before the step got its turn, so the next run can do it.
     NotStarted,
 }
 
@@ -97,11 +97,11 @@ pub(super) struct StepResult {
     pub(super) step: StepId,
     pub(super) address: Address,
     pub(super) result: Result<StepOutcome, Failed>,
-    /// The record as it is now; `None` where the step did not change it.
+    /// The new record, or `None` if the step did not change it.
     pub(super) record: Option<Option<Record>>,
-    /// The object, where something was made or read.
+    /// The object, if one was created, updated or read.
     pub(super) produced: Option<Produced>,
-    /// Key of the object that a create deposed.
+    /// The key of the object that a create deposed.
     pub(super) deposed: Option<String>,
     pub(super) began: Instant,
     pub(super) diagnostics: Vec<Diagnostic>,
@@ -111,13 +111,13 @@ pub(super) struct StepResult {
 struct RunningStep<'a> {
     context: &'a StepContext,
     job: &'a StepJob,
-    /// For preparing; given back while it waits for its turn.
+    /// The permit for replanning. It is released while the step waits for its turn.
     permit: Option<OwnedSemaphorePermit>,
     turn: Option<Turn>,
     done: StepResult,
 }
 
-/// Takes a step.
+/// Runs a step.
 pub(super) async fn run(context: Arc<StepContext>, job: StepJob) -> StepResult {
     // The semaphores are never closed.
     let permit = Arc::clone(&context.preparing).acquire_owned().await.ok();
@@ -157,7 +157,7 @@ impl<'a> RunningStep<'a> {
         self.context.observer.event(event);
     }
 
-    /// Updates and deletions go by the location of their object instead.
+    /// Checks the location for a saved plan. Updates and deletions are checked against the location of their object instead.
     async fn check_location(&mut self) -> Result<(), Failed> {
         let (job, instance) = (self.job, &self.job.target.instance);
         match self.context.locations.get(instance).filter(|_| matches!(job.work, Work::Create | Work::Read | Work::Invoke)) {
@@ -172,7 +172,8 @@ impl<'a> RunningStep<'a> {
         Failed
     }
 
-    /// Waits for its turn to call a provider, and for the intent to be durable; `false` where the run ends before, and all is as it was.
+    /// Waits for a turn to call the provider, and for the intent to be durable. Returns `false` if the run ends first, in which case nothing
+    /// has changed.
     async fn begin(&mut self, intent: Vec<Change>, undo: Vec<Change>) -> Result<bool, Failed> {
         self.permit = None;
         self.turn = self.context.turns.begin(intent, undo).await.map_err(|error| self.not_written(&error))?;
@@ -182,7 +183,7 @@ impl<'a> RunningStep<'a> {
         Ok(self.turn.is_some())
     }
 
-    /// Ends the turn, where it has one, and waits until what came of it is durable.
+    /// Ends the step's turn, if it has one, and waits until its result is durable.
     async fn commit(&mut self, changes: Vec<Change>) -> Result<(), Failed> {
         self.permit = None;
         self.context.turns.commit(self.turn.take(), changes).await.map_err(|error| self.not_written(&error))

@@ -1,10 +1,10 @@
-//! Turns to call a provider, and the commits between the calls.
+//! Hands out turns to call a provider, and commits between the calls.
 //!
-//! A disk takes as long for one change as for a hundred. So what the calls of one moment came to shares a commit with the intents of
-//! the next ones, and where calls take less time than a commit, more intents are written than calls can go on at once.
+//! This is group commit. Syncing one change takes as long as syncing a hundred, so results are written together with the next intents. If
+//! calls are faster than commits, more intents are written than there can be concurrent calls.
 //!
-//! Kept true here: no more calls go on than the parallelism; a turn begins with its intent durable, and ends with its call; an intent
-//! whose call does not begin is taken back.
+//! The number of concurrent calls never exceeds the parallelism. A turn begins once its intent is durable, and ends with its call. An intent
+//! whose call never begins is withdrawn.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -14,13 +14,14 @@ use pravo_model::state::{Change, StateError, StateErrorKind, StateWriter};
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 
-/// How long a change waits for the calls that go on: little for a provider that talks to the world, and more than most others take.
+/// How long a commit waits for running calls to end. It is negligible for a provider that uses the network, and longer than most other calls
+/// take.
 const GATHER: Duration = Duration::from_millis(2);
 
-/// How many intents are open at most for each call that may go on.
+/// The maximum number of open intents for each concurrent call.
 const MOST_OPEN: usize = 16;
 
-/// Who has a turn, who waits for one, and what the next commit writes.
+/// Tracks which steps have a turn, which are waiting for one, and what the next commit writes.
 pub(super) struct Turns {
     writer: Arc<dyn StateWriter>,
     runtime: Handle,
@@ -32,7 +33,7 @@ pub(super) struct Turns {
 struct Inner {
     /// Intents that are written or about to be, and whose calls have not ended.
     open: usize,
-    /// Calls that go on.
+    /// Calls in progress.
     calling: usize,
     /// Calls that ended since the last commit began.
     ended: usize,
@@ -41,9 +42,9 @@ struct Inner {
     /// Steps whose intents are durable, and whose calls have not begun.
     written: VecDeque<Waiting>,
     batch: Batch,
-    /// Whether a commit is under way; the next one waits for it.
+    /// Whether a commit is in progress. The next one waits for it.
     writing: bool,
-    /// Nothing more may begin: the operator wants to end, or the state cannot be written.
+    /// Whether no more calls may begin, because the run was interrupted or the state cannot be written.
     ending: bool,
 }
 
@@ -67,19 +68,19 @@ enum Delay {
 
 struct Waiting {
     changes: Vec<Change>,
-    /// What takes an intent back.
+    /// The changes that withdraw the intent.
     undo: Vec<Change>,
     reply: oneshot::Sender<Result<Option<Turn>, StateError>>,
 }
 
 impl Waiting {
-    /// Whoever does not wait any more does not want to know.
+    /// Sends the answer, unless the step is no longer waiting for it.
     fn answer(self, answer: Result<Option<Turn>, StateError>) {
         let _ = self.reply.send(answer);
     }
 }
 
-/// The right to call a provider; it ends when this is dropped.
+/// The right to call a provider. It ends when this is dropped.
 pub(super) struct Turn(Arc<Turns>);
 
 impl Drop for Turn {
@@ -93,12 +94,12 @@ impl Drop for Turn {
 }
 
 impl Turns {
-    /// Turns of an apply. Has to be called within a runtime.
+    /// Must be called within a Tokio runtime.
     pub(super) fn new(writer: Arc<dyn StateWriter>, parallelism: usize) -> Arc<Self> {
         Arc::new(Self { writer, runtime: Handle::current(), parallelism, inner: Mutex::default() })
     }
 
-    /// Lets nothing more begin.
+    /// Prevents any further call from beginning.
     pub(super) fn end(self: &Arc<Self>) {
         self.change(|inner| inner.ending = true);
     }
@@ -107,14 +108,14 @@ impl Turns {
         self.lock().ending
     }
 
-    /// Waits for a turn, and for the intent of it to be durable; `None` where the run ends before, and what was written is undone.
+    /// Waits for a turn, and for its intent to be durable. Returns `None` if the run ends first, after undoing what was written.
     pub(super) async fn begin(self: &Arc<Self>, intent: Vec<Change>, undo: Vec<Change>) -> Result<Option<Turn>, StateError> {
         let (reply, answer) = oneshot::channel();
         self.change(|inner| inner.waiting.push_back(Waiting { changes: intent, undo, reply }));
         answer.await.unwrap_or(Ok(None))
     }
 
-    /// Ends a turn, where there is one, with what came of it, and waits until that is durable.
+    /// Ends a turn, if there is one, and waits until its result is durable.
     pub(super) async fn commit(self: &Arc<Self>, turn: Option<Turn>, result: Vec<Change>) -> Result<(), StateError> {
         let (reply, answer) = oneshot::channel();
         let result = Waiting { changes: result, undo: Vec::new(), reply };
@@ -125,7 +126,7 @@ impl Turns {
             }
             None => self.change(|inner| inner.batch.results.push(result)),
         }
-        // Without an answer it must not count as written.
+        // Without a confirmation, it must not count as written.
         let lost = || StateError { kind: StateErrorKind::System, message: "the run ended before the state was written".into(), help: String::new() };
         answer.await.map_err(|_| lost())?.map(|_| ())
     }
@@ -154,9 +155,9 @@ impl Turns {
         inner.written.drain(..count).collect()
     }
 
-    /// Takes intents, and writes what there is: at once where no call goes on, else after a moment.
+    /// Admits more intents and starts a commit: immediately if no call is running, and otherwise after a short delay.
     fn advance(self: &Arc<Self>, inner: &mut Inner) {
-        // As many calls as ended since the last commit will end until the next one; twice as many let that grow.
+        // Expect as many calls to end before the next commit as have ended since the last one. Admitting twice as many lets that number grow.
         let most = (self.parallelism + 2 * inner.ended).min(MOST_OPEN * self.parallelism);
         while inner.open < most
             && let Some(waiting) = inner.waiting.pop_front()
@@ -207,7 +208,7 @@ impl Turns {
 }
 
 impl Inner {
-    /// Nothing more begins: what has an intent takes it back, and the rest hears of the end.
+    /// Stops further calls. Steps that have an intent withdraw it, and the others are told that the run is ending.
     fn cancel_waiting(&mut self) {
         for written in std::mem::take(&mut self.written) {
             self.open -= 1;
@@ -218,7 +219,7 @@ impl Inner {
         }
     }
 
-    /// Nothing can be written any more, so that no intent can be taken back either: the next run finds them.
+    /// Handles a failed commit. Intents cannot be withdrawn either, so the next run finds them.
     fn fail(&mut self, intents: Vec<Waiting>, error: &StateError) {
         self.ending = true;
         self.open -= intents.len() + self.written.len();
@@ -242,7 +243,7 @@ mod tests {
 
     use super::*;
 
-    /// A disk that takes a millisecond for a commit, and is full after some.
+    /// A disk that takes a millisecond for each commit, and is full after `most` of them.
     struct Disk {
         commits: AtomicU64,
         changes: AtomicU64,
@@ -277,7 +278,8 @@ mod tests {
         }
     }
 
-    /// What became of 100 steps whose calls take some time, how many called at once, how many commits there were, and how long it took.
+    /// Runs 100 steps whose calls each take `call`. Returns how many succeeded, the most concurrent calls, the number of commits and the
+    /// total time.
     async fn run(call: Duration, most: u64) -> (usize, usize, u64, Duration) {
         let disk = Disk::new(most);
         let turns = Turns::new(disk.clone(), 10);

@@ -1,7 +1,7 @@
-//! Warnings about what the schema of a provider deprecates: a type that is used, an attribute or nested block that is configured.
+//! Warns about the use of types, attributes and nested blocks that a provider's schema marks as deprecated.
 //!
-//! Kept true here: every plan warns, also of what it does not reach; a value that is not known yet warns of nothing, since it
-//! may turn out not to be set. Whether a type deprecates anything is found out once for each instance and type.
+//! Every plan warns, even about resources that it does not reach. An unknown value causes no warning, since it may turn out to be unset.
+//! Whether a type has anything deprecated is computed only once.
 
 use pravo_diag::Diagnostic;
 use pravo_model::schema::{AttributeKind, Block, Nesting};
@@ -22,7 +22,7 @@ fn holds(shape: Shape<'_>) -> bool {
     attribute || shape.blocks().any(|(_, nested)| nested.block.deprecated.is_some() || holds((&nested.block).into()))
 }
 
-/// The warnings about what is configured of a block; `name` says what the block is.
+/// The warnings for the configuration of a block. `name` describes the block.
 pub(crate) fn warnings(reporter: &Reporter, name: &str, block: &Block, config: &Value) -> Vec<Diagnostic> {
     let mut found = Vec::new();
     if let Some(reason) = &block.deprecated {

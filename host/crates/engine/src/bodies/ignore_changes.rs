@@ -1,4 +1,4 @@
-//! `ignore_changes`: applied to the configured body, so that the provider never hears of what is ignored.
+//! Applies `ignore_changes` to a body, so that the provider never sees the ignored changes.
 
 use std::borrow::Cow;
 
@@ -8,7 +8,7 @@ use pravo_model::{Address, Name, Segment, Value};
 
 use crate::shape::{Shape, each};
 
-/// The body with ignored parts taken from the record; both are complete objects. Nothing is ignored without a record.
+/// The body with its ignored parts taken from the record. Both are complete objects. Nothing is ignored if there is no record.
 pub(crate) fn ignore_changes<'c>(shape: Shape<'_>, ignore: &IgnoreChanges, prior: &Value, config: &'c Value) -> Cow<'c, Value> {
     match (ignore, prior, config) {
         (IgnoreChanges::All, Value::Map(_), Value::Map(_)) => Cow::Owned(configurable(shape, prior)),
@@ -24,7 +24,7 @@ pub(crate) fn ignore_changes<'c>(shape: Shape<'_>, ignore: &IgnoreChanges, prior
     }
 }
 
-/// Copies the part at a path from the record. A field of a list is that field of each element.
+/// Copies the part at a path from the record. A field name applied to a list means that field of each element.
 fn restore(prior: &Value, config: &mut Value, path: &[Segment]) {
     match (path, &mut *config) {
         ([], _) => config.clone_from(prior),
@@ -53,7 +53,7 @@ fn restore(prior: &Value, config: &mut Value, path: &[Segment]) {
     }
 }
 
-/// The record as a configuration: what only the provider sets is null.
+/// The record as a configuration, in which attributes that only the provider sets are null.
 fn configurable(shape: Shape<'_>, prior: &Value) -> Value {
     let Value::Map(entries) = prior else {
         return prior.clone();

@@ -1,4 +1,4 @@
-//! What is checked of a body before a provider sees it: names, types, what is required, what only the provider sets.
+//! Checks a body before a provider sees it: names, types, required attributes, and attributes that only the provider may set.
 
 use pravo_model::schema::{Attribute, AttributeKind, NestedBlock, Nesting};
 use pravo_model::{Path, PathStep, Value};
@@ -6,7 +6,7 @@ use pravo_model::{Path, PathStep, Value};
 use crate::shape::{Shape, conforms};
 use crate::validity::Problem;
 
-/// Everything that is wrong with a configured body (not completed: what is not set is absent or null).
+/// All problems with a body. The body is not completed, so unset attributes may be absent or null.
 pub(crate) fn check_config(shape: Shape<'_>, config: &Value) -> Vec<Problem> {
     let mut problems = Vec::new();
     object(shape, config, &Path::root(), &mut problems);
@@ -49,7 +49,7 @@ fn check_attribute(name: &str, attribute: &Attribute, value: &Value, path: &Path
     }
 }
 
-/// Objects may leave attributes out here; everything else must have its type.
+/// Whether a value conforms to a type, except that objects may leave out attributes.
 fn lenient(value: &Value, kind: &pravo_model::Type) -> bool {
     use pravo_model::Type;
     match (kind, value) {
@@ -70,10 +70,10 @@ fn check_block(name: &str, nested: &NestedBlock, value: &Value, path: &Path, pro
         _ => 1,
     };
     if count < nested.min_items {
-        problems.push(Problem::new(path, format!("at least {} of {name} must be configured", nested.min_items)));
+        problems.push(Problem::new(path, format!("{name} needs at least {} block(s)", nested.min_items)));
     }
     if nested.max_items > 0 && count > nested.max_items {
-        problems.push(Problem::new(path, format!("at most {} of {name} may be configured", nested.max_items)));
+        problems.push(Problem::new(path, format!("{name} allows at most {} block(s)", nested.max_items)));
     }
     if !value.is_null() {
         elements(nested.nesting, (&nested.block).into(), value, path, problems);
@@ -121,7 +121,7 @@ mod tests {
             (object([("name", "a".into()), ("id", "x".into())]), vec!["id: id is set by the provider and cannot be configured"]),
             (object([("name", "a".into()), ("sise", 1.into())]), vec!["sise: there is no attribute \"sise\""]),
             (object([("name", "a".into()), ("inner", list(&[empty()]))]), vec!["inner[0].key: key is required"]),
-            (object([("name", "a".into()), ("disk", list(&[empty(), empty()]))]), vec!["disk: at most 1 of disk may be configured"]),
+            (object([("name", "a".into()), ("disk", list(&[empty(), empty()]))]), vec!["disk: disk allows at most 1 block(s)"]),
         ] {
             let problems: Vec<String> =
                 check_config((&sample).into(), &config).iter().map(|problem| format!("{}: {}", problem.path, problem.message)).collect();

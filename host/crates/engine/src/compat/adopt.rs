@@ -1,4 +1,4 @@
-//! The strict form of a [migration](crate::migrate): single objects at fixed addresses, and one that is refused fails them all.
+//! The strict form of a [migration](crate::migrate): single objects at fixed addresses, all of which fail if one is rejected.
 
 use std::sync::Arc;
 
@@ -12,40 +12,40 @@ use super::{Conversations, migrate};
 use crate::migrate::{Fate, ForeignRecord, Migration, Objects};
 use crate::run::failure::Failure;
 
-/// An object that another program remembers.
+/// An object from another program's state.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Foreign {
-    /// How it is called there.
+    /// Its name there.
     pub name: String,
-    /// Where it stands in the specification.
+    /// Its address in the specification.
     pub address: Address,
     /// Type in the provider's schema.
     pub type_name: String,
-    /// The object, of any version of the schema.
+    /// The object, in any version of the schema.
     pub object: Object,
     /// Whether it is to be replaced.
     pub tainted: bool,
 }
 
-/// What is taken over.
+/// The result of [`adopt`].
 #[derive(Clone, Debug, Default)]
 pub struct Adoption {
-    /// The records, and the configurations of their providers: to be written together.
+    /// The records, and the configurations of their providers, to be written together.
     pub changes: Vec<Change>,
     /// Where each object went.
     pub adopted: Vec<(Foreign, Address)>,
-    /// What the specification has no resource for.
+    /// The objects for which the specification has no resource.
     pub left: Vec<Foreign>,
-    /// Warnings of providers.
+    /// Warnings from providers.
     pub warnings: Vec<Diagnostic>,
     /// The sources that they point into.
     pub sources: SourceMap,
 }
 
-/// Makes records of objects, brought to the schemas of today by their providers. Writes nothing.
+/// Converts objects into records, which their providers upgrade to the current schemas. Writes nothing.
 ///
 /// # Errors
-/// Where the specification is wrong, an address has a record already, or a provider refuses an object.
+/// If the specification is invalid, an address already has a record, or a provider rejects an object.
 pub async fn adopt(
     conversations: &dyn Conversations,
     providers: Arc<dyn Providers>,
@@ -60,7 +60,7 @@ pub async fn adopt(
         match fate {
             Fate::Imported(address) => adoption.adopted.push((foreign, address)),
             Fate::Unplaced => adoption.left.push(foreign),
-            Fate::Present(address) => errors.push(Diagnostic::error("state.address", format!("{address} has a record already: {}", foreign.name))),
+            Fate::Present(address) => errors.push(Diagnostic::error("state.address", format!("{address} already has a record: {}", foreign.name))),
             Fate::Refused(why) => errors.push(why),
         }
     }

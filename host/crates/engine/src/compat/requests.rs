@@ -10,65 +10,65 @@ use pravo_model::state::{StateStore, StateView, StateWriter};
 use super::Conversations;
 use crate::{Engine, Evaluation, FrontEnd, Interrupt, Known, Observer, Plan, PlanOptions, Wanted};
 
-/// What `plan` needs.
+/// The arguments of [`plan`](super::plan).
 pub struct PlanRequest<'a> {
     /// The specification.
     pub conversations: &'a dyn Conversations,
     /// The providers.
     pub providers: Arc<dyn Providers>,
-    /// The state; nothing is written.
+    /// The state, which is only read.
     pub state: &'a dyn StateView,
-    /// What is asked for.
+    /// The options.
     pub options: PlanOptions,
-    /// Policies that may refuse the plan.
+    /// Policies that may reject the plan.
     pub policies: &'a [Arc<dyn Policy>],
-    /// Where events go.
+    /// Receives the events.
     pub observer: Arc<dyn Observer>,
     /// Signals Ctrl-C.
     pub interrupt: Interrupt,
 }
 
-/// What `drift` needs.
+/// The arguments of [`drift`](super::drift).
 pub struct DriftRequest<'a> {
-    /// The specification: it has the configurations of the providers.
+    /// The specification, for the configurations of the providers.
     pub conversations: &'a dyn Conversations,
     /// The providers.
     pub providers: Arc<dyn Providers>,
     /// The state.
     pub state: &'a dyn StateView,
-    /// Where what differs is recorded (`--accept`), if it is.
+    /// The writer that records the differences, for `--accept`.
     pub accept: Option<Arc<dyn StateWriter>>,
     /// The command, for the log of transactions.
     pub command: String,
-    /// Where events go.
+    /// Receives the events.
     pub observer: Arc<dyn Observer>,
     /// Signals Ctrl-C.
     pub interrupt: Interrupt,
 }
 
-/// What `apply` needs. The writer is taken (and with it the lock) before the plan is checked, so that nothing changes in between.
+/// The arguments of [`apply`](super::apply). The writer already holds the lock when the plan is checked, so nothing can change in between.
 pub struct ApplyRequest<'a> {
-    /// The plan; fresh or from a file, it is checked against the state all the same.
+    /// The plan. It is checked against the state whether it is fresh or saved.
     pub plan: &'a Plan,
     /// The specification.
     pub conversations: &'a dyn Conversations,
     /// The providers.
     pub providers: Arc<dyn Providers>,
-    /// The state, of which views are opened under the lock.
+    /// The state. Views of it are opened under the lock.
     pub store: &'a dyn StateStore,
-    /// The transaction. It is finished by the apply, also where it fails.
+    /// The transaction. The apply finishes it even if it fails.
     pub writer: Arc<dyn StateWriter>,
     /// The command, for the log of transactions.
     pub command: String,
-    /// Hash of the lock file.
+    /// The hash of the lock file.
     pub lock: String,
-    /// Where events go.
+    /// Receives the events.
     pub observer: Arc<dyn Observer>,
     /// Signals Ctrl-C.
     pub interrupt: Interrupt,
 }
 
-/// What is to be listed.
+/// The arguments of [`query`](super::query).
 pub struct QueryRequest<'a> {
     /// The specification, for its provider instances.
     pub conversations: &'a dyn Conversations,
@@ -78,23 +78,23 @@ pub struct QueryRequest<'a> {
     pub state: &'a dyn StateView,
     /// The resource type.
     pub type_name: &'a str,
-    /// The provider instance to ask; needed where several have the type.
+    /// The provider instance to ask. It is needed if several have the type.
     pub instance: Option<&'a Address>,
-    /// Filter and limit. Included objects come as their configuration where the provider derives one.
+    /// The filter and the limit. If objects are requested, they are returned as configurations whenever the provider can derive one.
     pub list: ListRequest,
 }
 
-/// What `evaluate` needs.
+/// The arguments of [`evaluate`](super::evaluate).
 pub struct EvaluateRequest<'a> {
     /// The specification.
     pub conversations: &'a dyn Conversations,
-    /// The providers; started for function calls only.
+    /// The providers, which are started only for function calls.
     pub providers: Arc<dyn Providers>,
     /// The state.
     pub state: &'a dyn StateView,
-    /// What is known.
+    /// Where answers come from.
     pub known: Known,
-    /// What is read afterwards.
+    /// The fields that will be read afterwards.
     pub wanted: Wanted,
 }
 

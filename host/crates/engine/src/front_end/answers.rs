@@ -1,4 +1,4 @@
-//! Answers to a specification's questions: from objects, from records and from function calls.
+//! Answers a specification's questions from objects, records and function calls.
 
 use pravo_diag::Diagnostic;
 use pravo_model::specification::{Answer, Kind, Question, QuestionId, QuestionKind};
@@ -12,15 +12,15 @@ use crate::records::record;
 use crate::secrets::Secrets;
 use crate::secrets::marks;
 
-/// The answer about something that has no object yet.
+/// The answer for something that has no object yet.
 pub(crate) const UNKNOWN: Answer = Answer::Unknown { sensitive: false, ephemeral: false };
 
-/// The answers that the specification has not been given yet, and the function calls that will yield more.
+/// The answers that have not been delivered yet, and the function calls that will produce more.
 pub(crate) struct Answers {
     ready: Vec<(QuestionId, Answer)>,
     pub(crate) functions: Functions,
     calls: Vec<Call>,
-    /// The secrets among all answers so far. Arguments carry no marks, so these are what a function's messages are checked against.
+    /// The secrets in all answers so far. Function arguments are not marked as sensitive, so a function's messages are redacted with these.
     secrets: Secrets,
 }
 
@@ -29,7 +29,7 @@ impl Answers {
         Self { ready: Vec::new(), functions, calls: Vec::new(), secrets: Secrets::default() }
     }
 
-    /// Takes over a question about a function call; returns one about an attribute, with its owner and path.
+    /// Handles a question about a function call. Returns a question about an attribute to the caller, with its owner and path.
     pub(crate) fn route(&mut self, question: Question) -> Option<(QuestionId, Address, Path)> {
         match question.kind {
             QuestionKind::Attribute { owner, path } => Some((question.id, owner, path)),
@@ -55,7 +55,7 @@ impl Answers {
         std::mem::take(&mut self.ready)
     }
 
-    /// The calls that are to be made now.
+    /// The function calls that are ready to be made.
     pub(crate) fn take_calls(&mut self) -> Vec<Call> {
         std::mem::take(&mut self.calls)
     }
@@ -72,13 +72,13 @@ impl Answers {
     }
 }
 
-/// A part of an object that was planned, made, read or opened.
+/// Answers from an object that was planned, applied, read or opened.
 pub(crate) fn from_object(subject: &Subject, object: &Value, sensitive: &[Path], path: &Path) -> Answer {
     let sensitive = [sensitive, &subject.schema().sensitive_by_rule(object)].concat();
     marked(subject, object.get(path).cloned().unwrap_or_default(), &sensitive, path)
 }
 
-/// A part of a recorded object. Only that attribute is decoded, unless its marks depend on others.
+/// Answers from a record. Only the requested attribute is decoded, unless its sensitivity depends on others.
 pub(crate) fn from_record(pool: &Pool, record: &Record, path: &Path) -> Result<Answer, Diagnostic> {
     let subject = Subject::of_record(pool, record)?;
     Ok(match &record.object {

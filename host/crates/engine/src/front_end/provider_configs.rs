@@ -1,7 +1,7 @@
 //! Provider configurations with current credentials, for commands that do not plan the specification: `destroy`, `drift` and `undo`.
 //!
-//! Resources are answered from their records. The data sources and ephemerals that a configuration needs are read again, since a
-//! recorded token may have expired. Which ones those are is known only after a first survey, so there may be a second one.
+//! Questions about resources are answered from their records. The data sources and ephemerals that a configuration needs are read again,
+//! since a recorded token may have expired. The first survey finds out which ones those are, so there may be a second.
 
 use std::collections::{HashMap, HashSet};
 
@@ -16,17 +16,17 @@ use crate::front_end::survey::{Found, Known, Survey};
 use crate::providers::services::Services;
 use crate::run::failure::Failure;
 
-/// A survey that configures providers. Whoever runs it closes the ephemerals of `services`.
+/// A survey that configures providers. The caller must close the ephemerals of `services`.
 pub(crate) struct Configuring<'a> {
     pub(crate) front_end: &'a dyn FrontEnd,
     pub(crate) state: &'a dyn StateView,
     pub(crate) services: &'a Services,
     pub(crate) demand: Demand,
-    /// `false` if recorded data sources have to do, as with `-refresh=false`.
+    /// `false` if data sources must be answered from their records, as with `-refresh=false`.
     pub(crate) reads_data: bool,
 }
 
-/// What such a survey found.
+/// The result of such a survey.
 pub(crate) struct Configured<T> {
     pub(crate) found: T,
     /// The data sources and ephemerals that were fetched for the configurations.

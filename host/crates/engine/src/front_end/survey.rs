@@ -1,7 +1,7 @@
-//! A conversation without a plan: answers come from the records, or nothing is known.
+//! A survey is a conversation without a plan. Its answers come from the records, or are all unknown.
 //!
-//! It serves `output`, `validate`, `drift`, `destroy` and the scope of `--target`. Providers are started only for function calls and, on
-//! request, for data sources without a record or for the data sources and ephemerals that providers are configured from.
+//! It is used by `output`, `validate`, `drift` and `destroy`, and to resolve `--target`. Providers are started only for function calls and,
+//! on request, for data sources that have no record or for the data sources and ephemerals that providers are configured from.
 
 use std::collections::{HashMap, HashSet};
 use std::convert::Infallible;
@@ -25,13 +25,13 @@ use crate::run::failure::{Failure, state_diagnostic};
 /// Where the values of computed attributes come from when a specification is evaluated without a plan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Known {
-    /// From the records: `output`, `console`.
+    /// They come from the records, as in `output` and `console`.
     Records,
-    /// Nothing is known: `validate`.
+    /// Nothing is known, as in `validate`.
     Nothing,
 }
 
-/// What a survey hands on as it is found.
+/// What a survey passes to its caller.
 pub(crate) enum Found {
     Instance(Instance),
     Body(Box<Body>),
@@ -45,7 +45,7 @@ pub(crate) struct Survey<'a> {
     assumed: Option<&'a HashMap<Address, Record>>,
     instances: HashMap<InstanceId, Instance>,
     ephemerals: HashSet<Address>,
-    /// Bodies that are fetched once a question about them comes.
+    /// Bodies that are fetched once there is a question about them.
     bodies: HashMap<Address, Body>,
     fetcher: Option<Fetcher<'a>>,
     waiting: Vec<(QuestionId, Address, Path)>,
@@ -56,7 +56,8 @@ pub(crate) struct Survey<'a> {
 /// Reads data sources and opens ephemerals.
 struct Fetcher<'a> {
     services: &'a Services,
-    /// What is fetched even if it has a record, and where the errors of that go. Without it, data sources without a record are fetched.
+    /// The addresses to fetch even if they have a record, and a list for their errors. If this is `None`, data sources without a record are
+    /// fetched.
     wanted: Option<(&'a HashSet<Address>, &'a mut Vec<Diagnostic>)>,
 }
 
@@ -83,13 +84,13 @@ impl<'a> Survey<'a> {
         Self { assumed: Some(records), ..self }
     }
 
-    /// Also reads data sources that have no record and whose values are asked for: the existence of a resource may depend on them.
+    /// Also reads data sources that have no record and whose values are requested, since they may decide whether a resource exists.
     #[must_use]
     pub(crate) fn reading(self, services: &'a Services) -> Self {
         Self { fetcher: Some(Fetcher { services, wanted: None }), ..self }
     }
 
-    /// Also fetches these data sources and ephemerals. A failure goes to `errors`, and leaves unknown what depends on it. The caller
+    /// Also fetches these data sources and ephemerals. A failure goes to `errors`, and whatever depends on it stays unknown. The caller
     /// closes the ephemerals.
     #[must_use]
     pub(crate) fn fetching(self, services: &'a Services, wanted: &'a HashSet<Address>, errors: &'a mut Vec<Diagnostic>) -> Self {
@@ -128,7 +129,7 @@ impl<'a> Survey<'a> {
         }
     }
 
-    /// Opens or reads what questions wait for, as far as its inputs are known.
+    /// Opens or reads whatever questions are waiting for, if its inputs are known.
     async fn fetch_waiting(&mut self) {
         let Some(fetcher) = &self.fetcher else { return };
         let (mut left, mut errors) = (Vec::new(), Vec::new());
@@ -153,18 +154,18 @@ impl<'a> Survey<'a> {
         self.waiting = left;
     }
 
-    /// The provider instance of a body that can be fetched now. One that depends on a resource without an object cannot.
+    /// The provider instance of a body, if the body can be fetched now. It cannot if it depends on a resource that has no object.
     fn ready_instance(&self, body: &Body) -> Option<&Instance> {
         let instance = self.instances.get(&body.instance)?;
         let is_made = |address: &Address| self.state.record(address).ok().flatten().is_some_and(|record| record.object.is_some());
-        // Other data sources count as available: they are fetched too.
+        // Other data sources count as available, because they are fetched too.
         let is_there = |address: &Address| self.bodies.contains_key(address) || self.ephemerals.contains(address) || is_made(address);
         let mut dependencies = body.references.iter().chain(body.depends_on.iter()).chain(instance.dependencies.iter());
         let is_known = body.config.is_wholly_known() && instance.config.is_wholly_known();
         (is_known && (body.kind == Kind::Ephemeral || dependencies.all(is_there))).then_some(instance)
     }
 
-    /// What has no record is unknown, once nothing else can be found out: by then it is known whether it is ephemeral.
+    /// Answers the remaining questions with unknowns. This comes last, because only then is it known which owners are ephemeral.
     fn give_up_waiting(&mut self) {
         for (question, owner, _) in std::mem::take(&mut self.waiting) {
             let ephemeral = self.ephemerals.contains(&owner);

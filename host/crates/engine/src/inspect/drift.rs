@@ -1,7 +1,7 @@
-//! What differs between the records and the infrastructure.
+//! Finds the differences between the records and the infrastructure.
 //!
-//! Kept true here: nothing is changed but, where it is accepted, what is recorded. A record that is accepted loses its
-//! fingerprint, so that the next plan compares it with its configuration.
+//! It changes nothing except the records, and those only if the drift is accepted. An accepted record loses its fingerprint, so that the next
+//! plan compares it with its configuration.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -30,7 +30,7 @@ use crate::run::failure::{Failure, drop_repetitions};
 use crate::run::observer::{Observer, RunEvent};
 use crate::secrets::marks;
 
-/// One record that is read.
+/// A record to read.
 struct ReadJob {
     subject: Subject,
     slot: Arc<Slot>,
@@ -39,23 +39,23 @@ struct ReadJob {
     config: Option<Value>,
 }
 
-/// What a read found: the recorded object and the present one.
+/// The result of a read: the recorded object and the current one.
 type Compared = (ReadJob, Result<(Value, CurrentObject), Failed>, Vec<Diagnostic>);
 
-/// What differs from the records.
+/// The result of a drift check.
 #[derive(Clone, Debug, Default)]
 pub struct DriftReport {
-    /// By address.
+    /// The differences, sorted by address.
     pub drift: Vec<Drift>,
-    /// Number of records that were read.
+    /// The number of records that were read.
     pub read: u64,
     /// Reads that failed.
     pub errors: Vec<Diagnostic>,
-    /// Warnings of providers.
+    /// Warnings from providers.
     pub warnings: Vec<Diagnostic>,
     /// The sources that the diagnostics point into.
     pub sources: SourceMap,
-    /// The transaction, where it was accepted.
+    /// The transaction, if the drift was accepted.
     pub transaction: Option<TransactionRecord>,
 }
 
@@ -144,7 +144,7 @@ async fn compare_all(request: &DriftRun<'_>, services: &Services) -> Result<(Dri
         };
         match compared {
             None => break,
-            Some(Err(error)) => report.errors.push(Diagnostic::error("engine.job", format!("an internal error ended a read: {error}"))),
+            Some(Err(error)) => report.errors.push(Diagnostic::error("engine.job", format!("a read failed with an internal error: {error}"))),
             Some(Ok(compared)) if is_doubtful(pool, &compared) => doubtful.push(compared),
             Some(Ok(compared)) => {
                 confirmed.extend((compared.1.is_ok() && compared.0.config.is_none()).then(|| compared.0.record.instance.clone()));
@@ -160,19 +160,19 @@ async fn compare_all(request: &DriftRun<'_>, services: &Services) -> Result<(Dri
         }
     }
     report.warnings.extend(stored::exposure_warning(&stored::exposed(pool.providers(), request.state)?));
-    // An instance that cannot be configured fails all of its reads alike.
+    // An instance that cannot be configured fails all of its reads with the same error.
     drop_repetitions(&mut report.errors);
     report.drift.sort_by_cached_key(|drift| drift.address.segments());
     Ok((report, changes))
 }
 
-/// Whether an object is missing or different, and its record does not say that this is the right place to look.
+/// Whether an object is missing or different, and its record has no location to confirm that this is the right place to look.
 fn is_doubtful(pool: &Pool, (read, compared, _): &Compared) -> bool {
     let differs = compared.as_ref().is_ok_and(|(recorded, current)| read.subject.has_drifted(recorded, &current.value));
     differs && read.config.is_none() && location::is_missing(&read.record) && pool.site(&read.slot).location().is_some()
 }
 
-/// Everything that is to be read.
+/// All the records to read.
 fn reads(
     request: &DriftRun<'_>,
     pool: &Pool,
@@ -188,7 +188,7 @@ fn reads(
             object.sensitive = marks::union([&object.sensitive, &body.sensitive]);
         }
         let body = body.filter(|body| body.kind == Kind::Data);
-        // A data source that left the specification, or whose configuration is not known, has nothing to be read by.
+        // A data source cannot be read if it was removed from the specification or its configuration is unknown.
         if kind == Kind::Data && body.is_none_or(|body| !body.config.is_wholly_known()) {
             continue;
         }
@@ -253,7 +253,7 @@ fn note(compared: Compared, report: &mut DriftReport, changes: &mut Vec<Change>)
     if !subject.has_drifted(&recorded, &current.value) {
         let mut head = record.head.clone();
         head.read_at = Timestamp::now();
-        // Volatile attributes may have changed, or the record may have learned its location.
+        // Volatile attributes may have changed, or the record may have gained a location.
         let is_located = location::is_missing(&record) && location::split(&current.private).0.is_some();
         let is_news = is_located || !subject.schema().volatile.is_empty() && recorded != current.value;
         match is_news.then(|| record::store(&subject, &current, marks::recorded(Some(&record)))) {
@@ -271,7 +271,7 @@ fn note(compared: Compared, report: &mut DriftReport, changes: &mut Vec<Change>)
     report.drift.push(subject.drift(recorded, current.value, &sensitive));
 }
 
-/// The record as it is once the drift is accepted.
+/// The change to the record that accepts the drift.
 fn accepted(subject: &Subject, record: &Record, current: &CurrentObject, sensitive: &[pravo_model::Path]) -> Result<Change, Diagnostic> {
     let mut new = record.clone();
     new.head.fingerprint = None;

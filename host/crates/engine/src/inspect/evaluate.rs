@@ -1,4 +1,4 @@
-//! Evaluating a specification without a plan: for `output`, `validate` and whatever only looks.
+//! Evaluates a specification without a plan, for `output`, `validate` and other commands that only inspect it.
 
 use std::collections::HashMap;
 use std::convert::Infallible;
@@ -25,7 +25,7 @@ use crate::run::failure::Failure;
 /// Which plain fields are read after an evaluation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Wanted {
-    /// None: only what resources need is evaluated.
+    /// None. Only what resources need is evaluated.
     Nothing,
     /// The value at a CUE path.
     Path(String),
@@ -117,10 +117,10 @@ fn check(pool: &Pool, binding: &Arc<pravo_model::provider::ProviderBinding>, bod
     }
 }
 
-/// Hands every body of a specification to `each`. Nothing is known: neither the state nor a provider is asked.
+/// Passes every body of a specification to `each`. All answers are unknown: neither the state nor a provider is consulted.
 ///
 /// # Errors
-/// Whatever is wrong with the specification.
+/// If the specification is invalid.
 pub fn for_each_body(front_end: &dyn FrontEnd, each: impl FnMut(Body) + Send) -> Result<(), Failure> {
     let mut specification = front_end.start(&Purpose::inspect(Demand::Nothing))?;
     // A collector never waits, so no runtime is needed.

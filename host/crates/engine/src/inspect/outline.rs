@@ -1,7 +1,7 @@
-//! Compares two evaluations of one specification, to tell whether a tag supplies nothing but credentials.
+//! Compares two evaluations of one specification, to find out whether a tag supplies nothing but credentials.
 //!
-//! Unknown values compare as equal whatever went into them. So the caller marks the tag as ephemeral in the second evaluation: the mark
-//! shows where it goes, and the specification refuses it in every attribute that is stored.
+//! Unknown values compare as equal regardless of what they were computed from. So the caller marks the tag as ephemeral in the second
+//! evaluation. The mark shows where the tag is used, and the front end rejects it in any attribute that is stored.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -22,10 +22,10 @@ const USERS: [&str; 2] = ["user", "username"];
 /// Attributes and blocks that choose a login. It may belong to another account, so they count only if the provider has a location.
 const LOGINS: [&str; 4] = ["assume_role", "auth_login", "client_id", "profile"];
 
-/// All that an evaluation gives to an apply.
+/// Everything in an evaluation that affects an apply.
 pub struct Outline {
     instances: BTreeMap<Address, Instance>,
-    /// With the address of each one's provider instance.
+    /// Each body, with the address of its provider instance.
     bodies: BTreeMap<Address, (Option<Address>, Body)>,
     published: Option<Output>,
 }
@@ -46,7 +46,7 @@ impl Evaluation<'_> {
     /// Evaluates the outline. It includes the published values unless nothing is wanted.
     ///
     /// # Errors
-    /// Whatever is wrong with the specification.
+    /// If the specification is invalid.
     pub async fn outline(self) -> Result<Outline, Failure> {
         let (mut instances, mut bodies) = (HashMap::new(), Vec::new());
         let keep = |found| match found {
@@ -89,7 +89,7 @@ impl Outline {
     }
 }
 
-/// A body without what differs from one evaluation to the next.
+/// A body without the parts that vary from one evaluation to the next.
 fn comparable(mut body: Body) -> Body {
     let nowhere = Span { file: FileId(0), start: 0, end: 0 };
     body.meta.from.iter_mut().for_each(|moved| moved.span = nowhere);

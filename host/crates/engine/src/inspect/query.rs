@@ -1,4 +1,4 @@
-//! Lists the objects of a type that exist, whether the state knows them or not. Writes nothing.
+//! Lists the existing objects of a type, whether or not they are in the state. Writes nothing.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -38,7 +38,7 @@ pub struct Listing {
     pub schema: Arc<ProviderSchema>,
     /// The objects, each with the address of its record if it has one.
     pub objects: Vec<(ListedObject, Option<Address>)>,
-    /// Warnings of the provider.
+    /// Warnings from the provider.
     pub warnings: Vec<Diagnostic>,
 }
 
@@ -88,14 +88,14 @@ fn choose(request: &Query<'_>, instances: Vec<Instance>) -> Result<(Instance, Ar
     }
     let Some((instance, schema)) = found.pop() else {
         let at = request.instance.map(|address| format!(" at {address}")).unwrap_or_default();
-        return refuse(format!("no provider instance{at} has the resource type {type_name}"), "pravo provider docs PACKAGE names the types");
+        return refuse(format!("no provider instance{at} has the resource type {type_name}"), "pravo provider docs PACKAGE lists the types");
     };
     if !schema.lists.contains_key(type_name) {
-        let help = "a newer version of the provider may; $import adopts an object whose id you know";
+        let help = "try a newer version of the provider, or use $import if you know the object's id";
         return refuse(format!("{} {} cannot list {type_name}", instance.binding.package, schema.version), help);
     }
     if !instance.config.is_wholly_known() {
-        return refuse(format!("the configuration of {} is not known yet", instance.address), "apply what it reads first");
+        return refuse(format!("the configuration of {} is not known yet", instance.address), "apply the resources that it depends on first");
     }
     Ok((instance, schema))
 }

@@ -71,7 +71,7 @@ impl Evaluation<'_> {
 
 async fn check_instance(pool: &Pool, provider: &ProviderInstance, diagnostics: &mut Vec<Diagnostic>) -> Result<(), Failed> {
     let Instance { binding, config, address, .. } = &provider.instance;
-    // An instance that sets nothing takes it all from the environment of a real run.
+    // An instance without any settings takes them all from the environment of a real run.
     if *config == Value::object::<&str>([]) {
         return Ok(());
     }

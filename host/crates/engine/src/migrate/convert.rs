@@ -1,4 +1,4 @@
-//! Foreign objects as records.
+//! Converts foreign objects into records.
 
 use pravo_diag::Diagnostic;
 use pravo_model::provider::{CurrentObject, Private};
@@ -14,7 +14,7 @@ use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::records::record;
 
-/// A record of objects as the other program wrote them.
+/// A record with the objects exactly as the other program wrote them.
 pub(super) fn verbatim(known: &ProviderInstance, body: &Body, objects: &Objects) -> Record {
     let marked = |mut object: Object| {
         object.sensitive.extend_from_slice(&body.sensitive);
@@ -79,7 +79,7 @@ fn noted<T>(result: Result<T, Diagnostic>, diagnostics: &mut Vec<Diagnostic>) ->
     })
 }
 
-/// A sensitive path as far as it leads into a value, and at least its attribute: an upgrade may have changed the value's shape.
+/// Shortens a sensitive path to the part that exists in a value, but keeps at least its attribute. An upgrade may have changed the value's shape.
 fn fitted(path: &Path, mut value: &Value) -> Path {
     let mut descend = |step: &&PathStep| value.get(&Path(vec![(*step).clone()])).map(|inner| value = inner).is_some();
     let length = path.steps().iter().take_while(&mut descend).count().max(1);

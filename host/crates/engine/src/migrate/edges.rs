@@ -1,4 +1,4 @@
-//! The dependencies that a foreign state records. They name resource blocks, and so stand for all instances of those.
+//! The dependencies that a foreign state records. They refer to resource blocks, and therefore to all instances of those blocks.
 
 use std::collections::HashMap;
 
@@ -11,7 +11,7 @@ use super::placement::Placement;
 
 pub(super) struct Edges<'f> {
     blocks: HashMap<&'f str, Block>,
-    /// The strongly connected component of each node, by the foreign edges and those of the specification together.
+    /// The strongly connected component of each node, computed from both the foreign edges and those of the specification.
     components: HashMap<NodeIndex, usize>,
 }
 
@@ -37,7 +37,7 @@ impl<'f> Edges<'f> {
         Self { blocks, components: components.flat_map(|(number, nodes)| nodes.into_iter().map(move |node| (node, number))).collect() }
     }
 
-    /// What a record depended on, except where that would close a cycle: nothing on one could be destroyed.
+    /// The dependencies of a record, except those that would close a cycle, since nothing on a cycle could be destroyed.
     pub fn of(&self, foreign: &ForeignRecord) -> Dependencies {
         let acyclic = foreign_edges(&self.blocks, foreign).filter(|(from, to)| self.components.get(&from.node) != self.components.get(&to.node));
         acyclic.fold(Dependencies::default(), |all, (_, to)| all.union(&to.instances))

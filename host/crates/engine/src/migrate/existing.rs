@@ -1,4 +1,4 @@
-//! What the state holds already: the results of earlier migrations, and records that are in the way.
+//! What the state already holds: the results of earlier migrations, and records that are in the way.
 
 use std::collections::{HashMap, HashSet};
 
@@ -11,9 +11,9 @@ use super::{Fate, ForeignRecord, refusal};
 use crate::run::failure::Failure;
 
 pub(super) struct Existing {
-    /// For each address with a record or an open intent, its object now and as it was imported: an apply may have replaced it since.
+    /// For each address with a record or an open intent, its object now and as it was imported, since an apply may have replaced it since.
     objects: HashMap<Address, Vec<ObjectKey>>,
-    /// The addresses that no foreign record is placed on, by the attributes of their objects: a record may have moved there.
+    /// The addresses to which no foreign record is assigned, by the attributes of their objects. A record may have moved to one of them.
     elsewhere: HashMap<blake3::Hash, Address>,
 }
 
@@ -32,7 +32,7 @@ impl Existing {
         Ok(Self { objects, elsewhere })
     }
 
-    /// Why a new record is not written, if so.
+    /// The reason not to write a new record, if there is one.
     pub fn fate(&self, foreign: &ForeignRecord, body: &Body, record: &Record) -> Option<Fate> {
         let key = ObjectKey::of(record);
         let occupant = record_addresses(body).find_map(|address| self.objects.get_key_value(address));
@@ -40,8 +40,8 @@ impl Existing {
         if let Some(address) = here.or_else(|| self.elsewhere.get(&key.attributes)) {
             return Some(Fate::Present(address.clone()));
         }
-        let refusal = refusal("state.address", foreign, &format!("{} has a record already, of another object", occupant?.0));
-        Some(Fate::Refused(refusal.at(body.span, "").with_help("pravo state rm forgets that record, and leaves its object")))
+        let refusal = refusal("state.address", foreign, &format!("{} already has a record for a different object", occupant?.0));
+        Some(Fate::Refused(refusal.at(body.span, "").with_help("pravo state rm removes that record without deleting its object")))
     }
 }
 
@@ -50,11 +50,11 @@ fn record_addresses(body: &Body) -> impl Iterator<Item = &Address> {
     [&body.address].into_iter().chain(body.meta.from.iter().map(|moved| &moved.from))
 }
 
-/// What tells whether two records are of the same real object.
+/// Identifies a real object, for comparing records.
 struct ObjectKey {
     /// A hash of the type and all attributes.
     attributes: blake3::Hash,
-    /// A hash of the type and the `id`, which outlasts updates.
+    /// A hash of the type and the `id`, which survives updates.
     id: Option<blake3::Hash>,
 }
 

@@ -1,8 +1,8 @@
-//! Taking over the state of another program.
+//! Imports the state of another program.
 //!
-//! An object is recorded only where the specification has a resource of its type; anywhere else the next apply would delete it. No record
-//! is overwritten, so a migration can be repeated until everything is taken. Nothing is read from the infrastructure: a record without a
-//! fingerprint is compared by the next plan.
+//! An object is recorded only at an address where the specification has a resource of its type. Anywhere else, the next apply would delete
+//! it. No record is overwritten, so a migration can be repeated until everything is imported. Nothing is read from the infrastructure: the
+//! new records have no fingerprints, so the next plan compares them.
 
 mod convert;
 mod edges;
@@ -29,14 +29,14 @@ use crate::run::failure::Failure;
 /// How many records are upgraded at a time.
 const PARALLELISM: usize = 10;
 
-/// What another program's state holds of one resource or data source.
+/// What another program's state holds about one resource or data source.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ForeignRecord {
     /// Its address there.
     pub name: String,
     /// The resource block that it is an instance of.
     pub block: String,
-    /// Where it may stand in the specification, the most specific place first.
+    /// Its possible addresses in the specification, the most specific one first.
     pub places: Vec<Address>,
     /// Resource or data source.
     pub kind: Kind,
@@ -46,35 +46,35 @@ pub struct ForeignRecord {
     pub objects: Result<Objects, String>,
 }
 
-/// The objects of a [`ForeignRecord`], of any version of the schema.
+/// The objects of a [`ForeignRecord`], in any version of the schema.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Objects {
     /// The object in use.
     pub current: Option<Object>,
-    /// What failed replacements left behind.
+    /// Objects that failed replacements left behind.
     pub deposed: Vec<Deposed>,
     /// Whether the current object is to be replaced.
     pub tainted: bool,
-    /// As it was applied last.
+    /// Its value as of the last apply.
     pub create_before_destroy: bool,
     /// The blocks that it depends on.
     pub dependencies: BTreeSet<String>,
 }
 
-/// What becomes of a [`ForeignRecord`].
+/// The outcome for a [`ForeignRecord`].
 #[derive(Clone, Debug)]
 pub enum Fate {
     /// It gets a record at this address.
     Imported(Address),
-    /// It was taken before, and its record is at this address.
+    /// It was imported earlier, and its record is at this address.
     Present(Address),
     /// The specification has no resource for it.
     Unplaced,
-    /// It cannot be taken.
+    /// It cannot be imported.
     Refused(Diagnostic),
 }
 
-/// What is taken over.
+/// The result of a migration.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Migration {
@@ -82,7 +82,7 @@ pub struct Migration {
     pub changes: Vec<Change>,
     /// One for each foreign record, in order.
     pub fates: Vec<Fate>,
-    /// Warnings of providers.
+    /// Warnings from providers.
     pub diagnostics: Vec<Diagnostic>,
     /// The sources that diagnostics point into.
     pub sources: SourceMap,
@@ -124,7 +124,7 @@ impl Engine<'_> {
 /// The record that a foreign one would become, with its body and its provider's warnings.
 async fn convert<'p>(pool: &Pool, placement: &'p Placement<'_>, foreign: &ForeignRecord) -> Result<(&'p Body, Record, Vec<Diagnostic>), Fate> {
     let objects = foreign.objects.as_ref().map_err(|reason| {
-        let help = "let terraform apply -refresh-only write the state anew, or adopt the object with $import";
+        let help = "rewrite the state with terraform apply -refresh-only, or import the object with $import";
         Fate::Refused(refusal("tfstate.malformed", foreign, reason).with_help(help))
     })?;
     let (body, known) = placement.of(foreign)?;

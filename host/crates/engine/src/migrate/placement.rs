@@ -28,8 +28,8 @@ pub(super) struct Placement<'f> {
 }
 
 impl<'f> Placement<'f> {
-    /// Which resources exist may depend on the attributes of others. So the specification is evaluated again, with the records that
-    /// have found their places, until no more do.
+    /// Which resources exist may depend on the attributes of others. So the specification is evaluated again, with the records that have been
+    /// placed so far, until no more can be placed.
     pub async fn find(front_end: &dyn FrontEnd, pool: &Arc<Pool>, state: &dyn StateView, foreign: &'f [ForeignRecord]) -> Result<Self, Failure> {
         let mut assumed = HashMap::new();
         loop {
@@ -62,7 +62,7 @@ impl<'f> Placement<'f> {
         }
     }
 
-    /// The resources of a record's type that stand at, or come from, the first of its places that has any.
+    /// The resources of a record's type that are at, or moved from, the first of its possible addresses that has any.
     fn candidates(&self, foreign: &ForeignRecord) -> Vec<Address> {
         let fits =
             |address: &&Address| self.bodies.get(*address).is_some_and(|body| body.kind == foreign.kind && *body.type_name == *foreign.type_name);
@@ -71,18 +71,18 @@ impl<'f> Placement<'f> {
         foreign.places.iter().map(at).find(|addresses| !addresses.is_empty()).unwrap_or_default()
     }
 
-    /// The resource of a foreign record, if each fits the other alone.
+    /// The resource for a foreign record, if each matches only the other.
     pub fn of(&self, foreign: &ForeignRecord) -> Result<(&Body, &ProviderInstance), Fate> {
         let candidates = self.candidates(foreign);
         let body = candidates.first().and_then(|address| self.bodies.get(address)).ok_or(Fate::Unplaced)?;
         let ambiguous =
             |reason: String, help: String| Fate::Refused(refusal("tfstate.ambiguous", foreign, &reason).at(body.span, "").with_help(help));
         if let [one, other, ..] = candidates.as_slice() {
-            return Err(ambiguous(format!("both {one} and {other} stand for it"), "remove the $from of one of them".to_owned()));
+            return Err(ambiguous(format!("both {one} and {other} match it"), "remove the $from of one of them".to_owned()));
         }
         if let Some(rival) = self.claims.get(&body.address).into_iter().flatten().find(|rival| !std::ptr::eq(**rival, foreign)) {
             let help = foreign.places.first().map(|typed| format!("give it a resource of its own with $from: {:?}", typed.as_str()));
-            return Err(ambiguous(format!("{} would go to {} too", rival.name, body.address), help.unwrap_or_default()));
+            return Err(ambiguous(format!("{} also matches {}", rival.name, body.address), help.unwrap_or_default()));
         }
         Ok((body, self.instances.get(body.instance).ok_or(Fate::Unplaced)?))
     }

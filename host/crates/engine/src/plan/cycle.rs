@@ -1,4 +1,4 @@
-//! Why a plan cannot go on: a cycle through resources, with every address on it.
+//! Explains why a plan is stuck, usually by listing the addresses on a dependency cycle.
 
 use std::collections::HashMap;
 
@@ -21,11 +21,11 @@ pub(crate) fn explain(graph: &Graph, locator: &dyn Locator) -> Diagnostic {
         .collect();
     waiting.sort();
     waiting.truncate(10);
-    Diagnostic::error("engine.stuck", format!("the evaluation cannot go on: it waits for {}", waiting.join(", ")))
-        .with_help("this is a bug of pravo; report it with the specification")
+    Diagnostic::error("engine.stuck", format!("the evaluation is stuck waiting for {}", waiting.join(", ")))
+        .with_help("this is a bug in pravo; please report it and include the specification")
 }
 
-/// The error for a cycle in what is not decided, if there is one.
+/// The error for a cycle among the undecided nodes, if there is one.
 pub(crate) fn through(graph: &Graph, locator: &dyn Locator) -> Option<Diagnostic> {
     let is_open = |vertex: &Vertex| !matches!(vertex, Vertex::Node(id) if graph.node(*id).outcome.is_some());
     let waits = |vertex: Vertex| -> Vec<Vertex> { graph.next(vertex).into_iter().filter(is_open).collect() };
@@ -46,15 +46,15 @@ pub(crate) fn diagnostic(cycle: &[Address]) -> Diagnostic {
     let text: Vec<&str> = turned.iter().map(|address| address.as_str()).collect();
     let nested = turned.iter().zip(turned.iter().skip(1)).find(|(outer, nested)| outer != nested && outer.contains(nested));
     let help = match nested {
-        Some((outer, nested)) => format!(
-            "{nested} stands in the body of {outer}, and is made before it: to let it depend on {outer}, define it beside {outer}, not within"
-        ),
+        Some((outer, nested)) => {
+            format!("{nested} is nested in {outer}, so it is created first; to make it depend on {outer}, define it outside {outer}")
+        }
         None => "a resource cannot depend on itself: remove one of the references or an entry of $depends_on".to_owned(),
     };
     Diagnostic::error("engine.cycle", format!("cycle: {}", text.join(" -> "))).with_help(help)
 }
 
-/// A cycle in a graph, in the order of its edges. Iterative: chains may be as long as the specification.
+/// Finds a cycle in a graph, in the order of its edges. It is iterative, because a chain may be as long as the specification.
 fn find(vertices: impl Iterator<Item = Vertex>, edges: impl Fn(Vertex) -> Vec<Vertex>) -> Option<Vec<Vertex>> {
     let mut finished: HashMap<Vertex, bool> = HashMap::new();
     for start in vertices {

@@ -1,4 +1,4 @@
-//! A plan as data: what it shows, what it rests on, and the steps that an apply takes.
+//! A plan as data: what it shows, what it is based on, and the steps of its apply.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -23,24 +23,24 @@ use crate::records::renewal::Observed;
 /// A violation of a policy.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Violation {
-    /// Which policy of the request, from 0: its sources are what the diagnostic points into.
+    /// The index of the policy. The diagnostic points into that policy's sources.
     pub policy: usize,
-    /// What is violated.
+    /// The violation.
     pub diagnostic: Diagnostic,
 }
 
-/// A plan. What an apply takes from it is opaque: it is made by `plan` or [`Plan::decode`] only.
+/// A plan. The part that the apply uses is opaque, and comes only from planning or from [`Plan::decode`].
 #[derive(Clone, Debug, Default)]
 pub struct Plan {
     /// What is shown.
     pub document: PlanDocument,
-    /// Violations of policies; a plan with one must not be applied, and `apply` refuses it. In no plan file.
+    /// Policy violations. The apply rejects a plan that has any. They are not saved in plan files.
     pub violations: Vec<Violation>,
-    /// Addresses that cannot be planned, such as uncertain ones: the rest may be applied, but the command fails.
+    /// Errors for addresses that cannot be planned, such as uncertain ones. The rest may be applied, but the command fails.
     pub blocked: Vec<Diagnostic>,
-    /// The sources that warnings and `blocked` point into; in no plan file.
+    /// The sources that warnings and `blocked` point into. Not saved in plan files.
     pub sources: SourceMap,
-    /// What `--target` named, other names followed; in no plan file.
+    /// The addresses from `--target`, with aliases resolved. Not saved in plan files.
     pub targets: Vec<Address>,
     pub(crate) content: Content,
 }
@@ -52,12 +52,12 @@ impl Plan {
         Self { content: Content { publication: Some(publication), ..Content::default() }, ..Self::default() }
     }
 
-    /// Whether there is no action, no move, no import and no change of a published value.
+    /// Whether there is nothing to change, move, import, invoke or publish.
     pub fn is_empty(&self) -> bool {
         !self.document.has_changes() && self.published().is_empty()
     }
 
-    /// What it publishes; `None` if it leaves the published values alone, or is from a file of format 1.
+    /// What it publishes. `None` if it leaves the published values alone, or comes from a file in format 1.
     #[doc(hidden)]
     pub fn publication(&self) -> Option<&Publication> {
         self.content.publication.as_ref()
@@ -69,7 +69,7 @@ impl Plan {
         self.publication().map(Publication::changes).unwrap_or_default()
     }
 
-    /// The state and the stage that it is for; `None` in a file of format 1.
+    /// The state and the stage that it is for. `None` for a file in format 1.
     #[doc(hidden)]
     pub fn provenance(&self) -> Option<&Provenance> {
         self.content.provenance.as_ref()
@@ -81,19 +81,19 @@ impl Plan {
         self.content.provenance = Some(provenance);
     }
 
-    /// The tags whose values the specification puts into sensitive attributes or credentials, as they were given; in no plan file.
+    /// The tags whose values the specification puts into sensitive attributes or credentials, as they were given. Not saved in plan files.
     #[doc(hidden)]
     pub fn secret_tags(&self) -> &[String] {
         &self.content.secret_tags
     }
 
-    /// Lets the apply have other values for these tags. The caller has checked that they supply only credentials.
+    /// Lets the apply have different values for these tags. The caller has checked that they supply only credentials.
     #[doc(hidden)]
     pub fn allow_other_credentials(&mut self, tags: Vec<String>) {
         self.content.credential_tags = tags;
     }
 
-    /// Whether an apply has anything to write: also edges, fingerprints, what was read and what drifted.
+    /// Whether an apply has anything to write, which includes edges, fingerprints, refreshed records and drift.
     pub fn records_something(&self) -> bool {
         let content = &self.content;
         !(content.steps.is_empty()
@@ -110,7 +110,7 @@ impl Plan {
         if self.content.destroy { Purpose::inspect(Demand::Meta) } else { Purpose::provision(Demand::Meta) }
     }
 
-    /// Whether it is not about the whole specification (`--target`, `--exclude`).
+    /// Whether it covers only part of the specification (`--target`, `--exclude`).
     pub fn is_partial(&self) -> bool {
         self.content.partial
     }
@@ -120,12 +120,12 @@ impl Plan {
         self.content.destroy
     }
 
-    /// The tags that it was made with, as they were given: what applies a saved plan needs the same.
+    /// The tags that it was made with, as they were given. The apply of a saved plan needs the same ones.
     pub fn tags(&self) -> &[String] {
         &self.content.tags
     }
 
-    /// Lets policies judge it: what they say is among the violations from now on.
+    /// Checks it against policies, and adds their findings to the violations.
     pub fn judge(&mut self, policies: &[Arc<dyn Policy>]) {
         for (index, policy) in policies.iter().enumerate() {
             let judged = policy.judge(&self.document);
@@ -133,7 +133,7 @@ impl Plan {
         }
     }
 
-    /// The addresses with an action, with what each will depend on.
+    /// The addresses that change, each with its future dependencies.
     pub fn dependencies(&self) -> impl Iterator<Item = (&Address, &Dependencies)> {
         self.content.targets.iter().filter(|target| target.action != Action::NoOp).map(|target| (&target.address, &target.dependencies))
     }
@@ -144,7 +144,7 @@ impl Plan {
     }
 }
 
-/// What a plan file holds beside what is shown.
+/// What a plan file holds in addition to what is shown.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Content {
     pub(crate) destroy: bool,
@@ -158,28 +158,28 @@ pub(crate) struct Content {
     /// Derived from the key that fingerprints were made with.
     pub(crate) key: [u8; 32],
     pub(crate) basis: Basis,
-    /// Records that move, old and new.
+    /// The old and new addresses of records that move.
     pub(crate) moves: Vec<(Address, Address)>,
-    /// Intents of a killed run that are decided.
+    /// The intents of a killed run that are now resolved.
     pub(crate) closes: Vec<(Address, Option<String>)>,
     /// Records as they were read, imported or recovered.
     pub(crate) puts: Vec<Record>,
-    /// In a plan file, the objects of those that hold secrets.
+    /// In a plan file, the encrypted objects of those records that contain secrets.
     #[serde(default)]
     pub(crate) sealed: Vec<EncryptedObjects>,
-    /// Records whose objects are gone, and data sources that left the specification.
+    /// Records whose objects are gone, and data sources that were removed from the specification.
     pub(crate) removes: Vec<Address>,
-    /// Heads that differ: fingerprints, edges, read times.
+    /// Heads whose fingerprints, edges or read times have changed.
     pub(crate) heads: Vec<(Address, Head)>,
-    /// Configurations of provider instances that differ.
+    /// Provider configurations that have changed.
     pub(crate) instances: Vec<(Address, InstanceRecord)>,
-    /// Addresses whose objects are adopted, with their ids: their records are among `puts`.
+    /// The imported addresses, with their ids. Their records are in `puts`.
     pub(crate) imports: Vec<(Address, String)>,
     pub(crate) targets: Vec<Arc<StepTarget>>,
     pub(crate) steps: Vec<Step>,
-    /// Keyed hashes of function calls and of their results: an apply must get the same.
+    /// Keyed hashes of function calls and their results. The apply must get the same results.
     pub(crate) calls: Vec<([u8; 16], [u8; 16])>,
-    /// Ephemerals that something reached needs.
+    /// The ephemerals that a reached resource needs.
     pub(crate) ephemerals: Vec<Address>,
     /// `None` in the plan files of earlier versions, as is `remaining`.
     #[serde(default)]
@@ -189,10 +189,10 @@ pub(crate) struct Content {
     /// Whether this is a further round of an apply.
     #[serde(default)]
     pub(crate) follows: bool,
-    /// Provider instances that point elsewhere than their records. Their last configurations stay as they are.
+    /// Provider instances that point to a different location than their records. Their last configurations stay as they are.
     #[serde(default)]
     pub(crate) displaced: Vec<Address>,
-    /// The types that this plan has seen to come due with time.
+    /// The types that this plan has seen become due as time passes.
     #[serde(default)]
     pub(crate) renewing: Observed,
     #[serde(default)]
@@ -202,7 +202,7 @@ pub(crate) struct Content {
     /// Where the provider instances with steps pointed.
     #[serde(default)]
     pub(crate) locations: BTreeMap<Address, Location>,
-    /// The targets that give local files to their providers, by index, each with a hash of those files.
+    /// The targets that pass local files to their providers, by index, each with a hash of those files.
     #[serde(default)]
     pub(crate) input_files: Vec<(usize, [u8; 32])>,
     #[serde(skip)]
@@ -212,10 +212,10 @@ pub(crate) struct Content {
     pub(crate) credential_tags: Vec<String>,
 }
 
-/// The provider instances through which a plan deletes, by where the apply gets their configurations.
+/// The provider instances that a plan deletes through, grouped by where the apply gets their configurations.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct DeletionInstances {
-    /// From the specification, where they read nothing.
+    /// From the specification, for configurations that read nothing.
     pub(crate) constant: BTreeSet<Address>,
     /// From a survey of the specification before the first step.
     pub(crate) surveyed: BTreeSet<Address>,
@@ -250,17 +250,17 @@ pub(crate) struct EncryptedObjects {
     pub(super) objects: Vec<u8>,
 }
 
-/// What a plan rests on: it is stale where one of these changed.
+/// What a plan is based on. It is stale if any of this has changed.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Basis {
     /// Stamps of the records that were read or will be written.
     pub(crate) records: Vec<(Address, [u8; 16])>,
-    /// The transaction that wrote each of `records`. It tells an object from a later one with the same values. Older plan files lack it.
+    /// The transaction that wrote each of `records`. It distinguishes an object from a later one with the same values. Older plan files lack it.
     #[serde(default)]
     pub(crate) written_in: Vec<TransactionId>,
     /// Addresses without a record that will have one.
     pub(crate) absent: Vec<Address>,
-    /// What runs that were cut off had begun: address and transaction.
+    /// The intents of interrupted runs, as address and transaction.
     pub(crate) abandoned: Vec<(Address, u64)>,
     /// Records that are destroyed or replaced.
     pub(crate) destroyed: Vec<Address>,
@@ -268,7 +268,7 @@ pub(crate) struct Basis {
     pub(crate) dependents: Vec<(Address, Dependencies)>,
 }
 
-/// One address with an action.
+/// An address that changes.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct StepTarget {
     pub(crate) address: Address,
@@ -282,9 +282,9 @@ pub(crate) struct StepTarget {
     pub(crate) after: Value,
     /// What it will depend on.
     pub(crate) dependencies: Dependencies,
-    /// The provider's private bytes: of the plan, or of the object that is deleted.
+    /// The provider's private bytes, from the plan or from the object that is deleted.
     pub(crate) private: Vec<u8>,
-    /// A digest of what its provider was asked to plan, where that was wholly known: an apply asks nothing twice.
+    /// A digest of the request to the provider, if it contained no unknowns. The apply does not repeat an identical request.
     pub(crate) planned_from: Option<[u8; 16]>,
     /// The marks of `after`.
     #[serde(default)]
@@ -292,7 +292,7 @@ pub(crate) struct StepTarget {
     /// Whether `after` was planned without the provider, which may yet fill in defaults.
     #[serde(default)]
     pub(crate) is_provisional: bool,
-    /// The resources that this change replaces by `replace_triggered_by`. They are tainted together with its result.
+    /// The resources that this change replaces through `replace_triggered_by`. They are tainted together with its result.
     #[serde(default)]
     pub(crate) replaces: Vec<Address>,
 }
@@ -349,6 +349,6 @@ pub(crate) struct Task {
 pub(crate) struct Step {
     /// `None` for a barrier, which only orders other steps.
     pub(crate) task: Option<Task>,
-    /// Indexes of the steps that must be done before.
+    /// The indexes of the steps that must be done first.
     pub(crate) needs: Vec<usize>,
 }

@@ -1,4 +1,4 @@
-//! What happens to a resource, as a pure function of its body, its record and its dependencies.
+//! Decides what happens to a resource, as a pure function of its body, its record and its dependencies.
 
 use pravo_model::plan::Reason;
 use pravo_model::specification::Body;
@@ -12,7 +12,7 @@ use crate::providers::calls::ImportKey;
 use crate::records::record::is_unverified;
 use crate::run::options::{PlanOptions, Refresh};
 
-/// What the command line and the settings ask of every decision.
+/// The options and settings that apply to every decision.
 #[derive(Clone, Copy)]
 pub(super) struct Rules<'a> {
     pub(super) options: &'a PlanOptions,
@@ -28,11 +28,11 @@ pub(super) struct Facts<'a> {
     pub(super) fingerprint: Option<Fingerprint>,
     pub(super) head: Option<&'a Head>,
     pub(super) intents: &'a [Intent],
-    /// Whether something that it depends on has an action.
+    /// Whether something that it depends on changes.
     pub(super) dependency_changes: bool,
     /// Whether creating an object of its type twice does no harm.
     pub(super) repeatable: bool,
-    /// Whether objects of its type change with time alone, so that a plan reads them unless their own refresh age says otherwise.
+    /// Whether objects of its type change as time passes. If so, every plan reads them unless they have their own refresh age.
     pub(super) expires: bool,
     /// Whether its `replace_triggered_by` fires.
     pub(super) triggered: bool,
@@ -44,9 +44,9 @@ pub(super) struct Facts<'a> {
 
 #[derive(Debug, PartialEq)]
 pub(super) enum Decision {
-    /// The record stands, and no provider is asked.
+    /// The record is up to date, and no provider is called.
     Unchanged,
-    /// The object may exist: the operator has to decide.
+    /// The object may exist, so the operator has to decide.
     Uncertain(Record),
     /// The provider reads it, plans it, or both.
     Visit(Visit),
@@ -55,17 +55,17 @@ pub(super) enum Decision {
 #[derive(Debug, Default, PartialEq)]
 pub(super) struct Visit {
     pub(super) record: Option<Record>,
-    /// Why it is planned. Without a reason it is only read, unless that shows one.
+    /// Why it is planned. Without a reason it is only read, unless the read reveals one.
     pub(super) reason: Option<Reason>,
     pub(super) read: bool,
-    /// Whether it is replaced, whatever its provider says.
+    /// Whether it is replaced, regardless of what its provider says.
     pub(super) replace: bool,
-    /// Whether an earlier round has planned it, so that only a changed object is worth planning again.
+    /// Whether an earlier round has planned it, in which case it is planned again only if its object has changed.
     pub(super) is_settled: bool,
 }
 
 impl Rules<'_> {
-    /// Decides a resource. `load` gives its record, and is not called if nothing changed.
+    /// Decides a resource. `load` returns its record, and is not called if nothing changed.
     pub(super) fn decide<E>(&self, facts: Facts<'_>, load: impl FnOnce() -> Result<Option<Record>, E>) -> Result<Decision, E> {
         let Facts { body, head, intents, .. } = facts;
         let requested = self.options.replace.contains(&body.address);
@@ -86,7 +86,7 @@ impl Rules<'_> {
 
         let (record, cause, read) = match recover(&body.address, load()?, intents) {
             Recovery::Intact(record) => (record, cause, due),
-            // Only a read could tell what an interrupted create has left, and an object of another type is not read.
+            // Only a read could show what an interrupted create left behind, and an object of a different type is not read.
             Recovery::Unverified(record) if *record.type_name != *body.type_name && intents.iter().any(is_create) => {
                 let head = Head { status: Status::Uncertain, ..record.head };
                 return Ok(self.decide_uncertain(facts, Record { object: None, head, ..record }));
@@ -113,13 +113,13 @@ impl Rules<'_> {
         Decision::Visit(Visit { record: Some(record), reason: Some(reason), ..Visit::default() })
     }
 
-    /// Whether a record that is skipped has gone unread for longer than its owner may expect.
+    /// Whether a record that is skipped has gone unread for longer than the user might expect.
     pub(super) fn is_long_unread(&self, body: &Body, head: &Head) -> bool {
         let is_meant = self.options.refresh == Refresh::Off || body.meta.refresh.unwrap_or(self.default_age) == RefreshAge::Never;
         !is_meant && self.round.remaining.is_none() && u128::from(self.options.now.0.saturating_sub(head.read_at.0)) > LONG_UNREAD.as_millis()
     }
 
-    /// Whether a record is to be read, by its age and by `-refresh`.
+    /// Whether a record has to be read, according to its age and `-refresh`.
     pub(super) fn is_due(&self, body: &Body, read_at: Timestamp, reached: bool) -> bool {
         let expired = match body.meta.refresh.unwrap_or(self.default_age) {
             RefreshAge::Always => true,

@@ -1,4 +1,4 @@
-//! A plan that deletes all that the state holds. The specification only supplies meta fields and the providers' configurations.
+//! A plan that deletes everything in the state. The specification only supplies meta fields and the providers' configurations.
 
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
@@ -69,7 +69,7 @@ async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Resul
     planner.draft.report.check()
 }
 
-/// The address of a body's record: the old one while its move is not applied.
+/// The address of a body's record, which is the old one if its move has not been applied yet.
 fn recorded_at<'b>(prior: &Prior<'_>, surveyed: &Surveyed, body: &'b Body) -> &'b Address {
     let has_record = |address: &Address| prior.unclaimed.contains_key(address);
     match &body.meta.from {

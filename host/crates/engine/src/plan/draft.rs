@@ -1,4 +1,4 @@
-//! The plan while it is being made.
+//! A plan under construction.
 
 use pravo_diag::Diagnostic;
 use pravo_model::state::{IntentAction, Record, StateError, StateView};
@@ -28,7 +28,7 @@ impl<'a> Draft<'a> {
         self.prior.load(self.graph.node(id))
     }
 
-    /// A record that nothing reached; only its edges may have changed.
+    /// The outcome for a record that nothing reached. Only its edges may have changed.
     pub(super) fn unchanged(&mut self, id: NodeId) -> NodeOutcome {
         let node = self.graph.node_mut(id);
         node.head_changed |= node.head.as_ref().is_some_and(|head| head.dependencies != node.edges);
@@ -43,7 +43,7 @@ impl<'a> Draft<'a> {
         NodeOutcome::Blocked(Hold::Uncertain)
     }
 
-    /// Lets the apply close the intents that a killed run left for a node.
+    /// Has the apply close the intents that a killed run left for a node.
     pub(super) fn close_intents(&mut self, id: NodeId) {
         let intents = self.prior.intents_of(self.graph.node(id)).iter().filter(|intent| intent.action != IntentAction::DeleteDeposed);
         self.content.closes.extend(intents.map(|intent| (intent.address.clone(), intent.deposed.clone())));

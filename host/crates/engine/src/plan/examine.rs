@@ -1,4 +1,4 @@
-//! What a plan asks a provider about one resource: upgrade, convert or import, then read, validate and plan.
+//! The provider calls for one resource during a plan: upgrade, convert or import, and then read, validate and plan.
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ use crate::providers::subject::Subject;
 use crate::run::observer::RunEvent;
 use crate::shape::without_write_only;
 
-/// A resource or a data source for its provider.
+/// A resource or data source that its provider has to examine.
 pub(super) struct ResourceJob {
     pub(super) subject: Subject,
     /// `None` while the provider is pending. The resource is then a new one.
@@ -27,7 +27,7 @@ pub(super) struct ResourceJob {
     pub(super) body: Box<Body>,
     pub(super) visit: Visit,
     pub(super) source: Source,
-    /// Whether the record changes to the body's provider instance before any action, since its own cannot reach the object any more.
+    /// Whether the record switches to the body's provider instance before any change, because its own instance can no longer reach the object.
     pub(super) rebinds: bool,
 }
 
@@ -37,16 +37,16 @@ pub(super) enum Source {
     Nothing,
     Record,
     Import(ImportKey),
-    /// A record of another type that the provider converts, with the paths that its old schema hid.
+    /// A record of a different type that the provider converts, with the paths that its old schema hid.
     Converted(Vec<Path>),
-    /// There is none: the recorded object is of another type, and is destroyed.
+    /// There is none, because the recorded object is of a different type and is destroyed.
     Retyped {
         value: Value,
         sensitive: Vec<Path>,
     },
 }
 
-/// What the provider said of a resource.
+/// What the provider reported about a resource.
 #[derive(Default)]
 pub(super) struct Examined {
     /// The recorded object in the current schema; null if there is none.
@@ -69,7 +69,7 @@ pub(super) struct ExaminedDeletion {
 }
 
 impl ResourceJob {
-    /// `key` is the plan's, for digests.
+    /// `key` is the plan's key, for digests.
     pub(super) async fn resource(&self, services: &Services, key: &[u8; 32], diagnostics: &mut Vec<Diagnostic>) -> Result<Examined, Failed> {
         let Some(slot) = &self.slot else { return Ok(self.without_provider()) };
         if let Some(record) = self.visit.record.as_ref().filter(|record| self.is_of_same_provider(record)) {
@@ -80,7 +80,7 @@ impl ResourceJob {
         let recorded = self.recorded(&mut calls).await?;
         let current = self.current(services, &mut calls, &recorded).await?;
         let prior = current.as_ref().unwrap_or(&recorded);
-        // A record may say already that its object has expired, so that a read finds no difference.
+        // A record may already say that its object has expired, in which case a read finds no difference.
         let needs_plan = || self.subject.schema().expires || self.subject.needs_plan(&recorded.value, &prior.value);
         let reason = self.visit.reason.or_else(|| needs_plan().then_some(Reason::Drift));
         let is_as_planned = self.visit.is_settled && self.visit.reason.is_none() && !self.subject.has_drifted(&recorded.value, &prior.value);
@@ -154,7 +154,7 @@ impl ResourceJob {
         Ok(Some(current))
     }
 
-    /// The plan of a new object in which all that the provider computes is unknown.
+    /// The plan for a new object in which everything that the provider computes is unknown.
     fn without_provider(&self) -> Examined {
         let shape = self.subject.shape();
         let planned = without_write_only(shape, &placeholder(shape, &shape.complete(&self.body.config)));
@@ -163,7 +163,7 @@ impl ResourceJob {
     }
 }
 
-/// What is to be deleted: brought to the current schema, read where that is due, and asked for where the type wants to be.
+/// Examines an object that is to be deleted: upgrades it, reads it if that is due, and plans the deletion if its type asks for that.
 pub(super) async fn deletion(
     services: &Services,
     subject: &Subject,

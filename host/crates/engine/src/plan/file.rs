@@ -18,16 +18,16 @@ const MAGIC: &[u8] = b"pravo plan 5\n";
 /// Format 1 has no provenance, published values or locations.
 const MAGIC_1: &[u8] = b"pravo plan 4\n";
 
-/// What the plan files of all versions begin with.
+/// The prefix of the plan files of all versions.
 const ANY_MAGIC: &[u8] = b"pravo plan ";
 
 /// Why a plan file cannot be read.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PlanFileError {
-    /// It does not begin as one.
+    /// It does not start like a plan file.
     #[error("it is not a plan file of this version of pravo")]
     Foreign,
-    /// It begins as one, but its contents are damaged.
+    /// It starts like a plan file, but its contents are damaged.
     #[error("the plan file is damaged ({0})")]
     Damaged(String),
 }
@@ -42,21 +42,21 @@ struct File {
     summary: Summary,
     blocked: Vec<Diagnostic>,
     held_back: Vec<Address>,
-    /// Sets of many addresses are written once: here, and empty in the content.
+    /// Large sets of addresses are written here once, and are left empty in the content.
     junctions: Vec<[Half; 2]>,
-    /// Which set of the content stands behind which junction.
+    /// Which set in the content corresponds to which junction.
     shared: Vec<(usize, usize)>,
     content: Content,
 }
 
-/// A half of a junction: addresses, or a junction in front of it in the list.
+/// One half of a junction: either addresses, or the index of an earlier junction.
 #[derive(Serialize, Deserialize)]
 enum Half {
     Addresses(Vec<Address>),
     Junction(usize),
 }
 
-/// Junctions on their way to a file.
+/// Collects the junctions to write.
 #[derive(Default)]
 struct Junctions {
     written: Vec<[Half; 2]>,
@@ -82,7 +82,7 @@ impl Junctions {
         number
     }
 
-    /// Takes the sets of many addresses out of a content.
+    /// Moves the large sets of addresses out of the content.
     fn take(&mut self, content: &mut Content) -> Vec<(usize, usize)> {
         let mut shared = Vec::new();
         for (at, dependencies) in content.dependencies_mut().into_iter().enumerate() {
@@ -95,7 +95,7 @@ impl Junctions {
     }
 }
 
-/// Puts the sets of many addresses back into a content; `None` where something is missing.
+/// Puts the large sets of addresses back into the content. Returns `None` if an index is out of range.
 fn put_back(content: &mut Content, junctions: Vec<[Half; 2]>, shared: Vec<(usize, usize)>) -> Option<()> {
     let mut read: Vec<Dependencies> = Vec::with_capacity(junctions.len());
     for [left, right] in junctions {
@@ -176,10 +176,10 @@ impl From<StoredChange> for ResourceChange {
 }
 
 impl Plan {
-    /// The bytes of a plan file. It may hold secrets: whoever writes it lets nobody else read it (mode 0600).
+    /// Encodes a plan file. It may contain secrets, so the caller must make it unreadable to others (mode 0600).
     ///
     /// # Errors
-    /// Where a value is nested too deeply to be written.
+    /// If a value is nested too deeply to be written.
     pub fn encode(&self) -> Result<Vec<u8>, PlanFileError> {
         let document = self.document.clone();
         let drift = document.drift.into_iter().map(|Drift { address, kind, type_name, before, after, sensitive }| StoredDrift {
@@ -208,7 +208,7 @@ impl Plan {
         Ok([MAGIC, blake3::hash(&content).as_bytes(), &content].concat())
     }
 
-    /// Whether bytes begin as a plan file of any version does.
+    /// Whether bytes start like a plan file of any version.
     pub fn is_file(bytes: &[u8]) -> bool {
         bytes.starts_with(ANY_MAGIC)
     }
@@ -216,22 +216,22 @@ impl Plan {
     /// Reads a plan file.
     ///
     /// # Errors
-    /// Where it is foreign or damaged.
+    /// If it is not a plan file of this version, or is damaged.
     pub fn decode(bytes: &[u8]) -> Result<Self, PlanFileError> {
         let bytes = bytes.strip_prefix(MAGIC).or_else(|| bytes.strip_prefix(MAGIC_1)).ok_or(PlanFileError::Foreign)?;
-        let (hash, content) = bytes.split_first_chunk().ok_or_else(|| PlanFileError::Damaged("it is cut off".to_owned()))?;
+        let (hash, content) = bytes.split_first_chunk().ok_or_else(|| PlanFileError::Damaged("it is truncated".to_owned()))?;
         if blake3::hash(content) != *hash {
-            return Err(PlanFileError::Damaged("it is not as it was written".to_owned()));
+            return Err(PlanFileError::Damaged("its checksum does not match".to_owned()));
         }
         let mut file: File = rmp_serde::from_slice(content).map_err(|error| PlanFileError::Damaged(error.to_string()))?;
         let steps = file.content.steps.len();
         let fits = |index: &usize| *index < steps;
         let has_target = |task: &Task| task.target < file.content.targets.len();
         if !file.content.steps.iter().all(|step| step.task.iter().all(has_target) && step.needs.iter().all(fits)) {
-            return Err(PlanFileError::Damaged("a step names what is not there".to_owned()));
+            return Err(PlanFileError::Damaged("a step refers to something that does not exist".to_owned()));
         }
         put_back(&mut file.content, file.junctions, file.shared)
-            .ok_or_else(|| PlanFileError::Damaged("a dependency names what is not there".to_owned()))?;
+            .ok_or_else(|| PlanFileError::Damaged("a dependency refers to something that does not exist".to_owned()))?;
         file.content.provenance.iter_mut().for_each(|provenance| provenance.is_saved = true);
         let drift = file.drift.into_iter().map(|StoredDrift { address, kind, type_name, before, after, sensitive }| Drift {
             address,

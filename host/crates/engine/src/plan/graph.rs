@@ -40,7 +40,7 @@ impl Graph {
         Self { nodes: Vec::with_capacity(addresses), index: HashMap::with_capacity(addresses), shared: SharedDependencies::default() }
     }
 
-    /// The node of an address, made where there is none yet.
+    /// The node of an address, which is created if it does not exist yet.
     pub(crate) fn enter(&mut self, address: &Address, kind: Kind) -> NodeId {
         if let Some(id) = self.index.get(address) {
             return *id;
@@ -66,7 +66,7 @@ impl Graph {
         &mut self.nodes[id.0 as usize]
     }
 
-    /// Every node in the order in which they were met.
+    /// Every node, in the order in which they were added.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (NodeId, &Node)> {
         self.nodes.iter().enumerate().map(|(index, node)| (NodeId(index as u32), node))
     }
@@ -76,7 +76,7 @@ impl Graph {
         (0..self.nodes.len() as u32).map(NodeId)
     }
 
-    /// Lets a node wait for all that it depends on.
+    /// Makes a node wait for all its dependencies.
     pub(crate) fn connect(&mut self, id: NodeId, dependencies: Dependencies) {
         let waits = self.wait(Vertex::Node(id), &dependencies);
         let node = self.node_mut(id);
@@ -114,7 +114,7 @@ impl Graph {
         waits
     }
 
-    /// The number of a junction, which waits for all that is in it.
+    /// The index of a junction's vertex, which waits for everything in the junction.
     fn enter_junction(&mut self, junction: &Arc<Junction>) -> usize {
         if let Some(number) = self.shared.numbers.get(&junction.id()) {
             return *number;
@@ -129,7 +129,7 @@ impl Graph {
         number
     }
 
-    /// Notifies the waiters of a decided node; returns those that are now ready.
+    /// Notifies the waiters of a decided node. Returns those that are now ready.
     pub(crate) fn release_waiters(&mut self, id: NodeId) -> Vec<NodeId> {
         let node = self.node_mut(id);
         let upstream = node.as_upstream();
@@ -174,7 +174,7 @@ impl Graph {
         next
     }
 
-    /// Settles what is stored of a node's dependencies, all of which are decided.
+    /// Computes the edges to store for a node whose dependencies are all decided.
     pub(crate) fn settle_edges(&mut self, id: NodeId) {
         let node = self.node(id);
         let dependencies = node.dependencies.clone();

@@ -1,4 +1,4 @@
-//! Imports: an object that is adopted at two addresses would be managed twice.
+//! Checks imports. An object that is imported at two addresses would be managed twice.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ pub(super) struct Import {
     type_name: Arc<str>,
     instance: InstanceId,
     id: String,
-    /// A type that generates a secret may be imported by it.
+    /// A type that generates a secret may use that secret as its import id.
     may_be_secret: bool,
     span: Span,
 }
@@ -41,7 +41,7 @@ impl Import {
     }
 }
 
-/// Warns of objects that more than one address adopts, also where they did so in an earlier run.
+/// Warns about objects that more than one address imports, even if an earlier run did the import.
 pub(super) fn warn_of_duplicates(mut imports: Vec<Import>, instances: &Instances, report: &mut Report) {
     imports.sort_by(|a, b| a.address.cmp(&b.address));
     let mut adopted: HashMap<(&str, &str), Vec<&Import>> = HashMap::new();
@@ -50,8 +50,8 @@ pub(super) fn warn_of_duplicates(mut imports: Vec<Import>, instances: &Instances
         match same.iter().find(|other| are_alike(instances, other.instance, import.instance)) {
             Some(first) => {
                 let object = if import.may_be_secret { "an object".to_owned() } else { format!("{:?}", import.id) };
-                let text = format!("{}: $import adopts {object}, and so does {}", import.address, first.address);
-                let help = "one object has one address: remove one of the two, or let it be another name of the other";
+                let text = format!("{}: $import imports {object}, and so does {}", import.address, first.address);
+                let help = "an object can have only one address: remove one of the two, or make it an alias of the other";
                 report.warnings.push(Diagnostic::warning("import.twice", text).at(import.span, "").with_help(help));
             }
             None => same.push(import),
@@ -59,8 +59,8 @@ pub(super) fn warn_of_duplicates(mut imports: Vec<Import>, instances: &Instances
     }
 }
 
-/// `pravo import` adopts an object and does nothing else: what its configuration asks for is planned by the next run, which finds no
-/// fingerprint.
+/// `pravo import` imports an object and does nothing else. The record gets no fingerprint, so the next run plans whatever its configuration
+/// requires.
 pub(super) fn only_adopt(graph: &mut Graph) {
     for id in graph.ids() {
         let node = graph.node_mut(id);
@@ -77,7 +77,7 @@ pub(super) fn only_adopt(graph: &mut Graph) {
     }
 }
 
-/// Whether an id means the same object to two provider instances: they are configured alike.
+/// Whether an id means the same object to two provider instances, because they have the same configuration.
 fn are_alike(instances: &Instances, one: InstanceId, other: InstanceId) -> bool {
     let identity = |id| instances.get(id).map(|provider| (&provider.binding.package, &provider.instance.config));
     one == other || identity(one) == identity(other)

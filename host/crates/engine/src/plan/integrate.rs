@@ -1,4 +1,4 @@
-//! Turns the results of jobs into decided nodes: the action, and what is recorded before it.
+//! Turns the results of jobs into decided nodes: the change, and what is recorded before it.
 
 use pravo_diag::Diagnostic;
 use pravo_model::plan::{Action, Reason};
@@ -20,7 +20,7 @@ use crate::run::options::PlanOptions;
 use crate::secrets::REDACTED;
 use crate::secrets::marks;
 
-/// Decides one node by the result of its job.
+/// Decides one node from the result of its job.
 pub(super) struct Integrator<'a> {
     pub(super) node: &'a mut Node,
     /// Whether a killed run has left an intent for it.
@@ -82,7 +82,7 @@ impl Integrator<'_> {
             Some(current) => stored(&visited, current)?,
             None => record.and_then(|record| record.object.clone()).map(|object| Object { sensitive: visited.sensitive_before.clone(), ..object }),
         };
-        // An object that is to be changed or replaced stays with the instance that made it until then.
+        // An object that is to be changed or replaced stays with the instance that created it until then.
         let rebinds = rebinds || visited.action == Action::NoOp || matches!(source, Source::Import(_) | Source::Converted(_));
         match record {
             Some(record) if rebinds && matches!(source, Source::Retyped { .. }) => {
@@ -104,7 +104,7 @@ impl Integrator<'_> {
         Ok(self.outcome(visited))
     }
 
-    /// Derives the action from what the provider planned.
+    /// Derives the change from the provider's plan.
     fn take_plan(
         &mut self,
         visited: &mut Visited,
@@ -191,7 +191,7 @@ impl Integrator<'_> {
         Visited { triggers: body.meta.triggers.clone(), ..Visited::new(subject, instance.clone()) }
     }
 
-    /// A visit that found all as recorded is not kept in memory.
+    /// A visit that found no difference is not kept in memory.
     fn outcome(&mut self, visited: Visited) -> NodeOutcome {
         self.node.head_changed |= visited.action == Action::NoOp;
         if visited.reason.is_none() && visited.write == RecordWrite::Keep { NodeOutcome::Recorded } else { visited.into() }
@@ -204,12 +204,12 @@ impl Integrator<'_> {
         }
     }
 
-    /// Notes a read, and its drift unless a killed run or a deletion by pravo explains that.
+    /// Notes a read, and its drift unless a killed run or a deletion by pravo explains the drift.
     fn note_read(&mut self, visited: &Visited, recorded: Value) {
         let was_unverified = self.node.head.as_ref().is_some_and(record::is_unverified);
         self.touch();
         let has_drifted = visited.subject.has_drifted(&recorded, &visited.before);
-        // Some types are "found" anywhere, only empty. So only an object that is as recorded proves its location.
+        // Some types are "found" in any location, but empty. So only an object that matches its record proves its location.
         self.node.lacks_location &= has_drifted;
         if self.was_interrupted || !has_drifted {
             return;
@@ -262,14 +262,14 @@ impl Integrator<'_> {
     }
 }
 
-/// An object that was read, as the state holds it; `None` if it is gone.
+/// An object that was read, encoded for the state. `None` if it is gone.
 fn stored(visited: &Visited, current: &CurrentObject) -> Result<Option<Object>, Diagnostic> {
     (!current.value.is_null()).then(|| record::store(&visited.subject, current, &visited.sensitive_before)).transpose()
 }
 
 fn destroyed_first(subject: &Subject) -> Diagnostic {
     let (address, identity) = (subject.address(), subject.schema().identity.join(", "));
-    Diagnostic::warning("plan.same_identity", format!("{address} is destroyed first, in spite of create_before_destroy"))
+    Diagnostic::warning("plan.same_identity", format!("{address} is destroyed first, despite create_before_destroy"))
         .with_detail(format!("The old and the new object have the same {identity}: destroying the old one afterwards would destroy the new one."))
         .with_path(format!("{address}.$lifecycle.create_before_destroy"))
 }

@@ -1,4 +1,4 @@
-//! The provider calls of a plan, which run beside the evaluation, as many at a time as the parallelism allows.
+//! The provider calls of a plan, which run concurrently with the evaluation, as many at a time as the parallelism allows.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -80,7 +80,7 @@ impl Jobs {
         self.running.try_join_next().transpose().map_err(panicked)
     }
 
-    /// Waits for a job to finish; `None` if there is none.
+    /// Waits for a job to finish. Returns `None` if there are no jobs.
     pub(super) async fn next(&mut self) -> Result<Option<Finished>, Failure> {
         self.start();
         if self.running.is_empty() {
@@ -139,6 +139,6 @@ async fn run(services: &Services, key: &[u8; 32], job: Job, diagnostics: &mut Ve
 }
 
 fn panicked(error: JoinError) -> Failure {
-    let diagnostic = Diagnostic::error("engine.job", format!("an internal error ended a provider call: {error}"));
-    Failure::of(diagnostic.with_help("this is a bug of pravo; report it"))
+    let diagnostic = Diagnostic::error("engine.job", format!("a provider call failed with an internal error: {error}"));
+    Failure::of(diagnostic.with_help("this is a bug in pravo; please report it"))
 }

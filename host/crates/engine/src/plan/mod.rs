@@ -1,13 +1,25 @@
-//! Planning.
+//! Computes a plan.
 //!
-//! The `planner` holds the conversation and builds a `draft`, whose `graph` has a node for each address. A node passes these stages:
+//! The `planner` holds the conversation and builds a `draft`, whose `graph` has a node for each address. A node goes through these stages:
 //!
 //! 1. `moves` finds its record, and it waits for its dependencies.
-//! 2. `dispatch` settles it at once if `decide` says that the record stands. Otherwise it queues one of the `jobs`.
-//! 3. `examine` makes the provider's calls.
-//! 4. `integrate` derives the action.
+//! 2. `dispatch` settles it at once if `decide` finds it unchanged. Otherwise it queues one of the `jobs`.
+//! 3. `examine` calls the provider.
+//! 4. `integrate` derives the change.
 //!
-//! Once every node is decided, `finish` orders the actions into steps. The result is in `data`, and its encoding in `file`.
+//! Once every node is decided, `finish` orders the changes into steps.
+//!
+//! | Question | Module |
+//! | --- | --- |
+//! | What does a plan contain, and how is it saved? | `data`, `file`, `stored_value` |
+//! | Which state may a saved plan be applied to? | `provenance` |
+//! | Which secrets stay out of a plan file? | `withheld` |
+//! | Which addresses do `--target` and `--exclude` select? | `scope`, `surveyed` |
+//! | What happens to the intents of a killed run? | `recovery` |
+//! | Why is a resource replaced along with another? | `triggers` |
+//! | What is left for the next round of an apply? | `round` |
+//! | How do the published values change? | `publication` |
+//! | How is a destroy planned? | `destroy` |
 
 mod cycle;
 mod data;
@@ -125,7 +137,7 @@ impl<'a> PlanRun<'a> {
     /// publish is incomplete.
     pub async fn run(self) -> Result<Plan, Failure> {
         if self.options.destroy && !self.options.invoke.is_empty() {
-            return Err(Failure::of(Diagnostic::error("plan.action", "--invoke runs actions and nothing else: it cannot be part of a destroy")));
+            return Err(Failure::of(Diagnostic::error("plan.action", "--invoke only runs actions, so it cannot be combined with a destroy")));
         }
         self.engine.providers.set_project(self.state.project_id());
         let services = Services::new(&self.engine.providers, &self.engine.observer);
@@ -203,7 +215,7 @@ async fn planned(request: &PlanRun<'_>, services: &Arc<Services>) -> Result<Plan
         plan.content.publication = request.publishing.map(|publishing| Publication::between(publishing.published, values.as_ref()));
         plan.sources = specification.sources().clone();
         tracing::debug!(graph = %plan.document.graph, changes = plan.document.changes.len(), "planned");
-        // Freeing a large one takes a while, and nobody has to wait for it.
+        // Freeing a large evaluation takes a while, and nothing has to wait for it.
         let _ = std::thread::Builder::new().spawn(move || drop(specification));
         return Ok(plan);
     }
@@ -215,7 +227,7 @@ fn values_to_publish(specification: &mut dyn Conversation, secrets: &ConfiguredS
     Ok(values)
 }
 
-/// Decides every address in the specification and in the state; returns the actions that are to run.
+/// Decides every address in the specification and the state. Returns the actions to invoke.
 async fn decide_all(
     request: &PlanRun<'_>,
     services: &Services,

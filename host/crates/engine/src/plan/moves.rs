@@ -1,6 +1,6 @@
-//! Moves: a record follows its struct to a new address.
+//! Moves records to the new addresses that `$from` specifies.
 //!
-//! The old address must no longer have a struct, so there are neither chains nor swaps.
+//! The old address must no longer be in the specification, so chains and swaps are impossible.
 
 use std::cell::OnceCell;
 use std::collections::{BTreeSet, HashMap};
@@ -37,7 +37,10 @@ impl Moves {
         };
         let refuse = |text: String, help: &str| Err(Diagnostic::error("move.refused", text).at(*span, "").with_help(help));
         if let Some(other) = self.records.get(from).filter(|other| *other != address) {
-            return refuse(format!("{from} cannot move to both {other} and {address}"), "a record has one address: remove one of the two $from");
+            return refuse(
+                format!("{from} cannot move to both {other} and {address}"),
+                "a record can have only one address: remove one of the two $from fields",
+            );
         }
         if graph.find(from).is_some_and(|old| old != id && graph.node(old).walked && graph.node(old).head.is_some()) {
             return refuse(still_there(address, from), ADVICE);
@@ -59,8 +62,8 @@ impl Moves {
         Ok(())
     }
 
-    /// Once every struct is known: refuses groups whose old address is still in use, and warns of moves that find no record
-    /// although one of the same type left the specification.
+    /// Runs once every body is known. Rejects groups whose old address is still in use, and warns about moves that find no record even though
+    /// one of the same type was removed from the specification.
     pub(super) fn check(&mut self, draft: &mut Draft<'_>) {
         let orphans = Orphans::default();
         for group in std::mem::take(&mut self.groups) {
@@ -79,15 +82,15 @@ impl Moves {
         for (id, from, span) in std::mem::take(&mut self.without_record) {
             if let Some(candidate) = orphans.of_same_type(draft, id) {
                 let text = format!("{}: $from names {from}, which has no record", draft.graph.node(id).address);
-                let help = format!("{candidate} left the specification and has the same type: is it the one that moves?");
+                let help = format!("{candidate} was removed from the specification and has the same type; did you mean that one?");
                 draft.report.warnings.push(Diagnostic::warning("move.absent", text).at(span, "").with_help(help));
             }
         }
     }
 }
 
-/// Carries the fingerprint over if the provider instance moves along in the same group, and nothing else has changed. `at` gives the
-/// fingerprints for another address of the instance.
+/// Carries the fingerprint over if the provider instance moves with the same group and nothing else has changed. `at` returns the
+/// fingerprints for a different address of the instance.
 pub(super) fn move_with_instance(node: &mut Node, body: &Body, now: Fingerprints, at: impl FnOnce(&Address) -> Option<Fingerprints>) {
     let before = body.meta.from.as_ref().and_then(|from| from.instance.as_ref()).filter(|_| node.previous.is_some()).and_then(at);
     let (Some(before), Some(head)) = (before, &mut node.head) else { return };
@@ -98,7 +101,7 @@ pub(super) fn move_with_instance(node: &mut Node, body: &Body, now: Fingerprints
     }
 }
 
-/// Warns of a group whose `$from` names nothing that has records, where there is one that it could mean.
+/// Warns about a group whose `$from` matches no records, if there is a record that it might mean.
 fn check_group_name(draft: &mut Draft<'_>, group: &Group, orphans: &Orphans) {
     let (address, from) = (&group.address, &group.from.from);
     if draft.prior.unclaimed.is_empty() || draft.graph.iter().any(|(_, node)| address.contains(&node.address) && node.head.is_some()) {
@@ -107,12 +110,15 @@ fn check_group_name(draft: &mut Draft<'_>, group: &Group, orphans: &Orphans) {
     let new: Vec<NodeId> = draft.graph.iter().filter(|(_, node)| address.contains(&node.address)).map(|(id, _)| id).collect();
     if let Some((id, candidate)) = new.into_iter().find_map(|id| Some((id, orphans.of_same_type(draft, id)?))) {
         let text = format!("{address}: $from names {from}, which has no records below it");
-        let help = format!("{candidate} left the specification and has the type of {}: does its group move?", draft.graph.node(id).address);
+        let help = format!(
+            "{candidate} was removed from the specification and has the same type as {}; did you mean its group?",
+            draft.graph.node(id).address
+        );
         draft.report.warnings.push(Diagnostic::warning("move.absent", text).at(group.from.span, "").with_help(help));
     }
 }
 
-/// The first record of each type that left the specification. Records are decoded once, and only if a move is suspect.
+/// The first record of each type that was removed from the specification. Records are decoded once, and only if a move is suspect.
 #[derive(Default)]
 struct Orphans(OnceCell<HashMap<String, Address>>);
 
@@ -128,7 +134,7 @@ impl Orphans {
     }
 }
 
-const ADVICE: &str = "remove the struct at the old address, or remove $from to make a second object";
+const ADVICE: &str = "remove the struct at the old address, or remove $from to create a second object";
 
 fn still_there(new: &Address, old: &Address) -> String {
     format!("{new}: $from names {old}, which is still in the specification")

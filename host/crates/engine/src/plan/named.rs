@@ -27,23 +27,26 @@ pub(super) fn check_relocated(graph: &Graph, round: Round<'_>) -> Vec<Diagnostic
     let is_used =
         |name: &Address| graph.iter().any(|(_, node)| name.contains(&node.address) || node.instance.as_ref().is_some_and(|of| name.contains(of)));
     let error = |name| {
-        Diagnostic::error("plan.address", format!("--relocate {name} names neither a resource nor a provider instance that has one"))
+        Diagnostic::error("plan.address", format!("--relocate {name} matches neither a resource nor a provider instance that has resources"))
             .with_help("quote an instance for the shell: --relocate '$aws'")
     };
     round.relocate.iter().filter(|name| round.remaining.is_none() && !is_used(name)).map(error).collect()
 }
 
-/// What is forgotten and still has a struct would be made a second time. A name without a record may be misspelled.
+/// A resource that is forgotten but is still in the specification would be created again. A name without a record may be misspelled.
 pub(super) fn check_forgotten(draft: &mut Draft<'_>, departures: &Departures) {
     for (named, span) in &departures.forget {
         let left = || draft.prior.unclaimed.keys();
         if let Some((_, node)) = draft.graph.iter().find(|(_, node)| node.walked && named.contains(&node.address)) {
             let error = Diagnostic::error("plan.forget", format!("$forget names {named}, but {} is still in the specification", node.address));
-            draft.report.errors.push(error.at_known(*span).with_help("remove the resource; its object lives on"));
+            draft.report.errors.push(error.at_known(*span).with_help("remove the resource from the specification; its object is kept"));
         } else if !left().any(|address| named.contains(address))
             && let Some(doomed) = left().filter(|address| !departures.forgets(address)).min()
         {
-            let warning = Diagnostic::warning("plan.forget", format!("$forget names {named}, which has no record, but not {doomed}, which has left"));
+            let warning = Diagnostic::warning(
+                "plan.forget",
+                format!("$forget names {named}, which has no record, but not {doomed}, which was removed from the specification"),
+            );
             draft.report.warnings.push(warning.at_known(*span).with_help("correct the address, or remove it if it has been applied"));
         }
     }
@@ -77,22 +80,22 @@ fn cannot_be_imported(graph: &Graph, name: &Address, locator: &dyn Locator) -> O
         return Some(error);
     }
     let (why, help) = match walked {
-        Some(node) if node.kind != Kind::Resource => ("is no resource: only resources adopt objects", "name a resource"),
+        Some(node) if node.kind != Kind::Resource => ("is not a resource: only resources can be imported", "specify the address of a resource"),
         Some(node) if node.head.as_ref().is_some_and(|head| head.status != Status::Uncertain) => {
-            ("has a record already", "pravo state rm forgets it, and leaves the object")
+            ("already has a record", "pravo state rm removes the record without deleting the object")
         }
         Some(_) => return None,
-        None => ("is no resource of the specification", "write the resource first, then adopt the object"),
+        None => ("is not a resource in the specification", "declare the resource first, then import the object"),
     };
     Some(Diagnostic::error("import.address", format!("{name} {why}")).with_help(help))
 }
 
 fn names_group(address: &Address) -> Diagnostic {
     Diagnostic::error("plan.address", format!("{address} is a group, not a resource"))
-        .with_help(format!("give each resource below it: pravo state list shows the addresses that start with {address}."))
+        .with_help(format!("specify each resource in it: pravo state list shows the addresses that start with {address}."))
 }
 
 fn names_alias(alias: &Address, originals: &[Address]) -> Diagnostic {
     let originals = originals.iter().map(Address::as_str).collect::<Vec<_>>().join(", ");
-    Diagnostic::error("plan.address", format!("{alias} is another name of {originals}")).with_help(format!("give {originals}"))
+    Diagnostic::error("plan.address", format!("{alias} is an alias of {originals}")).with_help(format!("use {originals} instead"))
 }

@@ -1,4 +1,4 @@
-//! The ephemerals that a plan has to open. That is found out only when something that reads one is reached.
+//! The ephemerals that a plan has to open. This only becomes known when a resource that reads one is reached.
 
 use std::collections::BTreeSet;
 

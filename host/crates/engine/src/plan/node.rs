@@ -1,6 +1,6 @@
 //! The nodes of a plan: every address in the specification or the state.
 //!
-//! There is one for every address, so a node is small: what only a visited one needs is boxed.
+//! There is one for every address, so nodes are kept small. Data that only a visited node needs is boxed.
 
 use pravo_model::plan::{Action, Reason};
 use pravo_model::specification::{Body, Kind, QuestionId, Trigger};
@@ -9,7 +9,7 @@ use pravo_model::{Address, Dependencies, Path, Value};
 
 use crate::providers::subject::Subject;
 
-/// Number of a node.
+/// The index of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(crate) struct NodeId(pub(super) u32);
 
@@ -17,28 +17,28 @@ pub(crate) struct NodeId(pub(super) u32);
 pub(crate) struct Node {
     pub(crate) address: Address,
     pub(crate) kind: Kind,
-    /// Whether it is a struct of the specification.
+    /// Whether it is in the specification.
     pub(crate) walked: bool,
     pub(crate) is_action: bool,
     /// Whether creating an object of its type twice does no harm.
     pub(crate) repeatable: bool,
-    /// Whether objects of its type change with time alone.
+    /// Whether objects of its type change as time passes.
     pub(crate) expires: bool,
-    /// Whether its record does not say where its object lives although its provider has locations, and no read has shown that.
+    /// Whether its record has no location even though its provider has locations, and no read has confirmed one.
     pub(crate) lacks_location: bool,
-    /// Whether `--relocate` has given its record another location, which has yet to be written.
+    /// Whether `--relocate` has given its record a new location, which has yet to be written.
     pub(crate) is_relocated: bool,
     /// The address of its provider instance.
     pub(crate) instance: Option<Address>,
     /// Whether its head is to be written again.
     pub(crate) head_changed: bool,
-    /// The new address of its provider instance, if that moves along with it.
+    /// The new address of its provider instance, if that moves with it.
     pub(crate) moved_instance: Option<Address>,
-    /// What the state says of it, under whatever address.
+    /// The head of its record, under whichever address it is stored.
     pub(crate) head: Option<Head>,
-    /// The address that its record has in the state, where it moves.
+    /// The stored address of its record, if it moves.
     pub(crate) previous: Option<Address>,
-    /// What its body reads and names, and what its provider's configuration reads.
+    /// What its body reads or lists in `$depends_on`, and what its provider's configuration reads.
     pub(crate) dependencies: Dependencies,
     /// The dependencies with each ephemeral replaced by its own. These are stored, and order the steps.
     pub(crate) edges: Dependencies,
@@ -53,34 +53,34 @@ pub(crate) struct Node {
     pub(crate) outcome: Option<NodeOutcome>,
 }
 
-/// What became of a node.
+/// The outcome for a node.
 pub(crate) enum NodeOutcome {
-    /// It is as it is recorded.
+    /// It matches its record.
     Recorded,
     /// It has no object, and gets none in this plan.
     Absent,
-    /// Its record is removed without a call: a data source that left, or a doubtful create that is given up.
+    /// Its record is removed without a provider call, as for a data source that was removed or an uncertain create that is abandoned.
     Forgotten,
     /// It was visited: read, planned, or both.
     Visited(Box<Visited>),
     /// An ephemeral, opened or not.
     Ephemeral(Box<(Value, Subject)>),
-    /// An action: it is planned at the end, if something triggers it.
+    /// An action, which is planned at the end if something triggers it.
     Action(Box<Body>),
     /// It cannot be planned, and the plan fails.
     Failed,
-    /// It cannot be planned, and the plan goes on without it.
+    /// It cannot be planned, and the plan continues without it.
     Blocked(Hold),
 }
 
-/// Why a node is held back, from the briefest reason to the most lasting.
+/// Why a node is held back, ordered from the most temporary reason to the most permanent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Hold {
     /// The configuration of a provider depends on other changes of the plan.
     ForProvider,
     /// A provider has asked for other changes to be applied first.
     Deferred,
-    /// The operator has to act: it is in another location, or depends on something that cannot be planned.
+    /// The operator has to act, because it is in a different location or depends on something that cannot be planned.
     Indefinitely,
     /// Its creation was interrupted, and the object may exist.
     Uncertain,
@@ -93,7 +93,7 @@ impl Hold {
     }
 }
 
-/// What becomes of a record before any step.
+/// What happens to a record before any step runs.
 #[derive(Debug, PartialEq)]
 pub(crate) enum RecordWrite {
     /// It stays as it is, or only its head changes.
@@ -109,7 +109,7 @@ pub(crate) struct Visited {
     pub(crate) subject: Subject,
     /// The address of its provider instance.
     pub(crate) instance_address: Address,
-    /// Whether it counts as reached, with the reason.
+    /// The reason, if it counts as reached.
     pub(crate) reason: Option<Reason>,
     pub(crate) action: Action,
     pub(crate) write: RecordWrite,
@@ -124,9 +124,9 @@ pub(crate) struct Visited {
     pub(crate) sensitive_before: Vec<Path>,
     /// The marks of `after`.
     pub(crate) sensitive_after: Vec<Path>,
-    /// A replacement cannot create first: the old object is of another type, or is the same real object as the new one.
+    /// Whether a replacement cannot create first, because the old object is of a different type or is the same real object as the new one.
     pub(crate) destroys_first: bool,
-    /// The type of the old object, if it is another.
+    /// The type of the old object, if it differs.
     pub(crate) replaces_type: Option<String>,
     /// A deleted object whose record has `create_before_destroy`.
     pub(crate) outlives_successor: bool,
@@ -139,12 +139,12 @@ pub(crate) struct Visited {
 pub(crate) type ObjectKey<'g> = (Address, &'g str, Vec<Value>);
 
 impl Visited {
-    /// Whether it gets a new object, also by a replacement.
+    /// Whether it gets a new object, including through a replacement.
     pub(crate) fn creates(&self) -> bool {
         self.action == Action::Create || self.action.is_replace()
     }
 
-    /// Whether it loses its object, also by a replacement.
+    /// Whether it loses its object, including through a replacement.
     pub(crate) fn deletes(&self) -> bool {
         self.action == Action::Delete || self.action.is_replace()
     }
@@ -220,12 +220,12 @@ impl Node {
         }
     }
 
-    /// The address that the state knows it under.
+    /// Its address in the state.
     pub(crate) fn stored_address(&self) -> &Address {
         self.previous.as_ref().unwrap_or(&self.address)
     }
 
-    /// What was visited.
+    /// The result of its visit, if there was one.
     pub(crate) fn visited(&self) -> Option<&Visited> {
         match &self.outcome {
             Some(NodeOutcome::Visited(visited)) => Some(visited),
@@ -241,7 +241,7 @@ impl Node {
         }
     }
 
-    /// Whether it is waited for although the specification has no such struct.
+    /// Whether something waits for it even though it is not in the specification.
     pub(crate) fn is_dangling(&self) -> bool {
         !self.walked && self.outcome.is_none() && !(self.waiters.is_empty() && self.questions.is_empty())
     }
@@ -258,20 +258,20 @@ impl Node {
         }
     }
 
-    /// Whether something is done with it.
+    /// Whether it changes.
     pub(crate) fn has_action(&self) -> bool {
         self.visited().is_some_and(|visited| visited.action != Action::NoOp)
     }
 }
 
-/// What the decided dependencies of a node amount to.
+/// A summary of the decided dependencies of a node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Upstream {
     /// One failed.
     pub(crate) failed: bool,
-    /// The most lasting reason for which one is held back.
+    /// The most permanent reason for which one is held back.
     pub(crate) blocked: Option<Hold>,
-    /// One has an action.
+    /// One changes.
     pub(crate) changes: bool,
     /// One is ephemeral.
     pub(crate) ephemeral: bool,
@@ -288,7 +288,7 @@ impl Upstream {
     }
 }
 
-/// How far the dependencies of something are.
+/// The progress of the dependencies of a vertex.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Waits {
     /// How many are not decided yet.
@@ -302,7 +302,7 @@ impl Waits {
         Self { open: self.open + other.open, upstream: self.upstream.with(other.upstream) }
     }
 
-    /// One is decided; whether it was the last.
+    /// Notes that one more is decided. Returns whether it was the last.
     pub(super) fn release(&mut self, upstream: Upstream) -> bool {
         self.open = self.open.saturating_sub(1);
         self.upstream = self.upstream.with(upstream);
@@ -310,10 +310,10 @@ impl Waits {
     }
 }
 
-/// What depends on something, and may be depended on.
+/// A vertex of the graph.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Vertex {
     Node(NodeId),
-    /// Number of a junction in this plan.
+    /// The index of a junction in this plan.
     Junction(usize),
 }

@@ -1,6 +1,7 @@
 //! The plan's side of the conversation: bodies become nodes, and decided nodes answer the questions.
 //!
-//! A body is decided once all that it depends on is. One that matches its record is dropped at once, so memory follows what changes.
+//! A body is decided once all its dependencies are. One that matches its record is dropped immediately, so memory use depends on the number
+//! of changes.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
@@ -41,7 +42,7 @@ use crate::secrets::ConfiguredSecrets;
 /// Why a conversation ends without a plan.
 pub(super) enum Halt {
     Failed(Failure),
-    /// More ephemerals are needed: the next conversation opens them.
+    /// More ephemerals are needed, and the next conversation opens them.
     Restart,
 }
 
@@ -62,7 +63,7 @@ pub(super) struct Planner<'a> {
     pub(super) secrets: Option<ConfiguredSecrets>,
     imports: Vec<Import>,
     types: HashMap<(InstanceId, Kind, Arc<str>), Subject>,
-    /// The types that earlier plans have seen to come due with time.
+    /// The types that earlier plans have seen become due as time passes.
     renewing: Observed,
     /// Nodes whose dependencies are decided.
     ready: VecDeque<NodeId>,
@@ -264,7 +265,7 @@ impl<'a> Planner<'a> {
         Ok(None)
     }
 
-    /// Computes the fingerprint of a node whose dependencies are decided. One of them may have written a file that counts in it.
+    /// Computes the fingerprint of a node whose dependencies are decided. One of them may have written a file that is part of the fingerprint.
     fn fingerprint(&mut self, id: NodeId) {
         let node = self.draft.graph.node_mut(id);
         let Some(body) = node.body.take() else { return };
@@ -354,7 +355,7 @@ impl<'a> Planner<'a> {
                 answer => answer,
             },
             Some(NodeOutcome::Ephemeral(opened)) => answers::from_object(&opened.1, &opened.0, &[], path),
-            // What reads a resource that is held back is held back too. Its record still tells which resources exist.
+            // Anything that reads a held resource is held back too. The record still determines which resources exist.
             Some(NodeOutcome::Recorded | NodeOutcome::Blocked(_)) => {
                 let record = self.draft.prior.load(node);
                 let answer =
@@ -370,7 +371,7 @@ impl<'a> Planner<'a> {
         self.answers.push(question, answer);
     }
 
-    /// Settles the nodes that are waited for but were never walked; whether there were any.
+    /// Settles the nodes that something waits for but that are not in the specification. Returns whether there were any.
     fn release_dangling(&mut self) -> bool {
         let dangling: Vec<NodeId> = self.draft.graph.ids().filter(|id| self.draft.graph.node(*id).is_dangling()).collect();
         dangling.iter().for_each(|id| self.conclude(*id, Ok(Some(NodeOutcome::Absent))));
@@ -378,7 +379,7 @@ impl<'a> Planner<'a> {
     }
 }
 
-/// Whether a node is a data source that depends on a resource of which only the record is known.
+/// Whether a node is a data source that depends on a resource that was not refreshed.
 fn reads_skipped_resource(graph: &Graph, id: NodeId) -> bool {
     let mut dependencies = graph.node(id).dependencies.iter().filter_map(|address| graph.find(address)).map(|other| graph.node(other));
     graph.node(id).kind == Kind::Data

@@ -11,10 +11,10 @@ use super::node::Node;
 use crate::records::record;
 use crate::run::failure::state_diagnostic;
 
-/// Heads and open intents, read at once, and records, read on demand.
+/// Heads and open intents, which are read up front, and records, which are read on demand.
 pub(super) struct Prior<'a> {
     pub(super) view: &'a dyn StateView,
-    /// Heads that no node has taken yet. What remains has left the specification.
+    /// Heads that no node has taken yet. Those that remain at the end were removed from the specification.
     pub(super) unclaimed: HashMap<Address, Head>,
     /// Addresses that have no record, only an interrupted create.
     pub(super) begun: HashSet<Address>,

@@ -1,7 +1,7 @@
 //! Where a plan comes from. A saved plan applies only to the state that it was made from, and only once.
 //!
-//! A state is known by its random key together with its place, because a copy has the same key. A state without a transaction has no
-//! lasting key yet, so it is known by its place and by being empty.
+//! A state is identified by its random key together with its place, because a copy has the same key. A state without a transaction has no
+//! lasting key yet, so it is identified by its place and by being empty.
 
 use std::collections::VecDeque;
 
@@ -37,7 +37,7 @@ impl Place {
         Self { full, relative }
     }
 
-    /// What to call it.
+    /// Its name for messages.
     pub fn name(&self) -> &str {
         self.relative.as_deref().unwrap_or(&self.full)
     }
@@ -104,34 +104,34 @@ impl Provenance {
     /// Checks that the state at `place` is the one that the plan was made from.
     ///
     /// # Errors
-    /// If it is another one, or cannot be read.
+    /// If it is a different one, or cannot be read.
     pub fn check_state(&self, state: &dyn StateView, place: &Place) -> Result<(), Failure> {
         let (planned, here) = (&self.state, place.name());
         let (summary, detail) = match (&self.version, state.last_transaction()?) {
             (Some(_), None) => (format!("the plan was made from the state {planned}, but there is no state at {here}"), ""),
             (Some(version), Some(_)) if version.identity != state.project_id() && self.place.is_same(place) => {
-                (format!("the plan was made from another state than the one that is at {here} now"), "")
+                (format!("the plan was made from a different state than the one that is at {here} now"), "")
             }
             (Some(version), Some(_)) if version.identity == state.project_id() => {
                 if self.place.is_same(place) || has_moved(state, version)? {
                     return Ok(());
                 }
-                let detail = "This state has the same identity: it is a copy, or the same state under another address.";
+                let detail = "This state has the same identity: it is a copy, or the same state at a different address.";
                 (format!("the plan was made from the state {planned}, not from {here}"), detail)
             }
             (None, _) if self.place.is_same(place) => return Ok(()),
             _ => (format!("the plan was made from the state {planned}, not from {here}"), ""),
         };
-        let help = "select the state as the plan job did, or make a new plan for this one";
+        let help = "select the state as the plan job did, or create a new plan for this one";
         Err(Failure::of(Diagnostic::error("plan.state", summary).with_detail(detail).with_help(help)))
     }
 
-    /// Why the plan is stale whatever its records say, if it is.
+    /// The reason why the plan is stale regardless of its records, if there is one.
     pub(crate) fn staleness(&self, state: &dyn StateView, publishes: bool) -> Result<Option<Diagnostic>, StateError> {
         let Some(applied) = AppliedPlans::read(state)? else { return Ok(Some(stale("the state's list of applied plans cannot be read"))) };
         if let Some((_, transaction)) = applied.plans.iter().find(|(id, _)| *id == self.id) {
-            let help = "a saved plan is applied only once, even if that apply failed or was undone; make a new plan";
-            return Ok(Some(stale(&format!("it was applied already, in transaction {transaction}")).with_help(help)));
+            let help = "a saved plan is applied only once, even if that apply failed or was undone; create a new plan";
+            return Ok(Some(stale(&format!("it was already applied, in transaction {transaction}")).with_help(help)));
         }
         let why = match (&self.version, state.last_transaction()?) {
             (None, Some(_)) => "there was no state when it was made, and there is one now",

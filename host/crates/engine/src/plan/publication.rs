@@ -20,9 +20,9 @@ pub const PUBLISHED: &str = "published";
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct PublishedChange {
-    /// Its name. [`PUBLISH`] stands for values whose names are known only after the apply.
+    /// Its name. [`PUBLISH`] is used for values whose names are known only after the apply.
     pub name: String,
-    /// What is done.
+    /// The kind of change.
     pub action: PublishAction,
     /// Null if it is new.
     #[serde(with = "stored_value")]
@@ -34,13 +34,14 @@ pub struct PublishedChange {
     pub sensitive: Vec<Path>,
 }
 
-/// What is done with a published value.
+/// The kind of change to a published value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[non_exhaustive]
 pub enum PublishAction {
     /// It is new.
     Create,
-    /// It changes, or which of its parts are sensitive does.
+    /// Its value changes, or the set of its sensitive parts does.
     Update,
     /// It is no longer published.
     Delete,
@@ -68,7 +69,7 @@ pub struct Publication {
 }
 
 impl Publication {
-    /// `None` stands for a root that publishes nothing.
+    /// `None` means a root that publishes nothing.
     pub fn between(before: Option<&Output>, after: Option<&Output>) -> Self {
         let mut expected = after.and_then(|after| after.value.as_map()).cloned().unwrap_or_default();
         let before_entries = before.and_then(|before| before.value.as_map()).cloned().unwrap_or_default();
@@ -96,7 +97,7 @@ impl Publication {
         &self.changes
     }
 
-    /// Whether the values that an apply has led to are those that were planned.
+    /// Whether the values after an apply match the planned ones.
     pub fn matches(&self, actual: Option<&Output>) -> bool {
         let none = pravo_model::Entries::new();
         let (expected, actual) = (self.expected.as_map().unwrap_or(&none), actual.and_then(|actual| actual.value.as_map()).unwrap_or(&none));

@@ -8,9 +8,9 @@ use pravo_model::state::{Head, Intent, IntentAction, Record, Status};
 pub(super) enum Recovery {
     /// Nothing was interrupted.
     Intact(Option<Record>),
-    /// A read tells what became of the object.
+    /// A read will show what happened to the object.
     Unverified(Record),
-    /// A create was interrupted, and its object cannot be looked for. The record says so, and keeps the deposed objects.
+    /// A create was interrupted, and its object cannot be looked up. The record says so, and keeps the deposed objects.
     Uncertain(Record),
 }
 
@@ -33,8 +33,8 @@ pub(super) fn recover(address: &Address, record: Option<Record>, intents: &[Inte
 
 /// The error for an uncertain address.
 pub(super) fn uncertain(address: &Address) -> Diagnostic {
-    let text = format!("{address}: a create was cut off before its answer, so the object may exist");
+    let text = format!("{address}: a create was interrupted before the provider responded, so the object may exist");
     Diagnostic::error("state.uncertain", text).with_path(address.to_string()).with_help(format!(
-        "look for it; adopt it with $import, or go on as if it did not exist with --retry '{address}' (or its group, or --retry-all)"
+        "check whether it exists; if so, import it with $import; if not, continue with --retry '{address}' (or its group, or --retry-all)"
     ))
 }

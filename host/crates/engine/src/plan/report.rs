@@ -23,18 +23,18 @@ pub(super) struct Report {
     pub(super) warnings: Vec<Diagnostic>,
     /// Errors that hold back single addresses.
     pub(super) blocked: Vec<Diagnostic>,
-    /// Records that belong to another location than their provider points to.
+    /// Records that belong to a different location than the one that their provider points to.
     pub(super) displaced: Vec<(NodeId, Mismatch)>,
     /// Unverified records whose objects turned out to be gone.
     pub(super) lost: Vec<Address>,
     /// How many of the records that were not read are older than [`LONG_UNREAD`].
     pub(super) long_unread: u64,
-    /// The types that were seen to come due with time.
+    /// The types that were seen to become due as time passes.
     pub(super) renewing: Observed,
 }
 
 impl Report {
-    /// Adds the diagnostics of one job. Both passes of a replacement give the same warnings.
+    /// Adds the diagnostics of one job. Both passes of a replacement produce the same warnings, so duplicates are dropped.
     pub(super) fn add(&mut self, diagnostics: Vec<Diagnostic>) {
         let mut warnings = Vec::new();
         for diagnostic in diagnostics {
@@ -47,18 +47,18 @@ impl Report {
         self.warnings.extend(warnings);
     }
 
-    /// Adds the warnings about what was lost, and about what has not been read for long.
+    /// Adds the warnings about what was lost, and about records that have not been read for a long time.
     pub(super) fn summarize(&mut self) {
         self.lost.sort();
         if !self.lost.is_empty() {
             let warning = Diagnostic::warning("plan.lost", format!("a deletion by pravo has also removed {}", some_of(&self.lost)))
-                .with_detail("These objects were read again because of that deletion, and are gone. Data that they held is not restored.");
+                .with_detail("These objects were refreshed because of that deletion, and no longer exist. Their data is not restored.");
             self.warnings.push(warning);
         }
         if self.long_unread > 0 {
             let subject = if self.long_unread == 1 { "1 record has".to_owned() } else { format!("{} records have", self.long_unread) };
             let warning = Diagnostic::warning("plan.unread", format!("{subject} not been read for more than a week"));
-            self.warnings.push(warning.with_help("pravo apply -refresh=all reads everything and records when; pravo drift only compares"));
+            self.warnings.push(warning.with_help("pravo apply -refresh=all refreshes everything and records the time; pravo drift only compares"));
         }
     }
 

@@ -1,8 +1,8 @@
 //! What a plan leaves to the next round of the same apply.
 //!
-//! A further round is not a whole new plan. It takes up the resources that waited, reads the records that a deletion may have affected,
-//! and follows the consequences. What the first round has done is not compared again, so a provider that always finds a difference
-//! cannot keep an apply going.
+//! A further round is not a whole new plan. It plans the resources that waited, reads the records that a deletion may have affected, and
+//! follows the consequences. What the first round has done is not compared again, so a provider that always finds a difference cannot keep an
+//! apply going.
 
 use std::collections::BTreeSet;
 
@@ -12,10 +12,10 @@ use serde::{Deserialize, Serialize};
 use super::scope::Scope;
 use crate::run::options::{PlanOptions, Refresh};
 
-/// What a plan is asked for beyond its [`PlanOptions`].
+/// The options of a plan in addition to its [`PlanOptions`].
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Round<'a> {
-    /// Provider instances, resources and groups whose objects are now to be looked for where their provider points.
+    /// Provider instances, resources and groups whose objects are now looked for at the location that their provider points to.
     pub(crate) relocate: &'a [Address],
     /// What the previous round left; `None` in the first.
     pub(crate) remaining: Option<&'a Remaining>,
@@ -51,7 +51,7 @@ pub(crate) struct Remaining {
 
 impl Remaining {
     pub(super) fn new(waiting: BTreeSet<Address>, held: BTreeSet<Address>, scope: Option<Scope>, options: &PlanOptions, round: Round<'_>) -> Self {
-        // An option that names a resource acts once, in the round that plans it.
+        // An option that names a resource takes effect once, in the round that plans it.
         let unused = |named: &[Address]| named.iter().filter(|address| waiting.contains(*address)).cloned().collect();
         Self {
             relocate: round.relocate.to_vec(),

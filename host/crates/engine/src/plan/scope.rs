@@ -1,5 +1,5 @@
-//! Which addresses a plan is about: `--target` takes dependencies along, `--exclude` takes dependents along, and in a plan that
-//! deletes the other way round.
+//! The addresses that a plan covers. `--target` also selects dependencies, and `--exclude` also excludes dependents. In a destroy, it is the
+//! other way round.
 
 use std::collections::{HashMap, HashSet};
 
@@ -8,7 +8,7 @@ use pravo_model::dependencies::Parts;
 use pravo_model::{Address, Dependencies, JunctionId};
 use serde::{Deserialize, Serialize};
 
-/// The addresses that a plan is about; both in the specification and in the state.
+/// The addresses that a plan covers, in both the specification and the state.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Scope(HashSet<Address>);
 
@@ -21,16 +21,16 @@ impl Scope {
 /// Direct dependencies of every address in the specification or the state.
 pub(crate) type Edges = HashMap<Address, Dependencies>;
 
-/// What the command line names.
+/// The addresses from the command line.
 pub(crate) struct Selection<'a> {
     pub(crate) targets: &'a [Address],
     pub(crate) excludes: &'a [Address],
     pub(crate) destroy: bool,
-    /// Records whose structs left the specification: they are deleted.
+    /// Records that were removed from the specification, and are therefore deleted.
     pub(crate) left: HashSet<&'a Address>,
 }
 
-/// The scope; an address that names nothing is an error.
+/// Computes the scope. An address that matches nothing is an error.
 pub(crate) fn scope(edges: &Edges, named: &Selection<'_>) -> Result<Scope, Vec<Diagnostic>> {
     let unknown: Vec<Diagnostic> =
         named.targets.iter().chain(named.excludes).filter(|name| !edges.keys().any(|address| name.contains(address))).map(names_nothing).collect();
@@ -45,7 +45,7 @@ pub(crate) fn scope(edges: &Edges, named: &Selection<'_>) -> Result<Scope, Vec<D
     } else if named.destroy {
         with_dependents(&targets, edges)
     } else {
-        // What is deleted takes along those that it has to wait for.
+        // A deletion also selects the resources that it has to wait for.
         let left: Vec<Address> = targets.iter().filter(|address| named.left.contains(address)).cloned().collect();
         with_dependencies(targets.into_iter().chain(with_dependents(&left, edges)).collect(), edges)
     };
@@ -54,7 +54,7 @@ pub(crate) fn scope(edges: &Edges, named: &Selection<'_>) -> Result<Scope, Vec<D
         let excluded = if named.destroy { with_dependencies(excluded, edges) } else { with_dependents(&excluded, edges) };
         held.retain(|address| !excluded.contains(address));
         if !named.destroy {
-            // What an excluded resource still uses is not deleted.
+            // Anything that an excluded resource still uses is not deleted.
             let used = with_dependencies(excluded.into_iter().collect(), edges);
             held.retain(|address| !(named.left.contains(address) && used.contains(address)));
         }
@@ -64,11 +64,11 @@ pub(crate) fn scope(edges: &Edges, named: &Selection<'_>) -> Result<Scope, Vec<D
 
 /// The error for an address that is neither in the specification nor in the state.
 pub(crate) fn names_nothing(address: &Address) -> Diagnostic {
-    Diagnostic::error("plan.address", format!("{address} names nothing in the specification or the state"))
-        .with_help("pravo state list shows the addresses of the state")
+    Diagnostic::error("plan.address", format!("{address} does not match any address in the specification or the state"))
+        .with_help("pravo state list shows the addresses in the state")
 }
 
-/// What an address or a junction is led to by.
+/// A vertex of the reversed graph.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum Vertex<'e> {
     Address(&'e Address),
@@ -132,7 +132,7 @@ mod tests {
 
     fn check(targets: &[&str], excludes: &[&str], destroy: bool, expected: &[&str]) {
         let address = |text: &str| text.parse::<Address>().unwrap();
-        // c -> b -> a, g.x on its own, and user -> gone, which left the specification.
+        // c -> b -> a, g.x on its own, and user -> gone, which was removed from the specification.
         let edges: Edges = [("a", vec![]), ("b", vec!["a"]), ("c", vec!["b"]), ("g.x", vec![]), ("gone", vec![]), ("user", vec!["gone"])]
             .into_iter()
             .map(|(name, dependencies)| (address(name), dependencies.into_iter().map(address).collect()))
@@ -157,7 +157,7 @@ mod tests {
         check(&[], &["b"], true, &["c", "g.x", "gone", "user"]);
         check(&["g"], &[], false, &["g.x"]);
         check(&["c", "g"], &["a"], false, &["g.x"]);
-        check(&["d"], &[], false, &["d names nothing in the specification or the state"]);
+        check(&["d"], &[], false, &["d does not match any address in the specification or the state"]);
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! Values in plan files: the one stored form that has unknowns.
+//! Serialises values for plan files, which are the only stored form that can contain unknowns.
 
 use std::collections::BTreeMap;
 

@@ -39,14 +39,14 @@ impl Surveyed {
         }
     }
 
-    /// Direct dependencies of every address, for targets: of the specification, and as stored.
+    /// The direct dependencies of every address, from both the specification and the state.
     fn edges(&self, prior: &Prior<'_>, options: &PlanOptions) -> Edges {
         let mut edges: Edges = prior.unclaimed.iter().map(|(address, head)| (address.clone(), head.dependencies.clone())).collect();
         let instances: HashMap<_, _> = self.instances.iter().map(|instance| (instance.id, instance)).collect();
         for (address, body) in &self.bodies {
             let dependencies = edges.entry(address.clone()).or_default();
             *dependencies = dependencies.union(&body.references).union(&body.depends_on);
-            // A target takes along what its actions read.
+            // A target also selects what its actions read.
             if !options.destroy {
                 *dependencies = dependencies.union(&body.meta.triggers.iter().map(|(_, action)| action.clone()).collect());
             }
@@ -67,7 +67,7 @@ impl Surveyed {
     }
 }
 
-/// Replaces aliases by their targets. An alias stays too if a record still has its address.
+/// Replaces aliases with the addresses that they refer to. An alias is also kept if a record still has its address.
 pub(super) fn resolve_aliases(names: &[Address], edges: &Edges, locator: &dyn Locator) -> Vec<Address> {
     let meant = |name: &Address| {
         let originals = locator.originals(name);

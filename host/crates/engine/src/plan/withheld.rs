@@ -1,7 +1,7 @@
 //! Keeps the secrets of types with sensitive rules, such as Kubernetes objects, out of plan files.
 //!
-//! The apply gets them again: planned values from the specification, data sources from their provider, and refreshed records by
-//! the state's key, under which they are encrypted.
+//! The apply gets them back from other sources: planned values from the specification, and data sources from their provider. Refreshed
+//! records are kept in the file, encrypted with the state's key.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -33,7 +33,7 @@ impl Plan {
     /// The plan as it is saved.
     ///
     /// # Errors
-    /// Where a record cannot be read or written.
+    /// If a record cannot be read or encoded.
     pub fn without_secrets(&self, providers: Arc<dyn Providers>, state: &dyn StateView) -> Result<Self, Diagnostic> {
         let (mut plan, pool) = (self.clone(), Pool::new(providers));
         let ruled = |record: &Record| Subject::of_record(&pool, record).ok().filter(has_rules);
@@ -78,7 +78,7 @@ impl Content {
         let target = self.targets.iter().find(|target| target.address == record.address && target.action != Action::NoOp);
         let planned = target.map(|target| target.sensitive.as_slice()).unwrap_or_default();
         let secrets = marks::union([marks::recorded(Some(&record)), &subject.sensitive(&value), planned]);
-        // Data sources and imports do without the key: a first plan has them too, and no state yet.
+        // Data sources and imports must work without the key, because a first plan has them too, and there is no state yet.
         let is_overwritten = target.is_some() && self.imports.iter().any(|(address, _)| *address == record.address);
         match &mut record.object {
             _ if secrets.is_empty() && record.deposed.is_empty() => {}
@@ -139,7 +139,7 @@ fn unusable() -> Diagnostic {
     Diagnostic::error("plan.file", "the secrets of the saved plan do not belong to this state").with_help("run pravo apply without a saved plan")
 }
 
-/// Replaces both sides by words that differ where the sides did.
+/// Replaces both sides with placeholders, which differ if the sides did.
 pub(super) fn mask(before: &mut Value, after: &mut Value, paths: &[Path]) {
     for path in paths {
         let word = if before.get(path) == after.get(path) { "(not saved)" } else { "(new, not saved)" };

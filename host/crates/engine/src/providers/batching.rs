@@ -1,7 +1,7 @@
-//! Types that ask for lists: their reads and plans that come at about the same time travel in one call.
+//! Combines concurrent reads and plans of a `bulk` type into a single provider call.
 //!
-//! Kept true here: each request gets its own answer, in whatever list it travelled; a failed call fails all that travelled
-//! together, which is why a type has to ask for it. What is not `bulk` passes through, one at a time.
+//! Each request gets its own reply. A failed call fails every request in it, which is why a type has to opt in. Requests for other types pass
+//! through one at a time.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -13,18 +13,18 @@ use pravo_model::provider::*;
 use pravo_model::schema::ProviderSchema;
 use tokio::sync::oneshot;
 
-/// How long the first request of a list waits for others, and how often it does so again while they keep coming.
+/// How long the first request of a batch waits for others, and how often it waits again while more keep arriving.
 const GATHER: Duration = Duration::from_millis(2);
 const GATHER_ROUNDS: usize = 50;
 
-/// So many requests count as one call against the parallelism.
+/// The number of requests that count as one call towards the parallelism.
 pub(crate) const PER_CALL: usize = 100;
 
-/// About how many bytes of values one call takes. Its answer may be several times larger, and has to fit into a transfer.
+/// The approximate size of the values in one call. The response may be several times larger, and has to fit within the transfer limit.
 const CALL_BYTES: usize = 2 << 20;
 
 trait EncodedSize {
-    /// About its encoded size.
+    /// Its approximate encoded size.
     fn bytes(&self) -> usize;
 }
 
@@ -53,7 +53,7 @@ impl EncodedSize for PlanRequest {
 
 type Requests<Q, A> = Vec<(Q, oneshot::Sender<Called<A>>)>;
 
-/// Requests of one operation that wait for others, by type.
+/// The requests for one operation that are waiting for others, by type.
 struct Batcher<Q, A> {
     waiting: Mutex<HashMap<String, Requests<Q, A>>>,
 }
@@ -63,7 +63,7 @@ impl<Q: Clone + EncodedSize, A> Batcher<Q, A> {
         Self { waiting: Mutex::new(HashMap::new()) }
     }
 
-    /// Asks together with whoever asks the same within a moment: the first of them makes the call.
+    /// Sends a request together with any others that arrive shortly after it. The first of them makes the call.
     async fn ask<F>(&self, type_name: &str, request: &Q, call: impl Fn(Vec<Q>) -> F) -> Called<A>
     where
         F: Future<Output = Result<Vec<Reply<A>>, ProviderFailure>>,
@@ -76,21 +76,21 @@ impl<Q: Clone + EncodedSize, A> Batcher<Q, A> {
             list.len() == 1
         };
         if is_first {
-            // Should this call be dropped before it is made, those that wait for it must not wait for ever.
+            // If this future is dropped before it makes the call, the other requests must not wait forever.
             let guard = BatchGuard { batcher: self, type_name };
             guard.fill().await;
             let list = guard.take();
-            // From here on a list of that name is another one.
+            // From here on, a list under this name belongs to the next batch.
             std::mem::forget(guard);
             futures::future::join_all(split(list).into_iter().map(|part| deliver(type_name, part, &call))).await;
         }
         receiver
             .await
-            .unwrap_or_else(|_| Err(failure(FailureKind::Cancelled, format!("{type_name}: the call that this one travelled with was cancelled"))))
+            .unwrap_or_else(|_| Err(failure(FailureKind::Cancelled, format!("{type_name}: the batch that contained this request was cancelled"))))
     }
 }
 
-/// Divides a list into calls.
+/// Splits a batch into calls.
 fn split<Q: EncodedSize, A>(list: Requests<Q, A>) -> Vec<Requests<Q, A>> {
     let (mut parts, mut part, mut bytes) = (Vec::new(), Vec::new(), 0);
     for waiting in list {
@@ -105,7 +105,7 @@ fn split<Q: EncodedSize, A>(list: Requests<Q, A>) -> Vec<Requests<Q, A>> {
     parts
 }
 
-/// Makes one call, and hands each request its answer.
+/// Makes one call, and passes each request its reply.
 async fn deliver<Q, A, F>(type_name: &str, list: Requests<Q, A>, call: impl Fn(Vec<Q>) -> F)
 where
     F: Future<Output = Result<Vec<Reply<A>>, ProviderFailure>>,
@@ -115,18 +115,18 @@ where
     let answers: Vec<Called<A>> = match call(requests).await {
         Ok(replies) if replies.len() == count => replies.into_iter().map(Ok).collect(),
         Ok(replies) => {
-            let message = format!("{type_name}: the provider was asked for {count} objects and gave {}", replies.len());
+            let message = format!("{type_name}: the provider was asked for {count} objects but returned {}", replies.len());
             (0..count).map(|_| Err(failure(FailureKind::Invalid, message.clone()))).collect()
         }
         Err(failed) => (0..count).map(|_| Err(failed.clone())).collect(),
     };
     for (sender, answer) in senders.into_iter().zip(answers) {
-        // Who asked may have gone meanwhile.
+        // The caller may have been cancelled in the meantime.
         let _ = sender.send(answer);
     }
 }
 
-/// The list that a first request is responsible for: taken once, or dropped with it.
+/// Owns the batch on behalf of its first request. The batch is either taken once or dropped with the guard.
 struct BatchGuard<'g, Q, A> {
     batcher: &'g Batcher<Q, A>,
     type_name: &'g str,
@@ -160,7 +160,7 @@ fn failure(kind: FailureKind, message: String) -> ProviderFailure {
     ProviderFailure { kind, message, detail: String::new() }
 }
 
-/// A provider some of whose types ask for lists.
+/// A provider that has `bulk` types.
 pub(crate) struct Bulk {
     provider: Arc<dyn Provider>,
     schema: Arc<ProviderSchema>,
@@ -169,7 +169,7 @@ pub(crate) struct Bulk {
 }
 
 impl Bulk {
-    /// The provider, with lists for the types that ask for them; itself where none does.
+    /// Adds batching to a provider. Returns it unchanged if it has no `bulk` types.
     pub(crate) fn wrap(provider: Arc<dyn Provider>, schema: &Arc<ProviderSchema>) -> Arc<dyn Provider> {
         if !schema.resources.values().any(|resource| resource.bulk) {
             return provider;

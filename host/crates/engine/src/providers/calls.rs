@@ -1,4 +1,4 @@
-//! The calls of a provider with the checks that belong to them: the same for a plan and for the apply that repeats it.
+//! Provider calls and the checks on their results. Plan and apply both use these.
 
 use pravo_diag::Diagnostic;
 use pravo_model::provider::{Called, CurrentObject, MoveRequest, PlanRequest, PlannedObject, Reply, StoredObject, Subject as Checked};
@@ -18,14 +18,14 @@ use crate::replacing::requires_replace;
 use crate::shape::{Shape, brief, conforms, write_only_set};
 use crate::validity::{Problem, assert_plan_valid};
 
-/// A provider and what is asked of it; diagnostics gather in it.
+/// Calls a provider about one subject, and collects the diagnostics.
 pub(crate) struct Calls<'a> {
     pub(crate) provider: &'a Running,
     pub(crate) subject: &'a Subject,
     pub(crate) diagnostics: &'a mut Vec<Diagnostic>,
 }
 
-/// What an existing object is found by.
+/// Identifies an object to import.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum ImportKey {
     Id(String),
@@ -52,16 +52,16 @@ impl ImportKey {
     }
 }
 
-/// What the plan of one resource is made from.
+/// The inputs for planning one resource.
 pub(crate) struct PlanInput<'a> {
     pub(crate) prior: &'a Value,
     pub(crate) private: &'a [u8],
     /// The complete configured body.
     pub(crate) config: &'a Value,
     pub(crate) ignore: &'a IgnoreChanges,
-    /// A replacement is asked for, whatever the provider says.
+    /// Forces a replacement, regardless of what the provider says.
     pub(crate) replace: bool,
-    /// The object is left over from a failed create: it is planned as if there were none.
+    /// The object is left over from a failed create, so the resource is planned as if it had none.
     pub(crate) tainted: bool,
 }
 
@@ -71,15 +71,15 @@ impl PlanInput<'_> {
         *self.ignore != IgnoreChanges::None && *ignore_changes(shape, self.ignore, self.prior, self.config) != *self.config
     }
 
-    /// A keyed hash of all that decides what a provider plans, to tell whether it is asked the same again. `None` where that cannot be told: of
-    /// unknown and write-only values nothing is kept.
+    /// A keyed hash of everything that determines the provider's plan, used to recognise an identical request. `None` if there are unknown or
+    /// write-only values, which are not kept.
     pub(crate) fn digest(&self, key: &[u8; 32], shape: Shape<'_>) -> Option<[u8; 16]> {
         let is_told = self.config.is_wholly_known() && write_only_set(shape, self.config).is_none();
         is_told.then(|| digest(key, &[self.private], [self.prior, self.config]))
     }
 }
 
-/// What a plan of one resource comes to.
+/// The outcome of planning one resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Verdict {
     NoOp,
@@ -111,7 +111,7 @@ impl Calls<'_> {
         })
     }
 
-    /// The result of a call that must have one, unless the provider defers it.
+    /// Extracts the result of a call, which must have one unless the provider defers it.
     pub(crate) fn result<T>(&mut self, phase: Phase, what: &str, called: Called<T>) -> Result<T, Failed> {
         if let Some(reason) = called.as_ref().ok().and_then(Reply::deferral).filter(|_| self.provider.may_defer()) {
             self.diagnostics.push(self.subject.reporter.deferred(reason));
@@ -120,10 +120,10 @@ impl Calls<'_> {
         self.subject.reporter.required(self.subject.package(), phase, what, called, self.diagnostics)
     }
 
-    /// Converts the object of a record of another type.
+    /// Converts the object of a record that has a different type.
     pub(crate) async fn convert(&mut self, record: &Record, object: &Object) -> Result<CurrentObject, Failed> {
         let stored = StoredObject { type_name: record.type_name.clone(), version: object.schema_version, json: object.attributes.clone() };
-        // Providers name the parts of a location differently.
+        // A location from a different provider cannot be compared, because providers name its parts differently.
         let admitted = self.admit(if record.binding.package == self.subject.package() { &object.private } else { &[] })?;
         let source = MoveRequest { package: record.binding.package.clone(), stored, private: location::split(&object.private).1.to_vec() };
         let called = self.provider.move_state(&self.subject.type_name, &source).await;
@@ -131,7 +131,7 @@ impl Calls<'_> {
         if moved.value.is_null() {
             return Err(self.bug("the provider converted a record to null", &[]));
         }
-        self.check_known(&moved.value, "converted a record to an object that breaks its schema")?;
+        self.check_known(&moved.value, "converted a record to an object that does not match its schema")?;
         Ok(CurrentObject { private: admitted.locate(moved.private), ..moved })
     }
 
@@ -146,33 +146,32 @@ impl Calls<'_> {
         self.result(Phase::Action, "planned an action", called)
     }
 
-    /// A stored object in the form of the current schema.
+    /// Upgrades a stored object to the current schema.
     pub(crate) async fn upgrade(&mut self, object: &Object) -> Result<Value, Failed> {
         let current = self.subject.schema().version;
         if object.schema_version > current {
             let address = self.subject.address();
             let text = format!(
-                "{address}: the record was written by a newer version of the provider (schema {}, this one knows up to {current})",
+                "{address}: the record was written by a newer version of the provider (its schema version is {}, but this provider supports up to {current})",
                 object.schema_version
             );
-            self.diagnostics
-                .push(Diagnostic::error("provider.older", text).with_help("use the newer version of the provider: see $version and pravo init"));
+            self.diagnostics.push(Diagnostic::error("provider.older", text).with_help("update $version to the newer provider and run pravo init"));
             return Err(Failed);
         }
         let stored = StoredObject { type_name: self.subject.type_name.to_string(), version: object.schema_version, json: object.attributes.clone() };
         let called = self.provider.upgrade(&stored).await;
         let value = self.result(Phase::Upgrade, "upgraded a record", called)?;
-        self.check_known(&value, "upgraded a record to an object that breaks its schema")?;
+        self.check_known(&value, "upgraded a record to an object that does not match its schema")?;
         Ok(value)
     }
 
     fn check_known(&mut self, value: &Value, what: &str) -> Result<(), Failed> {
         let mut problems = Vec::new();
         if !conforms(value, self.subject.value_type()) {
-            problems.push(Problem::new(&Path::root(), "it does not have the type of its schema"));
+            problems.push(Problem::new(&Path::root(), "its type does not match the schema"));
         }
         if !value.is_wholly_known() {
-            problems.push(Problem::new(&Path::root(), "it holds unknowns"));
+            problems.push(Problem::new(&Path::root(), "it contains unknown values"));
         }
         if let Some(name) = write_only_set(self.subject.shape(), value) {
             problems.push(Problem::new(&Path::attribute(name), "a write-only attribute must be null"));
@@ -180,14 +179,14 @@ impl Calls<'_> {
         if problems.is_empty() { Ok(()) } else { Err(self.bug(&format!("the provider {what}"), &problems)) }
     }
 
-    /// The object as it is now; null where it is gone.
+    /// Reads the object. The result is null if it is gone.
     pub(crate) async fn read(&mut self, object: CurrentObject) -> Result<CurrentObject, Failed> {
         let admitted = self.admit(&object.private)?;
         let object = CurrentObject { private: admitted.private.clone(), ..object };
         let called = self.provider.read(&self.subject.type_name, std::slice::from_ref(&object)).await;
         let called = called.map(only);
         let read = self.result(Phase::Read, "read an object", called)?;
-        self.check_known(&read.value, "read an object that breaks its schema")?;
+        self.check_known(&read.value, "read an object that does not match its schema")?;
         Ok(CurrentObject { private: admitted.locate(read.private), ..read })
     }
 
@@ -214,7 +213,7 @@ impl Calls<'_> {
         Ok(read)
     }
 
-    /// Checks a configured body, first here, then by the provider; gives the complete one.
+    /// Validates a body against the schema and then with the provider. Returns the completed body.
     pub(crate) async fn validate(&mut self, config: &Value) -> Result<Value, Failed> {
         let problems = check_config(self.subject.shape(), config);
         if !problems.is_empty() {
@@ -231,7 +230,8 @@ impl Calls<'_> {
     /// Plans a resource.
     pub(crate) async fn plan(&mut self, input: &PlanInput<'_>) -> Result<ResourcePlan, Failed> {
         let shape = self.subject.shape();
-        // A type with forecasts tries the update at its service, whose refusal may be the very reason for `--replace`.
+        // A type with volatile attributes plans an update by a dry run against its service. The service rejecting that update may be the very
+        // reason for `--replace`, so it is skipped.
         let skips_update = input.replace && !input.prior.is_null() && !self.subject.schema().volatile.is_empty();
         if input.tainted || skips_update {
             let planned = self.plan_once(&Value::Null, input.config, if skips_update { input.private } else { &[] }).await?;
@@ -240,7 +240,7 @@ impl Calls<'_> {
         let config = ignore_changes(shape, input.ignore, input.prior, input.config);
         let mut first = self.plan_once(input.prior, &config, input.private).await?;
         if self.provider.has_legacy_types(&self.subject.type_name) {
-            // The old SDK fills in defaults, also of ignored attributes.
+            // The old SDK fills in defaults, even for ignored attributes.
             first.planned = match input.ignore {
                 IgnoreChanges::All if !input.prior.is_null() => input.prior.clone(),
                 ignore => ignore_changes(shape, ignore, input.prior, &first.planned).into_owned(),
@@ -252,7 +252,7 @@ impl Calls<'_> {
             }
         }
         let replace_paths = requires_replace(shape, input.prior, &first.planned, &first.requires_replace)
-            .map_err(|path| self.bug("the provider named an attribute that does not exist", &[Problem::new(&path, "it forces a replacement")]))?;
+            .map_err(|path| self.bug("the provider reported an attribute that does not exist", &[Problem::new(&path, "it forces a replacement")]))?;
         let verdict = match input.prior {
             Value::Null => Verdict::Create,
             _ if input.replace || !replace_paths.is_empty() => Verdict::Replace,
@@ -262,7 +262,7 @@ impl Calls<'_> {
         if verdict != Verdict::Replace {
             return Ok(ResourcePlan { verdict, planned: first.planned, private: first.private, replace_paths });
         }
-        // The second pass plans the new object: nothing is carried over from the old one, and nothing is ignored.
+        // The second pass plans the new object. Nothing is carried over from the old one, and nothing is ignored.
         let second = self.plan_once(&Value::Null, input.config, &first.private).await?;
         Ok(ResourcePlan { verdict, planned: second.planned, private: second.private, replace_paths })
     }
@@ -274,12 +274,12 @@ impl Calls<'_> {
         let planned = self.planned(request).await?;
         let mut problems = Vec::new();
         if planned.planned.is_null() || !conforms(&planned.planned, self.subject.value_type()) {
-            problems.push(Problem::new(&Path::root(), "it does not have the type of its schema"));
+            problems.push(Problem::new(&Path::root(), "its type does not match the schema"));
         }
         if let Some(name) = write_only_set(shape, &planned.planned) {
             problems.push(Problem::new(&Path::attribute(name), "a write-only attribute must be null in a plan"));
         }
-        if problems.is_empty() { Ok(planned) } else { Err(self.bug("the provider planned an object that breaks its schema", &problems)) }
+        if problems.is_empty() { Ok(planned) } else { Err(self.bug("the provider planned an object that does not match its schema", &problems)) }
     }
 
     async fn planned(&mut self, request: PlanRequest) -> Result<PlannedObject, Failed> {
@@ -291,12 +291,12 @@ impl Calls<'_> {
         Ok(PlannedObject { private: admitted.locate(planned.private), ..planned })
     }
 
-    /// Asks whether an object may be deleted, where the type wants to be asked; gives the private bytes for the delete.
+    /// Asks the provider whether an object may be deleted, for types that want to be asked. Returns the private bytes for the delete.
     pub(crate) async fn plan_destroy(&mut self, prior: &Value, private: &[u8]) -> Result<Vec<u8>, Failed> {
         let request = PlanRequest { prior: prior.clone(), config: Value::Null, proposed: Value::Null, private: private.to_vec() };
         let planned = self.planned(request).await?;
         if !planned.planned.is_null() {
-            return Err(self.bug("the provider planned an object where it was asked to plan a deletion", &[]));
+            return Err(self.bug("the provider planned an object when it was asked to plan a deletion", &[]));
         }
         Ok(planned.private)
     }
@@ -309,12 +309,12 @@ impl Calls<'_> {
         if value.is_null() {
             return Err(self.bug("the provider read a data source as null", &[]));
         }
-        self.check_known(&value, "read a data source that breaks its schema")?;
+        self.check_known(&value, "read a data source that does not match its schema")?;
         Ok(value)
     }
 }
 
-/// The one reply to one request; none where the provider gave another number of them.
+/// The single reply to a single request. It is empty if the provider returned a different number of replies.
 fn only<T>(mut replies: Vec<Reply<T>>) -> Reply<T> {
     let reply = replies.pop();
     reply.filter(|_| replies.is_empty()).unwrap_or(Reply { value: None, diagnostics: Vec::new() })

@@ -1,4 +1,4 @@
-//! What providers say, as diagnostics.
+//! Turns the messages and failures of providers into diagnostics.
 
 use pravo_diag::{Diagnostic, Label};
 use pravo_model::front_end::Locator;
@@ -9,10 +9,10 @@ use crate::secrets::Secrets;
 use crate::secrets::marks;
 use crate::validity::Problem;
 
-/// The code of the error for a deferred answer. A plan holds the address back instead of failing.
+/// The code of the error for a deferred reply. A plan holds the address back instead of failing.
 pub(crate) const DEFERRED: &str = "provider.deferred";
 
-/// Makes the diagnostics about one address, without its secrets. They name a path, and [`locate`] finds its position.
+/// Builds the diagnostics for one address, with its secrets removed. They have a path, which [`locate`] later turns into a position.
 #[derive(Clone)]
 pub(crate) struct Reporter {
     pub(crate) address: Address,
@@ -20,7 +20,7 @@ pub(crate) struct Reporter {
     sensitive: Vec<Path>,
 }
 
-/// What a provider is asked to do: the first part of the codes of its diagnostics.
+/// The operation that a provider is asked for. It is the first part of the codes of its diagnostics.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Phase {
     Configure,
@@ -52,11 +52,11 @@ impl Phase {
     }
 }
 
-/// Something failed, and the reason is in the diagnostics that were handed along.
+/// Something failed, and the reason has been added to the caller's diagnostics.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Failed;
 
-/// Lets diagnostics that name a path, and no place, point at where the specification has it.
+/// Adds a source position to each diagnostic that has a path but no position.
 pub(crate) fn locate(diagnostics: &mut [Diagnostic], locator: &dyn Locator) {
     for diagnostic in diagnostics.iter_mut().filter(|diagnostic| diagnostic.labels.is_empty() && !diagnostic.path.is_empty()) {
         if let Some(written) = locator.written_path(&diagnostic.path) {
@@ -95,18 +95,18 @@ impl Reporter {
         marks::touch(&self.sensitive, &Path::attribute("id")) || self.secrets.occur_in(id)
     }
 
-    /// A provider's text without the secrets.
+    /// Removes the secrets from a provider's message.
     pub(crate) fn redact(&self, text: &str) -> String {
         self.secrets.redact(text)
     }
 
-    /// A provider that cannot answer before other changes are applied.
+    /// The error for a provider that cannot respond until other changes are applied.
     pub(crate) fn deferred(&self, reason: &str) -> Diagnostic {
         let diagnostic = Diagnostic::error(DEFERRED, format!("{} is deferred by its provider", self.address)).with_detail(self.redact(reason));
         self.locate(diagnostic.with_help("pravo apply plans it again once the other changes are applied"), &Path::root())
     }
 
-    /// The CUE path of a part.
+    /// The CUE path of an attribute.
     fn path(&self, path: &Path) -> String {
         match path.steps().first() {
             None => self.address.to_string(),
@@ -119,7 +119,7 @@ impl Reporter {
         diagnostic.with_path(self.path(path))
     }
 
-    /// A diagnostic of the provider.
+    /// Converts a diagnostic from the provider.
     pub(crate) fn convert(&self, phase: Phase, reported: ProviderDiagnostic) -> Diagnostic {
         let summary = if reported.summary.is_empty() { "the provider gave no reason".to_owned() } else { self.redact(&reported.summary) };
         let diagnostic = if reported.error {
@@ -132,7 +132,7 @@ impl Reporter {
         self.locate(diagnostic.with_detail(self.redact(&reported.detail)), &path)
     }
 
-    /// A call that failed.
+    /// The error for a failed call.
     pub(crate) fn failed(&self, failure: &ProviderFailure) -> Diagnostic {
         let code = match failure.kind {
             FailureKind::Unavailable => "provider.unavailable",
@@ -147,32 +147,32 @@ impl Reporter {
         self.locate(diagnostic, &Path::root())
     }
 
-    /// Something configured that should no longer be used.
+    /// The warning for using something that is deprecated.
     pub(crate) fn deprecated(&self, path: &Path, what: &str, reason: &str) -> Diagnostic {
         self.locate(Diagnostic::warning("plan.deprecated", format!("{}: {what}", self.address)).with_detail(reason), path)
     }
 
-    /// What is wrong with a configured body.
+    /// The error for a body that does not match its schema.
     pub(crate) fn misconfigured(&self, problem: &Problem) -> Diagnostic {
         self.locate(Diagnostic::error("validate.invalid", format!("{}: {}", self.address, problem.message)), &problem.path)
     }
 
-    /// A provider that broke the protocol.
+    /// The error for a provider that violated the protocol.
     pub(crate) fn bug(&self, package: &str, what: &str, problems: &[Problem]) -> Diagnostic {
         let line = |Problem { path, message }: &Problem| match path.steps() {
             [] => self.redact(message),
-            _ if marks::touch(&self.sensitive, path) => format!("{path}: (the details would show a sensitive value)"),
+            _ if marks::touch(&self.sensitive, path) => format!("{path}: (details are hidden because the value is sensitive)"),
             _ => format!("{path}: {}", self.redact(message)),
         };
         let lines: Vec<String> = problems.iter().map(line).collect();
         let path = problems.first().map_or_else(Path::root, |problem| problem.path.clone());
         let diagnostic = Diagnostic::error("provider.contradiction", format!("{}: {what}", self.address))
             .with_detail(lines.join("\n"))
-            .with_help(format!("this is a bug of the provider {package}; report it to its authors"));
+            .with_help(format!("this is a bug in the provider {package}; please report it to its authors"));
         self.locate(diagnostic, &path)
     }
 
-    /// The value of a reply, its diagnostics handed along; the failure where there is an error.
+    /// Adds the diagnostics of a reply to `diagnostics` and returns its value. Fails if any of them is an error.
     pub(crate) fn optional<T>(&self, phase: Phase, called: Called<T>, diagnostics: &mut Vec<Diagnostic>) -> Result<Option<T>, Failed> {
         match called {
             Err(failure) => {
@@ -187,7 +187,7 @@ impl Reporter {
         }
     }
 
-    /// The value of a reply that must have one.
+    /// Like [`Reporter::optional`], for a reply that must have a value.
     pub(crate) fn required<T>(
         &self,
         package: &str,

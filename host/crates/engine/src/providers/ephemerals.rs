@@ -1,6 +1,6 @@
-//! Ephemerals that are open: renewed while they are in use, closed at the end whatever happens.
+//! The open ephemerals of a run. They are renewed while in use and always closed at the end.
 //!
-//! Kept true here: an ephemeral with one configuration is opened once, and everything that was opened is closed.
+//! An ephemeral is opened only once for each configuration.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,10 +21,10 @@ use crate::validity::{Problem, assert_plan_valid};
 /// How long closing may take.
 const CLOSE_WITHIN: Duration = Duration::from_secs(10);
 
-/// The shortest time between renewals, for a provider that names a moment in the past.
+/// The minimum time between renewals, in case a provider asks for one in the past.
 const MIN_RENEWAL: Duration = Duration::from_millis(5);
 
-/// What renewals change.
+/// The state that a renewal updates.
 struct Lease {
     private: Vec<u8>,
     /// Reported when the ephemeral is closed.
@@ -47,7 +47,7 @@ pub(crate) struct Ephemerals {
 }
 
 impl Ephemerals {
-    /// The value of an ephemeral, opened now where it is not open yet.
+    /// Returns the value of an ephemeral, and opens it first if necessary.
     pub(crate) async fn open(
         &self,
         pool: &Pool,
@@ -72,11 +72,11 @@ impl Ephemerals {
         checked.map(|()| open.value)
     }
 
-    /// Closes everything; what fails is a warning, since nothing depends on it any more.
+    /// Closes everything. Failures are only warnings, since nothing depends on the ephemerals any more.
     pub(crate) async fn close(&self) -> Vec<Diagnostic> {
         let mut warnings = Vec::new();
         let opened = std::mem::take(&mut *self.opened.lock().await);
-        // Last first: one may be the credential that another was opened with.
+        // Close in reverse order, since one may be the credential that another was opened with.
         for opened in opened.into_iter().rev() {
             close(opened, &mut warnings).await;
         }
@@ -87,7 +87,7 @@ impl Ephemerals {
 fn check(subject: &Subject, config: &Value, open: &OpenedEphemeral, diagnostics: &mut Vec<Diagnostic>) -> Result<(), Failed> {
     let mut problems = assert_plan_valid(subject.shape(), &Value::Null, config, &open.value);
     if !open.value.is_wholly_known() || !conforms(&open.value, subject.value_type()) {
-        problems.push(Problem::new(&pravo_model::Path::root(), "it is not wholly known, or not of the type of its schema"));
+        problems.push(Problem::new(&pravo_model::Path::root(), "it contains unknown values, or its type does not match the schema"));
     }
     if problems.is_empty() {
         return Ok(());
@@ -96,7 +96,7 @@ fn check(subject: &Subject, config: &Value, open: &OpenedEphemeral, diagnostics:
     Err(Failed)
 }
 
-/// Renews an ephemeral until its provider names no further time, or fails.
+/// Renews an ephemeral until its provider asks for no further renewal, or fails.
 async fn renew(provider: Arc<Running>, subject: Subject, lease: Arc<Mutex<Lease>>, first: u64) {
     let mut next = Some(first);
     while let Some(after) = next.take() {

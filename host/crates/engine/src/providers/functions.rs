@@ -1,4 +1,4 @@
-//! Calls of provider functions: one for equal arguments in a run, and the same result in the plan and in the apply.
+//! Calls provider functions. A run makes one call for each set of arguments, and the apply must get the same results as the plan.
 
 use std::collections::HashMap;
 use std::hash::{Hash, Hasher};
@@ -13,13 +13,13 @@ use crate::providers::pool::Pool;
 use crate::records::fingerprint::digest;
 use crate::shape::conforms;
 
-/// What is called. Equal calls are one, wherever they stand.
+/// A function call. Calls with equal arguments are equal, wherever they appear.
 #[derive(Clone, Debug)]
 pub(crate) struct Call {
     pub(crate) binding: ProviderBinding,
     pub(crate) function: String,
     pub(crate) arguments: Vec<Value>,
-    /// Where it was asked for first.
+    /// Where it first appeared.
     pub(crate) at: CallSite,
 }
 
@@ -38,7 +38,7 @@ impl Hash for Call {
 }
 
 impl Call {
-    /// A diagnostic at the call, or at one of its arguments: the path of what a provider says begins with the argument's number.
+    /// Points a diagnostic at the call or one of its arguments. The path in a provider's diagnostic starts with the index of the argument.
     fn locate(&self, diagnostic: Diagnostic, parameters: &[Parameter], about: &Path) -> Diagnostic {
         let (argument, rest) = match about.steps() {
             [PathStep::Index(index), rest @ ..] => (usize::try_from(*index).ok().and_then(|index| parameters.get(index)), rest),
@@ -53,7 +53,7 @@ impl Call {
 }
 
 enum State {
-    /// On its way, with the questions that wait for it.
+    /// In progress, with the questions that wait for it.
     Called(Vec<QuestionId>),
     Done(Option<Value>),
 }
@@ -62,7 +62,7 @@ enum State {
 pub(crate) struct Functions {
     key: [u8; 32],
     calls: HashMap<Call, State>,
-    /// Digests of calls and results of the plan that is being applied.
+    /// The digests of the calls and results in the plan that is being applied.
     expected: HashMap<[u8; 16], [u8; 16]>,
     digests: Vec<([u8; 16], [u8; 16])>,
 }
@@ -73,7 +73,7 @@ impl Functions {
         Self { key, calls: HashMap::new(), expected: expected.iter().copied().collect(), digests: Vec::new() }
     }
 
-    /// A question about a call: answered where its result is known. Gives the call back where it is to be made now.
+    /// Answers a question if the result of its call is known. Returns the call if it has to be made now.
     pub(crate) fn ask(&mut self, question: QuestionId, call: Call, answers: &mut Vec<(QuestionId, Answer)>) -> Option<Call> {
         match self.calls.get_mut(&call) {
             Some(State::Done(result)) => answers.push((question, answer(result.as_ref()))),
@@ -86,7 +86,7 @@ impl Functions {
         None
     }
 
-    /// The result of a call; gives the answers to the questions that waited, and an error where the plan had another result.
+    /// Records the result of a call. Returns the answers to the waiting questions, and an error if the plan had a different result.
     pub(crate) fn done(&mut self, call: &Call, result: Option<Value>) -> (Vec<(QuestionId, Answer)>, Option<Diagnostic>) {
         let mut contradiction = None;
         let mut result = result;
@@ -94,9 +94,11 @@ impl Functions {
             let made = digest(&self.key, &[call.binding.package.as_bytes(), call.function.as_bytes()], &call.arguments);
             let gave = digest(&self.key, &[], [value]);
             if self.expected.get(&made).is_some_and(|expected| *expected != gave) {
-                let text =
-                    format!("the function {} of {} gave another result than in the plan for equal arguments", call.function, call.binding.package);
-                contradiction = Some(Diagnostic::error("provider.impure", text).with_help("this is a bug of the provider; make a new plan"));
+                let text = format!(
+                    "the function {} of {} returned a different result than in the plan for the same arguments",
+                    call.function, call.binding.package
+                );
+                contradiction = Some(Diagnostic::error("provider.impure", text).with_help("this is a bug in the provider; create a new plan"));
                 result = None;
             }
             self.digests.push((made, gave));
@@ -166,7 +168,7 @@ pub(crate) async fn call(pool: &Pool, call: &Call, diagnostics: &mut Vec<Diagnos
         _ if failed => None,
         Some(value) if fits(&value) => Some(value),
         _ => {
-            let text = format!("the function {name} gave a result that is not of type {}", function.result);
+            let text = format!("the function {name} returned a result that is not of type {}", function.result);
             diagnostics.push(place(rejected(text, String::new()), &Path::root()));
             None
         }

@@ -1,4 +1,4 @@
-//! Provider instances of a conversation, and those that only the state knows.
+//! The provider instances of a specification, and those that exist only in the state.
 
 pub(crate) mod stored;
 
@@ -21,13 +21,13 @@ use crate::shape::{Shape, clear};
 pub(crate) struct ProviderInstance {
     pub(crate) instance: Instance,
     pub(crate) binding: Arc<ProviderBinding>,
-    /// What fingerprints hold of it; `None` where its configuration is not known.
+    /// Its contribution to the fingerprints of its bodies. `None` if its configuration is unknown.
     pub(crate) fingerprint: Option<Vec<u8>>,
     secrets: OnceLock<Vec<Path>>,
 }
 
 impl ProviderInstance {
-    /// The type of a body of this instance, with the secrets of both hidden.
+    /// The subject for a body of this instance, with the secrets of both hidden.
     pub(crate) fn subject(&self, pool: &Pool, body: &Body) -> Result<Subject, Diagnostic> {
         let mut subject = Subject::new(pool, &self.binding, body.kind, &body.type_name, &body.address)?.hiding(body);
         self.hide_secrets(pool, &mut subject);
@@ -55,12 +55,12 @@ impl ProviderInstance {
         body.references.union(&body.depends_on).union(&self.instance.dependencies).without(&body.address)
     }
 
-    /// The fingerprints of a body of this instance; `None` while either holds unknowns.
+    /// The fingerprints of a body of this instance, or `None` while either contains unknowns.
     pub(crate) fn fingerprints(&self, pool: &Pool, key: &[u8; 32], shape: Shape<'_>, body: &Body) -> Option<Fingerprints> {
         self.fingerprints_at(&self.instance.address, pool, key, shape, body)
     }
 
-    /// The same as if the instance had another address.
+    /// Like [`ProviderInstance::fingerprints`], but as if the instance had a different address.
     pub(crate) fn fingerprints_at(&self, instance: &Address, pool: &Pool, key: &[u8; 32], shape: Shape<'_>, body: &Body) -> Option<Fingerprints> {
         let Body { kind, type_name, config, ephemeral, sensitive, .. } = body;
         let input = fingerprint::Input {
@@ -90,12 +90,12 @@ pub(crate) struct Instances {
 }
 
 impl Instances {
-    /// With what the state remembers.
+    /// Starts with the instances that are stored in the state.
     pub(crate) fn new(state: &dyn StateView) -> Result<Self, StateError> {
         Ok(Self { stored: state.instances()?.into_iter().collect(), is_encrypted: state.is_encrypted(), ..Self::default() })
     }
 
-    /// An instance was found in the specification.
+    /// Adds an instance from the specification.
     pub(crate) fn add(&mut self, instance: Instance, fingerprint: Option<Vec<u8>>) {
         self.by_address.insert(instance.address.clone(), instance.id);
         let binding = Arc::new(instance.binding.clone());
@@ -132,13 +132,13 @@ impl Instances {
         Some(pool.slot(&record.binding, Some(stored::restore(pool.providers(), record)?), address, &record.sensitive))
     }
 
-    /// The slot of an instance of the specification, if it is of this provider and its configuration is known.
+    /// The slot of an instance of the specification, if it belongs to this provider and its configuration is known.
     pub(crate) fn current_slot(&self, pool: &Pool, address: &Address, binding: &ProviderBinding) -> Option<Arc<Slot>> {
         self.at(address).filter(|provider| provider.can_serve(binding)).map(|provider| slot(pool, provider))
     }
 
-    /// The slot through which a record's object is reached: that of its instance in the specification, or else that of the instance's last
-    /// configuration. If neither knows the instance, the specification's only instance of the provider stands in.
+    /// The slot for accessing a record's object: that of its instance in the specification, or else that of the instance's last
+    /// configuration. If neither exists, the specification's only instance of the provider is used.
     pub(crate) fn slot_for_record(&self, pool: &Pool, address: &Address, binding: &ProviderBinding) -> Option<Arc<Slot>> {
         if self.has(address) {
             return self.current_slot(pool, address, binding).or_else(|| self.stored_slot(pool, address, binding));
@@ -156,7 +156,7 @@ impl Instances {
         running.filter(|(_, provider)| provider.site.location().is_some()).collect()
     }
 
-    /// Configurations that the state does not have as they are now; those that are not known yet are left out.
+    /// The configurations that differ from the stored ones. Those that are still unknown are left out.
     pub(crate) fn changed(&self, pool: &Pool) -> Vec<(Address, InstanceRecord)> {
         let mut changed: Vec<(Address, InstanceRecord)> = self
             .by_id
@@ -189,7 +189,7 @@ pub(crate) fn slot_of(pool: &Pool, instance: &Instance) -> Arc<Slot> {
     pool.slot(binding, Some(config.clone()), address, &[sensitive.as_slice(), ephemeral].concat())
 }
 
-/// What fingerprints hold of the provider of an instance; `None` where its configuration is not known yet.
+/// An instance's contribution to the fingerprints of its bodies. `None` if its configuration is still unknown.
 pub(crate) fn fingerprint(key: &[u8; 32], providers: &dyn Providers, instance: &Instance) -> Result<Option<Vec<u8>>, ProviderFailure> {
     let package = &instance.binding.package;
     let (code, schema) = (providers.hash(package)?, providers.schema(package)?);
@@ -211,7 +211,7 @@ pub(crate) fn fingerprint(key: &[u8; 32], providers: &dyn Providers, instance: &
     Ok(Some(provider.into_iter().chain(selectors).chain(location.into_iter().flatten()).collect()))
 }
 
-/// The error for an instance whose provider is not there.
+/// The error for an instance whose provider is not available.
 pub(crate) fn unavailable(failure: ProviderFailure) -> Diagnostic {
     Diagnostic::error("provider.unavailable", failure.message).with_detail(failure.detail)
 }

@@ -1,9 +1,9 @@
-//! Tolerance for Terraform's old SDK, which cannot tell null from empty, nor what a failed update has applied.
+//! Workarounds for Terraform's old SDK, which does not distinguish null from empty, and does not report what a failed update applied.
 
 use pravo_model::{Name, Value};
 
-/// Whether two values differ at most in null against an empty collection, `""`, `false` or zero. An unknown on the left, as in a
-/// plan, matches anything.
+/// Whether two values are equal if null is treated like an empty collection, `""`, `false` or zero. An unknown on the left, as in a plan,
+/// matches anything.
 pub(crate) fn equivalent(left: &Value, right: &Value) -> bool {
     match (left, right) {
         (Value::Unknown, _) => true,
@@ -16,9 +16,9 @@ pub(crate) fn equivalent(left: &Value, right: &Value) -> bool {
     }
 }
 
-/// The result of a failed update, without the changes that were planned. The old SDK answers with the planned values whether or
-/// not they were applied, and a read cannot correct those that the service never reveals, such as a password. If one was applied after
-/// all, it is only applied once more.
+/// The result of a failed update, without the planned changes. The old SDK returns the planned values whether or not they were applied, and a
+/// read cannot correct those that the service never reveals, such as a password. If a change was applied after all, it is merely applied
+/// again.
 pub(crate) fn without_echo(prior: &Value, planned: &Value, result: Value) -> Value {
     let Value::Map(attributes) = result else { return result };
     let confirmed = |(name, value): (Name, Value)| {

@@ -1,4 +1,4 @@
-//! Providers that are started: each once per distinct package, grants and configuration, when it is first needed.
+//! Starts providers on first use, once for each combination of package, grants and configuration.
 
 use std::collections::HashMap;
 use std::ops::Deref;
@@ -21,11 +21,11 @@ use crate::records::renewal::Renewal;
 use crate::secrets::schema_paths::{holds_secrets, sensitive_paths};
 use crate::shape::Shape;
 
-/// What a provider is found by: its package and grants, and its complete configuration.
+/// Identifies a provider: its package and grants, and its complete configuration.
 type Key = (ProviderBinding, Option<Value>);
 type Started = Result<Arc<Running>, Vec<Diagnostic>>;
 
-/// A provider that has started, and where it points.
+/// A provider that has started, and the location that it points to.
 pub(crate) struct Running {
     provider: Arc<dyn Provider>,
     pub(crate) site: Site,
@@ -43,7 +43,7 @@ impl Deref for Running {
 pub(crate) struct Slot {
     pub(crate) reporter: Reporter,
     binding: ProviderBinding,
-    /// What is set; `None` where it is not configured, for functions.
+    /// The configured attributes. `None` for an unconfigured provider, as used for functions.
     config: Option<Value>,
     /// The sensitive and ephemeral parts of the configuration.
     hidden: Vec<Path>,
@@ -72,7 +72,7 @@ pub(crate) struct Pool {
 /// The types of bodies, each derived from its schema once.
 type Types = HashMap<(SchemaId, Kind, Arc<str>), Arc<BodyType>>;
 
-/// What follows from the schema of a type.
+/// Facts derived from the schema of a type.
 pub(crate) struct BodyType {
     /// The type of its objects.
     pub(crate) value: Type,
@@ -89,7 +89,7 @@ impl BodyType {
     }
 }
 
-/// A schema by where it lies: it is loaded once, and held as long as the pool.
+/// Identifies a schema by its address in memory. Each is loaded once and lives as long as the pool.
 #[derive(Clone)]
 struct SchemaId(Arc<ProviderSchema>);
 
@@ -112,12 +112,12 @@ impl Pool {
         Arc::new(Self { providers, slots: Mutex::default(), types: Mutex::default() })
     }
 
-    /// Schemas and hashes.
+    /// The source of providers, their schemas and their hashes.
     pub(crate) fn providers(&self) -> &dyn Providers {
         &*self.providers
     }
 
-    /// What follows from the schema of a type, found once; `None` where the schema does not have it.
+    /// The facts about a type, computed once. `None` if the schema does not have the type.
     pub(crate) fn body_type(&self, schema: &Arc<ProviderSchema>, kind: Kind, type_name: &Arc<str>) -> Option<Arc<BodyType>> {
         let key = (SchemaId(Arc::clone(schema)), kind, Arc::clone(type_name));
         let mut types = self.types.lock().unwrap_or_else(PoisonError::into_inner);
@@ -130,9 +130,9 @@ impl Pool {
         Some(made)
     }
 
-    /// The slot of a configuration; nothing is started yet.
+    /// The slot for a configuration. This does not start anything.
     pub(crate) fn slot(&self, binding: &ProviderBinding, config: Option<Value>, address: &Address, sensitive: &[Path]) -> Arc<Slot> {
-        // Configurations that differ in what is written as null or left out are equal.
+        // An attribute that is null and one that is left out are the same.
         let complete = |config: &Value| match self.providers.schema(&binding.package) {
             Ok(schema) => Shape::from(&schema.provider).complete(config),
             Err(_) => config.clone(),
@@ -166,7 +166,7 @@ impl Pool {
         Ok(())
     }
 
-    /// How a provider points elsewhere than a location, if it does.
+    /// How the provider's location differs from `location`, if it does.
     pub(crate) async fn mismatch(
         &self,
         slot: &Slot,
@@ -189,7 +189,7 @@ impl Pool {
         })
     }
 
-    /// A provider for function calls, which need no configuration: any that is started, else one of its own.
+    /// A provider for function calls, which need no configuration. It is any running one, or else a new unconfigured one.
     pub(crate) async fn for_functions(&self, binding: &ProviderBinding, diagnostics: &mut Vec<Diagnostic>) -> Result<Arc<Running>, Failed> {
         let started = {
             let slots = self.slots.lock().unwrap_or_else(PoisonError::into_inner);
@@ -242,7 +242,7 @@ impl Pool {
         if site.location().is_none() {
             return Ok(running(Site::default()));
         }
-        // A failed probe matters only to records that have an account.
+        // Failing to determine the account matters only for records that have one.
         let mut errors = Vec::new();
         let account = reporter.optional(Phase::Configure, provider.account().await, &mut errors).map(Option::flatten);
         let reason = || errors.iter().find(|error| error.is_error()).map(|error| error.summary.clone()).unwrap_or_default();
@@ -254,7 +254,7 @@ impl Pool {
         self.slots.lock().unwrap_or_else(PoisonError::into_inner).values().any(|slot| slot.running().is_some())
     }
 
-    /// Asks every started provider to end what it does soon.
+    /// Asks every running provider to finish its current work soon.
     pub(crate) async fn stop(&self) {
         let started: Vec<Arc<Running>> = {
             let slots = self.slots.lock().unwrap_or_else(PoisonError::into_inner);

@@ -14,7 +14,7 @@ use crate::providers::pool::{Pool, Slot};
 use crate::providers::subject::Subject;
 use crate::run::observer::{Observer, RunEvent};
 
-/// Providers, open ephemerals and finished reads. A conversation that starts over reads nothing twice.
+/// Providers, open ephemerals and completed reads. A conversation that restarts does not repeat any read.
 pub(crate) struct Services {
     pub(crate) pool: Arc<Pool>,
     pub(crate) observer: Arc<dyn Observer>,
@@ -40,7 +40,7 @@ impl Services {
         self.reads.lock().unwrap_or_else(PoisonError::into_inner).insert(address.clone(), object);
     }
 
-    /// Reads a data source, unless this run has read it.
+    /// Reads a data source, unless this run has already read it.
     pub(crate) async fn read_data(&self, subject: &Subject, slot: &Slot, config: &Value, diagnostics: &mut Vec<Diagnostic>) -> Result<Value, Failed> {
         if let Some(cached) = self.cached_read(subject.address()) {
             return Ok(cached.value);

@@ -1,4 +1,4 @@
-//! One resource, data source or ephemeral with its schema: what every call about it needs.
+//! A resource, data source or ephemeral together with its schema, which every provider call about it needs.
 
 use std::collections::HashMap;
 use std::path::{Component, PathBuf};
@@ -19,7 +19,7 @@ use crate::secrets::marks;
 use crate::secrets::schema_paths::{holds_secrets, sensitive_paths};
 use crate::shape::Shape;
 
-/// A walked struct, or a record, with its type.
+/// A body or a record, with its type.
 #[derive(Clone)]
 pub(crate) struct Subject {
     pub(crate) reporter: Reporter,
@@ -32,10 +32,10 @@ pub(crate) struct Subject {
 }
 
 impl Subject {
-    /// Looks the type up.
+    /// Looks up the type.
     ///
     /// # Errors
-    /// Where the provider or the type is unknown.
+    /// If the provider or the type is unknown.
     pub(crate) fn new(pool: &Pool, binding: &Arc<ProviderBinding>, kind: Kind, type_name: &Arc<str>, address: &Address) -> Result<Self, Diagnostic> {
         let reporter = Reporter::new(address);
         let schema = pool.providers().schema(&binding.package).map_err(|failure| reporter.failed(&failure))?;
@@ -48,7 +48,7 @@ impl Subject {
         Ok(Self { reporter, kind, type_name: Arc::clone(type_name), binding: Arc::clone(binding), schema, body_type, is_action: false })
     }
 
-    /// The type that a record was written as.
+    /// The subject for a record, with the type that it was stored as.
     pub(crate) fn of_record(pool: &Pool, record: &Record) -> Result<Self, Diagnostic> {
         Self::new(pool, &Arc::new(record.binding.clone()), record.head.kind, &record.type_name.as_str().into(), &record.address)
     }
@@ -97,12 +97,12 @@ impl Subject {
         self.schema.terraform.as_ref().is_some_and(|features| features.moves)
     }
 
-    /// Whether the provider may warn of, or refuse, the deletion within a replacement. Terraform's providers do not expect that call.
+    /// Whether the provider may warn about or reject the deletion in a replacement. Terraform's providers do not expect that call.
     pub(crate) fn plans_destroy_in_replacement(&self) -> bool {
         self.schema().plans_destroy && !self.schema.is_terraform()
     }
 
-    /// The attributes that identify the real object, if the type names any and they are known. Paths are normalised.
+    /// The attributes that identify the real object, if the type declares any and they are known. Paths are normalised.
     pub(crate) fn identity(&self, object: &Value) -> Option<Vec<Value>> {
         let part = |name: &String| match object.attribute(name) {
             Value::String(path) if self.schema().is_path(name) => {
@@ -146,7 +146,7 @@ impl Subject {
     /// The schema of the type.
     pub(crate) fn schema(&self) -> &ResourceSchema {
         static NONE: std::sync::LazyLock<ResourceSchema> = std::sync::LazyLock::new(ResourceSchema::default);
-        // `new` has looked: the default is never reached.
+        // The constructor has checked that the type exists, so the default is never used.
         let schema = if self.is_action { self.schema.actions.get(&*self.type_name) } else { self.schema.get(self.kind, &self.type_name) };
         schema.unwrap_or(&NONE)
     }
@@ -161,7 +161,7 @@ impl Subject {
         &self.body_type.value
     }
 
-    /// Whether the type, or something in it, is deprecated, and the warning is left to pravo. Terraform's providers give their own.
+    /// Whether the type or anything in it is deprecated, and pravo has to warn about that. Binary providers issue their own warnings.
     pub(crate) fn deprecates(&self) -> bool {
         self.body_type.deprecates && !self.is_terraform()
     }
@@ -177,7 +177,7 @@ impl Subject {
         }
     }
 
-    /// How many reads and plans of this type may be under way: those of a bulk type share their calls.
+    /// How many reads and plans of this type may be in progress. Those of a bulk type share their calls.
     pub(crate) fn concurrency(&self, parallelism: usize) -> usize {
         if self.schema().bulk { parallelism.saturating_mul(crate::providers::batching::PER_CALL) } else { parallelism }
     }
@@ -186,17 +186,17 @@ impl Subject {
         self.schema.is_terraform()
     }
 
-    /// Whether an object with this configuration comes due with time alone, according to the schema.
+    /// Whether an object with this configuration becomes due as time passes, according to the schema.
     pub(crate) fn expires(&self, config: &Value) -> bool {
         self.schema().expires || self.is_terraform() && self.body_type.renewal.applies(config)
     }
 
-    /// Whether a read makes a plan necessary. Only the provider knows whether null against empty matters to it.
+    /// Whether the result of a read requires a plan. Only the provider knows whether the difference between null and empty matters.
     pub(crate) fn needs_plan(&self, recorded: &Value, current: &Value) -> bool {
         if self.schema.is_terraform() { recorded != current } else { self.has_drifted(recorded, current) }
     }
 
-    /// The id of an object, where it has one that may be shown.
+    /// The id of an object, if it has one that may be shown.
     pub(crate) fn id(&self, value: &Value) -> Option<String> {
         if self.shape().attribute("id").is_none_or(|attribute| attribute.sensitive) {
             return None;
@@ -214,7 +214,7 @@ impl Subject {
         if self.has_secrets() { [sensitive_paths(self.shape(), value), self.schema().sensitive_by_rule(value)].concat() } else { Vec::new() }
     }
 
-    /// Whether the schema marks the attribute at a path, or one above it, as sensitive; also where something below is.
+    /// Whether the schema marks the attribute at a path as sensitive, or any attribute that encloses it or is nested in it.
     pub(crate) fn is_sensitive(&self, path: &Path) -> bool {
         let mut shape = Some(self.shape());
         for step in path.steps() {

@@ -1,8 +1,8 @@
-//! The fingerprint of a configured body: what a plan compares instead of asking a provider.
+//! The fingerprint of a body, which a plan compares with the record instead of asking a provider.
 //!
-//! Kept true here: equal bodies of one type have equal fingerprints where their provider instance is the same and configured the same,
-//! whatever was written as null or left out; meta fields, write-only and ephemeral values are in no fingerprint; a body with unknowns
-//! has none. The hash is keyed with the state's own key, so that a fingerprint tells nothing about a secret.
+//! Equal bodies of one type have equal fingerprints if they use the same provider instance with the same configuration. Null and unset
+//! attributes are treated alike. Meta fields, write-only values and ephemeral values are left out, and a body with unknowns has no
+//! fingerprint. The hash is keyed with the state's own key, so a fingerprint reveals nothing about a secret.
 
 use pravo_model::schema::{AttributeKind, Nesting};
 use pravo_model::specification::{IgnoreChanges, Kind};
@@ -12,24 +12,24 @@ use pravo_model::{Entries, Path, Type, Value};
 use crate::secrets::marks;
 use crate::shape::{Shape, clear};
 
-/// What a fingerprint is made of.
+/// The inputs of a fingerprint.
 pub(crate) struct Input<'a> {
     pub(crate) kind: Kind,
     pub(crate) type_name: &'a str,
-    /// What `provider` made of its provider.
+    /// The result of [`provider`].
     pub(crate) provider: &'a [u8],
-    /// Address of the provider instance: what it makes and finds may differ from what another instance of the provider does.
+    /// The address of the provider instance. Different instances of a provider may create and find different objects.
     pub(crate) instance: &'a str,
     pub(crate) shape: Shape<'a>,
     pub(crate) config: &'a Value,
     pub(crate) ephemeral: &'a [Path],
-    /// A value that becomes sensitive is a change: its record needs the mark.
+    /// A value that becomes sensitive counts as a change, because its record needs the mark.
     pub(crate) sensitive: &'a [Path],
     /// A hash of the local files that the provider reads for it.
     pub(crate) files: Option<[u8; 32]>,
 }
 
-/// The fingerprint; `None` where the body holds unknowns.
+/// Computes the fingerprint. Returns `None` if the body contains unknowns.
 pub(crate) fn fingerprint(key: &[u8; 32], input: &Input<'_>) -> Option<Fingerprint> {
     let buffer = &mut Vec::with_capacity(1024);
     let mut writer = Writer { buffer };
@@ -52,9 +52,9 @@ pub(crate) fn fingerprint(key: &[u8; 32], input: &Input<'_>) -> Option<Fingerpri
 /// The two fingerprints that the record of a body may have.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Fingerprints {
-    /// The object is as configured.
+    /// Used if the object matches its configuration.
     pub(crate) exact: Fingerprint,
-    /// The object differs in what `ignore_changes` names. This one stops matching when that list changes.
+    /// Used if the object differs in attributes that `ignore_changes` lists. It stops matching when that list changes.
     pub(crate) ignoring: Fingerprint,
 }
 
@@ -68,14 +68,14 @@ impl Fingerprints {
         Self { exact, ignoring: Fingerprint(digest(key, &[&exact.0, names.as_bytes()], [])) }
     }
 
-    /// The one to record, by whether a difference was ignored.
+    /// The one to record, depending on whether a difference was ignored.
     pub(crate) fn select(self, ignored: bool) -> Fingerprint {
         if ignored { self.ignoring } else { self.exact }
     }
 }
 
-/// What fingerprints hold of a provider: the hash of its code, and one of what the instance is configured with, since another region is
-/// another place. It is made once for all that is made through the instance. `None` where the configuration holds unknowns.
+/// A provider's contribution to fingerprints: the hash of its code and a hash of the instance's configuration, since a different region means
+/// different objects. It is computed once for each instance. `None` if the configuration contains unknowns.
 pub(crate) fn provider(key: &[u8; 32], code: &str, shape: Shape<'_>, config: &Value, ephemeral: &[Path]) -> Option<Vec<u8>> {
     let mut buffer = Vec::new();
     Writer { buffer: &mut buffer }.lasting(shape, config, ephemeral)?;
@@ -95,13 +95,13 @@ fn short_hash(key: &[u8; 32], bytes: &[u8]) -> [u8; 16] {
     short
 }
 
-/// A key of a plan's own, which tells nothing about the state's: a plan of a state that does not exist yet is made with another
-/// key than the state will have.
+/// A key for a plan, which reveals nothing about the state's key. If the state does not exist yet, it will later have a different key from
+/// the one that the plan was made with.
 pub(crate) fn plan_key(key: &[u8; 32]) -> [u8; 32] {
     blake3::derive_key("pravo plan", key)
 }
 
-/// A keyed hash of any value that may hold unknowns, for telling values apart without storing them.
+/// A keyed hash of values, which may contain unknowns. It is used to compare values without storing them.
 pub(crate) fn digest<'v>(key: &[u8; 32], parts: &[&[u8]], values: impl IntoIterator<Item = &'v Value>) -> [u8; 16] {
     let mut buffer = Vec::new();
     let mut writer = Writer { buffer: &mut buffer };
@@ -130,7 +130,7 @@ impl Writer<'_> {
         self.buffer.extend_from_slice(bytes);
     }
 
-    /// An object of a schema without its ephemeral values.
+    /// Writes an object without its ephemeral values.
     fn lasting(&mut self, shape: Shape<'_>, value: &Value, ephemeral: &[Path]) -> Option<()> {
         if ephemeral.is_empty() {
             return self.object(shape, value);
@@ -140,7 +140,7 @@ impl Writer<'_> {
         self.object(shape, &value)
     }
 
-    /// An object of a schema: nulls are left out, since null means not set.
+    /// Writes an object. Nulls are left out, since null means unset.
     fn object(&mut self, shape: Shape<'_>, value: &Value) -> Option<()> {
         let entries = match value {
             Value::Unknown => return None,
@@ -191,7 +191,7 @@ impl Writer<'_> {
         }
     }
 
-    /// A value of a type: in objects nulls are left out too, in maps they are elements.
+    /// Writes a value of a type. Nulls are left out of objects, but in maps they are elements.
     fn typed(&mut self, kind: &Type, value: &Value) -> Option<()> {
         match (kind, value) {
             (Type::Object(kinds), Value::Map(entries)) => {

@@ -1,7 +1,7 @@
-//! What an apply notes about itself for a later undo.
+//! What an apply records about itself for a later undo.
 //!
-//! The history shows that a record appeared or disappeared, but not why. So each apply stores, before its first change, which addresses it
-//! is going to create, import and forget. Whether it got that far is in the history.
+//! The history shows that a record appeared or disappeared, but not why. So each apply stores, before its first change, which addresses it is
+//! going to create, import and forget. The history shows whether it got that far.
 
 use std::collections::BTreeSet;
 
@@ -26,13 +26,13 @@ pub(crate) struct Ledger {
     pub(crate) forgotten: BTreeSet<Address>,
 }
 
-/// The store drops an annotation whose name ends with the number of a transaction when it prunes that one.
+/// The store drops an annotation whose name ends with a transaction's number when it prunes that transaction.
 fn annotation_name(transaction: TransactionId) -> String {
     format!("ledger 1 of transaction {transaction}")
 }
 
 impl Ledger {
-    /// `None` if the transaction has no readable one, like those of earlier versions.
+    /// `None` if the transaction has no readable ledger, as is the case for those of earlier versions.
     pub(crate) fn read(state: &dyn StateView, transaction: TransactionId) -> Result<Option<Self>, StateError> {
         Ok(state.annotation(&annotation_name(transaction))?.and_then(|bytes| serde_json::from_slice(&bytes).ok()))
     }

@@ -1,4 +1,5 @@
-//! Every object is stored with the location in which it was created or last read, and is never handed to a provider that points elsewhere.
+//! Every object is stored with the location in which it was created or last read, and is never handed to a provider that points to a
+//! different one.
 //!
 //! The location is kept in front of the provider's private bytes. These already travel with an object through reads, plans, intents,
 //! replacements and moves between states, so no other part has to know about it. [`Site::admit`] is the only way to get the provider's
@@ -16,10 +17,10 @@ use crate::shape::clear;
 /// The code of the error for an object in another location. A plan holds the resource back instead of failing.
 pub(crate) const DISPLACED: &str = "plan.location";
 
-/// Starts private bytes that have a location. It is followed by one line of JSON, and then by the provider's own bytes.
+/// Marks private bytes that have a location. It is followed by one line of JSON, and then by the provider's own bytes.
 const MARK: &[u8] = b"\0pravo location 1\0";
 
-/// Starts a setting that is stored as a hash, because it comes from a sensitive or ephemeral value.
+/// The prefix of a setting that is stored as a hash, because it comes from a sensitive or ephemeral value.
 const CONCEALED: &str = "(sensitive value) ";
 
 /// Where a provider with one configuration points.
@@ -51,7 +52,8 @@ pub(crate) struct Admitted {
 pub(crate) struct Mismatch(pub(crate) String);
 
 impl Site {
-    /// What can be told without starting the provider. Settings that depend on the `hidden` parts of the configuration are concealed.
+    /// Determines as much as possible without starting the provider. Settings that depend on the `hidden` parts of the configuration are
+    /// stored as hashes.
     pub(crate) fn new(providers: &dyn Providers, binding: &ProviderBinding, config: &Value, hidden: &[Path]) -> Self {
         let mut location = providers.location(binding, config);
         if let Some(location) = location.as_mut().filter(|_| !hidden.is_empty()) {
@@ -102,7 +104,7 @@ impl Site {
         let mut location = self.location.clone();
         if let (Some(recorded), Some(location)) = (recorded, &mut location) {
             self.check(&recorded)?;
-            // A user who may not ask for the account does not erase it for the others.
+            // A user who is not allowed to look up the account must not erase it for everyone else.
             location.account = location.account.take().or(recorded.account);
         }
         Ok(Admitted { private: private.to_vec(), location })
@@ -110,29 +112,29 @@ impl Site {
 }
 
 impl Admitted {
-    /// The bytes to store for an object with which the provider has answered.
+    /// The bytes to store for an object that the provider has returned.
     pub(crate) fn locate(&self, private: Vec<u8>) -> Vec<u8> {
         join(self.location.as_ref(), private)
     }
 }
 
 impl Mismatch {
-    /// The doubt about a record without a location whose object is missing or different, like all others of its instance.
+    /// The mismatch for a record without a location, if its object and all others of its instance are missing or different.
     pub(crate) fn not_found() -> Self {
-        Self("The state does not say where these objects live, and none of them was found here as it is recorded.".to_owned())
+        Self("The state has no location for these objects, and none of them was found here as recorded.".to_owned())
     }
 
     /// The error for one resource.
     pub(crate) fn about(self, address: &Address) -> Diagnostic {
-        Diagnostic::error(DISPLACED, format!("{address} belongs to another location than its provider points to now"))
+        Diagnostic::error(DISPLACED, format!("{address} is in a different location from the one that its provider points to now"))
             .with_detail(self.0)
             .with_path(address.to_string())
-            .with_help("point the provider back, or run pravo plan to see how to confirm the new location")
+            .with_help("point the provider to the original location, or run pravo plan to see how to confirm the new one")
     }
 }
 
 fn join(location: Option<&Location>, private: Vec<u8>) -> Vec<u8> {
-    // A provider's own bytes must not pass for a location.
+    // A provider's own bytes must not be mistaken for a location.
     if location.is_none() && !private.starts_with(MARK) {
         return private;
     }
@@ -164,7 +166,7 @@ pub(crate) fn forget(record: &mut Record) {
     relocate(record, &Site::default());
 }
 
-/// Gives the objects of a record the location of a site. They learn the account when they are read next.
+/// Sets the location of a record's objects to that of a site. The account is filled in by their next read.
 pub(crate) fn relocate(record: &mut Record, site: &Site) {
     for object in record.object.iter_mut().chain(record.deposed.iter_mut().map(|deposed| &mut deposed.object)) {
         object.private = join(site.location(), split(&object.private).1.to_vec());

@@ -1,7 +1,7 @@
-//! Records: made from objects, and read back without a provider.
+//! Encodes objects for the state, and decodes them without a provider.
 //!
-//! Kept true here: reading one attribute of a record decodes that attribute and nothing else. A record that an older
-//! schema wrote is brought up to date by its provider elsewhere; here such a record is read as far as it fits.
+//! Reading one attribute of a record decodes only that attribute. Upgrading a record from an older schema is the provider's job. Here, such a
+//! record is read as far as it matches the current schema.
 
 use pravo_diag::Diagnostic;
 use pravo_model::provider::CurrentObject;
@@ -14,30 +14,30 @@ use serde_json::value::RawValue;
 use crate::providers::subject::Subject;
 use pravo_model::json;
 
-/// The time of reading of a record whose object a deletion may have affected. The next plan reads it, whatever its refresh age.
-/// (Zero is the time of a record from another program's state, which has never been read.)
+/// The `read_at` of a record whose object a deletion may have affected. The next plan reads it regardless of its refresh age. (Zero marks a
+/// record from another program's state, which has never been read.)
 pub(crate) const UNVERIFIED: Timestamp = Timestamp(1);
 
 pub(crate) fn is_unverified(head: &Head) -> bool {
     head.read_at == UNVERIFIED
 }
 
-/// An object as the state holds it. Values are wholly known.
+/// Encodes an object for the state. It must not contain unknowns.
 ///
 /// # Errors
-/// Where the value does not have the type of the schema, a bug of the provider.
+/// If the value does not match the schema, which is a provider bug.
 pub(crate) fn store(subject: &Subject, object: &CurrentObject, sensitive: &[Path]) -> Result<Object, Diagnostic> {
     let attributes = json::encode_bytes(&object.value, subject.value_type())
         .map_err(|error| subject.reporter.bug(subject.package(), &format!("its object cannot be stored: {error}"), &[]))?;
     Ok(Object { attributes, schema_version: subject.schema().version, private: object.private.clone(), sensitive: sensitive.to_vec() })
 }
 
-/// The current object of a record, as [`Subject::restore`] gives it; null if there is none.
+/// The current object of a record, decoded by [`Subject::restore`]. It is null if there is none.
 pub(crate) fn current(subject: &Subject, record: Option<&Record>) -> Value {
     record.and_then(|record| record.object.as_ref()).map_or(Value::Null, |object| subject.restore(object))
 }
 
-/// One attribute of a stored object, or a part of it; null where it is not there.
+/// One attribute of a stored object, or a part of it. It is null if it does not exist.
 pub(crate) fn attribute(subject: &Subject, object: &Object, path: &Path) -> Value {
     let Some((PathStep::Attribute(name) | PathStep::Key(name), rest)) = path.steps().split_first() else {
         return subject.restore(object);
@@ -56,7 +56,7 @@ pub(crate) fn attribute(subject: &Subject, object: &Object, path: &Path) -> Valu
     value.get(&Path(rest.to_vec())).cloned().unwrap_or_default()
 }
 
-/// One entry of a JSON object; those in front of it are passed over, those behind it are not looked at.
+/// Finds one entry of a JSON object. Earlier entries are skipped, and later ones are not read at all.
 fn entry<'a>(json: &'a [u8], name: &str) -> Option<&'a RawValue> {
     struct Only<'n, 'de>(&'n str, &'n mut Option<&'de RawValue>);
 
@@ -79,17 +79,18 @@ fn entry<'a>(json: &'a [u8], name: &str) -> Option<&'a RawValue> {
         }
     }
 
-    /// A name, borrowed where nothing in it is escaped.
+    /// A name, which is borrowed unless it contains escapes.
     #[derive(serde::Deserialize)]
     struct Name<'a>(#[serde(borrow)] std::borrow::Cow<'a, str>);
 
     let mut found = None;
-    // What is left behind the entry is an error to the reader, and none to us.
+    // The parser reports the unread rest of the object as an error, which does not matter here.
     let _ = serde_json::Deserializer::from_slice(json).deserialize_map(Only(name, &mut found));
     found
 }
 
-/// A hash of all that a plan may rest on in a record: not of its fingerprint, its edges and its times, unless it is unverified.
+/// A hash of everything in a record that a plan may depend on. It leaves out the fingerprint, the edges and the times, but includes whether
+/// the record is unverified.
 pub(crate) fn stamp(record: &Record) -> [u8; 16] {
     let mut hasher = blake3::Hasher::new();
     let mut part = |bytes: &[u8]| {

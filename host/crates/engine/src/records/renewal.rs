@@ -1,7 +1,7 @@
-//! Types whose objects come due with time alone, such as certificates and leases. Every plan reads them.
+//! Types whose objects become due as time passes, such as certificates and leases. Every plan reads them.
 //!
-//! Components declare this in their schema. Terraform's providers cannot, so their types are recognised by the attributes that control
-//! the renewal, and by having once planned a change although neither the configuration nor the object had changed.
+//! Components declare this in their schema. Binary providers cannot, so their types are recognised by the attributes that control renewal, or
+//! by having once planned a change when neither the configuration nor the object had changed.
 
 use std::collections::BTreeSet;
 
@@ -28,19 +28,20 @@ impl Renewal {
         Self { always: !is_opt_in && block.attributes.keys().any(|name| tracks_a_deadline(name)), switches }
     }
 
-    /// Whether an object with this configuration comes due.
+    /// Whether an object with this configuration becomes due.
     pub(crate) fn applies(&self, config: &Value) -> bool {
         self.always || self.switches.iter().any(|name| !config.attribute(name).is_zero())
     }
 }
 
-/// Names such as `auto_renew`, `early_renewal_duration` and `rotate_before_days`. A mere `rotation_period` is the service's business.
+/// Names such as `auto_renew`, `early_renewal_duration` and `rotate_before_days`. A plain `rotation_period` does not count, because the
+/// service handles that itself.
 fn is_switch(name: &str) -> bool {
     let has = |wanted: &[&str]| name.split('_').any(|word| wanted.contains(&word));
     has(&["renew", "renewal"]) || has(&["rotate", "rotation"]) && has(&["before", "early", "configuration"])
 }
 
-/// Names such as `min_days_remaining`, which have a default, and those by which a provider keeps track of a deadline itself.
+/// Names such as `min_days_remaining`, which have a default, and attributes in which a provider tracks a deadline itself.
 fn tracks_a_deadline(name: &str) -> bool {
     name.starts_with("min_") && name.ends_with("_remaining") || ["ready_for_renewal", "rotation_rfc3339", "lease_started"].contains(&name)
 }

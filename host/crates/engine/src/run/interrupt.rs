@@ -1,12 +1,12 @@
-//! The operator's wish to end a run.
+//! Interrupting a run.
 //!
-//! The first raise starts nothing new and waits for what is in flight; the second shortens that wait.
+//! After the first interrupt, nothing new is started and the run waits for work in progress. A second one shortens that wait.
 
 use std::sync::Arc;
 
 use tokio::sync::watch;
 
-/// A handle that is shared between whoever hears the operator and the run.
+/// A handle that the signal handler shares with the run.
 #[derive(Clone, Debug)]
 pub struct Interrupt(Arc<watch::Sender<u8>>);
 
@@ -17,25 +17,25 @@ impl Default for Interrupt {
 }
 
 impl Interrupt {
-    /// Nobody wishes anything yet.
+    /// A handle that has not been raised.
     pub fn new() -> Self {
         Self(Arc::new(watch::Sender::new(0)))
     }
 
-    /// One more wish to end.
+    /// Signals one more interrupt.
     pub fn raise(&self) {
         self.0.send_modify(|level| *level = level.saturating_add(1));
     }
 
-    /// How often it was raised.
+    /// How many times it has been raised.
     pub fn level(&self) -> u8 {
         *self.0.borrow()
     }
 
-    /// Waits until it was raised at least that often.
+    /// Waits until it has been raised at least `level` times.
     pub async fn reached(&self, level: u8) {
         let mut receiver = self.0.subscribe();
-        // The sender lives in `self`, so that waiting cannot end early.
+        // The sender lives in `self`, so waiting cannot end early.
         let _ = receiver.wait_for(|now| *now >= level).await;
     }
 }

@@ -1,7 +1,6 @@
-//! What a run tells while it goes on: events as data, in the order in which they happen.
+//! The events that a run reports while it is in progress, in the order in which they happen.
 //!
-//! Kept true here: the engine prints nothing, and every line of a run can be made from one event. Deliberately
-//! absent: wording, colours, and what goes to which stream.
+//! The engine prints nothing. Each line of output can be produced from a single event, and the caller decides on wording, colours and streams.
 
 use std::time::Duration;
 
@@ -9,15 +8,15 @@ use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use serde::{Deserialize, Serialize};
 
-/// What is being done with an object during an apply.
+/// An operation on an object during an apply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Operation {
-    /// A create, also the second half of a replacement that destroys first.
+    /// A create, including the second half of a replacement that destroys first.
     Create,
     /// An update in place.
     Update,
-    /// A delete, also the first half of a replacement that destroys first.
+    /// A delete, including the first half of a replacement that destroys first.
     Delete,
     /// The first half of a replacement that creates first.
     CreateReplacement,
@@ -27,7 +26,7 @@ pub enum Operation {
     DeleteDeposed,
     /// The read of a data source.
     Read,
-    /// The adoption of an existing object.
+    /// The import of an existing object.
     Import,
 }
 
@@ -39,7 +38,7 @@ pub enum RunEvent {
     Refreshing {
         /// The resource.
         address: Address,
-        /// Its id, where it has one that may be shown.
+        /// Its id, if it has one that may be shown.
         id: Option<String>,
     },
     /// A data source is about to be read by a plan.
@@ -51,66 +50,66 @@ pub enum RunEvent {
     Started {
         /// The resource.
         address: Address,
-        /// What is done.
+        /// The operation.
         operation: Operation,
-        /// Its id, where it has one that may be shown.
+        /// Its id, if it has one that may be shown.
         id: Option<String>,
     },
-    /// An operation takes long: every ten seconds. `pet: Still creating... [10s elapsed]`.
+    /// An operation is still running. This is sent every ten seconds: `pet: Still creating... [10s elapsed]`.
     Still {
         /// The resource.
         address: Address,
-        /// What is done.
+        /// The operation.
         operation: Operation,
-        /// Since it began.
+        /// The time since it began.
         #[serde(serialize_with = "milliseconds")]
         elapsed: Duration,
     },
-    /// An operation is done and durable. After [`Operation::CreateReplacement`] nothing is printed:
-    /// [`Operation::DeletePrevious`] completes the replacement (`Replacement complete after 0s [id=…]`), with the time since the
-    /// replacement began and the id of the new object.
+    /// An operation is done and durable. After [`Operation::CreateReplacement`] nothing is printed. Instead, [`Operation::DeletePrevious`]
+    /// completes the replacement (`Replacement complete after 0s [id=…]`), with the time since the replacement began and the id of the new
+    /// object.
     Completed {
         /// The resource.
         address: Address,
-        /// What was done.
+        /// The operation.
         operation: Operation,
-        /// Since it began.
+        /// The time since it began.
         #[serde(serialize_with = "milliseconds")]
         elapsed: Duration,
-        /// The id of the object, where it has one that may be shown.
+        /// The id of the object, if it has one that may be shown.
         id: Option<String>,
     },
-    /// A provider says how far it is.
+    /// A provider reports progress.
     Progress {
         /// The resource.
         address: Address,
-        /// A text for people.
+        /// The provider's message.
         message: String,
     },
     /// An operation failed. The same diagnostics are in the result of the run.
     Failed {
         /// The resource.
         address: Address,
-        /// Why.
+        /// The errors.
         diagnostics: Vec<Diagnostic>,
     },
-    /// A resource is left alone, because something that it depends on failed.
+    /// A resource is skipped because something that it depends on failed.
     Skipped {
         /// The resource.
         address: Address,
         /// What failed.
         because: Address,
     },
-    /// A warning of a provider or of the engine during an apply; those of a plan are in its document.
+    /// A warning from a provider or the engine during an apply. The warnings of a plan are in its document.
     Warning {
         /// The warning.
         diagnostic: Box<Diagnostic>,
     },
-    /// The operator asked for the end: nothing new is started, what is in flight is waited for.
+    /// The operator interrupted the run. Nothing new is started, and the run waits for work in progress.
     Stopping,
 }
 
-/// How far the run of an action is. A failure is a [`RunEvent::Failed`].
+/// The progress of an action. A failure is reported as [`RunEvent::Failed`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(tag = "event", rename_all = "snake_case")]
 pub enum InvocationEvent {
@@ -118,12 +117,12 @@ pub enum InvocationEvent {
     Started,
     /// The provider reports progress.
     Progress {
-        /// A text for people.
+        /// The provider's message.
         message: String,
     },
     /// It succeeded.
     Completed {
-        /// Since it began.
+        /// The time since it began.
         #[serde(serialize_with = "milliseconds")]
         elapsed: Duration,
     },
@@ -133,7 +132,7 @@ fn milliseconds<S: serde::Serializer>(elapsed: &Duration, serializer: S) -> Resu
     serializer.serialize_u64(u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX))
 }
 
-/// Where events go. Called from several tasks; must not block for long.
+/// Receives events. It is called from several tasks, and must not block for long.
 pub trait Observer: Send + Sync {
     /// Something happened.
     fn event(&self, event: RunEvent);

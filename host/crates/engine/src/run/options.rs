@@ -1,4 +1,4 @@
-//! What the command line and the settings ask of a plan.
+//! The command-line options that affect a plan.
 
 use std::collections::BTreeSet;
 
@@ -10,27 +10,27 @@ use serde::{Deserialize, Serialize};
 /// `-refresh=…`: overrides refresh ages for one run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Refresh {
-    /// As the ages say.
+    /// Follow the refresh ages.
     #[default]
     Aged,
-    /// Every record older than its age, reached or not.
+    /// Every record that is older than its refresh age, whether or not it is reached.
     Expired,
     /// Every record.
     All,
-    /// None.
+    /// No record.
     Off,
 }
 
-/// What a plan is asked for.
+/// The options of a plan.
 #[derive(Clone, Debug)]
 pub struct PlanOptions {
     /// Which records are read.
     pub refresh: Refresh,
     /// Whether everything is to be deleted.
     pub destroy: bool,
-    /// `--target`: nothing else is planned but what these need.
+    /// `--target`: only these and their dependencies are planned.
     pub targets: Vec<Address>,
-    /// `--exclude`: these and what needs them are left out.
+    /// `--exclude`: these and their dependents are left out.
     pub excludes: Vec<Address>,
     /// `--replace`.
     pub replace: Vec<Address>,
@@ -38,20 +38,20 @@ pub struct PlanOptions {
     pub retry: Vec<Address>,
     /// `--invoke`: these actions run, and nothing else is planned.
     pub invoke: Vec<Address>,
-    /// `pravo import`: adopts an object as an `$import` at this address would.
+    /// `pravo import`: imports an object as if this address had an `$import`.
     pub import: Option<(Address, String)>,
-    /// What is not destroyed although it has no struct.
+    /// Resources that are not destroyed even though they are no longer in the specification.
     pub departures: Departures,
-    /// Hash of the lock file: a saved plan is stale where it differs.
+    /// The hash of the lock file. A saved plan is stale if it differs.
     pub lock: String,
-    /// The tags of the specification as they were given, kept for whoever applies a saved plan.
+    /// The tags as they were given. They are kept for the apply of a saved plan.
     pub tags: Vec<String>,
-    /// The present, to which ages are measured.
+    /// The current time, from which ages are measured.
     pub now: Timestamp,
 }
 
 impl PlanOptions {
-    /// Whether `--retry` names an address or a group around it.
+    /// Whether `--retry` names an address or a group that contains it.
     pub(crate) fn retries(&self, address: &Address) -> bool {
         self.retry.iter().any(|named| named.contains(address))
     }
@@ -81,11 +81,11 @@ impl Default for PlanOptions {
     }
 }
 
-/// Exceptions to the rule that what has left the specification is destroyed.
+/// Exceptions to the rule that a resource is destroyed once it is removed from the specification.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Departures {
-    /// `$forget`: records at and below these addresses are dropped, and their objects live on.
+    /// `$forget`: records at and below these addresses are dropped, and their objects are kept.
     pub forget: Vec<(Address, Option<Span>)>,
     /// Records that stay as they are.
     pub keep: BTreeSet<Address>,

@@ -1,4 +1,4 @@
-//! The values that a specification puts into sensitive attributes. The evaluator has no marks on them, so they are recognised by value.
+//! The values that a specification puts into sensitive attributes. The front end does not mark them, so they are recognised by value.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -15,9 +15,9 @@ use crate::secrets::schema_paths::sensitive_paths;
 #[derive(Default)]
 pub(crate) struct ConfiguredSecrets {
     schemas: HashMap<InstanceId, Arc<ProviderSchema>>,
-    /// What the sensitive rules of schemas mark.
+    /// The values that the sensitive rules of schemas mark.
     by_rule: HashSet<Value>,
-    /// Those, credentials of providers, and what schemas declare sensitive or write-only.
+    /// Those values, plus the credentials of providers and whatever schemas declare sensitive or write-only.
     all: Secrets,
 }
 
@@ -62,7 +62,7 @@ impl ConfiguredSecrets {
         }
     }
 
-    /// Whether a text is a secret, contains one, or is part of one.
+    /// Whether a string is a secret, contains one, or is part of one.
     pub(crate) fn overlap(&self, text: &str) -> bool {
         self.all.0.iter().any(|secret| overlap(text, secret))
     }

@@ -1,41 +1,41 @@
-//! Recognises a secret in a text that a provider has made of it, even if the provider wrote YAML as JSON or took a URL apart.
+//! Recognises a secret in a string that a provider derived from it, even if the provider converted YAML to JSON or split up a URL.
 //!
-//! Both sides are compared as *skeletons*: without escapes, quotes, blanks, and the signs between a key and its value.
+//! Both sides are compared as *skeletons*, which have no escapes, quotes, whitespace, or separators between keys and values.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
 use super::parts::{LONGEST, Part, Secrecy, parts, secrecy_of, words};
 use super::{FRAGMENT, MIN_LENGTH, Secrets};
 
-/// A short secret is recognised behind its key if both together have this length.
+/// A short secret is recognised after its key if the two together are at least this long.
 const SHORTEST_ENTRY: usize = 6;
 
 /// What to look for. A search is linear in the length of the text.
 #[derive(Default)]
 pub(crate) struct Copies {
-    /// Secrets too short to be told from parts of ordinary words: a copy is one of them and nothing else.
+    /// Secrets that are too short to distinguish from parts of ordinary words. A copy must match one exactly.
     short: HashSet<Vec<u8>>,
     /// A copy contains one of these.
     long: HashMap<Vec<u8>, Secrecy>,
-    /// The lengths of those, by their first bytes.
+    /// The lengths of the entries in `long`, by their first bytes.
     lengths: HashMap<[u8; MIN_LENGTH], BTreeSet<usize>>,
 }
 
 impl Copies {
-    /// `public` are texts that are shown anyway. What stands in them is no secret.
+    /// `public` holds strings that are shown anyway. Nothing in them counts as a secret.
     pub(crate) fn of(secrets: &Secrets, public: &[&str]) -> Self {
         let public: HashSet<Vec<u8>> = public.iter().flat_map(|text| words(text).chain([*text])).map(|text| skeleton(&unescaped(text))).collect();
         let mut copies = Self::default();
         for secret in secrets.0.iter().collect::<HashSet<_>>() {
             let whole = unescaped(secret);
             copies.add_secret(&whole, secret.len(), &public);
-            // Percent signs are decoded later: they keep the parts of a URL apart.
+            // Percent signs are decoded later, since decoding could create separators that split a URL in the wrong place.
             copies.add_parts(&parts(&without_backslashes(secret)), &public);
         }
         copies
     }
 
-    /// Whether the value of an attribute holds a secret. An id, a name or a host is only searched for what is certain to be one.
+    /// Whether the value of an attribute holds a secret. An id, a name or a host is searched only for parts that are certain to be secret.
     pub(crate) fn occur_in(&self, attribute: &str, text: &str) -> bool {
         let least = if secrecy_of(attribute) == Secrecy::Ordinary { Secrecy::Certain } else { Secrecy::Possible };
         let text = skeleton(&unescaped(text));
@@ -57,7 +57,7 @@ impl Copies {
             if value.is_empty() || public.contains(&value) {
                 continue;
             }
-            // A value behind its key shows that the document was copied, whichever of its values is the secret.
+            // A value that follows its key shows that the document was copied, whichever of its values is the secret.
             let entry = [skeleton(part.key).as_slice(), &value].concat();
             if !part.key.is_empty() && entry.len() >= if part.secrecy == Secrecy::Certain { SHORTEST_ENTRY } else { FRAGMENT } {
                 self.add_long(entry, part.secrecy.max(Secrecy::Possible));

@@ -1,6 +1,6 @@
-//! Sensitive marks: the paths of an object that are hidden although its schema does not say so.
+//! Marks are the paths in an object that are hidden even though its schema does not declare them sensitive.
 //!
-//! A mark stays as long as the value that it was put on, whatever the configuration says by then.
+//! A mark lasts as long as the value that it was put on, even if the configuration changes.
 
 use std::collections::HashSet;
 
@@ -17,7 +17,7 @@ pub(crate) fn recorded(record: Option<&Record>) -> &[Path] {
     record.and_then(|record| record.object.as_ref()).map_or(&[], |object| &object.sensitive)
 }
 
-/// All marks, sorted, each once.
+/// The union of several lists of marks, sorted and without duplicates.
 pub(crate) fn union<const N: usize>(lists: [&[Path]; N]) -> Vec<Path> {
     let mut marks = lists.concat();
     marks.sort();
@@ -39,7 +39,7 @@ pub(crate) fn retained(marks: &[Path], before: &Value, after: &Value) -> Vec<Pat
     marks.iter().filter(|mark| before.get(mark) == after.get(mark)).cloned().collect()
 }
 
-/// The marks of a record, and the places in lists to which a read has moved their values.
+/// The marks of a record, plus the list positions to which a read has moved their values.
 pub(crate) fn after_read(record: Option<&Record>, before: &Value, after: &Value) -> Vec<Path> {
     let mut moved = Vec::new();
     for mark in recorded(record).iter().filter(|mark| before.get(mark).is_some() && before.get(mark) != after.get(mark)) {
@@ -48,7 +48,7 @@ pub(crate) fn after_read(record: Option<&Record>, before: &Value, after: &Value)
     union([recorded(record), &moved])
 }
 
-/// The paths into a value that differ from a path in their indexes at most.
+/// The paths into a value that equal `path`, apart from their indexes.
 fn at_any_index(path: &Path, value: &Value) -> Vec<Path> {
     let below = |place: &Path, step: &PathStep| match (step, value.get(place)) {
         (PathStep::Index(_), Some(Value::List(elements))) => (0..elements.len() as u64).map(|index| place.then(PathStep::Index(index))).collect(),
@@ -72,7 +72,7 @@ pub(crate) fn of_drift(subject: &Subject, record: &Record, before: &Value, after
     union([&marks, &copies(subject, &config, before, &marks), &copies(subject, &config, after, &marks)])
 }
 
-/// The paths that are not hidden yet and hold a secret: one of the object, of its record, of its body or of its provider's configuration.
+/// The paths that are not hidden yet but contain a secret from the object, its record, its body or its provider's configuration.
 fn copies(subject: &Subject, config: &Value, object: &Value, marks: &[Path]) -> Vec<Path> {
     let hidden = union([marks, &subject.sensitive(object)]);
     let mut secrets = subject.reporter.secrets().clone();
@@ -95,12 +95,12 @@ fn copies(subject: &Subject, config: &Value, object: &Value, marks: &[Path]) -> 
 /// The search for copies in one attribute.
 struct Search<'a> {
     copies: &'a Copies,
-    /// What the body says there is not the provider's doing.
+    /// The strings that the body itself sets there, which are therefore not the provider's copies.
     configured: HashSet<&'a str>,
 }
 
 impl Search<'_> {
-    /// A list is marked as a whole: it may be a set, whose elements have no stable positions.
+    /// A list is marked as a whole, because it may be a set, whose elements have no stable positions.
     fn find(&self, name: &str, value: &Value, path: Path, found: &mut Vec<Path>) {
         match value {
             Value::Map(entries) => entries.iter().for_each(|(key, entry)| self.find(key, entry, path.then(PathStep::Key(key.clone())), found)),

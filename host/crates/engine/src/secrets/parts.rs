@@ -1,12 +1,13 @@
-//! Finds what may be the secret in a longer sensitive text: YAML, JSON, a URL, a connection string, a script.
+//! Finds what may be the secret in a longer sensitive string: YAML, JSON, a URL, a connection string, a script.
 //!
-//! A text is sensitive as a whole if any secret went into it, and no mark says where. So its parts are judged by their keys and their looks.
-//! No format is parsed: every `key: value` and `key=value` counts, wherever it stands, which also finds those of a document within a document.
+//! A string is sensitive as a whole if any secret went into it, and nothing records which part that was. So its parts are judged by their
+//! keys and by what they look like. No format is parsed. Every `key: value` and `key=value` counts wherever it appears, which also covers a
+//! document inside a document.
 
-/// So much of a part is enough to know it again.
+/// This much of a part is enough to recognise it.
 pub(super) const LONGEST: usize = 256;
 
-/// How the key of a secret ends.
+/// Suffixes of keys whose values are secret.
 const SECRET_ENDINGS: &[&str] = &["password", "passwd", "passphrase", "pwd", "secret", "secretid", "token", "apikey", "credential", "credentials"];
 const SECRET_WORDS: &[&str] = &["pass", "pw", "pin", "sig", "signature", "authorization"];
 
@@ -61,7 +62,7 @@ const ORDINARY_WORDS: &[&str] = &[
     "zone",
 ];
 
-/// How likely a part is the secret.
+/// How likely a part is to be the secret.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Secrecy {
     Ordinary,
@@ -70,13 +71,13 @@ pub(super) enum Secrecy {
 }
 
 pub(super) struct Part<'t> {
-    /// What stands in front of it; may be empty.
+    /// The key that precedes it, which may be empty.
     pub(super) key: &'t str,
     pub(super) value: &'t str,
     pub(super) secrecy: Secrecy,
 }
 
-/// The parts of a text without escapes. They overlap: where a value ends is not known, so each likely end gives one.
+/// The parts of a string that has no escapes. They overlap: it is not known where a value ends, so each likely end produces a part.
 pub(super) fn parts(text: &str) -> Vec<Part<'_>> {
     let mut found = Vec::new();
     let mut pieces = text.split("-----BEGIN ");
@@ -84,7 +85,7 @@ pub(super) fn parts(text: &str) -> Vec<Part<'_>> {
     for piece in pieces {
         let (block, rest) = piece.split_once("-----END ").unwrap_or((piece, ""));
         let (kind, value) = block.split_once("-----").unwrap_or(("", block));
-        // A private key holds its public one, so its lines are no secrets one by one.
+        // A private key contains its public key, so its individual lines are not secrets.
         if !kind.contains("CERTIFICATE") && !kind.contains("PUBLIC") {
             found.push(Part { key: "", value, secrecy: Secrecy::Certain });
         }
@@ -96,7 +97,7 @@ pub(super) fn parts(text: &str) -> Vec<Part<'_>> {
 fn plain_parts<'t>(text: &'t str, found: &mut Vec<Part<'t>>) {
     for (at, separator) in text.match_indices([':', '=']) {
         let (before, after) = (text.get(..at).unwrap_or_default(), text.get(at + 1..).unwrap_or_default());
-        // The colons in a URL, an ARN or a time follow no key.
+        // The colons in a URL, an ARN or a time do not follow a key.
         if separator == "=" || before.ends_with(is_quote) || after.starts_with(char::is_whitespace) {
             entry(key_before(before), after, found);
         }
@@ -120,7 +121,7 @@ fn entry<'t>(key: &'t str, rest: &'t str, found: &mut Vec<Part<'t>>) {
     }
     found.push(Part { key: "", value: key, secrecy: Secrecy::Ordinary });
     let rest = rest.get(..rest.floor_char_boundary(LONGEST)).unwrap_or_default().trim_start_matches([' ', '\t']);
-    // The value of a YAML block starts in the next line.
+    // The value of a YAML block starts on the next line.
     let block = rest.split_once('\n').filter(|(header, _)| matches!(header.trim_end_matches(['-', '+', '\r']), "|" | ">"));
     let rest = block.map_or(rest, |(_, lines)| lines.trim_start());
     if rest.starts_with(['{', '[']) {
@@ -138,7 +139,7 @@ fn entry<'t>(key: &'t str, rest: &'t str, found: &mut Vec<Part<'t>>) {
 /// The password in `scheme://user:password@host`, with or without a scheme.
 fn user_information<'t>(word: &'t str, found: &mut Vec<Part<'t>>) {
     let authority = word.split_once("://").map_or(word, |(_, rest)| rest);
-    // An `@` may stand in the password, and behind the host.
+    // An `@` may also appear in the password or after the host.
     for (credentials, host) in [authority.split_once('@'), authority.rsplit_once('@')].into_iter().flatten() {
         let Some((user, password)) = credentials.split_once(':') else { continue };
         found.push(Part { key: user, value: password, secrecy: Secrecy::Certain });
@@ -151,7 +152,7 @@ pub(super) fn secrecy_of(key: &str) -> Secrecy {
     let letters: String = key.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect();
     let last = last_word(key).to_lowercase();
     let is_public = letters.contains("certificate") || letters.contains("public");
-    // A bare `key` is as often the name of a tag.
+    // A bare `key` is just as often the name of a tag.
     let is_key = last == "key" && letters != "key" && !is_public;
     if is_key || SECRET_WORDS.contains(&last.as_str()) || SECRET_ENDINGS.iter().any(|ending| letters.ends_with(ending)) {
         Secrecy::Certain
@@ -177,7 +178,7 @@ fn looks_random(word: &str) -> bool {
     word.len() >= 16 || word.contains(|c: char| c.is_ascii_digit()) && word.contains(char::is_alphabetic)
 }
 
-/// Whether a text is a domain name or an IPv4 address, perhaps with a port.
+/// Whether a string is a domain name or an IPv4 address, perhaps with a port.
 fn is_host(text: &str) -> bool {
     let host = text.rsplit_once(':').filter(|(_, port)| port.parse::<u16>().is_ok()).map_or(text, |(host, _)| host);
     let is_domain = host.rsplit_once('.').is_some_and(|(_, top)| !top.is_empty() && top.bytes().all(|byte| byte.is_ascii_lowercase()));

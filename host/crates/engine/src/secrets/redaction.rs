@@ -10,13 +10,13 @@ use pravo_model::Value;
 /// What is shown in place of a secret.
 pub(crate) const REDACTED: &str = "(sensitive value)";
 
-/// Shorter secrets cannot be told from parts of ordinary words.
+/// Shorter secrets cannot be distinguished from parts of ordinary words.
 pub(crate) const MIN_LENGTH: usize = 4;
 
-/// So many bytes in common with a secret are taken for a quotation, not for chance.
+/// A match of this many bytes with a secret counts as a quotation rather than a coincidence.
 pub(crate) const FRAGMENT: usize = 8;
 
-/// The texts of sensitive values.
+/// The strings in sensitive values.
 #[derive(Clone, Default)]
 pub(crate) struct Secrets(pub(super) Vec<Arc<str>>);
 
@@ -36,12 +36,12 @@ impl Secrets {
         self.0.is_empty()
     }
 
-    /// Whether a text is a secret or contains a whole one.
+    /// Whether a string is a secret or contains a whole one.
     pub(crate) fn occur_in(&self, text: &str) -> bool {
         self.0.iter().any(|secret| quotes(text, secret))
     }
 
-    /// The message without secrets and fragments of them, plain or escaped. Linear in the length of both.
+    /// Removes secrets and their fragments from a message, whether they are plain or escaped. It takes linear time in the length of both.
     pub(crate) fn redact(&self, message: &str) -> String {
         if self.0.is_empty() {
             return message.to_owned();
@@ -51,7 +51,7 @@ impl Secrets {
             message.hide(secret);
             message.hide(&secret.escape_debug().to_string());
             message.hide(&percent_encoded(secret));
-            // The components of a path or a URL are quoted on their own.
+            // The components of a path or a URL may be quoted on their own.
             if !secret.contains(char::is_whitespace) {
                 secret.split(['/', ':', '@']).for_each(|component| message.hide(component));
             }
@@ -60,17 +60,17 @@ impl Secrets {
     }
 }
 
-/// Whether a short text, such as a tag, is a secret, contains one, or is part of one.
+/// Whether a short string, such as a tag, is a secret, contains one, or is part of one.
 pub(crate) fn overlap(text: &str, secret: &str) -> bool {
     quotes(secret, text) || secret.len() >= MIN_LENGTH && text.contains(secret)
 }
 
-/// Whether a text is a secret, or contains it by more than chance.
+/// Whether a string is a secret, or contains one that is too long to be a coincidence.
 pub(crate) fn quotes(text: &str, secret: &str) -> bool {
     text == secret || secret.len() >= FRAGMENT && text.contains(secret)
 }
 
-/// What stands between the first and the last line of PEM. Those only name the kind of key, as messages do too.
+/// The part of a PEM block between its first and last lines. Those two only name the kind of key, which ordinary messages do too.
 fn without_armor(secret: &str) -> &str {
     let inner =
         secret.trim().strip_prefix("-----BEGIN ").and_then(|rest| rest.strip_suffix("-----")?.split_once("-----")?.1.rsplit_once("-----END "));

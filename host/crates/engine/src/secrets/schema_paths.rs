@@ -12,7 +12,7 @@ pub(crate) fn sensitive_paths(shape: Shape<'_>, value: &Value) -> Vec<Path> {
     paths
 }
 
-/// Whether an attribute at any depth is sensitive or, if that counts, write-only.
+/// Whether an attribute at any depth is sensitive or, if `write_only` is set, write-only.
 pub(crate) fn holds_secrets(shape: Shape<'_>, write_only: bool) -> bool {
     shape.attributes().any(|(_, attribute)| {
         attribute.sensitive
@@ -41,7 +41,7 @@ fn sensitive(shape: Shape<'_>, value: &Value, path: &Path, paths: &mut Vec<Path>
 
 fn below(nesting: Nesting, shape: Shape<'_>, value: &Value, path: &Path, paths: &mut Vec<Path>) {
     match (nesting, value) {
-        // Elements of sets have no positions: a sensitive part hides the set.
+        // Set elements have no positions, so one sensitive part hides the whole set.
         (Nesting::Set, value) if elements(nesting, value).iter().any(|element| !sensitive_paths(shape, element).is_empty()) => {
             paths.push(path.clone())
         }

@@ -100,7 +100,7 @@ async fn a_first_plan_may_be_applied_by_another_process() {
     assert_eq!(bench.planned().await, ["planned 0 of 4, 4 unchanged and skipped, 1 refreshed, 3 not read."]);
 }
 
-/// Ten resources at a time are in flight, and everything that was asked for is done once.
+/// Ten resources are in progress at a time, and every requested change is made exactly once.
 #[tokio::test]
 async fn many_steps_run_side_by_side() {
     let mut bench = Bench::new([]);

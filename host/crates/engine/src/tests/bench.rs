@@ -1,4 +1,4 @@
-//! A specification, a world and a state, with the commands over them.
+//! A test bench: a specification, a fake world and a state, with the commands that work on them.
 
 use std::sync::{Arc, Mutex};
 
@@ -35,7 +35,7 @@ impl Observer for Lines {
     }
 }
 
-/// Notes the plans of further rounds.
+/// Logs the plans of further rounds.
 #[derive(Default)]
 pub(super) struct Operator {
     pub(super) declines: bool,
@@ -112,7 +112,7 @@ impl Bench {
         self.world.lock().unwrap().faults.clear();
     }
 
-    /// The calls since the last time that were asked for.
+    /// The provider calls since this was last called.
     pub(super) fn calls(&self) -> Vec<String> {
         std::mem::take(&mut self.world.lock().unwrap().calls)
     }
@@ -131,7 +131,7 @@ impl Bench {
         self.engine().apply(plan, &self.state, self.state.writer(), "apply", &self.options.lock).run_in_rounds(&self.operator).await
     }
 
-    /// The changes of further rounds since the last time that they were asked for.
+    /// The changes of further rounds since this was last called.
     pub(super) fn rounds(&self) -> Vec<String> {
         std::mem::take(&mut self.operator.shown.lock().unwrap())
     }
@@ -151,7 +151,7 @@ impl Bench {
         self.script.instances.entry(instance.to_owned()).or_default().insert(attribute.to_owned(), value.into());
     }
 
-    /// Plans and applies; through a plan file, so that every test tests it.
+    /// Plans and applies. The plan goes through a plan file, so that every test covers the file format.
     pub(super) async fn apply(&mut self) -> Result<Applied, Failure> {
         let plan = self.plan().await?;
         let file = Plan::decode(&plan.encode().unwrap()).unwrap();
@@ -160,7 +160,7 @@ impl Bench {
         self.apply_plan(&file).await
     }
 
-    /// An apply that must do everything; gives `added changed destroyed imported`.
+    /// Runs an apply that must complete. Returns `added changed destroyed imported`.
     pub(super) async fn applied(&mut self) -> String {
         let applied = self.apply().await.unwrap();
         assert!(applied.is_complete(), "{:?} {:?}", applied.errors, applied.skipped);

@@ -1,4 +1,4 @@
-//! What a deletion takes with it is found, also after a kill.
+//! Objects that are deleted along with another are detected, even after a kill.
 
 use pravo_model::RefreshAge;
 use pravo_model::state::Timestamp;
@@ -68,7 +68,7 @@ async fn what_a_target_leaves_out_is_read_by_the_next_plan() {
     let mut bench = mounted().await;
     bench.options.targets = vec![address("mount")];
     assert_eq!(bench.applied().await, "+1 ~0 -1 =0");
-    assert_eq!(bench.lines().last().unwrap(), "Warning: a deletion may have affected loose, secret, which this apply has not read again");
+    assert_eq!(bench.lines().last().unwrap(), "Warning: a deletion may have affected loose, secret, which this apply did not refresh");
     (bench.options.targets, bench.options.replace) = Default::default();
     assert_eq!(bench.applied().await, "+2 ~0 -0 =0");
 }

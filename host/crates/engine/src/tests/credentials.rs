@@ -4,8 +4,8 @@ use super::bench::Bench;
 use super::provider::Fault;
 use super::scripted::{look, of, thing, token};
 
-const REFUSED: &str = "Error: a cannot be deleted through the provider instance $fake: it has left the specification, \
-    and the state does not have its whole configuration, such as its credentials";
+const REFUSED: &str = "Error: a cannot be deleted through the provider instance $fake: it was removed from the specification, \
+    and the state lacks part of its configuration, such as its credentials";
 
 /// An instance that logs in with what a data source reads; the token is rotated after the apply.
 async fn rotated() -> Bench {
@@ -95,7 +95,7 @@ async fn a_credential_that_was_stored_in_plain_is_removed_and_not_forgotten() {
     let mut bench = with_token(true).await;
     bench.state.0.lock().unwrap().is_encrypted = false;
     for _ in 0..2 {
-        assert_eq!(bench.warnings().await, ["the unencrypted state holds credentials of $fake"]);
+        assert_eq!(bench.warnings().await, ["the unencrypted state contains credentials for $fake"]);
         bench.applied().await;
         assert!(!bench.state.view().instances["$fake"].config.contains("horse"));
     }

@@ -64,7 +64,7 @@ async fn functions_are_called_once_for_equal_arguments() {
     let applied = bench.apply_plan(&plan).await.unwrap();
     assert_eq!(
         applied.errors[0].summary,
-        "the function upper of pravo.dev/providers/test/fake gave another result than in the plan for equal arguments"
+        "the function upper of pravo.dev/providers/test/fake returned a different result than in the plan for the same arguments"
     );
 }
 

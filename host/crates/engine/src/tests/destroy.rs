@@ -66,7 +66,7 @@ async fn targets_take_dependencies_along() {
     bench.options.targets = vec![address("b")];
     assert_eq!(bench.planned().await[..3], ["- b", "- c", "+0 ~0 -2 =0"]);
     bench.options.targets = vec![address("zzz")];
-    assert_eq!(bench.planned().await, ["Error: zzz names nothing in the specification or the state"]);
+    assert_eq!(bench.planned().await, ["Error: zzz does not match any address in the specification or the state"]);
 }
 
 #[tokio::test]
@@ -77,5 +77,5 @@ async fn another_name_means_the_original() {
     assert_eq!(bench.planned().await, ["+ a", "+ b", "+2 ~0 -0 =0", "planned 2 of 4, 2 unchanged and skipped."]);
     bench.options.targets.clear();
     bench.options.replace = vec![address("alias")];
-    assert_eq!(bench.planned().await, ["Error: alias is another name of b"]);
+    assert_eq!(bench.planned().await, ["Error: alias is an alias of b"]);
 }

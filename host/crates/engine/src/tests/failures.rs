@@ -1,4 +1,4 @@
-//! What fails, and what goes on all the same.
+//! What fails, and what continues regardless.
 
 use pravo_model::state::Status;
 use std::time::Duration;
@@ -55,7 +55,7 @@ async fn a_result_that_contradicts_the_plan_is_recorded_and_tainted() {
     let mut bench = three();
     bench.fault("create a", Fault::Contradict);
     let (_, lines) = fails(&mut bench).await;
-    assert_eq!(lines[0], "a: the provider gave another object than it planned");
+    assert_eq!(lines[0], "a: the provider returned an object that differs from its plan");
     assert_eq!(bench.state.view().records["a"].head.status, Status::Tainted);
 }
 
@@ -172,6 +172,6 @@ async fn a_second_interrupt_shortens_the_wait() {
     });
     let applied = bench.apply_plan(&plan).await.unwrap();
     assert!(applied.interrupted);
-    assert!(applied.errors.iter().any(|error| error.summary == "a: cut off; the next plan says what is known of it"));
+    assert!(applied.errors.iter().any(|error| error.summary == "a: interrupted before the provider responded; run pravo plan to see its status"));
     assert_eq!(bench.state.view().intents.len(), 1);
 }

@@ -1,4 +1,4 @@
-//! `$depends_on` and `$lifecycle`, as the page of the meta fields shows them.
+//! `$depends_on` and `$lifecycle`, as the documentation of the meta fields shows them.
 
 use pravo_model::specification::{IgnoreChanges, Meta};
 
@@ -9,7 +9,7 @@ fn creates_first(meta: &mut Meta) {
     meta.create_before_destroy = true;
 }
 
-/// The page's root: `note` waits for `pet` without reading it.
+/// The root from the documentation, in which `note` waits for `pet` without reading it.
 fn page() -> Bench {
     Bench::new([("pet", thing().with("name", "pet").with("size", 2).meta(creates_first)), ("note", note("note", "default"))])
 }
@@ -115,7 +115,7 @@ async fn cycles_are_errors_with_every_address() {
     ]);
     bench.script.set("c", thing().with("name", "c").after("a"));
     assert_eq!(bench.planned().await, ["Error: cycle: a -> b -> c -> a"]);
-    // One half is known to the specification only, which waits for an answer, the other is named in a body that is complete.
+    // Only the specification knows one half of this cycle, because it is waiting for an answer. The other half is in a complete body.
     let mut bench = Bench::new([("a", thing().with("name", of("b", "id"))), ("b", thing().with("name", "b").after("c")), ("c", thing().after("a"))]);
     assert_eq!(bench.planned().await, ["Error: cycle: a -> b -> c -> a"]);
 }
@@ -125,7 +125,7 @@ async fn a_cycle_through_what_is_nested_tells_the_way_out() {
     let mut bench = Bench::new([("a", thing().with("name", "a").after("a._b")), ("a._b", thing().with("name", of("a", "id")))]);
     let failure = bench.plan().await.unwrap_err();
     let told = failure.diagnostics.iter().map(|diagnostic| (diagnostic.summary.as_str(), diagnostic.help.as_str()));
-    let help = "a._b stands in the body of a, and is made before it: to let it depend on a, define it beside a, not within";
+    let help = "a._b is nested in a, so it is created first; to make it depend on a, define it outside a";
     assert_eq!(told.collect::<Vec<_>>(), [("cycle: a -> a._b -> a", help)]);
 }
 
@@ -136,5 +136,5 @@ async fn a_replacement_can_be_asked_for() {
     bench.options.replace = vec!["note".parse().unwrap()];
     assert_eq!(bench.planned().await, ["-/+ note", "+1 ~0 -1 =0", "planned 1 of 2, 1 unchanged and skipped, 1 within refresh age, 1 not read."]);
     bench.options.replace = vec!["nothing".parse().unwrap()];
-    assert_eq!(bench.planned().await, ["Error: nothing names nothing in the specification or the state"]);
+    assert_eq!(bench.planned().await, ["Error: nothing does not match any address in the specification or the state"]);
 }

@@ -1,4 +1,4 @@
-//! Nothing is deleted, and nothing is taken for deleted, in another location than the recorded one.
+//! Nothing is deleted, or assumed to be deleted, in a location other than the recorded one.
 
 use super::bench::Bench;
 use super::provider::Fault;
@@ -23,7 +23,7 @@ async fn another_region_holds_everything_back_without_asking_it() {
     bench.configure("$fake", "region", "there");
     assert_eq!(bench.planned().await, HELD);
     let warning = bench.plan().await.unwrap().document.warnings.remove(0);
-    assert_eq!(warning.summary, "$fake points to another location than the records of a, b");
+    assert_eq!(warning.summary, "$fake points to a different location than the records of a, b");
     assert!(warning.detail.starts_with("region: \"here\" -> \"there\"\n"), "{}", warning.detail);
 
     bench.script.remove("b");
@@ -43,7 +43,7 @@ async fn relocating_confirms_the_new_address_once() {
     bench.configure("$fake", "region", "there");
     bench.world.lock().unwrap().objects.retain(|_, object| object.attribute("name").as_str() == Some("a"));
     bench.relocate = vec![address("$typo")];
-    assert_eq!(bench.planned().await, ["Error: --relocate $typo names neither a resource nor a provider instance that has one"]);
+    assert_eq!(bench.planned().await, ["Error: --relocate $typo matches neither a resource nor a provider instance that has resources"]);
     bench.relocate = vec![address("$fake")];
     assert_eq!(bench.applied().await, "+1 ~0 -0 =0");
     bench.relocate.clear();

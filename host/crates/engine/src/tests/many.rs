@@ -1,4 +1,4 @@
-//! Sets of more addresses than stand alone: everything is as with few.
+//! Dependencies that are large enough for a junction behave just like small ones.
 
 use pravo_model::specification::Move;
 
@@ -20,7 +20,7 @@ fn reader(name: &str) -> Struct {
     thing().with("name", name).with("note", all())
 }
 
-/// Twenty that two read, and one that nobody does.
+/// Twenty resources that two others read, and one that nothing reads.
 fn many() -> Bench {
     let mut bench = Bench::new([("r", reader("r")), ("s", reader("s")), ("x", thing().with("name", "x"))]);
     (0..MANY).for_each(|index| bench.script.set(&name(index), thing().with("name", name(index)).with("size", 1)));
@@ -97,7 +97,7 @@ async fn replacements_keep_their_order() {
     }
     assert_eq!(bench.planned().await[MANY..MANY + 3], ["~ r", "~ s", "+20 ~2 -20 =0"]);
     assert_eq!(bench.applied().await, "+20 ~2 -20 =0");
-    // Creating first spreads from a reader to all that it reads.
+    // `create_before_destroy` spreads from a reader to everything that it reads.
     for index in 0..MANY {
         bench.script.set(&name(index), thing().with("name", name(index)).with("size", 3));
     }

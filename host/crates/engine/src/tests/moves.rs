@@ -99,7 +99,7 @@ async fn a_move_without_a_record_is_nothing_but_a_likely_mistake_is_told() {
     assert_eq!(
         warnings,
         [
-            "b: $from names A, which has no record / a left the specification and has the same type: is it the one that moves?",
+            "b: $from names A, which has no record / a was removed from the specification and has the same type; did you mean that one?",
             "b looks like a under a new name / to keep the object, add $from: \"a\" to b"
         ]
     );
@@ -126,13 +126,13 @@ async fn an_import_by_name_adopts_and_does_nothing_else() {
     bench.applied().await;
     bench.script.set("b", thing().with("name", "c").after("a"));
     bench.script.aliases.insert("also".into(), "b".into());
-    for (name, error) in [("a", "a has a record already"), ("also", "also is another name of b"), ("c", "c is no resource of the specification")] {
+    for (name, error) in [("a", "a already has a record"), ("also", "also is an alias of b"), ("c", "c is not a resource in the specification")] {
         bench.options.import = Some((address(name), "id-1".into()));
         assert_eq!(bench.planned().await, [format!("Error: {error}")]);
     }
     bench.script.remove("a");
     bench.options.import = Some((address("a"), "id-1".into()));
-    assert_eq!(bench.planned().await, ["Error: a is no resource of the specification"]);
+    assert_eq!(bench.planned().await, ["Error: a is not a resource in the specification"]);
     bench.script.set("a", thing().with("name", "x"));
     bench.options.import = Some((address("b"), "id-1".into()));
     assert_eq!(bench.planned().await, ["= b import id-1", "+0 ~0 -0 =1", "planned 2 of 2, 1 refreshed."]);
@@ -152,7 +152,7 @@ async fn an_object_that_two_addresses_adopt_is_told() {
     bench.script.set("b", adopting());
     bench.script.set("c", adopting().on("$there"));
     let warnings = |plan: crate::Plan| plan.document.warnings.into_iter().map(|warning| warning.summary).collect::<Vec<String>>();
-    assert_eq!(warnings(bench.plan().await.unwrap()), ["b: $import adopts \"id-1\", and so does a"], "the id of another region is another object");
+    assert_eq!(warnings(bench.plan().await.unwrap()), ["b: $import imports \"id-1\", and so does a"], "the id of another region is another object");
     bench.script.remove("b");
     assert_eq!(warnings(bench.plan().await.unwrap()), [""; 0]);
 }

@@ -1,4 +1,4 @@
-//! Orders that no direct edge gives: through data sources, and between objects of one identity.
+//! Orderings that come from no direct edge: through data sources, and between objects with the same identity.
 
 use super::bench::Bench;
 use super::provider::Fault;

@@ -10,20 +10,20 @@ use pravo_model::{Location, Path, Type, Value};
 
 use crate::testing::{both, computed, optional, required, schema, write_only};
 
-/// What goes wrong with a call, by `operation name`.
+/// A fault to inject into a call, keyed by `operation name`.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Fault {
-    /// An error, and nothing was done.
+    /// It returns an error and does nothing.
     Reject,
-    /// An error after the object was made.
+    /// It returns an error after creating the object.
     Partial,
     /// The provider crashes after it did what it was asked to.
     Crash,
-    /// Another value than was planned.
+    /// It returns a different value than it planned.
     Contradict,
     /// It never ends.
     Hang,
-    /// An error that comes with the planned object, although nothing was done.
+    /// It returns an error together with the planned object, although it did nothing.
     Echo,
     /// A plan changes the note, as if the object were due for renewal.
     Renew,
@@ -40,9 +40,9 @@ pub(super) struct World {
     pub(super) started: usize,
     pub(super) next: u64,
     pub(super) asks_destroy: bool,
-    /// Whether resources are read and planned in lists.
+    /// Whether resources are read and planned in batches.
     pub(super) bulk: bool,
-    /// The lengths of the lists of reads and plans.
+    /// The sizes of the batches of reads and plans.
     pub(super) lists: Vec<usize>,
     pub(super) identity: Vec<String>,
     pub(super) repeatable: bool,
@@ -50,7 +50,7 @@ pub(super) struct World {
     pub(super) legacy: bool,
     pub(super) generation: String,
     pub(super) hash: String,
-    /// Whether the region is a location. Objects are found in every region all the same.
+    /// Whether the region is a location. Objects are found in every region regardless.
     pub(super) has_locations: bool,
     pub(super) account: Option<String>,
     /// The hash of the files that a resource with a `note` reads.
@@ -237,7 +237,7 @@ impl Provider for Fakes {
             }
         };
         if request.planned.is_null() {
-            // An object that is named like a path below this one goes with it.
+            // An object whose name is a path below this one is deleted with it.
             world.objects.retain(|other, object| *other != id && !name_of(object).starts_with(&format!("{name}/")));
             return if fault == Some(Fault::Crash) {
                 Err(crashed("delete"))

@@ -1,4 +1,4 @@
-//! Provider instances: configurations that depend on resources, and instances that leave.
+//! Provider instances: configurations that depend on resources, and instances that are removed.
 
 use pravo_model::specification::{IgnoreChanges, Meta};
 use pravo_model::state::StateView;
@@ -100,7 +100,7 @@ async fn types_that_ask_for_it_travel_in_lists() {
     let (calls, lists) = (bench.calls().len(), lists(&bench));
     assert_eq!(lists.iter().sum::<usize>(), 8, "each is read and planned once: {lists:?}");
     assert!(lists.len() < calls && lists.iter().any(|length| *length > 1), "{lists:?}");
-    // One that is refused does not touch those that travel with it; a crash fails them all.
+    // A rejected request does not affect the others in its batch, but a crash fails them all.
     bench.fault("plan b", Fault::Reject);
     assert_eq!(bench.planned().await, ["Error: plan rejected"]);
     bench.no_faults();

@@ -1,4 +1,4 @@
-//! What a killed run left: open intents.
+//! Recovery from the open intents of a killed run.
 
 use super::bench::Bench;
 use super::provider::Fault;
@@ -9,7 +9,7 @@ fn two() -> Bench {
     Bench::new([("a", thing().with("name", "a")), ("b", thing().with("name", "b").with("note", of("a", "id"))), ("c", thing().with("name", "c"))])
 }
 
-const UNCERTAIN: &str = "a: a create was cut off before its answer, so the object may exist";
+const UNCERTAIN: &str = "a: a create was interrupted before the provider responded, so the object may exist";
 
 #[tokio::test]
 async fn a_cut_off_create_is_uncertain_until_it_is_retried() {

@@ -1,4 +1,4 @@
-//! Cost: one pass, counted at N and ten times N.
+//! The cost of one pass, counted at N and at ten times N.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -67,7 +67,7 @@ async fn one_that_all_read_is_asked_for_once() {
     }
 }
 
-/// Chains of ten in linear time: a body comes as soon as the id that it reads is known.
+/// Chains of ten, produced in linear time. A body is emitted as soon as the id that it reads is known.
 struct Chains {
     count: usize,
     settings: EngineSettings,
@@ -154,7 +154,7 @@ impl Conversation for Chains {
     }
 }
 
-/// Times of an apply of all and of a plan without changes; run by hand with `COUNT`, for there is no clock in the other tests.
+/// Times a full apply and a plan without changes. Run it by hand with `COUNT`, since the other tests do not use the clock.
 #[tokio::test]
 #[ignore = "measures time: run with COUNT=100000 --ignored --nocapture"]
 async fn timing() {

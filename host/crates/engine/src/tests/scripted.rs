@@ -18,10 +18,10 @@ pub(super) enum Expr {
     Value(Value),
     /// An attribute of another resource.
     Of(String, String),
-    /// A text with a prefix.
+    /// A string with a prefix.
     Text(String, Box<Expr>),
     Call(String, Vec<Expr>),
-    /// One text of several.
+    /// Several strings joined together.
     Joined(Vec<Expr>),
 }
 
@@ -46,7 +46,7 @@ impl<T: Into<Value>> From<T> for Expr {
     }
 }
 
-/// A walked struct.
+/// A resource, data source or ephemeral.
 #[derive(Clone, Debug)]
 pub(super) struct Struct {
     pub(super) kind: Kind,
@@ -114,7 +114,7 @@ pub(super) struct Script {
     pub(super) instances: BTreeMap<String, BTreeMap<String, Expr>>,
     pub(super) structs: BTreeMap<String, Struct>,
     pub(super) groups: Vec<(String, String)>,
-    /// Other names of structs.
+    /// Aliases.
     pub(super) aliases: BTreeMap<String, String>,
     pub(super) triggers: Vec<ReplaceTrigger>,
     pub(super) version: u32,
@@ -142,7 +142,7 @@ pub(super) fn address(text: &str) -> Address {
     text.parse().unwrap()
 }
 
-/// What an expression comes to.
+/// The value of an expression.
 struct Evaluated {
     value: Value,
     ephemeral: bool,
@@ -192,7 +192,7 @@ impl Scripted {
         None
     }
 
-    /// `None` while something is not answered, `Some(None)` where it failed.
+    /// `None` while an answer is missing, and `Some(None)` if one failed.
     fn evaluate(&mut self, expr: &Expr, events: &mut Vec<Event>, references: &mut BTreeSet<String>) -> Option<Option<Evaluated>> {
         let known = |value: Value| Some(Some(Evaluated { value, ephemeral: false, sensitive: false }));
         match expr {
@@ -214,7 +214,7 @@ impl Scripted {
                 self.ask(format!("{owner}.{attribute}"), kind, events).map(evaluated)
             }
             Expr::Joined(parts) => {
-                // All are asked for at once.
+                // All questions are asked at once.
                 let parts: Vec<_> = parts.iter().map(|part| self.evaluate(part, events, references)).collect();
                 let (mut text, mut ephemeral, mut sensitive) = (Some(String::new()), false, false);
                 for part in parts {

@@ -22,9 +22,9 @@ pub(super) struct Contents {
     /// Changes that were committed.
     pub(super) changes: u64,
     pub(super) commits: u64,
-    /// Stands for a state whose key is made anew by every process until it has a file.
+    /// Simulates a state that gets a new key in every process until it has a file.
     pub(super) key: u8,
-    /// The commit from which on every one fails.
+    /// The first commit that fails. All later ones fail too.
     pub(super) full_after: Option<u64>,
 }
 

@@ -1,4 +1,5 @@
-//! The real parts together, all but the provider: a specification in CUE, the engine, the state in its file. What all read costs once.
+//! All the real parts except the provider: a CUE specification, the engine and a state file. A value that every resource reads must cost only
+//! once.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -61,7 +62,7 @@ impl Whole {
         counts(&applied)
     }
 
-    /// Bytes of the state file.
+    /// The size of the state file, in bytes.
     fn size(&self) -> u64 {
         std::fs::metadata(self.store.path()).unwrap().len()
     }
@@ -74,7 +75,7 @@ impl FrontEnd for Whole {
     }
 }
 
-/// As many that make as that read all that is made, and what each reads beside.
+/// `count` makers, and as many readers that each read all of them. `note` is the expression that each reader evaluates.
 fn makers_and_readers(count: usize, note: &str) -> String {
     format!(
         "makers: {{for i in list.Range(0, {count}, 1) {{\"m\\(i)\": $fake.#Resource.thing & {{name: \"m\\(i)\"}}}}}}
@@ -92,7 +93,7 @@ fn needs(plan: &Plan) -> usize {
 
 #[tokio::test]
 async fn what_all_read_costs_once() {
-    // Of plain fields; of a plain field and one of their own; of a list that each makes anew.
+    // The note comes from plain fields, from a plain field and the reader's own value, or from a list that each reader builds again.
     let cases = [
         ("\"\\(strings.Contains(all, \"x\"))\"", 40),
         ("\"\\(makers[\"m\\(i)\"].id) \\(strings.Contains(all, \"x\"))\"", 40),
@@ -126,7 +127,7 @@ async fn a_target_may_be_there_because_of_a_data_source_that_was_never_read() {
     let whole = Whole::new(made);
     let plan = whole.plan(false).await;
     whole.apply(&plan).await;
-    // It stands on what is made, so that it can be read.
+    // It depends on an existing resource, so it can be read.
     let seen = "seen: $fake.#Data.look & {key: a.id}\nif seen.found == \"found id-1\" {b: $fake.#Resource.thing & {name: \"b\"}}\n";
     whole.write(&format!("{made}{seen}c: $fake.#Resource.thing & {{name: \"c\"}}\n"));
     let targets = vec!["b".parse().unwrap()];
@@ -134,7 +135,7 @@ async fn a_target_may_be_there_because_of_a_data_source_that_was_never_read() {
     assert_eq!(super::bench::shown(&plan)[..2], ["+ b", "+1 ~0 -0 =0"]);
 }
 
-/// Times of each command; run by hand with `COUNT` and `NOTE`.
+/// Times each command. Run it by hand with `COUNT` and `NOTE`.
 #[tokio::test]
 #[ignore = "measures time: run with COUNT=5000 --ignored --nocapture"]
 async fn timing_of_the_whole() {

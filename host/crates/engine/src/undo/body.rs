@@ -1,4 +1,4 @@
-//! The body that would make a recorded object.
+//! Builds the body that would create a recorded object.
 
 use pravo_model::schema::AttributeKind;
 use pravo_model::specification::{Body, Instance, Kind, Meta};
@@ -9,13 +9,13 @@ use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::shape::{Shape, each};
 
-/// The body and the object; or why there is no such body.
+/// Returns the body and the object, or the reason why there is no such body.
 pub(super) fn of_record(pool: &Pool, instances: &[Instance], old: &Record) -> Result<(Body, Value), String> {
     let subject = Subject::of_record(pool, old).map_err(|error| error.summary)?;
     let instance = instances.iter().find(|instance| instance.address == old.instance && instance.binding.package == old.binding.package);
     let instance = instance.ok_or_else(|| format!("its provider instance {} is not in the specification, or not known yet", old.instance))?;
     let object = old.object.as_ref().filter(|object| object.schema_version == subject.schema().version);
-    let object = object.ok_or("it was recorded with another version of its provider's schema")?;
+    let object = object.ok_or("it was recorded with a different version of its provider's schema")?;
     let value = subject.restore(object);
     let body = Body {
         address: old.address.clone(),
@@ -34,8 +34,8 @@ pub(super) fn of_record(pool: &Pool, instances: &[Instance], old: &Record) -> Re
     Ok((body, value))
 }
 
-/// The attributes that can be set. A record does not say which were, so those are left out that providers fill in themselves and refuse
-/// to be given: a computed `id`, deprecated twins, and the empty texts that old SDKs write for "not set".
+/// The attributes that can be configured. A record does not say which ones were, so this leaves out those that providers fill in themselves
+/// and reject as input: a computed `id`, deprecated duplicates, and the empty strings that old SDKs store for "not set".
 fn configuration(shape: Shape<'_>, object: &Value) -> Value {
     if object.is_null() {
         return Value::Null;

@@ -29,7 +29,7 @@ pub(super) enum Event {
 struct Turnover {
     gained: Vec<Address>,
     lost: Vec<Address>,
-    /// Addresses with another object, or a changed one.
+    /// Addresses whose object was replaced or changed.
     changed: Vec<Address>,
     /// The number of deposed objects that the transaction may have destroyed.
     deposed: u64,
@@ -51,7 +51,8 @@ impl Turnover {
         Ok(turnover)
     }
 
-    /// The reasons for all gains and for all losses of a transaction without a ledger, if its command or its counts leave only one.
+    /// For a transaction without a ledger, the reason for all its gains and the reason for all its losses, if its command or its counts allow
+    /// only one.
     fn reasons(&self, run: &TransactionRecord) -> (Event, Event) {
         match run.command.as_str() {
             "state rm" => return (Event::Appeared, Event::Forgotten),
@@ -74,10 +75,10 @@ impl Turnover {
     }
 }
 
-/// The events of all transactions after one, in order, by the address that each record has now.
+/// The events of all transactions after one, in order, by the current address of each record.
 pub(super) fn since(state: &dyn StateView, after: TransactionId) -> Result<HashMap<Address, Vec<Event>>, StateError> {
     let mut events: HashMap<Address, Vec<Event>> = HashMap::new();
-    // Creates without a result in their own transaction. If that was cut off, a later one records the object.
+    // Creates that have no result in their own transaction. If that transaction was interrupted, a later one records the object.
     let mut unfinished: HashSet<Address> = HashSet::new();
     for run in state.transactions()?.into_iter().filter(|run| run.id > after.0) {
         let id = TransactionId(run.id);

@@ -19,7 +19,7 @@ pub(super) enum Remedy {
 pub(super) fn choose(address: &Address, existed: bool, events: &[Event], exists: bool) -> (Remedy, Option<Diagnostic>) {
     let has = |event| events.contains(&event);
     let leave = |why, help| (Remedy::Leave, Some(irreversible(address, why).with_help(help)));
-    let dropped = || irreversible(address, "its record was dropped, and its object may still exist").with_help("$import adopts it again");
+    let dropped = || irreversible(address, "its record was dropped, and its object may still exist").with_help("use $import to manage it again");
     // Gains and losses alternate, unless a move has merged the histories of two records.
     if exists != (existed ^ (events.len() % 2 == 1)) {
         return leave("another record has moved to its address", "pravo state diff shows what changed");
@@ -32,16 +32,16 @@ pub(super) fn choose(address: &Address, existed: bool, events: &[Event], exists:
         ),
         (true, true) if events.last() == Some(&Event::Created) && (has(Event::Forgotten) || has(Event::Disappeared)) => leave(
             "the object that was created at its address stays, and the earlier one has no record but may still exist",
-            "pravo destroy --target deletes the new object; then $import adopts the earlier one",
+            "delete the new object with pravo destroy --target, then use $import for the earlier one",
         ),
         (true, true) if has(Event::Forgotten) || has(Event::Disappeared) => leave(
             "the object that was imported at its address stays, and may not be the earlier one",
-            "if it is another one, pravo state rm forgets it; then $import adopts the earlier one",
+            "if it is a different object, forget it with pravo state rm, then use $import for the earlier one",
         ),
         (true, _) | (_, false) if has(Event::Forgotten) => (Remedy::Leave, Some(dropped())),
         (true, _) | (_, false) if has(Event::Disappeared) => leave(
             "the history does not say whether its object was destroyed or forgotten",
-            "look for the object: $import adopts it if it exists, and applying the earlier specification creates it if not",
+            "check whether the object exists: if so, use $import; if not, apply the earlier specification to create it",
         ),
         (true, true) if has(Event::Imported) => leave(
             "its object is gone, and another one was imported in its place",

@@ -1,4 +1,4 @@
-//! Which objects name each other. That is the only trace of a connection for which the specification has no reference.
+//! Finds objects that mention each other by name. That is the only sign of a connection for which the specification has no reference.
 
 use std::borrow::Cow;
 use std::collections::HashMap;
@@ -11,16 +11,16 @@ use serde_json::{Map, Value as Json};
 
 use crate::plan::StepTarget;
 
-/// The attributes by which other objects refer to an object, beside those of its type's identity.
+/// The attributes by which other objects refer to an object, in addition to those of its type's identity.
 const NAMES: [&str; 3] = ["id", "name", "arn"];
 
-/// The last words of the attributes that count within blocks too.
+/// Attributes inside blocks count only if their names end in one of these words.
 const NESTED: [&str; 7] = ["id", "name", "arn", "path", "key", "prefix", "namespace"];
 
 /// Longer strings are contents, not names.
 const LONGEST_NAME: usize = 2048;
 
-/// The names of recorded and planned objects, and who mentions them. Names count within one provider package.
+/// The names of recorded and planned objects, and the objects that mention them. Names are compared only within one provider package.
 #[derive(Default)]
 pub(super) struct Directory<'a> {
     names: HashMap<&'a Address, Vec<(&'a str, String)>>,
@@ -59,7 +59,8 @@ impl<'a> Directory<'a> {
         }
     }
 
-    /// Moves the names of an address to `endangered`. Returns the others that mention one of them, unless they were returned for it before.
+    /// Moves the names of an address to `endangered`. Returns the others that mention one of them, unless they were already returned for that
+    /// name.
     pub(super) fn take(&mut self, address: &Address, endangered: &mut Names) -> Vec<Address> {
         let mut others = Vec::new();
         for key in self.names.remove(address).unwrap_or_default() {
@@ -83,7 +84,8 @@ impl Names {
     }
 }
 
-/// The names that a string may stand for: itself and, as a path, whatever it lies below. In an id or a path, each segment may be a name.
+/// The names that a string may refer to: the string itself and, if it is a path, each of its parents. In an id or a path, each segment may
+/// also be a name.
 fn mentioned<'t>(attribute: &str, text: &'t str) -> impl Iterator<Item = &'t str> + use<'t> {
     let (text, has_segments) = (normalized(text), attribute == "id" || attribute.ends_with("path"));
     let parents = text.match_indices('/').filter_map(|(end, _)| text.get(..end));

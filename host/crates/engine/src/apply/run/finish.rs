@@ -12,11 +12,11 @@ use crate::apply::step::{StepOutcome, StepResult};
 use crate::providers::diagnostics::Failed;
 use crate::run::observer::RunEvent;
 
-/// How long running jobs are still waited for after a second interrupt.
+/// How long to keep waiting for running jobs after a second interrupt.
 const LAST_WAIT: Duration = Duration::from_secs(5);
 
 impl Applier<'_> {
-    /// Waits for a job to end or for an interrupt; `false` if no job is running.
+    /// Waits for a job to end or for an interrupt. Returns `false` if no job is running.
     pub(super) async fn join(&mut self) -> bool {
         if self.jobs.is_empty() {
             return false;
@@ -40,7 +40,7 @@ impl Applier<'_> {
         self.context.pool.stop().await;
     }
 
-    /// Gives up the steps that do not end soon. Their intents stay open for the next run.
+    /// Abandons the steps that do not end soon. Their intents stay open for the next run.
     async fn cut_off(&mut self) {
         let deadline = tokio::time::Instant::now() + LAST_WAIT;
         while let Ok(Some(finished)) = tokio::time::timeout_at(deadline, self.jobs.join_next()).await {
@@ -50,7 +50,10 @@ impl Applier<'_> {
         for step in self.schedule.find(|state| state == StepState::Running) {
             self.schedule.set(step, StepState::Failed);
             if let Some(address) = self.schedule.address(step) {
-                self.applied.errors.push(Diagnostic::error("apply.cut_off", format!("{address}: cut off; the next plan says what is known of it")));
+                self.applied.errors.push(Diagnostic::error(
+                    "apply.cut_off",
+                    format!("{address}: interrupted before the provider responded; run pravo plan to see its status"),
+                ));
                 self.applied.failed.push(address.clone());
             }
         }
@@ -69,8 +72,8 @@ impl Applier<'_> {
             }
             Err(error) => {
                 self.context.turns.end();
-                let text = format!("an internal error ended a step: {error}");
-                self.applied.errors.push(Diagnostic::error("engine.job", text).with_help("this is a bug of pravo; report it"));
+                let text = format!("a step failed with an internal error: {error}");
+                self.applied.errors.push(Diagnostic::error("engine.job", text).with_help("this is a bug in pravo; please report it"));
             }
         }
     }
@@ -140,15 +143,17 @@ impl Applier<'_> {
         }
     }
 
-    /// Accounts for the steps that never started: the run was interrupted, or the evaluation failed.
+    /// Accounts for the steps that never started because the run was interrupted or the evaluation failed.
     pub(super) fn skip_the_rest(&mut self) {
         self.skipped.extend(self.schedule.find(StepState::is_pending).into_iter().filter_map(|step| self.schedule.address(step)).cloned());
         self.applied.skipped = self.skipped.drain().collect();
         self.applied.skipped.sort();
         if !self.applied.skipped.is_empty() && self.applied.errors.is_empty() && !self.applied.interrupted {
             let names: Vec<&str> = self.applied.skipped.iter().take(10).map(Address::as_str).collect();
-            let text = format!("the evaluation gave no configuration for {}", names.join(", "));
-            self.applied.errors.push(Diagnostic::error("engine.stuck", text).with_help("this is a bug of pravo; report it with the specification"));
+            let text = format!("the evaluation produced no configuration for {}", names.join(", "));
+            self.applied
+                .errors
+                .push(Diagnostic::error("engine.stuck", text).with_help("this is a bug in pravo; please report it and include the specification"));
         }
     }
 }

@@ -15,7 +15,7 @@ use crate::plan::{StepTarget, Work};
 use crate::providers::subject::Subject;
 use crate::providers::{functions, instances};
 
-/// Steps under way for each that may call its provider: while the intents and results of some are written, others are prepared.
+/// How many steps may be in progress for each concurrent provider call. While some write their intents and results, others are prepared.
 const AHEAD: usize = 32;
 
 impl Applier<'_> {
@@ -62,13 +62,14 @@ impl Applier<'_> {
         });
     }
 
-    /// Whether the provider could not try the change. It may wait for another object, such as its namespace, and must not take that one's turn.
+    /// Whether the provider could not do a dry run of the change. The step may then wait for another object, such as its namespace, so it
+    /// must not occupy the turn that the other one needs.
     fn lacks_forecast(&self, target: &StepTarget) -> bool {
         let Ok(schema) = self.context.pool.providers().schema(&target.binding.package) else { return false };
         schema.get(target.kind, &target.type_name).is_some_and(|schema| schema.volatile.iter().any(|name| target.after.attribute(name).is_unknown()))
     }
 
-    /// `caught_up` says that no earlier step is waiting for its body.
+    /// `caught_up` means that no earlier step is waiting for its body.
     fn next_step(&mut self, caught_up: bool) -> Option<StepId> {
         while let Some(step) = self.schedule.pop() {
             if !self.schedule.task(step).is_some_and(|(_, target)| self.lacks_forecast(target)) {
@@ -115,7 +116,7 @@ impl Applier<'_> {
         let Some((provider, body)) = body.and_then(|body| Some((self.instances.get(body.instance)?, body))) else { return Ok(None) };
         if !provider.instance.config.is_wholly_known() {
             let text = format!("{}: the configuration of its provider {} is still not known", target.address, provider.instance.address);
-            let help = "apply what it depends on as well: see --target and --exclude";
+            let help = "include its dependencies in the apply: check --target and --exclude";
             return Err(Diagnostic::error("apply.unknown", text).at(provider.instance.span, "").with_help(help));
         }
         let taints = taints(&mut self.overlay, target)?;
@@ -140,7 +141,8 @@ impl Applier<'_> {
         }))
     }
 
-    /// `None` while the evaluation has not reached the provider instance. The record names type and instance: those of a new object may be others.
+    /// `None` while the evaluation has not reached the provider instance. The type and instance come from the record, since those of a new
+    /// object may differ.
     fn deletion(&mut self, step: StepId, work: &Work, target: &Arc<StepTarget>) -> Result<Option<StepJob>, Diagnostic> {
         let record = self.overlay.get(&target.address)?;
         let (instance, binding, type_name) = match &record {
@@ -166,7 +168,8 @@ impl Applier<'_> {
     }
 }
 
-/// Taints the resources that a change replaces by `replace_triggered_by`. Once the change is recorded, no plan would see it again.
+/// Taints the resources that a change replaces through `replace_triggered_by`. Once the change is recorded, no later plan could detect the
+/// trigger.
 fn taints(overlay: &mut Overlay<'_>, target: &StepTarget) -> Result<Vec<Change>, Diagnostic> {
     let mut taints = Vec::new();
     for address in &target.replaces {

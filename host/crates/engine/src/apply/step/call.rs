@@ -1,4 +1,4 @@
-//! The call of a provider, and what its answer comes to.
+//! Calls the provider and interprets its response.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -23,7 +23,7 @@ impl RunningStep<'_> {
         Calls { provider, subject: &self.job.subject, diagnostics: &mut self.done.diagnostics }.admit(stored)
     }
 
-    /// Calls the provider, and says every ten seconds that it still goes on. The request has the private bytes of `admitted`.
+    /// Calls the provider, and reports every ten seconds that the call is still running. The request has the private bytes of `admitted`.
     pub(super) async fn call(
         &mut self,
         provider: &Running,
@@ -53,8 +53,8 @@ impl RunningStep<'_> {
         Ok(reply)
     }
 
-    /// What a call of `apply` came to: the object, if any, and whether it failed all the same. A call without an answer is
-    /// an error, and leaves its intent open.
+    /// Interprets the response to `apply`. Returns the object, if any, and whether the call failed. A call without a response is an error,
+    /// and leaves its intent open.
     pub(super) fn answer(
         &mut self,
         provider: &Running,
@@ -70,13 +70,13 @@ impl RunningStep<'_> {
                     self.done.diagnostics.push(diagnostic);
                     return Ok((None, true));
                 }
-                diagnostic.help = format!("what became of {} is not known: the next run looks for it", subject.address());
+                diagnostic.help = format!("the outcome for {} is unknown; the next run checks it", subject.address());
                 self.done.diagnostics.push(diagnostic);
                 return Err(Failed);
             }
         };
         let mut failed = reply.has_errors();
-        // A partial result may hold a secret that the provider has just made.
+        // A partial result may hold a secret that the provider has just generated.
         let subject = match &reply.value {
             Some(object) if !reply.diagnostics.is_empty() => &subject.clone().hiding_value(&object.value, &[]),
             _ => subject,
@@ -89,7 +89,7 @@ impl RunningStep<'_> {
             return Ok((None, true));
         };
         if !conforms(&object.value, subject.value_type()) {
-            self.bug("the provider gave an object that does not have the type of its schema", &[]);
+            self.bug("the provider returned an object that does not match its schema", &[]);
             return Ok((None, true));
         }
         let mut problems = Vec::new();
@@ -98,19 +98,19 @@ impl RunningStep<'_> {
             object.value = crate::shape::without_write_only(subject.shape(), &object.value);
         }
         if !object.value.is_wholly_known() {
-            problems.push(Problem::new(&pravo_model::Path::root(), "it holds unknowns after the apply"));
+            problems.push(Problem::new(&pravo_model::Path::root(), "it still contains unknown values after the apply"));
             object.value = known_part(&object.value);
         } else if !failed && !provider.has_legacy_types(&subject.type_name) {
             problems.extend(assert_resource_compatible(subject.schema(), planned, &object.value));
         }
         if !problems.is_empty() {
-            self.bug("the provider gave another object than it planned", &problems);
+            self.bug("the provider returned an object that differs from its plan", &problems);
             failed = true;
         }
         Ok((Some(object), failed))
     }
 
-    /// The current object in the form of the current schema.
+    /// The current object, upgraded to the current schema.
     pub(super) async fn prior(&mut self, provider: &Running, object: &Object) -> Result<Value, Failed> {
         Calls { provider, subject: &self.job.subject, diagnostics: &mut self.done.diagnostics }.upgrade(object).await
     }

@@ -1,4 +1,4 @@
-//! Steps that make, change or read an object, and what is recorded of it.
+//! Steps that create, update or read an object, and record the result.
 
 use pravo_diag::Diagnostic;
 use pravo_model::plan::Action;
@@ -21,7 +21,7 @@ use crate::secrets::marks;
 use crate::shape::known_part;
 
 impl RunningStep<'_> {
-    /// A record for what is being made, with everything but its object.
+    /// The record for the new object, without the object itself.
     fn new_record(&self, body: &Body) -> Record {
         let target = &self.job.target;
         let deposed = self.job.record.as_ref().map(|record| record.deposed.clone()).unwrap_or_default();
@@ -45,14 +45,15 @@ impl RunningStep<'_> {
         }
     }
 
-    /// The time of reading for a record that is written now. An update is no read, and a deletion that is still to come may undo the step.
+    /// The `read_at` for a record that is written now. An update does not count as a read, and a deletion that is still to come may undo the
+    /// step.
     fn read_at(&self, record: &Record) -> Timestamp {
         let job = self.job;
         let stays_unverified = job.work == Work::Update && job.record.as_ref().is_some_and(|old| record::is_unverified(&old.head));
         if stays_unverified || job.precedes_deletions && self.context.collateral.affects(record) { record::UNVERIFIED } else { Timestamp::now() }
     }
 
-    /// The marks of the new object: the planned ones, and those of the old object whose values have stayed.
+    /// The marks of the new object: the planned ones, and those of the old object whose values are unchanged.
     fn marks(&self, object: &Value) -> Vec<Path> {
         let job = self.job;
         let retained = match marks::recorded(job.record.as_ref()) {
@@ -65,7 +66,7 @@ impl RunningStep<'_> {
             .unwrap_or_default()
     }
 
-    /// What is known of an object that is about to be created, if a read can find it by that.
+    /// The known part of an object that is about to be created, if that is enough for a read to find it.
     fn identity(&self, planned: &Value, admitted: &Admitted) -> Option<Object> {
         if !self.job.subject.schema().findable {
             self.job.subject.identity(planned)?;
@@ -119,13 +120,14 @@ impl RunningStep<'_> {
         let Some(object) = object else {
             return self.create_failed(creates_first).await;
         };
-        // A service that works on its objects by itself may yet complete this one, and fill it with data: it is planned again, not replaced.
+        // A service that works on its objects in the background may still complete this one and fill it with data. So it is planned again
+        // instead of being replaced.
         let is_tainted = failed && job.subject.schema().volatile.is_empty();
         base.head.status = if is_tainted { Status::Tainted } else { Status::Ready };
         self.record_applied(&provider, &request, base, object, failed, operation).await.map(|()| StepOutcome::Added)
     }
 
-    /// A create failed and left nothing: the previous object is the current one again.
+    /// Handles a create that failed and left nothing behind. The previous object becomes the current one again.
     async fn create_failed(&mut self, creates_first: bool) -> Result<StepOutcome, Failed> {
         if creates_first && let Some(record) = &self.job.record {
             self.done.record = Some(Some(record.clone()));
@@ -135,13 +137,13 @@ impl RunningStep<'_> {
         Err(Failed)
     }
 
-    /// Takes the intent of a create back, and what was deposed for it.
+    /// The changes that withdraw the intent of a create, and restore the object that was deposed for it.
     fn rollback(&self, creates_first: bool) -> Vec<Change> {
         let record = self.job.record.iter().filter(|_| creates_first).map(|record| Change::Put(Box::new(record.clone())));
         std::iter::once(self.close(None)).chain(record).collect()
     }
 
-    /// Records what was made; a partial result too.
+    /// Records the resulting object, even if it is a partial result.
     pub(super) async fn record_object(&mut self, base: Record, object: CurrentObject, failed: bool, operation: Operation) -> Result<(), Failed> {
         let job = self.job;
         let sensitive = self.marks(&object.value);
@@ -162,11 +164,14 @@ impl RunningStep<'_> {
         let subject = job.subject.clone().hiding_value(&object.value, &sensitive);
         let id = subject.id(&object.value);
         if let Err(Failed) = self.commit(changes).await {
-            let text =
-                format!("{}: it was done{}, but could not be recorded", self.done.address, id.map(|id| format!(" (id {id})")).unwrap_or_default());
+            let text = format!(
+                "{}: the change was applied{}, but could not be recorded",
+                self.done.address,
+                id.map(|id| format!(" (id {id})")).unwrap_or_default()
+            );
             self.done.diagnostics.push(
                 Diagnostic::error("state.lost", text)
-                    .with_help("unless its result was kept, adopt the object with $import once the state can be written"),
+                    .with_help("unless its result was saved for recovery, import the object with $import once the state is writable"),
             );
             return Err(Failed);
         }
@@ -213,7 +218,7 @@ impl RunningStep<'_> {
         ) {
             Some(new) => self.record_applied(&provider, &request, base, new, failed, Operation::Update).await.map(|()| StepOutcome::Changed),
             None => {
-                // The record stays, but no longer as if its configuration were applied.
+                // The record is kept, but no longer counts as matching its configuration.
                 let mut record = record.clone();
                 record.head.fingerprint = None;
                 let changes = vec![Change::Put(Box::new(record.clone())), self.close(None)];
@@ -224,7 +229,7 @@ impl RunningStep<'_> {
         }
     }
 
-    /// An update that turned out to change nothing: only what is known of it is recorded.
+    /// Handles an update that turned out to change nothing. Only the record's metadata is written.
     async fn unchanged(&mut self, base: Record, object: &Object, value: Value) -> Result<StepOutcome, Failed> {
         let sensitive = self.marks(&value);
         let mut record = Record { object: Some(Object { sensitive: sensitive.clone(), ..object.clone() }), ..base };

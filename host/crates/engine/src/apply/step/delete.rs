@@ -1,4 +1,4 @@
-//! Steps that delete an object: the current one, the previous one of a replacement, one that a failed replacement left.
+//! Steps that delete an object: the current one, the previous one in a replacement, or one that a failed replacement left behind.
 
 use pravo_diag::Diagnostic;
 use pravo_model::Value;
@@ -61,7 +61,7 @@ impl RunningStep<'_> {
         self.delete(&object, private, operation, IntentAction::DeleteDeposed, Some(key.to_owned()), rest, &kept).await
     }
 
-    /// Drops a deposed object that turned out to be the current one, which a plan cannot tell while the identity is unknown.
+    /// Drops a deposed object that turned out to be the current one, which a plan cannot detect while the identity is unknown.
     async fn forget_deposed(&mut self, key: &str, rest: Record, operation: Operation) -> Result<StepOutcome, Failed> {
         self.commit(vec![Change::Put(Box::new(rest.clone())), self.close(Some(key.to_owned()))]).await?;
         self.done.record = Some(Some(rest));
@@ -74,7 +74,7 @@ impl RunningStep<'_> {
         Ok(StepOutcome::Unchanged)
     }
 
-    /// Deletes an object: `rest` is the record without it, `kept` the record with what a failed delete left.
+    /// Deletes an object. `rest` is the record without it, and `kept` builds the record from whatever a failed delete leaves.
     #[expect(clippy::too_many_arguments, reason = "the parts of a delete that differ between current and deposed objects")]
     async fn delete(
         &mut self,
@@ -125,7 +125,7 @@ impl RunningStep<'_> {
         Ok(StepOutcome::Destroyed)
     }
 
-    /// A delete that failed: what is left of the object is recorded. It may yet go, so the next plan visits it.
+    /// Records what is left of an object after a failed delete. It may still disappear, so the next plan visits it.
     async fn not_deleted(
         &mut self,
         object: &Object,
@@ -135,7 +135,7 @@ impl RunningStep<'_> {
         kept: &(dyn Fn(Object) -> Record + Sync),
     ) -> Result<StepOutcome, Failed> {
         if !failed {
-            self.bug("the provider deleted an object, but says that it is still there", &[]);
+            self.bug("the provider reported a successful deletion, but returned the object", &[]);
         }
         let stored = left.and_then(|left| record::store(&self.job.subject, &left, &object.sensitive).ok());
         let record = kept(stored.unwrap_or_else(|| object.clone()));

@@ -1,6 +1,7 @@
-//! The plan of a step repeated with what is known by now, and compared with what was shown.
+//! Plans a step again with the values that are known by now, and compares the result with what was shown.
 //!
-//! A provider's plan follows from the body, the prior object and the private bytes. If these are as in the plan, its answer is reused.
+//! A provider's plan is determined by the body, the prior object and the private bytes. If those are the same as in the plan, its response is
+//! reused.
 
 use pravo_diag::Diagnostic;
 use pravo_model::Value;
@@ -15,16 +16,18 @@ use crate::providers::pool::Running;
 use crate::validity::Problem;
 
 impl<'a> RunningStep<'a> {
-    /// The body; an error where something in it is still unknown.
+    /// Returns the body, or an error if part of it is still unknown.
     pub(super) fn body(&mut self) -> Result<&'a Body, Failed> {
         let job = self.job;
         let Some(body) = job.body.as_deref() else {
             return Err(Failed);
         };
         if !body.config.is_wholly_known() {
-            let text = format!("{}: a part of its configuration is still not known", body.address);
+            let text = format!("{}: part of its configuration is still unknown", body.address);
             self.done.diagnostics.push(
-                Diagnostic::error("apply.unknown", text).at(body.span, "").with_help("apply what it depends on as well: see --target and --exclude"),
+                Diagnostic::error("apply.unknown", text)
+                    .at(body.span, "")
+                    .with_help("include its dependencies in the apply: check --target and --exclude"),
             );
             return Err(Failed);
         }
@@ -70,7 +73,7 @@ impl<'a> RunningStep<'a> {
             let paths: Vec<Problem> = plan.replace_paths.iter().map(|path| Problem::new(path, "it forces a replacement")).collect();
             return Err(self.turned_into_replacement(&paths));
         }
-        // What was shown without the provider is only the configuration, to which the provider may add its defaults.
+        // A plan that was made without the provider showed only the configuration, to which the provider may add its defaults.
         let configured = self.job.target.is_provisional.then(|| placeholder(subject.shape(), &config));
         let problems = assert_resource_compatible(subject.schema(), &self.job.target.after, configured.as_ref().unwrap_or(&plan.planned));
         let is_as_configured =
@@ -78,24 +81,24 @@ impl<'a> RunningStep<'a> {
         if problems.is_empty() {
             Ok((plan, config))
         } else if problems.iter().all(is_as_configured) {
-            let error = subject.reporter.bug(subject.package(), "its configuration is not the one that was shown", &problems);
-            self.done.diagnostics.push(error.with_help("a value that it reads came out differently from its forecast; plan and apply again"));
+            let error = subject.reporter.bug(subject.package(), "its configuration differs from the one in the plan", &problems);
+            self.done.diagnostics.push(error.with_help("a value that it reads turned out differently than predicted; plan and apply again"));
             Err(Failed)
         } else {
-            Err(self.bug("the provider planned something else than what was shown", &problems))
+            Err(self.bug("the provider's final plan differs from the one that was shown", &problems))
         }
     }
 
     fn turned_into_replacement(&mut self, paths: &[Problem]) -> Failed {
         let text = format!(
-            "{}: provider produced inconsistent final plan: with what is known now it must be replaced, but an update was planned",
+            "{}: provider produced inconsistent final plan: an update was planned, but the values that are known now require a replacement",
             self.done.address
         );
         let detail: Vec<String> = paths.iter().map(|problem| format!("{}: {}", problem.path, problem.message)).collect();
         self.done.diagnostics.push(
             Diagnostic::error("apply.replacement", text)
                 .with_detail(detail.join("\n"))
-                .with_help("run pravo plan again: what the change depends on is known now"),
+                .with_help("run pravo plan again: the values that the change depends on are known now"),
         );
         Failed
     }

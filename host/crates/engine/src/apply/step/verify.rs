@@ -1,4 +1,4 @@
-//! A result of Terraform's old SDK may contradict its plan. That is tolerated, but then it is open whether the body is applied.
+//! A result from Terraform's old SDK may contradict its plan. That is tolerated, but it leaves open whether the body has been applied.
 
 use pravo_model::Value;
 use pravo_model::provider::{ApplyRequest, CurrentObject};
@@ -30,8 +30,8 @@ impl RunningStep<'_> {
         if deviates { self.verify(provider, &request.config).await } else { Ok(()) }
     }
 
-    /// Plans the recorded result once more, and adds the fingerprint if nothing is left to do. Otherwise the next plan reaches the
-    /// resource, and reports whatever the provider has to say.
+    /// Plans the recorded result once more, and adds the fingerprint if nothing is left to do. Otherwise the next plan reaches the resource,
+    /// and reports whatever the provider says.
     async fn verify(&mut self, provider: &Running, config: &Value) -> Result<(), Failed> {
         let (Some(body), Some(produced), Some(Some(record))) = (&self.job.body, &self.done.produced, &self.done.record) else { return Ok(()) };
         let (subject, private) = (&self.job.subject, record.object.as_ref().map_or(&[][..], |object| &object.private));

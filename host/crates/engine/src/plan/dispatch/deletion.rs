@@ -1,4 +1,4 @@
-//! Dispatches a record that has left the specification or is to be destroyed.
+//! Dispatches a record that was removed from the specification or is to be destroyed.
 
 use std::sync::Arc;
 
@@ -20,7 +20,7 @@ use crate::records::location;
 use crate::records::record::is_unverified;
 
 impl Dispatcher<'_> {
-    /// `due`: the object is read first.
+    /// If `due` is set, the object is read first.
     pub(crate) fn dispatch_deletion(&mut self, draft: &mut Draft<'_>, id: NodeId, address: &Address, due: bool) -> Dispatched {
         let departures = &self.rules.options.departures;
         if !self.in_scope(address) || departures.keep.contains(address) {
@@ -58,8 +58,8 @@ impl Dispatcher<'_> {
         Ok(None)
     }
 
-    /// An object of another type is deleted through the instance that created it, which may be announced after the body that replaces it.
-    /// Once all are, this holds back the replacements whose instance is pending.
+    /// An object of a different type is deleted through the instance that created it, which may be announced after the body that replaces it.
+    /// Once all instances are known, this holds back the replacements whose instance is pending.
     pub(crate) fn check_retyped(&mut self, draft: &mut Draft<'_>) {
         let mut waiting = Vec::new();
         for id in std::mem::take(&mut self.retyped) {
@@ -72,19 +72,19 @@ impl Dispatcher<'_> {
         hold(&mut draft.graph, &waiting, Hold::ForProvider);
     }
 
-    /// Whether the instance that a record names can be configured, and still points to its objects.
+    /// Whether a record's instance can be configured, and still points to the location of its objects.
     pub(super) fn is_within_reach(&mut self, draft: &Draft<'_>, record: &Record) -> bool {
         let Ok(Some(slot)) = self.deletion_slot(draft, record) else { return false };
         location::of_record(record).all(|recorded| self.pool.site(&slot).check(&recorded).is_ok())
     }
 
-    /// The provider through which the objects of a record are deleted; `None` if that has to wait for the next round.
+    /// The provider for deleting the objects of a record. `None` if that has to wait for the next round.
     pub(super) fn deletion_slot(&mut self, draft: &Draft<'_>, record: &Record) -> Result<Option<Arc<Slot>>, Diagnostic> {
         let Record { address, instance, binding, .. } = record;
         self.need_ephemerals_of(&draft.graph, instance);
         // Earlier versions did not note which values they left out. Those came from ephemerals, which have no records.
         let has_record = |read: &Address| draft.prior.view.record(read).is_ok_and(|record| record.is_some());
-        // `--relocate` confirms where the specification points, and not where it once did.
+        // `--relocate` confirms the location in the current specification, not an earlier one.
         let is_outdated = self.rules.round.relocates(address, instance) && self.instances.at(instance).is_some();
         let stored = |this: &Self| {
             let is_usable = !is_outdated && this.instances.stored_dependencies(instance).all(has_record);
@@ -108,14 +108,15 @@ impl Dispatcher<'_> {
                 ("its configuration is not known", format!("make sure that what {instance} reads exists and can be read; {forget}"))
             }
             _ => (
-                "it has left the specification, and the state does not have its whole configuration, such as its credentials",
+                "it was removed from the specification, and the state lacks part of its configuration, such as its credentials",
                 format!("keep {instance} in the specification until its resources are gone, and remove it after that apply; {forget}"),
             ),
         };
         Diagnostic::error("provider.instance", format!("{address} cannot be deleted through the provider instance {instance}: {why}")).with_help(help)
     }
 
-    /// Forgets an interrupted create if it can have left nothing behind, or the operator says so. Deposed objects are still deleted.
+    /// Forgets an interrupted create if it cannot have left anything behind, or if the operator says that it did not. Deposed objects are
+    /// still deleted.
     fn give_up_create(&mut self, draft: &mut Draft<'_>, id: NodeId, mut record: Record) -> NodeOutcome {
         let repeatable = Subject::of_record(&self.pool, &record).is_ok_and(|subject| subject.schema().repeatable);
         if !repeatable && !self.rules.options.retries(&record.address) {
@@ -140,7 +141,10 @@ impl Dispatcher<'_> {
 
 fn forget(draft: &mut Draft<'_>, id: NodeId, address: &Address) -> Dispatched {
     if draft.graph.node(id).head.as_ref().is_some_and(|head| head.has_deposed) {
-        let error = Diagnostic::error("plan.forget", format!("{address} cannot be forgotten: a replacement has left an object to be destroyed"));
+        let error = Diagnostic::error(
+            "plan.forget",
+            format!("{address} cannot be forgotten: an unfinished replacement left an object that still has to be destroyed"),
+        );
         return Err(error.with_help(format!("apply with the resource in place first, or forget both with pravo state rm '{address}'")));
     }
     draft.content.removes.push(address.clone());

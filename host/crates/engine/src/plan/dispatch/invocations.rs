@@ -57,8 +57,8 @@ impl Dispatcher<'_> {
     ) -> Result<PlannedInvocation, Diagnostic> {
         let error =
             |what: &str, help: &str| Diagnostic::error("plan.action", format!("{address} {what}")).with_path(address.to_string()).with_help(help);
-        let no_action = || error("is no action of the specification", "an action is a field such as restart: $provider.#Action.TYPE & {…}");
-        let not_ready = || error("reads something that is not applied yet", "apply what it depends on first");
+        let no_action = || error("is not an action in the specification", "an action is a field such as restart: $provider.#Action.TYPE & {…}");
+        let not_ready = || error("reads something that has not been applied yet", "apply what it depends on first");
         let id = draft.graph.find(address).filter(|id| draft.graph.node(*id).is_action).ok_or_else(no_action)?;
         let Some(NodeOutcome::Action(body)) = &draft.graph.node(id).outcome else { return Err(not_ready()) };
         let (body, mut dependencies) = (body.clone(), draft.graph.node(id).edges.clone());
@@ -68,7 +68,7 @@ impl Dispatcher<'_> {
         let is_known = slot.is_some() && body.config.is_wholly_known();
         match &trigger {
             None if !is_known => return Err(not_ready()),
-            // It may read what the plan knows of the resource, without waiting for it.
+            // It may read the planned values of the resource, without waiting for it.
             Some((resource, Trigger::BeforeCreate | Trigger::BeforeUpdate)) if is_known => dependencies = dependencies.without(resource),
             _ => {}
         }

@@ -31,7 +31,7 @@ use crate::records::{location, record};
 use crate::run::options::Refresh;
 use crate::secrets::marks;
 
-/// What became of a node; `None` while a job works on it.
+/// The outcome of a node, or `None` while a job is working on it.
 pub(super) type Dispatched = Result<Option<NodeOutcome>, Diagnostic>;
 
 /// Decides which nodes need their provider, and owns the calls that follow.
@@ -47,7 +47,7 @@ pub(super) struct Dispatcher<'a> {
     pub(super) pending: HashMap<Address, bool>,
     /// In a destroy, the data sources and ephemerals that the providers are configured from.
     pub(super) provider_inputs: BTreeSet<Address>,
-    /// Resources whose recorded objects are of another type, and are deleted through their own instances.
+    /// Resources whose recorded objects are of a different type, and are deleted through their own instances.
     pub(super) retyped: Vec<NodeId>,
     pub(super) jobs: Jobs,
 }
@@ -57,7 +57,7 @@ impl Dispatcher<'_> {
         self.scope.as_ref().is_none_or(|scope| scope.holds(address))
     }
 
-    /// Whether an earlier round has held an address back for a reason that still stands.
+    /// Whether an earlier round has held an address back for a reason that still applies.
     fn stays_held(&self, address: &Address) -> bool {
         self.rules.round.remaining.is_some_and(|remaining| remaining.held.contains(address))
     }
@@ -129,7 +129,7 @@ impl Dispatcher<'_> {
         }
         let mut rebinds = false;
         if let Some((record, slot)) = visit.record.as_mut().zip(slot.as_ref()).filter(|_| has_objects) {
-            // Only a location shows that the body's instance can delete an object of another type.
+            // Only a location shows that the body's instance can delete an object of a different type.
             let is_located = record.binding.package == slot.package() && !location::is_missing(record);
             if matches!(source, Source::Retyped { .. }) && !is_located {
                 self.retyped.push(id);
@@ -145,14 +145,14 @@ impl Dispatcher<'_> {
         Ok(None)
     }
 
-    /// Prepares a record for the check of its location, which its job makes. Returns `false` if it is already known to be elsewhere.
+    /// Prepares a record for the check of its location, which its job performs. Returns `false` if it is already known to be elsewhere.
     fn locate(&self, draft: &mut Draft<'_>, id: NodeId, record: &mut Record, slot: &Slot, relocates: bool) -> bool {
         let site = self.pool.site(slot);
         if relocates {
             location::relocate(record, site);
             draft.graph.node_mut(id).is_relocated = true;
             if record.object.is_none() {
-                // There is nothing to read, which would write the record.
+                // A read would normally write the record, but there is no object to read.
                 draft.content.puts.push(record.clone());
             }
             return true;
@@ -161,7 +161,7 @@ impl Dispatcher<'_> {
             return true;
         }
         draft.graph.node_mut(id).lacks_location = true;
-        // The last configuration of its instance is the best evidence that there is.
+        // The last configuration of its instance is the best evidence available.
         let last = self.instances.stored_slot(&self.pool, &record.instance, &record.binding).filter(|last| last.package() == slot.package());
         let mismatch = last.and_then(|last| site.check(self.pool.site(&last).location()?).err());
         draft.report.displaced.extend(mismatch.clone().map(|mismatch| (id, mismatch)));
@@ -187,14 +187,14 @@ impl Dispatcher<'_> {
             }
             Some(from) if !same_type => {
                 let text = format!("{} is a {}, so its record cannot move to {}, a {}", from.from, record.type_name, body.address, body.type_name);
-                let help = "take $from away: the old object is destroyed, and a new one made";
+                let help = "remove $from to destroy the old object and create a new one";
                 Err(Diagnostic::error("move.refused", text).with_path(body.address.to_string()).at(from.span, "").with_help(help))
             }
             _ => old.map(|(sensitive, value)| Source::Retyped { value, sensitive }),
         }
     }
 
-    /// The provider of a body; `None` while it is pending. Asks for the ephemerals that either still lacks.
+    /// The provider for a body, or `None` while it is pending. Requests the ephemerals that the body or the provider still needs.
     fn slot(&mut self, graph: &Graph, id: NodeId, body: &Body, provider: &ProviderInstance) -> Option<Arc<Slot>> {
         let is_known = provider.instance.config.is_wholly_known();
         let body_waits = body.ephemeral.iter().filter_map(|path| body.config.get(path)).any(|value| !value.is_wholly_known());
@@ -251,7 +251,7 @@ fn needs_provider(body: &Body, provider: &ProviderInstance) -> Diagnostic {
     let (address, instance) = (&body.address, &provider.instance.address);
     let text =
         format!("{address}: an import needs a provider whose configuration is known, and {instance} depends on changes that are not applied yet");
-    Diagnostic::error("import.provider", text).at(body.span, "").with_help("apply those changes first, or adopt the object with $import")
+    Diagnostic::error("import.provider", text).at(body.span, "").with_help("apply those changes first, or use $import instead")
 }
 
 fn other_kind(body: &Body) -> Diagnostic {
@@ -261,5 +261,5 @@ fn other_kind(body: &Body) -> Diagnostic {
     };
     Diagnostic::error("plan.kind", format!("{}: it is a {now} now, but the state records a {was} there", body.address))
         .at(body.span, "")
-        .with_help("give it another address, so that the old one leaves the specification")
+        .with_help("give it a different address, so that the old one is removed")
 }

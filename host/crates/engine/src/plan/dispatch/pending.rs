@@ -1,6 +1,6 @@
 //! Provider instances whose configuration will be valid only after the plan is applied.
 //!
-//! Such a provider is not asked anything. New objects are planned from their configuration alone, and existing ones wait for the next round.
+//! Such a provider is not called at all. New objects are planned from their configuration alone, and existing ones wait for the next round.
 
 use std::collections::BTreeSet;
 
@@ -27,7 +27,7 @@ impl Dispatcher<'_> {
     }
 }
 
-/// Whether a known configuration describes what a dependency is going to be: a role that does not exist yet, or its next password.
+/// Whether a known configuration refers to the future state of a dependency, such as a role that does not exist yet or its next password.
 fn is_ahead_of(config: &Value, dependency: &Node) -> bool {
     match &dependency.outcome {
         Some(NodeOutcome::Blocked(_)) => true,

@@ -10,14 +10,14 @@ use crate::plan::draft::Draft;
 use crate::plan::node::NodeId;
 use crate::run::failure::Failure;
 
-/// The action of a node, or the deletion of one of its deposed objects.
+/// The change to a node, or the deletion of one of its deposed objects.
 pub(super) struct PlannedAction {
     pub(super) node: NodeId,
     pub(super) target: StepTarget,
     pub(super) deposed: Option<String>,
 }
 
-/// Everything that has an action, in the order of addresses.
+/// All changes, sorted by address.
 pub(super) fn planned_actions(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<Vec<PlannedAction>, Failure> {
     let (mut actions, mut replaced) = (Vec::new(), dispatcher.triggers.fired(&draft.graph));
     for id in draft.graph.ids() {

@@ -1,4 +1,4 @@
-//! Objects whose deletion takes others with it, such as a namespace. A plan must show all that it deletes.
+//! Objects whose deletion also deletes others, such as a namespace. A plan must show everything that it deletes.
 
 use std::collections::HashMap;
 
@@ -99,7 +99,7 @@ fn refusal(Container { subject, successor, lost, .. }: &Container<'_>) -> Diagno
     let address = subject.address();
     let help = match successor {
         Some(new) if *new != address => format!("{new} is the same object: keep it with $from: {:?}", address.as_str()),
-        Some(_) => "name them with --replace too, or destroy them first".to_owned(),
+        Some(_) => "pass them to --replace too, or destroy them first".to_owned(),
         None => format!("remove or replace them too, or leave {address} in place with $forget"),
     };
     Diagnostic::error("plan.contained", format!("deleting {address} would also delete {}", some_of(lost)))

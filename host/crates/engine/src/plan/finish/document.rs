@@ -119,7 +119,7 @@ fn deposed_value(draft: &Draft<'_>, pool: &Pool, action: &PlannedAction) -> (Val
     }
 }
 
-/// A move or an import of something that is otherwise as it is recorded.
+/// The change for a move or an import of something that is otherwise unchanged.
 fn change_without_action(draft: &mut Draft<'_>, pool: &Pool, id: NodeId) -> Result<Option<ResourceChange>, Diagnostic> {
     if let Some(change) = change_of(draft.graph.node_mut(id)) {
         return Ok(Some(change));

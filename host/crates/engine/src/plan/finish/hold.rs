@@ -1,4 +1,4 @@
-//! Holds back more than what could not be planned: what depends on it, and the deletion of what its objects still use.
+//! Extends holds beyond what could not be planned: to its dependents, and to the deletion of anything that its objects still use.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -37,7 +37,7 @@ pub(super) fn hold_back_deletions(graph: &mut Graph, dispatcher: &Dispatcher<'_>
         return;
     }
     let awaited = awaited(graph, dispatcher);
-    // What is newly held back may use other objects in turn.
+    // Newly held objects may use other objects in turn.
     loop {
         let mut grew = false;
         for why in [Hold::Indefinitely, Hold::ForProvider, Hold::Deferred] {
@@ -65,7 +65,7 @@ fn awaited(graph: &Graph, dispatcher: &Dispatcher<'_>) -> HashSet<NodeId> {
     awaited
 }
 
-/// Drops what was noted about the nodes that are held back. Returns those that wait for the next round, and the others.
+/// Discards the findings about nodes that are held back. Returns the addresses that wait for the next round, and the other held ones.
 pub(super) fn settle(draft: &mut Draft<'_>) -> (BTreeSet<Address>, BTreeSet<Address>) {
     let held = || draft.graph.iter().filter_map(|(_, node)| Some((node, node.hold()?)));
     // The intents of a killed run stay open until the object can be read. An uncertain record takes the place of its intent.

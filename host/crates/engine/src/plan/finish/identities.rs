@@ -1,4 +1,4 @@
-//! What follows from the identities of planned objects: no two resources share one, and prerequisites change first.
+//! Rules based on the identities of planned objects: no two resources may share one, and prerequisites change first.
 
 use std::collections::HashMap;
 
@@ -28,7 +28,8 @@ fn duplicates(graph: &Graph, state: &dyn StateView) -> Result<Vec<Diagnostic>, F
     let arriving: Vec<_> = arriving.into_iter().filter_map(|visited| Some((visited.planned_key()?, visited))).collect();
     let mut owners: HashMap<_, _> = staying.into_iter().filter_map(|visited| Some((visited.planned_key()?, visited.subject.address()))).collect();
 
-    // Unchanged records are only decoded if an arriving object may exist: a forecast shows that the provider could create it.
+    // Unchanged records are only decoded if an arriving object may already exist. A forecast shows that it does not, since the provider's dry
+    // run could create it.
     let may_exist = arriving.iter().filter(|(_, visited)| visited.import.is_some() || !has_forecast(visited));
     let types: HashMap<_, _> = may_exist.map(|((instance, name, _), visited)| ((instance.clone(), name.to_string()), &visited.subject)).collect();
     for (_, node) in graph.iter().filter(|(_, node)| !types.is_empty() && matches!(node.outcome, Some(NodeOutcome::Recorded))) {
@@ -67,10 +68,10 @@ fn duplicate(owner: &Address, second: &Visited) -> Diagnostic {
     let id = second.subject.id(&second.after).map(|id| format!(", {id}")).unwrap_or_default();
     Diagnostic::error("plan.duplicate", format!("{owner} and {address} are the same object{id}"))
         .with_path(address.to_string())
-        .with_help("each would undo the other's changes: merge them into one resource, or give one object another name")
+        .with_help("each would undo the other's changes: merge them into one resource, or rename one of the objects")
 }
 
-/// Others name an object by its identity, or by the pattern of its contents.
+/// Other objects refer to an object by its identity, or by the pattern of its contents.
 fn prerequisite_keys(visited: &Visited) -> impl Iterator<Item = ObjectKey<'_>> {
     let pattern = super::containers::pattern(visited, &visited.after);
     visited.planned_key().into_iter().chain(pattern.map(|pattern| visited.key(vec![pattern.into()])))
@@ -83,7 +84,7 @@ fn order_prerequisites(graph: &mut Graph, report: &mut Report) {
     };
     let changing: HashMap<_, _> =
         concerned().flat_map(|(_, visited, _)| prerequisite_keys(visited).map(|key| (key, visited.subject.address()))).collect();
-    // By the path of the attribute: the node, and its prerequisite if the plan changes that.
+    // Maps the path of the attribute to its node, and to the prerequisite if the plan changes that.
     let mut waiting = HashMap::new();
     for (id, visited, attribute) in concerned() {
         if let identity @ Value::String(_) = visited.after.attribute(attribute) {

@@ -1,7 +1,7 @@
-//! What it means for a provider instance as a whole if its records belong to another location.
+//! Handles a provider instance as a whole if its records belong to a different location.
 //!
-//! Each record that a plan visits is checked on its own. This covers the rest: records that were skipped, new objects, and records
-//! that do not know their location yet.
+//! Each record that a plan visits is checked on its own. This covers the rest: records that were skipped, new objects, and records that have
+//! no location yet.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -34,7 +34,8 @@ pub(super) fn check(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resul
         let instance = node.instance.clone().unwrap_or_else(|| node.address.clone());
         by_instance.entry(instance).or_insert_with(|| (Vec::new(), mismatch.clone())).0.push(node.address.clone());
     }
-    // New objects would end up in another location than the others, and what data sources found there would change other resources.
+    // New objects would end up in a different location from the existing ones, and whatever data sources found there would change other
+    // resources.
     let is_misled = |node: &Node| node.kind == Kind::Data || is_new(node);
     let new =
         draft.graph.iter().filter(|(_, node)| is_misled(node) && node.instance.as_ref().is_some_and(|instance| by_instance.contains_key(instance)));
@@ -48,7 +49,7 @@ pub(super) fn check(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resul
     Ok(by_instance.into_keys().collect())
 }
 
-/// Credentials alone can select another account, and no fingerprint shows that. So each provider that has started is compared with one of
+/// Credentials alone can select a different account, and no fingerprint shows that. So each provider that has started is compared with one of
 /// its skipped records. Returns the instances that this confirms.
 fn compare_skipped_records(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<HashSet<Address>, Failure> {
     let mut confirmed = HashSet::new();
@@ -95,7 +96,7 @@ fn guard_new_objects(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resu
     let displaced: HashSet<NodeId> = draft.report.displaced.iter().map(|(id, _)| *id).collect();
     for id in draft.graph.ids().filter(|id| !displaced.contains(id)) {
         let node = draft.graph.node_mut(id);
-        // Those that are held back for another reason, and those that have left the specification but are outside the targets.
+        // These are records that are held back for another reason, or that were removed from the specification but are outside the targets.
         let is_unchecked = node.hold().is_some() || !node.walked && matches!(node.outcome, Some(NodeOutcome::Recorded));
         if !is_unchecked || node.kind != Kind::Resource {
             continue;
@@ -107,7 +108,7 @@ fn guard_new_objects(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resu
         draft.report.displaced.extend(mismatch.map(|mismatch| (id, mismatch)));
     }
 
-    // Where a pending provider points is known only in the next round.
+    // The location of a pending provider is known only in the next round.
     let unvisited = draft.graph.iter().filter(|(_, node)| has_object(node) && node.visited().is_none());
     let occupied: HashSet<&Address> = unvisited.filter_map(|(_, node)| node.instance.as_ref()).collect();
     let must_wait = |id: &NodeId| draft.graph.node(*id).visited().is_some_and(|new| new.is_provisional && occupied.contains(&new.instance_address));
@@ -135,11 +136,11 @@ fn doubt_missing_objects(draft: &mut Draft<'_>, mut confirmed: HashSet<Address>)
 fn warning(instance: &Address, addresses: &[Address], mismatch: &Mismatch) -> Diagnostic {
     let verb = if *mismatch == Mismatch::not_found() { "may point" } else { "points" };
     let help = format!(
-        "point it back, or confirm with pravo apply --relocate '{instance}' that this is the same place under a new address; \
-         what is not found there then counts as deleted"
+        "point it to the original location, or confirm with pravo apply --relocate '{instance}' that only the address has changed; \
+         objects that are not found there then count as deleted"
     );
-    Diagnostic::warning(DISPLACED, format!("{instance} {verb} to another location than the records of {}", some_of(addresses)))
-        .with_detail(format!("{}\nThe records are kept, and nothing is done with their objects.", mismatch.0))
+    Diagnostic::warning(DISPLACED, format!("{instance} {verb} to a different location than the records of {}", some_of(addresses)))
+        .with_detail(format!("{}\nThe records are kept, and their objects are not changed.", mismatch.0))
         .with_path(instance.to_string())
         .with_help(help)
 }

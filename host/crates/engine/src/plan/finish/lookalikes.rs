@@ -1,7 +1,7 @@
-//! Deletions and creations that may be about the same object, as after a rename without `$from`.
+//! Deletions and creations that may refer to the same object, as after a rename without `$from`.
 //!
-//! Few types declare what identifies their objects, so this goes by names. A wrong guess only changes the order of two steps, and a
-//! missed one is found when the new object is read after the deletion.
+//! Few types declare what identifies their objects, so this relies on names. A wrong guess only changes the order of two steps, and a missed
+//! one is found when the new object is read after the deletion.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -12,13 +12,13 @@ use pravo_model::{Address, Name, Value};
 use crate::plan::graph::Graph;
 use crate::plan::node::Visited;
 
-/// The attributes that name an object, the most telling first.
+/// The attributes that name an object, the most reliable first.
 const NAMES: [&str; 5] = ["name", "key", "bucket", "path", "filename"];
 
 /// How many renames a warning lists.
 const MOST_LISTED: usize = 5;
 
-/// For how many combinations of attributes the deleted objects of a type are indexed. This keeps the search linear.
+/// The maximum number of attribute combinations by which the deleted objects of a type are indexed. This keeps the search linear.
 const MOST_INDEXES: usize = 8;
 
 /// Deletions that should be done before some creations, unless something else needs the opposite order.
@@ -32,11 +32,11 @@ pub(super) struct Precedence {
 pub(super) struct Rename {
     pub(super) old: Address,
     pub(super) new: Address,
-    /// Whether the objects agree in their names and in all else that is known, so that both can hardly exist at once.
+    /// Whether the objects agree in their names and in all else that is known, so that they are unlikely to be able to coexist.
     pub(super) is_certain: bool,
 }
 
-/// Which objects of a provider a group is about.
+/// The objects of a provider that a group covers.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Group<'g> {
     Named(String),
@@ -50,7 +50,7 @@ fn visited(graph: &Graph) -> impl Iterator<Item = &Visited> {
     graph.iter().filter_map(|(_, node)| node.visited())
 }
 
-/// What tells an object from others of its type; `None` if it has no name, or that is not known yet.
+/// The name that distinguishes an object from others of its type. `None` if it has no name, or the name is not known yet.
 fn name(visited: &Visited, object: &Value) -> Option<String> {
     if !visited.subject.schema().identity.is_empty() {
         return visited.subject.identity(object).map(|identity| format!("{identity:?}"));
@@ -66,7 +66,7 @@ fn conventional_name(object: &Value) -> Option<String> {
     Some(first.as_str()?.trim_matches('/').to_lowercase())
 }
 
-/// Pairs of addresses of which the second creates an object with the instance, the type and the name of the one that the first deletes.
+/// Pairs of addresses in which the second creates an object with the same instance, type and name as the one that the first deletes.
 pub(super) fn namesakes(graph: &Graph) -> Vec<(Address, Address)> {
     let mut deleted = HashMap::new();
     for old in visited(graph).filter(|old| goes_first(old)) {
@@ -166,14 +166,14 @@ impl<'g> Candidates<'g> {
 
 pub(super) fn warning(renames: &[Rename]) -> Option<Diagnostic> {
     let (Rename { old, new, .. }, others) = renames.split_first()?;
-    let mut detail = vec![format!("{old} will be destroyed with all that it holds, and {new} will be created.")];
+    let mut detail = vec![format!("{old} will be destroyed with all its data, and {new} will be created.")];
     detail.extend(others.iter().take(MOST_LISTED).map(|rename| format!("The same goes for {} and {}.", rename.old, rename.new)));
     detail.extend(others.len().checked_sub(MOST_LISTED + 1).map(|more| format!("There are {} more such pairs.", more + 1)));
     let warning = Diagnostic::warning("plan.rename", format!("{new} looks like {old} under a new name")).with_detail(detail.join("\n"));
     Some(warning.with_path(new.to_string()).with_help(format!("to keep the object, add $from: {:?} to {new}", old.as_str())))
 }
 
-/// Warns of each replacement that creates first although the new object has the name of the old one.
+/// Warns about each replacement that creates first even though the new object has the same name as the old one.
 pub(super) fn same_name_warnings(graph: &Graph) -> impl Iterator<Item = Diagnostic> {
     let keeps_name = |visited: &&Visited| name(visited, &visited.after).is_some_and(|new| Some(new) == name(visited, &visited.before));
     visited(graph).filter(|visited| visited.action == Action::CreateThenDelete).filter(keeps_name).map(|visited| {
@@ -181,6 +181,6 @@ pub(super) fn same_name_warnings(graph: &Graph) -> impl Iterator<Item = Diagnost
         Diagnostic::warning("plan.same_name", format!("{address} is created before it is destroyed, and keeps its name"))
             .with_detail("If names are unique, the creation fails, or destroying the old object removes the new one until a further round.")
             .with_path(address.to_string())
-            .with_help("give the new object another name, or remove create_before_destroy")
+            .with_help("give the new object a different name, or remove create_before_destroy")
     })
 }

@@ -1,4 +1,4 @@
-//! From decided nodes to a plan: what is done, what is recorded, what it rests on.
+//! Turns the decided nodes into a plan: the changes, what is recorded, and what the plan is based on.
 
 mod actions;
 mod containers;
@@ -45,7 +45,7 @@ pub(super) fn finish(planner: Planner<'_>, mut invocations: Vec<PlannedInvocatio
     let renames = lookalikes::renames(&draft.graph);
     draft.report.warnings.extend(lookalikes::warning(&renames));
 
-    // One node's action may change those of others.
+    // One node's change may affect those of others.
     hold::hold_back_deletions(&mut draft.graph, &dispatcher);
     let (waiting, held) = hold::settle(&mut draft);
     invocations
@@ -111,7 +111,7 @@ fn sorted_moves(draft: &Draft<'_>, moves: &Moves) -> Vec<(Address, Address)> {
     moves
 }
 
-/// What the recorded objects of the nodes with an action depend on.
+/// What the recorded objects of the changing nodes depend on.
 fn stored_edges(graph: &Graph, moves: &Moves, actions: &[PlannedAction]) -> HashMap<NodeId, Dependencies> {
     let mut edges = StoredEdges::new(graph, &moves.records);
     let resolve = |action: &PlannedAction| {
@@ -120,15 +120,15 @@ fn stored_edges(graph: &Graph, moves: &Moves, actions: &[PlannedAction]) -> Hash
     actions.iter().filter(|action| action.deposed.is_none()).filter_map(resolve).collect()
 }
 
-/// Adds what is written before the first step. A record with an action gets its resolved edges, so that the order outlives a
-/// failed apply that has already forgotten the data sources.
+/// Adds what is written before the first step. A record that changes gets its resolved edges, so that the order survives a failed apply that
+/// has already removed the data sources.
 fn add_writes(draft: &mut Draft<'_>, stored: &HashMap<NodeId, Dependencies>) -> Result<(), Failure> {
     let content = &mut draft.content;
     for (id, node) in draft.graph.iter() {
         let is_current = node.walked && !node.has_action();
         let updated = |head: &Head| match is_current {
             true => Head { fingerprint: node.fingerprint, dependencies: node.edges.clone(), ..head.clone() },
-            // An action whose body is the recorded one must not look done before it is.
+            // If the body equals the recorded one, the fingerprint must be cleared, or the change would look done before it is.
             false => Head {
                 fingerprint: head.fingerprint.filter(|recorded| node.fingerprint != Some(*recorded)),
                 dependencies: stored.get(&id).unwrap_or(&head.dependencies).clone(),
@@ -177,7 +177,7 @@ fn basis(draft: &mut Draft<'_>, moves: &Moves, actions: &[PlannedAction]) -> Res
     Ok(basis)
 }
 
-/// What an apply compares of intents that were left open.
+/// The part of the open intents that an apply compares.
 pub(crate) fn abandoned<'i>(intents: impl Iterator<Item = &'i Intent>) -> Vec<(Address, u64)> {
     let mut abandoned: Vec<(Address, u64)> = intents.map(|intent| (intent.address.clone(), intent.transaction.0)).collect();
     abandoned.sort();
@@ -190,7 +190,7 @@ fn ordered(actions: &[PlannedAction], stored: &HashMap<NodeId, Dependencies>, de
             None => (target.dependencies.clone(), stored.get(node).cloned().unwrap_or_default()),
             Some(_) => Default::default(),
         };
-        // Its old object goes last, so what has to be destroyed first cannot wait for that.
+        // Its old object is deleted last, so anything that has to be destroyed first cannot wait for that.
         if target.action == Action::CreateThenDelete && !destroyed_first.is_empty() {
             stored = stored.iter().filter(|address| !destroyed_first.contains(*address)).cloned().collect();
         }

@@ -1,7 +1,7 @@
-//! The steps of an apply and what each needs.
+//! Computes the steps of an apply and their prerequisites.
 //!
-//! Kept true here: what is made waits for what it depends on; what is deleted waits for the delete or update of everything with a
-//! stored edge to it; a replacement is two steps with an edge of their own. The order is checked to be free of cycles.
+//! A create or update waits for its dependencies. A delete waits for the delete or update of everything that has a stored edge to it. A
+//! replacement is two steps with an edge between them. The result is checked for cycles.
 //!
 //! Each junction gets a barrier step in each direction, so N steps that wait for the same M need N + M edges.
 
@@ -27,9 +27,9 @@ use crate::plan::dispatch::invocations::PlannedInvocation;
 pub(crate) struct OrderInput {
     pub(crate) address: Address,
     pub(crate) action: Action,
-    /// Key of the deposed object, where the target is one.
+    /// The key of the deposed object, if the target is one.
     pub(crate) deposed: Option<String>,
-    /// What it depends on by its new configuration.
+    /// What its new configuration depends on.
     pub(crate) dependencies: Dependencies,
     /// What its record depends on.
     pub(crate) stored: Dependencies,
@@ -45,7 +45,7 @@ pub(super) struct Constraints<'a> {
     pub(super) precedences: &'a [Precedence],
 }
 
-/// A step whose needs are being found.
+/// A step whose prerequisites are still being collected.
 struct DraftStep {
     task: Option<Task>,
     needs: BTreeSet<usize>,
@@ -62,16 +62,16 @@ struct Deletion {
 #[derive(Default)]
 struct Steps<'t> {
     steps: Vec<DraftStep>,
-    /// Step that makes, changes or reads a target.
+    /// The step that creates, updates or reads each target.
     main: HashMap<&'t Address, usize>,
-    /// Step that deletes a target's old object.
+    /// The step that deletes each target's old object.
     delete: HashMap<&'t Address, usize>,
     /// The deletions of all objects of an address, deposed ones too.
     deletions: HashMap<&'t Address, Vec<Deletion>>,
-    /// For each junction the step that is done when all in it are made, if there are any to be made.
+    /// For each junction, the barrier that is done once everything in it is created or updated, if it has any such steps.
     made: HashMap<JunctionId, Option<usize>>,
-    /// For each junction with a deletion in it, the step that waits for all its dependents. Dependents that may themselves wait for a
-    /// re-creation (`false`) have a step of their own.
+    /// For each junction that contains a deletion, the barrier that waits for all its dependents. Dependents that may themselves wait for a
+    /// re-creation (`false`) have a separate barrier.
     free: HashMap<(JunctionId, bool), Option<usize>>,
 }
 
@@ -89,7 +89,7 @@ impl<'t> Steps<'t> {
         }
     }
 
-    /// The steps of one target.
+    /// Adds the steps of one target.
     fn begin(&mut self, index: usize, target: &'t OrderInput) {
         let task = |work| Some(Task { target: index, work });
         let mut deletion = None;
@@ -132,7 +132,7 @@ impl<'t> Steps<'t> {
         }
     }
 
-    /// The steps after which everything in a set is made.
+    /// The steps after which everything in a set has been created or updated.
     fn all_made(&mut self, dependencies: &Dependencies) -> Vec<usize> {
         match dependencies.parts() {
             Parts::Addresses(addresses) => addresses.iter().filter_map(|address| self.main.get(address).copied()).collect(),
@@ -150,7 +150,7 @@ impl<'t> Steps<'t> {
         step
     }
 
-    /// Makes the deletions in a set wait for a step. Unless the step is free of re-creations, replacements that destroy first are exempt.
+    /// Makes the deletions in a set wait for a step. If the step itself waits for a re-creation, replacements that destroy first are exempt.
     fn hold(&mut self, dependencies: &Dependencies, step: usize, is_free: bool) {
         match dependencies.parts() {
             Parts::Addresses(addresses) => {
@@ -181,7 +181,7 @@ impl<'t> Steps<'t> {
         step
     }
 
-    /// Steps that wait for each step.
+    /// For each step, the steps that wait for it.
     fn dependents(&self) -> Vec<Vec<usize>> {
         let mut dependents = vec![Vec::new(); self.steps.len()];
         for (step, draft) in self.steps.iter().enumerate() {
@@ -195,7 +195,7 @@ impl<'t> Steps<'t> {
     }
 }
 
-/// The steps, in an order in which they can be taken one by one.
+/// The steps, in an order in which they can run one by one.
 pub(super) fn steps(targets: &[OrderInput], constraints: Constraints<'_>) -> Result<Vec<Step>, Diagnostic> {
     let mut steps = Steps::default();
     for (index, target) in targets.iter().enumerate() {
@@ -216,7 +216,7 @@ pub(super) fn steps(targets: &[OrderInput], constraints: Constraints<'_>) -> Res
     order.ok_or_else(|| explain(&targets.iter().map(|target| &target.address).chain(invoked).collect::<Vec<_>>(), &steps))
 }
 
-/// An action waits for what it reads and for the one before it in its list, and stands before or after the step that triggers it.
+/// An action waits for what it reads and for the one before it in its list, and runs before or after the step that triggers it.
 fn invoke_in_order(first_target: usize, invocations: &[PlannedInvocation], steps: &mut Steps<'_>) {
     let mut previous = None;
     for (target, invocation) in (first_target..).zip(invocations) {
@@ -281,7 +281,8 @@ fn delete_in_order(targets: &[OrderInput], steps: &mut Steps<'_>) {
     }
 }
 
-/// Orders deletions before the creations that could be the same object. A deletion that waits for one of these creations cannot be.
+/// Orders deletions before the creations that could be the same object. A deletion that already waits for one of these creations is left as
+/// it is.
 fn delete_before_creating(precedences: &[Precedence], steps: &mut Steps<'_>) {
     let creations =
         |precedence: &Precedence, steps: &Steps<'_>| Vec::from_iter(precedence.creations.iter().filter_map(|new| steps.main.get(new).copied()));

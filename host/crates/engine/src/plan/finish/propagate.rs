@@ -1,4 +1,4 @@
-//! What one node's action means for the actions of others, once all are decided.
+//! How one node's change affects those of others, once all are decided.
 
 use std::collections::{HashMap, HashSet};
 
@@ -26,7 +26,7 @@ pub(super) fn spread_create_before_destroy(graph: &mut Graph) -> HashSet<Address
     destroyed_first
 }
 
-/// Pairs of addresses of which the first deletes the real object that the second creates, as after a rename without `$from`.
+/// Pairs of addresses in which the first deletes the real object that the second creates, as after a rename without `$from`.
 pub(super) fn successors(graph: &Graph) -> Vec<(Address, Address)> {
     let visited = || graph.iter().filter_map(|(_, node)| node.visited());
     let deleted: HashMap<_, _> = visited().filter(|old| old.deletes()).filter_map(|old| Some((old.prior_key()?, old.subject.address()))).collect();

@@ -1,6 +1,7 @@
 //! The stored edges that order deletions.
 //!
-//! A data source is never deleted, so it has no step to wait for. Whoever read one also depends on what that one depended on.
+//! A data source is never deleted, so it has no step to wait for. Anything that read one therefore also depends on that data source's
+//! dependencies.
 
 use std::collections::{HashMap, HashSet};
 
@@ -22,7 +23,7 @@ impl<'a> StoredEdges<'a> {
         Self { graph, moves, addresses: HashMap::new(), junctions: HashMap::new() }
     }
 
-    /// The edges of a record under today's addresses, extended through data sources. A shared set is resolved once.
+    /// The edges of a record with current addresses, extended through data sources. A shared set is resolved once.
     pub(super) fn resolve(&mut self, stored: &Dependencies) -> Dependencies {
         let junction = match stored.parts() {
             Parts::Addresses(addresses) => return addresses.iter().fold(Dependencies::default(), |all, address| all.union(&self.through(address))),
@@ -40,7 +41,7 @@ impl<'a> StoredEdges<'a> {
         resolved
     }
 
-    /// An address as it is today and, if it is a data source, all that is behind it.
+    /// The current form of an address and, if it is a data source, everything that it depends on.
     fn through(&mut self, start: &Address) -> Dependencies {
         let (graph, moves) = (self.graph, self.moves);
         let resolve = || {

@@ -1,7 +1,7 @@
 //! The last configuration of a provider instance, which the state keeps so that an instance and its resources can be removed together.
 //!
-//! Ephemeral values are never stored, and secrets only in an encrypted state. What was left out is null in the stored configuration and
-//! listed among its sensitive paths. Such a configuration is never used: the provider would fill the gaps from its environment.
+//! Ephemeral values are never stored, and secrets only in an encrypted state. A value that was left out is null in the stored configuration
+//! and listed among its sensitive paths. Such a configuration is never used, because the provider would fill the gaps from its environment.
 
 use pravo_diag::Diagnostic;
 use pravo_model::provider::Providers;
@@ -72,10 +72,10 @@ pub(crate) fn exposed(providers: &dyn Providers, state: &dyn StateView) -> Resul
     Ok(exposed)
 }
 
-/// The warning about the result of [`exposed`].
+/// The warning for the result of [`exposed`].
 pub(crate) fn exposure_warning(instances: &[Address]) -> Option<Diagnostic> {
     let names = (!instances.is_empty()).then(|| crate::providers::diagnostics::some_of(instances))?;
-    let warning = Diagnostic::warning("state.exposed", format!("the unencrypted state holds credentials of {names}"))
+    let warning = Diagnostic::warning("state.exposed", format!("the unencrypted state contains credentials for {names}"))
         .with_detail("An earlier version of pravo stored them. An apply removes them from the current state, but not from its history or its copies.")
         .with_help("rotate these credentials and apply; then remove the old ones with pravo state prune --purge FILE, or encrypt the state with pravo state rekey");
     Some(warning)

@@ -10,13 +10,12 @@ use pravo_model::Address;
 use super::Steps;
 use crate::plan::{Step, cycle};
 
-/// The steps in an order that fits their needs, and otherwise follows the addresses.
-/// `None` if there is a cycle.
+/// Sorts the steps by their prerequisites, and otherwise by address. Returns `None` if there is a cycle.
 pub(super) fn sorted(steps: &Steps<'_>) -> Option<Vec<Step>> {
     let dependents = steps.dependents();
     let mut waiting: Vec<usize> = steps.steps.iter().map(|draft| draft.needs.len()).collect();
     let mut ready: BinaryHeap<Reverse<usize>> = waiting.iter().enumerate().filter(|(_, needs)| **needs == 0).map(|(step, _)| Reverse(step)).collect();
-    // Steps without a task take no turn of their own.
+    // Barriers are processed immediately, so that they do not affect the order of other steps.
     let mut joins = Vec::new();
     let mut order = Vec::with_capacity(steps.steps.len());
     while let Some(step) = joins.pop().or_else(|| ready.pop().map(|Reverse(step)| step)) {

@@ -4,7 +4,7 @@ use proptest::prelude::*;
 
 use super::*;
 
-/// Targets as `name action deps / stored dependents`; expected as `step: needs` by readable names.
+/// Each target is its name, its change, its dependencies and its stored dependents. Each expected line is `step: prerequisites`.
 fn check(targets: &[(&str, Action, &[usize], &[usize])], expected: &[&str]) {
     let names = |of: &dyn Fn(usize) -> bool| (0..targets.len()).filter(|index| of(*index)).map(|index| targets[index].0.parse().unwrap()).collect();
     let ordered: Vec<OrderInput> = targets
@@ -90,7 +90,7 @@ fn address(index: usize) -> Address {
     format!("r{index:02}").parse().unwrap()
 }
 
-/// The steps with an edge for every pair that the rules name.
+/// The steps with an explicit edge for every pair that the rules order, without barriers.
 fn pairwise(targets: &[OrderInput]) -> Steps<'_> {
     let mut steps = Steps::default();
     targets.iter().enumerate().for_each(|(index, target)| steps.begin(index, target));
@@ -120,7 +120,7 @@ fn pairwise(targets: &[OrderInput]) -> Steps<'_> {
 
 type Named = (usize, &'static str);
 
-/// For each task, in their order, all tasks that must be done before.
+/// For each task in order, all tasks that must be done before it.
 fn befores(steps: &[Step]) -> Vec<(Named, BTreeSet<Named>)> {
     let name = |step: &Step| step.task.as_ref().map(|task| (task.target, sign(&task.work)));
     let mut before: BTreeMap<usize, BTreeSet<Named>> = BTreeMap::new();
@@ -131,8 +131,8 @@ fn befores(steps: &[Step]) -> Vec<(Named, BTreeSet<Named>)> {
     steps.iter().enumerate().filter_map(|(index, step)| Some((name(step)?, before[&index].clone()))).collect()
 }
 
-/// A target: what is done, whether it has a deposed object, and which of those in front of it it depends on now and before: all but one
-/// in so many, so that there are sets of many and of few, alike and not.
+/// A target: its change, whether it has a deposed object, and which earlier targets it depends on now and did before. The sets leave out
+/// every nth target, so that there are large and small sets, both equal and different.
 fn target() -> impl Strategy<Value = (Action, bool, (usize, usize), (usize, usize))> {
     let action = prop_oneof![
         Just(Action::Create),
@@ -154,7 +154,7 @@ proptest! {
     fn junctions_change_nothing(all in prop::collection::vec(target(), 1..50)) {
         let mut targets = Vec::new();
         for (index, (action, has_deposed, now, before)) in all.into_iter().enumerate() {
-            // `every` of 0 is nothing, 1 everything, others leave out one in so many.
+            // An `every` of 0 selects nothing and 1 selects everything. Any other value leaves out every nth target.
             let set = |(every, rest): (usize, usize)| (0..index).filter(|other| every == 1 || every > 1 && other % every != rest % every).map(address).collect();
             let is_new = matches!(action, Action::Create | Action::Read);
             let dependencies = if action == Action::Delete { Dependencies::default() } else { set(now) };
@@ -166,7 +166,7 @@ proptest! {
                 targets.push(OrderInput { address: address(index), action: Action::DeleteDeposed, deposed, dependencies: none(), stored: none() });
             }
         }
-        // Where waiting for every former user would close a cycle, there is an order all the same.
+        // Even if waiting for every former user would close a cycle, an order is found.
         let steps = steps(&targets, Constraints::default()).unwrap();
         if let Some(pairwise) = sorted(&pairwise(&targets)) {
             prop_assert_eq!(befores(&steps), befores(&pairwise));
