@@ -61,7 +61,7 @@ fn from_a_tag() {
     for summary in ["1 added", "0 added"] {
         run(&project, "plan --out saved -t name=tagged -t password=hunter-tag", 0, &["the tag password may be part of a secret"]);
         assert_hidden(&saved(&project));
-        run(&project, "apply saved", 1, &["leaves out the tag password"]);
+        run(&project, "apply saved", 1, &["does not include the tag password"]);
         run(&project, "apply saved -t password=other", 1, &["the tag password has another value"]);
         run(&project, "apply saved -t password=hunter-tag", 0, &[summary]);
     }

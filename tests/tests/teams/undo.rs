@@ -97,7 +97,7 @@ fn a_record_that_moved_to_a_used_address_is_not_taken_for_a_new_one() {
     apply(&sandbox, &[&file("db")]);
     apply(&sandbox, &[&file("db").replace("content: \"db\"", "content: \"changed\"")]);
     sandbox.pravo("state mv db old").exits(0);
-    let undone = sandbox.pravo("undo 3 --auto-approve").exits(0).says(&["old cannot be undone in full"]);
+    let undone = sandbox.pravo("undo 3 --auto-approve").exits(0).says(&["old cannot be fully undone"]);
     assert!(sandbox.read("db.txt").is_some(), "{}", undone.stdout);
 }
 
