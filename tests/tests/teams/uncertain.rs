@@ -37,7 +37,7 @@ async fn retry_takes_a_group_or_all() {
     let sandbox = killed().await;
     sandbox.pravo("plan --retry wbe").exits(1).says(&["wbe does not match any address"]);
     assert!(sandbox.pravo("plan --retry-all").exits(0).stdout.contains("Plan: 3 to add"));
-    let partly = sandbox.pravo("apply --auto-approve --retry web").exits(1).says(&["db: a create was cut off"]);
+    let partly = sandbox.pravo("apply --auto-approve --retry web").exits(1).says(&["db: a create was interrupted"]);
     assert!(partly.stdout.contains("2 added"), "{}", partly.stdout);
     let renamed = sandbox.read("main.cue").unwrap().replace("db: $t", "data: {$from: \"db\"} & $t");
     sandbox.write("main.cue", renamed);
