@@ -1,8 +1,8 @@
 //! Builds the bundled providers as components and embeds them.
 //!
-//! A nested cargo with a target directory and an environment of its own builds `providers-wasm/*` for `wasm32-wasip2`.
-//! `PRAVO_COMPONENTS=DIR` takes `DIR/random.wasm` and the others as they are instead, `PRAVO_WASM_CARGO=PROGRAM` is called in
-//! cargo's place where the target needs another toolchain.
+//! A nested cargo, with its own target directory and environment, builds `providers-wasm/*` for `wasm32-wasip2`.
+//! `PRAVO_COMPONENTS=DIR` embeds the prebuilt `DIR/random.wasm` and the others instead. `PRAVO_WASM_CARGO=PROGRAM` runs that program
+//! instead of cargo, if the target needs another toolchain.
 
 #[path = "build/remap.rs"]
 mod remap;
@@ -18,11 +18,11 @@ use sha2::{Digest, Sha256};
 /// The crate of `NAMESPACE/NAME` is `provider-NAME`.
 const PROVIDERS: &[&str] =
     &["hashicorp/http", "hashicorp/local", "hashicorp/null", "hashicorp/random", "hashicorp/time", "hashicorp/tls", "pravo/kubernetes"];
-/// What the components are made of.
+/// A change in these paths runs the nested cargo again, which then decides what to rebuild.
 const SOURCES: [&str; 6] = ["providers-wasm", "sdk", "host/crates/model", "host/crates/diag", "wit", "Cargo.lock"];
 
 const MISSING: &str = "the bundled providers cannot be built: this Rust toolchain has no target wasm32-wasip2.
-Add it with `rustup target add wasm32-wasip2`; where rustup cannot download, run `make`, which uses Debian's toolchain,
+Add it with `rustup target add wasm32-wasip2`; if rustup cannot download, run `make`, which uses Debian's toolchain,
 set PRAVO_WASM_CARGO to a program that is called like cargo and can build for that target,
 or set PRAVO_COMPONENTS to a directory with NAME.wasm for each folder of providers-wasm";
 
@@ -39,7 +39,8 @@ fn run() -> Result<(), Box<dyn Error>> {
         println!("cargo::rerun-if-env-changed={variable}");
     }
     let out = PathBuf::from(env::var_os("OUT_DIR").ok_or("OUT_DIR is not set")?);
-    let directory = match env::var_os("PRAVO_COMPONENTS") {
+    let prebuilt = env::var_os("PRAVO_COMPONENTS");
+    let directory = match &prebuilt {
         Some(directory) => PathBuf::from(directory),
         None => build(&out)?,
     };
@@ -50,7 +51,10 @@ fn run() -> Result<(), Box<dyn Error>> {
         let built = directory.join(format!("provider_{file}.wasm"));
         let path = if named.exists() { named } else { built };
         let bytes = fs::read(&path).map_err(|error| format!("cannot read the component {}: {error}", path.display()))?;
-        println!("cargo::rerun-if-changed={}", path.display());
+        // A file that this script has just built would look newer than the script's run, and make the next build run it again.
+        if prebuilt.is_some() {
+            println!("cargo::rerun-if-changed={}", path.display());
+        }
         let embedded = out.join(format!("{file}.wasm"));
         fs::write(&embedded, &bytes)?;
         let hash: String = Sha256::digest(&bytes).iter().map(|byte| format!("{byte:02x}")).collect();
@@ -64,14 +68,14 @@ fn short_name(provider: &str) -> &str {
     provider.split_once('/').map_or(provider, |(_, name)| name)
 }
 
-/// Builds all providers; gives the directory in which they are.
+/// Builds all providers and returns the directory that contains them.
 fn build(out: &Path) -> Result<PathBuf, Box<dyn Error>> {
     let manifest = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").ok_or("CARGO_MANIFEST_DIR is not set")?);
     let workspace = manifest.ancestors().nth(3).ok_or("the workspace is not where it should be")?.to_owned();
     for source in SOURCES {
         println!("cargo::rerun-if-changed={}", workspace.join(source).display());
     }
-    // OUT_DIR is <target>/<profile>/build/<crate>/out: beside the profiles, one build serves them all.
+    // OUT_DIR is <target>/<profile>/build/<crate>/out: all profiles share one build of the components.
     let target = out.ancestors().nth(4).ok_or("OUT_DIR is not where it should be")?.join("components");
     let own = env::var_os("PRAVO_WASM_CARGO");
     if own.is_none() && !has_target() {
@@ -79,7 +83,7 @@ fn build(out: &Path) -> Result<PathBuf, Box<dyn Error>> {
     }
     let mut command = Command::new(own.as_deref().unwrap_or("cargo".as_ref()));
     for (name, _) in env::vars_os() {
-        if is_foreign(&name.to_string_lossy()) {
+        if belongs_to_outer_build(&name.to_string_lossy()) {
             command.env_remove(name);
         }
     }
@@ -91,7 +95,7 @@ fn build(out: &Path) -> Result<PathBuf, Box<dyn Error>> {
     let status = command.status().map_err(|error| format!("cannot run {}: {error}", command.get_program().display()))?;
     if !status.success() {
         return Err(format!(
-            "the bundled providers cannot be built: {} ended with {status}; its messages stand above",
+            "the bundled providers cannot be built: {} failed with {status}; see its messages above",
             command.get_program().display()
         )
         .into());
@@ -99,11 +103,11 @@ fn build(out: &Path) -> Result<PathBuf, Box<dyn Error>> {
     Ok(target.join("wasm32-wasip2/component"))
 }
 
-/// Whether a variable is about the build that runs this script, and not about the machine.
-fn is_foreign(name: &str) -> bool {
-    let of_the_machine = ["CARGO_HOME", "CARGO_NET_", "CARGO_HTTP_", "CARGO_REGISTRY_", "CARGO_REGISTRIES_", "CARGO_SOURCE_", "CARGO_TERM_"];
+/// Whether a variable configures the outer build, rather than the machine.
+fn belongs_to_outer_build(name: &str) -> bool {
+    let machine_wide = ["CARGO_HOME", "CARGO_NET_", "CARGO_HTTP_", "CARGO_REGISTRY_", "CARGO_REGISTRIES_", "CARGO_SOURCE_", "CARGO_TERM_"];
     let prefixes = ["RUSTC", "RUSTFLAGS", "CARGO", "TARGET", "HOST", "PROFILE", "OPT_LEVEL", "DEBUG", "OUT_DIR", "NUM_JOBS", "MAKEFLAGS"];
-    prefixes.iter().any(|prefix| name.starts_with(prefix)) && !of_the_machine.iter().any(|prefix| name.starts_with(prefix))
+    prefixes.iter().any(|prefix| name.starts_with(prefix)) && !machine_wide.iter().any(|prefix| name.starts_with(prefix))
 }
 
 /// Whether the compiler has the target's standard library.
