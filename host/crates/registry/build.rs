@@ -44,7 +44,8 @@ fn run() -> Result<(), Box<dyn Error>> {
         Some(directory) => PathBuf::from(directory),
         None => build(&out)?,
     };
-    let mut list = String::from("const BUNDLED: &[Bundled] = &[\n");
+    // A `const` would be copied into every crate that uses it, with all the components' bytes.
+    let mut list = String::from("static BUNDLED: &[Bundled] = &[\n");
     for provider in PROVIDERS {
         let file = short_name(provider);
         let named = directory.join(format!("{file}.wasm"));
