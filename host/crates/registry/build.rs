@@ -19,7 +19,7 @@ use sha2::{Digest, Sha256};
 const PROVIDERS: &[&str] =
     &["hashicorp/http", "hashicorp/local", "hashicorp/null", "hashicorp/random", "hashicorp/time", "hashicorp/tls", "pravo/kubernetes"];
 /// A change in these paths runs the nested cargo again, which then decides what to rebuild.
-const SOURCES: [&str; 6] = ["providers-wasm", "sdk", "host/crates/model", "host/crates/diag", "wit", "Cargo.lock"];
+const SOURCES: [&str; 6] = ["providers-wasm", "sdk", "host/crates/model", "wit", "Cargo.toml", "Cargo.lock"];
 
 const MISSING: &str = "the bundled providers cannot be built: this Rust toolchain has no target wasm32-wasip2.
 Add it with `rustup target add wasm32-wasip2`; if rustup cannot download, run `make`, which uses Debian's toolchain,

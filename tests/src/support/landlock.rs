@@ -1,6 +1,6 @@
 //! What the kernel's Landlock can restrict. Tests ask the kernel, so that a bug in pravo's own detection cannot turn them off.
 
-use super::skip::skip;
+use super::skip::{skip, skip_even_in_ci};
 
 /// Something that Landlock restricts. The value is the first version of its ABI that does.
 #[derive(Clone, Copy, Debug)]
@@ -24,7 +24,11 @@ impl Restriction {
         if self.is_supported() {
             return Some(());
         }
-        skip(&format!("restricting {self:?} needs Landlock ABI {}, and this kernel has {}", self as i64, abi_version()))
+        let reason = format!("restricting {self:?} needs Landlock ABI {}, and this kernel has {}", self as i64, abi_version());
+        match self {
+            Self::Files | Self::Ports => skip(&reason),
+            Self::UnixSockets => skip_even_in_ci(&reason),
+        }
     }
 }
 
