@@ -50,7 +50,7 @@ use pravo_model::contract::{compatible, proposed, replacing, shape, validity};
 pub use apply::Applied;
 pub use compat::{
     Adoption, ApplyRequest, Conversations, DriftRequest, EvaluateRequest, Foreign, PlanRequest, QueryRequest, Validated, adopt, apply, bodies, drift,
-    evaluate, instances, plan, query, validate,
+    evaluate, instances, output, plan, query, validate,
 };
 pub use front_end::survey::Known;
 pub use inspect::drift::DriftReport;

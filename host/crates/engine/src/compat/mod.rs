@@ -10,7 +10,7 @@ use std::sync::Arc;
 use pravo_diag::Diagnostic;
 use pravo_model::front_end::{Conversation, Purpose};
 use pravo_model::provider::Providers;
-use pravo_model::specification::{Body, Instance, Specification};
+use pravo_model::specification::{Body, Instance, Output, Specification};
 use pravo_model::state::{StateView, TransactionId};
 use pravo_model::{AsConversation, AsSpecification};
 
@@ -94,6 +94,15 @@ pub async fn evaluate(request: EvaluateRequest<'_>) -> Result<Box<dyn Specificat
     let mut conversation = front_end.adapt(&evaluation.purpose())?;
     evaluation.run(&mut conversation, &evaluation.new_pool(), drop).await?;
     Ok(conversation.into_inner())
+}
+
+/// Evaluates a field, or the whole specification, and marks its sensitive parts.
+///
+/// # Errors
+/// If the specification is invalid.
+pub async fn output(request: EvaluateRequest<'_>, path: Option<&str>) -> Result<Output, Failure> {
+    let front_end = AsFrontEnd(request.conversations);
+    request.prepare(&front_end).output(path).await
 }
 
 /// A specification that its providers accept.

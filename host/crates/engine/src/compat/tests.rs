@@ -71,6 +71,7 @@ async fn the_read_only_functions_work() {
     let state = &*view;
     let request = |known| EvaluateRequest { conversations, providers: whole.providers(), state, known, wanted: Wanted::Path("id".to_owned()) };
     assert_eq!(evaluate(request(Known::Records)).await.unwrap().output(Some("id")).unwrap().value, Value::from("id-1"));
+    assert_eq!(output(request(Known::Records), Some("id")).await.unwrap().value, Value::from("id-1"));
     assert_eq!(validate(request(Known::Nothing)).await.unwrap().specification.output(Some("id")).unwrap().value, Value::Unknown);
     assert_eq!(instances(request(Known::Nothing)).await[0].address.as_str(), "$fake");
 
