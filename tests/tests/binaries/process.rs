@@ -111,3 +111,27 @@ fn a_reattached_provider_needs_no_init_and_keeps_running() {
     assert!(!has_ended);
     run(sandbox.command("plan").env("TF_REATTACH_PROVIDERS", &variable)).exits(1).says(&["cannot be reached through TF_REATTACH_PROVIDERS"]);
 }
+
+#[test]
+fn dropping_a_workspace_stops_its_processes() {
+    use pravo_workspace::{Environment, Loader, PlanOptions, Trust};
+
+    let (Some(sandbox), Some(processes)) = (fixture("framework", "", OBJECT), proc_directory()) else { return };
+    let root = sandbox.path().canonicalize().unwrap();
+    let is_in_root = |process: &std::fs::DirEntry| std::fs::read_link(process.path().join("cwd")).is_ok_and(|directory| directory == root);
+    let is_running = || std::fs::read_dir(processes).unwrap().flatten().any(|process| is_in_root(&process));
+    let command = sandbox.command("plan");
+    let environment: Environment = command.get_envs().filter_map(|(name, value)| Some((name, value?))).collect();
+
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+    let workspace = Loader::new(&root, Trust::Reviewed, environment).unwrap().open().unwrap();
+    runtime.block_on(workspace.plan(&PlanOptions::default())).unwrap();
+    assert!(is_running());
+    drop(workspace);
+    let begun = Instant::now();
+    eventually(|| {
+        runtime.block_on(async { tokio::time::sleep(Duration::from_millis(20)).await });
+        !is_running()
+    });
+    assert!(begun.elapsed() < Duration::from_secs(20), "it was only stopped for being idle");
+}

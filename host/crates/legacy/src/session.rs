@@ -8,7 +8,7 @@ use pravo_model::capability::Allow;
 use pravo_model::provider::{FailureKind, ProviderDiagnostic, Reply};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::{Type, Value};
-use tokio::sync::OnceCell;
+use tokio::sync::{OnceCell, watch};
 
 use crate::confine::Policy;
 use crate::error::{Error, Result};
@@ -59,6 +59,8 @@ pub(crate) struct Session {
     pub(crate) legacy_types: Mutex<HashSet<String>>,
     /// The object types of resources, derived once.
     pub(crate) types: Mutex<HashMap<String, Arc<Type>>>,
+    /// Never sends anything. Its receivers wake up when the session is dropped.
+    alive: watch::Sender<()>,
 }
 
 #[derive(Default)]
@@ -81,9 +83,20 @@ pub(crate) struct Running {
 
 impl Session {
     pub(crate) fn new(program: Arc<Program>, schema: Arc<ProviderSchema>, allow: Allow, config: Value) -> Self {
-        let slot = tokio::sync::Mutex::default();
+        let (slot, alive) = (tokio::sync::Mutex::default(), watch::Sender::new(()));
         let inputs = Inputs::new(&program.name, &program.root, Arc::clone(&schema), &program.environment);
-        Self { program, schema, inputs, allow, config, slot, ephemerals: Mutex::default(), legacy_types: Mutex::default(), types: Mutex::default() }
+        Self {
+            program,
+            schema,
+            inputs,
+            allow,
+            config,
+            slot,
+            ephemerals: Mutex::default(),
+            legacy_types: Mutex::default(),
+            types: Mutex::default(),
+            alive,
+        }
     }
 
     pub(crate) async fn validate_config(self: &Arc<Self>) -> Result<Reply<()>> {
@@ -200,7 +213,7 @@ impl Session {
             while_starting(&self.program, plugin.call(rpc::SCHEMA_UNREAD, ())).await.map_err(|reason| self.program.cannot_start(&reason))??;
         }
         let running = slot.running.insert(Arc::new(Running { plugin, policy, configured: OnceCell::new(), validated: OnceCell::new() }));
-        tokio::spawn(stop_when_idle(Arc::downgrade(self), Arc::downgrade(running), Arc::clone(&running.plugin)));
+        tokio::spawn(stop_when_idle(Arc::downgrade(self), self.alive.subscribe(), Arc::downgrade(running), Arc::clone(&running.plugin)));
         Ok(Arc::clone(running))
     }
 }
@@ -212,10 +225,12 @@ async fn stop_when_released(watched: Weak<Running>, plugin: Arc<Plugin>) {
     plugin.shutdown().await;
 }
 
-/// Holds the plugin, so that one whose session is dropped still ends gracefully: here, or in [`crate::shutdown`].
-async fn stop_when_idle(session: Weak<Session>, watched: Weak<Running>, plugin: Arc<Plugin>) {
+/// Stops a process once it is idle or its session is dropped. This task holds the plugin, so that it ends gracefully in either case.
+async fn stop_when_idle(session: Weak<Session>, mut alive: watch::Receiver<()>, watched: Weak<Running>, plugin: Arc<Plugin>) {
     loop {
-        tokio::time::sleep(IDLE).await;
+        if tokio::time::timeout(IDLE, alive.changed()).await.is_ok() {
+            return stop_when_released(watched, plugin).await;
+        }
         let Some(session) = session.upgrade() else { break };
         let mut slot = session.slot.lock().await;
         if slot.running.as_ref().map(Arc::as_ptr) != Some(watched.as_ptr()) {

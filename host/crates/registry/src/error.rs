@@ -269,7 +269,7 @@ impl Error {
             }
             Error::Binary { error, .. } => error.help_in(environment),
             Error::Version { .. } => {
-                "Change $version, or make a matching version available. To move away from the locked version, run pravo init --upgrade.".to_owned()
+                "Change $version, or make a matching version available. If pravo.lock pins another version, run pravo init --upgrade.".to_owned()
             }
             Error::Manifest { error, .. } => error.help().to_owned(),
             Error::Component { .. } => "Check $source, or build the component. Paths are relative to the root.".to_owned(),

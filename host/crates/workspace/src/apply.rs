@@ -11,6 +11,7 @@ mod undo;
 use std::collections::HashSet;
 use std::path::PathBuf;
 
+use pravo_diag::Diagnostic;
 use pravo_engine::{Applied, EvaluatedAhead, FrontEnd, Plan};
 use pravo_model::state::{StateLock, StateStore as _};
 
@@ -18,8 +19,10 @@ use self::publisher::Publisher;
 use self::rounds::Review;
 pub use self::rounds::{AutoApprove, FollowUp, Reviewer};
 pub use self::undo::Undo;
+use crate::blocking::blocking;
 use crate::plan::policies::Policies;
 use crate::plan::provenance;
+use crate::values::some_of;
 use crate::{CheckedPlan, Error, PlanOptions, Workspace};
 
 /// What the state is locked for. The lock and the state's history name it.
@@ -74,6 +77,8 @@ enum Origin<'w> {
 impl Workspace {
     /// Locks the state, which is the first step of an apply.
     ///
+    /// With [`Loader::with_lock_timeout`](crate::Loader::with_lock_timeout), this blocks until the lock is free. Other Tokio tasks keep running.
+    ///
     /// # Errors
     /// If the root is a pull request, if the state appears to be missing, or if another run holds the lock.
     pub fn lock(&self) -> Result<LockedWorkspace<'_>, Error> {
@@ -106,10 +111,11 @@ impl Workspace {
 
     fn take_lock(&self, operation: Operation) -> Result<LockedWorkspace<'_>, Error> {
         self.loader.trust().allow_apply()?;
-        let lock = match operation {
-            Operation::Undo(transaction) => self.store.lock(&format!("undo {transaction}"))?,
-            _ => self.store.lock(operation.name())?,
-        };
+        self.operator.restart_lock_timeout();
+        let lock = blocking(|| match operation {
+            Operation::Undo(transaction) => self.store.lock(&format!("undo {transaction}")),
+            _ => self.store.lock(operation.name()),
+        })?;
         Ok(LockedWorkspace { workspace: self, lock, operation })
     }
 
@@ -139,7 +145,10 @@ impl PendingApply<'_> {
 
     /// Applies the plan, publishes `$publish` and releases the lock. Calling this approves the plan; `reviewer` approves any follow-ups.
     ///
-    /// An apply in which some changes fail still returns `Ok`, because the others are recorded. Check [`Applied::is_complete`].
+    /// An apply in which some changes fail still returns `Ok`, because the others are recorded. Pass the result to [`require_complete`].
+    ///
+    /// To stop early, raise the loader's [`Interrupt`](crate::Interrupt) and keep awaiting. Dropping the future is like killing pravo: calls
+    /// in progress may still finish, but their results are not recorded.
     ///
     /// # Errors
     /// If the apply could not start, for example because the plan violates a policy.
@@ -177,4 +186,25 @@ impl PendingApply<'_> {
         }
         Ok(applied)
     }
+}
+
+/// Turns an apply that did not do everything into an error.
+///
+/// # Errors
+/// If a change failed, or was skipped because it was held back, a dependency failed or the apply was interrupted.
+pub fn require_complete(applied: Applied) -> Result<Applied, Error> {
+    /// How many addresses the error names.
+    const NAMED: usize = 20;
+
+    if applied.is_complete() {
+        return Ok(applied);
+    }
+    let mut errors = applied.errors;
+    if !applied.skipped.is_empty() {
+        let summary = format!("the apply skipped {}", some_of(applied.skipped, NAMED));
+        let help =
+            if applied.interrupted { "It was interrupted. Apply again to finish it." } else { "The plan's warnings and any other errors say why." };
+        errors.push(Diagnostic::error("apply.incomplete", summary).with_help(help));
+    }
+    Err(Error::new(errors, applied.sources))
 }

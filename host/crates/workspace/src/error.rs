@@ -9,7 +9,7 @@ use pravo_model::state::StateError;
 use pravo_specification::Rejected;
 
 /// Why an operation failed. Use the diagnostics' codes to tell errors apart, because the messages may change.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 #[non_exhaustive]
 pub struct Error {
     /// The errors, and any warnings that help to explain them.
@@ -67,6 +67,13 @@ impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let diagnostics = pravo_specification::advise(&self.diagnostics, &self.sources);
         f.write_str(render_all(&diagnostics, &self.sources, Style { color: false }).trim())
+    }
+}
+
+/// Shows the same text as `Display`. `main` and `unwrap` print this form, and it should not contain whole source files.
+impl fmt::Debug for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
     }
 }
 

@@ -4,7 +4,7 @@
 //! handles signals, and it takes environment variables and the working directory from the [`Environment`] that it is given.
 //!
 //! ```no_run
-//! use pravo_workspace::{AutoApprove, Environment, Error, Loader, PlanOptions, Trust};
+//! use pravo_workspace::{AutoApprove, Environment, Error, Loader, PlanOptions, Trust, require_complete};
 //!
 //! async fn deploy() -> Result<(), Error> {
 //!     let loader = Loader::new("infra", Trust::Reviewed, Environment::of_process())?;
@@ -14,8 +14,8 @@
 //!     let pending = workspace.lock()?.plan(&PlanOptions::default()).await?;
 //!     println!("{} to destroy", pending.plan().document().summary.destroy);
 //!
-//!     let applied = pending.apply(&AutoApprove).await?;
-//!     if applied.is_complete() { Ok(()) } else { Err(Error::new(applied.errors, applied.sources)) }
+//!     require_complete(pending.apply(&AutoApprove).await?)?;
+//!     Ok(())
 //! }
 //! ```
 //!
@@ -44,6 +44,7 @@
 #![deny(clippy::print_stdout, clippy::print_stderr, clippy::exit)]
 
 mod apply;
+mod blocking;
 mod drift;
 mod error;
 mod loader;
@@ -79,11 +80,12 @@ pub use self::{apply::Operation, apply::Undo, loader::DEFAULT_STATE, parameters:
 pub use pravo_diag::{Diagnostic, SourceMap};
 pub use pravo_engine::{Applied, Interrupt, Observer, Refresh, RunEvent};
 pub use pravo_files::Environment;
-pub use pravo_model::Address;
 pub use pravo_model::plan::PlanDocument;
 pub use pravo_model::provider::Providers;
+pub use pravo_model::specification::Output;
+pub use pravo_model::{Address, Value};
 
-pub use self::apply::{AutoApprove, FollowUp, LockedWorkspace, PendingApply, Reviewer};
+pub use self::apply::{AutoApprove, FollowUp, LockedWorkspace, PendingApply, Reviewer, require_complete};
 pub use self::error::Error;
 pub use self::loader::Loader;
 pub use self::plan::{CheckedPlan, PlanOptions};

@@ -220,14 +220,22 @@ impl Loader {
         self.reporter.warn(warnings, &SourceMap::new());
     }
 
-    /// Opens the store that the settings name. Every state is opened here, so that the guard sees all of them.
+    /// Opens the store that the settings name.
     pub(crate) fn store(&self, settings: &StateSettings) -> Result<State, Error> {
+        self.store_with(settings, self.state_operator())
+    }
+
+    pub(crate) fn state_operator(&self) -> Arc<StateOperator> {
+        Arc::new(StateOperator::new(self.reporter.clone(), self.interrupt.clone(), self.lock_timeout))
+    }
+
+    /// Every state is opened here, so that the guard sees all of them.
+    pub(crate) fn store_with(&self, settings: &StateSettings, operator: Arc<StateOperator>) -> Result<State, Error> {
         let environment = match self.guard().map(|guard| guard.admit_state(settings)).transpose()? {
             Some(Admission::OutsideCheckout) => self.leave_checkout()?,
             Some(Admission::InPlace) | None => self.environment.clone(),
         };
-        let operator = StateOperator::new(self.reporter.clone(), self.interrupt.clone(), self.lock_timeout);
-        Ok(State::new_in(settings, &self.directory, Arc::new(operator), &environment)?)
+        Ok(State::new_in(settings, &self.directory, operator, &environment)?)
     }
 
     /// Moves the process out of the checkout, and returns an environment whose programs start there too.

@@ -60,9 +60,15 @@ impl CheckedPlan {
         &self.plan.document
     }
 
-    /// Whether an apply would change nothing.
+    /// Whether an apply would change nothing. The infrastructure matches the specification only if nothing is [held back](Self::held_back) either.
     pub fn is_empty(&self) -> bool {
         self.plan.is_empty()
+    }
+
+    /// The addresses that an apply would have to skip, for example because their provider points to another location. The document's
+    /// warnings say why.
+    pub fn held_back(&self) -> &[Address] {
+        &self.plan.document.held_back
     }
 
     /// Errors about addresses that could not be planned. The rest of the plan can still be applied.

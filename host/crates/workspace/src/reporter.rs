@@ -1,6 +1,6 @@
 //! Warnings and notes that come up during an operation, including those from the state.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use pravo_diag::{Diagnostic, SourceMap};
@@ -42,12 +42,21 @@ pub(crate) struct StateOperator {
     reporter: Arc<dyn Reporter>,
     interrupt: Interrupt,
     lock_timeout: Option<Duration>,
-    waits_since: OnceLock<Instant>,
+    waits_since: Mutex<Option<Instant>>,
 }
 
 impl StateOperator {
     pub(crate) fn new(reporter: Arc<dyn Reporter>, interrupt: Interrupt, lock_timeout: Option<Duration>) -> Self {
-        Self { reporter, interrupt, lock_timeout, waits_since: OnceLock::new() }
+        Self { reporter, interrupt, lock_timeout, waits_since: Mutex::default() }
+    }
+
+    /// Gives the next attempt to lock the state the whole timeout.
+    pub(crate) fn restart_lock_timeout(&self) {
+        *self.waits_since() = None;
+    }
+
+    fn waits_since(&self) -> MutexGuard<'_, Option<Instant>> {
+        self.waits_since.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -62,7 +71,7 @@ impl Operator for StateOperator {
 
     fn wait(&self, refusal: &StateError) -> bool {
         let Some(timeout) = self.lock_timeout else { return false };
-        let since = self.waits_since.get_or_init(|| {
+        let since = *self.waits_since().get_or_insert_with(|| {
             self.reporter.note(&format!("Waiting up to {}: {refusal}", humantime::format_duration(timeout)));
             Instant::now()
         });
@@ -75,8 +84,12 @@ impl Operator for StateOperator {
 fn diagnostic(notice: Notice) -> Diagnostic {
     match notice {
         Notice::TookOver { from, open } => {
-            let left = if open.is_empty() { "nothing".to_owned() } else { some_of(open.iter().map(intent), NAMED) };
-            Diagnostic::warning("state.taken_over", format!("took over the lapsed lock of {from}")).with_detail(format!("Left open: {left}."))
+            let detail = if open.is_empty() {
+                "That run had no change in progress.".to_owned()
+            } else {
+                format!("That run was still {}.", some_of(open.iter().map(intent), NAMED))
+            };
+            Diagnostic::warning("state.taken_over", format!("took over the lapsed lock of {from}")).with_detail(detail)
         }
         Notice::NotRecorded { addresses, kept } => {
             let warning = Diagnostic::warning("state.unrecorded", format!("the result for {} could not be recorded", some_of(addresses, NAMED)));

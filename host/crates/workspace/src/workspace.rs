@@ -11,6 +11,7 @@ use pravo_model::state::{StateStore as _, StateView};
 use pravo_specification::Root;
 use pravo_state::State;
 
+use crate::reporter::StateOperator;
 use crate::root::UnlinkedRoot;
 use crate::roots::Roots;
 use crate::{Error, LoadedRoot, Loader, missing};
@@ -18,10 +19,13 @@ use crate::{Error, LoadedRoot, Loader, missing};
 /// A root with its providers and its state, ready to be planned and applied. See [`Loader::open`].
 ///
 /// The specification and the values of other roots are read once, when the workspace is opened. Open it again to pick up changes.
+/// Dropping it stops its providers.
 pub struct Workspace {
     pub(crate) loader: Loader,
     pub(crate) loaded: LoadedRoot,
     pub(crate) store: State,
+    /// Waits for the lock on behalf of `store`.
+    pub(crate) operator: Arc<StateOperator>,
     pub(crate) roots: Roots,
     /// A saved plan is stale if this has changed.
     pub(crate) lock_file_hash: String,
@@ -50,15 +54,30 @@ impl Loader {
     pub fn open_with(&self, is_destroy: bool) -> Result<Workspace, Error> {
         let unlinked = UnlinkedRoot::read(self)?;
         let settings = &unlinked.root_settings;
-        let store = self.store(&settings.state)?;
+        let operator = self.state_operator();
+        let store = self.store_with(&settings.state, operator.clone())?;
         let roots = if is_destroy { Roots::read_for_destroy(self, settings, &store)? } else { Roots::read(self, settings)? };
         let loaded = unlinked.link(self, &roots)?;
-        Ok(Workspace { loader: self.clone(), loaded, store, roots, lock_file_hash: lock_file_hash(self.directory()), is_destroy })
+        Ok(Workspace { loader: self.clone(), loaded, store, operator, roots, lock_file_hash: lock_file_hash(self.directory()), is_destroy })
     }
 }
 
 fn lock_file_hash(directory: &Path) -> String {
     std::fs::read(directory.join(pravo_registry::lock::FILE)).map_or_else(|_| String::new(), |bytes| pravo_registry::ContentHash::of(&bytes).hex())
+}
+
+impl Workspace {
+    /// Evaluates a field, or the whole specification, against the state. This is `pravo output`.
+    ///
+    /// Sensitive values are listed in [`Output::sensitive`], but they are not removed. Values that need an apply first are unknown.
+    ///
+    /// # Errors
+    /// If the path does not exist, or if the specification has errors.
+    pub async fn output(&self, path: Option<&str>) -> Result<Output, Error> {
+        let view = self.view()?;
+        missing::note_absence(&self.loader, &self.settings().state, &self.store, &*view)?;
+        self.evaluate_in(&*view, &self.loaded.front_end(), path).await
+    }
 }
 
 #[doc(hidden)]
@@ -82,13 +101,6 @@ impl Workspace {
     /// Returns the root, the state, and the hash of the lock file.
     pub fn into_parts(self) -> (LoadedRoot, State, String) {
         (self.loaded, self.store, self.lock_file_hash)
-    }
-
-    /// Evaluates a field, or the whole specification, against the state. Adds a note if the state does not exist.
-    pub async fn output(&self, path: Option<&str>) -> Result<Output, Error> {
-        let view = self.view()?;
-        missing::note_absence(&self.loader, &self.settings().state, &self.store, &*view)?;
-        self.evaluate_in(&*view, &self.loaded.front_end(), path).await
     }
 
     /// Evaluates an expression against the state.

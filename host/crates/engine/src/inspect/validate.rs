@@ -59,6 +59,8 @@ impl Evaluation<'_> {
         bodies.retain(|(body, _)| !body.config.is_unknown());
         bodies.sort_by(|(left, _), (right, _)| left.address.cmp(&right.address));
         let checks = bodies.iter().filter_map(|(body, is_action)| Some(check_body(&pool, instances.get(body.instance)?, body, *is_action)));
+        // If the iterator's closure were held across the await, the compiler could not prove that this future is `Send`.
+        let checks: Vec<_> = checks.collect();
         diagnostics.extend(stream::iter(checks).buffered(specification.settings().parallelism.max(1)).concat().await);
 
         locate(&mut diagnostics, specification.locator());

@@ -97,7 +97,7 @@ impl BinaryError {
                 format!("Check the host in the import path or $source, and the URLs in {}.", configuration())
             }
             Self::Unavailable { .. } => {
-                "Add the package to a mirror, or choose another $version. To move away from a locked version, run pravo init --upgrade.".to_owned()
+                "Add the package to a mirror, or choose another $version. If pravo.lock pins this version, run pravo init --upgrade.".to_owned()
             }
             Self::Protocol { .. } => "Choose another $version.".to_owned(),
             Self::Unverified { .. } | Self::Archive { .. } => {

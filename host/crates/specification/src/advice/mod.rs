@@ -46,6 +46,9 @@ fn with_help(error: &Diagnostic, outline: &Outline<'_>) -> Diagnostic {
 }
 
 fn help(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
+    if let Some(help) = untyped_tag(error, outline) {
+        return Some(help);
+    }
     let at = error.labels.iter().map(|label| label.span).find(|span| !outline.is_generated(*span))?;
     match error.code.as_str() {
         "cue.reference" => hcl::name(outline.rest(at)),
@@ -97,6 +100,16 @@ fn literal_type(error: &Diagnostic, at: Span, outline: &Outline<'_>) -> Option<S
         "bool" if is_quoted && is_bool => format!("the attribute is a boolean, and CUE does not convert types: write {bare} without quotes"),
         _ => return None,
     })
+}
+
+/// `n: int @tag(n)` with `-t n=3`: the tag is a string, because its attribute names no type.
+fn untyped_tag(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
+    let (tags, fields): (Vec<Span>, Vec<Span>) = error.labels.iter().map(|label| label.span).partition(|span| outline.is_tag(*span));
+    tags.first().filter(|tag| error.code == "cue.eval" && outline.text(**tag).starts_with('"'))?;
+    let (declared, attribute) = fields.iter().find_map(|field| outline.rest(*field).split_once("@tag("))?;
+    let name = attribute.split_once(')').map(|(name, _)| name).filter(|name| !name.contains(','))?;
+    let kind = words(declared).find(|word| matches!(*word, "int" | "number" | "bool")).filter(|_| words(declared).all(|word| word != "string"))?;
+    Some(format!("a tag is a string unless it has a type: write @tag({name},type={kind})"))
 }
 
 /// `$random.random_pet` or `random.#Resource.random_pet`: a selector is missing between the provider and the type.

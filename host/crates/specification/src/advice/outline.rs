@@ -59,6 +59,11 @@ impl<'s> Outline<'s> {
         self.sources.get(span.file).is_some_and(is_generated)
     }
 
+    /// Whether a span is in the value of a tag.
+    pub(super) fn is_tag(&self, span: Span) -> bool {
+        self.sources.get(span.file).is_some_and(TagRequest::is_source)
+    }
+
     fn providers(&self) -> impl Iterator<Item = &'s Source> {
         self.sources.iter().map(|(_, source)| source).filter(|source| is_generated(source))
     }

@@ -50,7 +50,9 @@ impl SettingsReader<'_> {
             return &[];
         };
         for (field, _) in fields.iter().filter(|(field, _)| !known.contains(&field.as_str())) {
-            self.error_at_label(&below(path, field), format!("{} has no field {field:?}", name(path)), suggestion(field, known.iter().copied()));
+            let near = suggestion(field, known.iter().copied());
+            let help = if near.is_empty() && !known.is_empty() { format!("its fields are {}", known.join(", ")) } else { near };
+            self.error_at_label(&below(path, field), format!("{} has no field {field:?}", name(path)), help);
         }
         fields
     }

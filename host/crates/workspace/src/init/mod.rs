@@ -14,6 +14,7 @@ use pravo_registry::binary::{Binary, Platform};
 use pravo_registry::{Artifact, LockFile, VerifiedComponent};
 use pravo_wasm::WasmHost;
 
+use crate::blocking::blocking;
 use crate::providers::wasm_host;
 use crate::{Error, Loader};
 
@@ -80,14 +81,14 @@ impl Installation {
 /// Starts a component once, without any grants.
 async fn component_schema(host: &WasmHost, one: &VerifiedComponent) -> Result<Arc<ProviderSchema>, Error> {
     let name = one.locked.package.short();
-    let loaded = tokio::task::block_in_place(|| host.load(one.component.bytes(), &one.locked.hash.hex()));
+    let loaded = blocking(|| host.load(one.component.bytes(), &one.locked.hash.hex()));
     let loaded = loaded.map_err(|error| Error::message("provider.component", format!("provider {name}: {error}")))?;
     Ok(loaded.provider(&name, &Capabilities::default()).schema().await?)
 }
 
 /// Starts a binary once, with the default grants.
 async fn binary_schema(loader: &Loader, binary: &Binary) -> Result<ProviderSchema, Error> {
-    let executable = tokio::task::block_in_place(|| binary.executable())?;
+    let executable = blocking(|| binary.executable())?;
     let (name, version) = (binary.locked.package.short(), binary.locked.version.to_string());
     let program = pravo_legacy::Binary::new_in(name, version, executable, loader.directory(), loader.environment());
     Ok(program.schema(&Allow::default()).await?)

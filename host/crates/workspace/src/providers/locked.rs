@@ -15,6 +15,7 @@ use pravo_wasm::Protected;
 use super::binary::BinaryPackage;
 use super::component::{ComponentPackage, Sandbox};
 use super::{inventory, reattached, requirements, unavailable, wasm_host};
+use crate::blocking::blocking;
 use crate::{Error, Loader};
 
 /// The providers that a root may start.
@@ -133,8 +134,8 @@ impl Providers for LockedProviders {
 
     async fn start(&self, binding: &ProviderBinding) -> Result<Arc<dyn Provider>, ProviderFailure> {
         let package = self.package(&binding.package)?;
-        // Compiling a component and hashing a binary both block, so the runtime moves its other tasks off this thread.
-        tokio::task::block_in_place(|| match package {
+        // Compiling a component and hashing a binary both block.
+        blocking(|| match package {
             ProviderPackage::Component(component) => component.provider(&binding.allow),
             ProviderPackage::Binary(binary) => binary.provider(&binding.allow),
         })

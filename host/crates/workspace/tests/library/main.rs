@@ -5,8 +5,9 @@ mod mock;
 use std::path::Path;
 use std::process::Command;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
-use pravo_workspace::{AutoApprove, Environment, Error, Loader, PlanOptions, Trust, Workspace};
+use pravo_workspace::{AutoApprove, Environment, Error, Interrupt, Loader, PlanOptions, Trust, Value, Workspace, require_complete};
 use tempfile::TempDir;
 
 use self::mock::Mock;
@@ -38,8 +39,7 @@ fn loader(root: &TempDir, mock: &Mock) -> Loader {
 
 async fn apply(workspace: Workspace) {
     let pending = workspace.lock().unwrap().plan(&PlanOptions::default()).await.unwrap();
-    let applied = pending.apply(&AutoApprove).await.unwrap();
-    assert!(applied.is_complete(), "{:?}", applied.errors);
+    require_complete(pending.apply(&AutoApprove).await.unwrap()).unwrap();
 }
 
 async fn planned_text(loader: &Loader) -> String {
@@ -75,6 +75,57 @@ async fn a_pending_apply_holds_the_lock_until_it_is_dropped() {
     assert_eq!(code(second.lock()), "state.locked");
     drop(pending);
     assert!(second.lock().is_ok() && mock.notes().is_empty());
+}
+
+/// The holder can only release the lock if the waiting task does not keep the one worker thread to itself.
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn waiting_for_the_lock_lets_other_tasks_run() {
+    let (root, mock) = (root(NOTE), Mock::default());
+    let (holder, waiter) = (loader(&root, &mock), loader(&root, &mock).with_lock_timeout(Duration::from_secs(60)));
+    let holding = tokio::spawn(async move {
+        let workspace = holder.open().unwrap();
+        let _locked = workspace.lock().unwrap();
+        let waiting = tokio::spawn(async move { waiter.open().unwrap().lock().map(drop) });
+        tokio::time::sleep(Duration::from_millis(200)).await;
+        [waiting]
+    });
+    let [waiting] = holding.await.unwrap();
+    waiting.await.unwrap().unwrap();
+}
+
+#[test]
+fn each_attempt_to_lock_waits_for_the_whole_timeout() {
+    let (root, mock, timeout) = (root(NOTE), Mock::default(), Duration::from_millis(200));
+    let (holder, waiter) = (loader(&root, &mock).open().unwrap(), loader(&root, &mock).with_lock_timeout(timeout).open().unwrap());
+    let _locked = holder.lock().unwrap();
+    for _ in 0..2 {
+        let begun = std::time::Instant::now();
+        assert_eq!(code(waiter.lock()), "state.locked");
+        assert!(begun.elapsed() >= timeout);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_root_is_validated_applied_and_read_in_a_spawned_task() {
+    let (root, mock) = (root(NOTE), Mock::default());
+    let loader = loader(&root, &mock);
+    let task = tokio::spawn(async move {
+        loader.load()?.validate().await?;
+        apply(loader.open()?).await;
+        loader.open()?.output(Some("note.text")).await
+    });
+    assert_eq!(task.await.unwrap().unwrap().value, Value::from("default"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_interrupted_apply_is_an_error_that_names_what_was_skipped() {
+    let (root, mock, interrupt) = (root(NOTE), Mock::default(), Interrupt::new());
+    let workspace = loader(&root, &mock).with_interrupt(interrupt.clone()).open().unwrap();
+    let pending = workspace.lock().unwrap().plan(&PlanOptions::default()).await.unwrap();
+    interrupt.raise();
+    let error = require_complete(pending.apply(&AutoApprove).await.unwrap()).unwrap_err();
+    assert_eq!(format!("{error:?}"), "Error: the apply skipped note\n  help: It was interrupted. Apply again to finish it.");
+    assert!(mock.notes().is_empty());
 }
 
 #[tokio::test(flavor = "multi_thread")]
