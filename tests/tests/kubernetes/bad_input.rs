@@ -33,7 +33,7 @@ fn manifests() {
         (r#"apiVersion: "v1", metadata: name: "a""#, "The manifest has no kind"),
         (r#"apiVersion: "v1", kind: "ConfigMop", metadata: name: "a""#, "no kind ConfigMop"),
         (r#"apiVersion: "v1", kind: "configmap", metadata: name: "a""#, "spelled ConfigMap"),
-        (r#"apiVersion: "networking.k8s.io/v1beta1", kind: "Ingress", metadata: name: "a""#, "but in networking.k8s.io/v1."),
+        (r#"apiVersion: "networking.k8s.io/v1beta1", kind: "Ingress", metadata: name: "a""#, "but has it in networking.k8s.io/v1."),
         (r#"apiVersion: "v1", kind: "ConfigMap", metadata: name: "a", date: {}"#, ".date: field not declared"),
         (r#"apiVersion: "v1", kind: "ConfigMap", metadata: generateName: "a-""#, "cannot use generateName"),
         (r#"apiVersion: "v1", kind: "ConfigMap", metadata: name: "A", data: "?": "b""#, "2 fields are invalid\n    metadata.name: Invalid"),

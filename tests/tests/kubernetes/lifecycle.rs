@@ -94,7 +94,7 @@ fn imports() {
     run(&project, "plan", 1, &["new imports the object that old would delete", r#"$from: "old""#]);
 
     declare(&project, &map("old", r#"a: "1""#));
-    run(&project, "plan --out saved", 0, &[r#""kubectl-create" has set them too: .data.b. If"#]);
+    run(&project, "plan --out saved", 0, &[r#""kubectl-create" has set them too: .data.b. To remove them"#]);
     cluster.kubectl("delete configmap shared");
     cluster.kubectl("create configmap shared");
     run(&project, "apply saved", 1, &["this project did not create it"]);

@@ -62,7 +62,7 @@ fn a_state_that_is_left_behind_stops_every_command_until_a_new_one_is_created() 
     assert_eq!(sandbox.files(), before);
 
     run(&sandbox, "state create").exits(0);
-    run(&sandbox, "state create").exits(1).says(&["new.state already"]);
+    run(&sandbox, "state create").exits(1).says(&["there is already a state at", "new.state"]);
     without_warning(run(&sandbox, APPLY));
 }
 

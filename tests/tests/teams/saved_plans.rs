@@ -13,7 +13,7 @@ $random: random.#Provider
 "#;
 
 const APPLY: &str = "apply --auto-approve";
-const APPLIED: &str = "the plan is stale: it was applied already";
+const APPLIED: &str = "the plan is stale: it was already applied";
 
 fn root(declarations: &str) -> Sandbox {
     Sandbox::initialised(&format!("{HEAD}{declarations}\n"))

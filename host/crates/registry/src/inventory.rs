@@ -26,6 +26,7 @@ pub enum Kind {
 
 /// A provider's code.
 #[derive(Clone, Debug)]
+#[expect(clippy::large_enum_variant, reason = "there is only one for each provider")]
 pub enum Artifact<C = PinnedComponent> {
     /// A WebAssembly component.
     Component(C),
