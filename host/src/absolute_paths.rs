@@ -9,7 +9,7 @@ use clap::{Arg, Command};
 
 /// Changes a command so that its `PathBuf` arguments are resolved against `directory` when they are parsed.
 pub(crate) fn with_absolute_paths(command: Command, directory: &Path) -> Command {
-    // These take patterns, import paths and prefixes such as `json:`, and they read them before any state is opened.
+    // These commands accept patterns, import paths and prefixes such as `json:`, and they read their inputs before any state is opened.
     if matches!(command.get_name(), "eval" | "fmt" | "validate") {
         return command;
     }

@@ -10,7 +10,7 @@ use crate::evaluation::Evaluation;
 use crate::exit::Failure;
 use crate::terminal::Terminal;
 
-/// What a run knows before it has looked at the root.
+/// The information that is available before the root is inspected.
 pub(crate) struct Startup {
     pub(crate) terminal: Arc<Terminal>,
     /// The root directory, as an absolute path.
@@ -24,11 +24,11 @@ pub(crate) struct Startup {
 pub(crate) struct CommandContext {
     pub(crate) terminal: Arc<Terminal>,
     pub(crate) interrupt: Interrupt,
-    /// It has no tags yet.
+    /// The loader for the root, without any tags.
     pub(crate) base: Loader,
 }
 
-/// An empty value counts as a path, so that a mistake in a pipeline does not turn the guard off.
+/// Derives the trust level from `PRAVO_APPROVALS`. An empty value is treated as a path, so that a mistake in a pipeline does not turn the guard off.
 pub(crate) fn trust(environment: &Environment) -> Trust {
     environment.get(Trust::VARIABLE).map_or(Trust::Reviewed, |approvals| Trust::PullRequest { approvals: approvals.into() })
 }

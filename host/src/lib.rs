@@ -111,7 +111,7 @@ fn command_with_absolute_paths(directory: &Path) -> Result<Command, Failure> {
     matches.and_then(|matches| Command::from_arg_matches(&matches)).map_err(|error| Failure::message("arguments", error.to_string()))
 }
 
-/// Whether a command stops gracefully on a signal. The others have nothing to lose by exiting immediately.
+/// Whether a command stops gracefully when it receives a signal. All other commands exit immediately.
 fn stops_gracefully(command: &Command) -> bool {
     matches!(command, Command::Plan(_) | Command::Apply(_) | Command::Destroy(_) | Command::Undo(_) | Command::Drift(_))
 }
@@ -120,7 +120,7 @@ fn stops_gracefully(command: &Command) -> bool {
 /// that do not stop gracefully exit on the first.
 async fn handle_signals(terminal: Arc<Terminal>, interrupt: Interrupt, stops_gracefully: bool) {
     let (Ok(mut interrupts), Ok(mut terminations)) = (signal(SignalKind::interrupt()), signal(SignalKind::terminate())) else { return };
-    // Under `nohup`, the run is meant to continue.
+    // If pravo was started with `nohup`, a hangup must not stop the run.
     let mut hangups = if ignores_hangups() { None } else { signal(SignalKind::hangup()).ok() };
     for count in 1_u8.. {
         tokio::select! {

@@ -17,7 +17,7 @@ pub fn begin(filter: Option<&str>, color: bool) -> Result<(), Failure> {
         )
     })?;
     let subscriber = tracing_subscriber::fmt().with_env_filter(parsed).with_writer(std::io::stderr).with_ansi(color);
-    // If an embedding program has already set a subscriber, it stays.
+    // If an embedding program has already set a subscriber, that one is kept.
     let _ = subscriber.try_init();
     Ok(())
 }

@@ -118,7 +118,7 @@ impl Terminal {
         }
     }
 
-    /// The width that the live line may have. A line that wraps could not be erased.
+    /// The maximum width of the live line. It must not wrap, because it could then not be erased.
     pub fn columns(&self) -> usize {
         let width = terminal_size::terminal_size_of(std::io::stderr()).map_or(0, |(width, _)| usize::from(width.0));
         if width == 0 { MAXIMUM_COLUMNS } else { MAXIMUM_COLUMNS.min(width - 1) }

@@ -179,7 +179,7 @@ fn show(context: &CommandContext, arguments: &Arguments, plan: &CheckedPlan) {
     }
 }
 
-/// Asks for approval, unless the plan is a saved one or changes nothing.
+/// Asks for approval, unless `--auto-approve` was given, or the plan is a saved one or changes nothing.
 async fn approved(context: &CommandContext, arguments: &Arguments, plan: &CheckedPlan) -> bool {
     if arguments.auto_approve || arguments.file.is_some() || plan.is_empty() {
         return true;

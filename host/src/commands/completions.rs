@@ -1,4 +1,4 @@
-//! `pravo completions`: a script that makes the shell call pravo, which knows the root's addresses and types.
+//! `pravo completions` prints a script that makes the shell ask pravo for completions, so that they can include the root's addresses and types.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -36,7 +36,7 @@ pub(super) fn run(terminal: &Terminal, arguments: &Completions) -> Outcome {
     Ok(Done::Success)
 }
 
-/// If a completion script started the process, prints the candidates and ends it.
+/// If the process was started by a completion script, prints the candidates and exits.
 pub(crate) fn answer_shell(command_line: fn() -> clap::Command) {
     CompleteEnv::with_factory(|| with_candidates(command_line())).var(VARIABLE).complete();
 }
@@ -74,7 +74,7 @@ fn candidates(names: fn(&Workspace) -> BTreeSet<String>) -> Option<Vec<Completio
     Some(found.into_iter().map(CompletionCandidate::new).collect())
 }
 
-/// The addresses of the specification and of the state.
+/// The addresses in the specification and in the state.
 fn addresses(workspace: &Workspace) -> BTreeSet<String> {
     let specified = super::graph::edges(workspace).map(|graph| graph.nodes).unwrap_or_default();
     let recorded = workspace.view().ok().and_then(|view| view.records().ok()).unwrap_or_default();

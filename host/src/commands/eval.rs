@@ -130,7 +130,7 @@ struct Package {
     has_data: bool,
     /// The expressions whose values are shown in place of the package.
     expressions: Vec<Expression>,
-    /// Whether its value is that of the package, and not of a schema in it.
+    /// Whether the result is the whole package, rather than a schema within it.
     is_whole: bool,
 }
 
@@ -213,7 +213,7 @@ impl Printer<'_> {
             self.separate();
             self.document(&text);
             if !self.several {
-                // The process ends; the system frees all memory at once.
+                // The process is about to exit, and the system will then free all memory at once.
                 std::mem::forget(package);
             }
             return Ok(());
@@ -249,7 +249,7 @@ impl Printer<'_> {
         Ok(())
     }
 
-    /// Prints a document that ends in a line break.
+    /// Prints a document, and adds a final line break if it is missing.
     fn lines(&mut self, text: &str) {
         self.document(text);
         if !text.ends_with('\n') && !text.is_empty() {

@@ -40,7 +40,7 @@ pub enum GraphForm {
     Json,
 }
 
-/// What depends on what.
+/// The dependencies between addresses.
 #[derive(Clone, Debug, Default)]
 pub struct Edges {
     /// Every address.

@@ -55,7 +55,8 @@ pub(crate) async fn dispatch(startup: &Startup, command: Command) -> Outcome {
     }
 }
 
-/// Refuses a command that a pull request may not run, before it reads anything. There is no default, so a new command needs a decision.
+/// Refuses a command that a pull request may not run, before the command reads anything. The match has no wildcard, so every new command has to be
+/// classified explicitly.
 fn check_allowed(trust: &Trust, command: &Command) -> Result<(), Error> {
     match command {
         Command::Apply(_) | Command::Destroy(_) | Command::Import(_) | Command::Undo(_) => trust.allow_apply(),

@@ -72,7 +72,7 @@ fn state(context: &CommandContext, arguments: &Show) -> Outcome {
     Ok(Done::Success)
 }
 
-/// A record: its header, and its attributes.
+/// Formats a record as a header followed by its attributes.
 pub(super) fn record_text(record: &Record, view: View) -> String {
     let status = match record.head.status {
         Status::Ready => "",

@@ -14,7 +14,7 @@ use crate::exit::Failure;
 
 const JSON_SCHEMA: &str = "jsonschema";
 
-/// How many directories a pattern may match.
+/// The maximum number of directories that a pattern may match.
 const MAXIMUM_DIRECTORIES: usize = 10_000;
 
 /// A package on the command line.
@@ -48,7 +48,7 @@ pub struct Inputs {
     pub packages: Vec<Named>,
     /// CUE files, all of one package.
     pub files: Vec<Source>,
-    /// Data.
+    /// The data files, each with its encoding.
     pub data: Vec<(Source, Encoding)>,
     /// The files with the prefix `jsonschema:`.
     pub json_schemas: Vec<Source>,
@@ -57,7 +57,7 @@ pub struct Inputs {
 }
 
 impl Inputs {
-    /// Classifies the arguments. No arguments means the package in `directory`. `readable` limits where its module is read from.
+    /// Classifies the arguments. Without any, the input is the package in `directory`. `readable` limits where the CUE module may be read from.
     pub(crate) fn parse_within(directory: &Path, arguments: &[PathBuf], readable: &Scope) -> Result<Self, Failure> {
         let mut inputs = Self::default();
         let (mut form, mut is_schema) = (None, false);
@@ -116,7 +116,7 @@ fn is_form(word: &str) -> bool {
     word.split(['+', '.']).next().is_some_and(|first| first == JSON_SCHEMA || Encoding::named(first).is_some())
 }
 
-/// The packages of a directory, pattern or import path.
+/// Returns the packages that a directory, pattern or import path refers to.
 fn packages(directory: &Path, path: &Path, scope: &Scope) -> Result<Vec<Named>, Failure> {
     let text = path.to_str().unwrap_or("");
     let (place, name) = match text.rsplit_once(':') {
@@ -142,7 +142,7 @@ fn packages(directory: &Path, path: &Path, scope: &Scope) -> Result<Vec<Named>, 
     Ok(found.into_iter().map(|directory| Named { directory, name: name.clone() }).collect())
 }
 
-/// The directory of an import path of the module.
+/// Resolves an import path to a directory in the CUE module.
 fn of_module(directory: &Path, path: &str, scope: &Scope) -> Option<PathBuf> {
     Reader::within(directory, Tags::default(), scope.clone()).ok()?.module()?.package_directory(path)
 }
@@ -152,7 +152,7 @@ pub fn is_left_out(name: &str) -> bool {
     name.starts_with(['.', '_']) || matches!(name, "cue.mod" | "testdata")
 }
 
-/// The directories at and below a directory that hold packages, in the order of their names.
+/// Collects the directories that contain packages, starting at `directory`, in order of their names.
 fn below(directory: &Path, found: &mut Vec<PathBuf>) -> Result<(), Failure> {
     let mut open = vec![directory.to_owned()];
     while let Some(directory) = open.pop() {

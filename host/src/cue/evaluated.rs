@@ -13,9 +13,9 @@ use crate::exit::Failure;
 /// The parts that are checked for errors.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Checked {
-    /// The package, and expressions.
+    /// The package and the expressions.
     All,
-    /// Expressions, and what they need.
+    /// Only the expressions and the values that they depend on.
     Asked,
 }
 
@@ -26,7 +26,7 @@ pub struct Evaluated {
     /// The struct that holds the expressions, if there are any.
     asked: Option<Node>,
     checked: Checked,
-    /// Whether the value is a schema that the command line names. If that schema is incomplete, nothing can be checked.
+    /// Whether the value is a schema that was selected on the command line. If that schema is incomplete, nothing can be checked against it.
     has_schema: bool,
     sources: SourceMap,
 }
@@ -154,7 +154,7 @@ impl Evaluated {
 
     /// The errors that more information could not resolve. Their number is limited.
     pub fn wrong(&self) -> Vec<Diagnostic> {
-        // If only what the expressions need was evaluated, only the errors found along the way count.
+        // If only the expressions were evaluated and they have errors of their own, errors in the rest of the package are left out.
         let is_told = self.asked.is_some_and(|asked| self.session.errors(asked).into_iter().any(|(_, code)| code.is_final()));
         let root = (self.checked == Checked::All || !is_told).then_some(self.root);
         let errors = [root, self.asked].into_iter().flatten().flat_map(|node| self.session.errors(node));

@@ -37,11 +37,11 @@ pub struct Loaded {
     data: Arc<Vec<File>>,
     /// Expressions that the data is unified with instead of the whole package.
     schemas: Arc<Vec<Expression>>,
-    /// Whether it is a specification: it has providers or settings.
+    /// Whether the package is a specification, which means that it imports providers or has a top-level field that starts with `$`.
     pub is_specification: bool,
     /// Whether a tag has set a sensitive field.
     pub has_sensitive_tag: bool,
-    /// Whether the command line names its files, and not the package.
+    /// Whether the command line lists individual files rather than a package.
     by_files: bool,
     path: String,
     imported: Vec<Package>,
@@ -52,7 +52,7 @@ pub struct Loaded {
 /// How data files are combined with a package.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Data {
-    /// All of it is part of the package.
+    /// All data is merged into the package.
     Merged,
     /// Each document is checked against the package separately.
     Apart,
@@ -97,7 +97,7 @@ impl Loaded {
         if unused.is_empty() { Ok(loaded) } else { Err(Failure::new(unused, SourceMap::new())) }
     }
 
-    /// The package of the directory.
+    /// Loads the package in the root directory.
     fn here(loader: &Loader, mut reader: Reader, options: &Options) -> Result<Self, Failure> {
         let root = Root::load_with(reader.clone(), options)?;
         if root.requirements().is_empty() && root.package().name.is_empty() {
@@ -153,12 +153,12 @@ impl Loaded {
         })
     }
 
-    /// The files of the package, and data as if it were files of it.
+    /// Returns the files of the package, including the data documents as additional files.
     pub fn files(&self) -> Arc<Vec<File>> {
         if self.data.is_empty() { Arc::clone(&self.files) } else { self.data.iter().chain(self.files.iter()).cloned().collect::<Vec<_>>().into() }
     }
 
-    /// Whether data is part of it.
+    /// Whether the package is combined with any data.
     pub fn has_data(&self) -> bool {
         !self.data.is_empty()
     }
@@ -191,7 +191,7 @@ impl Loaded {
     }
 }
 
-/// Whether a field is one that pravo interprets, such as `$settings`.
+/// Whether a declaration is a field whose name starts with `$`, such as `$settings`.
 fn is_setting(declaration: &Declaration) -> bool {
     matches!(declaration, Declaration::Field(field) if matches!(&field.label, Label::Identifier(name) if name.name.starts_with('$')))
 }

@@ -67,7 +67,7 @@ impl Placing {
         self.merge.unwrap_or(self.schemas.is_empty())
     }
 
-    /// The documents of one data file below their labels.
+    /// Nests the documents of one data file under their labels.
     pub(super) fn place(&self, package: &Loaded, documents: Vec<File>) -> Result<Vec<File>, Failure> {
         let count = documents.len();
         let mut groups: Vec<(Vec<Label>, Vec<File>)> = Vec::new();
@@ -104,7 +104,7 @@ impl Placing {
     }
 }
 
-/// What `--with-context` evaluates labels in.
+/// Builds the struct in which labels are evaluated if `--with-context` is given.
 fn context(package: &Loaded, document: &File, index: usize, count: usize) -> File {
     let span = document.span;
     let path = package.sources.get(span.file).and_then(|source| std::path::absolute(source.path()).ok()).unwrap_or_default();
@@ -141,7 +141,7 @@ fn value_of(file: File) -> Expression {
     }
 }
 
-/// A file whose only field has the value of another.
+/// Wraps the value of a file in a single field with this label.
 fn below(file: File, label: Label) -> File {
     let (span, value) = (file.span, value_of(file));
     let (colon, comments) = (Default::default(), Default::default());
@@ -154,7 +154,7 @@ fn structure(span: pravo_diag::Span, declarations: Vec<Declaration>) -> Expressi
     Expression::Struct(Box::new(Struct { span, open, declarations, close, comments: Default::default() }))
 }
 
-/// The labels of `a: b:`.
+/// Parses static labels, such as `a: b:`.
 fn written(text: &str) -> Result<Vec<Label>, Failure> {
     let mut sources = SourceMap::new();
     let id = sources.add("--path", format!("{text} _"));

@@ -23,7 +23,7 @@ pub struct Shown {
 }
 
 impl Shown {
-    /// Whether a field is shown as CUE.
+    /// Whether a field is included in CUE output.
     pub fn shows(self, field: &Field) -> bool {
         let is_optional = field.constraint == Some(Constraint::Optional);
         let is_hidden = matches!(field.class, Class::Hidden | Class::HiddenDefinition);

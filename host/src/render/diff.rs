@@ -22,7 +22,7 @@ use super::text::{MAX_DEPTH, UNKNOWN, label, plain_line, scalar};
 
 /// How many elements of a list are shown before and after a change.
 const NEAR_ELEMENTS: usize = 1;
-/// The same for the lines of a string.
+/// How many lines of a string are shown before and after a change.
 const NEAR_LINES: usize = 3;
 
 /// What happens to one line.
@@ -80,7 +80,7 @@ pub struct Body<'a> {
     pub forces: &'a Marks,
 }
 
-/// Writes the members of a resource, each line indented by `indent` blanks before its sign.
+/// Writes the members of a resource, with `indent` spaces before the sign on each line.
 pub fn write_body(out: &mut String, body: Body<'_>, indent: usize, paint: Paint) {
     let mut writer = Writer { out, paint };
     let cursor = Cursor { hidden: body.hidden, forces: body.forces, indent, depth: 0 };
@@ -242,7 +242,7 @@ impl Writer<'_> {
         }
     }
 
-    /// A value that becomes another of a different kind, or a scalar that changes.
+    /// Writes a scalar that changes, or a value that is replaced by one of a different kind.
     fn replaced(&mut self, old: &Value, new: &Value, cursor: Cursor<'_>, head: &str, tail: &str) {
         let suffix = cursor.suffix();
         match (scalar(old), scalar(new)) {
@@ -256,7 +256,7 @@ impl Writer<'_> {
         }
     }
 
-    /// A value of which every member has one sign.
+    /// Writes a value in full, with the same sign on all of its members.
     fn whole(&mut self, value: &Value, signs: impl Into<Signs>, cursor: Cursor<'_>, head: &str, tail: &str) {
         let Signs { own: sign, members } = signs.into();
         if cursor.hidden.here() {
@@ -342,7 +342,8 @@ impl Writer<'_> {
 
     fn list_operation(&mut self, operation: DiffOp, old: &[Value], new: &[Value], cursor: Cursor<'_>) {
         let (old_range, new_range) = (operation.old_range(), operation.new_range());
-        // Structs at the same index are compared member by member. Anything else is shown as removed and added.
+        // Structs are compared member by member if they are at the same indexes, or if their number is the same and nothing is hidden. Anything else
+        // is shown as removed and added.
         let pairs = old_range == new_range || old_range.len() == new_range.len() && cursor.hidden.is_empty();
         let removed = old.get(old_range.clone()).unwrap_or_default();
         let added = new.get(new_range.clone()).unwrap_or_default();

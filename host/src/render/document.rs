@@ -13,7 +13,7 @@ use super::plan::View;
 /// The format version. It is increased by any change that would break readers.
 pub const FORMAT_VERSION: &str = "1";
 
-/// The parts that every document begins with.
+/// Returns the fields that every document begins with.
 pub fn head(kind: &str) -> serde_json::Map<String, Json> {
     let mut map = serde_json::Map::new();
     map.insert("format_version".into(), FORMAT_VERSION.into());
@@ -22,7 +22,7 @@ pub fn head(kind: &str) -> serde_json::Map<String, Json> {
     map
 }
 
-/// A plan as a document.
+/// Converts a plan to a JSON document.
 pub fn plan_document(plan: &PlanDocument, diagnostics: Vec<Json>, view: View) -> Json {
     let mut document = head("plan");
     let paths = |paths: &[pravo_model::Path]| Json::Array(paths.iter().map(path_to_json).collect());
@@ -99,7 +99,7 @@ fn drift_json(drift: &Drift, view: View, paths: &dyn Fn(&[pravo_model::Path]) ->
     })
 }
 
-/// Drift as a document.
+/// Converts drift to a JSON document.
 pub fn drift_document(drift: &[Drift], read: u64, diagnostics: Vec<Json>, view: View) -> Json {
     let mut document = head("drift");
     let paths = |paths: &[pravo_model::Path]| Json::Array(paths.iter().map(path_to_json).collect());
@@ -150,7 +150,7 @@ fn phase(code: &str, during: Phase) -> &'static str {
     }
 }
 
-/// An event of a run as one object.
+/// Converts an event of a run to a JSON object.
 pub fn event_json(event: &RunEvent) -> Json {
     let mut object = serde_json::Map::new();
     object.insert("type".into(), "event".into());
@@ -207,7 +207,7 @@ pub fn record_json(record: &Record, view: View) -> Json {
     })
 }
 
-/// The state as a document.
+/// Converts the state to a JSON document.
 pub fn state_document(records: &[Record], last: Option<&TransactionRecord>, view: View) -> Json {
     let mut document = head("state");
     document.insert("transaction".into(), last.map_or(Json::Null, |last| last.id.into()));

@@ -1,7 +1,7 @@
-//! A plan as Markdown for a pull request: the counts, a list of the changes, and the diff folded away.
+//! Renders a plan as Markdown for a pull request: the counts, a list of the changes, and the diff in a collapsed section.
 //!
-//! Anything from the specification or a provider is put in a code span or a fence that it cannot close. The result fits into one GitHub comment,
-//! which is limited to 65,536 characters.
+//! Anything that comes from the specification or a provider is put in a code span or a fence that it cannot close. The result fits into one GitHub
+//! comment, which is limited to 65,536 characters.
 
 use pravo_engine::{Plan, Provenance, PublishAction, PublishedChange};
 use pravo_model::plan::{Action, PlanDocument, ResourceChange};
@@ -15,15 +15,15 @@ const LIST_BYTES: usize = 8_000;
 const TAGS_BYTES: usize = 2_000;
 const DIFF_BYTES: usize = 45_000;
 
-/// A longer line of the diff is cut. That bounds the length of the fence too.
+/// Longer lines of the diff are truncated, which also limits the length of the fence.
 const LINE_BYTES: usize = 1_000;
 
-/// The plan as Markdown. `is_partial` says that `--target` or `--exclude` narrowed it.
+/// Renders a plan as Markdown. `is_partial` indicates that it was limited by `--target` or `--exclude`.
 pub fn plan_markdown(plan: &PlanDocument, is_partial: bool, show_sensitive: bool) -> String {
     markdown(plan, &[], None, is_partial, show_sensitive)
 }
 
-/// The same with the published values, the state and the stage.
+/// Like [`plan_markdown`], but also shows the published values, the state and the stage.
 pub(crate) fn full_markdown(plan: &Plan, show_sensitive: bool) -> String {
     markdown(&plan.document, plan.published(), plan.provenance(), plan.is_partial(), show_sensitive)
 }

@@ -46,12 +46,12 @@ impl Marks {
         !self.here && self.members.is_empty() && self.indexes.is_empty() && self.elements.is_empty()
     }
 
-    /// The set below a member.
+    /// Returns the paths under a member.
     pub fn member(&self, name: &str) -> &Marks {
         self.members.get(name).unwrap_or(Self::none())
     }
 
-    /// The set below an element of a list or a set.
+    /// Returns the paths under an element of a list or a set.
     pub fn element(&self, index: usize, value: &Value) -> &Marks {
         if let Some(marks) = u64::try_from(index).ok().and_then(|index| self.indexes.get(&index)) {
             return marks;
@@ -71,7 +71,7 @@ impl Marks {
 /// The placeholder for a value that must not be shown.
 pub const SENSITIVE: &str = values::SENSITIVE;
 
-/// A value as JSON. An unknown member of a struct is left out; an unknown element of a list, or an unknown as a whole, is null.
+/// Converts a value to JSON. An unknown member of a struct is left out, and any other unknown becomes null.
 pub fn value_to_json(value: &Value) -> Json {
     values::to_json(value)
 }

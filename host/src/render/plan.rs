@@ -42,7 +42,7 @@ pub(crate) fn heading(Provenance { state, tags, .. }: &Provenance) -> Option<Str
     }
 }
 
-/// [`plan_text`] with the changes of published values.
+/// Like [`plan_text`], but also shows the changes to published values.
 pub(crate) fn changes_text(plan: &PlanDocument, published: &[PublishedChange], view: View) -> String {
     let mut out = String::new();
     write_drift(&mut out, &plan.drift, view);
@@ -111,7 +111,7 @@ pub fn write_drift(out: &mut String, drift: &[Drift], view: View) {
     }
 }
 
-/// One change: its headers and its body.
+/// Writes the headers and the body of one change.
 pub fn write_change(out: &mut String, change: &ResourceChange, view: View) {
     for header in headers(change) {
         write_header(out, &header, view.paint);
@@ -143,7 +143,7 @@ fn write_invocation(out: &mut String, invocation: &Invocation, view: View) {
     write_unchanged(out, block, config, &view.hidden(sensitive), view.paint);
 }
 
-/// The word in front of a type.
+/// The keyword that is printed before a type name.
 fn kind(kind: Kind) -> &'static str {
     match kind {
         Kind::Resource => "resource",
@@ -229,7 +229,7 @@ fn write_block(out: &mut String, block: Block<'_>, body: Body<'_>, paint: Paint)
     out.push_str("    }\n\n");
 }
 
-/// An object without signs.
+/// Writes an object without diff signs.
 fn write_unchanged(out: &mut String, block: Block<'_>, object: &Value, hidden: &Marks, paint: Paint) {
     write_opening(out, block, paint);
     super::diff::write_plain(out, object, hidden, 6, paint);

@@ -16,7 +16,7 @@ pub enum RunLine {
     Looked(String),
 }
 
-/// The line of an event, if it has one.
+/// Returns the line to print for an event, if there is one.
 pub fn run_line(event: &RunEvent) -> Option<RunLine> {
     match event {
         RunEvent::Refreshing { address, id } => Some(RunLine::Looked(format!("{address}: Refreshing state...{}", bracketed(id.as_deref())))),
@@ -41,7 +41,7 @@ pub fn run_line(event: &RunEvent) -> Option<RunLine> {
     }
 }
 
-/// The line about an action. Its progress is its output, so that is printed too.
+/// Formats an event of an action. Progress messages are printed too, because they are the action's output.
 pub fn invocation_line(address: &Address, event: &InvocationEvent) -> String {
     match event {
         InvocationEvent::Started => format!("{address}: Invoking..."),
@@ -52,7 +52,7 @@ pub fn invocation_line(address: &Address, event: &InvocationEvent) -> String {
     }
 }
 
-/// ` [id=…]` on one line, whatever the id holds.
+/// Formats ` [id=…]` on a single line, even if the ID contains line breaks.
 fn bracketed(id: Option<&str>) -> String {
     id.map_or_else(String::new, |id| format!(" [id={}]", plain_line(&id.replace('\n', "\\n"))))
 }
@@ -81,7 +81,7 @@ fn still(operation: Operation) -> &'static str {
     }
 }
 
-/// A replacement that creates first is complete when its previous object is gone.
+/// The noun for a completed operation. A replacement that creates the new object first is only complete once the previous one is gone.
 fn completed(operation: Operation) -> Option<&'static str> {
     match operation {
         Operation::Create => Some("Creation"),

@@ -1,4 +1,4 @@
-//! A provider's schema as a manual page.
+//! Renders a provider's schema as a manual page.
 
 use std::collections::BTreeSet;
 

@@ -1,6 +1,6 @@
 //! Formats timestamps.
 
-/// Milliseconds since 1970 as `2026-11-30T04:48:03Z`.
+/// Formats milliseconds since 1970 as a timestamp such as `2026-11-30T04:48:03Z`.
 pub fn utc(milliseconds: u64) -> String {
     let seconds = milliseconds / 1000;
     let (days, rest) = (seconds / 86_400, seconds % 86_400);
@@ -8,7 +8,8 @@ pub fn utc(milliseconds: u64) -> String {
     format!("{year:04}-{month:02}-{day:02}T{:02}:{:02}:{:02}Z", rest / 3600, rest / 60 % 60, rest % 60)
 }
 
-/// Year, month and day of a number of days since 1970, in the Gregorian calendar. Years begin in March, so that the leap day is the last.
+/// Converts days since 1970 to a year, month and day in the Gregorian calendar. The calculation starts each year in March, so that the leap day comes
+/// last.
 fn civil(days: u64) -> (u64, u64, u64) {
     let days = days.saturating_add(719_468);
     let era = days / 146_097;

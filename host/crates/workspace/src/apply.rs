@@ -25,7 +25,7 @@ use crate::plan::provenance;
 use crate::values::some_of;
 use crate::{CheckedPlan, Error, PlanOptions, Workspace};
 
-/// What the state is locked for. The lock and the state's history name it.
+/// The operation that the state is locked for. Its name appears in the lock and in the state's history.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -64,10 +64,10 @@ pub struct PendingApply<'w> {
     origin: Origin<'w>,
 }
 
-/// The stack size of an evaluation on a thread of its own, which is the same as the main thread's.
+/// The stack size of a background evaluation thread. It matches that of the main thread.
 const STACK: usize = 8 << 20;
 
-/// Where a plan came from, and what its apply evaluates.
+/// Where a plan came from, together with the front end that is evaluated when the plan is applied.
 enum Origin<'w> {
     Planned(Box<dyn FrontEnd>),
     Saved(Box<dyn FrontEnd>),
@@ -178,7 +178,7 @@ impl PendingApply<'_> {
             }
             applied.errors.extend(error.diagnostics);
         }
-        // If the state fails, it fails in the same way for every step, so each of its errors is reported once.
+        // A failure of the state affects every step in the same way, so each state error is reported only once.
         let mut state_errors = HashSet::new();
         applied.errors.retain(|error| !error.code.starts_with("state.") || state_errors.insert(error.summary.clone()));
         if state_errors.is_empty() {
@@ -193,7 +193,7 @@ impl PendingApply<'_> {
 /// # Errors
 /// If a change failed, or was skipped because it was held back, a dependency failed or the apply was interrupted.
 pub fn require_complete(applied: Applied) -> Result<Applied, Error> {
-    /// How many addresses the error names.
+    /// The maximum number of addresses that the error lists.
     const NAMED: usize = 20;
 
     if applied.is_complete() {

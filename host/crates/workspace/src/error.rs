@@ -35,17 +35,18 @@ impl Error {
         Self::of(Diagnostic::error(code, summary))
     }
 
-    /// A failed file operation. `verb` completes "cannot … PATH".
+    /// Creates an error for a failed file operation. The message starts with "cannot VERB PATH".
     pub fn file(verb: &str, path: &Path, error: &io::Error) -> Self {
         Self::message("file", format!("cannot {verb} {}: {}", path.display(), reason(error)))
     }
 
-    /// A registry error that is not from a download. The help for those depends on the environment: see [`Error::registry_in`].
+    /// Converts a registry error that does not come from a download. For download errors, whose help text depends on the environment, use
+    /// [`Error::registry_in`].
     pub(crate) fn registry(error: &pravo_registry::Error) -> Self {
         Self::registry_in(error, &crate::Environment::default())
     }
 
-    /// Any registry error. The environment determines which configuration file the help names.
+    /// Converts any registry error. The environment determines which configuration file the help text mentions.
     pub fn registry_in(error: &pravo_registry::Error, environment: &crate::Environment) -> Self {
         Self::of(Diagnostic::error(registry_code(error), error.to_string()).with_help(error.help_in(environment)))
     }

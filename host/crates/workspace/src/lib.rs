@@ -61,7 +61,7 @@ mod tags;
 mod trust;
 mod workspace;
 
-// What the CLI needs in addition to the documented API. It may change in any release.
+// The CLI needs these items in addition to the documented API. They may change in any release.
 #[doc(hidden)]
 pub mod init;
 #[doc(hidden)]

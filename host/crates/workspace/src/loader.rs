@@ -163,7 +163,7 @@ impl Loader {
         Self { parameters, ..self }
     }
 
-    /// The same loader for another root that the operator has named. `directory` must be absolute.
+    /// Returns a copy of this loader for another root that the operator has specified. `directory` must be absolute.
     #[must_use]
     pub fn for_directory(&self, directory: &Path) -> Self {
         if directory == self.directory {
@@ -229,7 +229,7 @@ impl Loader {
         Arc::new(StateOperator::new(self.reporter.clone(), self.interrupt.clone(), self.lock_timeout))
     }
 
-    /// Every state is opened here, so that the guard sees all of them.
+    /// Opens a store. Every state is opened through this function, so that the guard can check all of them.
     pub(crate) fn store_with(&self, settings: &StateSettings, operator: Arc<StateOperator>) -> Result<State, Error> {
         let environment = match self.guard().map(|guard| guard.admit_state(settings)).transpose()? {
             Some(Admission::OutsideCheckout) => self.leave_checkout()?,
@@ -248,7 +248,8 @@ impl Loader {
         Ok(self.environment.clone().with_working_directory(OUTSIDE))
     }
 
-    /// Finds the state's settings. If the specification has errors, the default state file is used, unless the files might name another.
+    /// Finds the state's settings. If the specification has errors, this falls back to the default state file, provided that the file exists and the
+    /// sources do not appear to configure a different state.
     pub(crate) fn state_settings(&self) -> Result<StateSettings, Error> {
         let settings = self.settings().or_else(|error| {
             let texts = || error.sources.iter().filter(|(_, source)| !source.path().starts_with("pravo.dev")).map(|(_, source)| source.text());

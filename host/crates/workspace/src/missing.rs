@@ -1,8 +1,8 @@
 //! Distinguishes a new state from one that is missing, was left behind, was replaced or belongs to Terraform.
 //!
-//! A store returns an empty state in all of these cases, and a plan from that would create everything a second time. Evidence that no correct use
-//! can explain is an error, which `pravo state create` overrides. Other evidence is a warning. For a state with transactions, the check costs
-//! only the reading of one small file.
+//! A store returns an empty state in all of these cases, and a plan based on it would create everything a second time. Evidence that cannot result
+//! from correct use causes an error, which `pravo state create` overrides. Any other evidence causes a warning. If the state has transactions, the
+//! check only has to read one small file.
 
 mod known;
 mod terraform;
@@ -25,7 +25,7 @@ pub(crate) struct StateCheck<'a> {
     pub(crate) root: &'a Root,
     pub(crate) settings: &'a RootSettings,
     pub(crate) state: &'a State,
-    /// Whether the command imports existing objects, which is the right thing to do if Terraform has a state.
+    /// Whether the command imports existing objects. If so, finding a Terraform state is expected and is not reported.
     pub(crate) is_importing: bool,
 }
 
@@ -55,7 +55,7 @@ impl StateCheck<'_> {
         Ok(Vec::new())
     }
 
-    /// An empty or replaced state may reject locally saved results because they belong to the state that was there before.
+    /// Adds a warning if there are locally saved results that an empty or replaced state rejects, because they belong to the previous state.
     fn with_kept_files(self, mut warnings: Vec<Diagnostic>) -> Result<Vec<Diagnostic>, Error> {
         warnings.extend(foreign_results(self.state, &self.state.kept_files()?));
         Ok(warnings)
@@ -75,7 +75,7 @@ impl StateCheck<'_> {
         }
     }
 
-    /// Remembers that the states which these tags used to select are left behind on purpose.
+    /// Remembers that the states which these tags used to select were abandoned on purpose.
     pub(crate) fn start_over(self) {
         KnownStates::read(self.loader).forget(&Stage::of(self.root));
         self.accept();
@@ -126,7 +126,8 @@ impl StateCheck<'_> {
         for trace in traces {
             found.extend(match trace {
                 Trace::Snapshot(name) => Some(self.remains(&name)),
-                // Earlier versions did not record known states. Other stages and other roots have their caches in the same directory.
+                // A cache only counts as evidence if no states are known, as with earlier versions, which did not record them. It must also be this
+                // state's cache, and other stages and other roots keep theirs in the same directory.
                 Trace::Cache if known.is_empty() && stage.is_only_one() && self.settings.roots.is_empty() => Some(self.cached()),
                 Trace::TerraformKey(name) if !self.is_importing => Some(self.terraform(&name, Severity::Error)),
                 Trace::TerraformNearby(name) if !self.is_importing => Some(self.terraform(&name, Severity::Warning)),
@@ -139,7 +140,7 @@ impl StateCheck<'_> {
         found
     }
 
-    /// The states that this root used before its settings changed.
+    /// Returns diagnostics about the states that this root used before its settings changed.
     fn earlier_states(self, known: &KnownStates, stage: &Stage) -> Vec<Diagnostic> {
         let (place, default) = (self.place(), KnownPlace::default_file());
         let relevant = known.iter().filter(|earlier| earlier.has_records && earlier.stage.applies_to(self.root));
@@ -157,7 +158,8 @@ impl StateCheck<'_> {
         found
     }
 
-    /// Returns `None` for a file without records. A remote state is assumed to be as it was last seen.
+    /// Reports a state that was left behind, unless it is a file without records. A remote state is assumed not to have changed since it was last
+    /// seen.
     fn left_behind(self, earlier: &KnownPlace, is_certain: bool) -> Option<Diagnostic> {
         if earlier.file().is_some_and(|file| has_no_records(self.loader, file)) {
             return None;
@@ -205,14 +207,14 @@ pub(crate) fn foreign_results(state: &State, files: &KeptFiles) -> Option<Diagno
     })
 }
 
-/// Returns `false` for a file that is encrypted or damaged, because it may have records.
+/// Whether a state file is known to be empty. Returns `false` if the file is encrypted or damaged, because it may have records.
 fn has_no_records(loader: &Loader, file: &str) -> bool {
     let is_empty = |view: Box<dyn StateView>| Ok(view.heads()?.is_empty() && view.intents()?.is_empty());
     RedbStore::new_in(loader.directory().join(file), loader.environment()).and_then(|store| store.view()).and_then(is_empty).unwrap_or(false)
 }
 
-/// Adds a note if there is no state where the settings point, which is all that a fresh checkout can know about a mistyped key. The default file
-/// is not mentioned, because nobody can have mistyped it.
+/// Adds a note if there is no state at the configured location. In a fresh checkout, that is the only sign of a mistyped key. There is no note for
+/// the default file, because its name cannot have been mistyped.
 pub(crate) fn note_absence(loader: &Loader, settings: &StateSettings, state: &State, view: &dyn StateView) -> Result<(), Error> {
     if settings.location != StateSettings::default().location && view.last_transaction()?.is_none() {
         loader.reporter.note(&format!("Note: there is no state at {}; an apply creates a new one.", state.place()));

@@ -45,7 +45,7 @@ pub struct PlanOptions {
 /// A plan that has been checked against the policies.
 pub struct CheckedPlan {
     pub(crate) plan: Plan,
-    /// They also check the later rounds of the apply.
+    /// The policies are kept because the later rounds of the apply are checked against them too.
     pub(crate) policies: Policies,
 }
 
@@ -94,7 +94,7 @@ impl CheckedPlan {
 
 #[doc(hidden)]
 impl CheckedPlan {
-    /// For showing a saved plan.
+    /// Wraps a plan without checking any policies. This is used to show a saved plan.
     pub fn without_policies(plan: Plan) -> Self {
         Self::new(plan, Policies::default())
     }

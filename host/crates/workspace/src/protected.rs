@@ -15,7 +15,7 @@ pub(crate) fn sources(directory: &Path, sources: &SourceMap) -> BTreeSet<Protect
     read.filter_map(|path| Some(Protected::Package(path.parent()?.to_owned()))).collect()
 }
 
-/// A policy: a file, or the package in a directory.
+/// Returns the entry that protects a policy, which is either a file or the package in a directory.
 pub(crate) fn policy(path: PathBuf) -> Protected {
     if path.is_dir() { Protected::Package(path) } else { Protected::Path(path) }
 }

@@ -20,13 +20,13 @@ use pravo_wasm::{HostOptions, WasmHost};
 pub use self::set::ProviderSet;
 use crate::{Environment, Error, Loader};
 
-/// The variable that names a file to record all requests in.
+/// The environment variable that names the file in which all HTTP requests are recorded.
 pub const RECORD: &str = "PRAVO_HTTP_RECORD";
-/// The variable that names a recording to answer all requests from.
+/// The environment variable that names a recording from which all HTTP requests are answered.
 pub const REPLAY: &str = "PRAVO_HTTP_REPLAY";
 
 fn limits(loader: &Loader) -> Result<Limits, Error> {
-    // Other programs' variables need not be Unicode.
+    // The variables of other programs may not be valid Unicode.
     let variables = loader.environment().variables().map(|(name, value)| (name.to_string_lossy().into_owned(), value.to_string_lossy().into_owned()));
     Limits::from_environment(variables).map_err(|error| Error::message("provider.limits", error.to_string()))
 }
@@ -39,7 +39,7 @@ pub fn inventory(loader: &Loader) -> Result<Inventory, Error> {
     Ok(Inventory::new(loader.directory(), loader.environment()).with_component_limit(limits(loader)?.size(Limit::Component)))
 }
 
-/// The packages among these that `TF_REATTACH_PROVIDERS` names.
+/// Returns those of `packages` that are listed in `TF_REATTACH_PROVIDERS`.
 pub(crate) fn reattached(loader: &Loader, packages: impl Iterator<Item = Package>) -> BTreeSet<Package> {
     packages.filter(|package| pravo_legacy::is_reattached_in(&package.short(), loader.environment())).collect()
 }
@@ -51,7 +51,7 @@ pub(crate) fn reattached(loader: &Loader, packages: impl Iterator<Item = Package
 pub fn wasm_host(loader: &Loader) -> Result<WasmHost, Error> {
     let limits = limits(loader)?;
     let guard = loader.guard();
-    // The cache holds native code, together with the key that vouches for it.
+    // A pull request must not control the cache, because it holds native code and the key that authenticates that code.
     let cache = pravo_wasm::cache_directory_in(loader.environment()).filter(|directory| guard.is_none_or(|guard| !guard.controls(directory)));
     let cache_directory = cache.map(|directory| loader.resolve(&directory));
     let host = WasmHost::new_in(HostOptions { cache_directory, limits, root_directory: loader.directory().to_owned() }, loader.environment());

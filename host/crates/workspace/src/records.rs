@@ -19,7 +19,7 @@ use crate::Loader;
 use crate::providers::{schema, wasm_host};
 use crate::values::attributes;
 
-/// The schemas of a root's providers. The default has none.
+/// The schemas of a root's providers. The default value contains no schemas.
 #[derive(Default)]
 pub struct Schemas {
     /// `None` if the root has no lock file that can be read.

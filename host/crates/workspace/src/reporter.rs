@@ -10,7 +10,7 @@ use pravo_state::{Notice, Operator, Warning};
 
 use crate::values::some_of;
 
-/// How many addresses a notice names.
+/// The maximum number of addresses that a notice lists.
 const NAMED: usize = 20;
 
 /// Receives the messages that are not part of an operation's result, such as a warning that a lapsed lock was taken over.
@@ -50,7 +50,7 @@ impl StateOperator {
         Self { reporter, interrupt, lock_timeout, waits_since: Mutex::default() }
     }
 
-    /// Gives the next attempt to lock the state the whole timeout.
+    /// Restarts the timeout, so that the next attempt to lock the state can wait for its full duration.
     pub(crate) fn restart_lock_timeout(&self) {
         *self.waits_since() = None;
     }

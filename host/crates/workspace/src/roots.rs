@@ -1,7 +1,7 @@
-//! What a root reads from the roots in `$settings.roots`.
+//! The values that a root reads from the roots in `$settings.roots`.
 //!
-//! A root may outlive the roots that it reads. So each apply remembers their values in its own state, and a destroy falls back on those. A value
-//! that was not remembered is unknown to the destroy. It never uses a default instead, because that could point a provider elsewhere.
+//! A root may outlive the roots that it reads, so each apply remembers their values in its own state, and a destroy falls back on those. A destroy
+//! treats any value that was not remembered as unknown. It never uses a default instead, because that could point a provider to another location.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -37,7 +37,7 @@ pub(crate) struct Roots {
 }
 
 impl Roots {
-    /// For a root that is loaded without opening any state.
+    /// Treats all values as unknown. This is used for a root that is loaded without opening any state.
     pub(crate) fn unknown(settings: &RootSettings) -> Self {
         let unknown = |name: &String| (name.clone(), Output { value: Value::Unknown, sensitive: Vec::new() });
         Self { values: settings.roots.keys().map(unknown).collect(), ..Self::default() }
@@ -53,7 +53,7 @@ impl Roots {
         Ok(roots)
     }
 
-    /// The same for a destroy, which uses the values remembered in `own` for any that are gone.
+    /// Like [`Roots::read`], but for a destroy. Values that are no longer published are taken from those remembered in the state `own`.
     pub(crate) fn read_for_destroy(loader: &Loader, settings: &RootSettings, own: &State) -> Result<Self, Error> {
         let mut roots = Self::default();
         let mut remembered = if settings.roots.is_empty() { BTreeMap::new() } else { remembered(&*own.view()?)? };
@@ -141,7 +141,7 @@ impl Remembered {
     }
 }
 
-/// An annotation that cannot be decoded counts as empty.
+/// Reads the remembered values from a state. An annotation that cannot be decoded is treated as empty.
 fn remembered(state: &dyn StateView) -> Result<BTreeMap<String, Remembered>, Error> {
     Ok(state.annotation(REMEMBERED)?.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default())
 }

@@ -14,7 +14,7 @@ use crate::{CheckedPlan, Error, Loader, Workspace};
 const MAX_BYTES: u64 = 2 << 30;
 
 impl Loader {
-    /// Reads a saved plan. An encrypted one is opened with the root's keys, because a plan file must not choose a command to run.
+    /// Reads a saved plan. An encrypted plan is decrypted with the root's keys, because a plan file must not be able to specify a key command to run.
     #[doc(hidden)]
     pub fn read_plan(&self, file: &Path) -> Result<Plan, Error> {
         let mut bytes = pravo_files::read_bytes(&self.resolve(file), MAX_BYTES).map_err(|error| Error::file("read the plan", file, &error))?;

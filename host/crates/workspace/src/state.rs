@@ -44,12 +44,12 @@ impl RootState {
         self.store
     }
 
-    /// The store, for an operation that changes it.
+    /// Returns the store for an operation that changes it. This fails for a pull request.
     pub fn writable(&self) -> Result<&State, Error> {
         self.loader.trust().allow_state_changes().map(|()| &self.store)
     }
 
-    /// Returns a view, and adds a note if the state does not exist: otherwise an empty result would look like an answer.
+    /// Returns a view of the state. Adds a note if the state does not exist, because an empty result would otherwise be misleading.
     pub fn view(&self) -> Result<Box<dyn StateView>, Error> {
         let view = self.store.view()?;
         missing::note_absence(&self.loader, &self.settings, &self.store, &*view).map(|()| view)
@@ -68,7 +68,8 @@ impl RootState {
         Ok(self.writable()?.prune(request)?)
     }
 
-    /// Moves the state to another store, written like `$settings.state`, and returns that. It keeps its keys unless others are given.
+    /// Moves the state to another store, and returns the new state. `destination` has the same form as `$settings.state`. The state keeps its keys
+    /// unless `destination` specifies others.
     pub async fn move_to(&self, destination: &str) -> Result<State, Error> {
         let store = self.writable()?;
         let mut wanted = Root::state_settings(self.loader.directory(), destination).map_err(|mut rejected| {
@@ -91,7 +92,7 @@ impl RootState {
 }
 
 impl Workspace {
-    /// Creates an empty state despite signs of another one. The decision is stored in the state, so it applies to every checkout.
+    /// Creates an empty state even if there are signs that another one exists. The decision is stored in the state, so it applies to every checkout.
     #[doc(hidden)]
     pub async fn create_state(&self) -> Result<&State, Error> {
         self.loader.trust().allow_state_changes()?;

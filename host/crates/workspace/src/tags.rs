@@ -64,7 +64,7 @@ fn from_data(format: Format, text: &str) -> Result<Tags, String> {
     Ok(Tags { values: fields.iter().map(tag).collect::<Result<_, _>>()? })
 }
 
-/// Whether a name is followed by exactly this value.
+/// Whether the YAML source contains `name` followed by exactly this value.
 fn is_written_so(yaml: &str, name: &str, value: &str) -> bool {
     let words = || yaml.split(|c: char| c.is_whitespace() || "{},:\"'".contains(c)).filter(|word| !word.is_empty());
     words().zip(words().skip(1)).any(|pair| pair == (name, value))

@@ -12,7 +12,7 @@ pub const SENSITIVE: &str = "(sensitive value)";
 /// The placeholder for a value that is not known yet.
 pub const UNKNOWN: &str = "(known after apply)";
 
-/// JSON that is nested more deeply becomes null.
+/// The maximum nesting depth. Any JSON that is nested more deeply is converted to null.
 const MAX_DEPTH: usize = 256;
 
 /// Converts a value to JSON. An unknown member of a struct is left out, and any other unknown becomes null.

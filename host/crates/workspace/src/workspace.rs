@@ -27,7 +27,7 @@ pub struct Workspace {
     /// Waits for the lock on behalf of `store`.
     pub(crate) operator: Arc<StateOperator>,
     pub(crate) roots: Roots,
-    /// A saved plan is stale if this has changed.
+    /// The hash of the lock file. A saved plan is stale if it has changed.
     pub(crate) lock_file_hash: String,
     /// Whether plans destroy everything. It is decided when the root is opened, because only a destroy may use remembered `roots`.
     pub(crate) is_destroy: bool,

@@ -5,7 +5,7 @@ use crate::context::CommandContext;
 /// An entry ends at this size, even if brackets are still open.
 const MAXIMUM_BYTES: usize = 16 << 20;
 
-/// What the lines so far have left open.
+/// Tracks the brackets, quotes and operators that the previous lines have left open.
 #[derive(Default)]
 pub(super) struct Nesting {
     /// The closing brackets and quotes that are still expected, innermost last.

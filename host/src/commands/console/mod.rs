@@ -1,4 +1,4 @@
-//! `pravo console`: expressions, line by line, evaluated in the specification against the state.
+//! `pravo console` reads expressions one at a time, and evaluates them in the scope of the specification against the state.
 
 mod editor;
 mod input;
@@ -61,7 +61,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Console) -> Outcom
     Ok(if failed && !is_typed { Done::Failed } else { Done::Success })
 }
 
-/// Prints the value of an expression, or why it has none. Returns whether it has one.
+/// Prints the value of an expression, or the errors from evaluating it. Returns whether the evaluation succeeded.
 async fn show(context: &CommandContext, workspace: &Workspace, view: View, expression: &str) -> bool {
     let found = workspace.evaluate(expression).await;
     match &found {

@@ -60,7 +60,7 @@ pub(super) fn unapproved(resolution: &Resolution) -> Vec<String> {
     lines
 }
 
-/// The failure of `--check`, with a line for each package whose entry would change.
+/// Creates the error for `--check`, with a line for each package whose entry would change.
 pub(super) fn outdated(file: Option<&LockFile>, wanted: &LockFile) -> Failure {
     let before = file.cloned().unwrap_or_default();
     let packages: BTreeSet<&Package> = before.packages().chain(wanted.packages()).collect();

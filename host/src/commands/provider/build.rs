@@ -35,7 +35,7 @@ async fn show(context: &CommandContext, component: &Path) -> Outcome {
 
 /// Builds the component and returns its path.
 pub(super) fn build(directory: &Path) -> Result<PathBuf, Failure> {
-    // If rustup cannot install the target, another cargo can be used.
+    // The variable selects a different cargo, for systems on which rustup cannot install the target.
     let program = std::env::var_os("PRAVO_WASM_CARGO").unwrap_or_else(|| OsString::from("cargo"));
     let mut command = Command::new(program);
     command.args(["build", "--release", "--target", TARGET, "--message-format", "json-render-diagnostics"]).current_dir(directory);

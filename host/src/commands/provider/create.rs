@@ -8,13 +8,13 @@ use pravo_registry::Package;
 use crate::context::CommandContext;
 use crate::exit::{Done, Failure, Outcome};
 
-/// The provider that the guide explains and the tests run.
+/// The source of the template provider, which the guide explains and the tests run.
 const SOURCE: &str = include_str!("../../../../sdk/template/lib.rs");
 const MANIFEST: &str = include_str!("../../../../sdk/template/Cargo.toml.template");
 
 /// The name of the provider in the template.
 const NAME: &str = "greeting";
-/// Where its manifest looks for the SDK.
+/// The path of the SDK in the template's manifest.
 const SDK: &str = "../pravo/sdk";
 
 pub(super) fn run(context: &CommandContext, package: &Package, sdk: Option<&Path>) -> Outcome {

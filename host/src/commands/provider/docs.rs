@@ -15,7 +15,7 @@ use crate::context::CommandContext;
 use crate::exit::{Done, Failure, Outcome};
 use crate::render::schema::{Page, offers};
 
-/// How long the provider may take to say what forces a replacement.
+/// How long the provider may take to report which arguments force a replacement.
 const PROBE_TIME: Duration = Duration::from_secs(20);
 
 pub(super) async fn run(context: &CommandContext, name: &str, topic: Option<&str>) -> Outcome {
@@ -38,7 +38,7 @@ pub(super) async fn run(context: &CommandContext, name: &str, topic: Option<&str
     Ok(Done::Success)
 }
 
-/// A provider's name, its schema, and an instance without the root's configuration.
+/// Returns a provider's name, its schema, and an instance that does not use the root's configuration.
 async fn open(context: &CommandContext, name: &str) -> Result<(String, Arc<ProviderSchema>, Arc<dyn Provider>), Failure> {
     if let Some((package, providers)) = inspect::binary(context, name)? {
         let binding = ProviderBinding { package: package.to_string(), allow: String::new() };
@@ -76,7 +76,7 @@ fn sample(attribute: &Attribute) -> Value {
     }
 }
 
-/// An object without blocks.
+/// Builds an object for a schema, with its nested blocks left empty. `argument` supplies the value of each argument.
 fn object(block: &Block, argument: fn(&Attribute) -> Value, id: &Value) -> Value {
     let attributes = block.attributes.iter().map(|(name, attribute)| match name.as_str() {
         "id" if attribute.computed => (name.clone(), id.clone()),

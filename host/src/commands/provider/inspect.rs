@@ -75,7 +75,7 @@ pub(super) fn binary(context: &CommandContext, name: &str) -> Result<Option<(Pac
     Ok(Some((package, ProviderSet::load(&context.base, &wanted)?)))
 }
 
-/// The bytes of a component file, of a package that the lock file has, or of a bundled one.
+/// Returns the bytes of a component, which may be a file, a package in the lock file or a bundled provider.
 pub(super) fn component(context: &CommandContext, provider: &str) -> Result<Vec<u8>, Failure> {
     let path = context.directory().join(provider);
     if path.is_file() {

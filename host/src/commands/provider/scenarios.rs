@@ -73,7 +73,7 @@ impl<'a> Scenario<'a> {
         Ok(())
     }
 
-    /// Every step is recorded in the copy. Playback also fails if the provider omits a recorded write.
+    /// Runs one step and records its requests in the copy. During playback, the step also fails if the provider omits a recorded write.
     fn step(&self, arguments: &[&str]) -> Result<(), Failure> {
         let [recorded, sent] = [self.original, self.copy.path()].map(|directory| directory.join(recording(arguments)));
         if self.record {
@@ -114,7 +114,7 @@ fn recording(arguments: &[&str]) -> String {
     format!("{}.jsonl", arguments.first().unwrap_or(&"pravo"))
 }
 
-/// Skips pravo's own files, so that a scenario starts from scratch.
+/// Copies a directory without pravo's own files, so that a scenario starts from scratch.
 fn copy_tree(from: &Path, to: &Path) -> io::Result<()> {
     fs::create_dir_all(to)?;
     for entry in fs::read_dir(from)? {

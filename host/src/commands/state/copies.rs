@@ -2,7 +2,7 @@
 
 use pravo_model::settings::Location;
 
-/// One list item for each kind, each after a line break.
+/// Lists the kinds of copies, with a line break before each item.
 pub(super) fn copies(location: &Location) -> String {
     let of_store = match location {
         Location::File(_) => "copies of the state file, snapshots of its file system, and the disk blocks that it had",

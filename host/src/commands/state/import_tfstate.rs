@@ -10,7 +10,7 @@ use pravo_workspace::{Loader, tfstate};
 use crate::context::CommandContext;
 use crate::exit::{Done, Failure, Outcome};
 
-/// The largest state file.
+/// The maximum size of a state file.
 const MAX_BYTES: u64 = 2 << 30;
 
 pub(super) async fn run(context: &CommandContext, loader: &Loader, file: &Path) -> Outcome {

@@ -15,7 +15,7 @@ use crate::exit::{Done, Failure, Outcome};
 use crate::render::text::some_of;
 
 const MAX_SECRET_BYTES: u64 = 1 << 20;
-/// How many addresses a line names.
+/// The maximum number of addresses that a line lists.
 const NAMED: usize = 20;
 
 #[derive(Clone, Debug, Args)]
@@ -35,7 +35,7 @@ pub(super) struct Arguments {
     dry_run: bool,
 }
 
-/// Someone who writes `6m` here probably means months rather than minutes, and would lose all history.
+/// Parses an age. The unit `m` is refused: someone who writes `6m` probably means months rather than minutes, and would lose all history.
 fn age(text: &str) -> Result<Duration, String> {
     if text.strip_suffix('m').is_some_and(|number| number.trim().parse::<f64>().is_ok()) {
         return Err("spell out the unit: months or min".to_owned());
@@ -62,7 +62,7 @@ fn read_secret(file: &Path) -> Result<Secret, Failure> {
     } else {
         pravo_files::read_bytes(file, MAX_SECRET_BYTES)
     };
-    // The name is not repeated: it may be the secret itself.
+    // The error omits the file name, because the user may have passed the secret itself by mistake.
     let contents = contents.map_err(|error| {
         let error = Diagnostic::error("state.purge", format!("cannot read the file that --purge names: {error}"));
         Failure::of(error.with_help("--purge takes a file that holds the secret, or - for stdin; never the secret itself"))
@@ -87,7 +87,7 @@ fn summary(request: &Prune, pruned: &Pruned, location: &Location) -> Vec<String>
     if pruned.is_rewritten && !request.dry_run {
         lines.push("The state was rewritten, without earlier provider configurations and other leftovers.".to_owned());
     }
-    // A file keeps its format as long as its history is complete.
+    // A state file keeps its old format unless some of its history has been dropped.
     if pruned.is_rewritten && (pruned.start > 0 || !matches!(location, Location::File(_))) {
         let can = if request.dry_run { "could" } else { "can" };
         lines.push(format!("Releases of pravo without state prune {can} no longer open the state."));

@@ -1,10 +1,10 @@
-//! Which elements of two lists are compared with each other.
+//! Decides which elements of two lists are compared with each other.
 
 use pravo_model::Value;
 use similar::{Algorithm, DiffOp, capture_diff_slices};
 
-/// The edits from one list to another. Structs that differ only in how they say "not set" replace each other one by one: old SDKs switch
-/// between null and an empty value, which must not make a rule that stays look like a change of its neighbour.
+/// Returns the edits that turn one list into another. Structs that differ only in how they represent an unset value are paired with each other. Old
+/// SDKs switch between null and an empty value, and that must not make an unchanged element look like a change to its neighbour.
 pub(super) fn align(old: &[Value], new: &[Value]) -> Vec<DiffOp> {
     let keys = |list: &[Value]| list.iter().map(without_unset).collect::<Vec<_>>();
     let mut edits = Vec::new();

@@ -1,4 +1,4 @@
-//! The last step of an apply, which stores the values that it publishes and those that it has read from other roots.
+//! The last step of an apply, which stores the values that the root publishes and the values that it has read from other roots.
 
 use pravo_diag::Diagnostic;
 use pravo_engine::{PUBLISH, Plan, Publication, PublishAction};
@@ -10,7 +10,7 @@ use super::rounds::Review;
 use crate::values::{require_known, some_of};
 use crate::{Error, Workspace};
 
-/// After an incomplete apply the new values may be wrong, so the old ones are kept.
+/// Stores both kinds of values. After an incomplete apply, the previously published values are kept, because the new ones may be wrong.
 pub(super) async fn run(review: &Review<'_>, publisher: &Publisher, is_complete: bool) -> Result<(), Error> {
     let (workspace, plan) = (review.workspace, &review.first.plan);
     if !publisher.has_transaction() || matches!(review.origin, Origin::Undo(_)) {
@@ -19,7 +19,7 @@ pub(super) async fn run(review: &Review<'_>, publisher: &Publisher, is_complete:
     if !plan.is_destroy() {
         publisher.remember_roots(workspace).await?;
     }
-    // A plan file of format 1 does not say what it publishes.
+    // A plan file in format 1 does not record what it publishes.
     let publishes = plan.publication().is_some() || plan.provenance().is_none() && !plan.is_partial();
     if !is_complete || !publishes {
         if is_complete && !plan.is_empty() {

@@ -6,7 +6,7 @@ use pravo_engine::Plan;
 use super::Origin;
 use crate::{CheckedPlan, Workspace};
 
-/// Why an apply has another plan after the first.
+/// The reason why an apply needs another plan after the first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum FollowUp {
@@ -37,7 +37,7 @@ impl Reviewer for AutoApprove {
     }
 }
 
-/// Applies the rules that hold whatever the [`Reviewer`] says.
+/// Wraps a [`Reviewer`], and enforces the rules that apply regardless of its answer.
 pub(super) struct Review<'a> {
     pub(super) workspace: &'a Workspace,
     pub(super) reviewer: &'a dyn Reviewer,
@@ -50,7 +50,7 @@ impl Review<'_> {
         self.ask(FollowUp::Publication, &CheckedPlan::new(plan, self.first.policies.clone())).await
     }
 
-    /// A saved plan is applied exactly, so it has no follow-ups.
+    /// Shows a follow-up plan and asks for approval. A saved plan must be applied exactly as it is, so its follow-ups are never approved.
     async fn ask(&self, reason: FollowUp, plan: &CheckedPlan) -> bool {
         self.reviewer.show(reason, plan);
         !matches!(self.origin, Origin::Saved(_)) && !plan.is_refused() && self.reviewer.approve(plan).await

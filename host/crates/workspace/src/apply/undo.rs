@@ -1,4 +1,4 @@
-//! Rolls back transactions by planning towards the records that the state held before them.
+//! Rolls back transactions by planning the changes that restore the records from before those transactions.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -53,7 +53,7 @@ impl Undo<'_> {
     }
 }
 
-/// Checks that a transaction exists, and that none of the records to restore has lost a value to a purge.
+/// Checks that a transaction exists, and that no secret has been purged from any of the records that would be restored.
 fn undoable(view: &dyn StateView, transaction: u64) -> Result<TransactionId, Error> {
     let (transaction, before) = (existing(view, transaction)?, TransactionId(transaction.saturating_sub(1)));
     for address in view.history(before, TransactionId(u64::MAX))?.into_iter().map(|entry| entry.address).collect::<BTreeSet<_>>() {

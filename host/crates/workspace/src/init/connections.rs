@@ -1,7 +1,7 @@
-//! Clusters and proxies, which are grants that depend on the operator's environment.
+//! Approval of clusters and proxies. These grants depend on the operator's environment.
 //!
-//! `init` asks about them last, because it needs the providers' schemas to evaluate which cluster an instance selects. Other machines and other
-//! tags may select other clusters, so an approval stays until its selector leads to a different cluster.
+//! `init` asks about them last, because it needs the providers' schemas to evaluate which cluster an instance selects. Other machines and other tags
+//! may select other clusters, so an approval is kept until its selector resolves to a different cluster.
 
 use pravo_engine::{Known, Wanted};
 use pravo_model::capability::{Capabilities, ClusterSelector, Grants};
@@ -14,13 +14,14 @@ use crate::{Error, Loader};
 
 /// Clusters and proxies that a lock file does not approve yet.
 pub struct Connections {
-    /// The lock with all of them approved.
+    /// The contents of the lock file once all of them are approved.
     lock: LockFile,
     lines: Vec<String>,
 }
 
 impl Connections {
-    /// Returns `None` if nothing is missing. For a pull request, this fails unless the target branch approves them.
+    /// Finds the clusters and proxies that need approval, or returns `None` if there are none. For a pull request, this fails unless the target
+    /// branch approves them.
     pub async fn propose(loader: &Loader, lock: &LockFile) -> Result<Option<Self>, Error> {
         let (lock, lines) = extended(loader, lock).await?;
         if lines.is_empty() {
@@ -47,7 +48,7 @@ pub async fn unapproved(loader: &Loader, lock: &LockFile) -> Vec<String> {
     extended(loader, lock).await.map(|(_, lines)| lines).unwrap_or_default()
 }
 
-/// Adds this environment's clusters and proxies to a lock. Also returns a line for each change.
+/// Returns a copy of the lock file with this environment's clusters and proxies added, and a line that describes each change.
 async fn extended(loader: &Loader, lock: &LockFile) -> Result<(LockFile, Vec<String>), Error> {
     let mut entries: Vec<_> = lock.components().cloned().collect();
     let instances = if entries.iter().any(|entry| entry.needs.kubeconfig) { instances(loader).await? } else { Vec::new() };

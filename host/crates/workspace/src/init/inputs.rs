@@ -20,7 +20,7 @@ pub fn grant(loader: &Loader, resolution: &mut Resolution, proposals: &[Proposal
     for binary in resolution.binaries_mut() {
         let package = binary.locked.package.short();
         binary.locked.inputs.extend(proposals.iter().filter(|proposal| proposal.package == package).map(|proposal| proposal.path.clone()));
-        // The approvals of a development override are in its receipt.
+        // A development override keeps its approvals in its receipt, so the receipt has to be updated too.
         binary.register()?;
     }
     Ok(resolution.lock().write(loader.directory())?)
@@ -57,7 +57,7 @@ impl<'a> Search<'a> {
         Self { workspace, resolution, packages: HashMap::new(), proposals }
     }
 
-    /// `None` if the specification has an error.
+    /// Evaluates the specification and collects the proposals. Returns `None` if the specification has an error.
     fn run(&mut self) -> Option<()> {
         let mut conversation = self.workspace.loaded.front_end().start(&Purpose::provision(Demand::Nothing)).ok()?;
         loop {

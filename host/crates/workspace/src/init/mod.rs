@@ -36,7 +36,7 @@ pub struct Installation {
     pub previous: Option<LockFile>,
     /// The providers with the approvals that they already have.
     pub found: Resolution,
-    /// The same providers with everything that they need approved.
+    /// The same providers, as they will be once all their needs are approved.
     pub approved: Resolution,
     /// Whether the specification imports any provider.
     pub has_imports: bool,
@@ -78,7 +78,7 @@ impl Installation {
     }
 }
 
-/// Starts a component once, without any grants.
+/// Starts a component without any grants, and returns its schema.
 async fn component_schema(host: &WasmHost, one: &VerifiedComponent) -> Result<Arc<ProviderSchema>, Error> {
     let name = one.locked.package.short();
     let loaded = blocking(|| host.load(one.component.bytes(), &one.locked.hash.hex()));
@@ -86,7 +86,7 @@ async fn component_schema(host: &WasmHost, one: &VerifiedComponent) -> Result<Ar
     Ok(loaded.provider(&name, &Capabilities::default()).schema().await?)
 }
 
-/// Starts a binary once, with the default grants.
+/// Starts a binary provider with the default grants, and returns its schema.
 async fn binary_schema(loader: &Loader, binary: &Binary) -> Result<ProviderSchema, Error> {
     let executable = blocking(|| binary.executable())?;
     let (name, version) = (binary.locked.package.short(), binary.locked.version.to_string());

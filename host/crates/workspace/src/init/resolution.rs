@@ -22,7 +22,7 @@ pub(super) async fn resolve(loader: &Loader, options: &InitOptions, root: &Root,
     let packages = required.iter().filter_map(|requirement| requirement.package.parse().ok()).chain(lock.packages().cloned());
     options.reattached = reattached(loader, packages);
     let resolver = Resolver::new(inventory(loader)?, options, &required, lock).map_err(failed)?;
-    // This comes before any registry is contacted, because the specification chooses the registry's host.
+    // This check runs before any registry is contacted, because the specification controls which host that would be.
     resolver.binaries().try_for_each(|package| loader.trust().allow_binary(&package.to_string()))?;
     let reporter = loader.reporter.clone();
     let task = tokio::task::spawn_blocking(move || resolver.resolve(&|line| reporter.note(line)));

@@ -1,6 +1,6 @@
-//! The states that a checkout has seen: `.pravo/known-states.json`.
+//! The states that a checkout has seen, which are listed in `.pravo/known-states.json`.
 //!
-//! It is only evidence, and may be deleted like the rest of that directory. A file that cannot be read or written counts as empty.
+//! The file is only used as evidence, and may be deleted like the rest of that directory. If it cannot be read or written, it is treated as empty.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -18,7 +18,7 @@ use crate::Loader;
 const FILE: &str = ".pravo/known-states.json";
 const FORMAT: u32 = 1;
 const MAX_BYTES: u64 = 1 << 20;
-/// Beyond this number, the oldest entries are dropped.
+/// The maximum number of entries. The oldest ones are dropped first.
 const MAX_STATES: usize = 256;
 
 /// Where a state is, in the form that this file stores.
@@ -85,15 +85,15 @@ pub(super) struct Known {
     pub(super) stage: Stage,
     pub(super) id: String,
     pub(super) transaction: u64,
-    /// When that transaction began. After a restore, its number may belong to another one.
+    /// The time at which that transaction began. After a restore, the same number may refer to a different transaction.
     #[serde(default)]
     pub(super) begun: Option<u64>,
     pub(super) has_records: bool,
 }
 
 impl Known {
-    /// Whether the remembered transaction number now belongs to a different transaction. A pruned one cannot be compared. This sends no request
-    /// to the store.
+    /// Whether the remembered transaction number now refers to a different transaction. Returns `false` if the transaction has been pruned, because
+    /// it can no longer be compared. No request is sent to the store.
     pub(super) fn is_superseded(&self, view: &dyn StateView, last: &TransactionRecord) -> Result<bool, StateError> {
         let differs = |now: &TransactionRecord| now.id == self.transaction && self.begun.is_some_and(|begun| begun != now.begun);
         Ok(if last.id > self.transaction { view.transactions()?.iter().any(differs) } else { differs(last) })
@@ -107,7 +107,7 @@ struct Document {
 }
 
 pub(super) struct KnownStates {
-    /// `None` for a pull request, which could have committed the file.
+    /// The path of the file. This is `None` for a pull request, which could have committed its own version.
     file: Option<PathBuf>,
     /// Oldest first.
     states: Vec<Known>,
@@ -153,7 +153,7 @@ impl KnownStates {
         Ok(())
     }
 
-    /// Stops treating the states of a stage as ones that could be left behind.
+    /// Marks the states of a stage as having no records, so that they are no longer reported as left behind.
     pub(super) fn forget(&mut self, stage: &Stage) {
         self.states.iter_mut().filter(|known| known.stage == *stage).for_each(|known| known.has_records = false);
         self.write();

@@ -7,9 +7,9 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 
 const STATE: &str = "terraform.tfstate";
-/// One directory for each workspace of the local backend.
+/// The directory in which the local backend keeps one subdirectory for each workspace.
 const WORKSPACES: &str = "terraform.tfstate.d";
-/// `terraform init` stores the settings of the backend here, under the name of a state.
+/// `terraform init` stores the backend's settings in this directory, in a file that is also called `terraform.tfstate`.
 const WORKING_DIRECTORY: &str = ".terraform";
 /// A larger file is assumed to have resources.
 const MAX_BYTES: u64 = 16 << 20;
@@ -23,7 +23,7 @@ struct File {
     backend: Option<IgnoredAny>,
 }
 
-/// Describes the location of the first one, for a message.
+/// Finds the first Terraform state or backend, and describes its location for use in a message.
 pub(super) fn in_directory(root: &Path) -> Option<String> {
     let workspaces = std::fs::read_dir(root.join(WORKSPACES)).into_iter().flatten().flatten();
     let mut states: Vec<PathBuf> = workspaces.map(|entry| Path::new(WORKSPACES).join(entry.file_name()).join(STATE)).collect();
@@ -36,7 +36,7 @@ pub(super) fn in_directory(root: &Path) -> Option<String> {
     state.map(|state| state.display().to_string()).or_else(in_backend)
 }
 
-/// Whether a file has a property, or cannot be shown to lack it.
+/// Whether a file may have a property. A file that exists but cannot be read or parsed is assumed to have it.
 fn may_have(path: &Path, property: impl Fn(File) -> bool) -> bool {
     path.is_file()
         && match pravo_files::read_text(path, MAX_BYTES) {

@@ -14,12 +14,12 @@ use pravo_specification::policy::CuePolicy;
 use crate::values::marks_below;
 use crate::{Error, Loader, Workspace, protected};
 
-/// Each policy with its sources, named as the user named the policy.
+/// The policies, each with its source files. The paths of those files start with the policy's path as the user wrote it.
 #[derive(Clone, Default)]
 pub(crate) struct Policies(Vec<(Arc<CuePolicy>, SourceMap)>);
 
 impl Workspace {
-    /// Returns the policies in `$settings` followed by `extra`, without duplicates. Components can no longer change them.
+    /// Returns the policies in `$settings` followed by `extra`, without duplicates, and prevents components from changing them.
     pub(crate) fn protect_policies(&self, extra: &[PathBuf]) -> Vec<PathBuf> {
         let mut paths: Vec<PathBuf> = self.settings().policies.iter().map(PathBuf::from).chain(extra.iter().cloned()).collect();
         let mut absolute = BTreeSet::new();

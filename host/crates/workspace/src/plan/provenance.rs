@@ -9,10 +9,10 @@ use pravo_model::state::StateView;
 use crate::values::SENSITIVE;
 use crate::{Error, Workspace};
 
-/// A longer tag is data rather than the name of a stage.
+/// Longer tags are left out, because they are data rather than the name of a stage.
 const LONGEST_TAG: usize = 100;
 
-/// A shorter secret cannot be distinguished from an ordinary part of a state's name.
+/// Shorter secrets are not masked in the name of a state, because they cannot be distinguished from an ordinary part of it.
 const SHORTEST_SECRET: usize = 8;
 
 /// Where the state of a workspace is.
@@ -45,7 +45,7 @@ pub(crate) fn of(workspace: &Workspace, state: &dyn StateView, plan: &Plan) -> R
     Ok(provenance)
 }
 
-/// Whether a string appears in the URL of a state but not in its place, which omits the credentials.
+/// Whether a string appears in the URL of a state but not in the store's `place`, which omits the credentials.
 fn is_state_credential(workspace: &Workspace, text: &str) -> bool {
     let settings = workspace.settings();
     let mut states = settings.roots.values().chain([&settings.state]);

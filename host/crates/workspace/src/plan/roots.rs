@@ -1,4 +1,4 @@
-//! Checks of a plan against the roots that it reads.
+//! Checks a plan against the other roots that this root reads.
 
 use pravo_diag::Diagnostic;
 use pravo_engine::{Plan, PublishAction};
@@ -10,7 +10,8 @@ use crate::{Error, Workspace};
 
 /// Refuses a plan that would take over the state of a root that it reads, which happens if `$settings.state` was copied from that root.
 ///
-/// A root may legitimately read its own state, if all of its stages read the same one. It then keeps publishing at least some of those values.
+/// A root may legitimately read its own state, for example if all of its stages read the values that one stage publishes. In that case, it continues
+/// to publish at least some of those values.
 pub(super) fn check_own_state(workspace: &Workspace, plan: &Plan, published: Option<&Output>) -> Result<(), Error> {
     let count = published.and_then(|published| published.value.as_map()).map_or(0, |values| values.len());
     let withdrawn = plan.published().iter().filter(|change| change.action == PublishAction::Delete).count();
@@ -40,7 +41,7 @@ pub(super) fn check_protection_is_known(workspace: &Workspace, plan: &Plan) -> R
     Err(Error::of(Diagnostic::error("plan.prevent_destroy", summary).with_help(help)))
 }
 
-/// Warns about the defaults in `$roots` that replace values which the last apply read.
+/// Warns if a value that the last apply read is no longer published, and a default in `$roots` is now used instead.
 pub(super) async fn defaults_in_use(workspace: &Workspace, state: &dyn StateView) -> Result<Vec<Diagnostic>, Error> {
     let withdrawn = workspace.roots.withdrawn(state)?;
     if withdrawn.is_empty() {

@@ -1,4 +1,4 @@
-//! A provider that is one of Terraform's binaries. Its package is verified when it is first started.
+//! A Terraform provider binary. Its package is verified when the provider is first started.
 
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
@@ -19,11 +19,11 @@ pub(super) struct BinaryPackage {
     name: String,
     root: PathBuf,
     environment: Environment,
-    /// `None` if it is reattached.
+    /// The installed binary, or `None` if the provider is reattached.
     installed: Option<binary::Binary>,
     schema: OnceLock<Result<Arc<ProviderSchema>, ProviderFailure>>,
     runnable: OnceLock<Result<Binary, ProviderFailure>>,
-    /// `None` without a schema, which fails the plan anyway.
+    /// Holds `None` if the schema is not available, in which case the plan fails anyway.
     inputs: OnceLock<Option<Inputs>>,
 }
 
@@ -64,7 +64,7 @@ impl BinaryPackage {
         inputs.as_ref()?.digest(type_name, config)
     }
 
-    /// Blocks if the package has to be hashed.
+    /// Creates a provider with the grants in `allow`. This blocks if the package has to be hashed.
     pub(super) fn provider(&self, allow: &str) -> Result<Arc<dyn Provider>, ProviderFailure> {
         let allow = parse_allow(&self.name, allow)?;
         if let Some(beyond) = self.installed.as_ref().map(|installed| installed.locked.unapproved(&allow.asked())).filter(|beyond| !beyond.is_empty())
@@ -86,12 +86,12 @@ impl BinaryPackage {
         self.runnable.get_or_init(verify).clone()
     }
 
-    /// Asks a provider that is reattached or was rebuilt for its schema.
+    /// Requests the schema from the provider itself, which is necessary if the provider is reattached or was rebuilt.
     fn ask_schema(&self) -> Result<ProviderSchema, ProviderFailure> {
         let binary = self.runnable()?;
         let schema = wait_for(binary.schema(&Allow::default()))?;
         if let Some(installed) = &self.installed {
-            // Without the cache, the next run asks again.
+            // If the schema cannot be cached, the next run requests it again.
             let _ = installed.store_schema(schema.clone());
         }
         Ok(schema)

@@ -15,19 +15,19 @@ use pravo_wasm::{LoadedComponent, Protected, WasmHost};
 use super::{not_approved, parse_allow, schema, unavailable};
 use crate::{Error, Loader};
 
-/// The attributes that select a kubeconfig's context and its default namespace. Only the server that they lead to is part of the location.
+/// The attributes that select a kubeconfig context and its default namespace. They are not part of the location; only the selected server is.
 const CLUSTER_SETTINGS: [&str; 3] = ["kubeconfig", "context", "namespace"];
 
 /// What all components of a root share.
 pub(super) struct Sandbox {
     pub(super) loader: Loader,
     pub(super) host: WasmHost,
-    /// What is approved for any component, by the lock file or, in a pull request, by the target branch.
+    /// The grants that are approved for each component, by the lock file or, for a pull request, by the target branch.
     pub(super) approvals: Vec<Grants>,
 }
 
 impl Sandbox {
-    /// The files that are named by the credential commands of any provider. They run outside the sandbox.
+    /// The files that the credential commands of any provider refer to. These commands run outside the sandbox.
     fn credential_scripts(&self) -> impl Iterator<Item = Protected> {
         let files = self.approvals.iter().map(|approved| CredentialFiles::of(approved, self.loader.directory(), self.loader.environment()));
         files.flat_map(|files| files.scripts).map(Protected::Path)
@@ -57,7 +57,7 @@ impl ComponentPackage {
             return Ok(schema.clone());
         }
         let Sandbox { loader, host, .. } = &*self.sandbox;
-        // A pull request can commit a cache whose schema marks nothing as sensitive.
+        // The cache is not used for a pull request, which could have committed a schema that marks nothing as sensitive.
         let schema = if loader.trust().is_reviewed() {
             schema::of_component(&self.pinned.locked, &Cache::new(loader.directory()), host)?
         } else {
@@ -70,8 +70,8 @@ impl ComponentPackage {
         self.component().map(|_| self.pinned.pin().hex())
     }
 
-    /// The approved clusters that their selectors currently lead to. They are part of fingerprints, so that a plan does not report
-    /// "no changes" from the records of another cluster after the kubeconfig has changed.
+    /// The approved clusters that are currently selected. They are included in fingerprints, so that after a change to the kubeconfig, a plan does
+    /// not report "no changes" based on the records of another cluster.
     pub(super) fn selectors(&self) -> Vec<(String, String)> {
         let (approved, loader) = (&self.pinned.locked.approved, &self.sandbox.loader);
         let selectors: BTreeSet<_> = approved.clusters.iter().map(|cluster| &cluster.selector).collect();
@@ -100,11 +100,11 @@ impl ComponentPackage {
         Some(location)
     }
 
-    /// Blocks if the component has to be compiled.
+    /// Creates a provider with the grants in `allow`. This blocks if the component has to be compiled.
     pub(super) fn provider(&self, allow: &str) -> Result<Arc<dyn Provider>, ProviderFailure> {
         let (name, locked, sandbox) = (&self.name, &self.pinned.locked, &self.sandbox);
         let grants = parse_allow(name, allow)?.effective(&locked.needs, &locked.approved).map_err(|beyond| not_approved(name, &beyond))?;
-        // A reviewed specification may create a kubeconfig with the bundled `local` provider, which opens only the files that it is told to.
+        // A reviewed specification may create a kubeconfig with the bundled `local` provider, which only opens the files that it is asked to open.
         let may_manage_credentials = locked.source == Origin::Bundled && sandbox.loader.trust().is_reviewed();
         // For all other providers, `provider_beside` protects the scripts along with the credentials.
         if may_manage_credentials && !grants.fs.is_empty() {

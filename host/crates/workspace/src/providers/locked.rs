@@ -1,4 +1,4 @@
-//! The providers in a root's lock file, behind the engine's `Providers` trait.
+//! Implements the engine's `Providers` trait for the providers in a root's lock file.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ use crate::{Error, Loader};
 /// The providers that a root may start.
 pub(super) struct LockedProviders {
     sandbox: Arc<Sandbox>,
-    /// By import path. A package that only the state may need can be an error, which says why it is unavailable.
+    /// The packages, by import path. If a package is unavailable but is needed at most by the state, its entry holds the reason.
     packages: BTreeMap<String, Result<ProviderPackage, String>>,
 }
 
@@ -34,7 +34,7 @@ impl LockedProviders {
     /// Looks up the requirements in the lock file and the cache. A component is verified before its hash is returned or it is started.
     pub(super) fn load(loader: &Loader, found: &[ProviderRequirement]) -> Result<Self, Error> {
         let mut requirements = requirements(found);
-        // Their developer runs these, so they are not installed.
+        // Reattached providers are started by their developer, so they are not installed.
         let running = reattached(loader, requirements.iter().filter_map(|requirement| requirement.package.parse().ok()));
         requirements.retain(|requirement| !requirement.package.parse().is_ok_and(|package: Package| running.contains(&package)));
         let loaded = inventory(loader)?.load(&requirements)?;

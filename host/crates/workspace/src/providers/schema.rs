@@ -10,8 +10,8 @@ use pravo_wasm::WasmHost;
 
 use super::unavailable;
 
-/// Returns the schema of a locked component. If the cache lacks that of a bundled one, the component is asked, so a different build of pravo
-/// needs no `init`.
+/// Returns the schema of a locked component. If the schema of a bundled component is not cached, it is requested from the component, so that
+/// switching to a different build of pravo does not require `init`.
 pub(crate) fn of_component(locked: &LockedComponent, cache: &Cache, host: &WasmHost) -> Result<Arc<ProviderSchema>, ProviderFailure> {
     let hash = locked.hash;
     if let Some(schema) = cache.schema(hash) {

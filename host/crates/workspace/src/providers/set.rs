@@ -20,7 +20,7 @@ pub struct ProviderSet {
 
 impl ProviderSet {
     pub fn load(loader: &Loader, required: &[ProviderRequirement]) -> Result<Self, Error> {
-        // This also keeps the specification from embedding credential files, so it applies whoever supplies the providers.
+        // This check also prevents the specification from embedding credential files, so it runs even if the caller supplies the providers.
         loader.check_lock_file()?;
         if let Some(providers) = &loader.custom_providers {
             return Ok(Self { providers: providers.clone(), locked: None });

@@ -38,7 +38,7 @@ async fn open(loader: &Loader, plan: &mut Plan) -> Result<Workspace, Error> {
     if let Some(tag) = workspace.root().tag_usage().overriding().find(|tag| given.values.iter().all(|(name, _)| name != tag)) {
         return Err(refusal(tag, "A PRAVO_TAG_ variable gives its field another value."));
     }
-    // For a withheld tag, the plan has only a hash, which the apply checks.
+    // The plan stores only a hash of a withheld tag, and the apply checks that hash.
     let now = workspace.root().tags().clone();
     let is_withheld =
         |name: &str| saved.values.iter().all(|(saved, _)| saved != name) && plan.inputs().iter().any(|input| input.name == format!("tag:{name}"));
@@ -51,7 +51,7 @@ async fn open(loader: &Loader, plan: &mut Plan) -> Result<Workspace, Error> {
     }
     let (changed, comparison) = (Vec::from_iter(changed), Comparison { workspace: &workspace, plan });
     comparison.check(&saved, &now, &changed).await?;
-    // The tags stay marked as ephemeral, for the parts that the apply can evaluate only once their unknowns are known.
+    // The tags stay marked as ephemeral, because some parts can only be evaluated during the apply, once their unknown values are known.
     workspace.loaded.root = comparison.load(&now, &changed)?.root;
     plan.allow_other_credentials(changed);
     Ok(workspace)

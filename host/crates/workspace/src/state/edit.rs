@@ -13,7 +13,7 @@ use crate::Error;
 #[non_exhaustive]
 pub struct Removed {
     pub address: Address,
-    /// Whether the record also had objects that a replacement left to be deleted.
+    /// Whether the record also had deposed objects, which a replacement had not deleted yet.
     pub had_deposed: bool,
 }
 

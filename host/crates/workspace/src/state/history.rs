@@ -25,7 +25,7 @@ pub fn record(view: &dyn StateView, address: &Address, after: Option<u64>) -> Re
     record_at(view, address, existing(view, transaction)?)?.ok_or_else(|| no_record(address, &format!(" after transaction {transaction}")))
 }
 
-/// The address may be the record's current one, or the one that it had at the time.
+/// Returns a record as it was after a transaction. `address` may be the record's current address, or the one that it had at the time.
 fn record_at(view: &dyn StateView, address: &Address, transaction: TransactionId) -> Result<Option<Record>, Error> {
     if let Some(record) = view.record_at(address, transaction)? {
         return Ok(Some(record));

@@ -11,7 +11,7 @@ use crate::{Error, Workspace};
 
 const COMMAND: &str = "state import-tfstate";
 
-/// What became of the resources in a Terraform state. Data sources are not counted: a plan reads those that were not imported.
+/// The outcome for the resources in a Terraform state. Data sources are not counted, because a plan reads any that were not imported.
 #[non_exhaustive]
 pub struct Imported {
     /// The Terraform address and the new address of each resource that was imported now.

@@ -12,7 +12,8 @@ use crate::missing::StateCheck;
 use crate::{Error, Parameters};
 
 impl RootState {
-    /// Opens the state that `tags` select in another root. Defaults and `PRAVO_TAG_*` variables belong to this root, so they may not select it.
+    /// Opens the state that `tags` select in another root. Defaults and `PRAVO_TAG_*` variables are not allowed to select that state, because they
+    /// are meant for the current root.
     pub fn of_other_root(&self, directory: &Path, tags: Vec<String>) -> Result<Self, Error> {
         let absolute = self.loader.resolve(directory).canonicalize().map_err(|error| Error::file("find the root", directory, &error))?;
         let loader = &self.loader.for_directory(&absolute).with_parameters(Parameters { tags, ..Parameters::default() });

@@ -7,7 +7,7 @@ use pravo_model::{Address, Segment};
 
 /// The address of a resource instance, such as `module.web["eu"].random_pet.name[0]`.
 pub(super) struct InstanceAddress<'a> {
-    /// The module instance as the state writes it; empty for the root module.
+    /// The module instance as it is written in the state. It is empty for the root module.
     pub module: &'a str,
     pub kind: Kind,
     pub type_name: &'a str,
@@ -28,7 +28,7 @@ impl InstanceAddress<'_> {
         [self.names(), vec![self.name]].into_iter().map(place).collect()
     }
 
-    /// The address without any key, as `dependencies` writes it.
+    /// The address without any keys, which is the form used in `dependencies`.
     pub fn block(&self) -> String {
         let modules = module_calls(self.module).into_iter().flatten().flat_map(|(name, _)| ["module", name]);
         modules.chain(self.names()).collect::<Vec<_>>().join(".")
@@ -51,7 +51,7 @@ impl fmt::Display for InstanceAddress<'_> {
     }
 }
 
-/// The names and keys in `module.web["eu"].module.db`.
+/// Parses a module path such as `module.web["eu"].module.db` into names and keys.
 fn module_calls(mut rest: &str) -> Option<Vec<(&str, Option<Segment>)>> {
     let mut calls = Vec::new();
     while !rest.is_empty() {
@@ -72,7 +72,7 @@ fn module_calls(mut rest: &str) -> Option<Vec<(&str, Option<Segment>)>> {
     Some(calls)
 }
 
-/// A key up to its closing quote, and the text after it. Terraform quotes keys as HCL does; old versions quoted them as Go does.
+/// Decodes a key up to its closing quote, and returns it with the remaining input. Terraform uses HCL's quoting rules; old versions used Go's.
 fn unquote(text: &str) -> Option<(String, &str)> {
     let (mut key, mut chars) = (String::new(), text.chars());
     let code_point = |chars: &mut std::str::Chars<'_>, digits| char::from_u32(u32::from_str_radix(&chars.take(digits).collect::<String>(), 16).ok()?);

@@ -82,7 +82,7 @@ impl Instance<'_> {
             identity: self.identity.map(|json| StoredIdentity { version: self.identity_schema_version, json: json.get().into() }),
             ..Private::default()
         };
-        // A path is cut off before a step that is not understood, which can only hide more.
+        // A path is truncated at the first step that is not understood. That is safe, because a shorter path hides more.
         let sensitive = self.sensitive_attributes.iter().flatten().map(|steps| Path(steps.iter().map_while(Step::converted).collect())).collect();
         Ok(Object { attributes: attributes.into(), schema_version: self.schema_version, private: private.encode(), sensitive })
     }

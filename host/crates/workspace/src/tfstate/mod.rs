@@ -24,7 +24,7 @@ struct File<'a> {
     version: Option<u64>,
     #[serde(borrow)]
     resources: Option<Vec<&'a RawValue>>,
-    // These mark files that are often mistaken for a plain state.
+    // These fields identify files that are often mistaken for a plain state.
     encrypted_data: Option<IgnoredAny>,
     format_version: Option<IgnoredAny>,
     backend: Option<IgnoredAny>,

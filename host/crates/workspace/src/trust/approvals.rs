@@ -32,7 +32,7 @@ impl Loader {
         self.guarded(|guard| guard.check_lock(&LockFile::read(self.directory())?.unwrap_or_default()))
     }
 
-    /// The same for a lock that has not been written yet.
+    /// Like [`Loader::check_lock_file`], but for a lock file that has not been written yet.
     pub fn check_lock(&self, lock: &LockFile) -> Result<(), Error> {
         self.guarded(|guard| guard.check_lock(lock))
     }
@@ -53,13 +53,13 @@ impl Loader {
 }
 
 impl Guard {
-    /// Keeps components out of Git's files, and runs their credential commands outside the checkout.
+    /// Prevents components from accessing Git's files, and makes their credential commands run outside the checkout.
     pub(crate) fn confine(&self, host: &WasmHost) {
         host.set_scope(self.checkout.scope.clone());
         host.set_command_directory(OUTSIDE.into());
     }
 
-    /// The name of the trusted lock file in messages.
+    /// The name of the trusted lock file, as it is shown in messages.
     fn lock_name(&self) -> PathBuf {
         if self.target().is_dir() { self.approvals.join(pravo_registry::lock::FILE) } else { self.approvals.clone() }
     }
@@ -119,7 +119,7 @@ impl Guard {
         if let Some(directory) = files.directories.iter().find(|directory| self.checkout.contains(directory)) {
             return Err(needs_review(&format!("run a command with {directory:?} in its arguments or in PATH: the change may have put code there")));
         }
-        // The program of a command is among the scripts, whether it exists or not.
+        // `scripts` includes the program that a command runs, even if that file does not exist.
         if let Some(script) = files.scripts.iter().find(|file| file.starts_with(&self.root) || self.checkout.contains(file)) {
             let script = script.strip_prefix(&self.root).unwrap_or(script);
             return Err(needs_review(&format!("run a command that names {script:?}, which the change may have edited")));
@@ -127,8 +127,8 @@ impl Guard {
         if files.scripts.is_empty() && files.directories.is_empty() { Ok(()) } else { self.check_programs() }
     }
 
-    /// Checks that any states, keys and policies outside the checkout are also the target branch's. Otherwise the change could send the
-    /// operator's credentials to its own store, guess a key from what it encrypts, or make a policy error quote any file.
+    /// Checks that the target branch also uses any states, keys and policies that are outside the checkout. Otherwise, the pull request could send
+    /// the operator's credentials to its own store, guess a key from the data that it encrypts, or make a policy error quote any file.
     pub(crate) fn check_settings(&self, settings: &RootSettings, parameters: &Parameters) -> Result<(), Error> {
         let has_settings = self.target().is_dir();
         let trusted = if has_settings { self.trusted_settings(parameters)? } else { RootSettings::default() };
@@ -156,15 +156,15 @@ impl Guard {
         let help = if has_settings {
             "review and merge the change of $settings first".to_owned()
         } else {
-            // The path may be that of a root that the target branch does not have.
+            // The path may point to a root that does not exist on the target branch. If so, that error is reported instead.
             self.trusted_lock()?;
             format!("a lock file has no settings: set {VARIABLE} to this root's directory in a checkout of the target branch")
         };
         Err(Error::of(Diagnostic::error("approvals.settings", summary).with_help(help)))
     }
 
-    /// Evaluates the target branch's settings with this run's tags, some of which it may not declare. A tag file in the checkout would let the
-    /// change choose those settings, so the target branch's copy is read instead, if there is one.
+    /// Evaluates the target branch's settings with this run's tags, some of which the target branch may not declare. A tag file in the checkout would
+    /// let the pull request influence those settings, so the target branch's copy of the file is read instead, if there is one.
     fn trusted_settings(&self, parameters: &Parameters) -> Result<RootSettings, Error> {
         let reviewed = |file: &TagFile| match self.on_target(&self.resolve(file.path())) {
             Some(copy) => copy.is_file().then(|| TagFile::new(copy)),
@@ -177,7 +177,8 @@ impl Guard {
     }
 }
 
-/// A component can read the variables that it is granted, so those grants apply only to the exact code that was reviewed.
+/// Returns the grants that the target branch approves for a component. A component can read the environment variables that it is granted, so those
+/// grants apply only to the exact code that was reviewed.
 fn approved_for(entry: &LockedComponent, trusted: &LockFile) -> Grants {
     let Some(reviewed) = trusted.component(&entry.package) else { return Grants::default() };
     let mut approved = reviewed.approved.clone();

@@ -20,7 +20,7 @@ impl Checkout {
     pub(super) fn around(root: &Path) -> Self {
         let root = root.canonicalize().unwrap_or_else(|_| root.to_owned());
         let marked = |mark| root.ancestors().filter(move |directory| directory.join(mark).exists());
-        // A change can add a submodule or a module, which must not make the checkout smaller.
+        // A pull request can add a submodule or a CUE module, and that must not shrink the area that is treated as the checkout.
         let tree = marked(".git").find(|tree| !is_submodule(tree)).or_else(|| marked(".git").last());
         let top = tree.or_else(|| marked("cue.mod").last()).unwrap_or(&root).to_owned();
         let scope = git_directory(&top).iter().fold(Scope::checkout(&top), |scope, directory| scope.without_git_directory(&top.join(directory)));
@@ -39,7 +39,7 @@ impl Checkout {
 
     /// The path of a file relative to the root, if the file exists in the checkout.
     pub(super) fn relative_to_root(&self, file: &Path) -> Option<PathBuf> {
-        // A link within the checkout is compared under its own name, since the change can redirect it.
+        // A link inside the checkout is not resolved before the comparison, because the pull request can change its target.
         let file = if file.starts_with(&self.top) { file.to_owned() } else { file.canonicalize().ok()? };
         let (up, rest) = self.root.ancestors().enumerate().find_map(|(up, above)| Some((up, file.strip_prefix(above).ok()?)))?;
         (file.exists() && self.contains(&file)).then(|| std::iter::repeat_n(Component::ParentDir, up).chain(rest.components()).collect())
@@ -48,8 +48,8 @@ impl Checkout {
     /// Finds a link that points out of the checkout, is dangling, or takes the place of a file that pravo writes. Such a link could redirect an
     /// approved path to any file on the machine.
     ///
-    /// Links that the target branch also has are no exception. The change chooses the paths that go through them, and other checks assume that a
-    /// path outside the checkout is the operator's.
+    /// This includes links that also exist on the target branch. The pull request controls the paths that go through them, and other checks assume
+    /// that any path outside the checkout comes from the operator.
     pub(super) fn stray_link(&self) -> io::Result<Option<PathBuf>> {
         let mut directories = vec![PathBuf::new()];
         while let Some(directory) = directories.pop() {
@@ -74,7 +74,8 @@ fn git_directory(tree: &Path) -> Option<PathBuf> {
     Some(text.strip_prefix("gitdir:")?.trim().into())
 }
 
-/// Git keeps a submodule's repository below `modules` in that of its superproject. Only a worktree's has a file `commondir`.
+/// Whether a working tree is a submodule. Git stores a submodule's repository under `modules` in the superproject's repository. A worktree's Git
+/// directory can have such a path too, but unlike a submodule's, it contains a `commondir` file.
 fn is_submodule(tree: &Path) -> bool {
     git_directory(tree).is_some_and(|directory| directory.iter().any(|name| name == "modules") && !tree.join(directory).join("commondir").is_file())
 }

@@ -30,7 +30,7 @@ pub(crate) struct Guard {
     pub(super) environment: Environment,
 }
 
-/// Refuses a root that was entered through a link in a working tree, because the link would move every relative path that is approved.
+/// Refuses a root that was entered through a link in a working tree, because such a link could redirect every approved relative path.
 pub(super) fn check_path_to_root(path: &Path, root: &Path) -> Result<(), Error> {
     let is_committed = |link: &&Path| link.is_symlink() && link.parent().is_some_and(|directory| Checkout::around(directory).is_git);
     match path.ancestors().find(is_committed).filter(|_| path.canonicalize().is_ok_and(|real| real == root)) {
@@ -67,7 +67,7 @@ impl Guard {
         Some(self.target()).filter(|target| target.is_dir()).unwrap_or_else(|| self.target().with_file_name("."))
     }
 
-    /// Whether the change can write a file.
+    /// Whether the pull request can modify the file at this path.
     pub(crate) fn controls(&self, path: &Path) -> bool {
         self.checkout.contains(&self.resolve(path))
     }
@@ -78,12 +78,14 @@ impl Guard {
         target.iter().flat_map(Reader::module_directories).fold(self.checkout.scope.clone(), Scope::with)
     }
 
-    /// The same for a policy. A policy outside the checkout belongs to the operator or the target branch.
+    /// Like [`Guard::scope`], but for a policy. A policy outside the checkout comes from the operator or the target branch, so it may read anything
+    /// except Git's files.
     pub(crate) fn scope_of_policy(&self, policy: &Path) -> Scope {
         if self.checkout.contains(policy) { self.scope() } else { self.scope().with_all_but_git() }
     }
 
-    /// If the target is inside the checkout, it must not mistake the change's module for its own.
+    /// The files that the target branch's root may read. If that root is inside the checkout, it is limited to its own working tree, so that it does
+    /// not mistake the pull request's CUE module for its own.
     pub(super) fn scope_of_target(&self) -> Scope {
         let scope = Checkout::around(&self.target()).scope;
         if self.checkout.contains(&self.target()) { scope } else { scope.with_all_but_git() }
@@ -102,7 +104,7 @@ impl Guard {
         if self.checkout.is_git && target.is_git {
             check_path_to_root(&self.checkout.top.join(target.path_to_root()), &self.root)?;
         }
-        // The operator may name the root itself, which means a read-only plan with the root's own approvals.
+        // The operator may point the approvals at the root itself, in order to run a read-only plan with the root's own approvals.
         let is_own = [self.root.clone(), self.root.join(pravo_registry::lock::FILE)].contains(&self.target());
         if self.checkout.contains(&self.target()) && !is_own && (!target.is_git || target.top == self.checkout.top) {
             let what = format!("take approvals from {:?}, which is in the checkout: the change may have written them", self.approvals);
@@ -116,8 +118,8 @@ impl Guard {
         Some(self.target_directory().join(self.checkout.relative_to_root(file)?))
     }
 
-    /// A change can edit and embed any file in its checkout. So a credential, login or certificate authority there must be identical to the
-    /// target branch's copy, which the author can read anyway.
+    /// Checks that a credential, login or certificate authority file in the checkout is identical to the target branch's copy. A pull request can
+    /// edit and embed any file in its checkout, but an identical file reveals nothing, because the author can read the target branch anyway.
     pub(super) fn check_unchanged(&self, file: &Path) -> Result<(), Error> {
         let Some(relative) = self.checkout.relative_to_root(file) else { return Ok(()) };
         let [own, reviewed] = [&self.root, &self.target_directory()].map(|root| pravo_files::read_bytes(&root.join(&relative), MAX_FILE).ok());

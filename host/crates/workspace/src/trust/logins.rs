@@ -1,7 +1,7 @@
 //! The guard's checks for logins, which read the operator's files and start programs outside the sandbox.
 //!
-//! Third-party libraries do this where pravo cannot intervene. So everything that directs them is checked in advance: the environment, the login
-//! files and the working directory.
+//! Logins happen inside third-party libraries, where pravo cannot intervene. Everything that controls them is therefore checked in advance: the
+//! environment, the login files and the working directory.
 
 use std::borrow::Cow;
 use std::ffi::OsStr;
@@ -20,7 +20,7 @@ const LOGIN_PREFIXES: [&str; 9] = ["AWS_", "GOOGLE_", "GCLOUD_", "CLOUDSDK_", "A
 const FILE_SUFFIXES: [&str; 13] =
     ["FILE", "PATH", "DIR", "CONFIG", "CREDENTIALS", "SERVICE_ACCOUNT", "JSON", "OVERRIDE", "BUNDLE", "CERT", "KEY", "CRL", "NETRC"];
 
-/// The login file in the directory of `gcloud`.
+/// The name of the login file in the configuration directory of `gcloud`.
 const GOOGLE_LOGIN: &str = "application_default_credentials.json";
 
 /// The login files in the home directory, which are read even if no variable names them.
@@ -76,7 +76,7 @@ struct LoginFile {
 /// Permission to open a state.
 #[must_use]
 pub(crate) enum Admission {
-    /// Opening it starts no program.
+    /// Opening the state does not start any program.
     InPlace,
     /// Cloud libraries may start login programs in the working directory of the process, and programs such as `make` and `python -m`
     /// load code from there. So the process has to move to [`OUTSIDE`] first.
@@ -106,12 +106,14 @@ impl Guard {
         }
     }
 
-    /// This applies whichever state is used, because the change could embed a credential that the pipeline has put into the checkout.
+    /// Checks that the login files in the checkout are unchanged. This applies to every kind of state, because the pull request could embed a
+    /// credential that the pipeline has put into the checkout.
     pub(super) fn check_login_files(&self) -> Result<(), Error> {
         self.login_files().try_for_each(|file| self.check_unchanged(&self.resolve(file.written)))
     }
 
-    /// Checks everything that could lead a program into the checkout. One login may call another, so it does not matter which is started.
+    /// Checks everything that could make a login program use files in the checkout. One login program may call another, so the checks are the same
+    /// whichever is started.
     pub(super) fn check_programs(&self) -> Result<(), Error> {
         self.check_variables()?;
         self.check_links_on_path()?;
@@ -119,7 +121,7 @@ impl Guard {
         self.login_files().try_for_each(|file| self.check_contents(&self.resolve(file.written)))
     }
 
-    /// `PATH`, `PYTHONPATH`, `BASH_ENV`, `HOME` and many others make a program load code.
+    /// Checks that no variable points into the checkout. `PATH`, `PYTHONPATH`, `BASH_ENV`, `HOME` and many others can make a program load code.
     fn check_variables(&self) -> Result<(), Error> {
         let inherited = self.variables().filter(|(name, value)| !is_descriptive(name) && self.login_file(name, value).is_none());
         for (name, value) in inherited {
@@ -140,9 +142,10 @@ impl Guard {
         }
     }
 
-    /// A login file can name programs and further files, as `credential_process` and `credential_source` do.
+    /// Checks that a login file does not refer to the checkout. It can refer to programs and other files, as `credential_process` and
+    /// `credential_source` do.
     fn check_contents(&self, file: &Path) -> Result<(), Error> {
-        // A pipe can be read only once.
+        // Only regular files are checked, because a pipe can be read only once.
         if !file.is_file() {
             return Ok(());
         }
@@ -181,7 +184,7 @@ impl Guard {
         names_one.then(|| self.expand(value)).filter(|path| !path.as_os_str().is_empty() && self.resolve(path).exists())
     }
 
-    /// Interprets a path as logins do: trims white space, and expands the home directory if no shell has done so.
+    /// Interprets a path in the same way as login programs do: trims white space, and expands `~` if the shell has not done so.
     fn expand(&self, value: &OsStr) -> PathBuf {
         value.to_str().map_or_else(|| value.into(), |text| self.environment.expand_home(text.trim()))
     }

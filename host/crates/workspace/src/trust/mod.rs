@@ -42,7 +42,7 @@ impl Trust {
         *self == Self::Reviewed
     }
 
-    /// Refuses something that a pull request must not do. `action` completes "pravo does not …".
+    /// Fails for a pull request. `action` describes what is refused, and completes the sentence "pravo does not …".
     pub fn require_review(&self, action: &str) -> Result<(), Error> {
         if self.is_reviewed() { Ok(()) } else { Err(needs_review(action)) }
     }
