@@ -7,9 +7,9 @@ use pravo_cue::syntax::{Format, Options, format_file, parse_file};
 use pravo_diag::SourceMap;
 use pravo_specification::load::{Encoding, MAXIMUM_BYTES};
 
-use crate::context::CommandContext;
 use crate::cue::arguments::is_left_out;
 use crate::exit::{Done, Failure, Outcome};
+use crate::terminal::Terminal;
 
 /// `pravo fmt`
 #[derive(Clone, Debug, Args)]
@@ -26,7 +26,7 @@ pub struct Fmt {
     pub simplify: bool,
 }
 
-pub(super) fn run(context: &CommandContext, arguments: &Fmt) -> Outcome {
+pub(super) fn run(terminal: &Terminal, arguments: &Fmt) -> Outcome {
     let here = [PathBuf::from(".")];
     let named = if arguments.files.is_empty() { here.as_slice() } else { arguments.files.as_slice() };
     let mut differing = Vec::new();
@@ -34,7 +34,7 @@ pub(super) fn run(context: &CommandContext, arguments: &Fmt) -> Outcome {
     let mut files = Vec::new();
     for path in named {
         if path.as_os_str() == "-" {
-            return stdin(context, arguments);
+            return stdin(terminal, arguments);
         }
         collect(path, &mut files)?;
     }
@@ -49,16 +49,16 @@ pub(super) fn run(context: &CommandContext, arguments: &Fmt) -> Outcome {
     if !failure.diagnostics.is_empty() {
         return Err(failure);
     }
-    Ok(checked(context, arguments, &differing))
+    Ok(checked(terminal, arguments, &differing))
 }
 
 /// With `--check`, lists the files that need formatting.
-fn checked(context: &CommandContext, arguments: &Fmt, differing: &[PathBuf]) -> Done {
+fn checked(terminal: &Terminal, arguments: &Fmt, differing: &[PathBuf]) -> Done {
     if !arguments.check || differing.is_empty() {
         return Done::Success;
     }
-    differing.iter().for_each(|file| context.terminal.line(&shown(file).display().to_string()));
-    context.terminal.note("The files listed are not formatted. Run the same pravo fmt command without --check to format them.");
+    differing.iter().for_each(|file| terminal.line(&shown(file).display().to_string()));
+    terminal.note("The files listed are not formatted. Run the same pravo fmt command without --check to format them.");
     Done::Failed
 }
 
@@ -99,15 +99,15 @@ fn shown(file: &Path) -> &Path {
     file.strip_prefix(".").unwrap_or(file)
 }
 
-fn stdin(context: &CommandContext, arguments: &Fmt) -> Outcome {
+fn stdin(terminal: &Terminal, arguments: &Fmt) -> Outcome {
     let path = Path::new("-");
     let text = crate::cue::standard_input()?;
     let formatted = formatted(path, &text, arguments.simplify)?;
     if !arguments.check {
-        context.terminal.print(&formatted);
+        terminal.print(&formatted);
     }
     let differing: Vec<PathBuf> = (formatted != text).then(|| path.to_owned()).into_iter().collect();
-    Ok(checked(context, arguments, &differing))
+    Ok(checked(terminal, arguments, &differing))
 }
 
 pub(super) fn formatted(path: &Path, text: &str, simplify: bool) -> Result<String, Failure> {

@@ -29,7 +29,8 @@ use crate::context::{self, Startup};
 use crate::exit::Outcome;
 
 pub(crate) async fn dispatch(startup: &Startup, command: Command) -> Outcome {
-    check_allowed(&context::trust(&startup.environment), &command)?;
+    let trust = context::trust(&startup.environment);
+    check_allowed(&trust, &command)?;
     match command {
         Command::Init(arguments) => init::run(&startup.enter()?, &arguments).await,
         Command::Plan(arguments) => plan::run(&startup.enter()?, &arguments).await,
@@ -50,7 +51,13 @@ pub(crate) async fn dispatch(startup: &Startup, command: Command) -> Outcome {
         Command::Completions(arguments) => completions::run(&startup.terminal, &arguments),
         Command::Manual(arguments) => manual::run(Cli::command(), &arguments),
         Command::Version(arguments) => Ok(version::run(&startup.terminal, &arguments)),
-        Command::Fmt(arguments) => fmt::run(&startup.enter()?, &arguments),
+        Command::Fmt(arguments) => {
+            // Formatting needs no root, but a pull request's checkout still has to be inspected.
+            if !trust.is_reviewed() {
+                startup.enter()?;
+            }
+            fmt::run(&startup.terminal, &arguments)
+        }
         Command::Eval(arguments) => eval::run(&startup.enter()?, &arguments),
     }
 }
