@@ -55,7 +55,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
     if !checked.document().has_changes() && !checked.is_empty() && !arguments.destroy {
         context.terminal.note("\nNote: $publish differs from what other roots read; an apply publishes it.");
     }
-    let difference = arguments.detailed_exitcode && !(checked.is_empty() && checked.document().held_back.is_empty());
+    let difference = arguments.detailed_exitcode && !(checked.is_empty() && checked.held_back().is_empty());
     Ok(if difference { Done::Difference } else { Done::Success })
 }
 

@@ -10,7 +10,6 @@ use std::collections::BTreeSet;
 
 use pravo_diag::{Diagnostic, SourceMap, Span};
 
-use crate::load::TagRequest;
 use outline::{Outline, WrittenField, words};
 pub(crate) use warnings::warnings;
 
@@ -36,7 +35,7 @@ pub fn advise(diagnostics: &[Diagnostic], sources: &SourceMap) -> Vec<Diagnostic
     advised.extend_from_slice(rest);
     // An error that hides a sensitive value has a single label, which must not quote the tag that supplied the value.
     for error in advised.iter_mut().filter(|error| error.labels.len() == 1) {
-        error.labels.retain(|label| !sources.get(label.span.file).is_some_and(TagRequest::is_source));
+        error.labels.retain(|label| !outline.is_tag(label.span));
     }
     advised
 }
