@@ -7,7 +7,7 @@ use std::rc::Rc;
 use std::slice;
 
 use pravo_model::provider::{ApplyRequest, CurrentObject, OpenedEphemeral, PlanRequest, PlannedObject, Reply, StoredObject};
-use pravo_model::schema::{Block, ProviderSchema, SCHEMA_FORMAT};
+use pravo_model::schema::{Block, ProviderSchema, ResourceFeatures, SCHEMA_FORMAT};
 use pravo_model::{Type, Value};
 
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics, Result};
@@ -73,6 +73,9 @@ impl<C: 'static> Provider<C> {
         let (registered, mut schema) = Registered::<R>::named();
         R::schema(&mut schema);
         self.server.schema.resources.insert(R::NAME.to_owned(), schema);
+        let mut features = ResourceFeatures::default();
+        R::features(&mut features);
+        self.server.schema.set_features(R::NAME, features);
         self.server.resources.insert(R::NAME, Box::new(registered));
         self
     }

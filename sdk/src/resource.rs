@@ -1,7 +1,7 @@
 //! The traits that a provider implements for its resources, data sources and ephemeral resources.
 
 use pravo_model::Path;
-use pravo_model::schema::ResourceSchema;
+use pravo_model::schema::{ResourceFeatures, ResourceSchema};
 
 pub use crate::context::Context;
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics, Result};
@@ -82,6 +82,18 @@ pub trait Resource: Object + 'static {
     /// Adjusts the schema that was derived from the struct.
     fn schema(schema: &mut ResourceSchema) {
         let _ = schema;
+    }
+
+    /// Asks the host to move, adopt, order or keep the objects of this type.
+    fn features(features: &mut ResourceFeatures) {
+        let _ = features;
+    }
+
+    /// Whether the object stays in place when its resource is removed or destroyed. If so, neither [`Resource::plan_delete`] nor
+    /// [`Resource::delete`] is called. This requires `#[pravo(plans_delete)]` and [`ResourceFeatures::may_keep`].
+    fn is_kept(recorded: &Self) -> bool {
+        let _ = recorded;
+        false
     }
 
     /// Creates the object. The computed attributes of `planned` are unknown, and this method must fill them in.

@@ -44,8 +44,11 @@ impl<R: Resource> Registered<R> {
         let mut draft = Draft { request, context, object: Value::Null, seen: None, plan: None, diagnostics: Diagnostics::default() };
         if request.proposed.is_null() {
             if let Some(context) = draft.context.as_ref().filter(|_| !request.prior.is_null()) {
-                let recorded = self.decode(&request.prior).map_err(Diagnostics::from);
-                draft.diagnostics.report(recorded.and_then(|recorded| plan_delete(&recorded, context)));
+                match self.decode(&request.prior) {
+                    Ok(recorded) if R::is_kept(&recorded) => draft.object = request.prior.clone(),
+                    Ok(recorded) => _ = draft.diagnostics.report(plan_delete(&recorded, context)),
+                    Err(mismatch) => draft.diagnostics = mismatch.into(),
+                }
             }
             return draft;
         }
@@ -103,7 +106,7 @@ impl<R: Resource> Registered<R> {
             requires_replace = plan.replace;
             diagnostics.extend(plan.diagnostics.0);
         }
-        if !request.prior.is_null() && !planned.is_null() {
+        if !request.prior.is_null() && !request.proposed.is_null() && !planned.is_null() {
             let change = Change { prior: &request.prior, config: &request.config, planned: &planned };
             replace::collect(&self.fields, change, &Path::root(), &mut requires_replace);
         }

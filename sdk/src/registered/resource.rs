@@ -59,7 +59,8 @@ impl<R: Resource> AnyResource for Registered<R> {
     fn apply(&self, request: &ApplyRequest, configuration: &dyn Any) -> Reply<CurrentObject> {
         let mut reply = self.run(configuration, &request.private, |context| {
             if request.planned.is_null() {
-                return R::delete(self.decode(&request.prior)?, context).map(|()| None);
+                let recorded = self.decode(&request.prior)?;
+                return if R::is_kept(&recorded) { Ok(None) } else { R::delete(recorded, context).map(|()| None) };
             }
             let planned = self.decode_planned(request)?;
             if request.prior.is_null() { R::create(planned, context) } else { R::update(self.decode(&request.prior)?, planned, context) }.map(Some)

@@ -20,7 +20,8 @@ pub const APPLY: &str = "apply --auto-approve";
 pub const DESTROY: &str = "destroy --auto-approve --json";
 pub const CHECK: &str = "plan --refresh=all --detailed-exitcode";
 
-const CONTROLLERS: &str = "namespace,serviceaccount,garbagecollector,deployment,replicaset,statefulset";
+const CONTROLLERS: &str =
+    "namespace,serviceaccount,garbagecollector,deployment,replicaset,statefulset,job,ttl-after-finished,serviceaccount-token,clusterrole-aggregation";
 
 /// How long the cluster keeps running without a test, in case another one follows.
 const IDLE_SECONDS: u32 = 5;

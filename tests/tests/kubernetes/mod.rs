@@ -2,24 +2,33 @@
 //! give its objects names that no other test uses.
 
 mod bad_input;
+mod bundles;
 mod cluster;
+mod contents;
 mod controllers;
 mod deletions;
 mod faults;
+mod fields;
+mod identity;
+mod jobs;
 mod lifecycle;
 mod lists;
 mod manifests;
+mod order;
+mod plans;
+mod prerequisites;
 mod proxy;
 mod refusals;
 mod secrets;
+mod takeover;
 
 use std::os::unix::fs::PermissionsExt;
 
 use cluster::{Cluster, HEAD, object};
 use pravo_tests::support::sandbox::{Ran, environment, repository};
 
-/// The page that needs a cluster.
-pub const GUIDE: &str = "docs/kubernetes.md";
+/// The pages that need a cluster.
+pub const PAGES: [&str; 4] = ["docs/kubernetes.md", "docs/kubernetes-bundles.md", "docs/kubernetes-takeover.md", "docs/kubernetes-deleting.md"];
 
 /// `pravo provider test`, with the bundled component in place of what cargo would build.
 #[test]
@@ -44,11 +53,30 @@ fn scenarios() {
 
 #[test]
 fn guide() {
+    run_page(PAGES[0]);
+}
+
+#[test]
+fn bundles_page() {
+    run_page(PAGES[1]);
+}
+
+#[test]
+fn takeover_page() {
+    run_page(PAGES[2]);
+}
+
+#[test]
+fn deleting_page() {
+    run_page(PAGES[3]);
+}
+
+fn run_page(page: &str) {
     let Some(cluster) = &Cluster::shared() else { return };
     let mut environment = environment();
     environment.extend(
         [("KUBECONFIG", "kubeconfig"), ("KUBECACHEDIR", "cache")]
             .map(|(name, file)| (name.to_owned(), cluster.directory.path().join(file).display().to_string())),
     );
-    crate::pages::run(&repository().join(GUIDE), &environment);
+    crate::pages::run(&repository().join(page), &environment);
 }

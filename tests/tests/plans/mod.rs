@@ -1,6 +1,8 @@
 //! What plans and applies say and do, through the command line.
 
+mod drift;
 mod references;
+mod review;
 mod rounds;
 mod secrets;
 mod truth;

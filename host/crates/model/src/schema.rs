@@ -9,9 +9,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Name, Type};
 
+mod features;
 mod lazy;
 mod sensitive;
 
+pub use features::ResourceFeatures;
 pub use lazy::{LazyTypes, TypeSource};
 pub use sensitive::{SensitiveRule, pattern_steps};
 
@@ -62,7 +64,8 @@ pub struct ProviderSchema {
     #[serde(default)]
     pub terraform: Option<TerraformFeatures>,
     /// Resources, data sources and ephemerals in addition to those in the maps. [`Self::get`] and [`Self::type_names`] see both.
-    #[serde(skip)]
+    /// It also holds [`Self::features`], since this struct cannot gain a field.
+    #[serde(default, rename = "features", skip_serializing_if = "LazyTypes::has_no_features")]
     pub lazy: LazyTypes,
 }
 
@@ -332,6 +335,20 @@ fn mentions_dynamic(kind: &Type) -> bool {
 }
 
 impl ProviderSchema {
+    /// The features of a resource type, if it asks for any.
+    pub fn features(&self, type_name: &str) -> Option<&ResourceFeatures> {
+        self.lazy.features.get(type_name)
+    }
+
+    /// Sets the features of a resource type.
+    pub fn set_features(&mut self, type_name: &str, features: ResourceFeatures) {
+        if features == ResourceFeatures::default() {
+            self.lazy.features.remove(type_name);
+        } else {
+            self.lazy.features.insert(type_name.to_owned(), features);
+        }
+    }
+
     /// Whether the provider is a Terraform binary.
     pub fn is_terraform(&self) -> bool {
         self.terraform.is_some()
@@ -339,12 +356,12 @@ impl ProviderSchema {
 
     /// The schema of a type of a kind.
     pub fn get(&self, kind: Kind, type_name: &str) -> Option<&ResourceSchema> {
-        self.decoded(kind).get(type_name).or_else(|| self.lazy.0.as_ref()?.get(kind, type_name))
+        self.decoded(kind).get(type_name).or_else(|| self.lazy.source.as_ref()?.get(kind, type_name))
     }
 
     /// The names of all types of a kind, sorted. Decodes none of them.
     pub fn type_names(&self, kind: Kind) -> Vec<&str> {
-        let mut names = self.lazy.0.as_ref().map(|source| source.names(kind)).unwrap_or_default();
+        let mut names = self.lazy.source.as_ref().map(|source| source.names(kind)).unwrap_or_default();
         names.extend(self.decoded(kind).keys().map(String::as_str));
         names.sort_unstable();
         names

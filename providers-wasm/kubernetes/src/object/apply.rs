@@ -1,24 +1,15 @@
 //! Creating and updating.
 
-use std::time::Duration;
-
 use pravo_sdk::Attr;
 use pravo_sdk::http::Request;
-use pravo_sdk::wait::{Poll, Wait};
 use serde_json::Value as Json;
 
 use super::claim::{Claim, adoption_mark, is_made_by, manager_of};
-use super::{Context, Object, settle};
+use super::{Context, Object, prerequisites, settle};
 use crate::api::{self, Api, Target};
 use crate::body::body;
 use crate::error::{Error, Result};
 use crate::ready::Awaited;
-
-/// How long an object waits for its kind, its namespace or a webhook.
-const PREREQUISITES: Duration = Duration::from_mins(1);
-
-/// How many attempts to make while the server may still have the kind's old schema. They take about six seconds.
-const SCHEMA_ATTEMPTS: usize = 8;
 
 #[derive(Clone, Copy)]
 pub enum Mode<'a> {
@@ -46,33 +37,16 @@ pub fn update(object: &Object, target: &Target, mark: &str, uid: Option<&str>, a
 
 pub fn run(mut object: Object, mode: Mode<'_>, context: &Context) -> pravo_sdk::Result<Object> {
     let api = context.configuration;
-    let prerequisites = Wait::new(format!("what {} needs on {}", object.title(), api.server), object.timeout().min(PREREQUISITES));
-    let mut attempts = 0;
-    let (target, live) = prerequisites.until(|| {
-        api.discovered.forget_failures();
-        attempts += 1;
+    let (target, live) = prerequisites::once_present(&mut object, api, |object| {
         // If only the response was lost, the second request recognizes the object by its mark.
-        let mut attempt = || send(&mut object, mode, context);
-        match attempt().or_else(|error| if error.is_transient() { attempt() } else { Err(error) }) {
-            Ok(applied) => Ok(Poll::Ready(applied)),
-            Err(error) => Ok(Poll::Pending(obstacle(&object, &error, attempts).ok_or_else(|| object.failure("apply", &error, api))?)),
-        }
+        send(object, mode, context).or_else(|error| if error.is_transient() { send(object, mode, context) } else { Err(error) })
     })?;
     Claim::store(context, &target.id, &live);
-    (object.unchecked, object.prerequisite, object.object) = Default::default();
+    (object.unchecked, object.prerequisite, object.conflicts, object.object) = Default::default();
     // After a failure, record a `wait` that differs from the configured one, so that the next plan has a change and waits again.
     let wait = if object.wait.known().is_some() { Attr::Null } else { Awaited::default().into() };
     settle::run(&mut object, &target, live, api).inspect_err(|_| context.partial(&Object { wait, ..object.clone() }))?;
     Ok(object)
-}
-
-/// Describes what blocks the apply, if other objects in this run may be about to resolve it.
-fn obstacle(object: &Object, error: &Error, attempts: usize) -> Option<String> {
-    let awaits_schema = object.prerequisite.known().is_some_and(|id| id.starts_with("CustomResourceDefinition.")) && attempts < SCHEMA_ATTEMPTS;
-    match error.status() {
-        Some(status) if status.is_webhook_down() || awaits_schema && status.is_about_schema() => Some(object.redact(&status.message)),
-        _ => error.missing().map(|missing| format!("{missing} does not exist")),
-    }
 }
 
 fn send(object: &mut Object, mode: Mode<'_>, context: &Context) -> Result<(Target, Json)> {

@@ -11,6 +11,19 @@ use crate::api::{Target, answer, found};
 use crate::error::Result;
 use crate::manifest::{is_terminating, mark};
 
+pub fn is_kept(object: &Object) -> bool {
+    object
+        .keep
+        .known()
+        .copied()
+        .unwrap_or_else(|| object.field(&["metadata", "annotations", "helm.sh/resource-policy"]).trim().eq_ignore_ascii_case("keep"))
+}
+
+/// Warns about what is deleted along with the object.
+pub fn plan(_object: &Object, _context: &Context) -> pravo_sdk::Result<()> {
+    Ok(())
+}
+
 pub fn run(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
     let api = context.configuration;
     api.discovered.forget_failures();

@@ -3,15 +3,18 @@
 mod apply;
 mod claim;
 mod delete;
+mod jobs;
 mod leftovers;
+mod order;
 mod plan;
+mod prerequisites;
 mod read;
 mod replace;
 mod settle;
 
 use std::time::Duration;
 
-use pravo_sdk::schema::ResourceSchema;
+use pravo_sdk::schema::{ResourceFeatures, ResourceSchema};
 use pravo_sdk::{Attr, Diagnostic, DiagnosticExt, Diagnostics, Plan, Problem, Resource, Result, Value, http, validators};
 
 use crate::api::{self, Api, Target};
@@ -29,7 +32,7 @@ const MAX_TIMEOUT: Duration = Duration::from_hours(6);
 
 /// Any Kubernetes object, managed with server-side apply.
 #[derive(Clone, Default, Resource)]
-#[pravo(name = "kubernetes_object", bulk, timeout = "7h")]
+#[pravo(name = "kubernetes_object", bulk, plans_delete, timeout = "7h")]
 pub struct Object {
     /// The fields to set, including `apiVersion`, `kind` and `metadata.name`.
     #[pravo(required)]
@@ -46,6 +49,10 @@ pub struct Object {
     /// How a deletion treats the object's dependents: `Background` (the default), `Foreground` or `Orphan`.
     #[pravo(optional, validate = validators::one_of(&["Background", "Foreground", "Orphan"]))]
     deletion: Attr<String>,
+    /// Whether the object stays in the cluster when the resource is removed or destroyed. Defaults to `true` if the manifest has the annotation
+    /// `helm.sh/resource-policy: keep`.
+    #[pravo(optional)]
+    keep: Attr<bool>,
     /// Paths to treat as sensitive, like the values of a Secret. For example, `spec.users[*].password`.
     #[pravo(optional, validate = |paths: &Vec<String>| check_sensitive(paths))]
     sensitive: Attr<Vec<String>>,
@@ -58,6 +65,9 @@ pub struct Object {
     /// If the plan could not do a dry run, the reason why.
     #[pravo(computed)]
     unchecked: Attr<String>,
+    /// In a plan, the fields that `--force-conflicts` takes over from other managers.
+    #[pravo(computed)]
+    conflicts: Attr<Vec<String>>,
     /// In a plan, the ID of the namespace or CustomResourceDefinition that must be applied first.
     #[pravo(computed)]
     prerequisite: Attr<String>,
@@ -140,12 +150,34 @@ impl Resource for Object {
     fn schema(schema: &mut ResourceSchema) {
         schema.identity = vec!["id".to_owned()];
         schema.repeatable = true;
-        schema.volatile = vec!["object".into(), "unchecked".into(), "prerequisite".into(), "contains".into()];
+        schema.volatile = vec!["object".into(), "unchecked".into(), "conflicts".into(), "prerequisite".into(), "contains".into()];
         schema.contains = Some("contains".into());
         schema.prerequisite = Some("prerequisite".into());
         schema.exclusive = true;
         schema.findable = true;
         schema.sensitive_rules = secrets::rules(&["manifest", "object"]);
+    }
+
+    fn features(features: &mut ResourceFeatures) {
+        features.identifies_objects = true;
+        features.conflicts = Some("conflicts".into());
+        features.deletion_settings = vec!["deletion".into(), "keep".into(), "timeout".into()];
+        features.may_keep = true;
+        features.apply_order = order::for_apply();
+        features.delete_order = order::for_delete();
+        features.waits = Some("wait".into());
+    }
+
+    fn is_kept(recorded: &Self) -> bool {
+        delete::is_kept(recorded)
+    }
+
+    fn plan(plan: &mut Plan<Self>) {
+        jobs::check_hook(plan);
+    }
+
+    fn plan_delete(recorded: &Self, context: &Context) -> Result<()> {
+        delete::plan(recorded, context)
     }
 
     fn validate(config: &Self, diagnostics: &mut Diagnostics) {

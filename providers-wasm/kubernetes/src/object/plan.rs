@@ -22,7 +22,7 @@ pub fn all(mut plans: Vec<(&mut Plan<Object>, &Context)>) {
     first.configuration.discovered.forget_failures();
     let (mut asked, mut requests) = (Vec::new(), Vec::new());
     for (plan, context) in plans {
-        (plan.planned.unchecked, plan.planned.prerequisite) = (Attr::Null, Attr::Null);
+        (plan.planned.unchecked, plan.planned.prerequisite, plan.planned.conflicts) = (Attr::Null, Attr::Null, Attr::Null);
         plan.planned.note_contents();
         match prepare(plan, context) {
             Ok(Some((target, request))) => {
@@ -114,7 +114,7 @@ fn refused(plan: &mut Plan<Object>, context: &Context, target: Option<&Target>, 
     if let Some(missing) = error.missing() {
         if let Some(namespace) = error.status().and_then(Status::missing_namespace) {
             plan.planned.prerequisite = format!("Namespace/{namespace}").into();
-        } else if is_replacement && matches!(error, Error::NoKind(_)) {
+        } else if matches!(error, Error::NoKind(_)) {
             plan.planned.prerequisite = all_of_kind(plan.planned.field(&["kind"]), group_of(plan.planned.field(&["apiVersion"]))).into();
         }
         // A typo must not cause the old object to be deleted. The host drops this warning if the plan creates the prerequisite.

@@ -6,7 +6,7 @@ use serde_json::{Value as Json, json};
 
 use super::claim::{Claim, is_made_by, manager_of};
 use super::delete::deletion_blocker;
-use super::{Context, Object};
+use super::{Context, Object, jobs};
 use crate::api::{self, Target, found};
 use crate::drift::observe;
 use crate::error::{Error, Result};
@@ -27,6 +27,7 @@ pub fn all(recorded: Vec<(Object, &Context)>) -> Vec<pravo_sdk::Result<Option<Ob
             object.note_contents();
             Ok(Some(object))
         }
+        Ok(false) if jobs::has_removed_itself(&object) => Ok(Some(object)),
         Ok(false) => {
             // The claim ends with the object.
             context.set_private([]);
@@ -81,7 +82,7 @@ fn recover(object: &mut Object, target: &Target, live: Json, context: &Context) 
     }
     Claim::store(context, &target.id, &live);
     object.id = target.id.to_string().into();
-    (object.wait, object.unchecked, object.prerequisite) = Default::default();
+    (object.wait, object.unchecked, object.prerequisite, object.conflicts) = Default::default();
     // There is no response to measure drift against. If others have written to the object since, the next plan applies the manifest
     // again.
     let mut managers = live["metadata"]["managedFields"].as_array().into_iter().flatten();

@@ -1,0 +1,36 @@
+//! Optional behaviour that a resource type can ask of the host.
+
+use serde::{Deserialize, Serialize};
+
+use crate::Name;
+
+/// How the host moves, adopts, orders and deletes the objects of a resource type. By default, it does none of this.
+///
+/// Patterns match the type's single identity attribute, in the same way as [`super::ResourceSchema::contains`].
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct ResourceFeatures {
+    /// Whether the identity, rather than the address, says which object a resource manages. It must be a single attribute that `import`
+    /// accepts.
+    ///
+    /// If another address has a record with the same identity and location, the host moves that record. To report that the object of a create
+    /// already exists, plan its identity and add a warning at that attribute. The host then moves a record, imports the object if the operator
+    /// passed `--adopt`, or turns the warning into an error.
+    pub identifies_objects: bool,
+    /// A volatile attribute in which a plan lists what it would take over from other writers, with a warning at the same attribute. The host
+    /// turns the warning into an error unless the operator passed `--force-conflicts`.
+    pub conflicts: Option<Name>,
+    /// Attributes that only control how the object is deleted. A replacement or a destroy uses their current configuration instead of the
+    /// recorded values.
+    pub deletion_settings: Vec<Name>,
+    /// Whether the plan for a deletion may return the object unchanged. The host then removes the record and leaves the object in place.
+    pub may_keep: bool,
+    /// The stages in which objects are created and updated, as patterns. `*` alone stands for every object that no other pattern matches.
+    /// Dependencies take precedence.
+    pub apply_order: Vec<Vec<String>>,
+    /// The stages in which objects are deleted, after all creates and updates.
+    pub delete_order: Vec<Vec<String>>,
+    /// If this attribute is set, the apply of the object waits for something that a later stage may provide, so later stages do not wait for it.
+    pub waits: Option<Name>,
+}

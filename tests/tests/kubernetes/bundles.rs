@@ -1,0 +1,1 @@
+//! YAML files and the output of `helm template` as resources.

@@ -1,0 +1,1 @@
+//! What is deleted along with an object.

@@ -1,0 +1,1 @@
+//! Fields that the server or other managers fill in, keep or add.

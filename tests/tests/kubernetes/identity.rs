@@ -1,0 +1,1 @@
+//! An object keeps its record when its address changes.

@@ -1,0 +1,1 @@
+//! Jobs that delete themselves, and Helm's hooks.

@@ -1,0 +1,1 @@
+//! The order of kinds in an apply and in a teardown.

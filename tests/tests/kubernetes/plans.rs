@@ -1,0 +1,1 @@
+//! How plans show Kubernetes objects.

@@ -1,0 +1,1 @@
+//! Namespaces and kinds that do not exist yet.

@@ -1,0 +1,1 @@
+//! Taking over objects from kubectl, Helm and other projects.

@@ -1,0 +1,1 @@
+//! Only real changes are reported as drift.

@@ -1,0 +1,1 @@
+//! Plans that a person can review: structured diffs, folding, the summary and Markdown.
