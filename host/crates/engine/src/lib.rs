@@ -72,6 +72,7 @@ pub use self::{
     inspect::outline::{Difference, Outline},
     inspect::validate::Validation,
     plan::{PUBLISH, PUBLISHED, Place, PlanRun, Provenance, Publication, PublishAction, PublishedChange},
+    providers::consent::Consent,
     providers::instances::stored::EXPOSED as EXPOSED_ANNOTATION,
     run::engine::Engine,
 };

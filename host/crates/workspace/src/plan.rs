@@ -7,7 +7,7 @@ mod roots;
 use std::path::PathBuf;
 
 use pravo_diag::{Diagnostic, SourceMap};
-use pravo_engine::{Departures, Plan, Refresh};
+use pravo_engine::{Consent, Departures, Plan, Refresh};
 use pravo_model::Address;
 use pravo_model::plan::PlanDocument;
 use pravo_model::state::{IntentAction, StateView, Status};
@@ -33,6 +33,10 @@ pub struct PlanOptions {
     pub retry_all: bool,
     /// Confirm that the objects at these addresses are in their provider's current location.
     pub relocate: Vec<Address>,
+    /// Import objects that already exist instead of failing to create them, if their provider can tell.
+    pub adopt: bool,
+    /// Take over fields that another manager has set.
+    pub force_conflicts: bool,
     /// Run these provider actions and nothing else.
     pub invoke: Vec<Address>,
     /// Check the plan against these policies in addition to those in `$settings`. Relative paths start at the root.
@@ -40,6 +44,20 @@ pub struct PlanOptions {
     /// The address and the ID for `pravo import`.
     #[doc(hidden)]
     pub import: Option<(Address, String)>,
+}
+
+impl PlanOptions {
+    /// Sets the field `adopt`.
+    #[must_use]
+    pub fn with_adopt(self, adopt: bool) -> Self {
+        Self { adopt, ..self }
+    }
+
+    /// Sets the field `force_conflicts`.
+    #[must_use]
+    pub fn with_force_conflicts(self, force_conflicts: bool) -> Self {
+        Self { force_conflicts, ..self }
+    }
 }
 
 /// A plan that has been checked against the policies.
@@ -117,6 +135,7 @@ impl Workspace {
         missing::note_absence(&self.loader, &self.settings().state, &self.store, &*view)?;
         let front_end = self.loaded.front_end();
         let run = self.engine(&front_end).plan(&*view, self.engine_options(options, &*view)?).relocating(&options.relocate);
+        let run = run.with_consent(Consent { adopt: options.adopt, force_conflicts: options.force_conflicts });
         let published = published::read(&*view)?;
         let plan = run.publishing(self.settings().publishes, published.as_ref()).run().await;
         // A lock-file mismatch takes precedence over plan errors.

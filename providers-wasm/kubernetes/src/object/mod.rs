@@ -163,9 +163,7 @@ impl Resource for Object {
         features.conflicts = Some("conflicts".into());
         features.deletion_settings = vec!["deletion".into(), "keep".into(), "timeout".into()];
         features.may_keep = true;
-        features.apply_order = order::for_apply();
-        features.delete_order = order::for_delete();
-        features.waits = Some("wait".into());
+        order::declare(features);
     }
 
     fn is_kept(recorded: &Self) -> bool {

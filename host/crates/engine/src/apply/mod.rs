@@ -160,6 +160,7 @@ async fn steps(request: &ApplyRun<'_>, services: &Arc<Services>, specification: 
         key: content.key,
         parallelism,
         collateral,
+        consent: content.remaining.as_ref().map(|remaining| remaining.consent).unwrap_or_default(),
         locations: content.saved().map(|_| content.locations.clone()).unwrap_or_default(),
         triggered: content.targets.iter().flat_map(|target| target.replaces.iter().cloned()).collect(),
         observer: Arc::clone(&request.engine.observer),

@@ -27,6 +27,7 @@ use super::results::Produced;
 use super::schedule::StepId;
 use super::turns::{Turn, Turns};
 use crate::plan::{StepTarget, Work};
+use crate::providers::consent::Consent;
 use crate::providers::diagnostics::Failed;
 use crate::providers::pool::{Pool, Slot};
 use crate::providers::services::Services;
@@ -48,6 +49,7 @@ pub(super) struct StepContext {
     pub(super) triggered: HashSet<Address>,
     /// Where the provider instances of a saved plan have to point.
     pub(super) locations: BTreeMap<Address, Location>,
+    pub(super) consent: Consent,
     pub(super) parallelism: usize,
     /// The plan's key, for digests.
     pub(super) key: [u8; 32],

@@ -1,11 +1,16 @@
 //! A plan that deletes everything in the state. The specification only supplies meta fields and the providers' configurations.
 
-use pravo_diag::Diagnostic;
-use pravo_model::Address;
-use pravo_model::front_end::Conversation;
-use pravo_model::specification::{Body, Kind};
+use std::collections::HashSet;
 
+use pravo_diag::Diagnostic;
+use pravo_model::front_end::Conversation;
+use pravo_model::plan::Action;
+use pravo_model::specification::{Body, Kind};
+use pravo_model::{Address, Value};
+
+use super::graph::Graph;
 use super::named::check_relocated;
+use super::node::Visited;
 use super::planner::Planner;
 use super::prior::Prior;
 use super::surveyed::Surveyed;
@@ -28,7 +33,7 @@ pub(super) async fn destroy(
         Configuring { front_end, state: request.state, services, demand: request.demand(), reads_data: options.refresh != Refresh::Off };
     let collect = |(surveyed, secrets): &mut (Surveyed, ConfiguredSecrets), found| {
         secrets.add(services.pool.providers(), &found);
-        surveyed.add(found);
+        surveyed.add_for_destroy(services.pool.providers(), found);
     };
     let Configured { found: (surveyed, secrets), inputs, warnings } = configuring.run(specification, collect).await?;
     planner.secrets = Some(secrets);
@@ -50,9 +55,9 @@ async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Resul
     bodies.sort_by(|a, b| a.0.as_str().cmp(b.0.as_str()));
     check_prevent_destroy(planner, &bodies)?;
 
-    surveyed.instances.iter().for_each(|instance| planner.add_instance(instance.clone()));
+    surveyed.instances.values().for_each(|instance| planner.add_instance(instance.clone()));
 
-    for (address, body) in bodies {
+    for &(address, body) in &bodies {
         let Planner { draft, dispatcher, .. } = planner;
         let id = draft.graph.enter(address, body.kind);
         let node = draft.graph.node_mut(id);
@@ -60,11 +65,12 @@ async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Resul
         if let Some(head) = draft.prior.unclaimed.get(address).filter(|head| head.kind == Kind::Resource) {
             let is_due = dispatcher.rules.is_due(body, head.read_at, true);
             draft.report.counts.within_age += u64::from(!is_due && dispatcher.in_scope(address));
-            planner.plan_deletion(address, is_due);
+            planner.plan_deletion(address, is_due, Some(body));
         }
     }
     planner.plan_orphans();
     planner.wait_for_all().await?;
+    planner.draft.report.errors.extend(check_unapplied_moves(&planner.draft.graph, &bodies));
     planner.draft.report.errors.extend(check_relocated(&planner.draft.graph, planner.dispatcher.rules.round));
     planner.draft.report.check()
 }
@@ -76,6 +82,27 @@ fn recorded_at<'b>(prior: &Prior<'_>, surveyed: &Surveyed, body: &'b Body) -> &'
         Some(moved) if has_record(&moved.from) && !surveyed.bodies.contains_key(&moved.from) && !has_record(&body.address) => &moved.from,
         _ => &body.address,
     }
+}
+
+/// A destroy plans no bodies, so it cannot tell whether a resource without a record is a removed one under a new address. That matters if the
+/// resource asks for a treatment that no removed record has.
+fn check_unapplied_moves(graph: &Graph, bodies: &[(&Address, &Body)]) -> Option<Diagnostic> {
+    let removed = graph.iter().filter(|(_, node)| !node.walked).filter_map(|(_, node)| node.visited());
+    let removed: Vec<&Visited> = removed.filter(|old| old.subject.features().identifies_objects && old.action != Action::NoOp).collect();
+    let old = removed.iter().find(|old| old.deletes())?;
+    let settings = |object: &Value| Vec::from_iter(old.subject.features().deletion_settings.iter().map(|name| object.attribute(name).clone()));
+    let mut recorded: HashSet<Vec<Value>> = removed.iter().map(|old| settings(&old.before)).collect();
+    recorded.insert(settings(&Value::Null));
+    let is_new = |address: &Address| graph.find(address).is_some_and(|id| graph.node(id).head.is_none());
+    let (new, _) = bodies.iter().find(|(address, body)| {
+        let is_candidate = body.kind == Kind::Resource && body.type_name == old.subject.type_name && is_new(address);
+        is_candidate && (body.meta.prevent_destroy || !recorded.contains(&settings(&body.config)))
+    })?;
+    let text = format!(
+        "destroy refused: {new} restricts its deletion but has no record, and it may be a removed resource such as {}",
+        old.subject.address()
+    );
+    Some(Diagnostic::error("plan.unapplied_move", text).with_help("run pravo apply first, so that the records move to their new addresses"))
 }
 
 fn check_prevent_destroy(planner: &Planner<'_>, bodies: &[(&Address, &Body)]) -> Result<(), Failure> {

@@ -5,13 +5,15 @@ use std::sync::Arc;
 use pravo_diag::Diagnostic;
 use pravo_model::plan::Reason;
 use pravo_model::provider::CurrentObject;
-use pravo_model::specification::{Body, Kind};
+use pravo_model::specification::Body;
 use pravo_model::state::Record;
 use pravo_model::{Path, Value};
 
 use super::decide::Visit;
+use super::deletion_settings;
 use crate::proposed::placeholder;
 use crate::providers::calls::{Calls, ImportKey, PlanInput, ResourcePlan, Verdict};
+use crate::providers::consent::{self, Consent};
 use crate::providers::diagnostics::Failed;
 use crate::providers::pool::Slot;
 use crate::providers::services::Services;
@@ -29,6 +31,7 @@ pub(super) struct ResourceJob {
     pub(super) source: Source,
     /// Whether the record switches to the body's provider instance before any change, because its own instance can no longer reach the object.
     pub(super) rebinds: bool,
+    pub(super) consent: Consent,
 }
 
 /// Where the prior object comes from.
@@ -59,18 +62,88 @@ pub(super) struct Examined {
     pub(super) planned_from: Option<[u8; 16]>,
     /// See [`PlanInput::ignores_something`].
     pub(super) ignored: bool,
+    /// What happens to the old object in a replacement.
+    pub(super) disposal: Disposal,
 }
 
-/// An object that is to be deleted.
+/// How an object leaves the state.
+#[derive(Default)]
+pub(super) enum Disposal {
+    #[default]
+    Delete,
+    /// It is recorded with the deletion settings of the specification, and then deleted.
+    DeleteAs(CurrentObject),
+    /// It stays in place.
+    Keep,
+}
+
+impl Disposal {
+    /// Asks the provider about the deletion of `object`, or of `adjusted` if the deletion settings have changed. Also returns the private
+    /// bytes for the delete.
+    async fn plan(
+        calls: &mut Calls<'_>,
+        object: &CurrentObject,
+        adjusted: Result<Option<CurrentObject>, Diagnostic>,
+    ) -> Result<(Self, Vec<u8>), Failed> {
+        let adjusted = adjusted.map_err(|error| calls.fail(error))?;
+        let object = adjusted.as_ref().unwrap_or(object);
+        let private = match calls.subject.schema().plans_destroy {
+            true => calls.plan_destroy(&object.value, &object.private).await?,
+            false => Some(object.private.clone()),
+        };
+        Ok(private.map_or((Self::Keep, Vec::new()), |private| (adjusted.map_or(Self::Delete, Self::DeleteAs), private)))
+    }
+}
+
+/// A record whose object is to be deleted.
+pub(super) struct DeletionJob {
+    pub(super) subject: Subject,
+    pub(super) slot: Arc<Slot>,
+    pub(super) record: Record,
+    pub(super) read: bool,
+    /// In a destroy, the configuration of the resource, if its type has deletion settings.
+    pub(super) config: Option<Value>,
+}
+
+/// What the provider reported about an object that is to be deleted.
+#[derive(Default)]
 pub(super) struct ExaminedDeletion {
     pub(super) recorded: Value,
     pub(super) current: Option<CurrentObject>,
     pub(super) private: Vec<u8>,
+    pub(super) disposal: Disposal,
 }
 
 impl ResourceJob {
     /// `key` is the plan's key, for digests.
-    pub(super) async fn resource(&self, services: &Services, key: &[u8; 32], diagnostics: &mut Vec<Diagnostic>) -> Result<Examined, Failed> {
+    pub(super) async fn resource(&mut self, services: &Services, key: &[u8; 32], diagnostics: &mut Vec<Diagnostic>) -> Result<Examined, Failed> {
+        let mut examined = self.examine(services, key, diagnostics).await?;
+        if let Some(id) = self.object_to_adopt(&examined, diagnostics) {
+            services.forget_read(self.subject.address());
+            self.source = Source::Import(ImportKey::Id(id));
+            examined = self.examine(services, key, diagnostics).await?;
+        }
+        // A replacement does not overwrite anything.
+        let is_update = examined.plan.as_ref().is_some_and(|plan| plan.verdict != Verdict::Replace);
+        match consent::take_warning(diagnostics, consent::conflicts_path(&self.subject)) {
+            Some(warning) if is_update && !self.consent.force_conflicts => {
+                let help = "to overwrite these fields in this run, pass --force-conflicts";
+                diagnostics.push(consent::refusal(&self.subject, warning).with_help(help));
+                Err(Failed)
+            }
+            _ => Ok(examined),
+        }
+    }
+
+    /// With `--adopt`, the ID of the existing object that stands in the way of a create.
+    fn object_to_adopt(&self, examined: &Examined, diagnostics: &mut Vec<Diagnostic>) -> Option<String> {
+        let may_adopt = self.consent.adopt && matches!(self.source, Source::Nothing | Source::Record);
+        let plan = examined.plan.as_ref().filter(|plan| may_adopt && plan.verdict == Verdict::Create)?;
+        let id = self.subject.identity(&plan.planned)?.first()?.as_str()?.to_owned();
+        consent::take_warning(diagnostics, consent::existence_path(&self.subject)).map(|_| id)
+    }
+
+    async fn examine(&self, services: &Services, key: &[u8; 32], diagnostics: &mut Vec<Diagnostic>) -> Result<Examined, Failed> {
         let Some(slot) = &self.slot else { return Ok(self.without_provider()) };
         if let Some(record) = self.visit.record.as_ref().filter(|record| self.is_of_same_provider(record)) {
             services.pool.check_location(slot, record, diagnostics).await?;
@@ -102,8 +175,10 @@ impl ResourceJob {
         if reason.is_none() && plan.verdict == Verdict::NoOp {
             return Ok(Examined { recorded: recorded.value, current, ..Examined::default() });
         }
-        if plan.verdict == Verdict::Replace && !prior.value.is_null() && self.subject.plans_destroy_in_replacement() {
-            calls.plan_destroy(&prior.value, &prior.private).await?;
+        let mut disposal = Disposal::Delete;
+        // Terraform's providers do not expect to be asked about the deletion in a replacement.
+        if plan.verdict == Verdict::Replace && !prior.value.is_null() && !self.subject.is_terraform() {
+            (disposal, _) = Disposal::plan(&mut calls, prior, deletion_settings::for_replacement(&self.subject, prior, &config)).await?;
         }
         let shape = self.subject.shape();
         // Its input files may change before the apply, so the provider has to be asked again then.
@@ -115,6 +190,7 @@ impl ResourceJob {
             current,
             reason: reason.or(Some(Reason::Drift)),
             plan: Some(plan),
+            disposal,
         })
     }
 
@@ -163,37 +239,30 @@ impl ResourceJob {
     }
 }
 
-/// Examines an object that is to be deleted: upgrades it, reads it if that is due, and plans the deletion if its type asks for that.
-pub(super) async fn deletion(
-    services: &Services,
-    subject: &Subject,
-    slot: &Slot,
-    record: &Record,
-    read: bool,
-    diagnostics: &mut Vec<Diagnostic>,
-) -> Result<ExaminedDeletion, Failed> {
-    services.pool.check_location(slot, record, diagnostics).await?;
-    let Some(object) = &record.object else {
-        return Ok(ExaminedDeletion { recorded: Value::Null, current: None, private: Vec::new() });
-    };
-    let is_current = object.schema_version == subject.schema().version;
-    let asks = subject.schema().plans_destroy && subject.kind == Kind::Resource;
-    if is_current && !read && !asks {
-        return Ok(ExaminedDeletion { recorded: subject.restore(object), current: None, private: object.private.clone() });
+impl DeletionJob {
+    /// Upgrades the object, reads it if that is due, and plans the deletion if its type asks for that.
+    pub(super) async fn examine(&self, services: &Services, diagnostics: &mut Vec<Diagnostic>) -> Result<ExaminedDeletion, Failed> {
+        let Self { subject, slot, record, read, config } = self;
+        services.pool.check_location(slot, record, diagnostics).await?;
+        let Some(object) = &record.object else { return Ok(ExaminedDeletion::default()) };
+        let is_current = object.schema_version == subject.schema().version;
+        if is_current && !read && !subject.schema().plans_destroy && config.is_none() {
+            return Ok(ExaminedDeletion { recorded: subject.restore(object), private: object.private.clone(), ..ExaminedDeletion::default() });
+        }
+        let provider = services.pool.get(slot, diagnostics).await?;
+        let mut calls = Calls { provider: &provider, subject, diagnostics };
+        let recorded = calls.upgrade(object).await?;
+        let mut current = CurrentObject { value: recorded.clone(), private: object.private.clone() };
+        if *read {
+            services.observer.event(RunEvent::Refreshing { address: subject.address().clone(), id: subject.id(&recorded) });
+            current = calls.read(current).await?;
+        }
+        let (disposal, private) = if current.value.is_null() {
+            (Disposal::Delete, current.private.clone())
+        } else {
+            let adjusted = config.as_ref().map_or(Ok(None), |config| deletion_settings::for_destroy(subject, &recorded, &current, config));
+            Disposal::plan(&mut calls, &current, adjusted).await?
+        };
+        Ok(ExaminedDeletion { recorded, current: read.then_some(current), private, disposal })
     }
-    let provider = services.pool.get(slot, diagnostics).await?;
-    let mut calls = Calls { provider: &provider, subject, diagnostics };
-    let recorded = calls.upgrade(object).await?;
-    let mut current = CurrentObject { value: recorded.clone(), private: object.private.clone() };
-    let mut was_read = false;
-    if read {
-        services.observer.event(RunEvent::Refreshing { address: subject.address().clone(), id: subject.id(&recorded) });
-        current = calls.read(current).await?;
-        was_read = true;
-    }
-    let mut private = current.private.clone();
-    if asks && !current.value.is_null() {
-        private = calls.plan_destroy(&current.value, &current.private).await?;
-    }
-    Ok(ExaminedDeletion { recorded, current: was_read.then_some(current), private })
 }

@@ -7,7 +7,8 @@ use pravo_model::specification::Body;
 use pravo_model::state::{Head, Object, Record, Status, TransactionId};
 use pravo_model::{Path, Value};
 
-use super::examine::{Examined, ExaminedDeletion, ResourceJob, Source};
+use super::deletion_settings::kept_in_replacement;
+use super::examine::{DeletionJob, Disposal, Examined, ExaminedDeletion, ResourceJob, Source};
 use super::jobs::JobResult;
 use super::node::{Node, NodeOutcome, RecordWrite, Visited};
 use super::report::Report;
@@ -39,15 +40,15 @@ impl Integrator<'_> {
             JobResult::Resource(job, examined) => self.integrate_resource(*job, examined),
             JobResult::Data(job, value) => self.integrate_data(*job, value),
             JobResult::Open(subject, value) => Ok(NodeOutcome::Ephemeral(Box::new((value, subject)))),
-            JobResult::Destroy(subject, record, found) => self.integrate_destroy(subject, &record, found),
+            JobResult::Destroy(job, examined) => self.integrate_destroy(*job, examined),
             // These belong to no node.
             JobResult::Action | JobResult::Call(..) => Ok(NodeOutcome::Failed),
         }
     }
 
     fn integrate_resource(&mut self, job: ResourceJob, examined: Examined) -> Result<NodeOutcome, Diagnostic> {
-        let ResourceJob { subject, slot, body, visit, source, rebinds } = job;
-        let Examined { recorded, current, reason, plan, planned_from, ignored } = examined;
+        let ResourceJob { subject, slot, body, visit, source, rebinds, .. } = job;
+        let Examined { recorded, current, reason, plan, planned_from, ignored, disposal } = examined;
         let record = visit.record.as_ref();
         let mut visited = Visited { reason, planned_from, is_provisional: slot.is_none(), ..self.visited(subject, &body) };
         let (before, by_old_schema): (&Value, &[Path]) = match (&source, current.as_ref().map_or(&recorded, |current| &current.value)) {
@@ -58,6 +59,7 @@ impl Integrator<'_> {
         visited.sensitive_before =
             marks::of_object(&visited.subject, &body, before, &marks::union([&marks::after_read(record, &recorded, before), by_old_schema]));
         match plan {
+            Some(plan) if matches!(disposal, Disposal::Keep) => self.create_beside(&mut visited, plan)?,
             Some(plan) => self.take_plan(&mut visited, &body, &source, record, plan)?,
             None => visited.after = before.clone(),
         }
@@ -78,9 +80,12 @@ impl Integrator<'_> {
         {
             self.report.renewing.insert((visited.subject.package().to_owned(), body.type_name.to_string()));
         }
-        let object = match &current {
-            Some(current) => stored(&visited, current)?,
-            None => record.and_then(|record| record.object.clone()).map(|object| Object { sensitive: visited.sensitive_before.clone(), ..object }),
+        let object = match (&disposal, &current) {
+            (Disposal::Keep, _) => None,
+            (Disposal::DeleteAs(object), _) | (_, Some(object)) => stored(&visited, object)?,
+            (_, None) => {
+                record.and_then(|record| record.object.clone()).map(|object| Object { sensitive: visited.sensitive_before.clone(), ..object })
+            }
         };
         // An object that is to be changed or replaced stays with the instance that created it until then.
         let rebinds = rebinds || visited.action == Action::NoOp || matches!(source, Source::Import(_) | Source::Converted(_));
@@ -89,7 +94,9 @@ impl Integrator<'_> {
                 visited.write = self.write(Some(record), Record { instance: visited.instance_address.clone(), ..record.clone() }, object);
             }
             _ if rebinds => visited.write = self.write(record, self.rebound(&visited, &body, record), object),
-            Some(record) if current.is_some() => visited.write = self.write(Some(record), record.clone(), object),
+            Some(record) if current.is_some() || !matches!(disposal, Disposal::Delete) => {
+                visited.write = self.write(Some(record), record.clone(), object)
+            }
             _ => {}
         }
         if visited.action == Action::NoOp && reason.is_some() {
@@ -136,6 +143,20 @@ impl Integrator<'_> {
         Ok(())
     }
 
+    /// Turns the replacement of an object that is kept into a plain create.
+    fn create_beside(&mut self, visited: &mut Visited, plan: ResourcePlan) -> Result<(), Diagnostic> {
+        let subject = &visited.subject;
+        if subject.identity(&plan.planned).is_none() || subject.is_same_object(&visited.before, &plan.planned) {
+            return Err(kept_in_replacement(subject));
+        }
+        let (address, old) = (subject.address(), subject.id(&visited.before).unwrap_or_else(|| "the old object".to_owned()));
+        let text = format!("{address}: {old} is marked to be kept, so it stays in place and is no longer managed");
+        self.report.warnings.push(Diagnostic::warning("plan.kept", text).with_path(address.to_string()));
+        (visited.action, visited.after, visited.private) = (Action::Create, plan.planned, plan.private);
+        (visited.planned_from, visited.keeps_object) = (None, true);
+        Ok(())
+    }
+
     fn integrate_data(&mut self, job: ResourceJob, value: Value) -> Result<NodeOutcome, Diagnostic> {
         let ResourceJob { subject, body, visit, .. } = job;
         let record = visit.record.as_ref();
@@ -165,8 +186,9 @@ impl Integrator<'_> {
         Ok(self.outcome(visited))
     }
 
-    fn integrate_destroy(&mut self, subject: Subject, record: &Record, found: ExaminedDeletion) -> Result<NodeOutcome, Diagnostic> {
-        let ExaminedDeletion { recorded, current, private } = found;
+    fn integrate_destroy(&mut self, job: DeletionJob, examined: ExaminedDeletion) -> Result<NodeOutcome, Diagnostic> {
+        let (subject, record) = (job.subject, &job.record);
+        let ExaminedDeletion { recorded, current, private, disposal } = examined;
         let reason = if self.options.destroy { Reason::Destroy } else { Reason::LeftSpecification };
         let before = current.as_ref().map_or(&recorded, |current| &current.value).clone();
         let mut visited = Visited {
@@ -179,9 +201,20 @@ impl Integrator<'_> {
             outlives_successor: record.create_before_destroy,
             ..Visited::new(subject, record.instance.clone())
         };
-        if let Some(current) = current {
+        if current.is_some() {
             self.note_read(&visited, recorded);
-            visited.write = self.write(Some(record), record.clone(), stored(&visited, &current)?);
+        }
+        match (disposal, current) {
+            (Disposal::Keep, _) => {
+                (visited.action, visited.keeps_object) = (Action::Forget, true);
+                visited.write = self.write(Some(record), record.clone(), None);
+            }
+            (Disposal::DeleteAs(object), _) => {
+                visited.write = self.write(Some(record), record.clone(), stored(&visited, &object)?);
+                visited.before = object.value;
+            }
+            (Disposal::Delete, Some(object)) => visited.write = self.write(Some(record), record.clone(), stored(&visited, &object)?),
+            (Disposal::Delete, None) => {}
         }
         Ok(visited.into())
     }

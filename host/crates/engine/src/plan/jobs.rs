@@ -6,10 +6,9 @@ use std::sync::Arc;
 use pravo_diag::Diagnostic;
 use pravo_model::Value;
 use pravo_model::specification::Body;
-use pravo_model::state::Record;
 use tokio::task::{JoinError, JoinSet};
 
-use super::examine::{self, Examined, ExaminedDeletion, ResourceJob};
+use super::examine::{DeletionJob, Examined, ExaminedDeletion, ResourceJob};
 use super::node::NodeId;
 use crate::providers::calls::Calls;
 use crate::providers::diagnostics::Failed;
@@ -24,7 +23,7 @@ pub(super) enum Job {
     Resource(Box<ResourceJob>),
     Data(Box<ResourceJob>),
     Open { subject: Subject, slot: Arc<Slot>, body: Box<Body> },
-    Destroy { subject: Subject, slot: Arc<Slot>, record: Box<Record>, read: bool },
+    Destroy(Box<DeletionJob>),
     Action { subject: Subject, slot: Arc<Slot>, config: Value },
     Call(Call),
 }
@@ -33,7 +32,7 @@ impl Job {
     fn concurrency(&self, parallelism: usize) -> usize {
         match self {
             Job::Resource(job) => job.subject.concurrency(parallelism),
-            Job::Destroy { subject, .. } => subject.concurrency(parallelism),
+            Job::Destroy(job) => job.subject.concurrency(parallelism),
             _ => parallelism,
         }
     }
@@ -43,7 +42,7 @@ pub(super) enum JobResult {
     Resource(Box<ResourceJob>, Examined),
     Data(Box<ResourceJob>, Value),
     Open(Subject, Value),
-    Destroy(Subject, Box<Record>, ExaminedDeletion),
+    Destroy(Box<DeletionJob>, ExaminedDeletion),
     Action,
     Call(Call, Option<Value>),
 }
@@ -117,16 +116,13 @@ impl Jobs {
 
 async fn run(services: &Services, key: &[u8; 32], job: Job, diagnostics: &mut Vec<Diagnostic>) -> Result<JobResult, Failed> {
     match job {
-        Job::Resource(job) => job.resource(services, key, diagnostics).await.map(|examined| JobResult::Resource(job, examined)),
+        Job::Resource(mut job) => job.resource(services, key, diagnostics).await.map(|examined| JobResult::Resource(job, examined)),
         Job::Data(job) => job.data(services, diagnostics).await.map(|value| JobResult::Data(job, value)),
         Job::Open { subject, slot, body } => {
             let value = services.ephemerals.open(&services.pool, &slot, &subject, &body.config, diagnostics).await?;
             Ok(JobResult::Open(subject, value))
         }
-        Job::Destroy { subject, slot, record, read } => {
-            let found = examine::deletion(services, &subject, &slot, &record, read, diagnostics).await?;
-            Ok(JobResult::Destroy(subject, record, found))
-        }
+        Job::Destroy(job) => job.examine(services, diagnostics).await.map(|examined| JobResult::Destroy(job, examined)),
         Job::Action { subject, slot, config } => {
             let provider = services.pool.get(&slot, diagnostics).await?;
             Calls { provider: &provider, subject: &subject, diagnostics }.plan_action(&config).await.map(|()| JobResult::Action)

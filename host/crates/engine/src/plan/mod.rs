@@ -16,14 +16,18 @@
 //! | Which secrets stay out of a plan file? | `withheld` |
 //! | Which addresses do `--target` and `--exclude` select? | `scope`, `surveyed` |
 //! | What happens to the intents of a killed run? | `recovery` |
+//! | When does a record move without `$from`? | `implied_moves`, `canonical` |
+//! | Which settings does a deletion use, and when is an object kept? | `deletion_settings`, `examine` |
 //! | Why is a resource replaced along with another? | `triggers` |
 //! | What is left for the next round of an apply? | `round` |
 //! | How do the published values change? | `publication` |
 //! | How is a destroy planned? | `destroy` |
 
+mod canonical;
 mod cycle;
 mod data;
 mod decide;
+mod deletion_settings;
 mod destroy;
 mod dispatch;
 mod draft;
@@ -31,6 +35,7 @@ mod examine;
 mod file;
 mod finish;
 mod graph;
+mod implied_moves;
 mod imports;
 mod integrate;
 mod jobs;
@@ -71,10 +76,13 @@ pub use publication::{PUBLISH, PUBLISHED, Publication, PublishAction, PublishedC
 pub(crate) use scope::{Edges, dependents};
 
 use self::dispatch::invocations::PlannedInvocation;
+use self::implied_moves::ImpliedMoves;
 use self::planner::{Halt, Planner};
 use self::round::{Remaining, Round};
+use self::scope::Scope;
 use self::surveyed::{Surveyed, resolve_aliases};
 use crate::front_end::conversation::{Advanced, overlap, read_output};
+use crate::providers::consent::Consent;
 use crate::providers::diagnostics::locate;
 use crate::providers::instances::stored;
 use crate::providers::services::Services;
@@ -117,6 +125,12 @@ impl<'a> PlanRun<'a> {
         self
     }
 
+    /// Allows the plan to take over objects and fields from others.
+    pub fn with_consent(mut self, consent: Consent) -> Self {
+        self.round.consent = consent;
+        self
+    }
+
     /// Includes the changes to published values, provided that the plan covers the whole specification. `publishes` is whether the
     /// specification has a [`PUBLISH`] field, and `published` is what the state holds.
     pub fn publishing(self, publishes: bool, published: Option<&'a Output>) -> Self {
@@ -127,7 +141,7 @@ impl<'a> PlanRun<'a> {
 
     /// Plans only the work that the previous round of an apply has left.
     pub(crate) fn following(self, remaining: &'a Remaining) -> Self {
-        Self { round: Round { relocate: &remaining.relocate, remaining: Some(remaining) }, ..self }
+        Self { round: Round { relocate: &remaining.relocate, consent: remaining.consent, remaining: Some(remaining) }, ..self }
     }
 
     /// Computes the plan.
@@ -181,7 +195,8 @@ impl<'a> PlanRun<'a> {
 
 async fn planned(request: &PlanRun<'_>, services: &Arc<Services>) -> Result<Plan, Failure> {
     let publishes = request.publishes();
-    let mut needed = BTreeSet::new();
+    // What one pass leaves to the next.
+    let (mut needed, mut implied, mut scope) = (BTreeSet::new(), ImpliedMoves::default(), None);
     loop {
         let mut specification = request.engine.front_end.start(&request.first_purpose())?;
         let settings = specification.settings();
@@ -190,8 +205,9 @@ async fn planned(request: &PlanRun<'_>, services: &Arc<Services>) -> Result<Plan
         let (planner, ahead) = overlap(is_whole.then_some(specification.as_mut()), || Planner::new(request, services, settings));
         let mut planner = planner?;
         planner.dispatcher.ephemerals.addresses = needed;
+        planner.draft.prior.readdress(&implied.origins);
         planner.secrets = (publishes || !request.options.tags.is_empty()).then(ConfiguredSecrets::default);
-        let invocations = match decide_all(request, services, &mut planner, &mut specification, ahead).await {
+        let invocations = match decide_all(request, services, &mut planner, &mut specification, ahead, &mut scope).await {
             Ok(invocations) => invocations,
             Err(Halt::Failed(failure)) => return Err(located(failure, specification.as_ref())),
             Err(Halt::Restart) => {
@@ -200,6 +216,15 @@ async fn planned(request: &PlanRun<'_>, services: &Arc<Services>) -> Result<Plan
                 continue;
             }
         };
+        // `pravo import` changes no other record.
+        if request.options.import.is_none() {
+            let moved = implied.extend(&mut planner.draft, &planner.dispatcher).map_err(Failure::of)?;
+            if !moved.is_empty() {
+                moved.iter().for_each(|address| services.forget_read(address));
+                needed = planner.dispatcher.ephemerals.addresses;
+                continue;
+            }
+        }
         let (inputs, secrets) = (specification.inputs().hashes(), planner.secrets.take().unwrap_or_default());
         let values = publishes.then(|| values_to_publish(specification.as_mut(), &secrets)).transpose()?;
         let mut plan = finish::finish(planner, invocations).map_err(|failure| located(failure, specification.as_ref()))?;
@@ -227,13 +252,15 @@ fn values_to_publish(specification: &mut dyn Conversation, secrets: &ConfiguredS
     Ok(values)
 }
 
-/// Decides every address in the specification and the state. Returns the actions to invoke.
+/// Decides every address in the specification and the state. Returns the actions to invoke. `scope` is surveyed only once, while
+/// the records still have the addresses that the operator knows.
 async fn decide_all(
     request: &PlanRun<'_>,
     services: &Services,
     planner: &mut Planner<'_>,
     specification: &mut Box<dyn Conversation>,
     ahead: Option<Advanced>,
+    scope: &mut Option<Scope>,
 ) -> Result<Vec<PlannedInvocation>, Halt> {
     let options = &request.options;
     if options.destroy {
@@ -241,12 +268,15 @@ async fn decide_all(
         return Ok(Vec::new());
     }
     if request.needs_scope() {
-        let surveyed = Surveyed::read(request, services, specification.as_mut()).await?;
-        planner.dispatcher.scope = Some(surveyed.scope(&planner.draft.prior, options, specification.locator())?);
+        if scope.is_none() {
+            let surveyed = Surveyed::read(request, services, specification.as_mut()).await?;
+            *scope = Some(surveyed.scope(&planner.draft.prior, options, specification.locator())?);
+        }
+        planner.dispatcher.scope.clone_from(scope);
         *specification = request.engine.front_end.start(&Purpose::provision(request.demand()))?;
     }
     // Kept records are decided first, since bodies may wait for them.
-    options.departures.keep.iter().for_each(|address| planner.plan_deletion(address, false));
+    options.departures.keep.iter().for_each(|address| planner.plan_deletion(address, false, None));
     planner.run(specification.as_mut(), ahead).await?;
     named::check_forgotten(&mut planner.draft, &options.departures);
     planner.dispatcher.check_retyped(&mut planner.draft);

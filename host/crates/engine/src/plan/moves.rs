@@ -1,16 +1,17 @@
 //! Moves records to the new addresses that `$from` specifies.
 //!
-//! The old address must no longer be in the specification, so chains and swaps are impossible.
+//! The old address must no longer be in the specification, so chains and swaps are impossible. Only `implied_moves` has those.
 
 use std::cell::OnceCell;
 use std::collections::{BTreeSet, HashMap};
 
 use pravo_diag::{Diagnostic, Span};
-use pravo_model::Address;
 use pravo_model::specification::{Body, Group, Move};
+use pravo_model::{Address, Segment};
 
 use super::draft::Draft;
 use super::node::{Node, NodeId};
+use super::prior::Prior;
 use crate::records::fingerprint::Fingerprints;
 
 /// What the `$from` fields of a specification have done so far.
@@ -31,6 +32,11 @@ impl Moves {
             return Err(Diagnostic::error("move.struct", still_there(new, address)).at(body.span, "").with_help(ADVICE));
         }
         let own = prior.unclaimed.remove(address);
+        if let Some(origin) = prior.origins.get(address) {
+            let node = graph.node_mut(id);
+            (node.head, node.previous) = (own, Some(origin.clone()));
+            return Ok(());
+        }
         let Some(Move { from, group, span, .. }) = &body.meta.from else {
             graph.node_mut(id).head = own;
             return Ok(());
@@ -46,7 +52,8 @@ impl Moves {
             return refuse(still_there(address, from), ADVICE);
         }
         let node = graph.node_mut(id);
-        match (own, prior.unclaimed.remove(from)) {
+        let old = if prior.origins.contains_key(from) { None } else { prior.unclaimed.remove(from) };
+        match (own, old) {
             (Some(_), Some(_)) => {
                 let help = format!("pravo state rm {address} forgets one of them, without deleting its object; or remove $from");
                 return refuse(format!("{address}: $from names {from}, but the state has records at both addresses"), &help);
@@ -60,6 +67,24 @@ impl Moves {
             (None, None) => self.without_record.push((id, from.clone(), *span)),
         }
         Ok(())
+    }
+
+    /// The moves as the state performs them, one after the other. A record whose new address is still taken waits at a temporary one.
+    pub(super) fn in_sequence(&self, prior: &Prior<'_>) -> Vec<(Address, Address)> {
+        let mut moves: Vec<(&Address, &Address)> = self.records.iter().filter(|(from, _)| !prior.begun.contains(*from)).collect();
+        moves.sort_by_key(|(from, _)| from.as_str());
+        let (mut first, mut last) = (Vec::new(), Vec::new());
+        for (from, to) in moves {
+            if self.records.contains_key(to) {
+                let temporary = from.below(&Segment::Field("$moving".to_owned()));
+                first.push((from.clone(), temporary.clone()));
+                last.push((temporary, to.clone()));
+            } else {
+                first.push((from.clone(), to.clone()));
+            }
+        }
+        first.extend(last);
+        first
     }
 
     /// Runs once every body is known. Rejects groups whose old address is still in use, and warns about moves that find no record even though

@@ -109,6 +109,8 @@ pub(crate) struct Visited {
     pub(crate) subject: Subject,
     /// The address of its provider instance.
     pub(crate) instance_address: Address,
+    /// The instance that stands for all those that reach the same objects. See [`super::canonical`].
+    pub(crate) canonical_instance: Address,
     /// The reason, if it counts as reached.
     pub(crate) reason: Option<Reason>,
     pub(crate) action: Action,
@@ -130,12 +132,14 @@ pub(crate) struct Visited {
     pub(crate) replaces_type: Option<String>,
     /// A deleted object whose record has `create_before_destroy`.
     pub(crate) outlives_successor: bool,
+    /// The old object stays in place, but loses its record.
+    pub(crate) keeps_object: bool,
     /// It was planned without its provider, which may yet fill in defaults.
     pub(crate) is_provisional: bool,
     pub(crate) triggers: Vec<(Trigger, Address)>,
 }
 
-/// A real object: provider instance, type and identity.
+/// A real object: canonical instance, type and identity.
 pub(crate) type ObjectKey<'g> = (Address, &'g str, Vec<Value>);
 
 impl Visited {
@@ -157,15 +161,16 @@ impl Visited {
         Some(self.key(self.subject.identity(&self.after)?))
     }
 
-    /// The object of the same provider instance and type that has this identity.
+    /// The object of the same canonical instance and type that has this identity.
     pub(crate) fn key(&self, identity: Vec<Value>) -> ObjectKey<'_> {
-        (self.instance_address.clone(), &self.subject.type_name, identity)
+        (self.canonical_instance.clone(), &self.subject.type_name, identity)
     }
 
     /// A visit that found nothing to do.
     pub(crate) fn new(subject: Subject, instance_address: Address) -> Self {
         Self {
             subject,
+            canonical_instance: instance_address.clone(),
             instance_address,
             reason: None,
             action: Action::NoOp,
@@ -181,6 +186,7 @@ impl Visited {
             destroys_first: false,
             replaces_type: None,
             outlives_successor: false,
+            keeps_object: false,
             is_provisional: false,
             triggers: Vec::new(),
         }

@@ -182,16 +182,16 @@ impl<'a> Planner<'a> {
     pub(super) fn plan_orphans(&mut self) {
         let mut orphans: Vec<Address> = self.draft.prior.unclaimed.keys().cloned().collect();
         orphans.sort_by(|a, b| a.as_str().cmp(b.as_str()));
-        orphans.iter().for_each(|address| self.plan_deletion(address, false));
+        orphans.iter().for_each(|address| self.plan_deletion(address, false, None));
     }
 
-    /// Plans the deletion of one record, unless the options keep or forget it.
-    pub(super) fn plan_deletion(&mut self, address: &Address, read: bool) {
+    /// Plans the deletion of one record, unless the options keep or forget it. In a destroy, it may still have a body.
+    pub(super) fn plan_deletion(&mut self, address: &Address, read: bool, body: Option<&Body>) {
         let Some(head) = self.draft.prior.unclaimed.remove(address) else { return };
         let id = self.draft.graph.enter(address, head.kind);
         let node = self.draft.graph.node_mut(id);
-        (node.kind, node.head) = (head.kind, Some(head));
-        let dispatched = self.dispatcher.dispatch_deletion(&mut self.draft, id, address, read);
+        (node.kind, node.head, node.previous) = (head.kind, Some(head), self.draft.prior.origins.get(address).cloned());
+        let dispatched = self.dispatcher.dispatch_deletion(&mut self.draft, id, address, read, body);
         self.conclude(id, dispatched);
     }
 

@@ -16,6 +16,10 @@ pub(super) struct Prior<'a> {
     pub(super) view: &'a dyn StateView,
     /// Heads that no node has taken yet. Those that remain at the end were removed from the specification.
     pub(super) unclaimed: HashMap<Address, Head>,
+    /// The stored addresses of the records that `unclaimed` has under other addresses, by those addresses.
+    pub(super) origins: HashMap<Address, Address>,
+    /// The values of `origins`.
+    vacated: HashSet<Address>,
     /// Addresses that have no record, only an interrupted create.
     pub(super) begun: HashSet<Address>,
     /// The open intents of runs that were killed.
@@ -27,7 +31,8 @@ pub(super) struct Prior<'a> {
 impl<'a> Prior<'a> {
     pub(super) fn read(view: &'a dyn StateView) -> Result<Self, StateError> {
         let unclaimed = view.heads()?.into_iter().collect();
-        let mut prior = Self { view, unclaimed, begun: HashSet::new(), intents: HashMap::new(), stamps: HashMap::new() };
+        let (origins, vacated) = Default::default();
+        let mut prior = Self { view, unclaimed, origins, vacated, begun: HashSet::new(), intents: HashMap::new(), stamps: HashMap::new() };
         for intent in view.abandoned()? {
             if let (IntentAction::Create, Entry::Vacant(entry), Some(record)) =
                 (intent.action, prior.unclaimed.entry(intent.address.clone()), &intent.record)
@@ -40,8 +45,16 @@ impl<'a> Prior<'a> {
         Ok(prior)
     }
 
+    /// Offers records at new addresses, all at once, so they may swap. `origins` maps the new addresses to the stored ones.
+    pub(super) fn readdress(&mut self, origins: &HashMap<Address, Address>) {
+        let heads: Vec<_> = origins.iter().filter_map(|(new, old)| Some((new.clone(), self.unclaimed.remove(old)?))).collect();
+        self.unclaimed.extend(heads);
+        (self.origins, self.vacated) = (origins.clone(), origins.values().cloned().collect());
+    }
+
     pub(super) fn intents_of(&self, node: &Node) -> &[Intent] {
-        self.intents.get(node.stored_address()).map_or(&[], Vec::as_slice)
+        let has_lost_record = node.previous.is_none() && self.vacated.contains(&node.address);
+        self.intents.get(node.stored_address()).filter(|_| !has_lost_record).map_or(&[], Vec::as_slice)
     }
 
     /// The record of a node, under the address that it has after its move.

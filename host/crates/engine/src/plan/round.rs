@@ -10,6 +10,7 @@ use pravo_model::Address;
 use serde::{Deserialize, Serialize};
 
 use super::scope::Scope;
+use crate::providers::consent::Consent;
 use crate::run::options::{PlanOptions, Refresh};
 
 /// The options of a plan in addition to its [`PlanOptions`].
@@ -17,6 +18,7 @@ use crate::run::options::{PlanOptions, Refresh};
 pub(crate) struct Round<'a> {
     /// Provider instances, resources and groups whose objects are now looked for at the location that their provider points to.
     pub(crate) relocate: &'a [Address],
+    pub(crate) consent: Consent,
     /// What the previous round left; `None` in the first.
     pub(crate) remaining: Option<&'a Remaining>,
 }
@@ -47,6 +49,8 @@ pub(crate) struct Remaining {
     retry: Vec<Address>,
     keep: BTreeSet<Address>,
     refresh: Refresh,
+    #[serde(default)]
+    pub(crate) consent: Consent,
 }
 
 impl Remaining {
@@ -61,6 +65,7 @@ impl Remaining {
             retry: waiting.iter().filter(|address| options.retries(address)).cloned().collect(),
             keep: options.departures.keep.clone(),
             refresh: options.refresh,
+            consent: round.consent,
             waiting,
             held,
             scope,

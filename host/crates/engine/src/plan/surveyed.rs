@@ -1,11 +1,14 @@
 //! A first pass over the specification, with answers from the records. `--target`, `--exclude` and `--destroy` need it before they plan.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
 
 use pravo_diag::SourceMap;
 use pravo_model::Address;
 use pravo_model::front_end::{Conversation, Locator};
-use pravo_model::specification::{Body, Instance};
+use pravo_model::provider::Providers;
+use pravo_model::schema::ProviderSchema;
+use pravo_model::specification::{Body, Instance, InstanceId};
 
 use super::prior::Prior;
 use super::scope::{Edges, Scope, Selection, scope};
@@ -19,7 +22,7 @@ use crate::run::options::PlanOptions;
 #[derive(Default)]
 pub(super) struct Surveyed {
     pub(super) bodies: HashMap<Address, Body>,
-    pub(super) instances: Vec<Instance>,
+    pub(super) instances: BTreeMap<InstanceId, Instance>,
 }
 
 impl Surveyed {
@@ -34,15 +37,28 @@ impl Surveyed {
 
     pub(super) fn add(&mut self, found: Found) {
         match found {
-            Found::Instance(instance) => self.instances.push(instance),
+            Found::Instance(instance) => _ = self.instances.insert(instance.id, instance),
             Found::Body(body) => _ = self.bodies.insert(body.address.clone(), Body { config: pravo_model::Value::Null, ..*body }),
         }
+    }
+
+    /// Like [`Self::add`], but keeps the attributes of resources whose types have deletion settings.
+    pub(super) fn add_for_destroy(&mut self, providers: &dyn Providers, found: Found) {
+        match found {
+            Found::Body(body) if self.schema(providers, &body).is_some_and(|schema| has_deletion_settings(&schema, &body)) => {
+                self.bodies.insert(body.address.clone(), *body);
+            }
+            other => self.add(other),
+        }
+    }
+
+    fn schema(&self, providers: &dyn Providers, body: &Body) -> Option<Arc<ProviderSchema>> {
+        providers.schema(&self.instances.get(&body.instance)?.binding.package).ok()
     }
 
     /// The direct dependencies of every address, from both the specification and the state.
     fn edges(&self, prior: &Prior<'_>, options: &PlanOptions) -> Edges {
         let mut edges: Edges = prior.unclaimed.iter().map(|(address, head)| (address.clone(), head.dependencies.clone())).collect();
-        let instances: HashMap<_, _> = self.instances.iter().map(|instance| (instance.id, instance)).collect();
         for (address, body) in &self.bodies {
             let dependencies = edges.entry(address.clone()).or_default();
             *dependencies = dependencies.union(&body.references).union(&body.depends_on);
@@ -50,7 +66,7 @@ impl Surveyed {
             if !options.destroy {
                 *dependencies = dependencies.union(&body.meta.triggers.iter().map(|(_, action)| action.clone()).collect());
             }
-            if let Some(instance) = instances.get(&body.instance) {
+            if let Some(instance) = self.instances.get(&body.instance) {
                 *dependencies = dependencies.union(&instance.dependencies);
             }
         }
@@ -65,6 +81,10 @@ impl Surveyed {
         let named = Selection { targets: &targets, excludes: &excludes, destroy: options.destroy, left };
         scope(&edges, &named).map_err(|errors| Failure::new(errors, SourceMap::new()))
     }
+}
+
+fn has_deletion_settings(schema: &ProviderSchema, body: &Body) -> bool {
+    schema.features(&body.type_name).is_some_and(|features| !features.deletion_settings.is_empty())
 }
 
 /// Replaces aliases with the addresses that they refer to. An alias is also kept if a record still has its address.

@@ -98,9 +98,13 @@ pub(crate) struct ResourcePlan {
 }
 
 impl Calls<'_> {
-    fn bug(&mut self, what: &str, problems: &[Problem]) -> Failed {
-        self.diagnostics.push(self.subject.reporter.bug(self.subject.package(), what, problems));
+    pub(crate) fn fail(&mut self, error: Diagnostic) -> Failed {
+        self.diagnostics.push(error);
         Failed
+    }
+
+    fn bug(&mut self, what: &str, problems: &[Problem]) -> Failed {
+        self.fail(self.subject.reporter.bug(self.subject.package(), what, problems))
     }
 
     /// Checks that an object with these stored private bytes lives where the provider points.
@@ -291,14 +295,16 @@ impl Calls<'_> {
         Ok(PlannedObject { private: admitted.locate(planned.private), ..planned })
     }
 
-    /// Asks the provider whether an object may be deleted, for types that want to be asked. Returns the private bytes for the delete.
-    pub(crate) async fn plan_destroy(&mut self, prior: &Value, private: &[u8]) -> Result<Vec<u8>, Failed> {
+    /// Asks the provider whether an object may be deleted, for types that want to be asked. Returns the private bytes for the delete, or
+    /// `None` if the object is to be kept.
+    pub(crate) async fn plan_destroy(&mut self, prior: &Value, private: &[u8]) -> Result<Option<Vec<u8>>, Failed> {
         let request = PlanRequest { prior: prior.clone(), config: Value::Null, proposed: Value::Null, private: private.to_vec() };
         let planned = self.planned(request).await?;
-        if !planned.planned.is_null() {
-            return Err(self.bug("the provider planned an object when it was asked to plan a deletion", &[]));
+        match planned.planned {
+            Value::Null => Ok(Some(planned.private)),
+            _ if self.subject.features().may_keep => Ok(None),
+            _ => Err(self.bug("the provider planned an object when it was asked to plan a deletion", &[])),
         }
-        Ok(planned.private)
     }
 
     /// Reads a data source.

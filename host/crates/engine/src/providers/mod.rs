@@ -6,6 +6,7 @@
 //! | When is a provider started and configured? | `pool` |
 //! | What does the schema say about one resource? | `subject` |
 //! | Which calls are made about one resource, and how are the responses checked? | `calls` |
+//! | Which changes need `--adopt` or `--force-conflicts`? | `consent` |
 //! | When do several reads or plans share one call? | `batching` |
 //! | How are provider functions called and cached? | `functions` |
 //! | When are ephemerals opened, renewed and closed? | `ephemerals` |
@@ -15,6 +16,7 @@
 
 pub(crate) mod batching;
 pub(crate) mod calls;
+pub(crate) mod consent;
 pub(crate) mod diagnostics;
 pub(crate) mod ephemerals;
 pub(crate) mod functions;

@@ -40,6 +40,11 @@ impl Services {
         self.reads.lock().unwrap_or_else(PoisonError::into_inner).insert(address.clone(), object);
     }
 
+    /// Drops a read, because the address stands for another object from now on.
+    pub(crate) fn forget_read(&self, address: &Address) {
+        self.reads.lock().unwrap_or_else(PoisonError::into_inner).remove(address);
+    }
+
     /// Reads a data source, unless this run has already read it.
     pub(crate) async fn read_data(&self, subject: &Subject, slot: &Slot, config: &Value, diagnostics: &mut Vec<Diagnostic>) -> Result<Value, Failed> {
         if let Some(cached) = self.cached_read(subject.address()) {

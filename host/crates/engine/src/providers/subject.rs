@@ -7,7 +7,7 @@ use std::sync::Arc;
 use pravo_diag::Diagnostic;
 use pravo_model::plan::Drift;
 use pravo_model::provider::ProviderBinding;
-use pravo_model::schema::{AttributeKind, ProviderSchema, ResourceSchema};
+use pravo_model::schema::{AttributeKind, ProviderSchema, ResourceFeatures, ResourceSchema};
 use pravo_model::specification::{Body, Kind};
 use pravo_model::state::{Object, Record};
 use pravo_model::{Address, Path, PathStep, Type, Value, json};
@@ -97,11 +97,6 @@ impl Subject {
         self.schema.terraform.as_ref().is_some_and(|features| features.moves)
     }
 
-    /// Whether the provider may warn about or reject the deletion in a replacement. Terraform's providers do not expect that call.
-    pub(crate) fn plans_destroy_in_replacement(&self) -> bool {
-        self.schema().plans_destroy && !self.schema.is_terraform()
-    }
-
     /// The attributes that identify the real object, if the type declares any and they are known. Paths are normalised.
     pub(crate) fn identity(&self, object: &Value) -> Option<Vec<Value>> {
         let part = |name: &String| match object.attribute(name) {
@@ -149,6 +144,18 @@ impl Subject {
         // The constructor has checked that the type exists, so the default is never used.
         let schema = if self.is_action { self.schema.actions.get(&*self.type_name) } else { self.schema.get(self.kind, &self.type_name) };
         schema.unwrap_or(&NONE)
+    }
+
+    /// The optional behaviour that the type asks for.
+    pub(crate) fn features(&self) -> &ResourceFeatures {
+        static NONE: std::sync::LazyLock<ResourceFeatures> = std::sync::LazyLock::new(ResourceFeatures::default);
+        self.schema.features(&self.type_name).filter(|_| self.kind == Kind::Resource).unwrap_or(&NONE)
+    }
+
+    /// Whether a planned object is the result of a dry run against the service.
+    pub(crate) fn has_forecast(&self, planned: &Value) -> bool {
+        let volatile = &self.schema().volatile;
+        !volatile.is_empty() && volatile.iter().all(|name| !planned.attribute(name).is_unknown())
     }
 
     /// The attributes and blocks of the type.

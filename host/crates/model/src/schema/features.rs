@@ -5,8 +5,6 @@ use serde::{Deserialize, Serialize};
 use crate::Name;
 
 /// How the host moves, adopts, orders and deletes the objects of a resource type. By default, it does none of this.
-///
-/// Patterns match the type's single identity attribute, in the same way as [`super::ResourceSchema::contains`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
@@ -26,6 +24,9 @@ pub struct ResourceFeatures {
     pub deletion_settings: Vec<Name>,
     /// Whether the plan for a deletion may return the object unchanged. The host then removes the record and leaves the object in place.
     pub may_keep: bool,
+    /// The configured strings that determine the stage of an object, as paths with dots. They are joined with `/`, and the result is matched
+    /// against patterns in the same way as for [`super::ResourceSchema::contains`].
+    pub order_by: Vec<String>,
     /// The stages in which objects are created and updated, as patterns. `*` alone stands for every object that no other pattern matches.
     /// Dependencies take precedence.
     pub apply_order: Vec<Vec<String>>,

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use pravo_diag::Diagnostic;
-use pravo_engine::PlanOptions;
+use pravo_engine::{Consent, PlanOptions};
 use pravo_model::specification::Kind;
 use pravo_model::state::{StateView, TransactionId};
 
@@ -18,6 +18,7 @@ use crate::{CheckedPlan, Error, Workspace};
 pub struct Undo<'w> {
     workspace: &'w Workspace,
     inner: pravo_engine::Undo,
+    consent: Consent,
 }
 
 impl Workspace {
@@ -28,16 +29,22 @@ impl Workspace {
         let view = self.view()?;
         self.state_check().report(&*view)?;
         let inner = self.quiet_engine(&self.loaded.front_end()).prepare_undo(&*view, undoable(&*view, transaction)?).await?;
-        Ok(Undo { workspace: self, inner })
+        Ok(Undo { workspace: self, inner, consent: Consent::default() })
     }
 }
 
 impl Undo<'_> {
+    /// `--force-conflicts`.
+    #[must_use]
+    pub fn with_force_conflicts(self, force_conflicts: bool) -> Self {
+        Self { consent: Consent { force_conflicts, ..self.consent }, ..self }
+    }
+
     pub async fn plan(&self, policies: &[PathBuf]) -> Result<CheckedPlan, Error> {
-        let Self { workspace, inner } = self;
+        let Self { workspace, inner, consent } = self;
         let policies = workspace.protect_policies(policies);
         let options = PlanOptions { departures: inner.departures.clone(), lock: workspace.lock_file_hash.clone(), ..PlanOptions::default() };
-        let mut plan = workspace.engine(inner).plan(&*workspace.view()?, options).run().await?;
+        let mut plan = workspace.engine(inner).plan(&*workspace.view()?, options).with_consent(*consent).run().await?;
         inner.review(&mut plan)?;
         Ok(CheckedPlan::new(plan, Policies::load(&workspace.loader, &policies)?))
     }

@@ -11,6 +11,7 @@ use super::RunningStep;
 use crate::compatible::assert_resource_compatible;
 use crate::proposed::placeholder;
 use crate::providers::calls::{Calls, PlanInput, ResourcePlan, Verdict};
+use crate::providers::consent;
 use crate::providers::diagnostics::Failed;
 use crate::providers::pool::Running;
 use crate::validity::Problem;
@@ -66,6 +67,7 @@ impl<'a> RunningStep<'a> {
         let config = calls.validate(&body.config).await?;
         let input = PlanInput { prior, private, config: &config, ignore, replace: false, tainted: false };
         let plan = calls.plan(&input).await?;
+        self.check_consent(&plan.planned)?;
         if plan.verdict == Verdict::NoOp {
             return Ok((plan, config));
         }
@@ -87,6 +89,18 @@ impl<'a> RunningStep<'a> {
         } else {
             Err(self.bug("the provider's final plan differs from the one that was shown", &problems))
         }
+    }
+
+    /// Refuses to take over more than the plan showed. If the plan could not find that out, `--force-conflicts` covers every field.
+    fn check_consent(&mut self, planned: &Value) -> Result<(), Failed> {
+        let (subject, shown, diagnostics) = (&self.job.subject, &self.job.target.after, &mut self.done.diagnostics);
+        let allowed = consent::conflicts(subject, shown);
+        let is_allowed = consent::conflicts(subject, planned).iter().all(|conflict| allowed.contains(conflict))
+            || self.context.consent.force_conflicts && !subject.has_forecast(shown);
+        let conflicts = consent::take_warning(diagnostics, consent::conflicts_path(subject)).filter(|_| !is_allowed);
+        let Some(warning) = consent::take_warning(diagnostics, consent::existence_path(subject)).or(conflicts) else { return Ok(()) };
+        diagnostics.push(consent::refusal(subject, warning).with_help("the plan did not show this; plan again to review it"));
+        Err(Failed)
     }
 
     fn turned_into_replacement(&mut self, paths: &[Problem]) -> Failed {

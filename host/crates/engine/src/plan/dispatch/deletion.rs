@@ -4,11 +4,12 @@ use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
-use pravo_model::specification::Kind;
+use pravo_model::specification::{Body, Kind};
 use pravo_model::state::{Record, Status};
 
 use super::{Dispatched, Dispatcher};
 use crate::plan::draft::Draft;
+use crate::plan::examine::DeletionJob;
 use crate::plan::finish::hold;
 use crate::plan::graph::Graph;
 use crate::plan::jobs::Job;
@@ -20,8 +21,8 @@ use crate::records::location;
 use crate::records::record::is_unverified;
 
 impl Dispatcher<'_> {
-    /// If `due` is set, the object is read first.
-    pub(crate) fn dispatch_deletion(&mut self, draft: &mut Draft<'_>, id: NodeId, address: &Address, due: bool) -> Dispatched {
+    /// If `due` is set, the object is read first. `body` is the resource in the specification, if this is a destroy.
+    pub(crate) fn dispatch_deletion(&mut self, draft: &mut Draft<'_>, id: NodeId, address: &Address, due: bool, body: Option<&Body>) -> Dispatched {
         let departures = &self.rules.options.departures;
         if !self.in_scope(address) || departures.keep.contains(address) {
             draft.report.counts.not_read += 1;
@@ -54,7 +55,9 @@ impl Dispatcher<'_> {
         }
         let read = read || relocates || is_unverified(&record.head) || draft.graph.node(id).lacks_location;
         draft.report.counts.refreshed += u64::from(read && record.object.is_some());
-        self.jobs.push(Some(id), Job::Destroy { subject, slot, record: Box::new(record), read });
+        let has_settings = !subject.features().deletion_settings.is_empty();
+        let config = body.filter(|body| has_settings && body.type_name == subject.type_name).map(|body| body.config.clone());
+        self.jobs.push(Some(id), Job::Destroy(Box::new(DeletionJob { subject, slot, record, read, config })));
         Ok(None)
     }
 

@@ -141,7 +141,8 @@ impl Dispatcher<'_> {
                 rebinds = relocates || record.instance != provider.instance.address && !self.is_within_reach(draft, record);
             }
         }
-        self.jobs.push(Some(id), Job::Resource(Box::new(ResourceJob { subject, slot, body, visit, source, rebinds })));
+        let consent = self.rules.round.consent;
+        self.jobs.push(Some(id), Job::Resource(Box::new(ResourceJob { subject, slot, body, visit, source, rebinds, consent })));
         Ok(None)
     }
 
@@ -228,7 +229,8 @@ impl Dispatcher<'_> {
         draft.report.counts.refreshed += u64::from(record.is_some());
         let reason = if record.is_none() { Some(Reason::New) } else { (!same).then_some(Reason::Configuration) };
         let visit = Visit { record, reason, read: true, ..Visit::default() };
-        self.jobs.push(Some(id), Job::Data(Box::new(ResourceJob { subject, slot, body, visit, source: Source::Nothing, rebinds: false })));
+        let job = ResourceJob { subject, slot, body, visit, source: Source::Nothing, rebinds: false, consent: self.rules.round.consent };
+        self.jobs.push(Some(id), Job::Data(Box::new(job)));
         Ok(None)
     }
 

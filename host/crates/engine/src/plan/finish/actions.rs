@@ -22,7 +22,7 @@ pub(super) fn planned_actions(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>
     let (mut actions, mut replaced) = (Vec::new(), dispatcher.triggers.fired(&draft.graph));
     for id in draft.graph.ids() {
         let node = draft.graph.node(id);
-        if let Some(visited) = node.visited().filter(|visited| visited.action != Action::NoOp) {
+        if let Some(visited) = node.visited().filter(|visited| !matches!(visited.action, Action::NoOp | Action::Forget)) {
             let target = StepTarget {
                 after: visited.after.clone(),
                 dependencies: node.edges.clone(),

@@ -3,18 +3,21 @@
 use std::collections::HashMap;
 
 use pravo_diag::Diagnostic;
+use pravo_model::specification::Kind;
 use pravo_model::state::StateView;
 use pravo_model::{Address, Value};
 
+use crate::plan::canonical::CanonicalInstances;
+use crate::plan::dispatch::Dispatcher;
+use crate::plan::draft::Draft;
 use crate::plan::graph::Graph;
 use crate::plan::node::{Node, NodeOutcome, Visited};
-use crate::plan::report::Report;
 use crate::providers::diagnostics::some_of;
 use crate::providers::subject::Subject;
 use crate::records::record;
 use crate::run::failure::Failure;
 
-/// A provider instance and a type.
+/// A canonical instance and a type.
 type Family = (Address, String);
 
 /// A container that the plan deletes.
@@ -28,18 +31,20 @@ struct Container<'g> {
 }
 
 /// Refuses to delete a container whose contents are to stay, and orders new contents after its successor.
-pub(super) fn check(graph: &mut Graph, state: &dyn StateView, report: &mut Report) -> Result<(), Failure> {
+pub(super) fn check(draft: &mut Draft<'_>, canonical: &mut CanonicalInstances, dispatcher: &Dispatcher<'_>) -> Result<(), Failure> {
+    let Draft { graph, prior, report, .. } = draft;
     let mut deleted = deleted_containers(graph);
     if deleted.is_empty() {
         return Ok(());
     }
     let mut edges = Vec::new();
     for (id, node) in graph.iter() {
-        let Some((family, identity)) = identity_after(node, state, &deleted)? else { continue };
-        for container in deleted.get_mut(&family).into_iter().flatten().filter(|container| matches(container.pattern, &identity)) {
-            match container.successor.filter(|_| node.visited().is_some_and(Visited::creates)) {
-                Some(successor) => edges.push((id, successor.clone())),
-                None => container.lost.push(node.address.clone()),
+        for Remaining { family, identity, is_new } in remaining(node, prior.view, canonical, dispatcher)? {
+            for container in deleted.get_mut(&family).into_iter().flatten().filter(|container| matches(container.pattern, &identity)) {
+                match container.successor.filter(|_| is_new) {
+                    Some(successor) => edges.push((id, successor.clone())),
+                    None => container.lost.push(node.address.clone()),
+                }
             }
         }
     }
@@ -54,7 +59,7 @@ pub(super) fn check(graph: &mut Graph, state: &dyn StateView, report: &mut Repor
 }
 
 fn family(visited: &Visited) -> Family {
-    (visited.instance_address.clone(), visited.subject.type_name.to_string())
+    (visited.canonical_instance.clone(), visited.subject.type_name.to_string())
 }
 
 /// The pattern of an object's contents, if it is a container.
@@ -62,7 +67,7 @@ pub(super) fn pattern<'v>(visited: &Visited, object: &'v Value) -> Option<&'v st
     object.attribute(visited.subject.schema().contains.as_ref()?).as_str()
 }
 
-fn matches(pattern: &str, identity: &str) -> bool {
+pub(super) fn matches(pattern: &str, identity: &str) -> bool {
     let mut segments = identity.split('/');
     pattern.split('/').all(|wanted| segments.next().is_some_and(|segment| wanted == "*" || wanted == segment))
 }
@@ -81,18 +86,35 @@ fn deleted_containers(graph: &Graph) -> HashMap<Family, Vec<Container<'_>>> {
     deleted
 }
 
-/// The object that a node is to have after the apply.
-fn identity_after(node: &Node, state: &dyn StateView, deleted: &HashMap<Family, Vec<Container<'_>>>) -> Result<Option<(Family, String)>, Failure> {
-    let text = |subject: &Subject, object: &Value| Some(subject.identity(object)?.first()?.as_str()?.to_owned());
-    Ok(match &node.outcome {
-        Some(NodeOutcome::Visited(visited)) => text(&visited.subject, &visited.after).map(|identity| (family(visited), identity)),
-        Some(NodeOutcome::Recorded | NodeOutcome::Blocked(_)) => state.record(node.stored_address())?.and_then(|record| {
-            let family = (node.moved_instance.as_ref().unwrap_or(&record.instance).clone(), record.type_name.clone());
-            let subject = Some(deleted.get(&family)?.first()?.subject).filter(|subject| subject.kind == node.kind)?;
-            Some((family, text(subject, &record::current(subject, Some(&record)))?))
-        }),
-        _ => None,
-    })
+/// An object that is meant to exist after the apply.
+struct Remaining {
+    family: Family,
+    identity: String,
+    is_new: bool,
+}
+
+/// The object that a node is to have after the apply, and any that it leaves in place.
+fn remaining(node: &Node, state: &dyn StateView, canonical: &mut CanonicalInstances, dispatcher: &Dispatcher<'_>) -> Result<Vec<Remaining>, Failure> {
+    let remaining = |subject: &Subject, family: Family, object: &Value, is_new: bool| {
+        Some(Remaining { family, identity: subject.identity(object)?.first()?.as_str()?.to_owned(), is_new })
+    };
+    let is_unplanned = match &node.outcome {
+        Some(NodeOutcome::Visited(visited)) => {
+            let kept = visited.keeps_object.then_some((&visited.before, false));
+            let objects = kept.into_iter().chain([(&visited.after, visited.creates())]);
+            return Ok(objects.filter_map(|(object, is_new)| remaining(&visited.subject, family(visited), object, is_new)).collect());
+        }
+        Some(NodeOutcome::Forgotten) => dispatcher.rules.options.departures.forgets(&node.address),
+        outcome => matches!(outcome, Some(NodeOutcome::Recorded | NodeOutcome::Blocked(_))),
+    };
+    if !is_unplanned || node.kind != Kind::Resource || node.head.is_none() {
+        return Ok(Vec::new());
+    }
+    Ok(Vec::from_iter(state.record(node.stored_address())?.and_then(|record| {
+        let subject = Subject::of_record(&dispatcher.pool, &record).ok().filter(|subject| subject.schema().contains.is_some())?;
+        let instance = canonical.of(dispatcher, &subject, node.moved_instance.as_ref().unwrap_or(&record.instance));
+        remaining(&subject, (instance, record.type_name.clone()), &record::current(&subject, Some(&record)), false)
+    })))
 }
 
 fn refusal(Container { subject, successor, lost, .. }: &Container<'_>) -> Diagnostic {
@@ -100,7 +122,7 @@ fn refusal(Container { subject, successor, lost, .. }: &Container<'_>) -> Diagno
     let help = match successor {
         Some(new) if *new != address => format!("{new} is the same object: keep it with $from: {:?}", address.as_str()),
         Some(_) => "pass them to --replace too, or destroy them first".to_owned(),
-        None => format!("remove or replace them too, or leave {address} in place with $forget"),
+        None => format!("delete them too, or leave {address} in place: list it in $forget, or mark it to be kept"),
     };
     Diagnostic::error("plan.contained", format!("deleting {address} would also delete {}", some_of(lost)))
         .with_path(address.to_string())

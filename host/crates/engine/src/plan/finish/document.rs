@@ -25,10 +25,10 @@ pub(super) fn document(draft: &mut Draft<'_>, pool: &Pool, options: &PlanOptions
     }
     for id in draft.graph.ids() {
         let node = draft.graph.node(id);
-        let is_import = node.visited().is_some_and(|visited| visited.import.is_some());
+        let is_shown = node.visited().is_some_and(|visited| visited.import.is_some() || visited.keeps_object);
         let is_forgotten =
             matches!(node.outcome, Some(NodeOutcome::Forgotten)) && node.kind == Kind::Resource && options.departures.forgets(&node.address);
-        if node.previous.is_none() && !is_import && !is_forgotten {
+        if node.previous.is_none() && !is_shown && !is_forgotten {
             continue;
         }
         let key = (node.address.segments(), None);
@@ -151,6 +151,10 @@ fn change_without_action(draft: &mut Draft<'_>, pool: &Pool, id: NodeId) -> Resu
 /// The change of a visited node, whose values are moved into it.
 fn change_of(node: &mut Node) -> Option<ResourceChange> {
     let Some(NodeOutcome::Visited(visited)) = &mut node.outcome else { return None };
+    if visited.action == Action::Create {
+        // An object that is kept is not part of the change.
+        visited.before = Value::Null;
+    }
     // A path is hidden while either side is sensitive.
     let [before, after] = [&visited.before, &visited.after].map(|value| visited.subject.sensitive(value));
     let sensitive = marks::union([&before, &after, &visited.sensitive_before, &visited.sensitive_after]);

@@ -12,7 +12,7 @@ use super::propagate::upstream;
 use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
 use crate::plan::graph::Graph;
-use crate::plan::node::{Hold, Node, NodeId, NodeOutcome};
+use crate::plan::node::{Hold, Node, NodeId, NodeOutcome, Visited};
 use crate::plan::scope::{Edges, dependents};
 use crate::providers::diagnostics::some_of;
 
@@ -29,6 +29,20 @@ pub(in crate::plan) fn hold(graph: &mut Graph, nodes: &[NodeId], why: Hold) {
             (node.outcome, node.head_changed) = (Some(NodeOutcome::Blocked(why)), false);
         }
     }
+}
+
+/// A resource that was planned without its provider has no identity yet, so it may be a removed one under a new address. Both wait for the
+/// round in which the provider can tell.
+pub(super) fn hold_possible_moves(graph: &mut Graph) {
+    let candidates =
+        || graph.iter().filter_map(|(id, node)| Some((id, node.visited().filter(|visited| visited.subject.features().identifies_objects)?)));
+    let types = |is_wanted: fn(&Visited) -> bool| {
+        HashSet::<_>::from_iter(candidates().filter(|(_, visited)| is_wanted(visited)).map(|(_, visited)| &*visited.subject.type_name))
+    };
+    let in_doubt = &types(|new| new.is_provisional) & &types(Visited::deletes);
+    let is_held = |visited: &Visited| (visited.is_provisional || visited.deletes()) && in_doubt.contains(&*visited.subject.type_name);
+    let held: Vec<NodeId> = candidates().filter(|(_, visited)| is_held(visited)).map(|(id, _)| id).collect();
+    hold(graph, &held, Hold::ForProvider);
 }
 
 /// Holds back the deletion and the replacement of whatever an object that is held back still uses.

@@ -9,7 +9,9 @@ mod identities;
 mod locations;
 mod lookalikes;
 mod order;
+mod prerequisites;
 mod propagate;
+mod stages;
 mod stored_edges;
 
 use std::collections::{HashMap, HashSet};
@@ -23,6 +25,7 @@ use self::actions::{PlannedAction, planned_actions};
 pub(super) use self::hold::hold;
 use self::order::{Constraints, OrderInput};
 use self::stored_edges::StoredEdges;
+use super::canonical::CanonicalInstances;
 use super::data::{Basis, Content, Plan};
 use super::dispatch::invocations::PlannedInvocation;
 use super::draft::Draft;
@@ -35,13 +38,17 @@ use super::round::Remaining;
 use crate::run::failure::Failure;
 
 pub(super) fn finish(planner: Planner<'_>, mut invocations: Vec<PlannedInvocation>) -> Result<Plan, Failure> {
-    let Planner { mut draft, mut dispatcher, answers, moves, key, .. } = planner;
+    let Planner { mut draft, mut dispatcher, answers, mut moves, key, .. } = planner;
+    moves.records.extend(draft.prior.origins.iter().map(|(new, old)| (old.clone(), new.clone())));
     let options = dispatcher.rules.options;
     if options.import.is_some() {
         only_adopt(&mut draft.graph);
     }
     let displaced = locations::check(&mut draft, &dispatcher)?;
-    identities::check(&mut draft.graph, draft.prior.view, &mut draft.report)?;
+    let mut canonical = CanonicalInstances::assign(&mut draft.graph, &dispatcher);
+    identities::check(&mut draft, &mut canonical, &dispatcher)?;
+    let lacking = prerequisites::check(&mut draft.graph, &mut draft.report)?;
+    hold::hold_possible_moves(&mut draft.graph);
     let renames = lookalikes::renames(&draft.graph);
     draft.report.warnings.extend(lookalikes::warning(&renames));
 
@@ -50,7 +57,7 @@ pub(super) fn finish(planner: Planner<'_>, mut invocations: Vec<PlannedInvocatio
     let (waiting, held) = hold::settle(&mut draft);
     invocations
         .retain(|invocation| invocation.shown.trigger.as_ref().is_none_or(|(resource, _)| !waiting.contains(resource) && !held.contains(resource)));
-    containers::check(&mut draft.graph, draft.prior.view, &mut draft.report)?;
+    containers::check(&mut draft, &mut canonical, &dispatcher)?;
     let successors = propagate::successors(&draft.graph);
     propagate::make_way(&mut draft.graph, &successors);
     let mut destroyed_first = propagate::spread_create_before_destroy(&mut draft.graph);
@@ -60,9 +67,11 @@ pub(super) fn finish(planner: Planner<'_>, mut invocations: Vec<PlannedInvocatio
     let deleters = deleters::deletion_instances(&mut draft, &mut dispatcher, &actions)?;
     let stored = stored_edges(&draft.graph, &moves, &actions);
     let precedences = lookalikes::precedences(&draft.graph);
+    let stages = stages::of(&draft.graph, &actions, &lacking);
     let order = |renamed: &[(Address, Address)]| {
         let destroyed_first = destroyed_first.iter().chain(renamed.iter().map(|(old, _)| old)).cloned().collect();
-        let constraints = Constraints { invocations: &invocations, successors: &[&successors, renamed].concat(), precedences: &precedences };
+        let constraints =
+            Constraints { invocations: &invocations, successors: &[&successors, renamed].concat(), precedences: &precedences, stages: &stages };
         order::steps(&ordered(&actions, &stored, &destroyed_first), constraints)
     };
     // A rename is only a guess, so it gives way to the dependencies.
@@ -85,7 +94,7 @@ pub(super) fn finish(planner: Planner<'_>, mut invocations: Vec<PlannedInvocatio
         adopts_only: options.import.is_some(),
         lock: options.lock.clone(),
         key: crate::records::fingerprint::plan_key(&key),
-        moves: sorted_moves(&draft, &moves),
+        moves: moves.in_sequence(&draft.prior),
         instances: dispatcher.instances.changed(&dispatcher.pool).into_iter().filter(|(address, _)| !displaced.contains(address)).collect(),
         input_files: actions.iter().enumerate().filter_map(|(index, action)| Some((index, action.target.input_files(providers)?))).collect(),
         basis: basis(&mut draft, &moves, &actions)?,
@@ -102,13 +111,6 @@ pub(super) fn finish(planner: Planner<'_>, mut invocations: Vec<PlannedInvocatio
         ..draft.content
     };
     Ok(Plan { document, blocked: draft.report.blocked, content, ..Plan::default() })
-}
-
-fn sorted_moves(draft: &Draft<'_>, moves: &Moves) -> Vec<(Address, Address)> {
-    let recorded = moves.records.iter().filter(|(from, _)| !draft.prior.begun.contains(*from));
-    let mut moves: Vec<(Address, Address)> = recorded.map(|(from, to)| (from.clone(), to.clone())).collect();
-    moves.sort_by(|a, b| a.0.as_str().cmp(b.0.as_str()));
-    moves
 }
 
 /// What the recorded objects of the changing nodes depend on.
@@ -171,6 +173,7 @@ fn basis(draft: &mut Draft<'_>, moves: &Moves, actions: &[PlannedAction]) -> Res
         basis.dependents = draft.prior.view.dependents(&basis.destroyed)?;
     }
     basis.absent.extend(moves.records.values().cloned());
+    basis.absent.retain(|address| !moves.records.contains_key(address));
     let mut stamps: Vec<_> = std::mem::take(&mut draft.prior.stamps).into_iter().collect();
     stamps.sort_by(|a, b| a.0.as_str().cmp(b.0.as_str()));
     (basis.records, basis.written_in) = stamps.into_iter().map(|(address, (stamp, transaction))| ((address, stamp), transaction)).unzip();

@@ -5,6 +5,7 @@
 //!
 //! Each junction gets a barrier step in each direction, so N steps that wait for the same M need N + M edges.
 
+mod barriers;
 mod relax;
 mod sort;
 
@@ -18,8 +19,9 @@ use pravo_model::specification::Trigger;
 use pravo_model::{Address, Dependencies, Junction, JunctionId};
 
 use self::relax::relax;
-use self::sort::{explain, sorted};
+use self::sort::{explain, sorted, topological};
 use super::lookalikes::Precedence;
+use super::stages::Staged;
 use crate::plan::data::{Step, Task, Work};
 use crate::plan::dispatch::invocations::PlannedInvocation;
 
@@ -43,6 +45,8 @@ pub(super) struct Constraints<'a> {
     /// The first address deletes the real object that the second creates.
     pub(super) successors: &'a [(Address, Address)],
     pub(super) precedences: &'a [Precedence],
+    /// Groups of changes that are applied in stages.
+    pub(super) stages: &'a [Vec<Staged>],
 }
 
 /// A step whose prerequisites are still being collected.
@@ -87,6 +91,10 @@ impl<'t> Steps<'t> {
         {
             draft.needs.insert(other);
         }
+    }
+
+    fn needs(&self, step: usize) -> impl Iterator<Item = usize> {
+        self.steps.get(step).into_iter().flat_map(|draft| draft.needs.iter().copied())
     }
 
     /// Adds the steps of one target.
@@ -209,11 +217,11 @@ pub(super) fn steps(targets: &[OrderInput], constraints: Constraints<'_>) -> Res
         delete_before_creating(constraints.precedences, &mut steps);
     }
     let invoked = constraints.invocations.iter().map(|invocation| &invocation.target.address);
-    let order = sorted(&steps).or_else(|| {
+    if !steps.deletions.is_empty() && topological(&steps).is_none() {
         relax(targets, &mut steps);
-        sorted(&steps)
-    });
-    order.ok_or_else(|| explain(&targets.iter().map(|target| &target.address).chain(invoked).collect::<Vec<_>>(), &steps))
+    }
+    constraints.stages.iter().for_each(|group| barriers::add(group, &mut steps));
+    sorted(&steps).ok_or_else(|| explain(&targets.iter().map(|target| &target.address).chain(invoked).collect::<Vec<_>>(), &steps))
 }
 
 /// An action waits for what it reads and for the one before it in its list, and runs before or after the step that triggers it.

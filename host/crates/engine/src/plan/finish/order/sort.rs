@@ -11,7 +11,7 @@ use super::Steps;
 use crate::plan::{Step, cycle};
 
 /// Sorts the steps by their prerequisites, and otherwise by address. Returns `None` if there is a cycle.
-pub(super) fn sorted(steps: &Steps<'_>) -> Option<Vec<Step>> {
+pub(super) fn topological(steps: &Steps<'_>) -> Option<Vec<usize>> {
     let dependents = steps.dependents();
     let mut waiting: Vec<usize> = steps.steps.iter().map(|draft| draft.needs.len()).collect();
     let mut ready: BinaryHeap<Reverse<usize>> = waiting.iter().enumerate().filter(|(_, needs)| **needs == 0).map(|(step, _)| Reverse(step)).collect();
@@ -31,9 +31,12 @@ pub(super) fn sorted(steps: &Steps<'_>) -> Option<Vec<Step>> {
             }
         }
     }
-    if order.len() < steps.steps.len() {
-        return None;
-    }
+    (order.len() == steps.steps.len()).then_some(order)
+}
+
+/// The steps in [`topological`] order, renumbered accordingly.
+pub(super) fn sorted(steps: &Steps<'_>) -> Option<Vec<Step>> {
+    let order = topological(steps)?;
     let mut position = vec![0; order.len()];
     for (at, step) in order.iter().enumerate() {
         if let Some(position) = position.get_mut(*step) {

@@ -1,0 +1,52 @@
+//! Provider instances that reach the same objects, such as two for one cluster with different default namespaces.
+
+use std::collections::{BTreeMap, HashMap};
+
+use pravo_model::Address;
+use pravo_model::provider::ProviderBinding;
+
+use super::dispatch::Dispatcher;
+use super::graph::Graph;
+use super::node::NodeOutcome;
+use crate::providers::subject::Subject;
+
+/// A provider package and the settings of a location.
+type Site = (String, BTreeMap<String, String>, BTreeMap<String, String>);
+
+/// Maps each instance to the first one that was seen with the same provider and location.
+#[derive(Default)]
+pub(super) struct CanonicalInstances {
+    by_instance: HashMap<Address, Address>,
+    by_site: HashMap<Site, Address>,
+}
+
+impl CanonicalInstances {
+    /// Sets the canonical instance of every visited node.
+    pub(super) fn assign(graph: &mut Graph, dispatcher: &Dispatcher<'_>) -> Self {
+        let mut canonical = Self::default();
+        for id in graph.ids() {
+            if let Some(NodeOutcome::Visited(visited)) = &mut graph.node_mut(id).outcome {
+                visited.canonical_instance = canonical.of(dispatcher, &visited.subject, &visited.instance_address);
+            }
+        }
+        canonical
+    }
+
+    /// For a type that does not identify its objects, each instance stands for itself.
+    pub(super) fn of(&mut self, dispatcher: &Dispatcher<'_>, subject: &Subject, instance: &Address) -> Address {
+        if !subject.features().identifies_objects {
+            return instance.clone();
+        }
+        let instance = self.by_instance.entry(instance.clone()).or_insert_with(|| {
+            let site = site(dispatcher, instance, &subject.binding);
+            site.map_or(instance, |site| self.by_site.entry(site).or_insert_with(|| instance.clone())).clone()
+        });
+        instance.clone()
+    }
+}
+
+fn site(dispatcher: &Dispatcher<'_>, instance: &Address, binding: &ProviderBinding) -> Option<Site> {
+    let slot = dispatcher.instances.slot_for_record(&dispatcher.pool, instance, binding)?;
+    let location = dispatcher.pool.site(&slot).location().filter(|location| !location.address.is_empty())?;
+    Some((binding.package.clone(), location.address.clone(), location.login.clone()))
+}

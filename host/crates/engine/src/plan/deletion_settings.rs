@@ -1,0 +1,55 @@
+//! Attributes that only control how an object is deleted. A deletion uses the values in the specification, without an update before it.
+
+use pravo_diag::Diagnostic;
+use pravo_model::provider::CurrentObject;
+use pravo_model::{Name, Value};
+
+use crate::providers::subject::Subject;
+
+/// The object that a replacement deletes, with the settings of the configuration that replaces it. `None` if they are the same.
+pub(super) fn for_replacement(subject: &Subject, object: &CurrentObject, config: &Value) -> Result<Option<CurrentObject>, Diagnostic> {
+    overlay(subject, object, config, subject.features().deletion_settings.iter())
+}
+
+/// The object that a destroy deletes, with the settings in the specification. `None` if they are the same.
+///
+/// A destroy does not plan the configuration. If anything else in it has changed, it may describe a different object, so the settings that it
+/// omits keep their recorded values.
+pub(super) fn for_destroy(subject: &Subject, recorded: &Value, object: &CurrentObject, config: &Value) -> Result<Option<CurrentObject>, Diagnostic> {
+    let settings = &subject.features().deletion_settings;
+    let mut configured = config.as_map().into_iter().flatten().filter(|(name, value)| !value.is_null() && !settings.contains(name));
+    let is_same_object = configured.all(|(name, value)| recorded.attribute(name) == value);
+    overlay(subject, object, config, settings.iter().filter(|name| is_same_object || !config.attribute(name).is_null()))
+}
+
+fn overlay<'n>(
+    subject: &Subject,
+    object: &CurrentObject,
+    config: &Value,
+    settings: impl Iterator<Item = &'n Name>,
+) -> Result<Option<CurrentObject>, Diagnostic> {
+    let changed: Vec<&Name> = settings.filter(|name| config.attribute(name) != object.value.attribute(name)).collect();
+    let Some(attributes) = object.value.as_map().filter(|_| !changed.is_empty()) else { return Ok(None) };
+    let mut attributes = attributes.clone();
+    for name in changed {
+        let value = Some(config.attribute(name)).filter(|value| value.is_wholly_known()).ok_or_else(|| unknown(subject, name))?;
+        attributes.insert(name.clone(), value.clone());
+    }
+    Ok(Some(CurrentObject { value: Value::Map(attributes), private: object.private.clone() }))
+}
+
+fn unknown(subject: &Subject, name: &Name) -> Diagnostic {
+    let address = subject.address();
+    Diagnostic::error("plan.deletion_setting", format!("{address}: {name} controls how the object is deleted, but its value is not known yet"))
+        .with_path(format!("{address}.{name}"))
+        .with_help("set it to a value that does not depend on the result of an apply")
+}
+
+/// The error for a replacement that would delete an object that is marked to stay.
+pub(super) fn kept_in_replacement(subject: &Subject) -> Diagnostic {
+    let address = subject.address();
+    Diagnostic::error("plan.kept", format!("{address} must be replaced, but its object is marked to be kept"))
+        .with_detail("The new object may have the same identity as the old one, so the old one would have to be deleted.")
+        .with_path(address.to_string())
+        .with_help("revert the change, give the new object another name, or mark the object as not kept (for Kubernetes, keep: false)")
+}
