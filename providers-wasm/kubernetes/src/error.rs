@@ -61,7 +61,9 @@ impl fmt::Display for Error {
             Self::Status(status) => write!(f, "The server answered {}: {status}", status.code),
             Self::Http(error) => f.write_str(&error.message),
             Self::NoKind(kind) => write!(f, "The server has no kind {kind}. Run kubectl api-resources to list the available kinds."),
-            Self::Foreign(id) => write!(f, "It already exists, and this project did not create it. Adopt it with $import: {:?}.", id.to_string()),
+            Self::Foreign(id) => {
+                write!(f, "It already exists, and this project did not create it. Adopt it with --adopt, or with $import: {:?}.", id.to_string())
+            }
             Self::Other(reason) => f.write_str(reason),
         }
     }

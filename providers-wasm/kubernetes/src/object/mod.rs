@@ -20,6 +20,7 @@ use pravo_sdk::{Attr, Diagnostic, DiagnosticExt, Diagnostics, Plan, Problem, Res
 use crate::api::{self, Api, Target};
 use crate::error::{self, Error};
 use crate::id::Id;
+use crate::kind::Kind;
 use crate::manifest::{contents, text};
 use crate::ready::{Awaited, ROLLED_OUT};
 use crate::secrets::{self, check_sensitive};
@@ -105,17 +106,21 @@ impl Object {
     /// Where to apply the manifest. If it has no namespace, it stays in that of `before`, even if the context's namespace has
     /// changed.
     fn destination(&self, api: &Api, before: Option<Id>) -> error::Result<Target> {
+        Ok(self.target(api.kind_to_apply(self.field(&["apiVersion"]), self.field(&["kind"]))?, api, before))
+    }
+
+    fn destination_in_any_version(&self, api: &Api, before: Option<Id>) -> error::Result<Target> {
+        Ok(self.target(api.kind_in_any_version(self.field(&["apiVersion"]), self.field(&["kind"]))?, api, before))
+    }
+
+    fn target(&self, kind: Kind, api: &Api, before: Option<Id>) -> Target {
         let before = before.and_then(|id| id.namespace);
-        let namespace = text(&self.manifest, &["metadata", "namespace"]).or(before.as_deref());
-        Ok(api.target(api.kind_to_apply(self.field(&["apiVersion"]), self.field(&["kind"]))?, namespace, self.field(&["metadata", "name"])))
+        api.target(kind, text(&self.manifest, &["metadata", "namespace"]).or(before.as_deref()), self.field(&["metadata", "name"]))
     }
 
     /// Where the recorded object is. An interrupted create has no id if it was planned before its kind existed.
     fn location(&self, api: &Api) -> error::Result<Target> {
-        let Some(id) = self.parsed_id() else {
-            let kind = api.kind_in_any_version(self.field(&["apiVersion"]), self.field(&["kind"]))?;
-            return Ok(api.target(kind, text(&self.manifest, &["metadata", "namespace"]), self.field(&["metadata", "name"])));
-        };
+        let Some(id) = self.parsed_id() else { return self.destination_in_any_version(api, None) };
         Ok(api.target(api.kind_in_any_version(self.field(&["apiVersion"]), &id.kind)?, id.namespace.as_deref(), &id.name))
     }
 

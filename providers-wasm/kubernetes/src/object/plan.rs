@@ -20,6 +20,11 @@ pub fn all(mut plans: Vec<(&mut Plan<Object>, &Context)>) {
     plans.retain(|(plan, _)| plan.planned.object.is_unknown());
     let Some((_, first)) = plans.first() else { return };
     first.configuration.discovered.forget_failures();
+    dry_run_all(&mut plans);
+    check_names(&mut plans);
+}
+
+fn dry_run_all(plans: &mut [(&mut Plan<Object>, &Context)]) {
     let (mut asked, mut requests) = (Vec::new(), Vec::new());
     for (plan, context) in plans {
         (plan.planned.unchecked, plan.planned.prerequisite, plan.planned.conflicts) = (Attr::Null, Attr::Null, Attr::Null);
@@ -36,6 +41,38 @@ pub fn all(mut plans: Vec<(&mut Plan<Object>, &Context)>) {
     for ((plan, context, target), outcome) in asked.into_iter().zip(api::send_all(requests)) {
         if let Err(error) = conclude(plan, context, &target, outcome) {
             refused(plan, context, Some(&target), &error);
+        }
+    }
+}
+
+/// Looks for the objects of creates that have no successful dry run, and warns at `id` about those that belong to someone else. The host then
+/// moves a record, adopts the object or refuses the plan.
+fn check_names(plans: &mut [(&mut Plan<Object>, &Context)]) {
+    let Some(api) = plans.first().map(|(_, context)| context.configuration) else { return };
+    let mut open = Vec::new();
+    for (plan, context) in plans {
+        let is_unchecked_create = plan.prior.is_none() && plan.planned.unchecked.known().is_some();
+        let lacks_namespace = plan.planned.prerequisite.known().is_some_and(|id| id.starts_with("Namespace/"));
+        let replaced = Claim::load(context).id;
+        if !is_unchecked_create || lacks_namespace || NAMING.iter().any(|fields| part(&plan.planned.manifest, fields).is_unknown()) {
+            continue;
+        }
+        // The kind may exist in another version, if this plan also changes its definition.
+        let Ok(target) = plan.planned.destination_in_any_version(api, Id::parse(&replaced)) else { continue };
+        plan.planned.id = target.id.to_string().into();
+        if replaced != target.id.to_string() {
+            open.push((plan, target));
+        }
+    }
+    let found = api.get_all(&open.iter().map(|(_, target)| target).collect::<Vec<_>>());
+    for ((plan, target), live) in open.into_iter().zip(found) {
+        match live {
+            Ok(Some(live)) if !is_made_by(&live, &api.manager) => {
+                let Diagnostic { summary, detail, .. } = plan.planned.failure("plan", &Error::Foreign(target.id), api);
+                plan.diagnostics.push(Diagnostic::warning(summary, detail).at_attribute("id"));
+            }
+            Ok(_) => {}
+            Err(error) => plan.diagnostics.push(plan.planned.failure("plan", &error, api)),
         }
     }
 }
@@ -72,7 +109,10 @@ fn prepare(plan: &mut Plan<Object>, context: &Context) -> Result<Option<(Target,
 fn conclude(plan: &mut Plan<Object>, context: &Context, target: &Target, outcome: http::Result<Response>) -> Result<()> {
     plan.diagnostics.0.extend(plan.planned.warnings(&outcome));
     let answer = match (api::object(outcome), &plan.prior) {
-        (Err(error), None) if error.code() == Some(409) => return occupied(plan, context, target, error),
+        (Err(error), None) if error.code() == Some(409) => {
+            unchecked(plan, "an earlier object of this project still has its name");
+            return Ok(());
+        }
         (Err(error), None) => return Err(replace::behind_allocation(error, &plan.planned, target, context.configuration)),
         (Err(Error::Status(refusal)), Some(prior)) => {
             plan.replace = replace::for_refusal(prior, &plan.planned, &refusal, context.configuration, &mut plan.diagnostics)?;
@@ -92,16 +132,6 @@ fn conclude(plan: &mut Plan<Object>, context: &Context, target: &Target, outcome
     for (path, _) in planned.wait.known().and_then(|wait| wait.fields.known()).into_iter().flatten() {
         forget(&mut planned.object, &pattern_steps(path).unwrap_or_default());
     }
-    Ok(())
-}
-
-/// Handles a create whose name is already taken.
-fn occupied(plan: &mut Plan<Object>, context: &Context, target: &Target, conflict: Error) -> Result<()> {
-    let api = context.configuration;
-    if Claim::load(context).id != target.id.to_string() && !is_made_by(&api.get(target)?.ok_or(conflict)?, &api.manager) {
-        return Err(Error::Foreign(target.id.clone()));
-    }
-    unchecked(plan, "an earlier object of this project still has its name");
     Ok(())
 }
 
