@@ -6,6 +6,7 @@
 //! | When is a provider started and configured? | `pool` |
 //! | What does the schema say about one resource? | `subject` |
 //! | Which calls are made about one resource, and how are the responses checked? | `calls` |
+//! | Which differences between a record and its object are drift? | `drift` |
 //! | When do several reads or plans share one call? | `batching` |
 //! | How are provider functions called and cached? | `functions` |
 //! | When are ephemerals opened, renewed and closed? | `ephemerals` |
@@ -16,6 +17,7 @@
 pub(crate) mod batching;
 pub(crate) mod calls;
 pub(crate) mod diagnostics;
+pub(crate) mod drift;
 pub(crate) mod ephemerals;
 pub(crate) mod functions;
 pub(crate) mod instances;

@@ -5,7 +5,6 @@ use std::path::{Component, PathBuf};
 use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
-use pravo_model::plan::Drift;
 use pravo_model::provider::ProviderBinding;
 use pravo_model::schema::{AttributeKind, ProviderSchema, ResourceSchema};
 use pravo_model::specification::{Body, Kind};
@@ -128,12 +127,6 @@ impl Subject {
         Value::Map(kinds.iter().map(|(name, kind)| (name.clone(), decode(name, kind).unwrap_or_default())).collect())
     }
 
-    /// The difference between a record and its object. A path is hidden if it is sensitive on either side.
-    pub(crate) fn drift(&self, before: Value, after: Value, marks: &[Path]) -> Drift {
-        let sensitive = marks::union([marks, &self.sensitive(&before), &self.sensitive(&after)]);
-        Drift { address: self.address().clone(), kind: self.kind, type_name: self.type_name.to_string(), before, after, sensitive }
-    }
-
     pub(crate) fn address(&self) -> &Address {
         &self.reporter.address
     }
@@ -166,17 +159,6 @@ impl Subject {
         self.body_type.deprecates && !self.is_terraform()
     }
 
-    /// Whether an object differs from its record in a way that is worth reporting.
-    pub(crate) fn has_drifted(&self, recorded: &Value, current: &Value) -> bool {
-        match (recorded.as_map(), &self.schema().volatile[..]) {
-            _ if self.schema.is_terraform() => !crate::providers::old_sdk::equivalent(recorded, current),
-            (Some(attributes), volatile @ [_, ..]) if !current.is_null() => {
-                attributes.iter().any(|(name, value)| !volatile.contains(name) && value != current.attribute(name))
-            }
-            _ => recorded != current,
-        }
-    }
-
     /// How many reads and plans of this type may be in progress. Those of a bulk type share their calls.
     pub(crate) fn concurrency(&self, parallelism: usize) -> usize {
         if self.schema().bulk { parallelism.saturating_mul(crate::providers::batching::PER_CALL) } else { parallelism }
@@ -189,11 +171,6 @@ impl Subject {
     /// Whether an object with this configuration becomes due as time passes, according to the schema.
     pub(crate) fn expires(&self, config: &Value) -> bool {
         self.schema().expires || self.is_terraform() && self.body_type.renewal.applies(config)
-    }
-
-    /// Whether the result of a read requires a plan. Only the provider knows whether the difference between null and empty matters.
-    pub(crate) fn needs_plan(&self, recorded: &Value, current: &Value) -> bool {
-        if self.schema.is_terraform() { recorded != current } else { self.has_drifted(recorded, current) }
     }
 
     /// The id of an object, if it has one that may be shown.
