@@ -15,7 +15,7 @@ fn contents() {
     run(&project, "apply --auto-approve --replace space --replace toy", 0, &["2 added"]);
     run(&project, CHECK, 0, &[]);
     declare(&project, &format!("renamed: {space}, kind: {kind}, toy: {toy}"));
-    run(&project, "plan", 1, &["deleting space would also delete toy", r#"$from: "space""#]);
+    run(&project, "plan", 0, &["space has moved to renamed", "0 to destroy"]);
     declare(&project, &format!("space: {space}, toy: {toy}"));
     run(&project, "plan", 1, &["deleting kind would also delete toy", "$forget"]);
 }

@@ -20,6 +20,7 @@ mod prerequisites;
 mod proxy;
 mod refusals;
 mod secrets;
+mod settings;
 mod takeover;
 
 use std::os::unix::fs::PermissionsExt;

@@ -13,6 +13,7 @@ mod data;
 mod destroy;
 mod failures;
 mod front_end;
+mod implied_moves;
 mod lifecycle;
 mod locations;
 mod many;

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
 use pravo_model::provider::*;
-use pravo_model::schema::{FunctionSchema, Parameter, ProviderSchema, ResourceSchema};
+use pravo_model::schema::{FunctionSchema, Parameter, ProviderSchema, ResourceFeatures, ResourceSchema};
 use pravo_model::{Location, Path, Type, Value};
 
 use crate::testing::{both, computed, optional, required, schema, write_only};
@@ -46,6 +46,8 @@ pub(super) struct World {
     pub(super) lists: Vec<usize>,
     pub(super) identity: Vec<String>,
     pub(super) repeatable: bool,
+    /// The features of `thing`. If it identifies its objects, a new name forces a replacement.
+    pub(super) features: ResourceFeatures,
     pub(super) selectors: Vec<(String, String)>,
     pub(super) legacy: bool,
     pub(super) generation: String,
@@ -89,7 +91,7 @@ fn fake_schema(world: &World) -> ProviderSchema {
         result: Type::String,
         description: String::new(),
     };
-    ProviderSchema {
+    let mut provider = ProviderSchema {
         format: 1,
         version: "1.0.0".into(),
         provider: schema([("region", optional(Type::String)), ("token", optional(Type::String))]),
@@ -99,7 +101,9 @@ fn fake_schema(world: &World) -> ProviderSchema {
         functions: [("upper".to_owned(), function)].into(),
         terraform: world.is_terraform.then(Default::default),
         ..ProviderSchema::default()
-    }
+    };
+    provider.set_features("thing", world.features.clone());
+    provider
 }
 
 pub(super) fn set(object: &Value, name: &str, value: Value) -> Value {
@@ -166,7 +170,9 @@ impl Fakes {
         if fault == Some(Fault::Renew) {
             planned = set(&planned, "note", "renewed".into());
         }
-        Ok(Reply::of(PlannedObject { planned, requires_replace: vec![Path::attribute("size")], private: b"planned".to_vec() }))
+        let name = self.0.lock().unwrap().features.identifies_objects.then_some("name");
+        let requires_replace = name.into_iter().chain(["size"]).map(Path::attribute).collect();
+        Ok(Reply::of(PlannedObject { planned, requires_replace, private: b"planned".to_vec() }))
     }
 }
 
