@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use pravo_model::provider::ProviderFailure;
-use pravo_model::schema::{Attribute, AttributeKind, Block, ProviderSchema, ResourceSchema, SCHEMA_FORMAT};
+use pravo_model::schema::{Attribute, AttributeKind, Block, ProviderSchema, ResourceFeatures, ResourceSchema, SCHEMA_FORMAT};
 use pravo_model::specification::Kind;
 use pravo_model::{Name, Type};
 use serde::Deserialize;
@@ -18,6 +18,9 @@ const MAX_ENTRIES: usize = 500_000;
 
 /// The longest name, in bytes.
 const MAX_NAME: usize = 256;
+
+/// The largest number of stages, patterns and paths that order the objects of one type. Every change is compared with all of them.
+const MAX_ORDER: usize = 1000;
 
 /// A schema with the types of its blocks.
 #[derive(Debug)]
@@ -88,6 +91,11 @@ fn check(schema: &ProviderSchema) -> Result<(), String> {
             check_resource(name, resource, &mut count)?;
         }
     }
+    for (name, resource) in &schema.resources {
+        if let Some(problem) = schema.features(name).and_then(|features| features_problem(features, resource)) {
+            return Err(format!("a schema in which {name} {problem}"));
+        }
+    }
     for (name, function) in &schema.functions {
         check_name(name, &mut count)?;
         for parameter in &function.parameters {
@@ -107,6 +115,26 @@ fn check_resource(type_name: &str, resource: &ResourceSchema, count: &mut usize)
         Some(name) => Err(format!("a schema in which {type_name} is identified by {name:?}, which is not one of its attributes")),
         None => Ok(()),
     }
+}
+
+fn features_problem(features: &ResourceFeatures, resource: &ResourceSchema) -> Option<String> {
+    // The host copies these from the configuration into the record.
+    let is_setting = |name| resource.block.attributes.get(name).is_some_and(|setting| !(setting.computed || setting.write_only || setting.sensitive));
+    let stages = features.apply_order.iter().chain(&features.delete_order).chain([&features.order_by]);
+    let problem = if features.identifies_objects && (resource.identity.len() != 1 || !resource.exclusive) {
+        "identifies its objects, but is not exclusive or does not have exactly one identity attribute"
+    } else if features.conflicts.as_ref().is_some_and(|name| !resource.volatile.contains(name)) {
+        "lists its conflicts in an attribute that is not volatile"
+    } else if !features.deletion_settings.iter().all(is_setting) {
+        "has a deletion setting that is missing, computed, write-only or sensitive"
+    } else if features.may_keep && !resource.plans_destroy {
+        "may keep objects, but does not plan deletions"
+    } else if stages.map(|entries| entries.len() + 1).sum::<usize>() > MAX_ORDER {
+        return Some(format!("is ordered by more than {MAX_ORDER} patterns"));
+    } else {
+        return None;
+    };
+    Some(problem.to_owned())
 }
 
 fn check_block(block: &Block, depth: usize, count: &mut usize) -> Result<(), String> {
@@ -179,6 +207,23 @@ mod tests {
         assert_eq!(*typed.schema, schema);
         assert_eq!(typed.object(Kind::Resource, "x_y").unwrap().to_string(), "object(a: list(string))");
         assert!(typed.object(Kind::Data, "x_y").is_none());
+    }
+
+    #[test]
+    fn features_come_back_if_they_fit_their_type() {
+        let block = Block { attributes: BTreeMap::from([("a".into(), attribute(AttributeKind::Type(Type::Bool)))]), ..Block::default() };
+        let decode = |set: fn(&mut ResourceFeatures)| {
+            let (mut schema, mut features) = (with_block(block.clone()), ResourceFeatures::default());
+            set(&mut features);
+            schema.set_features("x_y", features);
+            TypedSchema::decode(&encoded(&schema)).map(|typed| assert_eq!(*typed.schema, schema))
+        };
+        decode(|features| features.deletion_settings = vec!["a".into()]).unwrap();
+        assert!(decode(|features| features.deletion_settings = vec!["b".into()]).unwrap_err().contains("deletion setting"));
+        assert!(decode(|features| features.identifies_objects = true).unwrap_err().contains("exactly one identity"));
+        assert!(decode(|features| features.conflicts = Some("a".into())).unwrap_err().contains("not volatile"));
+        assert!(decode(|features| features.may_keep = true).unwrap_err().contains("does not plan deletions"));
+        assert!(decode(|features| features.apply_order = vec![Vec::new(); MAX_ORDER]).unwrap_err().contains("more than 1000 patterns"));
     }
 
     #[test]

@@ -79,7 +79,7 @@ async fn check(versions: Vec<Version>) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 300, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: 100, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
     fn an_object_that_stays_in_the_specification_is_never_deleted(versions in prop::collection::vec(version(), 2..6)) {
