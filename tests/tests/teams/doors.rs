@@ -56,7 +56,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
         "The change names the file, which is read within a scope. `package_name` and `Root::load` give no contents to a guarded run.",
         &[
             ("crates/specification/src/load/directory.rs", 1),
-            ("crates/specification/src/load/embed.rs", 1),
+            ("crates/specification/src/load/embed/mod.rs", 1),
             ("crates/specification/src/load/mod.rs", 2),
             ("crates/specification/src/root/mod.rs", 2),
         ],

@@ -11,9 +11,11 @@ use pravo_model::specification::Kind;
 use pravo_model::{Address, Segment};
 
 use crate::convert::{number_out_of_range, path_from_cue};
+use crate::kubernetes::Positions;
 use crate::load::Package;
 use crate::names::qualified;
 use crate::nodes::{self, HostKind};
+use crate::package::BUNDLE;
 
 /// The prefix of the import paths of generated packages.
 const GENERATED: &str = "pravo.dev/";
@@ -26,6 +28,8 @@ pub(crate) struct RootEvaluator {
     /// The import path of the root package.
     root_path: String,
     generated: Set<FileId>,
+    /// The source of the package for bundles, if it is imported.
+    bundles: Option<FileId>,
 }
 
 struct Packages(BTreeMap<String, Package>);
@@ -54,6 +58,7 @@ impl RootEvaluator {
     ) -> Result<Self, Vec<Diagnostic>> {
         let generated = imported.iter().filter(|package| package.import_path.starts_with(GENERATED));
         let generated = generated.flat_map(|package| package.files.iter()).map(|file| file.span.file).collect();
+        let bundles = imported.iter().find(|package| package.import_path == BUNDLE).and_then(|package| Some(package.files.first()?.span.file));
         let mut packages = Packages(imported.into_iter().map(|package| (package.import_path.clone(), package)).collect());
         let expressions = expression.as_slice();
         let main = program::Main { path: &root.import_path, files: &root.files, expressions, ..program::Main::default() };
@@ -61,7 +66,7 @@ impl RootEvaluator {
         if program.diagnostics.iter().any(Diagnostic::is_error) {
             return Err(program.diagnostics);
         }
-        Ok(Self { session: Session::new(Arc::new(program), *limits), root_path: root.import_path.clone(), generated })
+        Ok(Self { session: Session::new(Arc::new(program), *limits), root_path: root.import_path.clone(), generated, bundles })
     }
 
     /// Evaluates the given nodes and all previously requested ones as far as the answers allow. Fails only if a limit is
@@ -118,13 +123,19 @@ impl RootEvaluator {
 
     /// The position of a node's label, or that of the nearest ancestor that the user wrote.
     pub(crate) fn span(&self, node: Node) -> Option<Span> {
-        let written = |node| self.session.span(node).filter(|span| self.is_written(*span)).or_else(|| self.written_conjunct(node));
+        let label = |node| self.session.span(node).filter(|span| self.is_written(*span));
+        let written = |node| self.bundled(node).or_else(|| label(node)).or_else(|| self.written_conjunct(node));
         nodes::ancestors(&self.session, node).find_map(written).or_else(|| self.session.span(node))
     }
 
     /// The position of a node's value.
     pub(crate) fn value_span(&self, node: Node) -> Option<Span> {
-        self.written_conjunct(node).or_else(|| self.span(node))
+        self.bundled(node).or_else(|| self.written_conjunct(node)).or_else(|| self.span(node))
+    }
+
+    /// The position in the YAML or the patch, if a bundle has passed the value on.
+    fn bundled(&self, node: Node) -> Option<Span> {
+        Positions { session: &self.session, package: self.bundles? }.of(node).into_iter().find(|span| self.is_written(*span))
     }
 
     fn written_conjunct(&self, node: Node) -> Option<Span> {

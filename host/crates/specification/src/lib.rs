@@ -9,6 +9,8 @@
 //! |---|---|
 //! | Which files make up a package, and how are imports found? | [`load`], `imports` |
 //! | How do tags get into fields, and which tags can select the state? | `load::tags`, `load::state_tags` |
+//! | How are files embedded? | `load::embed`, `load::glob`, `synthetic` |
+//! | How do YAML files become Kubernetes resources, and how are Secrets kept out of errors? | `kubernetes`, `package::bundle` |
 //! | Which providers does a root need? | `requirements` |
 //! | How does a provider's schema become CUE? | [`package`] |
 //! | Why does a schema with thousands of types cost only what is used? | `package::selection` |
@@ -34,6 +36,7 @@ mod evaluator;
 #[cfg(test)]
 mod fixtures;
 mod imports;
+mod kubernetes;
 mod literals;
 pub mod load;
 mod meta;
@@ -46,6 +49,7 @@ mod requirements;
 mod root;
 mod schema;
 mod settings;
+mod synthetic;
 mod tree;
 
 pub use advice::advise;

@@ -80,6 +80,6 @@ pub(super) fn decode_located(format: Format, bytes: &[u8]) -> Result<Vec<(Value,
         Format::Json => Ok(vec![nowhere(json::decode(text)?)]),
         Format::JsonLines => Ok(json::stream(text)?.into_iter().map(nowhere).collect()),
         Format::Toml => Ok(vec![toml::decode(text)?]),
-        _ => yaml::decode(text),
+        _ => yaml::decode(text, yaml::Dialect::Cue),
     }
 }

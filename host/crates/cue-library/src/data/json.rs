@@ -2,8 +2,10 @@
 //!
 //! `serde_json` is not used because it drops duplicate keys, which CUE unifies. Errors carry their position.
 
+use std::ops::Range;
 use std::sync::Arc;
 
+use super::locations::{EntryLocation, Locations};
 use super::{DecodeError, MAXIMUM_DEPTH};
 use crate::{Number, Value};
 use pravo_cue_syntax::literal;
@@ -21,15 +23,14 @@ pub(crate) fn check(text: &str) -> Result<(), DecodeError> {
 
 /// Decodes a sequence of JSON values, optionally separated by whitespace.
 pub(super) fn stream(text: &str) -> Result<Vec<Value>, DecodeError> {
-    let mut reader = JsonReader::new(text);
-    let mut values = Vec::new();
-    loop {
-        reader.skip_whitespace();
-        if reader.at >= text.len() {
-            return Ok(values);
-        }
-        values.push(reader.value(0)?);
-    }
+    JsonReader::new(text).stream()
+}
+
+/// Like [`stream`], with source positions.
+pub(super) fn located_stream(text: &str) -> Result<Vec<(Value, Locations)>, DecodeError> {
+    let mut reader = JsonReader { siblings: Some(Vec::new()), ..JsonReader::new(text) };
+    let values = reader.stream()?;
+    Ok(values.into_iter().zip(reader.siblings.into_iter().flatten().map(|entry| entry.locations)).collect())
 }
 
 const LONE_SURROGATE: &str = "the string contains an unpaired surrogate";
@@ -38,11 +39,36 @@ struct JsonReader<'t> {
     text: &'t str,
     at: usize,
     allows_lone_surrogates: bool,
+    /// If positions are wanted, those of the finished entries of the innermost array or object.
+    siblings: Option<Vec<EntryLocation>>,
 }
 
 impl<'t> JsonReader<'t> {
     fn new(text: &'t str) -> Self {
-        Self { text, at: 0, allows_lone_surrogates: false }
+        Self { text, at: 0, allows_lone_surrogates: false, siblings: None }
+    }
+
+    fn stream(&mut self) -> Result<Vec<Value>, DecodeError> {
+        let mut values = Vec::new();
+        loop {
+            self.skip_whitespace();
+            if self.at >= self.text.len() {
+                return Ok(values);
+            }
+            values.push(self.entry(0..0, 0)?);
+        }
+    }
+
+    /// Reads a value, and records its position and that of its label if positions are wanted.
+    fn entry(&mut self, label: Range<usize>, depth: usize) -> Result<Value, DecodeError> {
+        let Some(mut siblings) = self.siblings.as_mut().map(std::mem::take) else { return self.value(depth) };
+        self.skip_whitespace();
+        let start = self.at;
+        let value = self.value(depth)?;
+        let parts = self.siblings.take().unwrap_or_default();
+        siblings.push(EntryLocation { label, locations: Locations { at: start..self.at, parts } });
+        self.siblings = Some(siblings);
+        Ok(value)
     }
 
     fn document(mut self) -> Result<Value, DecodeError> {
@@ -111,12 +137,14 @@ impl<'t> JsonReader<'t> {
             if self.peek() != Some(b'"') {
                 return Err(self.error("expected the name of a member, in quotation marks"));
             }
+            let start = self.at;
             let name: Arc<str> = self.string()?.into();
+            let label = start..self.at;
             self.skip_whitespace();
             if !self.take(b':') {
                 return Err(self.error("expected a colon"));
             }
-            fields.push((name, self.value(depth + 1)?));
+            fields.push((name, self.entry(label, depth + 1)?));
             self.skip_whitespace();
             if self.take(b'}') {
                 return Ok(Value::Struct(fields));
@@ -135,7 +163,7 @@ impl<'t> JsonReader<'t> {
             return Ok(Value::List(elements));
         }
         loop {
-            elements.push(self.value(depth + 1)?);
+            elements.push(self.entry(0..0, depth + 1)?);
             self.skip_whitespace();
             if self.take(b']') {
                 return Ok(Value::List(elements));

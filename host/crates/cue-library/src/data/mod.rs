@@ -2,13 +2,15 @@
 //!
 //! A decoder returns the same value as CUE's decoder for that format, or an error with a position. It never panics or nests
 //! deeper than [`MAXIMUM_DEPTH`], and its output is linear in its input (YAML alias expansion has its own limit). Duplicate keys
-//! are preserved for the evaluator to unify.
+//! are preserved for the evaluator to unify. `Document` also offers the different reading that Go programs give to YAML and JSON.
 //!
 //! Decoders do no I/O, and drop comments because a value cannot contain them.
 
 mod csv;
 mod decoder;
+mod document;
 mod format;
+mod go;
 mod json;
 mod locations;
 mod scalar;
@@ -20,6 +22,8 @@ mod yaml;
 
 pub(crate) use csv::encode as encode_csv;
 pub use decoder::{DecodeError, MAXIMUM_DEPTH};
+#[doc(hidden)]
+pub use document::{Document, Located};
 pub use format::{Format, decode};
 pub(crate) use json::check as check_json;
 pub(crate) use scalar::resolve as yaml_kind;

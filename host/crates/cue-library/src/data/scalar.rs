@@ -18,9 +18,9 @@ pub(super) struct Scalar {
     pub(super) merge: bool,
 }
 
-const NAMESPACE: &str = "tag:yaml.org,2002:";
+pub(super) const NAMESPACE: &str = "tag:yaml.org,2002:";
 
-/// Reads a scalar; `tag` is its full tag, if it has one.
+/// Reads a scalar; `tag` is its full tag, if it has one. Errors do not quote either, because they may be a password.
 pub(super) fn read(text: &str, style: ScalarStyle, tag: Option<&str>) -> Result<Scalar, String> {
     let explicit = tag.filter(|tag| !matches!(*tag, "" | "!")).map(|tag| tag.strip_prefix(NAMESPACE).unwrap_or(tag));
     let kind = match explicit {
@@ -44,7 +44,7 @@ pub(super) fn read(text: &str, style: ScalarStyle, tag: Option<&str>) -> Result<
         }
         "null" => scalar(Value::Null, "null"),
         "int" | "float" => number(text, kind)?,
-        other => return Err(format!("values with the tag {other:?} are not supported")),
+        _ => return Err("the tag of this value is not supported".to_owned()),
     })
 }
 
@@ -52,13 +52,13 @@ fn number(text: &str, kind: &str) -> Result<Scalar, String> {
     let bytes = text.as_bytes();
     let octal = matches!(bytes, [b'0', b'0'..=b'9', ..]);
     let spelled = if octal { format!("0o{}", text.get(1..).unwrap_or("")) } else { text.to_owned() };
-    let number = literal::number(&spelled).map_err(|error| format!("cannot read {spelled:?} as !!{kind}: {error}"))?;
+    let number = literal::number(&spelled).map_err(|_| format!("cannot read the value as !!{kind}"))?;
     let (value, integer) = match number {
         literal::Number::Integer(value) => (Number::from(value), true),
         literal::Number::Float(value) => (Number::from(value), false),
     };
     if kind == "int" && !integer {
-        return Err(format!("cannot read {spelled:?} as !!int: it is not an integer"));
+        return Err("cannot read the value as !!int: it is not an integer".to_owned());
     }
     let whole = kind == "float" && !spelled.contains(['.', 'e', 'E', 'i', 'I', 'n', 'N']);
     let label = if whole { format!("number & {spelled}") } else { spelled };
@@ -81,14 +81,14 @@ pub(crate) fn resolve(text: &str) -> &'static str {
     let plain = text.replace('_', "");
     match text.as_bytes().first() {
         Some(b'.') if is_float(&plain) => "float",
-        Some(b'0'..=b'9' | b'+' | b'-') if is_integer(&plain) => "int",
+        Some(b'0'..=b'9' | b'+' | b'-') if integer(&plain).is_some() => "int",
         Some(b'0'..=b'9' | b'+' | b'-') if is_float(&plain) => "float",
         _ => "str",
     }
 }
 
-/// Whether Go would parse `plain` as a 64-bit integer; a leading zero means octal.
-fn is_integer(plain: &str) -> bool {
+/// The value of `plain` if Go would parse it as a 64-bit integer; a leading zero means octal.
+pub(super) fn integer(plain: &str) -> Option<i128> {
     let negative = plain.starts_with('-');
     let digits = plain.strip_prefix(['+', '-']).unwrap_or(plain);
     let lower = digits.to_ascii_lowercase();
@@ -99,15 +99,16 @@ fn is_integer(plain: &str) -> bool {
         None => (lower.as_str(), 10),
     };
     if !digits.starts_with(|c: char| c.is_ascii_hexdigit()) {
-        return false;
+        return None;
     }
     let limit = if negative { 1_u64 << 63 } else { u64::MAX };
     let signed = plain.starts_with('+');
-    u64::from_str_radix(digits, radix).is_ok_and(|value| value <= limit && !(signed && value > i64::MAX as u64))
+    let value = u64::from_str_radix(digits, radix).ok().filter(|value| *value <= limit && !(signed && *value > i64::MAX as u64))?;
+    Some(if negative { -i128::from(value) } else { i128::from(value) })
 }
 
 /// Whether `plain` is a YAML 1.2 float within the range of `f64`.
-fn is_float(plain: &str) -> bool {
+pub(super) fn is_float(plain: &str) -> bool {
     let unsigned = plain.strip_prefix(['+', '-']).unwrap_or(plain);
     let (mantissa, exponent) = match unsigned.split_once(['e', 'E']) {
         Some((mantissa, exponent)) => (mantissa, Some(exponent.strip_prefix(['+', '-']).unwrap_or(exponent))),

@@ -20,7 +20,12 @@ pub fn expressions(format: Format, bytes: &[u8], file: FileId) -> Result<Vec<Exp
     // The decoder's offsets exclude the byte order mark.
     let skipped = if bytes.starts_with("\u{feff}".as_bytes()) { "\u{feff}".len() } else { 0 };
     let writer = SyntaxBuilder { file, skipped, has_lines: matches!(format, Format::Yaml | Format::Binary) };
-    Ok(decode_located(format, bytes)?.into_iter().map(|(value, locations)| writer.expression(value, &locations)).collect())
+    Ok(decode_located(format, bytes)?.into_iter().map(|(value, locations)| writer.expression(&value, &locations)).collect())
+}
+
+/// A value as an expression, with spans in `file`.
+pub(super) fn expression(value: &Value, locations: &Locations, file: FileId) -> Expression {
+    SyntaxBuilder { file, skipped: 0, has_lines: false }.expression(value, locations)
 }
 
 struct SyntaxBuilder {
@@ -36,29 +41,29 @@ impl SyntaxBuilder {
         Span::new(self.file, offset(at.start), offset(at.end))
     }
 
-    fn expression(&self, value: Value, locations: &Locations) -> Expression {
+    fn expression(&self, value: &Value, locations: &Locations) -> Expression {
         let span = self.span(&locations.at);
         let (open, close) = (Place::default(), Place::default());
         let mut parts = locations.parts.iter();
         let mut next = || parts.next().map_or((span, locations), |part| (self.span(&part.label), &part.locations));
         match value {
             Value::List(elements) => {
-                let elements = elements.into_iter().map(|element| self.expression(element, next().1)).collect();
+                let elements = elements.iter().map(|element| self.expression(element, next().1)).collect();
                 Expression::List(Box::new(List { span, open, elements, without_commas: false, close, comments: Comments::default() }))
             }
             Value::Struct(fields) => {
-                let field = |(name, value): (std::sync::Arc<str>, Value)| {
+                let field = |(name, value): &(std::sync::Arc<str>, Value)| {
                     let (label, locations) = next();
-                    Declaration::Field(Box::new(self.field(&name, label, value, locations)))
+                    Declaration::Field(Box::new(self.field(name, label, value, locations)))
                 };
-                let declarations = fields.into_iter().map(field).collect();
+                let declarations = fields.iter().map(field).collect();
                 Expression::Struct(Box::new(Struct { span, open: Some(open), declarations, close: Some(close), comments: Comments::default() }))
             }
-            scalar => self.scalar(&scalar, span),
+            scalar => self.scalar(scalar, span),
         }
     }
 
-    fn field(&self, name: &str, at: Span, value: Value, locations: &Locations) -> Field {
+    fn field(&self, name: &str, at: Span, value: &Value, locations: &Locations) -> Field {
         let (space, comments) = (Space::Unset, Comments::default());
         let text = quote_label(name);
         let label = if text.starts_with('"') {

@@ -11,7 +11,7 @@ use saphyr_parser::{Event, Marker, Parser, ScalarStyle, ScanError, Span};
 
 use super::decoder::Fields;
 use super::locations::{EntryLocation, Locations};
-use super::{DecodeError, MAXIMUM_DEPTH, scalar};
+use super::{DecodeError, MAXIMUM_DEPTH, go, scalar};
 use crate::Value;
 
 /// The maximum number of nodes produced by alias expansion, which can be exponential in the input.
@@ -20,14 +20,23 @@ const MAXIMUM_ALIAS_NODES: usize = 50_000;
 /// The maximum number of nodes stored for anchors. Each anchor holds a copy, so nested anchors count a node repeatedly.
 const MAXIMUM_ANCHOR_NODES: usize = 2_000_000;
 
+/// Whose rules resolve scalars and repeated keys.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum Dialect {
+    #[default]
+    Cue,
+    /// See [`go`].
+    Go,
+}
+
 /// Decodes every document of a YAML stream.
-pub(super) fn decode(text: &str) -> Result<Vec<(Value, Locations)>, DecodeError> {
+pub(super) fn decode(text: &str, dialect: Dialect) -> Result<Vec<(Value, Locations)>, DecodeError> {
     // Ignore whitespace after the last newline.
     let last = text.rsplit('\n').next().unwrap_or("");
     let blank = last.trim_matches([' ', '\t', '\r']).is_empty();
     let text = if blank { text.strip_suffix(last).unwrap_or(text) } else { text };
     let open_end = (!blank).then(|| text.chars().count());
-    let mut builder = Builder { open_end, ..Builder::default() };
+    let mut builder = Builder { dialect, open_end, ..Builder::default() };
     for event in Parser::new_from_str(text) {
         let (event, span) = event.map_err(|error: ScanError| error_at(error.info(), error.marker()))?;
         builder.event(event, span)?;
@@ -101,7 +110,12 @@ struct Collection {
 
 enum Content {
     List(Vec<Value>),
-    Map { fields: Fields, key: Option<(Key, Range<usize>)>, merged: Option<HashMap<Arc<str>, usize>> },
+    /// Once it has an `index` of its fields, later entries replace earlier ones.
+    Map {
+        fields: Fields,
+        key: Option<(Key, Range<usize>)>,
+        index: Option<HashMap<Arc<str>, usize>>,
+    },
 }
 
 enum Key {
@@ -111,6 +125,7 @@ enum Key {
 
 #[derive(Default)]
 struct Builder {
+    dialect: Dialect,
     documents: Vec<(Value, Locations)>,
     stack: Vec<Collection>,
     anchors: HashMap<usize, ParsedNode>,
@@ -125,7 +140,10 @@ impl Builder {
         let at = span.start;
         match event {
             Event::SequenceStart(anchor, _) => self.open(anchor, Content::List(Vec::new()), &at),
-            Event::MappingStart(anchor, _) => self.open(anchor, Content::Map { fields: Vec::new(), key: None, merged: None }, &at),
+            Event::MappingStart(anchor, _) => {
+                let index = (self.dialect == Dialect::Go).then(HashMap::new);
+                self.open(anchor, Content::Map { fields: Vec::new(), key: None, index }, &at)
+            }
             Event::SequenceEnd | Event::MappingEnd => {
                 let Some(frame) = self.stack.pop() else {
                     return Ok(());
@@ -139,12 +157,13 @@ impl Builder {
             }
             Event::Scalar(text, style, anchor, tag) => {
                 let tag = tag.map(|tag| format!("{}{}", tag.handle, tag.suffix));
-                let scalar = scalar::read(&text, style, tag.as_deref()).map_err(|message| error_at(message, &at))?;
+                let read = if self.dialect == Dialect::Go { go::scalar } else { scalar::read };
+                let scalar = read(&text, style, tag.as_deref()).map_err(|message| error_at(message, &at))?;
                 let value = match scalar.value {
                     Some(Value::String(text)) if self.ends_without_break(style, &span) => Value::string(text.strip_suffix('\n').unwrap_or(&text)),
                     Some(value) => value,
                     None if self.expects_key() => Value::Null,
-                    None => return Err(error_at(format!("{text} is a float for YAML, but an integer for CUE"), &at)),
+                    None => return Err(error_at("the number is a float for YAML, but an integer for CUE", &at)),
                 };
                 let locations = Locations { at: at.index()..span.end.index(), parts: Vec::new() };
                 let built = ParsedNode { value, locations, label: scalar.label, merge: scalar.merge, nodes: 1 };
@@ -206,7 +225,7 @@ impl Builder {
                 elements.push(built.value);
                 parts.push(EntryLocation { label: 0..0, locations: built.locations });
             }
-            Content::Map { fields, key, merged } => match key.take() {
+            Content::Map { fields, key, index } => match key.take() {
                 None if built.merge => *key = Some((Key::Merge, built.locations.at)),
                 None => {
                     let label = built.label.ok_or_else(|| error_at("this cannot be the name of a field", at))?;
@@ -214,8 +233,8 @@ impl Builder {
                 }
                 Some((Key::Label(label), place)) => {
                     let part = EntryLocation { label: place, locations: built.locations };
-                    match merged {
-                        Some(merged) => replace((fields, parts), merged, (label, built.value), part),
+                    match index {
+                        Some(index) => replace((fields, parts), index, (label, built.value), part),
                         None => {
                             fields.push((label, built.value));
                             parts.push(part);
@@ -223,9 +242,9 @@ impl Builder {
                     }
                 }
                 Some((Key::Merge, _)) => {
-                    let index = || fields.iter().enumerate().rev().map(|(at, (name, _))| (Arc::clone(name), at)).collect();
-                    let merged = merged.get_or_insert_with(index);
-                    merge((fields, parts), merged, built.value, built.locations).map_err(|message| error_at(message, at))?;
+                    let existing = || fields.iter().enumerate().rev().map(|(at, (name, _))| (Arc::clone(name), at)).collect();
+                    let index = index.get_or_insert_with(existing);
+                    merge((fields, parts), index, built.value, built.locations).map_err(|message| error_at(message, at))?;
                 }
             },
         }
@@ -236,7 +255,7 @@ impl Builder {
 /// A mapping's fields and their locations.
 type Members<'m> = (&'m mut Fields, &'m mut Vec<EntryLocation>);
 
-/// Inserts or overwrites a field. After a merge key, later entries replace earlier ones.
+/// Inserts or overwrites a field.
 fn replace((fields, parts): Members<'_>, index: &mut HashMap<Arc<str>, usize>, (label, value): (Arc<str>, Value), part: EntryLocation) {
     let found = index.get(&label).copied();
     match found.and_then(|at| fields.get_mut(at).zip(parts.get_mut(at))) {

@@ -5,6 +5,7 @@
 mod hcl;
 mod outline;
 mod warnings;
+mod yaml;
 
 use std::collections::BTreeSet;
 
@@ -13,26 +14,33 @@ use pravo_diag::{Diagnostic, SourceMap, Span};
 use outline::{Outline, WrittenField, words};
 pub(crate) use warnings::warnings;
 
+use crate::kubernetes::secrets::hide_if_quoting_secret;
+
 /// The maximum number of errors that get advice.
 const MOST_ADVISED: usize = 50;
 
 /// The error codes for values that are not concrete.
 const INCOMPLETE: [&str; 3] = ["cue.incomplete", "specification.value", "specification.settings"];
 
-/// Adds a hint about what the author probably meant to each evaluation error, and merges errors that have the same cause.
+/// Adds a hint about what the author probably meant to each evaluation error, merges errors that have the same cause, and hides
+/// reasons that quote a secret.
 pub fn advise(diagnostics: &[Diagnostic], sources: &SourceMap) -> Vec<Diagnostic> {
     let outline = Outline::new(sources);
     let (first, rest) = diagnostics.split_at(diagnostics.len().min(MOST_ADVISED));
     let closed: Vec<Diagnostic> = first.iter().filter_map(|error| closed_definition(error, &outline)).collect();
+    let broken = yaml::BrokenFiles::new(sources);
     let mut advised: Vec<Diagnostic> = Vec::new();
     for error in first {
         match closed.iter().find(|cause| refused_attribute_of(error, &outline) == Some(&cause.path)) {
             Some(cause) if advised.contains(cause) => {}
             Some(cause) => advised.push(cause.clone()),
-            None => advised.push(block_form(error, &outline).unwrap_or_else(|| with_help(error, &outline))),
+            None => {
+                advised.push(block_form(error, &outline).or_else(|| broken.explain(error, &outline)).unwrap_or_else(|| with_help(error, &outline)))
+            }
         }
     }
     advised.extend_from_slice(rest);
+    advised.iter_mut().for_each(|error| hide_if_quoting_secret(error, sources));
     // An error that hides a sensitive value has a single label, which must not quote the tag that supplied the value.
     for error in advised.iter_mut().filter(|error| error.labels.len() == 1) {
         error.labels.retain(|label| !outline.is_tag(label.span));

@@ -7,6 +7,7 @@ use pravo_diag::Diagnostic;
 use super::registry::{Registry, ResourceId};
 use crate::evaluator::RootEvaluator;
 use crate::nodes::{self, HostKind, Readiness};
+use crate::package::{BUNDLE_MARK, EMBEDDED_MARK};
 
 /// A struct that unifies an ordinary (non-template) struct with something else: `prod: web & {…}`.
 #[derive(Clone, Copy)]
@@ -86,6 +87,19 @@ impl Checks {
         };
         std::mem::take(&mut self.leaves).into_iter().filter(has_failed).flat_map(|node| evaluator.errors(node)).collect()
     }
+}
+
+/// A bundle whose `@embed` is missing or has no effect would be empty, and a plan would delete its objects.
+pub(super) fn bundle_without_files(evaluator: &RootEvaluator, node: Node) -> Option<Diagnostic> {
+    let session = &evaluator.session;
+    let attributes = session.attributes(node);
+    let has = |mark: &str| attributes.iter().any(|attribute| attribute == mark);
+    (has(BUNDLE_MARK) && !has(EMBEDDED_MARK)).then(|| {
+        let help = "add @embed(file=NAME,type=kubernetes) to the field, and start its file with @extern(embed)";
+        Diagnostic::error("specification.bundle", format!("the bundle {} has no files", session.path(node)))
+            .at_known(evaluator.span(node))
+            .with_help(help)
+    })
 }
 
 fn copy_error(session: &Session, CopiedStruct { node, origin }: CopiedStruct) -> Diagnostic {

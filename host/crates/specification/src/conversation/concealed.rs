@@ -1,10 +1,10 @@
 //! Hides values that a schema's sensitivity rules match from the source lines that diagnostics quote.
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
 use pravo_diag::SourceMap;
 use pravo_model::Value;
 use pravo_model::schema::ResourceSchema;
+
+use crate::kubernetes::secrets::conceal;
 
 pub(super) fn conceal_secrets(sources: &mut SourceMap, schema: &ResourceSchema, config: &Value) {
     let paths = schema.sensitive_by_rule(config).into_iter();
@@ -15,13 +15,7 @@ pub(super) fn conceal_secrets(sources: &mut SourceMap, schema: &ResourceSchema, 
             Value::Map(entries) => open.extend(entries.values()),
             Value::List(elements) => open.extend(elements),
             Value::Number(number) => sources.conceal(&number.to_string()),
-            Value::String(text) => {
-                sources.conceal(text);
-                // In the source, the secret may appear as bytes or as the argument of `base64.Encode`.
-                if let Some(decoded) = STANDARD.decode(text).ok().and_then(|bytes| String::from_utf8(bytes).ok()) {
-                    sources.conceal(&decoded);
-                }
-            }
+            Value::String(text) => conceal(sources, text),
             Value::Unknown => sources.note_unknown_secret(),
             Value::Null | Value::Bool(_) => {}
         }

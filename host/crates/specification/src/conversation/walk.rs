@@ -9,7 +9,7 @@ use pravo_cue::{Map, Node, QuestionId, Set};
 use pravo_diag::Diagnostic;
 use pravo_model::{Address, Segment};
 
-use super::checks::{Checks, CopiedStruct};
+use super::checks::{Checks, CopiedStruct, bundle_without_files};
 use super::context::Context;
 use super::groups::{FromField, GroupId};
 use super::instances;
@@ -174,6 +174,7 @@ impl Walk {
         let inner = enclosing.enter(cx, node, None);
         let session = &cx.evaluator.session;
         self.checks.add_meta_fields_of(session, node);
+        cx.errors.extend(bundle_without_files(&cx.evaluator, node));
 
         let reserved = if node == session.root() { "$settings" } else { "$from" };
         let children = cx.evaluator.children(node).filter(|(segment, _)| !matches!(segment, Segment::Field(name) if name == reserved));

@@ -83,12 +83,17 @@ fn refusal(why: &str, shown: &Path) -> Diagnostic {
 
 /// The error for an invalid data file, with its position.
 fn broken(error: &DecodeError, shown: &Path, text: &str, sources: &mut SourceMap) -> Diagnostic {
+    let file = sources.add(shown, text);
+    refusal(&error.message, shown).at(decode_error_span(error, text, file), "")
+}
+
+/// The position of an error in `text`, which is the content of `file`.
+pub(crate) fn decode_error_span(error: &DecodeError, text: &str, file: FileId) -> Span {
     let start: usize = text.split_inclusive('\n').take(error.line.saturating_sub(1)).map(str::len).sum();
     let line = text.get(start..).unwrap_or("");
     let offset = start + line.char_indices().nth(error.column.saturating_sub(1)).map_or(line.trim_end().len(), |(at, _)| at);
-    let file = sources.add(shown, text);
     let at = u32::try_from(offset).unwrap_or(u32::MAX);
-    refusal(&error.message, shown).at(Span::new(file, at, at.saturating_add(1)), "")
+    Span::new(file, at, at.saturating_add(1))
 }
 
 /// Wraps a data value as a CUE file. A struct's fields become top-level fields; any other value is embedded.

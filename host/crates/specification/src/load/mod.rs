@@ -10,6 +10,7 @@ mod condition;
 mod data;
 mod directory;
 mod embed;
+mod glob;
 mod import;
 mod json_schema;
 mod module;
@@ -33,11 +34,14 @@ use pravo_files::Scope;
 use pravo_model::specification::Input;
 
 use crate::Rejected;
+use crate::kubernetes::{self, EmbeddedText};
 pub use data::Encoding;
+pub(crate) use data::decode_error_span;
 use directory::{cue_files, one_package, set_policies_aside};
 pub use directory::{is_package_file, package_name};
 pub use json_schema::is_json_schema;
 pub use module::Module;
+pub(crate) use sensitive::sensitive_mark;
 use tags::Injector;
 pub(crate) use tags::Request as TagRequest;
 pub use tags::{TagDefaults, TagUsage, Tags};
@@ -74,6 +78,7 @@ pub struct Reader {
     given: Vec<(PathBuf, String)>,
     /// Every file is read through it.
     scope: Scope,
+    embedded: Vec<EmbeddedText>,
 }
 
 type Read<T> = Result<T, Vec<Diagnostic>>;
@@ -109,6 +114,7 @@ impl Reader {
             options: Options::default(),
             given: Vec::new(),
             scope,
+            embedded: Vec::new(),
         };
         if let Some(home) = module::find(&reader.directory) {
             reader.enter_module(home).map_err(|diagnostics| Rejected { diagnostics, sources: reader.sources.clone() })?;
@@ -190,6 +196,11 @@ impl Reader {
     /// The options that files are parsed with.
     pub fn options(&self) -> &Options {
         &self.options
+    }
+
+    /// The embedded files that may be decoded as YAML.
+    pub(crate) fn embedded(&self) -> &[EmbeddedText] {
+        &self.embedded
     }
 
     /// Everything that was read, and the tags.
@@ -395,7 +406,11 @@ impl Reader {
         let text = self.scope.read_text(path, MAXIMUM_BYTES).map_err(|error| unreadable(&shown, &error))?;
         self.note(&shown, text.as_bytes());
         let may_have_secrets = text.contains("sensitive");
+        let may_have_kubernetes_secrets = text.contains("stringData") || text.contains("\"Secret\"");
         let mut file = self.parse(shown, text)?;
+        if may_have_kubernetes_secrets {
+            kubernetes::secrets::conceal_literals(&mut file, &mut self.sources);
+        }
         embed::resolve(self, path, &mut file)?;
         if may_have_secrets {
             self.injector.usage.sensitive_labels.extend(sensitive::mark(&mut file));

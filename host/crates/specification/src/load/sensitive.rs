@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pravo_cue::syntax::ast::{Attribute, File};
+use pravo_cue::syntax::ast::{Attribute, File, Space};
+use pravo_diag::Span;
 
 /// The attribute that the evaluator recognizes.
 const MARK: &str = "@mark(sensitive)";
@@ -24,6 +25,11 @@ pub(super) fn mark(file: &mut File) -> BTreeSet<String> {
         labels.extend(is_marked(&field.attributes).then(|| crate::literals::name(&field.label)).flatten());
     });
     labels
+}
+
+/// The mark, for a generated field.
+pub(crate) fn sensitive_mark(span: Span) -> Attribute {
+    Attribute { span, space: Space::Unset, text: MARK.to_owned(), comments: Default::default() }
 }
 
 /// Whether a field with these attributes is marked.

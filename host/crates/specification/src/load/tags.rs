@@ -3,12 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use pravo_cue::session::quote;
-use pravo_cue::syntax::ast::{Attribute, Binary, BinaryOperator, Comments, Expression, Field, File, Place};
+use pravo_cue::syntax::ast::{Attribute, Comments, Expression, Field, File};
 use pravo_cue::syntax::{self, Around};
 use pravo_diag::{Diagnostic, Source, SourceMap, Span};
 
 use super::condition::parse_condition;
 use crate::names::suggestion;
+use crate::synthetic::unify;
 
 const SENSITIVE: &str = "(sensitive value)";
 
@@ -308,12 +309,4 @@ fn literal(text: &str, request: &Request, is_sensitive: bool, sources: &mut Sour
     // Diagnostics quote the source, so a secret is not kept there.
     sources.add(request.source_name(), if is_sensitive { SENSITIVE } else { &written });
     value
-}
-
-/// Unifies a value with the field's existing value.
-pub(super) fn unify(field: &mut Field, value: Expression) {
-    let span = value.span();
-    let left = std::mem::replace(&mut field.value, value.clone());
-    let binary = Binary { span, left, place: Place::default(), operator: BinaryOperator::Unification, right: value, comments: Comments::default() };
-    field.value = Expression::Binary(Box::new(binary));
 }

@@ -117,6 +117,7 @@ package policy
 /// Returns the source of a built-in package.
 pub fn builtin(import_path: &str) -> Option<&'static str> {
     match import_path {
+        super::BUNDLE => Some(super::bundle::BUNDLE_TEXT),
         SETTINGS => Some(SETTINGS_TEXT),
         META => Some(META_TEXT),
         POLICY => Some(POLICY_TEXT),

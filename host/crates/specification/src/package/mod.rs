@@ -8,12 +8,14 @@
 //! - `@view()`: the field that exposes the actual object.
 //! - `@watch()`: the field that can make the object differ from the body.
 //! - `@templates()`: a struct that contains types.
+//! - `@bundle()`: a struct whose resources come from embedded Kubernetes manifests.
 //!
 //! The same schema always produces the same output. Only the types in a [`Selection`] are written, so a schema with 1,500 types costs only what is
 //! used. Constraints that a provider validates itself (ranges, formats, conflicts between attributes) are not included.
 
 mod attribute;
 mod builtin;
+mod bundle;
 mod import;
 mod provider;
 mod selection;
@@ -22,6 +24,7 @@ pub(crate) mod writer;
 
 pub(crate) use attribute::{VIEW, without_view};
 pub use builtin::{META, POLICY, SETTINGS, builtin};
+pub(crate) use bundle::{BUNDLE, BUNDLE_MARK, EMBEDDED_MARK};
 pub use import::{Import, import_file, literal};
 pub(crate) use provider::{REPLACE_TRIGGERED_BY, argument_field};
 pub use provider::{package_name, provider_package};

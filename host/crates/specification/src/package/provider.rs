@@ -4,9 +4,9 @@ use pravo_cue::session::quote;
 use pravo_model::schema::{FunctionSchema, ProviderSchema, ResourceSchema};
 use pravo_model::specification::{Kind, Trigger};
 
-use super::Selection;
 use super::attribute::{block, deprecated, terraform_configuration, type_text, view};
 use super::writer::{RESERVED, Writer, label};
+use super::{Selection, bundle};
 
 /// The `$lifecycle` field that lists what triggers a replacement.
 pub(crate) const REPLACE_TRIGGERED_BY: &str = "replace_triggered_by";
@@ -51,6 +51,9 @@ pub fn provider_package(import_path: &str, schema: &ProviderSchema, selection: &
     types(&mut writer, Kind::Data, schema, selection);
     types(&mut writer, Kind::Ephemeral, schema, selection);
     actions(&mut writer, schema, selection);
+    if bundle::has_bundles(schema, selection) {
+        bundle::definition(&mut writer);
+    }
     writer.doc("The functions.");
     writer.open("#Function: {");
     writer.line("@templates()");
@@ -116,7 +119,8 @@ fn types(writer: &mut Writer, kind: Kind, schema: &ProviderSchema, selection: &S
     writer.open(&format!("{definition}: {{"));
     writer.line("@templates()");
     let all = schema.type_names(kind);
-    let meant = selection.meant(&all);
+    let mut meant = selection.meant(&all);
+    meant.extend((kind == Kind::Resource && bundle::has_bundles(schema, selection)).then_some(bundle::OBJECT));
     let selected = all.into_iter().filter(|name| selection.contains(name) || meant.contains(name));
     for (name, schema) in selected.filter_map(|name| Some((name, schema.get(kind, name)?))) {
         resource(writer, kind, marker, name, schema);

@@ -159,7 +159,9 @@ impl Root {
 
     /// Warnings about valid CUE that is probably not what the author meant.
     pub fn warnings(&self) -> Vec<Diagnostic> {
-        crate::advice::warnings(&self.root.files, self.sources())
+        let files = self.own.iter().flat_map(|package| package.files.iter());
+        let differences = crate::kubernetes::differences(self.reader.embedded(), files, self.sources());
+        [crate::advice::warnings(&self.root.files, self.sources()), differences].concat()
     }
 
     /// The names of the top-level fields in its files.

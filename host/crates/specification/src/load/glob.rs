@@ -1,0 +1,170 @@
+//! Lists the files that an `@embed` attribute names with `glob=` or `dir=`.
+
+use std::path::{Path, PathBuf};
+
+/// The files with one of the extensions in a directory and below it, sorted by name. Hidden files and directories are left out.
+pub(super) fn below(directory: &Path, name: &str, extensions: &[&str]) -> Result<Vec<String>, String> {
+    let (mut names, mut open) = (Vec::new(), vec![PathBuf::from(name)]);
+    while let Some(parent) = open.pop() {
+        let unreadable = |error| format!("{}: {}", parent.display(), pravo_diag::reason(&error));
+        for entry in std::fs::read_dir(directory.join(&parent)).map_err(unreadable)? {
+            let entry = entry.map_err(unreadable)?;
+            let path = parent.join(entry.file_name());
+            if entry.file_name().as_encoded_bytes().starts_with(b".") {
+                continue;
+            }
+            if entry.file_type().map_err(unreadable)?.is_dir() {
+                open.push(path);
+            } else if entry.path().is_dir() {
+                return Err(format!("{} is a link to a directory, which dir= does not follow: embed it separately", path.display()));
+            } else if pravo_files::extension(&path).is_some_and(|extension| extensions.contains(&extension.as_str())) {
+                names.push(path.display().to_string());
+            }
+        }
+    }
+    names.sort();
+    Ok(names)
+}
+
+/// The files that match a pattern, sorted by name. Hidden files match only if the pattern's segment starts with a dot.
+pub(super) fn matches(directory: &Path, pattern: &str) -> Result<Vec<String>, String> {
+    let mut found = vec![PathBuf::new()];
+    for segment in pattern.split('/') {
+        let mut next = Vec::new();
+        for parent in found {
+            let Ok(entries) = std::fs::read_dir(directory.join(&parent)) else {
+                continue;
+            };
+            for entry in entries.flatten() {
+                let Ok(name) = entry.file_name().into_string() else {
+                    continue;
+                };
+                let hidden = name.starts_with('.') && !segment.starts_with('.');
+                if !hidden && matches_name(segment, &name)? {
+                    next.push(parent.join(name));
+                }
+            }
+        }
+        found = next;
+    }
+    let mut names: Vec<String> = found.iter().filter(|path| directory.join(path).is_file()).map(|path| path.display().to_string()).collect();
+    names.sort();
+    Ok(names)
+}
+
+/// One element of a glob pattern.
+#[derive(Debug, PartialEq)]
+enum Token {
+    /// `*`
+    Any,
+    /// `?`
+    One,
+    /// `[a-z]`, `[^a-z]`
+    Class(bool, Vec<(char, char)>),
+    /// A literal character.
+    Sign(char),
+}
+
+impl Token {
+    fn matches(&self, c: char) -> bool {
+        match self {
+            Self::Any => false,
+            Self::One => true,
+            Self::Class(negated, ranges) => ranges.iter().any(|(low, high)| (*low..=*high).contains(&c)) != *negated,
+            Self::Sign(sign) => *sign == c,
+        }
+    }
+}
+
+fn tokens(pattern: &str) -> Option<Vec<Token>> {
+    let mut signs = pattern.chars();
+    let mut out = Vec::new();
+    while let Some(c) = signs.next() {
+        out.push(match c {
+            '*' => Token::Any,
+            '?' => Token::One,
+            '\\' => Token::Sign(signs.next()?),
+            '[' => class(&mut signs)?,
+            c => Token::Sign(c),
+        });
+    }
+    Some(out)
+}
+
+/// Parses a character class, from after the `[` through the `]`.
+fn class(signs: &mut std::str::Chars<'_>) -> Option<Token> {
+    let negated = signs.as_str().starts_with('^');
+    if negated {
+        signs.next();
+    }
+    let mut ranges = Vec::new();
+    loop {
+        let low = match signs.next()? {
+            ']' if !ranges.is_empty() => return Some(Token::Class(negated, ranges)),
+            ']' | '-' => return None,
+            '\\' => signs.next()?,
+            c => c,
+        };
+        let mut high = low;
+        if signs.as_str().starts_with('-') {
+            signs.next();
+            high = match signs.next()? {
+                '\\' => signs.next()?,
+                ']' | '-' => return None,
+                c => c,
+            };
+        }
+        ranges.push((low, high));
+    }
+}
+
+/// Whether a name matches a pattern.
+fn matches_name(pattern: &str, name: &str) -> Result<bool, String> {
+    let pattern = tokens(pattern).ok_or_else(|| format!("{pattern:?} is not a valid glob pattern"))?;
+    let name: Vec<char> = name.chars().collect();
+    // `star` is where to resume after the last `*`, in the pattern and in the name.
+    let (mut at, mut from, mut star) = (0, 0, None);
+    while let Some(c) = name.get(from) {
+        match pattern.get(at) {
+            Some(Token::Any) => {
+                star = Some((at + 1, from));
+                at += 1;
+            }
+            Some(token) if token.matches(*c) => {
+                at += 1;
+                from += 1;
+            }
+            _ => match star {
+                Some((after, tried)) => {
+                    (at, from) = (after, tried + 1);
+                    star = Some((after, tried + 1));
+                }
+                None => return Ok(false),
+            },
+        }
+    }
+    Ok(pattern.iter().skip(at).all(|token| *token == Token::Any))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn patterns_match_names() {
+        let cases = [
+            ("*.json", "a.json", true),
+            ("a*c", "abbc", true),
+            ("a*c", "abd", false),
+            ("?", "x", true),
+            ("?", "", false),
+            ("*", "", true),
+            ("[a-c]x", "bx", true),
+            ("[^a-c]x", "bx", false),
+        ];
+        for (pattern, name, expected) in cases {
+            assert_eq!(matches_name(pattern, name), Ok(expected), "{pattern} {name}");
+        }
+        assert!(matches_name("[a", "a").is_err());
+    }
+}

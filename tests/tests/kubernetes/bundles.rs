@@ -1,1 +1,0 @@
-//! YAML files and the output of `helm template` as resources.
