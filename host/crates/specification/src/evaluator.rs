@@ -135,14 +135,24 @@ impl RootEvaluator {
 
     /// The position in the YAML or the patch, if a bundle has passed the value on.
     fn bundled(&self, node: Node) -> Option<Span> {
-        Positions { session: &self.session, package: self.bundles? }.of(node).into_iter().find(|span| self.is_written(*span))
+        self.bundle_positions()?.of(node).into_iter().find(|span| self.is_written(*span))
     }
 
-    fn written_conjunct(&self, node: Node) -> Option<Span> {
+    pub(crate) fn bundle_positions(&self) -> Option<Positions<'_>> {
+        Some(Positions { session: &self.session, package: self.bundles? })
+    }
+
+    /// The nodes along a path from the root, as far as they exist.
+    pub(crate) fn nodes_along(&self, path: &[Segment]) -> Vec<Node> {
+        let mut segments = path.iter();
+        std::iter::successors(Some(self.session.root()), |node| self.child(*node, segments.next()?)).collect()
+    }
+
+    pub(crate) fn written_conjunct(&self, node: Node) -> Option<Span> {
         self.session.spans(node).into_iter().find(|span| self.is_written(*span))
     }
 
-    fn is_written(&self, span: Span) -> bool {
+    pub(crate) fn is_written(&self, span: Span) -> bool {
         !self.generated.contains(&span.file)
     }
 

@@ -69,15 +69,18 @@ fn mistakes_are_errors() {
     let Some(cluster) = &Cluster::shared() else { return };
     let project = project(cluster, "", WEB);
     let cases: [(&str, &[&str]); 12] = [
-        ("patch: Deployment: wbe: spec: replicas: 1", &["app.patch.Deployment.wbe: ", "main.cue:8:"]),
-        ("patch: Service: web: {}", &["app.patch.Service: ", "main.cue:8:"]),
-        ("exclude: Deployment: wbe: true", &["app.exclude.Deployment.wbe: "]),
-        ("resources: Deployment: wbe: force: true", &["app.resources.Deployment.wbe: "]),
+        (
+            "patch: Deployment: wbe: spec: replicas: 1",
+            &["app.patch.Deployment.wbe: the bundle has no such object", "did you mean \"web\"?", "main.cue:8:"],
+        ),
+        ("patch: Service: web: {}", &["app.patch.Service: the bundle has no such kind", "main.cue:8:"]),
+        ("exclude: Deployment: wbe: true", &["app.exclude.Deployment.wbe: the bundle has no such object"]),
+        ("resources: Deployment: wbe: force: true", &["app.resources.Deployment.wbe: the bundle has no such object"]),
         ("pacth: Deployment: web: {}", &["app.pacth: field not allowed"]),
         ("patch: Deployment: web: spec: containers: wbe: image: \"a\"", &["spec.containers: patch names \"wbe\", but the list", "main.cue:8:"]),
         ("remove: Deployment: web: spec: replica: true", &["manifest.spec: remove names \"replica\", which", "main.cue:8:"]),
         ("remove: Deployment: web: spec: replicas: count: true", &["spec.replicas: remove names a part of this value"]),
-        ("remove: Deployment: web: spec: replicas: \"yes\"", &["true or false"]),
+        ("remove: Deployment: web: spec: replicas: \"yes\"", &["remove must have true or false for \"replicas\""]),
         ("resources: [_]: [_]: manifest: spec: replicas: <=5", &["invalid value 7", "app.yaml:5:13", "main.cue:8:"]),
         ("resources: [_]: [_]: manifest: spec: replicas: <=5, patch: [_]: [_]: spec: paused: true", &["invalid value 7", "app.yaml:5:13"]),
         ("resources: Deployment: web: manifest: spec: replicas: 2", &["conflicting values", "app.yaml:5:13", "to override"]),

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bigdecimal::BigDecimal;
-use saphyr_parser::ScalarStyle;
+use granit_parser::ScalarStyle;
 
 use super::locations::Locations;
 use super::scalar::{NAMESPACE, Scalar, integer, is_float};
@@ -28,7 +28,7 @@ enum Resolved {
 /// Reads a scalar; `tag` is its full tag, if it has one. Errors do not quote either, because they may be a password.
 pub(super) fn scalar(text: &str, style: ScalarStyle, tag: Option<&str>) -> Result<Scalar, String> {
     let kind = tag.map(|tag| tag.strip_prefix(NAMESPACE).unwrap_or(""));
-    let is_implicit = kind.is_none() && style == ScalarStyle::Plain;
+    let is_implicit = kind.is_none() && matches!(style, ScalarStyle::Plain { .. });
     let resolved = match kind {
         Some("binary") => return binary(text),
         Some(kind @ ("null" | "bool" | "int" | "float")) => {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use saphyr_parser::ScalarStyle;
+use granit_parser::ScalarStyle;
 
 use crate::{Number, Value};
 use pravo_cue_syntax::literal;
@@ -25,7 +25,7 @@ pub(super) fn read(text: &str, style: ScalarStyle, tag: Option<&str>) -> Result<
     let explicit = tag.filter(|tag| !matches!(*tag, "" | "!")).map(|tag| tag.strip_prefix(NAMESPACE).unwrap_or(tag));
     let kind = match explicit {
         Some(kind) => kind,
-        None if style != ScalarStyle::Plain => "str",
+        None if !matches!(style, ScalarStyle::Plain { .. }) => "str",
         None if text == "<<" => "merge",
         // A malformed YAML 1.1 octal such as `089` is a string, although it would parse as a float.
         None => Some(resolve(text)).filter(|kind| *kind != "float" || !is_any_octal(text)).unwrap_or("str"),

@@ -7,7 +7,7 @@ use std::collections::HashMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-use saphyr_parser::{Event, Marker, Parser, ScalarStyle, ScanError, Span};
+use granit_parser::{Event, Marker, Parser, ScanError, Span};
 
 use super::decoder::Fields;
 use super::locations::{EntryLocation, Locations};
@@ -35,50 +35,24 @@ pub(super) fn decode(text: &str, dialect: Dialect) -> Result<Vec<(Value, Locatio
     let last = text.rsplit('\n').next().unwrap_or("");
     let blank = last.trim_matches([' ', '\t', '\r']).is_empty();
     let text = if blank { text.strip_suffix(last).unwrap_or(text) } else { text };
-    let open_end = (!blank).then(|| text.chars().count());
-    let mut builder = Builder { dialect, open_end, ..Builder::default() };
-    for event in Parser::new_from_str(text) {
+    // The builder has its own limit on nesting, with a clearer message.
+    let options = granit_parser::options! {
+        emit_comments: false,
+        block_scalar_eof_without_line_feed: true,
+        flow_nesting_limit: 4 * MAXIMUM_DEPTH,
+        block_nesting_limit: 4 * MAXIMUM_DEPTH,
+    };
+    let mut builder = Builder { dialect, ..Builder::default() };
+    for event in Parser::new_from_str_with_options(text, options) {
         let (event, span) = event.map_err(|error: ScanError| error_at(error.info(), error.marker()))?;
         builder.event(event, span)?;
-    }
-    let characters = Offsets::of(text);
-    for (_, locations) in &mut builder.documents {
-        characters.convert_to_bytes(locations);
     }
     Ok(builder.documents)
 }
 
-/// Converts the parser's character indexes to byte offsets.
-struct Offsets<'t> {
-    text: &'t str,
-    /// The byte offset of every [`STEP`]th character; empty for ASCII text.
-    bytes: Vec<usize>,
-}
-
-const STEP: usize = 256;
-
-impl<'t> Offsets<'t> {
-    fn of(text: &'t str) -> Self {
-        let bytes = if text.is_ascii() { Vec::new() } else { text.char_indices().step_by(STEP).map(|(at, _)| at).collect() };
-        Self { text, bytes }
-    }
-
-    fn byte(&self, character: usize) -> usize {
-        if self.bytes.is_empty() {
-            return character;
-        }
-        let start = self.bytes.get(character / STEP).copied().unwrap_or(self.text.len());
-        let rest = self.text.get(start..).unwrap_or("");
-        rest.char_indices().nth(character % STEP).map_or(self.text.len(), |(at, _)| start + at)
-    }
-
-    fn convert_to_bytes(&self, locations: &mut Locations) {
-        locations.at = self.byte(locations.at.start)..self.byte(locations.at.end);
-        for part in &mut locations.parts {
-            part.label = self.byte(part.label.start)..self.byte(part.label.end);
-            self.convert_to_bytes(&mut part.locations);
-        }
-    }
+/// A parser that reads from a string knows every byte offset.
+fn offset(marker: &Marker) -> usize {
+    marker.byte_offset().unwrap_or_default()
 }
 
 fn error_at(message: impl Into<String>, marker: &Marker) -> DecodeError {
@@ -88,7 +62,6 @@ fn error_at(message: impl Into<String>, marker: &Marker) -> DecodeError {
 #[derive(Clone)]
 struct ParsedNode {
     value: Value,
-    /// Source ranges, in characters.
     locations: Locations,
     /// The field name if used as a key; `None` if it is not a valid key.
     label: Option<Arc<str>>,
@@ -129,8 +102,6 @@ struct Builder {
     documents: Vec<(Value, Locations)>,
     stack: Vec<Collection>,
     anchors: HashMap<usize, ParsedNode>,
-    /// The input's length in characters, if it lacks a final newline.
-    open_end: Option<usize>,
     alias_nodes: usize,
     anchor_nodes: usize,
 }
@@ -139,12 +110,12 @@ impl Builder {
     fn event(&mut self, event: Event<'_>, span: Span) -> Result<(), DecodeError> {
         let at = span.start;
         match event {
-            Event::SequenceStart(anchor, _) => self.open(anchor, Content::List(Vec::new()), &at),
-            Event::MappingStart(anchor, _) => {
+            Event::SequenceStart { anchor_id: anchor, .. } => self.open(anchor, Content::List(Vec::new()), &at),
+            Event::MappingStart { anchor_id: anchor, .. } => {
                 let index = (self.dialect == Dialect::Go).then(HashMap::new);
                 self.open(anchor, Content::Map { fields: Vec::new(), key: None, index }, &at)
             }
-            Event::SequenceEnd | Event::MappingEnd => {
+            Event::SequenceEnd { .. } | Event::MappingEnd { .. } => {
                 let Some(frame) = self.stack.pop() else {
                     return Ok(());
                 };
@@ -152,24 +123,23 @@ impl Builder {
                     Content::List(elements) => Value::List(elements),
                     Content::Map { fields, .. } => Value::Struct(fields),
                 };
-                let locations = Locations { at: frame.start..span.end.index(), parts: frame.parts };
+                let locations = Locations { at: frame.start..offset(&span.end), parts: frame.parts };
                 self.complete(frame.anchor, ParsedNode { value, locations, label: None, merge: false, nodes: frame.nodes + 1 }, &at)
             }
-            Event::Scalar(text, style, anchor, tag) => {
-                let tag = tag.map(|tag| format!("{}{}", tag.handle, tag.suffix));
+            Event::Scalar { value: text, style, anchor_id: anchor, tag, .. } => {
+                let tag = tag.map(|tag| format!("{}{}", tag.handle(), tag.suffix()));
                 let read = if self.dialect == Dialect::Go { go::scalar } else { scalar::read };
                 let scalar = read(&text, style, tag.as_deref()).map_err(|message| error_at(message, &at))?;
                 let value = match scalar.value {
-                    Some(Value::String(text)) if self.ends_without_break(style, &span) => Value::string(text.strip_suffix('\n').unwrap_or(&text)),
                     Some(value) => value,
                     None if self.expects_key() => Value::Null,
                     None => return Err(error_at("the number is a float for YAML, but an integer for CUE", &at)),
                 };
-                let locations = Locations { at: at.index()..span.end.index(), parts: Vec::new() };
+                let locations = Locations { at: offset(&at)..offset(&span.end), parts: Vec::new() };
                 let built = ParsedNode { value, locations, label: scalar.label, merge: scalar.merge, nodes: 1 };
                 self.complete(anchor, built, &at)
             }
-            Event::Alias(anchor) => {
+            Event::Alias { anchor_id: anchor, .. } => {
                 let Some(built) = self.anchors.get(&anchor) else {
                     return Err(error_at("the value of the anchor contains the alias itself", &at));
                 };
@@ -189,11 +159,6 @@ impl Builder {
         matches!(self.stack.last(), Some(Collection { content: Content::Map { key: None, .. }, .. }))
     }
 
-    /// Whether a block scalar runs to the end of an input without a final newline. Its value then has none either.
-    fn ends_without_break(&self, style: ScalarStyle, span: &Span) -> bool {
-        matches!(style, ScalarStyle::Literal | ScalarStyle::Folded) && self.open_end.is_some_and(|length| span.end.index() >= length)
-    }
-
     fn open(&mut self, anchor: usize, content: Content, at: &Marker) -> Result<(), DecodeError> {
         if self.expects_key() {
             return Err(error_at("a list or map cannot be the name of a field", at));
@@ -201,7 +166,7 @@ impl Builder {
         if self.stack.len() >= MAXIMUM_DEPTH {
             return Err(error_at(format!("lists and maps are nested deeper than {MAXIMUM_DEPTH} levels"), at));
         }
-        self.stack.push(Collection { anchor, nodes: 0, start: at.index(), parts: Vec::new(), content });
+        self.stack.push(Collection { anchor, nodes: 0, start: offset(at), parts: Vec::new(), content });
         Ok(())
     }
 

@@ -12,6 +12,7 @@ use super::edges::EdgeCache;
 use super::groups::Groups;
 use super::registry::Registry;
 use crate::evaluator::RootEvaluator;
+use crate::kubernetes::explain_if_in_bundle;
 use crate::kubernetes::secrets::hide_if_in_secret;
 
 /// Batches are small, since the engine works on one while the next is evaluated.
@@ -51,7 +52,10 @@ impl Context {
             return Ok(std::mem::take(&mut self.events));
         }
         let mut errors = std::mem::take(&mut self.errors);
-        errors.iter_mut().for_each(|error| hide_if_in_secret(error, &self.evaluator, &mut self.sources));
+        for error in &mut errors {
+            explain_if_in_bundle(error, &self.evaluator);
+            hide_if_in_secret(error, &self.evaluator, &mut self.sources);
+        }
         errors.sort_by_key(|error| error.labels.first().map(|label| (label.span.file, label.span.start)));
         errors.dedup();
         Err(errors)

@@ -26,9 +26,7 @@ pub(super) fn find_below<'p>(evaluator: &RootEvaluator, mut node: Node, mut path
 /// The position of a path into a hosted struct, or of its longest prefix that exists.
 pub(super) fn span(evaluator: &RootEvaluator, path: &Address) -> Option<Span> {
     let is_hosted = |node| HostKind::of(&evaluator.session, node).is_some();
-    let mut segments = path.segments().into_iter();
-    let nodes = std::iter::successors(Some(evaluator.session.root()), |node| evaluator.child(*node, &segments.next()?));
-    let last = nodes.skip(1).skip_while(|node| !is_hosted(*node)).last()?;
+    let last = evaluator.nodes_along(&path.segments()).into_iter().skip(1).skip_while(|node| !is_hosted(*node)).last()?;
     if is_hosted(last) { evaluator.span(last) } else { evaluator.value_span(last) }
 }
 

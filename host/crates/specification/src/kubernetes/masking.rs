@@ -75,7 +75,10 @@ impl Mask<'_> {
 
     /// Hiding everything else also covers comments, and values that a repeated key has replaced.
     fn hide_all_but_names(&mut self, secret: Located<'_>) {
-        self.set(secret.range(), true);
+        let Range { start, end } = secret.range();
+        let rest = self.text.get(end..).filter(|rest| rest.trim_start_matches([' ', '\t']).starts_with('#'));
+        let comment = rest.and_then(|rest| rest.lines().next()).unwrap_or_default();
+        self.set(start..end + comment.len(), true);
         let holders = ["metadata", "data", "stringData"].into_iter().filter_map(|name| secret.get(&[name]));
         // A key without a value may be a password whose own key is missing.
         for (_, field) in holders.chain([secret]).flat_map(Located::fields).filter(|(_, field)| !matches!(field.value(), Value::Null)) {

@@ -2,7 +2,7 @@
 //!
 //! `@embed(type=kubernetes)` reads files as kubectl does ([`documents`]), finds their [`objects`], filters Helm's [`hooks`] and builds a
 //! [`Bundle`]. The package `pravo.dev/bundle` applies the user's patches to it, and the provider's `#Bundle` makes resources of the result.
-//! [`positions`] leads from those back to the YAML.
+//! [`positions`] leads from those back to the YAML, and [`errors`] explains their evaluation errors.
 //!
 //! Diagnostics quote a copy of each file in which Secrets are masked ([`masking`]), and [`secrets`] keeps their values out of messages.
 //! [`differences`] warns if CUE's own YAML decoder reads a manifest differently from kubectl.
@@ -10,6 +10,7 @@
 mod bundle;
 mod differences;
 mod documents;
+mod errors;
 mod hooks;
 mod masking;
 mod objects;
@@ -22,6 +23,7 @@ use pravo_diag::{FileId, Span};
 
 pub(crate) use bundle::Bundle;
 pub(crate) use differences::{EmbeddedText, differences};
+pub(crate) use errors::explain_if_in_bundle;
 pub(crate) use hooks::Hooks;
 pub(crate) use masking::without_secrets;
 pub(crate) use positions::Positions;

@@ -16,7 +16,7 @@ pub(crate) struct Positions<'e> {
 impl Positions<'_> {
     /// Where the values are written that the package has passed to a node. A resource or a patched manifest is where its kind is.
     pub(crate) fn of(&self, node: Node) -> Vec<Span> {
-        if !self.session.spans(node).iter().any(|span| span.file == self.package) {
+        if !self.declares(node) {
             return Vec::new();
         }
         let manifest = nodes::field(self.session, node, "manifest").unwrap_or(node);
@@ -25,6 +25,11 @@ impl Positions<'_> {
             Some(kind) => self.sources(kind, true),
             None => self.sources(node, false),
         }
+    }
+
+    /// Whether the package gives a value to a node.
+    pub(super) fn declares(&self, node: Node) -> bool {
+        self.session.spans(node).iter().any(|span| span.file == self.package)
     }
 
     fn sources(&self, node: Node, includes_own: bool) -> Vec<Span> {

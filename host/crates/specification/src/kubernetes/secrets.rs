@@ -87,16 +87,11 @@ pub(crate) fn hide_if_in_secret(error: &mut Diagnostic, evaluator: &RootEvaluato
 fn is_in_secret(path: &str, evaluator: &RootEvaluator) -> bool {
     let session = &evaluator.session;
     let may_be_secret = |kind| session.scalar(kind).is_none_or(|kind| kind == Value::string("Secret"));
-    let mut parent = Some(session.root());
-    path.parse::<Address>().iter().flat_map(Address::segments).any(|segment| {
-        let holder = parent;
-        parent = parent.and_then(|parent| evaluator.child(parent, &segment));
-        match &segment {
-            Segment::Field(name) if name == "data" => holder.and_then(|holder| nodes::field(session, holder, "kind")).is_some_and(may_be_secret),
-            Segment::Field(name) => name == "stringData",
-            _ => false,
-        }
-    })
+    let segments = path.parse::<Address>().map(|path| path.segments()).unwrap_or_default();
+    let is_field = |segment: &Segment, wanted: &str| matches!(segment, Segment::Field(name) if name == wanted);
+    let mut holders = segments.iter().zip(evaluator.nodes_along(&segments)).filter(|(segment, _)| is_field(segment, "data"));
+    segments.iter().any(|segment| is_field(segment, "stringData"))
+        || holders.any(|(_, holder)| nodes::field(session, holder, "kind").is_some_and(may_be_secret))
 }
 
 /// Hides the reason of an evaluation error that quotes a concealed value.

@@ -70,6 +70,7 @@ _editors: [for level in list.Range(0, 64, 1) {
 	}
 
 	let mistakes = [
+		for key, value in drop if (value & bool) == _|_ if (value & {}) == _|_ {"remove must have true or false for \"\(key)\""},
 		for key, value in drop if exists[key] == _|_ if (value & false) == _|_ {"remove names \"\(key)\", which the manifest does not have"},
 		if isList for key, _ in set if key != "$append" && exists[key] == _|_ {
 			"patch names \"\(key)\", but the list has no such element; use $append to add one"
