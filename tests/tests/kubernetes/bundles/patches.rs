@@ -44,6 +44,7 @@ fn a_patch_changes_only_what_it_names() {
         ("patch", "containers: [=~\"^w\"]: image: \"new\"", "containers", json!([{"name": "web", "image": "new", "args": ["a"]}, proxy])),
         ("remove", "replicas: false", "replicas", json!(7)),
         ("remove", "strategy: rollingUpdate: true", "strategy", json!({"type": "RollingUpdate"})),
+        ("remove", "strategy: [=~\"^roll\"]: true", "strategy", json!({"type": "RollingUpdate"})),
         ("remove", "containers: web: true", "containers", json!([proxy])),
         ("remove", "containers: [_]: image: true", "containers", json!([{"name": "web", "args": ["a"]}, {"name": "proxy"}])),
     ];

@@ -17,6 +17,9 @@ use crate::Value;
 /// The maximum number of nodes produced by alias expansion, which can be exponential in the input.
 const MAXIMUM_ALIAS_NODES: usize = 50_000;
 
+/// A scalar counts as another node for each so many bytes, because a syntax tree has a copy of it for each alias.
+const NODE_BYTES: usize = 1024;
+
 /// The maximum number of nodes stored for anchors. Each anchor holds a copy, so nested anchors count a node repeatedly.
 const MAXIMUM_ANCHOR_NODES: usize = 2_000_000;
 
@@ -136,7 +139,7 @@ impl Builder {
                     None => return Err(error_at("the number is a float for YAML, but an integer for CUE", &at)),
                 };
                 let locations = Locations { at: offset(&at)..offset(&span.end), parts: Vec::new() };
-                let built = ParsedNode { value, locations, label: scalar.label, merge: scalar.merge, nodes: 1 };
+                let built = ParsedNode { value, locations, label: scalar.label, merge: scalar.merge, nodes: 1 + text.len() / NODE_BYTES };
                 self.complete(anchor, built, &at)
             }
             Event::Alias { anchor_id: anchor, .. } => {

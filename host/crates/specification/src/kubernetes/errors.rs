@@ -66,12 +66,16 @@ impl Explainer<'_> {
             error.labels = edits.max().map(|(_, span)| Label { span, message: String::new() }).into_iter().chain(object).collect();
             return;
         }
-        if error.labels.iter().any(is_generated) {
-            error.labels.retain(|label| !is_generated(label));
-            let value = self.evaluator.value_span(*node).filter(|span| error.labels.iter().all(|label| label.span != *span));
-            error.labels.extend(value.map(|span| Label { span, message: String::new() }));
-        }
-        if error.help.is_empty() && error.code == "cue.eval" {
+        let value = if error.labels.iter().any(is_generated) {
+            self.evaluator.value_span(*node).filter(|span| error.labels.iter().all(|label| label.span != *span))
+        } else {
+            // An error about a sensitive value has only one label, which may be the constraint.
+            let is_elsewhere = |span: &Span| self.evaluator.is_written(*span) && matches!(&*error.labels, [only] if only.span.file != span.file);
+            self.evaluator.session.spans(*node).into_iter().find(is_elsewhere)
+        };
+        error.labels.retain(|label| !is_generated(label));
+        error.labels.extend(value.map(|span| Label { span, message: String::new() }));
+        if error.help.is_empty() && error.code == "cue.eval" && error.labels.len() > 1 {
             "to override a value of the YAML, set it in the bundle's patch".clone_into(&mut error.help);
         }
     }

@@ -49,12 +49,12 @@ _editors: [for level in list.Range(0, 64, 1) {
 	let keys = {for at, _ in original {"\(at)": *names["\(at)"] | "\(at)"}}
 	let exists = {for key in keys {(key): true}}
 
-	// Patterns apply to named elements.
-	let sets = set & {for name in names {(name): {}}}
-	let drops = drop & {for name in names if drop[name] == _|_ {(name): {}}}
+	// A pattern only applies to the fields that exist. In a patch, only named elements are certain to be structs.
+	let sets = {set, for name in names {(name): {}}}
+	let drops = {drop, for key in keys {(key): _}}
 	let isSet = {for key, _ in sets {(key): true}}
-	let isDropped = {for key, value in drops if (value & true) != _|_ {(key): true}}
-	let dropsBelow = {for key, value in drops if (value & bool) == _|_ if len(value) > 0 {(key): value}}
+	let isDropped = {for key, value in drops if (value & false) == _|_ if (value & true) != _|_ {(key): true}}
+	let dropsBelow = {for key, value in drops if (value & false) == _|_ if (value & true) == _|_ {(key): true}}
 
 	let edited = {
 		for at, value in original let key = keys["\(at)"] if isDropped[key] == _|_ {
