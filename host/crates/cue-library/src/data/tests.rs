@@ -62,7 +62,7 @@ fn yaml_values() {
         ("a: 123456789012345678901234567890", "error at 1:4"),
         ("a: |\n  x\n  y", r#"{"a":"x\ny"}"#),
         ("a: |\n  x\n# c", r#"{"a":"x\n"}"#),
-        ("a: [1", "error at 2:1"),
+        ("a: [1", "error at 1:4"),
         ("a: .inf", "error at 1:4"),
         ("a: 1__0", "error at 1:4"),
         ("!foo 1", "error at 1:1"),

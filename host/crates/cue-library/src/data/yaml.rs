@@ -132,7 +132,7 @@ impl Builder {
             Event::Scalar { value: text, style, anchor_id: anchor, tag, .. } => {
                 let tag = tag.map(|tag| format!("{}{}", tag.handle(), tag.suffix()));
                 let read = if self.dialect == Dialect::Go { go::scalar } else { scalar::read };
-                let scalar = read(&text, style, tag.as_deref()).map_err(|message| error_at(message, &at))?;
+                let scalar = read(&text, style, tag.as_deref()).map_err(|message| error_at(message, &span.tag_start().unwrap_or(at)))?;
                 let value = match scalar.value {
                     Some(value) => value,
                     None if self.expects_key() => Value::Null,
