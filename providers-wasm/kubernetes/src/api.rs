@@ -1,5 +1,9 @@
 //! Requests to the API server, and its responses.
 
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
 use pravo_sdk::http::{self, Request, Response, escape};
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
@@ -7,6 +11,7 @@ use serde_json::Value as Json;
 use crate::error::{Error, Result};
 use crate::id::{Id, group_of};
 use crate::kind::{Discovered, Kind};
+use crate::list::inventory::Inventories;
 use crate::refusal::Status;
 
 const NO_ROUTE: &str = "404 page not found";
@@ -17,6 +22,9 @@ pub struct Api {
     pub namespace: String,
     pub manager: String,
     pub discovered: Discovered,
+    pub inventories: Inventories,
+    /// The prerequisites that an apply has given up on, and how long it waited for each.
+    pub given_up: RefCell<BTreeMap<String, Duration>>,
 }
 
 /// An object in one version of its kind.
@@ -28,7 +36,7 @@ pub struct Target {
 
 impl Api {
     pub fn new(server: String, namespace: String, manager: String) -> Self {
-        Self { server, namespace, manager, discovered: Discovered::default() }
+        Self { server, namespace, manager, discovered: Discovered::default(), inventories: Inventories::default(), given_up: RefCell::default() }
     }
 
     pub fn target(&self, kind: Kind, namespace: Option<&str>, name: &str) -> Target {

@@ -1,16 +1,27 @@
-//! Discovers which kinds the server has, and their paths. Only the API versions that are used are queried.
+//! Discovers which kinds the server has, and their paths. Each API version is queried once, and only if it is needed.
 
-use pravo_sdk::http::Request;
+use std::collections::BTreeSet;
+use std::rc::Rc;
+use std::time::Duration;
+
+use pravo_sdk::http::{self, Request, Response};
 use serde::Deserialize;
 
-use crate::api::{Api, answer, found, unexpected};
+use crate::api::{self, Api, answer, found, unexpected};
 use crate::error::{Error, Result};
 use crate::id::group_of;
-use crate::kind::{Kind, is_built_in};
+use crate::kind::{Kind, Served, is_built_in};
 
 #[derive(Deserialize)]
 struct ResourceList {
-    resources: Vec<Kind>,
+    resources: Option<Vec<Resource>>,
+}
+
+#[derive(Deserialize)]
+struct Resource {
+    #[serde(flatten)]
+    kind: Kind,
+    verbs: Option<Vec<String>>,
 }
 
 #[derive(Deserialize)]
@@ -30,17 +41,74 @@ struct Version {
     group_version: String,
 }
 
+/// Every kind whose objects can be listed and deleted, in its preferred version.
+pub struct Deletable {
+    pub kinds: Vec<Kind>,
+    /// The API versions that could not be queried.
+    pub failures: Vec<(String, Error)>,
+}
+
+fn served(api_version: &str, outcome: http::Result<Response>) -> Result<Served> {
+    let resources = found(answer::<ResourceList>(outcome))?.and_then(|list| list.resources).unwrap_or_default();
+    let with_status: BTreeSet<_> = resources.iter().filter_map(|resource| resource.kind.plural.strip_suffix("/status")).collect();
+    let mut served = Served::default();
+    for Resource { kind, verbs } in resources.iter().filter(|resource| !resource.kind.plural.contains('/')) {
+        let kind = Kind { api_version: api_version.to_owned(), has_status: with_status.contains(kind.plural.as_str()), ..kind.clone() };
+        if ["list", "delete"].iter().all(|wanted| verbs.iter().flatten().any(|verb| verb == wanted)) {
+            served.deletable.push(kind.clone());
+        }
+        served.kinds.push(kind);
+    }
+    Ok(served)
+}
+
 impl Api {
     pub fn kind(&self, api_version: &str, kind: &str) -> Result<Kind> {
-        let look_up = || {
-            let list = found(answer::<ResourceList>(Request::get(self.version_url(api_version)).send()))?;
-            let kinds = list.map(|list| list.resources).unwrap_or_default();
-            let served = kinds.iter().find(|served| served.kind.eq_ignore_ascii_case(kind) && !served.plural.contains('/'));
-            let served = served.ok_or_else(|| Error::NoKind(format!("{kind} in {api_version}")))?;
-            let has_status = kinds.iter().any(|other| other.plural.strip_suffix("/status") == Some(&served.plural));
-            Ok(Kind { api_version: api_version.to_owned(), has_status, ..served.clone() })
-        };
-        self.discovered.get_or(api_version, kind, look_up)
+        let find = |served: &Served| served.kinds.iter().find(|served| served.kind.eq_ignore_ascii_case(kind)).cloned();
+        let served = self.served(api_version, |served| find(served).is_some())?;
+        find(&served).ok_or_else(|| Error::NoKind(format!("{kind} in {api_version}")))
+    }
+
+    fn served(&self, api_version: &str, suffices: impl FnOnce(&Served) -> bool) -> Result<Rc<Served>> {
+        let query = || self.discovered.insert(api_version, served(api_version, Request::get(self.version_url(api_version)).send()));
+        self.discovered.get(api_version, suffices).unwrap_or_else(query)
+    }
+
+    /// Queries the API versions that are not known yet concurrently, so that the lookups that follow need no request.
+    pub fn discover<'v>(&self, api_versions: impl IntoIterator<Item = &'v str>) {
+        self.query_all(api_versions.into_iter().filter(|version| self.discovered.get(version, |_| true).is_none()).collect(), None);
+    }
+
+    fn query_all(&self, api_versions: BTreeSet<&str>, timeout: Option<Duration>) {
+        let request = |version: &&str| timeout.into_iter().fold(Request::get(self.version_url(version)), Request::timeout);
+        let outcomes = api::send_all(api_versions.iter().map(request).collect());
+        for (version, outcome) in api_versions.into_iter().zip(outcomes) {
+            // The lookups report any error.
+            let _ = self.discovered.insert(version, served(version, outcome));
+        }
+    }
+
+    /// Queries all API versions, including those that are cached, and allows each this much time.
+    pub fn deletable_kinds(&self, timeout: Duration) -> Result<Deletable> {
+        let versions = self.versions()?;
+        self.query_all(versions.iter().map(String::as_str).collect(), Some(timeout));
+        let (mut kinds, mut failures, mut seen) = (Vec::new(), Vec::new(), BTreeSet::new());
+        for version in &versions {
+            match self.served(version, |_| true) {
+                Ok(served) => kinds.extend(served.deletable.iter().filter(|kind| seen.insert((group_of(version), kind.plural.clone()))).cloned()),
+                Err(error) => failures.push((version.clone(), error)),
+            }
+        }
+        Ok(Deletable { kinds, failures })
+    }
+
+    /// All API versions, in the server's order of preference.
+    fn versions(&self) -> Result<Vec<String>> {
+        // Every API server has this path. A router without a route returns the same 404, which would make all objects seem to be
+        // gone.
+        let GroupList { groups } = found(answer(Request::get(format!("{}/apis", self.server)).send()))?.ok_or_else(|| unexpected("a 404"))?;
+        let versions = groups.into_iter().flat_map(|group| group.versions).map(|version| version.group_version);
+        Ok(std::iter::once("v1".to_owned()).chain(versions).collect())
     }
 
     /// Looks up the kind of a manifest. A missing built-in kind will not appear later, so the error names the version that has
@@ -64,12 +132,8 @@ impl Api {
 
     /// Looks up a kind in its preferred version. Without a group, uses the first group that has it, in the server's order.
     pub fn search(&self, group: Option<&str>, kind: &str) -> Result<Kind> {
-        // Every API server has this path. A router without a route returns the same 404, which would make all objects seem to be
-        // gone.
-        let GroupList { groups } = found(answer(Request::get(format!("{}/apis", self.server)).send()))?.ok_or_else(|| unexpected("a 404"))?;
-        let versions = groups.iter().flat_map(|group| &group.versions).map(|version| version.group_version.as_str());
         let mut failure = Error::NoKind(kind.to_owned());
-        for version in std::iter::once("v1").chain(versions).filter(|version| group.is_none_or(|group| group == group_of(version))) {
+        for version in self.versions()?.iter().filter(|version| group.is_none_or(|group| group == group_of(version))) {
             match self.kind(version, kind) {
                 Ok(kind) => return Ok(kind),
                 Err(Error::NoKind(_)) => {}

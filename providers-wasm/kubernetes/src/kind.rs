@@ -2,6 +2,7 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
+use std::rc::Rc;
 
 use serde::Deserialize;
 
@@ -41,7 +42,10 @@ const BUILT_IN: [&str; 14] = [
 
 /// Whether the group of this `apiVersion` is built in, so that no CustomResourceDefinition can extend it.
 pub fn is_built_in(api_version: &str) -> bool {
-    let group = group_of(api_version);
+    is_built_in_group(group_of(api_version))
+}
+
+pub fn is_built_in_group(group: &str) -> bool {
     !group.contains('.') || group.strip_suffix(".k8s.io").is_some_and(|name| BUILT_IN.contains(&name))
 }
 
@@ -53,17 +57,39 @@ impl Kind {
     }
 }
 
-/// A cache of lookups by `apiVersion` and kind. Failures are cached too, so that the objects of one call share them.
+/// The kinds of one API version.
 #[derive(Default)]
-pub struct Discovered(RefCell<BTreeMap<(String, String), Result<Kind>>>);
+pub struct Served {
+    pub kinds: Vec<Kind>,
+    /// Those that can be listed and deleted. The cluster's own controllers clean up only these.
+    pub deletable: Vec<Kind>,
+}
+
+struct Cached {
+    served: Result<Rc<Served>>,
+    /// Whether it is recent enough to say that a kind does not exist.
+    is_fresh: bool,
+}
+
+/// A cache of the API versions that were queried. Failures are cached too, so that the objects of one call share them.
+#[derive(Default)]
+pub struct Discovered(RefCell<BTreeMap<String, Cached>>);
 
 impl Discovered {
-    pub fn get_or(&self, api_version: &str, kind: &str, look_up: impl FnOnce() -> Result<Kind>) -> Result<Kind> {
-        self.0.borrow_mut().entry((api_version.to_owned(), kind.to_owned())).or_insert_with(look_up).clone()
+    /// The cached response, unless it is old and lacks what the caller needs.
+    pub fn get(&self, api_version: &str, suffices: impl FnOnce(&Served) -> bool) -> Option<Result<Rc<Served>>> {
+        let cache = self.0.borrow();
+        cache.get(api_version).filter(|cached| cached.is_fresh || cached.served.as_deref().is_ok_and(suffices)).map(|cached| cached.served.clone())
+    }
+
+    pub fn insert(&self, api_version: &str, served: Result<Served>) -> Result<Rc<Served>> {
+        let served = served.map(Rc::new);
+        self.0.borrow_mut().insert(api_version.to_owned(), Cached { served: served.clone(), is_fresh: true });
+        served
     }
 
     /// New kinds can appear while pravo runs, so every call and every poll starts with this.
     pub fn forget_failures(&self) {
-        self.0.borrow_mut().retain(|_, found| found.is_ok());
+        self.0.borrow_mut().values_mut().for_each(|cached| cached.is_fresh = false);
     }
 }

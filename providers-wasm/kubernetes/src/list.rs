@@ -1,8 +1,11 @@
 //! Reading many objects with few requests.
 
+pub mod inventory;
+
 use std::collections::BTreeMap;
 
-use pravo_sdk::http::Request;
+use pravo_sdk::Value;
+use pravo_sdk::http::{self, Request, Response};
 use serde::Deserialize;
 use serde_json::Value as Json;
 use serde_json::value::RawValue;
@@ -10,6 +13,7 @@ use serde_json::value::RawValue;
 use crate::api::{self, Api, Target, answer};
 use crate::error::{Error, Result};
 use crate::kind::Kind;
+use crate::manifest::{is_terminating, text};
 
 const PAGE: usize = 500;
 const MAX_RESTARTS: usize = 3;
@@ -49,54 +53,126 @@ impl Name {
     }
 }
 
-/// Collects the items that `pick` selects, until the list ends or `most` were seen.
-fn pages<T>(request: &Request, most: usize, pick: impl Fn(&RawValue) -> Result<Option<T>>) -> Result<Vec<T>> {
-    let (mut picked, mut seen, mut token) = (Vec::new(), 0, String::new());
-    let (mut limit, mut restarts) = (PAGE.min(most), 0);
-    loop {
-        match answer::<Page>(request.clone().query("limit", limit.to_string()).query("continue", &token).send()) {
-            Ok(page) => {
-                for item in page.items.iter().flatten() {
-                    picked.extend(pick(item)?);
-                    seen += 1;
-                }
-                token = page.metadata.token;
-                if token.is_empty() || seen >= most {
-                    return Ok(picked);
-                }
-            }
-            Err(error) if error.is_too_large() && limit > 1 => limit = limit.div_ceil(8),
-            // The snapshot that the pages come from has been compacted.
-            Err(error) if error.code() == Some(410) && restarts < MAX_RESTARTS => {
-                (picked, seen, token, restarts) = (Vec::new(), 0, String::new(), restarts + 1)
-            }
-            Err(error) => return Err(error),
+/// How much of each object to ask for.
+#[derive(Clone, Copy)]
+enum Detail {
+    Whole,
+    Metadata,
+}
+
+impl Detail {
+    fn get(self, url: String) -> Request {
+        self.ask(url, "PartialObjectMetadata")
+    }
+
+    fn list(self, url: String) -> Request {
+        self.ask(url, "PartialObjectMetadataList")
+    }
+
+    fn ask(self, url: String, partial: &str) -> Request {
+        match self {
+            Self::Whole => Request::get(url),
+            // An aggregated server may only be able to send whole objects.
+            Self::Metadata => Request::get(url).header("accept", format!("application/json;as={partial};g=meta.k8s.io;v=v1,application/json")),
         }
     }
+}
+
+/// A list that is read page by page.
+struct Listing {
+    request: Request,
+    first_page: Option<http::Result<Response>>,
+}
+
+struct Listed<T> {
+    items: Vec<T>,
+    is_complete: bool,
+}
+
+impl Listing {
+    /// Fetches the first page of each list concurrently.
+    fn start_all(requests: Vec<Request>) -> impl Iterator<Item = Self> {
+        let first_pages = http::send_all(requests.iter().map(|request| page(request, PAGE, "")).collect());
+        requests.into_iter().zip(first_pages).map(|(request, first_page)| Self { request, first_page: Some(first_page) })
+    }
+
+    /// Collects the items that `pick` selects, until the list ends or at least `most` were seen.
+    fn collect<T>(mut self, most: usize, pick: impl Fn(&RawValue) -> Result<Option<T>>) -> Result<Listed<T>> {
+        let (mut items, mut seen, mut token) = (Vec::new(), 0, String::new());
+        let (mut limit, mut restarts) = (PAGE, 0);
+        loop {
+            match answer::<Page>(self.first_page.take().unwrap_or_else(|| page(&self.request, limit, &token).send())) {
+                Ok(page) => {
+                    for item in page.items.iter().flatten() {
+                        items.extend(pick(item)?);
+                        seen += 1;
+                    }
+                    token = page.metadata.token;
+                    if token.is_empty() || seen >= most {
+                        return Ok(Listed { items, is_complete: token.is_empty() });
+                    }
+                }
+                Err(error) if error.is_too_large() && limit > 1 => limit = limit.div_ceil(8),
+                // The snapshot that the pages come from has been compacted.
+                Err(error) if error.code() == Some(410) && restarts < MAX_RESTARTS => {
+                    (items, seen, token, restarts) = (Vec::new(), 0, String::new(), restarts + 1)
+                }
+                Err(error) => return Err(error),
+            }
+        }
+    }
+}
+
+fn page(request: &Request, limit: usize, token: &str) -> Request {
+    request.clone().query("limit", limit.to_string()).query("continue", token)
 }
 
 fn parse<'a, T: Deserialize<'a>>(item: &'a RawValue) -> Result<T> {
     serde_json::from_str(item.get()).map_err(|_| Error::Other("The server listed something that is not an object.".to_owned()))
 }
 
-/// Completes a list item to match a single read: items of built-in kinds lack `apiVersion` and `kind`.
-fn whole(item: &RawValue, kind: &Kind) -> Result<Json> {
-    let mut object = Json::Object(parse(item)?);
+/// Items of built-in kinds lack `apiVersion` and `kind`, and metadata on its own has those of `PartialObjectMetadata`.
+fn of_kind(mut object: Json, kind: &Kind) -> Json {
     object["apiVersion"] = kind.api_version.as_str().into();
     object["kind"] = kind.kind.as_str().into();
-    Ok(object)
+    object
+}
+
+fn whole(item: &RawValue, kind: &Kind) -> Result<Json> {
+    Ok(of_kind(Json::Object(parse(item)?), kind))
+}
+
+/// A pending deletion counts as a change, because the reason for it is outside the metadata.
+fn is_unchanged(live: &Json, recorded: &Value) -> bool {
+    let is_same = |field| text(recorded, &["metadata", field]).is_some_and(|recorded| live["metadata"][field] == recorded);
+    is_same("uid") && is_same("resourceVersion") && !is_terminating(live)
 }
 
 impl Api {
     /// All objects of a kind that match the selectors.
     pub fn list(&self, kind: &Kind, namespace: Option<&str>, labels: &str, fields: &str) -> Result<Vec<Json>> {
         let request = Request::get(self.collection_url(kind, namespace)).query("labelSelector", labels).query("fieldSelector", fields);
-        pages(&request, usize::MAX, |item| whole(item, kind).map(Some))
+        Ok(Listing { request, first_page: None }.collect(usize::MAX, |item| whole(item, kind).map(Some))?.items)
     }
 
-    /// Reads the objects of these targets, in order. Any that a list does not return is read individually, so only a 404 means
-    /// that an object is gone.
+    /// Like [`Api::get_all`], but returns only the metadata of each object that has not changed since its recorded state, if there is one.
+    pub fn get_changed(&self, recorded: &[(&Target, Option<&Value>)]) -> Vec<Result<Option<Json>>> {
+        let known: Vec<_> = recorded.iter().filter_map(|(target, state)| state.map(|_| *target)).collect();
+        let mut metadata = self.read_all(&known, Detail::Metadata).into_iter();
+        let mut conclude = |state| metadata.next().filter(|result| !matches!(result, Ok(Some(live)) if !is_unchanged(live, state)));
+        let concluded: Vec<_> = recorded.iter().map(|(_, state)| state.and_then(&mut conclude)).collect();
+        let open: Vec<_> = recorded.iter().zip(&concluded).filter(|(_, result)| result.is_none()).map(|((target, _), _)| *target).collect();
+        let mut whole = self.get_all(&open).into_iter();
+        concluded.into_iter().filter_map(|result| result.or_else(|| whole.next())).collect()
+    }
+
+    /// Reads the objects of these targets, in order.
     pub fn get_all(&self, targets: &[&Target]) -> Vec<Result<Option<Json>>> {
+        self.read_all(targets, Detail::Whole)
+    }
+
+    /// Any object that a list does not return is read individually, so only a 404 means that it is gone.
+    fn read_all(&self, targets: &[&Target], detail: Detail) -> Vec<Result<Option<Json>>> {
         let mut results = BTreeMap::new();
         // List per namespace first, then across namespaces for objects that are spread thinly.
         for by_namespace in [true, false] {
@@ -106,19 +182,22 @@ impl Api {
             {
                 groups.entry((&target.kind, target.id.namespace.as_deref().filter(|_| by_namespace))).or_default().insert(Name::of(target), at);
             }
-            for ((kind, namespace), wanted) in groups.into_iter().filter(|(_, wanted)| wanted.len() >= WORTH_A_LIST) {
+            groups.retain(|_, wanted| wanted.len() >= WORTH_A_LIST);
+            let listings = Listing::start_all(groups.keys().map(|(kind, namespace)| detail.list(self.collection_url(kind, *namespace))).collect());
+            for (((kind, _), wanted), listing) in groups.into_iter().zip(listings) {
                 let pick = |item: &RawValue| wanted.get(&parse::<Item>(item)?.metadata).map(|at| Ok((*at, whole(item, kind).map(Some)))).transpose();
-                match pages(&Request::get(self.collection_url(kind, namespace)), PAGE.max(wanted.len() * ITEMS_PER_REQUEST), pick) {
-                    Ok(listed) => results.extend(listed),
+                match listing.collect(PAGE.max(wanted.len() * ITEMS_PER_REQUEST), pick) {
+                    Ok(listed) => results.extend(listed.items),
                     Err(error) if error.is_too_large() || matches!(error.code(), Some(403..=410)) => {}
                     Err(error) => results.extend(wanted.values().map(|at| (*at, Err(error.clone())))),
                 }
             }
         }
         let left = targets.iter().enumerate().filter(|(at, _)| !results.contains_key(at));
-        let (places, requests): (Vec<usize>, _) = left.map(|(at, target)| (at, Request::get(self.url(target)))).unzip();
-        results
-            .extend(places.into_iter().zip(api::send_all(requests)).map(|(at, outcome)| (at, self.unless_gone(targets[at], api::object(outcome)))));
+        let (places, requests): (Vec<usize>, _) = left.map(|(at, target)| (at, detail.get(self.url(target)))).unzip();
+        for (at, outcome) in places.into_iter().zip(api::send_all(requests)) {
+            results.insert(at, self.unless_gone(targets[at], api::object(outcome).map(|object| of_kind(object, &targets[at].kind))));
+        }
         results.into_values().collect()
     }
 }

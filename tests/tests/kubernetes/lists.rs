@@ -37,3 +37,16 @@ fn pages() {
     assert!(Ran::from(applied).exits(0).stderr.matches("paged/configmaps").count() > 2);
     assert_eq!(run(&project, "output count", 0, &[]).trim(), "12");
 }
+
+#[test]
+fn unchanged_objects_are_not_downloaded() {
+    let Some(cluster) = &Cluster::shared() else { return };
+    let map = |name| object("ConfigMap", name, r#"manifest: data: text: "ours""#);
+    let project = cluster.project(&format!("a: {}, b: {}", map("steady"), map("touched")));
+    run(&project, APPLY, 0, &["2 added"]);
+    cluster.kubectl("label configmap touched by=somebody");
+    let log = run(&project, &format!("{CHECK} --log http"), 0, &[]);
+    assert_eq!(["configmaps/steady", "configmaps/touched"].map(|path| log.matches(path).count()), [1, 2], "{log}");
+    cluster.kubectl(r#"patch configmap touched -p {"data":{"text":"theirs"}}"#);
+    run(&project, "drift", 2, &["theirs"]);
+}

@@ -1,27 +1,44 @@
 //! Deletes the recorded object, but never another one with the same name, and waits for its finalizers.
 
+mod contents;
+mod dependents;
+mod losses;
+mod plan;
+mod volume;
+
 use pravo_sdk::http::Request;
 use pravo_sdk::wait::{Poll, Wait};
 use pravo_sdk::{Diagnostic, DiagnosticExt};
 use serde_json::{Value as Json, json};
 
-use super::claim::Claim;
+use super::claim::{Claim, is_made_by};
 use super::{Context, Object};
-use crate::api::{Target, answer, found};
+use crate::api::{Api, Target, answer, found};
 use crate::error::Result;
+use crate::list::inventory::{Entry, RESOURCE_POLICY};
 use crate::manifest::{is_terminating, mark};
+pub use plan::{plan, plan_replacements};
 
 pub fn is_kept(object: &Object) -> bool {
-    object
-        .keep
-        .known()
-        .copied()
-        .unwrap_or_else(|| object.field(&["metadata", "annotations", "helm.sh/resource-policy"]).trim().eq_ignore_ascii_case("keep"))
+    object.keep.known().copied().unwrap_or_else(|| is_keep_policy(object.field(&["metadata", "annotations", RESOURCE_POLICY])))
 }
 
-/// Warns about what is deleted along with the object.
-pub fn plan(_object: &Object, _context: &Context) -> pravo_sdk::Result<()> {
-    Ok(())
+fn is_keep_policy(policy: &str) -> bool {
+    policy.trim().eq_ignore_ascii_case("keep")
+}
+
+fn policy(object: &Object) -> &str {
+    object.deletion.known().map_or("Background", String::as_str)
+}
+
+/// Whether a live object is the one that the record stands for.
+fn is_recorded(live: &Json, object: &Object, context: &Context) -> bool {
+    mark(live).map_or(live["metadata"]["uid"].as_str() == object.uid(), |mark| mark == Claim::load(context).mark)
+}
+
+/// Whether this project created an object.
+fn is_own(entry: &Entry, api: &Api) -> bool {
+    is_made_by(&entry.stub, &api.manager)
 }
 
 pub fn run(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
@@ -43,7 +60,7 @@ fn begin(object: &Object, context: &Context) -> Result<Option<(Target, Json)>> {
     let Some(target) = found(object.location(api))? else { return Ok(None) };
     let Some(live) = api.get(&target)? else { return Ok(None) };
     let uid = live["metadata"]["uid"].clone();
-    if !mark(&live).map_or(uid.as_str() == object.uid(), |mark| mark == Claim::load(context).mark) {
+    if !is_recorded(&live, object, context) {
         context.warn(Diagnostic::warning(
             format!("{} was left in place", target.id),
             "Another resource or someone else has since created or adopted it.",
@@ -51,8 +68,7 @@ fn begin(object: &Object, context: &Context) -> Result<Option<(Target, Json)>> {
         return Ok(None);
     }
     if !is_terminating(&live) {
-        let policy = object.deletion.known().map_or("Background", String::as_str);
-        let options = json!({"apiVersion": "v1", "kind": "DeleteOptions", "propagationPolicy": policy, "preconditions": {"uid": uid}});
+        let options = json!({"apiVersion": "v1", "kind": "DeleteOptions", "propagationPolicy": policy(object), "preconditions": {"uid": uid}});
         api.unless_gone(&target, answer(Request::delete(api.url(&target)).json(&options).send()))?;
     }
     Ok(Some((target, uid)))

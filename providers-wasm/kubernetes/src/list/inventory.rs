@@ -1,0 +1,238 @@
+//! Which objects exist in a part of the cluster, and which own which.
+
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::time::{Duration, Instant};
+
+use serde::Deserialize;
+use serde_json::value::RawValue;
+use serde_json::{Value as Json, json};
+
+use super::{Detail, Listed, Listing, parse};
+use crate::api::{Api, found};
+use crate::discovery::Deletable;
+use crate::error::{Error, Result};
+use crate::id::{Id, group_of};
+use crate::kind::Kind;
+
+/// A list ends after this many objects, or after its first page once the inventory is full.
+const MAX_PER_KIND: usize = 5_000;
+const MAX_ENTRIES: usize = 50_000;
+
+/// After this many namespaces, listing all of them at once is cheaper.
+const SEPARATE_NAMESPACES: usize = 3;
+
+/// The deletions of a plan share an inventory, but a later round of the apply needs a new one.
+const MAX_AGE: Duration = Duration::from_secs(30);
+
+/// The time for one request and for all of them. A slow server must not make the plan exceed its time limit.
+const REQUEST_TIME: Duration = Duration::from_secs(15);
+const TOTAL_TIME: Duration = Duration::from_secs(45);
+
+/// The token controller deletes a Secret with this annotation when its ServiceAccount is gone.
+const ACCOUNT_UID: &str = "kubernetes.io/service-account.uid";
+
+/// The annotation with which a chart says that an object must outlive its release.
+pub const RESOURCE_POLICY: &str = "helm.sh/resource-policy";
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Scope {
+    Namespace(String),
+    AllNamespaces,
+    /// The objects that have no namespace.
+    Cluster,
+}
+
+pub struct Entry {
+    pub id: Id,
+    pub uid: String,
+    pub owners: Vec<Owner>,
+    /// The object with only those annotations that say who manages it. Others may hold a copy of a Secret.
+    pub stub: Json,
+}
+
+#[derive(Deserialize)]
+pub struct Owner {
+    pub kind: String,
+    pub uid: String,
+}
+
+/// Something that could not be listed.
+pub struct Gap {
+    pub what: String,
+    /// `None` if there were too many objects.
+    pub error: Option<Error>,
+}
+
+#[derive(Default)]
+pub struct Inventory {
+    /// Sorted by [`order`]. Objects that are already being deleted are left out.
+    entries: Vec<Entry>,
+    by_uid: BTreeMap<String, usize>,
+    by_owner: BTreeMap<String, Vec<usize>>,
+    pub gaps: Vec<Gap>,
+    pub are_gaps_reported: Cell<bool>,
+    /// Whether a smaller scope might have fewer gaps.
+    is_limited: bool,
+}
+
+#[derive(Deserialize)]
+struct Item {
+    metadata: Metadata,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct Metadata {
+    namespace: Option<String>,
+    name: String,
+    uid: String,
+    deletion_timestamp: Option<String>,
+    owner_references: Option<Vec<Owner>>,
+    annotations: Option<BTreeMap<String, String>>,
+}
+
+fn entry(item: &RawValue, kind: &Kind) -> Result<Option<Entry>> {
+    let Metadata { namespace, name, uid, deletion_timestamp, owner_references, annotations } = parse::<Item>(item)?.metadata;
+    let (mut owners, mut annotations) = (owner_references.unwrap_or_default(), annotations.unwrap_or_default());
+    owners.extend(annotations.remove(ACCOUNT_UID).filter(|_| kind.kind == "Secret").map(|uid| Owner { kind: "ServiceAccount".to_owned(), uid }));
+    annotations.retain(|name, _| name.starts_with("pravo.dev/") || name == RESOURCE_POLICY);
+    let stub = if annotations.is_empty() { Json::Null } else { json!({"metadata": {"annotations": annotations}}) };
+    let id = Id { kind: kind.kind.clone(), group: group_of(&kind.api_version).to_owned(), namespace, name };
+    Ok(deletion_timestamp.is_none().then_some(Entry { id, uid, owners, stub }))
+}
+
+fn order(id: &Id) -> (Option<&str>, &str, &str, &str) {
+    (id.namespace.as_deref(), &id.group, &id.kind, &id.name)
+}
+
+impl Inventory {
+    /// Lists the metadata of these kinds.
+    pub fn of(kinds: &[Kind], namespace: Option<&str>, api: &Api) -> Self {
+        let mut inventory = Self::default();
+        let requests = kinds.iter().map(|kind| Detail::Metadata.list(api.collection_url(kind, namespace)).timeout(REQUEST_TIME));
+        let start = Instant::now();
+        for (kind, listing) in kinds.iter().zip(Listing::start_all(requests.collect())) {
+            let is_full = inventory.entries.len() >= MAX_ENTRIES || start.elapsed() > TOTAL_TIME;
+            let most = if is_full { 0 } else { MAX_PER_KIND };
+            inventory.add(kind, listing.collect(most, |item| entry(item, kind)));
+        }
+        inventory.index();
+        inventory
+    }
+
+    pub fn unavailable(gap: Gap) -> Self {
+        Self { gaps: vec![gap], is_limited: true, ..Self::default() }
+    }
+
+    fn add(&mut self, kind: &Kind, listed: Result<Listed<Entry>>) {
+        let error = match found(listed) {
+            Ok(None) => return,
+            Ok(Some(Listed { items, is_complete })) => {
+                self.entries.extend(items);
+                if is_complete {
+                    return;
+                }
+                None
+            }
+            Err(error) => Some(error),
+        };
+        self.gaps.push(Gap { what: kind.kind.clone(), error });
+        self.is_limited = true;
+    }
+
+    fn index(&mut self) {
+        self.entries.sort_by(|a, b| order(&a.id).cmp(&order(&b.id)));
+        for (at, entry) in self.entries.iter().enumerate() {
+            self.by_uid.insert(entry.uid.clone(), at);
+            entry.owners.iter().for_each(|owner| self.by_owner.entry(owner.uid.clone()).or_default().push(at));
+        }
+    }
+
+    pub fn entries(&self) -> &[Entry] {
+        &self.entries
+    }
+
+    pub fn in_namespace(&self, name: &str) -> &[Entry] {
+        let start = self.entries.partition_point(|entry| entry.id.namespace.as_deref() < Some(name));
+        let end = self.entries.partition_point(|entry| entry.id.namespace.as_deref() <= Some(name));
+        &self.entries[start..end]
+    }
+
+    pub fn get(&self, id: &Id) -> Option<&Entry> {
+        self.entries.binary_search_by(|entry| order(&entry.id).cmp(&order(id))).ok().map(|at| &self.entries[at])
+    }
+
+    pub fn with_uid(&self, uid: &str) -> Option<&Entry> {
+        self.by_uid.get(uid).map(|at| &self.entries[*at])
+    }
+
+    pub fn owned_by(&self, uid: &str) -> impl Iterator<Item = &Entry> {
+        self.by_owner.get(uid).into_iter().flatten().map(|at| &self.entries[*at])
+    }
+}
+
+/// The inventories that were taken recently.
+#[derive(Default)]
+pub struct Inventories(RefCell<Recent>);
+
+#[derive(Default)]
+struct Recent {
+    inventories: BTreeMap<Scope, Rc<Inventory>>,
+    kinds: Option<Result<Deletable>>,
+    last_taken: Option<Instant>,
+    time_spent: Duration,
+}
+
+impl Recent {
+    fn get(&mut self, scope: &Scope, api: &Api) -> Rc<Inventory> {
+        if let Some(inventory) = self.inventories.get(scope) {
+            return Rc::clone(inventory);
+        }
+        if self.time_spent > TOTAL_TIME {
+            return Rc::new(Inventory::unavailable(Gap { what: "all kinds".to_owned(), error: None }));
+        }
+        if self.inventories.values().map(|inventory| inventory.entries.len()).sum::<usize>() > MAX_ENTRIES {
+            self.inventories.retain(|scope, _| !matches!(scope, Scope::Namespace(_)));
+        }
+        let start = Instant::now();
+        let inventory = Rc::new(self.take(scope, api));
+        self.time_spent += start.elapsed();
+        self.inventories.insert(scope.clone(), Rc::clone(&inventory));
+        self.last_taken = Some(Instant::now());
+        inventory
+    }
+
+    fn take(&mut self, scope: &Scope, api: &Api) -> Inventory {
+        let Deletable { kinds, failures } = match self.kinds.get_or_insert_with(|| api.deletable_kinds(REQUEST_TIME)) {
+            Ok(discovered) => discovered,
+            Err(error) => return Inventory::unavailable(Gap { what: "the server's kinds".to_owned(), error: Some(error.clone()) }),
+        };
+        // Events are numerous, own nothing, and expire anyway.
+        let is_event = |kind: &Kind| kind.kind == "Event" && matches!(group_of(&kind.api_version), "" | "events.k8s.io");
+        let kinds: Vec<_> = kinds.iter().filter(|kind| kind.namespaced == (*scope != Scope::Cluster) && !is_event(kind)).cloned().collect();
+        let mut inventory = Inventory::of(&kinds, if let Scope::Namespace(name) = scope { Some(name) } else { None }, api);
+        inventory.gaps.extend(failures.iter().map(|(version, error)| Gap { what: version.clone(), error: Some(error.clone()) }));
+        inventory
+    }
+}
+
+impl Api {
+    /// An inventory that covers the scope, and possibly more.
+    pub fn inventory(&self, scope: &Scope) -> Rc<Inventory> {
+        let mut recent = self.inventories.0.borrow_mut();
+        if recent.last_taken.is_some_and(|taken| taken.elapsed() > MAX_AGE) {
+            *recent = Recent::default();
+        }
+        let namespaces = recent.inventories.keys().filter(|scope| matches!(scope, Scope::Namespace(_)));
+        let tries_all = recent.inventories.contains_key(&Scope::AllNamespaces) || namespaces.count() >= SEPARATE_NAMESPACES;
+        if matches!(scope, Scope::Namespace(_)) && !recent.inventories.contains_key(scope) && tries_all {
+            let all = recent.get(&Scope::AllNamespaces, self);
+            if !all.is_limited {
+                return all;
+            }
+        }
+        recent.get(scope, self)
+    }
+}

@@ -1,0 +1,139 @@
+//! Collects what is deleted along with an object, and words the warnings.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use pravo_sdk::{Diagnostic, DiagnosticExt};
+
+use crate::id::Id;
+use crate::list::inventory::{Entry, Gap, Inventory};
+
+const NAMES_SHOWN: usize = 10;
+const KINDS_SHOWN: usize = 30;
+
+const CLAIM: &str = "PersistentVolumeClaim";
+
+pub fn is_claim(id: &Id) -> bool {
+    id.group.is_empty() && id.kind == CLAIM
+}
+
+/// Names by `Kind[.group]`.
+#[derive(Default)]
+struct ByKind(BTreeMap<String, BTreeSet<String>>);
+
+impl ByKind {
+    /// Names in the namespace `home` are not qualified.
+    fn add<'e>(&mut self, entries: impl Iterator<Item = &'e Entry>, home: Option<&str>) {
+        for Id { kind, group, namespace, name } in entries.map(|entry| &entry.id) {
+            let namespace = namespace.as_deref().filter(|namespace| Some(*namespace) != home);
+            let names = self.0.entry(if group.is_empty() { kind.clone() } else { format!("{kind}.{group}") }).or_default();
+            names.insert(namespace.map_or_else(|| name.clone(), |namespace| format!("{namespace}/{name}")));
+        }
+    }
+
+    fn count(&self) -> String {
+        match self.0.values().map(BTreeSet::len).sum() {
+            1 => "1 other object".to_owned(),
+            count => format!("{count} other objects"),
+        }
+    }
+
+    /// One line for each kind. Claims come first, so that they are never cut off.
+    fn lines(&self) -> String {
+        let mut kinds: Vec<_> = self.0.iter().collect();
+        kinds.sort_by_key(|(kind, _)| *kind != CLAIM);
+        let mut lines: Vec<_> = kinds.iter().take(KINDS_SHOWN).map(|(kind, names)| format!("{} {kind}: {}", names.len(), some_of(names))).collect();
+        if kinds.len() > KINDS_SHOWN {
+            lines.push(format!("and objects of {} more kinds", kinds.len() - KINDS_SHOWN));
+        }
+        if self.0.contains_key(CLAIM) {
+            lines.push(format!("The data in a {CLAIM} is lost, unless its volume has the reclaim policy Retain."));
+        }
+        lines.join("\n")
+    }
+}
+
+fn some_of(names: &BTreeSet<String>) -> String {
+    let shown = names.iter().take(NAMES_SHOWN).map(String::as_str).collect::<Vec<_>>().join(", ");
+    if names.len() > NAMES_SHOWN { format!("{shown} and {} more", names.len() - NAMES_SHOWN) } else { shown }
+}
+
+/// What is deleted along with one object.
+pub struct Losses {
+    id: Id,
+    certain: ByKind,
+    /// Dependents that have other owners too.
+    shared: ByKind,
+    volume: Option<Diagnostic>,
+    /// What could not be checked, by the reason.
+    gaps: BTreeMap<String, BTreeSet<String>>,
+}
+
+impl Losses {
+    pub fn of(id: &Id) -> Self {
+        Self { id: id.clone(), certain: ByKind::default(), shared: ByKind::default(), volume: None, gaps: BTreeMap::new() }
+    }
+
+    pub fn add<'e>(&mut self, entries: impl Iterator<Item = &'e Entry>) {
+        self.certain.add(entries, home(&self.id));
+    }
+
+    pub fn add_shared<'e>(&mut self, entries: impl Iterator<Item = &'e Entry>) {
+        self.shared.add(entries, home(&self.id));
+    }
+
+    pub fn add_volume(&mut self, name: &str, policy: &str) {
+        let detail = format!("The volume's reclaim policy is {policy}. To keep the data, change it to Retain, or set keep: true on the claim.");
+        self.volume = Some(Diagnostic::warning(format!("Deleting {} also deletes the data in PersistentVolume/{name}", self.id), detail));
+    }
+
+    pub fn add_gaps(&mut self, gaps: &[Gap]) {
+        for Gap { what, error } in gaps {
+            let reason = match error {
+                None => "there is too much to list".to_owned(),
+                Some(error) if error.code() == Some(403) => "the user lacks the permission".to_owned(),
+                Some(error) => error.to_string(),
+            };
+            self.gaps.entry(reason).or_default().insert(what.clone());
+        }
+    }
+
+    /// The gaps of an inventory are the same for every object that it is consulted for.
+    pub fn add_gaps_once(&mut self, inventory: &Inventory) {
+        if !inventory.are_gaps_reported.replace(true) {
+            self.add_gaps(&inventory.gaps);
+        }
+    }
+
+    /// Whether any object or data is known to be affected.
+    pub fn has_any(&self) -> bool {
+        !self.certain.0.is_empty() || !self.shared.0.is_empty() || self.volume.is_some()
+    }
+
+    /// Drops the losses of an object that turns out not to be deleted. The gaps apply to other objects too.
+    pub fn retract(&mut self) {
+        (self.certain, self.shared) = Default::default();
+    }
+
+    /// `verb` starts the summaries, and `advice` says how to avoid the loss.
+    pub fn warnings(&self, verb: &str, advice: &str) -> Vec<Diagnostic> {
+        let (id, mut warnings) = (&self.id, Vec::from_iter(self.volume.clone()));
+        if !self.certain.0.is_empty() {
+            let detail = format!("{}\n{advice}", self.certain.lines());
+            warnings.push(Diagnostic::warning(format!("{verb} {id} also deletes {}", self.certain.count()), detail));
+        }
+        if !self.shared.0.is_empty() {
+            let detail = format!("{}\nThe cluster deletes an object once all of its owners are gone.", self.shared.lines());
+            warnings.push(Diagnostic::warning(format!("{verb} {id} may also delete {} with several owners", self.shared.count()), detail));
+        }
+        if !self.gaps.is_empty() {
+            let lines: Vec<_> = self.gaps.iter().take(NAMES_SHOWN).map(|(reason, what)| format!("{}: {reason}", some_of(what))).collect();
+            warnings.push(Diagnostic::warning(format!("pravo could not check what else is deleted with {id}"), lines.join("\n")));
+        }
+        warnings
+    }
+}
+
+/// The namespace that goes without saying in a warning about this object.
+fn home(id: &Id) -> Option<&str> {
+    if id.group.is_empty() && id.kind == "Namespace" { Some(&id.name) } else { id.namespace.as_deref() }
+}

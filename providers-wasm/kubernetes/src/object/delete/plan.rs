@@ -1,0 +1,68 @@
+//! Warns about what is deleted along with an object. If that cannot be determined, it says so, and the plan goes on.
+
+use pravo_sdk::Plan;
+use serde_json::Value as Json;
+
+use super::losses::{Losses, is_claim};
+use super::{contents, dependents, is_kept, is_recorded, policy, volume};
+use crate::api::{Api, found};
+use crate::error::Result;
+use crate::id::{Id, group_of};
+use crate::list::inventory::Gap;
+use crate::manifest::is_terminating;
+use crate::object::claim::Claim;
+use crate::object::{Context, Object, jobs};
+
+const KEEP: &str = "To leave it in the cluster with everything in it, set keep: true.";
+const ORPHAN: &str = r#"To leave them in the cluster, set deletion: "Orphan"."#;
+
+pub fn plan(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
+    let api = context.configuration;
+    let Some(id) = object.parsed_id() else { return Ok(()) };
+    let is_namespace = id.group.is_empty() && id.kind == "Namespace";
+    let is_definition = id.group == "apiextensions.k8s.io" && id.kind == "CustomResourceDefinition";
+    let mut losses = Losses::of(&id);
+    if policy(object) != "Orphan" {
+        dependents::of(&id, object.uid(), &mut losses, api);
+    }
+    // Most objects take nothing with them, and need no request of their own.
+    if losses.has_any() || is_namespace || is_definition || is_claim(&id) {
+        match doomed(object, &id, context) {
+            Ok(None) => losses.retract(),
+            Ok(Some(_)) if is_namespace => contents::of_namespace(&id.name, &mut losses, api),
+            Ok(Some(live)) if is_definition => contents::of_definition(&live, &mut losses, api),
+            Ok(Some(live)) if is_claim(&id) => volume::of_claim(&live, &mut losses, api),
+            Ok(Some(_)) => {}
+            Err(error) => losses.add_gaps(&[Gap { what: "the object itself".to_owned(), error: Some(error) }]),
+        }
+    }
+    let advice = if is_namespace || is_definition { KEEP } else { ORPHAN };
+    losses.warnings("Deleting", advice).into_iter().for_each(|warning| context.warn(warning));
+    Ok(())
+}
+
+/// Warns that the Pods of a workload are deleted if it is replaced. That goes without saying for a deletion, and [`plan`] cannot tell the two
+/// apart. The plan for the new object can, because it has the claim on the old one.
+pub fn plan_replacements(plans: &mut [(&mut Plan<Object>, &Context)]) {
+    for (plan, context) in plans.iter_mut().filter(|(plan, _)| plan.prior.is_none() && policy(&plan.planned) != "Orphan" && !is_kept(&plan.planned)) {
+        let Some(id) = Id::parse(&Claim::load(context).id).filter(dependents::is_workload) else { continue };
+        // The plan for the deletion reports what cannot be checked.
+        let Ok(Some(live)) = doomed(&plan.planned, &id, context) else { continue };
+        let mut losses = Losses::of(&id);
+        if let Some(uid) = live["metadata"]["uid"].as_str().filter(|_| !jobs::has_finished(&live)) {
+            dependents::pods(&id, uid, &mut losses, context.configuration);
+        }
+        plan.diagnostics.0.extend(losses.warnings("Replacing", ORPHAN));
+    }
+}
+
+/// The live object, if a deletion would have any effect on it.
+fn doomed(object: &Object, id: &Id, context: &Context) -> Result<Option<Json>> {
+    Ok(read(id, object.field(&["apiVersion"]), context.configuration)?.filter(|live| is_recorded(live, object, context) && !is_terminating(live)))
+}
+
+fn read(id: &Id, api_version: &str, api: &Api) -> Result<Option<Json>> {
+    let is_same_group = !api_version.is_empty() && group_of(api_version) == id.group;
+    let kind = if is_same_group { api.kind_in_any_version(api_version, &id.kind) } else { api.search(Some(&id.group), &id.kind) };
+    found(kind)?.map_or(Ok(None), |kind| api.get(&api.target(kind, id.namespace.as_deref(), &id.name)))
+}
