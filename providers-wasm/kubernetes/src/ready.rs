@@ -11,7 +11,7 @@ use crate::secrets::check_paths;
 pub const ROLLED_OUT: [&str; 3] = ["Deployment", "StatefulSet", "DaemonSet"];
 
 /// What the apply waits for. All conditions must hold.
-#[derive(Clone, Default, Nested)]
+#[derive(Clone, Default, PartialEq, Nested)]
 pub struct Awaited {
     /// A status condition, such as `Ready` or `Ready=False`.
     #[pravo(optional)]
@@ -44,7 +44,7 @@ impl Awaited {
             has_condition(object, "Established")?;
         }
         if let Some(wanted) = self.condition.known() {
-            if object["kind"] == "Job" && wanted.to_lowercase().starts_with("complete") {
+            if object["kind"] == "Job" && is_completion(wanted) {
                 fail_on(object, "Failed", "status", "True")?;
             }
             has_condition(object, wanted)?;
@@ -54,6 +54,15 @@ impl Awaited {
         }
         self.fields.known().into_iter().flatten().try_for_each(|(path, wanted)| has_field(object, path, wanted))
     }
+
+    /// Whether all that is awaited is the condition `Complete`.
+    pub fn is_only_completion(&self) -> bool {
+        self.condition.known().is_some_and(|wanted| is_completion(wanted)) && self.fields.known().is_none_or(BTreeMap::is_empty)
+    }
+}
+
+fn is_completion(wanted: &str) -> bool {
+    ["Complete", "Complete=True"].iter().any(|complete| wanted.eq_ignore_ascii_case(complete))
 }
 
 fn plain(value: &Json) -> String {
@@ -63,6 +72,10 @@ fn plain(value: &Json) -> String {
 fn condition<'o>(object: &'o Json, name: &str) -> &'o Json {
     let mut conditions = object["status"]["conditions"].as_array().into_iter().flatten();
     conditions.find(|condition| plain(&condition["type"]).eq_ignore_ascii_case(name)).unwrap_or(&Json::Null)
+}
+
+pub fn is_true(object: &Json, name: &str) -> bool {
+    condition(object, name)["status"] == "True"
 }
 
 fn describe(condition: &Json) -> String {
