@@ -219,7 +219,8 @@ impl KubeContext {
             return Ok(());
         }
         let found = Box::new(self.cluster.clone());
-        let part = match approved.clusters.iter().find(|pinned| pinned.selector == found.selector) {
+        // A pod has no kubeconfig that could have changed. What is pinned was approved somewhere else.
+        let part = match approved.clusters.iter().find(|pinned| pinned.selector == found.selector && !self.files.is_empty()) {
             None => return Err(KubeconfigError::NotApproved(found)),
             Some(pinned) if pinned.server != found.server => "server",
             Some(pinned) if pinned.authority != found.authority => "certificate authority",
