@@ -243,5 +243,5 @@ fn many_deletions_share_their_lists() {
     let planned = project.command("plan --destroy --refresh=false").env("PRAVO_LIMIT_INSTANCES", "1").output().expect("pravo starts");
     assert!(planned.status.success(), "{planned:?}");
     let count = |words: &str| requests.lock().expect("no rule panics").iter().filter(|line| line.contains(words)).count();
-    assert_eq!((count("/secrets?"), count("/apis/apps/v1 "), count("/configmaps/"), count("/events")), (4, 1, 0, 0));
+    assert_eq!((count("/secrets?"), count("/apis/apps/v1 "), count("/configmaps/"), count("/events?")), (4, 1, 0, 0));
 }

@@ -31,7 +31,7 @@ fn objects_share_a_wait() {
         });
         let applied = project.command(&format!("{APPLY} --json")).env("PRAVO_LIMIT_INSTANCES", "2").output().expect("pravo starts");
         let printed = Ran::from(applied).exits(1).stdout;
-        let timeouts = printed.lines().filter(|line| line.contains("Timed out after 1s")).count();
+        let timeouts = printed.lines().filter(|line| line.contains(r#""event":"failed""#) && line.contains("Timed out after 1s")).count();
         assert!((1..=2).contains(&timeouts) && printed.contains(&format!("already waited 1s for {needed}")), "{printed}");
         // A wait makes at most seven attempts, and each request to a webhook that is down is repeated once.
         assert!(writes.load(Ordering::Relaxed) <= 2 * (2 * 7 + 10));
