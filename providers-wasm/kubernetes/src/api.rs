@@ -5,6 +5,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
 
 use crate::error::{Error, Result};
+use crate::fields::added::Detection;
 use crate::id::{Id, group_of};
 use crate::kind::{Discovered, Kind};
 use crate::refusal::Status;
@@ -16,6 +17,9 @@ pub struct Api {
     pub server: String,
     pub namespace: String,
     pub manager: String,
+    /// The mark of new objects.
+    pub owner: String,
+    pub detection: Detection,
     pub discovered: Discovered,
 }
 
@@ -28,7 +32,7 @@ pub struct Target {
 
 impl Api {
     pub fn new(server: String, namespace: String, manager: String) -> Self {
-        Self { server, namespace, manager, discovered: Discovered::default() }
+        Self { server, namespace, owner: manager.clone(), manager, detection: Detection::default(), discovered: Discovered::default() }
     }
 
     pub fn target(&self, kind: Kind, namespace: Option<&str>, name: &str) -> Target {

@@ -3,12 +3,17 @@
 //! The object is compared with the server's earlier response rather than the manifest, since the server rewrites values (`1000m`
 //! becomes `1`). Differences are written into the recorded manifest, where the next plan finds them.
 
+use std::borrow::Cow;
+
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
-use pravo_sdk::Value;
+use pravo_sdk::{Json as _, Value};
 use serde_json::Value as Json;
 
+use crate::body::body;
 use crate::error::Result;
+use crate::fields::placeholders;
+use crate::fields::set::FieldSet;
 use crate::kind::Kind;
 use crate::manifest::{SERVER_ANNOTATIONS, SERVER_METADATA, is_core, stored};
 
@@ -47,9 +52,11 @@ impl<'a> Fields<'a> {
 
 /// Returns the manifest updated with the changes from `old` to `live` in the fields that it sets, and `live` in its stored form.
 pub fn observe(manifest: &Value, old: &Value, mut live: Json, kind: &Kind) -> Result<(Value, Value)> {
+    let filled = body(manifest, "").map(|body| placeholders::filled(&body, &live)).unwrap_or_default();
     let managers = live.pointer_mut("/metadata/managedFields").map(Json::take).unwrap_or_default();
     let fields = Fields(managers.as_array().into_iter().flatten().map(|entry| &entry["fieldsV1"]).collect());
-    let new = stored(live)?;
+    let stored = stored(live)?;
+    let (old, new) = (&*without(old, &filled)?, without(&stored, &filled)?);
     let manifest = rewrite(manifest, |name, own| match name {
         "apiVersion" => own.clone(),
         "status" if kind.has_status => own.clone(),
@@ -57,7 +64,16 @@ pub fn observe(manifest: &Value, old: &Value, mut live: Json, kind: &Kind) -> Re
         "stringData" if is_core(manifest, "Secret") => part(own, &string_data(old), &string_data(&new), &fields.field("data")),
         _ => field(name, own, old, &new, &fields),
     });
-    Ok((manifest, new))
+    Ok((manifest, stored))
+}
+
+fn without<'v>(object: &'v Value, fields: &FieldSet) -> Result<Cow<'v, Value>> {
+    if fields.is_empty() {
+        return Ok(Cow::Borrowed(object));
+    }
+    let mut json = object.to_json()?;
+    fields.remove_from(&mut json);
+    Ok(Cow::Owned(Value::from_json(&json)?))
 }
 
 fn metadata(own: &Value, old: &Value, new: &Value, fields: &Fields) -> Value {

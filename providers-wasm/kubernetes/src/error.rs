@@ -4,6 +4,7 @@ use std::fmt;
 
 use pravo_sdk::{Diagnostic, DiagnosticExt, http};
 
+use crate::fields::conflict::{self, Conflict};
 use crate::id::Id;
 use crate::refusal::Status;
 
@@ -19,6 +20,8 @@ pub enum Error {
     NoKind(String),
     /// The object exists, and this project did not create it.
     Foreign(Id),
+    /// Other managers own fields that an update would change.
+    Conflicts(Vec<Conflict>),
     Other(String),
 }
 
@@ -64,6 +67,7 @@ impl fmt::Display for Error {
             Self::Foreign(id) => {
                 write!(f, "It already exists, and this project did not create it. Adopt it with --adopt, or with $import: {:?}.", id.to_string())
             }
+            Self::Conflicts(conflicts) => conflict::describe(conflicts, f),
             Self::Other(reason) => f.write_str(reason),
         }
     }

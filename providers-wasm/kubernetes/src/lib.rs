@@ -7,9 +7,13 @@
 //!
 //! | Question | Module |
 //! |---|---|
-//! | Which project owns an object? | `object::claim` |
-//! | What has drifted? | `drift` |
-//! | How does a dry run become a plan? | `object::plan`, `forecast` |
+//! | Which project owns an object? | `mark`, `object::claim` |
+//! | Who owns which fields? | `fields::managers`, `fields::set` |
+//! | What does an import record? | `object::import`, `fields::installed` |
+//! | How are fields taken from kubectl, Helm or others? | `object::takeover`, `object::update` |
+//! | What happens to a removed field, or to a default that is no longer valid? | `object::leftovers`, `object::stale` |
+//! | What has drifted? | `drift`, `fields::placeholders`, `fields::added` |
+//! | How does a dry run become a plan? | `object::plan`, `object::plan_update`, `forecast` |
 //! | Does a rejected dry run mean a replacement, or a wait for another object? | `refusal`, `object::replace` |
 //! | When is an object ready? | `ready`, `object::settle` |
 //! | Which values are secret? | `secrets` |
@@ -22,11 +26,13 @@ mod data;
 mod discovery;
 mod drift;
 mod error;
+mod fields;
 mod forecast;
 mod id;
 mod kind;
 mod list;
 mod manifest;
+mod mark;
 mod object;
 mod ready;
 mod refusal;
@@ -38,6 +44,7 @@ mod validate;
 use pravo_sdk::{Configuration, Diagnostic, DiagnosticExt, Provider, Result, host, http, validators};
 
 use api::Api;
+use fields::added::Detection;
 
 /// A Kubernetes cluster, selected by a kubeconfig context.
 #[derive(Configuration)]
@@ -54,13 +61,21 @@ struct Settings {
     /// The field manager for new objects. Defaults to `pravo-` followed by the ID of this project's state.
     #[pravo(optional, validate = validators::length(1..=128))]
     field_manager: Option<String>,
+    /// Whether fields that others add to an object count as drift. Defaults to `false`.
+    #[pravo(optional)]
+    detect_added_fields: Option<bool>,
+    /// The field managers that may add fields without causing drift.
+    #[pravo(optional)]
+    ignore_managers: Option<Vec<String>>,
 }
 
 fn configure(settings: Settings) -> Result<Api> {
     let cluster = http::current_cluster().ok_or_else(|| Diagnostic::error("No cluster is selected", "kubeconfig and context must be known."))?;
     let namespace = settings.namespace.or(cluster.namespace).unwrap_or_else(|| "default".to_owned());
-    let manager = settings.field_manager.unwrap_or_else(|| host::project_id().map_or("pravo".to_owned(), |id| format!("pravo-{id}")));
-    Ok(Api::new(cluster.server, namespace, manager))
+    let (manager, owner) = mark::for_project(host::project_id().as_deref(), settings.field_manager);
+    let detection =
+        Detection { is_enabled: settings.detect_added_fields.unwrap_or_default(), ignored_managers: settings.ignore_managers.unwrap_or_default() };
+    Ok(Api { owner, detection, ..Api::new(cluster.server, namespace, manager) })
 }
 
 /// The provider.

@@ -5,6 +5,8 @@ use std::fmt;
 
 use serde::Deserialize;
 
+use crate::fields::conflict::Conflict;
+
 /// `meta/v1.Status`.
 #[derive(Clone, Debug, Default, Deserialize)]
 pub struct Status {
@@ -64,6 +66,21 @@ impl Cause {
         };
         IMMUTABLE.iter().any(|words| explanation.to_lowercase().contains(words))
     }
+
+    /// Parses `conflict with "MANAGER"[ with subresource "NAME"][ using VERSION[ at TIME]]`.
+    fn conflict(&self) -> Conflict {
+        let party = self.message.trim_start_matches("conflict with ");
+        let (manager, rest) = quoted(party).unwrap_or((party.to_owned(), ""));
+        let (subresource, rest) = rest.strip_prefix(" with subresource ").and_then(quoted).unwrap_or((String::new(), rest));
+        let using = rest.strip_prefix(" using ").and_then(|rest| rest.split(' ').next()).map(str::to_owned);
+        Conflict { manager, subresource, using, field: self.field.clone() }
+    }
+}
+
+/// The quoted string at the start of a text, and the rest.
+fn quoted(text: &str) -> Option<(String, &str)> {
+    let mut strings = serde_json::Deserializer::from_str(text).into_iter();
+    Some((strings.next()?.ok()?, text.get(strings.byte_offset()..)?))
 }
 
 impl Status {
@@ -75,6 +92,23 @@ impl Status {
     pub fn immutable_fields(&self) -> Option<Vec<&str>> {
         let is_immutable = self.has_only(Cause::is_immutable) && !self.message.starts_with("admission webhook");
         is_immutable.then(|| self.details.causes.iter().map(|cause| &*cause.field).collect())
+    }
+
+    /// The refusal reduced to its immutable fields, if it has any.
+    pub fn only_immutable(&self) -> Option<Self> {
+        let mut reduced = self.clone();
+        reduced.details.causes.retain(Cause::is_immutable);
+        reduced.immutable_fields().is_some().then_some(reduced)
+    }
+
+    /// The fields that validation refused for a reason other than being immutable.
+    pub fn invalid_fields(&self) -> Vec<&str> {
+        let causes = self.details.causes.iter().filter(|_| self.code == 422 && !self.message.starts_with("admission webhook"));
+        causes.filter(|cause| !cause.field.is_empty() && !cause.is_immutable()).map(|cause| &*cause.field).collect()
+    }
+
+    pub fn conflicts(&self) -> Vec<Conflict> {
+        self.details.causes.iter().filter(|cause| cause.reason == "FieldManagerConflict").map(Cause::conflict).collect()
     }
 
     pub fn missing_namespace(&self) -> Option<&str> {
@@ -127,9 +161,6 @@ impl Status {
             401 => "The kubeconfig's credential is wrong or has expired; log in again.",
             403 if self.message.contains("cannot patch") => {
                 "The kubeconfig's user needs this permission for a plan too, because a plan is a dry run."
-            }
-            409 if self.details.causes.iter().any(|cause| cause.reason == "FieldManagerConflict") => {
-                "Take these fields over with force: true, or leave them to that manager by removing them from the manifest."
             }
             429 => "The server stayed busy; try again later, or with a lower PRAVO_LIMIT_REQUEST_RATE.",
             _ if self.is_webhook_down() => "If this change repairs the webhook, apply that part first with --target.",

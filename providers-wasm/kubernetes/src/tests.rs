@@ -85,7 +85,7 @@ fn only_the_api_server_can_say_that_an_object_is_gone() {
 
 #[test]
 fn a_create_whose_answer_was_lost_finds_its_object() {
-    let live = json!({"metadata": {"name": "a", "uid": "first", "annotations": {"pravo.dev/owner": "me"}}});
+    let live = json!({"metadata": {"name": "a", "uid": "first", "annotations": {"pravo.dev/owner": "me of project test"}}});
     let patch = format!("PATCH {MAPS}/a?fieldManager=me&force=false");
     let script = Script::new()
         .answer("GET /api/v1", ok(&json!({"resources": [{"name": "configmaps", "kind": "ConfigMap", "namespaced": true}]})))
@@ -166,4 +166,17 @@ fn waits_end_when_the_current_generation_is_ready() {
     assert_eq!(state(&complete, "Job", condition("Failed", 2)), "failed");
     assert_eq!(state(&json!({"fields": {"status.ports[*]": "443"}}), "Thing", json!({"ports": [80, 443]})), "ready");
     assert_eq!(state(&json!({"fields": {"status.ports[0]": "80"}}), "Thing", json!({"ports": [80]})), "ready");
+}
+
+#[test]
+fn a_mark_names_the_project_whatever_the_field_manager() {
+    use crate::mark::{adoption_mark, for_project, manager_of, owner_of};
+    assert_eq!(for_project(Some("1"), None), ("pravo-1".to_owned(), "pravo-1".to_owned()));
+    let (manager, owner) = for_project(Some("1"), Some("platform".to_owned()));
+    assert_ne!(owner, for_project(Some("2"), Some(manager.clone())).1);
+    // The last one is from an earlier release.
+    for owner in [&owner, &manager] {
+        let adopted = adoption_mark(&json!({"metadata": {"resourceVersion": "7"}}), owner);
+        assert_eq!((owner_of(&adopted), manager_of(&adopted)), (owner.as_str(), "platform"));
+    }
 }

@@ -55,6 +55,13 @@ impl Cluster {
         });
     }
 
+    /// Runs a kubectl command, such as `apply`, on a manifest.
+    pub fn install(&self, command: &str, manifest: &serde_json::Value) {
+        let file = format!("{}.json", manifest["metadata"]["name"].as_str().expect("it has a name"));
+        self.directory.write(&file, manifest.to_string());
+        self.kubectl(&format!("{command} -f {file}"));
+    }
+
     /// An initialised project with these declarations.
     pub fn project(&self, declarations: &str) -> Sandbox {
         project_at(&self.kubeconfig(), declarations)
@@ -84,6 +91,20 @@ pub fn declare(project: &Sandbox, declarations: &str) {
 /// A resource of the core group.
 pub fn object(kind: &str, name: &str, fields: &str) -> String {
     format!(r#"$k8s.#Resource.kubernetes_object & {{manifest: {{apiVersion: "v1", kind: "{kind}", metadata: name: "{name}"}}, {fields}}}"#)
+}
+
+/// The resource `a` with a manifest in JSON.
+pub fn resource(manifest: &serde_json::Value, fields: &str) -> String {
+    format!("a: $k8s.#Resource.kubernetes_object & {{manifest: {manifest}, {fields}}}")
+}
+
+/// A Deployment or a similar kind, with one container that has these further fields.
+pub fn workload(kind: &str, name: &str, mut container: serde_json::Value) -> serde_json::Value {
+    container["name"] = "web".into();
+    container["image"] = container["image"].as_str().unwrap_or("web:1").into();
+    let template = serde_json::json!({"metadata": {"labels": {"app": name}}, "spec": {"containers": [container]}});
+    let spec = serde_json::json!({"selector": {"matchLabels": {"app": name}}, "template": template});
+    serde_json::json!({"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": name}, "spec": spec})
 }
 
 /// A resource that defines a kind in `example.net`.

@@ -35,7 +35,8 @@ fn ownership() {
     let taken = object("ConfigMap", "taken", r#"manifest: data: a: "1""#);
     let project = cluster.project(&format!("a: {taken}"));
     run(&project, "plan --out saved", 0, &[]);
-    cluster.kubectl("create configmap taken --from-literal=theirs=2");
+    cluster.kubectl("create configmap taken");
+    cluster.kubectl(r#"patch configmap taken -p {"data":{"theirs":"2"}}"#);
     for line in ["apply saved", "plan"] {
         run(&project, line, 1, &[r#"$import: "ConfigMap/default/taken""#]);
     }
@@ -87,14 +88,14 @@ fn imports() {
     let map = |address: &str, data: &str| {
         format!("{address}: {}", object("ConfigMap", "shared", &format!(r#"$import: "ConfigMap/shared", manifest: data: {{{data}}}"#)))
     };
-    cluster.kubectl("create configmap shared --from-literal=a=1 --from-literal=b=2");
+    cluster.kubectl("create configmap shared --from-literal=a=1 --from-literal=b=2 --field-manager=colleague");
     let project = cluster.project(&map("old", r#"a: "1", b: "2", c: "3""#));
     run(&project, APPLY, 0, &["1 imported"]);
     declare(&project, &map("new", ""));
     run(&project, "plan", 1, &["new imports the object that old would delete", r#"$from: "old""#]);
 
     declare(&project, &map("old", r#"a: "1""#));
-    run(&project, "plan --out saved", 0, &[r#""kubectl-create" has set them too: .data.b. To remove them"#]);
+    run(&project, "plan --out saved", 0, &[r#""colleague" has set them too: .data.b. To remove them"#]);
     cluster.kubectl("delete configmap shared");
     cluster.kubectl("create configmap shared");
     run(&project, "apply saved", 1, &["this project did not create it"]);

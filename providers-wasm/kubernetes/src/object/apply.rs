@@ -4,35 +4,35 @@ use pravo_sdk::Attr;
 use pravo_sdk::http::Request;
 use serde_json::Value as Json;
 
-use super::claim::{Claim, adoption_mark, is_made_by, manager_of};
-use super::{Context, Object, prerequisites, settle};
+use super::claim::{Claim, Migration};
+use super::takeover::{Takeover, with_managers};
+use super::update::Update;
+use super::{Context, Object, prerequisites, replace, settle, stale};
 use crate::api::{self, Api, Target};
 use crate::body::body;
 use crate::error::{Error, Result};
+use crate::fields::managers::{fields_of, managers};
+use crate::fields::set::FieldSet;
+use crate::mark::{adoption_mark, is_made_by, owner_of};
 use crate::ready::Awaited;
+use crate::refusal::Status;
+
+/// How often to try rewriting `managedFields` while others keep changing the object.
+const TAKEOVER_ATTEMPTS: usize = 10;
 
 #[derive(Clone, Copy)]
 pub enum Mode<'a> {
     Create,
-    Update { uid: Option<&'a str> },
+    Update { prior: &'a Object },
 }
 
 /// An apply that can only create. The server ignores the resource version of a new object, and no existing object has version 1, so it
 /// returns 409 if the object exists.
 pub fn creation(object: &Object, target: &Target, api: &Api) -> Result<Request> {
-    let mut body = body(&object.manifest, &api.manager)?;
+    let mut body = body(&object.manifest, &api.owner)?;
     body["metadata"]["resourceVersion"] = "1".into();
     body["metadata"]["name"] = target.id.name.as_str().into();
     Ok(api.patch(target, &body, &api.manager, false))
-}
-
-/// With a `uid`, the server refuses to touch another object of that name.
-pub fn update(object: &Object, target: &Target, mark: &str, uid: Option<&str>, api: &Api) -> Result<Request> {
-    let mut body = body(&object.manifest, mark)?;
-    if let Some(uid) = uid {
-        body["metadata"]["uid"] = uid.into();
-    }
-    Ok(api.patch(target, &body, manager_of(mark), object.is_forced()))
 }
 
 pub fn run(mut object: Object, mode: Mode<'_>, context: &Context) -> pravo_sdk::Result<Object> {
@@ -41,7 +41,7 @@ pub fn run(mut object: Object, mode: Mode<'_>, context: &Context) -> pravo_sdk::
         // If only the response was lost, the second request recognizes the object by its mark.
         send(object, mode, context).or_else(|error| if error.is_transient() { send(object, mode, context) } else { Err(error) })
     })?;
-    Claim::store(context, &target.id, &live);
+    Claim::store(context, &target.id, &live, Migration::Done);
     (object.unchecked, object.prerequisite, object.conflicts, object.object) = Default::default();
     // After a failure, record a `wait` that differs from the configured one, so that the next plan has a change and waits again.
     let wait = if object.wait.known().is_some() { Attr::Null } else { Awaited::default().into() };
@@ -55,40 +55,86 @@ fn send(object: &mut Object, mode: Mode<'_>, context: &Context) -> Result<(Targe
     object.id = target.id.to_string().into();
     let live = match mode {
         Mode::Create => create_or_adopt(object, &target, context),
-        Mode::Update { uid } => update_own(object, &target, uid, context),
+        Mode::Update { prior } => update_own(prior, object, &target, context),
     };
     Ok((target, live?))
 }
 
 fn create_or_adopt(object: &Object, target: &Target, context: &Context) -> Result<Json> {
     let api = context.configuration;
-    let live = match write(object, creation(object, target, api)?, context) {
+    let outcome = creation(object, target, api)?.send();
+    let warnings = outcome.iter().flat_map(api::warnings).collect();
+    let live = match api::object(outcome) {
         Err(error) if error.code() == Some(409) => api.get(target)?.ok_or(error)?,
-        created => return created,
+        created => return created.inspect(|_| forward(warnings, object, context)),
     };
-    if !is_made_by(&live, &api.manager) {
+    if !is_made_by(&live, &api.owner) {
         return Err(Error::Foreign(target.id.clone()));
     }
-    write(object, update(object, target, &adoption_mark(&live, &api.manager), live["metadata"]["uid"].as_str(), api)?, context)
+    let nothing = Object::default();
+    let update = Update::new(&nothing.manifest, object, target, &adoption_mark(&live, &api.owner), api)?;
+    write(&nothing, object, update.only_for(live["metadata"]["uid"].as_str()), context)
 }
 
 /// Updates the recorded object. If that is gone, its name must be free or belong to a restored copy.
-fn update_own(object: &Object, target: &Target, uid: Option<&str>, context: &Context) -> Result<Json> {
-    let (api, mark) = (context.configuration, Claim::load(context).mark);
-    let attempt = |uid: Option<&str>| write(object, update(object, target, &mark, uid, api)?, context);
-    match attempt(uid) {
-        Err(error) if matches!(error.code(), Some(409 | 422)) => match api.get(target)? {
-            Some(live) if live["metadata"]["uid"].as_str() == uid => Err(error),
-            Some(live) if !is_made_by(&live, manager_of(&mark)) => Err(Error::Foreign(target.id.clone())),
-            _ => attempt(None),
+fn update_own(prior: &Object, object: &Object, target: &Target, context: &Context) -> Result<Json> {
+    let (api, claim) = (context.configuration, Claim::load(context));
+    let update = Update::new(&prior.manifest, object, target, &claim.mark, api)?;
+    let is_recorded = |live: &Json| live["metadata"]["uid"].as_str() == prior.uid();
+    let is_own = |live: &Json| is_recorded(live) || is_made_by(live, owner_of(&claim.mark));
+    if Takeover::is_possible(object, &claim, api) {
+        take_over(&update, |live| {
+            let takeover = if is_own(live) { Takeover::new(prior, object, &claim, &update, live)? } else { Takeover::default() };
+            if object.may_force(prior, &takeover.conflicts) { Ok(takeover) } else { Err(Error::Conflicts(takeover.conflicts)) }
+        })?;
+    }
+    match write(prior, object, update.clone().only_for(prior.uid()), context) {
+        Err(error) if matches!(error.code(), Some(409 | 422)) || matches!(error, Error::Conflicts(_)) => match api.get(target)? {
+            Some(live) if is_recorded(&live) => {
+                if !take_stale_defaults(object, &update, &error)? {
+                    return Err(error);
+                }
+                write(prior, object, update.only_for(prior.uid()), context)
+            }
+            Some(live) if !is_own(&live) => Err(Error::Foreign(target.id.clone())),
+            _ => write(prior, object, update, context),
         },
         outcome => outcome,
     }
 }
 
+/// Takes the defaults that made the server refuse an update, so that the next attempt removes them. Returns whether there were any.
+fn take_stale_defaults(object: &Object, update: &Update, error: &Error) -> Result<bool> {
+    let invalid = error.status().map(Status::invalid_fields).unwrap_or_default();
+    let Some(copy) = (!invalid.is_empty()).then(|| replace::copy(object, update.api).ok()).flatten() else { return Ok(false) };
+    take_over(update, |live| {
+        let owned = fields_of(&managers(live));
+        let stale: Vec<_> = invalid.iter().map(|field| stale::defaults(field, live, &copy, &owned)).collect();
+        Ok(Takeover::of_unowned(FieldSet::union(&stale)))
+    })
+}
+
+/// Reads the object and rewrites its `managedFields`. Returns whether there was anything to take.
+fn take_over(update: &Update, decide: impl Fn(&Json) -> Result<Takeover>) -> Result<bool> {
+    let attempt = || {
+        let Some(live) = update.api.get(&update.target)? else { return Ok(false) };
+        let live = with_managers(live, &update.target, update.api)?;
+        let takeover = decide(&live)?;
+        if takeover.is_empty() { Ok(false) } else { takeover.write(&live, update).map(|()| true) }
+    };
+    let is_settled = |outcome: &Result<bool>| outcome.as_ref().err().and_then(Error::code) != Some(409);
+    (1..TAKEOVER_ATTEMPTS).map(|_| attempt()).find(is_settled).unwrap_or_else(attempt)
+}
+
+fn write(prior: &Object, object: &Object, mut update: Update, context: &Context) -> Result<Json> {
+    let live = update.resolve(update.request(false).send(), |conflicts| object.may_force(prior, conflicts))?;
+    forward(update.warnings, object, context);
+    Ok(live)
+}
+
 /// Forwards the server's warnings, unless a dry run has already shown them.
-fn write(object: &Object, request: Request, context: &Context) -> Result<Json> {
-    let outcome = request.send();
-    let warnings = if object.unchecked.known().is_some() { object.warnings(&outcome) } else { Vec::new() };
-    api::object(outcome).inspect(|_| warnings.into_iter().for_each(|warning| context.warn(warning)))
+fn forward(warnings: Vec<String>, object: &Object, context: &Context) {
+    if object.unchecked.known().is_some() {
+        object.warnings(warnings).into_iter().for_each(|warning| context.warn(warning));
+    }
 }

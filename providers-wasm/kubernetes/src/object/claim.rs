@@ -1,47 +1,88 @@
-//! Tracks which project owns an object.
-//!
-//! An object carries a *mark* in an annotation: the field manager that created it. A create adopts any object with this project's
-//! mark, which is how an object is found again after a lost response. Adoption adds a suffix to the mark, so that deleting an
-//! older record of the same object (a renamed resource, `create_before_destroy`) leaves the object alone.
+//! What a record remembers about its ownership of an object.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use super::Context;
+use crate::fields::managers::{Manager, fields_of};
 use crate::id::Id;
 use crate::manifest;
-
-const ADOPTED: &str = " adopted at ";
+use crate::mark::manager_of;
 
 /// A record's private data.
 #[derive(Serialize, Deserialize)]
 pub struct Claim {
     /// The plan for a replacement has no record, so this tells it which object is about to be deleted.
     pub id: String,
+    /// The object's [mark](crate::mark). It is stored empty if the object has none yet, because a project without a state has no lasting ID.
     pub mark: String,
+    #[serde(default)]
+    pub migration: Migration,
+}
+
+/// Whether kubectl or Helm still have to hand over the fields that they set before the import.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Migration {
+    /// An earlier release wrote the record, and did not note whether it imported the object.
+    #[default]
+    Unknown,
+    Pending,
+    Done,
 }
 
 impl Claim {
     pub fn load(context: &Context) -> Self {
-        serde_json::from_slice(&context.private()).unwrap_or_else(|_| Self { id: String::new(), mark: context.configuration.manager.clone() })
+        let mut claim =
+            serde_json::from_slice(&context.private()).unwrap_or(Self { id: String::new(), mark: String::new(), migration: Migration::Done });
+        if claim.mark.is_empty() {
+            claim.mark.clone_from(&context.configuration.owner);
+        }
+        claim
     }
 
     /// Claims an object under its current mark. An object that another state created keeps its manager, so that its fields can
     /// still be removed.
-    pub fn store(context: &Context, id: &Id, live: &Json) {
-        let claim = Self { id: id.to_string(), mark: manifest::mark(live).unwrap_or(&context.configuration.manager).to_owned() };
+    pub fn store(context: &Context, id: &Id, live: &Json, migration: Migration) {
+        let claim = Self { id: id.to_string(), mark: manifest::mark(live).unwrap_or_default().to_owned(), migration };
         context.set_private(serde_json::to_vec(&claim).unwrap_or_default());
+    }
+
+    pub fn manager(&self) -> &str {
+        manager_of(&self.mark)
+    }
+
+    /// Whether a manager installed the object before it was imported. One that writes to it afterwards is just another writer.
+    pub fn succeeds(&self, manager: &Manager, all: &[Manager]) -> bool {
+        // An import leaves pravo without fields, or sharing them with the installer. A later client-side write only takes fields away.
+        let looks_imported = || {
+            let own = fields_of(all.iter().filter(|own| own.is(self.manager())));
+            own.is_empty() || !manager.fields.filter(|path, node| node.is_whole() && own.follow(path).is_member()).is_empty()
+        };
+        let is_installer = manager.is_installer() && !manager.is(self.manager());
+        is_installer && (self.migration == Migration::Pending || self.migration == Migration::Unknown && looks_imported())
     }
 }
 
-pub fn manager_of(mark: &str) -> &str {
-    mark.split_once(ADOPTED).map_or(mark, |(manager, _)| manager)
-}
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
 
-pub fn is_made_by(live: &Json, manager: &str) -> bool {
-    manifest::mark(live).map(manager_of) == Some(manager)
-}
+    use super::*;
+    use crate::fields::managers::managers;
 
-pub fn adoption_mark(live: &Json, manager: &str) -> String {
-    format!("{manager}{ADOPTED}{}", live["metadata"]["resourceVersion"].as_str().unwrap_or_default())
+    #[test]
+    fn an_earlier_record_succeeds_only_an_installer_that_it_was_imported_from() {
+        let claim: Claim = serde_json::from_str(r#"{"id": "ConfigMap/default/a", "mark": "platform adopted at 7"}"#).unwrap();
+        let entry =
+            |manager: &str, operation: &str, key: &str| json!({"manager": manager, "operation": operation, "fieldsV1": {"f:data": {key: {}}}});
+        let succeeds = |entries: &[Json]| {
+            let all = managers(&json!({"metadata": {"managedFields": entries}}));
+            claim.succeeds(&all[0], &all)
+        };
+        assert!(succeeds(&[entry("helm", "Update", "f:a")]));
+        assert!(succeeds(&[entry("helm", "Update", "f:a"), entry("platform", "Apply", "f:a")]));
+        assert!(!succeeds(&[entry("helm", "Update", "f:b"), entry("platform", "Apply", "f:a")]));
+        assert!(!succeeds(&[entry("kubectl-edit", "Update", "f:a"), entry("platform", "Apply", "f:a")]));
+    }
 }

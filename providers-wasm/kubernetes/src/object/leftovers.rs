@@ -1,44 +1,90 @@
-//! Fields that are removed from a manifest but stay in the object, because another manager also set them. This is common after an
-//! import.
+//! Fields that are removed from a manifest but stay in the object, because another manager also set them or because the server keeps them.
 
 use pravo_sdk::{Diagnostic, DiagnosticExt, Value};
 use serde_json::Value as Json;
 
-use crate::body::body;
+use crate::fields::managers::{Manager, fields_of};
+use crate::fields::set::FieldSet;
+use crate::fields::{defaults, step};
+use crate::kind::is_built_in;
+use crate::manifest::text;
 
-/// Returns a warning for each manager that still owns removed fields in the result of a dry run.
-pub fn warnings(old: &Value, new: &Value, answer: &Json, manager: &str) -> Vec<Diagnostic> {
-    let entries = answer["metadata"]["managedFields"].as_array().into_iter().flatten();
-    let warning = |entry: &Json| {
-        let other = entry["manager"].as_str().filter(|other| *other != manager && entry["subresource"] != "status")?;
-        let fields = Some(kept("", &body(old, "").ok()?, &body(new, "").ok()?, &entry["fieldsV1"])).filter(|fields| !fields.is_empty())?;
-        let detail = format!("{other:?} has set them too: {}. To remove them, use kubectl edit.", fields.join(", "));
-        Some(Diagnostic::warning("Removed fields stay in the object", detail))
-    };
-    entries.filter_map(warning).collect()
+const SUMMARY: &str = "Removed fields stay in the object";
+
+/// Where built-in kinds have the spec of a pod.
+const POD_SPECS: [&[&str]; 4] =
+    [&["spec"], &["spec", "template", "spec"], &["spec", "jobTemplate", "spec", "template", "spec"], &["template", "spec"]];
+
+/// The server copies each of these fields to the other.
+const SERVICE_ACCOUNT: [&str; 2] = ["serviceAccountName", "serviceAccount"];
+
+/// The request bodies before and after a change, and the result of its dry run.
+pub struct Change<'a> {
+    pub old: &'a Json,
+    pub new: &'a Json,
+    pub answer: &'a Json,
+    pub managers: &'a [Manager],
+    pub own: &'a str,
 }
 
-/// The paths that `old` has, `new` lacks, and a field set owns.
-fn kept(path: &str, old: &Json, new: &Json, owned: &Json) -> Vec<String> {
-    let below = |(step, owned): (&String, &Json)| {
-        let path = step.strip_prefix("f:").map_or_else(|| format!("{path}[{}]", step.get(2..).unwrap_or_default()), |name| format!("{path}.{name}"));
-        match (child(old, step), child(new, step)) {
-            (None, _) => Vec::new(),
-            (Some(old), Some(new)) => kept(&path, old, new, owned),
-            (Some(old), None) if step.starts_with("f:") && owned.as_object().is_some_and(|steps| !steps.is_empty()) => {
-                kept(&path, old, &Json::Null, owned)
-            }
-            (Some(_), None) => vec![path],
-        }
-    };
-    owned.as_object().into_iter().flatten().flat_map(below).collect()
-}
-
-/// Resolves one step of a field set: a field, or the element with these keys. A manifest may omit a key that has a default.
-fn child<'j>(parent: &'j Json, step: &str) -> Option<&'j Json> {
-    if let Some(name) = step.strip_prefix("f:") {
-        return parent.get(name);
+impl Change<'_> {
+    /// Returns a warning for each other manager that still owns removed fields.
+    pub fn kept_by_managers(&self) -> Vec<Diagnostic> {
+        let warning = |other: &Manager| {
+            let kept = Some(other.fields.within(self.old).outside(self.new)).filter(|kept| !kept.is_empty())?;
+            let detail = format!("{:?} has set them too: {}. To remove them, use kubectl edit.", other.name, list(&kept));
+            Some(Diagnostic::warning(SUMMARY, detail))
+        };
+        self.managers.iter().filter(|other| !other.is(self.own) && other.subresource != "status").filter_map(warning).collect()
     }
-    let keys: serde_json::Map<_, _> = serde_json::from_str(step.strip_prefix("k:")?).ok()?;
-    parent.as_array()?.iter().find(|element| keys.iter().all(|(name, key)| element.get(name).is_none_or(|own| own == key)))
+
+    /// The removed fields that have no owner but still have their value, although a new object would not. `copy` dry-runs such an object.
+    pub fn kept_by_server(&self, copy: impl FnOnce() -> Json) -> FieldSet {
+        let mut kept = FieldSet::default();
+        self.collect(&mut Vec::new(), &fields_of(self.managers), &mut kept);
+        let copy = if kept.is_empty() { Json::Null } else { copy() };
+        kept.filter(|path, _| step::follow(&copy, path) != step::follow(self.answer, path))
+    }
+
+    fn collect(&self, path: &mut Vec<String>, owned: &FieldSet, kept: &mut FieldSet) {
+        let [old, new, answer] = [self.old, self.new, self.answer].map(|object| step::follow(object, path));
+        let steps: Vec<_> = match old {
+            _ if old == new || answer.is_null() || owned.is_whole() || *path == ["f:status"] => return,
+            Json::Object(fields) => fields.keys().map(|name| step::field(name)).collect(),
+            Json::Array(_) if !owned.is_empty() => owned.children().map(|(step, _)| step.to_owned()).collect(),
+            _ if new.is_null() && old == answer && !defaults::is_default(self.answer, path) => return kept.insert(path),
+            _ => return,
+        };
+        for step in steps {
+            let owned = owned.child(&step);
+            path.push(step);
+            self.collect(path, owned, kept);
+            path.pop();
+        }
+    }
+}
+
+pub fn server_warning(kept: &FieldSet) -> Option<Diagnostic> {
+    let detail = format!("The server keeps their values: {}. Set them to the values that you want, or use --replace.", list(kept));
+    (!kept.is_empty()).then(|| Diagnostic::warning(SUMMARY, detail))
+}
+
+fn list(fields: &FieldSet) -> String {
+    fields.paths().iter().map(|path| step::describe(path)).collect::<Vec<_>>().join(", ")
+}
+
+/// Empties both fields for a pod's service account if the manifest no longer has either. Otherwise the server restores one from the other.
+pub fn clear_service_account(before: &Value, body: &mut Json) {
+    if !body["apiVersion"].as_str().is_some_and(is_built_in) {
+        return;
+    }
+    for place in POD_SPECS {
+        let had_one = SERVICE_ACCOUNT.iter().any(|name| text(before, &[place, &[name]].concat()).is_some());
+        if let Some(Json::Object(spec)) = body.pointer_mut(&format!("/{}", place.join("/")))
+            && had_one
+            && SERVICE_ACCOUNT.iter().all(|name| spec.get(*name).is_none_or(step::is_blank))
+        {
+            spec.extend(SERVICE_ACCOUNT.map(|name| (name.to_owned(), "".into())));
+        }
+    }
 }

@@ -3,22 +3,30 @@
 mod apply;
 mod claim;
 mod delete;
+mod import;
 mod jobs;
 mod leftovers;
 mod order;
 mod plan;
+mod plan_update;
 mod prerequisites;
 mod read;
 mod replace;
 mod settle;
+mod stale;
+mod takeover;
+mod update;
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use pravo_sdk::schema::{ResourceFeatures, ResourceSchema};
-use pravo_sdk::{Attr, Diagnostic, DiagnosticExt, Diagnostics, Plan, Problem, Resource, Result, Value, http, validators};
+use pravo_sdk::{Attr, Diagnostic, DiagnosticExt, Diagnostics, Plan, Problem, Resource, Result, Value, validators};
 
-use crate::api::{self, Api, Target};
+use crate::api::{Api, Target};
 use crate::error::{self, Error};
+use crate::fields::added::Detection;
+use crate::fields::conflict::Conflict;
 use crate::id::Id;
 use crate::kind::Kind;
 use crate::manifest::{contents, text};
@@ -41,6 +49,12 @@ pub struct Object {
     /// Whether to take over fields that another manager has set to different values.
     #[pravo(optional)]
     force: Attr<bool>,
+    /// Whether fields that others add to the object count as drift. Defaults to the provider's setting.
+    #[pravo(optional)]
+    detect_added_fields: Attr<bool>,
+    /// The field managers that may add fields without causing drift, in addition to those that the provider lists.
+    #[pravo(optional)]
+    ignore_managers: Attr<Vec<String>>,
     /// What the apply waits for.
     #[pravo(optional)]
     wait: Attr<Awaited>,
@@ -99,6 +113,31 @@ impl Object {
         self.force == Attr::from(true)
     }
 
+    /// Whether the settings that affect a dry run are known.
+    fn has_known_settings(&self) -> bool {
+        !self.force.is_unknown() && !self.detect_added_fields.is_unknown() && !self.ignore_managers.is_unknown()
+    }
+
+    /// Conflicts in the form of the attribute `conflicts`.
+    fn list_conflicts(&self, prior: &Self, conflicts: &[Conflict]) -> Vec<String> {
+        let lines: Vec<_> = conflicts.iter().map(Conflict::to_string).collect();
+        let unique: BTreeSet<_> = prior.redact(&self.redact(&lines.join("\n"))).lines().map(str::to_owned).collect();
+        unique.into_iter().collect()
+    }
+
+    /// Without `force`, an apply only takes over what its plan has listed.
+    fn may_force(&self, prior: &Self, conflicts: &[Conflict]) -> bool {
+        let planned: BTreeSet<_> = self.conflicts.known().into_iter().flatten().collect();
+        conflicts.is_empty() || self.is_forced() || self.list_conflicts(prior, conflicts).iter().all(|conflict| planned.contains(conflict))
+    }
+
+    fn detection(&self, api: &Api) -> Detection {
+        Detection {
+            is_enabled: self.detect_added_fields.known().copied().unwrap_or(api.detection.is_enabled),
+            ignored_managers: api.detection.ignored_managers.iter().chain(self.ignore_managers.known().into_iter().flatten()).cloned().collect(),
+        }
+    }
+
     fn timeout(&self) -> Duration {
         self.timeout.known().and_then(|text| timeout(text).ok()).unwrap_or(DEFAULT_TIMEOUT)
     }
@@ -138,9 +177,9 @@ impl Object {
         secrets::redact(message, &pravo_sdk::Object::to_value(self))
     }
 
-    /// The warnings in a server response.
-    fn warnings(&self, outcome: &http::Result<http::Response>) -> Vec<Diagnostic> {
-        outcome.iter().flat_map(api::warnings).map(|warning| Diagnostic::warning(self.redact(&warning), "")).collect()
+    /// The server's warnings, without secrets.
+    fn warnings(&self, warnings: impl IntoIterator<Item = String>) -> Vec<Diagnostic> {
+        warnings.into_iter().map(|warning| Diagnostic::warning(self.redact(&warning), "")).collect()
     }
 
     fn failure(&self, verb: &str, error: &Error, api: &Api) -> Diagnostic {
@@ -202,7 +241,7 @@ impl Resource for Object {
     }
 
     fn import(id: &str, context: &Context) -> Result<Self> {
-        Ok(read::import(id, context).map_err(|error| error.describe("import", id, &context.configuration.server))?)
+        Ok(import::run(id, context).map_err(|error| error.describe("import", id, &context.configuration.server))?)
     }
 
     fn create(planned: Self, context: &Context) -> Result<Self> {
@@ -210,7 +249,7 @@ impl Resource for Object {
     }
 
     fn update(prior: Self, planned: Self, context: &Context) -> Result<Self> {
-        apply::run(planned, apply::Mode::Update { uid: prior.uid() }, context)
+        apply::run(planned, apply::Mode::Update { prior: &prior }, context)
     }
 
     fn delete(recorded: Self, context: &Context) -> Result<()> {

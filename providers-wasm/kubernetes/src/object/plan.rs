@@ -3,17 +3,31 @@
 use pravo_sdk::http::{self, Request, Response};
 use pravo_sdk::schema::pattern_steps;
 use pravo_sdk::{Attr, Diagnostic, DiagnosticExt, Plan, Value};
+use serde_json::Value as Json;
 
-use super::apply::{creation, update};
-use super::claim::{Claim, is_made_by, manager_of};
-use super::{Context, Object, leftovers, replace};
+use super::apply::creation;
+use super::claim::Claim;
+use super::plan_update::Planner;
+use super::takeover::Takeover;
+use super::update::Update;
+use super::{Context, Object, replace};
 use crate::api::{self, Target};
 use crate::error::{Error, Result};
 use crate::forecast::{forecast, forget};
 use crate::id::{Id, group_of};
 use crate::manifest::{NAMING, all_of_kind, part, stored};
+use crate::mark::is_made_by;
 use crate::refusal::Status;
 use crate::secrets;
+
+/// A dry run that has been prepared.
+struct DryRun<'a> {
+    target: Target,
+    /// `None` for a create.
+    update: Option<Update<'a>>,
+    /// Whether the plan needs the live object too.
+    reads: bool,
+}
 
 pub fn all(mut plans: Vec<(&mut Plan<Object>, &Context)>) {
     // The SDK leaves `object` known if nothing changes.
@@ -25,21 +39,29 @@ pub fn all(mut plans: Vec<(&mut Plan<Object>, &Context)>) {
 }
 
 fn dry_run_all(plans: &mut [(&mut Plan<Object>, &Context)]) {
+    let Some(api) = plans.first().map(|(_, context)| context.configuration) else { return };
     let (mut asked, mut requests) = (Vec::new(), Vec::new());
     for (plan, context) in plans {
         (plan.planned.unchecked, plan.planned.prerequisite, plan.planned.conflicts) = (Attr::Null, Attr::Null, Attr::Null);
         plan.planned.note_contents();
         match prepare(plan, context) {
-            Ok(Some((target, request))) => {
-                requests.push(request.query("dryRun", "All"));
-                asked.push((plan, context, target));
+            Ok(Some((dry_run, request))) => {
+                requests.push(request);
+                asked.push((plan, context, dry_run));
             }
             Ok(None) => {}
             Err(error) => refused(plan, context, None, &error),
         }
     }
-    for ((plan, context, target), outcome) in asked.into_iter().zip(api::send_all(requests)) {
-        if let Err(error) = conclude(plan, context, &target, outcome) {
+    let wanted = asked.iter().filter(|(.., dry_run)| dry_run.reads).map(|(.., dry_run)| &dry_run.target);
+    let mut objects = api.get_all(&wanted.collect::<Vec<_>>()).into_iter();
+    for ((plan, context, DryRun { target, update, reads }), outcome) in asked.into_iter().zip(api::send_all(requests)) {
+        let live = reads.then(|| objects.next()).flatten().unwrap_or(Ok(None));
+        let concluded = match update {
+            Some(update) => live.and_then(|live| conclude_update(plan, context, update, live, outcome)),
+            None => conclude_create(plan, context, &target, outcome),
+        };
+        if let Err(error) = concluded {
             refused(plan, context, Some(&target), &error);
         }
     }
@@ -67,7 +89,7 @@ fn check_names(plans: &mut [(&mut Plan<Object>, &Context)]) {
     let found = api.get_all(&open.iter().map(|(_, target)| target).collect::<Vec<_>>());
     for ((plan, target), live) in open.into_iter().zip(found) {
         match live {
-            Ok(Some(live)) if !is_made_by(&live, &api.manager) => {
+            Ok(Some(live)) if !is_made_by(&live, &api.owner) => {
                 let Diagnostic { summary, detail, .. } = plan.planned.failure("plan", &Error::Foreign(target.id), api);
                 plan.diagnostics.push(Diagnostic::warning(summary, detail).at_attribute("id"));
             }
@@ -77,12 +99,12 @@ fn check_names(plans: &mut [(&mut Plan<Object>, &Context)]) {
     }
 }
 
-fn unchecked(plan: &mut Plan<Object>, reason: &str) {
+pub fn unchecked(plan: &mut Plan<Object>, reason: &str) {
     plan.planned.unchecked = format!("the server has not checked this: {reason}").into();
 }
 
 /// Determines the object's target and, if a dry run is possible, the request for it.
-fn prepare(plan: &mut Plan<Object>, context: &Context) -> Result<Option<(Target, Request)>> {
+fn prepare<'a>(plan: &mut Plan<Object>, context: &Context<'a>) -> Result<Option<(DryRun<'a>, Request)>> {
     let (api, claim) = (context.configuration, Claim::load(context));
     if let Some(prior) = &plan.prior
         && let Some(before) = prior.parsed_id()
@@ -96,43 +118,47 @@ fn prepare(plan: &mut Plan<Object>, context: &Context) -> Result<Option<(Target,
     if NAMING.iter().all(|fields| !part(&plan.planned.manifest, fields).is_unknown()) {
         let target = plan.planned.destination(api, Id::parse(&claim.id))?;
         plan.planned.id = target.id.to_string().into();
-        if plan.planned.manifest.is_wholly_known() && !plan.planned.force.is_unknown() {
-            let request =
-                if plan.prior.is_some() { update(&plan.planned, &target, &claim.mark, None, api) } else { creation(&plan.planned, &target, api) };
-            return Ok(Some((target, request?)));
+        if plan.planned.manifest.is_wholly_known() && plan.planned.has_known_settings() {
+            let Some(prior) = &plan.prior else {
+                let request = creation(&plan.planned, &target, api)?.query("dryRun", "All");
+                return Ok(Some((DryRun { target, update: None, reads: false }, request)));
+            };
+            let update = Update::new(&prior.manifest, &plan.planned, &target, &claim.mark, api)?.dry_run();
+            let (request, reads) = (update.request(false), Takeover::is_possible(&plan.planned, &claim, api));
+            return Ok(Some((DryRun { target, update: Some(update), reads }, request)));
         }
     }
     unchecked(plan, "a part of it is not known yet");
     Ok(None)
 }
 
-fn conclude(plan: &mut Plan<Object>, context: &Context, target: &Target, outcome: http::Result<Response>) -> Result<()> {
-    plan.diagnostics.0.extend(plan.planned.warnings(&outcome));
-    let answer = match (api::object(outcome), &plan.prior) {
-        (Err(error), None) if error.code() == Some(409) => {
-            unchecked(plan, "an earlier object of this project still has its name");
-            return Ok(());
-        }
-        (Err(error), None) => return Err(replace::behind_allocation(error, &plan.planned, target, context.configuration)),
-        (Err(Error::Status(refusal)), Some(prior)) => {
-            plan.replace = replace::for_refusal(prior, &plan.planned, &refusal, context.configuration, &mut plan.diagnostics)?;
-            return Ok(());
-        }
-        (answer, _) => answer?,
-    };
-    if let Some(prior) = &plan.prior {
-        let warnings = leftovers::warnings(&prior.manifest, &plan.planned.manifest, &answer, manager_of(&Claim::load(context).mark));
-        plan.diagnostics.0.extend(warnings.into_iter().map(|warning| Diagnostic { detail: prior.redact(&warning.detail), ..warning }));
+fn conclude_create(plan: &mut Plan<Object>, context: &Context, target: &Target, outcome: http::Result<Response>) -> Result<()> {
+    plan.diagnostics.0.extend(plan.planned.warnings(outcome.iter().flat_map(api::warnings)));
+    match api::object(outcome) {
+        Ok(answer) => expect(plan, stored(answer)?, &Value::Null),
+        Err(error) if error.code() == Some(409) => unchecked(plan, "an earlier object of this project still has its name"),
+        Err(error) => return Err(replace::behind_allocation(error, &plan.planned, target, context.configuration)),
     }
+    Ok(())
+}
+
+fn conclude_update(plan: &mut Plan<Object>, context: &Context, update: Update, live: Option<Json>, outcome: http::Result<Response>) -> Result<()> {
+    let prior = plan.prior.take().unwrap_or_default();
+    let concluded = Planner::new(plan, &prior, Claim::load(context), update, live).and_then(|planner| planner.conclude(outcome));
+    plan.prior = Some(prior);
+    concluded
+}
+
+/// Plans `object` from the result of a dry run. `prior` is null for a new object.
+pub fn expect(plan: &mut Plan<Object>, answer: Value, prior: &Value) {
     let planned = &mut plan.planned;
-    planned.object = forecast(stored(answer)?, &planned.manifest, plan.prior.as_ref().map_or(&Value::Null, |prior| &prior.object));
+    planned.object = forecast(answer, &planned.manifest, prior);
     if let Some(paths) = planned.sensitive.known() {
         plan.diagnostics.0.extend(secrets::unmatched(paths, &pravo_sdk::Object::to_value(planned)));
     }
     for (path, _) in planned.wait.known().and_then(|wait| wait.fields.known()).into_iter().flatten() {
         forget(&mut planned.object, &pattern_steps(path).unwrap_or_default());
     }
-    Ok(())
 }
 
 fn refused(plan: &mut Plan<Object>, context: &Context, target: Option<&Target>, error: &Error) {

@@ -1,17 +1,18 @@
-//! Refreshing records, and importing.
+//! Refreshing records.
 
-use pravo_sdk::http::Request;
 use pravo_sdk::{Diagnostic, DiagnosticExt, Json as _, Value};
 use serde_json::{Value as Json, json};
 
-use super::claim::{Claim, is_made_by, manager_of};
+use super::claim::{Claim, Migration};
 use super::delete::deletion_blocker;
 use super::{Context, Object, jobs};
-use crate::api::{self, Target, found};
+use crate::api::{Api, Target, found};
 use crate::drift::observe;
-use crate::error::{Error, Result};
-use crate::id::Id;
+use crate::error::Result;
+use crate::fields::added;
+use crate::fields::managers::managers;
 use crate::manifest::{is_terminating, mark, stored, text};
+use crate::mark::{is_made_by, owner_of};
 
 pub fn all(recorded: Vec<(Object, &Context)>) -> Vec<pravo_sdk::Result<Option<Object>>> {
     let Some(api) = recorded.first().map(|(_, context)| context.configuration) else { return Vec::new() };
@@ -45,7 +46,7 @@ fn refresh(object: &mut Object, target: &Target, live: Json, context: &Context) 
     }
     let claim = Claim::load(context);
     let differs = |field| live["metadata"][field].as_str() != text(&object.object, &["metadata", field]);
-    if differs("uid") && !is_made_by(&live, manager_of(&claim.mark)) {
+    if differs("uid") && !is_made_by(&live, owner_of(&claim.mark)) {
         // This is someone else's object with the same name. One that was restored from a backup would still have the mark.
         return Ok(false);
     }
@@ -58,11 +59,24 @@ fn refresh(object: &mut Object, target: &Target, live: Json, context: &Context) 
     if target.kind.api_version != object.field(&["apiVersion"]) {
         // Fields may have moved between versions, so they cannot be compared.
         warn("cannot be checked for drift", &format!("Its apiVersion is no longer served; change it to {}.", target.kind.api_version));
-    } else if differs("uid") || differs("resourceVersion") {
-        (object.manifest, object.object) = observe(&object.manifest, &object.object, live, &target.kind)?;
+    } else {
+        // The setting may be newer than the additions, so they are looked for even if the object has not changed.
+        let is_changed = differs("uid") || differs("resourceVersion");
+        let inspected = object.detection(context.configuration).is_enabled.then(|| live.clone());
+        if is_changed {
+            (object.manifest, object.object) = observe(&object.manifest, &object.object, live, &target.kind)?;
+        }
+        inspected.map_or(Ok(()), |live| show_additions(object, &live, &claim, context.configuration))?;
     }
     show_deletion(object);
     Ok(true)
+}
+
+fn show_additions(object: &mut Object, live: &Json, claim: &Claim, api: &Api) -> Result<()> {
+    let (all, detection) = (managers(live), object.detection(api));
+    let others = all.iter().filter(|manager| detection.covers(manager) && !manager.is(claim.manager()));
+    object.manifest = added::include(&object.manifest, live, others)?;
+    Ok(())
 }
 
 /// Reports a pending deletion as drift, so that no plan considers the object up to date.
@@ -77,10 +91,11 @@ fn show_deletion(object: &mut Object) {
 
 /// Completes the record of a create that never received its response, and therefore did not wait.
 fn recover(object: &mut Object, target: &Target, live: Json, context: &Context) -> Result<bool> {
-    if !is_made_by(&live, &context.configuration.manager) {
+    // Earlier releases used the bare field manager as the mark.
+    if !is_made_by(&live, &context.configuration.owner) && !is_made_by(&live, &context.configuration.manager) {
         return Ok(false);
     }
-    Claim::store(context, &target.id, &live);
+    Claim::store(context, &target.id, &live, Migration::Done);
     object.id = target.id.to_string().into();
     (object.wait, object.unchecked, object.prerequisite, object.conflicts) = Default::default();
     // There is no response to measure drift against. If others have written to the object since, the next plan applies the manifest
@@ -96,21 +111,4 @@ fn recover(object: &mut Object, target: &Target, live: Json, context: &Context) 
 /// A manifest that sets no field.
 fn naming(target: &Target) -> Result<Value> {
     Ok(Value::from_json(&json!({"apiVersion": target.kind.api_version, "kind": target.id.kind, "metadata": {"name": target.id.name}}))?)
-}
-
-/// The imported manifest only names the object: pravo has applied none of its fields yet.
-pub fn import(text: &str, context: &Context) -> Result<Object> {
-    let api = context.configuration;
-    api.discovered.forget_failures();
-    let id = Id::parse(text)
-        .ok_or_else(|| Error::Other("Write the ID as Kind[.group]/[namespace/]name, such as Deployment/default/web or Namespace/shop.".to_owned()))?;
-    let kind = api.search(Some(id.group.as_str()).filter(|group| !group.is_empty()), &id.kind)?;
-    let target = api.target(kind, id.namespace.as_deref(), &id.name);
-    let live = api::object(Request::get(api.url(&target)).send())?;
-    if let Some(other) = mark(&live).map(manager_of).filter(|other| *other != api.manager) {
-        let detail = format!("Its field manager is {other}. That project can still change and delete it: release it there with $forget.");
-        context.warn(Diagnostic::warning(format!("{} was created by another project", target.id), detail));
-    }
-    Claim::store(context, &target.id, &live);
-    Ok(Object { manifest: naming(&target)?, id: target.id.to_string().into(), object: stored(live)?, ..Object::default() })
 }

@@ -2,6 +2,7 @@
 
 use pravo_sdk::schema::pattern_steps;
 use pravo_sdk::{Diagnostic, DiagnosticExt, Diagnostics, Path, Value};
+use serde_json::Value as Json;
 
 use super::Object;
 use super::apply::creation;
@@ -60,25 +61,46 @@ pub fn allocation_warning(planned: &Object, refusal: &Status) -> Diagnostic {
     Diagnostic::warning("The server refuses the new object while the old one exists", detail)
 }
 
-/// Dry-runs the new object. Its own name is still taken, so this uses another name that is valid under the same rules.
 fn try_copy(planned: &Object, api: &Api) -> Result<()> {
+    let target = copy_target(planned, api)?;
+    dry_run(planned, &target, api).map(drop).map_err(|error| behind_allocation(error, planned, &target, api))
+}
+
+/// What the server would make of the manifest if the object were new.
+pub fn copy(planned: &Object, api: &Api) -> Result<Json> {
+    let target = copy_target(planned, api)?;
+    match dry_run(planned, &target, api) {
+        Err(error) if is_about_service_allocation(&error, planned) => dry_run(&unallocated(planned), &target, api),
+        outcome => outcome,
+    }
+}
+
+/// The object's own name is still taken, so its copy gets another name that is valid under the same rules.
+fn copy_target(planned: &Object, api: &Api) -> Result<Target> {
     let mut target = planned.destination(api, planned.parsed_id())?;
     let stem: String = target.id.name.chars().take(40).collect();
     target.id.name = format!("{}-dry-run", stem.trim_end_matches('.'));
-    dry_run(planned, &target, api).map_err(|error| behind_allocation(error, planned, &target, api))
+    Ok(target)
 }
 
-fn dry_run(planned: &Object, target: &Target, api: &Api) -> Result<()> {
-    api::object(creation(planned, target, api)?.query("dryRun", "All").send()).map(drop)
+fn dry_run(planned: &Object, target: &Target, api: &Api) -> Result<Json> {
+    api::object(creation(planned, target, api)?.query("dryRun", "All").send())
 }
 
 /// The server allocates a Service's ports and addresses before validating it. Returns the validation error that a failed allocation hides, if any.
 pub fn behind_allocation(error: Error, planned: &Object, target: &Target, api: &Api) -> Error {
-    if !error.status().is_some_and(Status::is_about_allocation) || !manifest::is_core(&planned.manifest, "Service") {
+    if !is_about_service_allocation(&error, planned) {
         return error;
     }
-    let unallocated = Object { manifest: without_allocated(&planned.manifest), ..planned.clone() };
-    dry_run(&unallocated, target, api).err().filter(|hidden| hidden.code() != Some(409)).unwrap_or(error)
+    dry_run(&unallocated(planned), target, api).err().filter(|hidden| hidden.code() != Some(409)).unwrap_or(error)
+}
+
+fn is_about_service_allocation(error: &Error, planned: &Object) -> bool {
+    error.status().is_some_and(Status::is_about_allocation) && manifest::is_core(&planned.manifest, "Service")
+}
+
+fn unallocated(planned: &Object) -> Object {
+    Object { manifest: without_allocated(&planned.manifest), ..planned.clone() }
 }
 
 fn without_allocated(value: &Value) -> Value {
