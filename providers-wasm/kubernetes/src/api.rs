@@ -9,6 +9,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
 
 use crate::error::{Error, Result};
+use crate::fields::added::Detection;
 use crate::id::{Id, group_of};
 use crate::kind::{Discovered, Kind};
 use crate::list::inventory::Inventories;
@@ -21,6 +22,9 @@ pub struct Api {
     pub server: String,
     pub namespace: String,
     pub manager: String,
+    /// The mark of new objects.
+    pub owner: String,
+    pub detection: Detection,
     pub discovered: Discovered,
     pub inventories: Inventories,
     /// The prerequisites that an apply has given up on, and how long it waited for each.
@@ -36,7 +40,8 @@ pub struct Target {
 
 impl Api {
     pub fn new(server: String, namespace: String, manager: String) -> Self {
-        Self { server, namespace, manager, discovered: Discovered::default(), inventories: Inventories::default(), given_up: RefCell::default() }
+        let (detection, discovered, inventories, given_up) = Default::default();
+        Self { server, namespace, owner: manager.clone(), manager, detection, discovered, inventories, given_up }
     }
 
     pub fn target(&self, kind: Kind, namespace: Option<&str>, name: &str) -> Target {

@@ -11,12 +11,13 @@ use pravo_sdk::wait::{Poll, Wait};
 use pravo_sdk::{Diagnostic, DiagnosticExt};
 use serde_json::{Value as Json, json};
 
-use super::claim::{Claim, is_made_by};
+use super::claim::Claim;
 use super::{Context, Object};
 use crate::api::{Api, Target, answer, found};
 use crate::error::Result;
 use crate::list::inventory::{Entry, RESOURCE_POLICY};
 use crate::manifest::{is_terminating, mark};
+use crate::mark::is_made_by;
 pub use plan::{plan, plan_replacements};
 
 pub fn is_kept(object: &Object) -> bool {
@@ -38,7 +39,7 @@ fn is_recorded(live: &Json, object: &Object, context: &Context) -> bool {
 
 /// Whether this project created an object.
 fn is_own(entry: &Entry, api: &Api) -> bool {
-    is_made_by(&entry.stub, &api.manager)
+    is_made_by(&entry.stub, &api.owner)
 }
 
 pub fn run(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
