@@ -89,6 +89,12 @@ impl<'a> Quotes<'a> {
         let mut rest = piece;
         let mut line_break_last = false;
         loop {
+            // An embedded file can be megabytes long, so ordinary text is copied in runs.
+            let plain = rest.bytes().position(|byte| matches!(byte, b'\\' | b'\n' | b'\r' | 0) || byte == self.mark).unwrap_or(rest.len());
+            if let Some((run, tail)) = rest.split_at_checked(plain).filter(|_| plain > 0) {
+                out.extend_from_slice(run.as_bytes());
+                (rest, line_break_last) = (tail, false);
+            }
             match rest.as_bytes() {
                 [] => return Err(LiteralError::Syntax),
                 [b'\r', ..] => {
