@@ -140,7 +140,7 @@ fn added_fields_are_drift_on_request() {
     let deployment = workload("Deployment", "watched", json!({}));
     let project = cluster.project(&resource(&deployment, ""));
     run(&project, APPLY, 0, &[]);
-    let containers = r#"[{"name":"web","securityContext":{"privileged":true}},{"name":"side","image":"x"}]"#;
+    let containers = r#"[{"name":"web","securityContext":{"runAsUser":0}},{"name":"side","image":"x"}]"#;
     cluster.kubectl(&format!(r#"patch deployment watched -p {{"spec":{{"template":{{"spec":{{"containers":{containers}}}}}}}}}"#));
     cluster.kubectl("label deployment watched allowed=1 --field-manager=inventory");
     cluster.kubectl("scale deployment watched --replicas=0");
@@ -149,10 +149,10 @@ fn added_fields_are_drift_on_request() {
 
     let detecting = |fields| format!(r#"$k8s: {{detect_added_fields: true, ignore_managers: ["inventory"]}}, {}"#, resource(&deployment, fields));
     declare(&project, &detecting(""));
-    run(&project, "drift", 2, &["privileged", "side"]);
-    run(&project, CHECK, 1, &[r#"2 conflicts with "kubectl-patch""#, r#"containers[name="side"]"#, "securityContext.privileged"]);
+    run(&project, "drift", 2, &["runAsUser", "side"]);
+    run(&project, CHECK, 1, &[r#"2 conflicts with "kubectl-patch""#, r#"containers[name="side"]"#, "securityContext.runAsUser"]);
     run(&project, "apply --auto-approve --refresh=all --force-conflicts", 0, &["1 changed"]);
-    let fields = "{..image},{..privileged},{.spec.replicas},{.metadata.labels.allowed}";
+    let fields = "{..image},{..runAsUser},{.spec.replicas},{.metadata.labels.allowed}";
     assert_eq!(cluster.kubectl(&format!("get deployment watched -o jsonpath={fields}")), "web:1,,0,1");
     run(&project, CHECK, 0, &[]);
 

@@ -21,7 +21,9 @@ pub fn manifest(live: &Json, own: &str, default_namespace: &str) -> Result<Value
         managers.retain(|manager| manager.is_installer() || manager.is(own) || manager.is_manual());
     }
     let mut manifest = json!({"apiVersion": live["apiVersion"], "kind": live["kind"], "metadata": {"name": live["metadata"]["name"]}});
-    if let Some(namespace) = live["metadata"]["namespace"].as_str().filter(|namespace| *namespace != default_namespace) {
+    // The object does not show whether its manifest had a namespace. Those of a chart usually do.
+    let is_from_chart = managers.iter().any(Manager::is_helm);
+    if let Some(namespace) = live["metadata"]["namespace"].as_str().filter(|namespace| is_from_chart || *namespace != default_namespace) {
         manifest["metadata"]["namespace"] = namespace.into();
     }
     let applied = last_applied(live);
