@@ -39,6 +39,7 @@ pages! {
         plans,
         providers,
         pull_requests,
+        reading_plans,
         remote_state,
         roots,
         sandbox,

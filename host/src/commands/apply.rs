@@ -11,14 +11,16 @@ use clap::{Args, ValueHint};
 use pravo_workspace::{Address, Applied, CheckedPlan, FollowUp, Loader, Observer, Operation, PendingApply, Reviewer};
 use serde_json::json;
 
-use super::planning::{self, Planning, failed_document};
+use super::planning::{self, Detail, Planning, failed_document};
 use crate::context::CommandContext;
 use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
 use crate::observer::{JsonObserver, LineObserver};
 use crate::render::document::{Phase, applied_json, write_diagnostics};
 use crate::render::paint::{Color, Paint};
+use crate::render::plan::Format;
 use crate::render::text::some_of;
+use crate::terminal::Terminal;
 
 /// `pravo apply`
 #[derive(Clone, Debug, Args)]
@@ -30,6 +32,9 @@ pub struct Apply {
     /// What to plan.
     #[command(flatten)]
     pub planning: Planning,
+    /// How much of the plan to show.
+    #[command(flatten)]
+    pub detail: Detail,
     /// Destroy all objects in the state
     #[arg(long)]
     pub destroy: bool,
@@ -48,6 +53,9 @@ pub struct Destroy {
     /// What to plan.
     #[command(flatten)]
     pub planning: Planning,
+    /// How much of the plan to show.
+    #[command(flatten)]
+    pub detail: Detail,
     /// Skip the confirmation prompt
     #[arg(long)]
     pub auto_approve: bool,
@@ -87,23 +95,30 @@ pub struct Import {
 pub(super) struct Arguments {
     file: Option<PathBuf>,
     planning: Planning,
+    detail: Detail,
     destroy: bool,
     auto_approve: bool,
     json: bool,
     operation: Operation,
 }
 
+impl Arguments {
+    fn format(&self, terminal: &Terminal) -> Format {
+        Format { is_undo: matches!(self.operation, Operation::Undo(_)), ..self.detail.format(terminal, self.planning.show_sensitive) }
+    }
+}
+
 impl From<Apply> for Arguments {
     fn from(apply: Apply) -> Self {
-        let Apply { file, planning, destroy, auto_approve, json } = apply;
-        Self { file, planning, destroy, auto_approve, json, operation: Operation::Apply }
+        let Apply { file, planning, detail, destroy, auto_approve, json } = apply;
+        Self { file, planning, detail, destroy, auto_approve, json, operation: Operation::Apply }
     }
 }
 
 impl From<Destroy> for Arguments {
     fn from(destroy: Destroy) -> Self {
-        let Destroy { planning, auto_approve, json } = destroy;
-        Self { file: None, planning, destroy: true, auto_approve, json, operation: Operation::Destroy }
+        let Destroy { planning, detail, auto_approve, json } = destroy;
+        Self { file: None, planning, detail, destroy: true, auto_approve, json, operation: Operation::Destroy }
     }
 }
 
@@ -112,7 +127,7 @@ impl From<Import> for Arguments {
         let Import { address, id, evaluation, policies, auto_approve, json, show_sensitive } = import;
         let planning =
             Planning { evaluation, targets: vec![address.clone()], policies, show_sensitive, import: Some((address, id)), ..Planning::default() };
-        Self { file: None, planning, destroy: false, auto_approve, json, operation: Operation::Import }
+        Self { file: None, planning, detail: Detail::default(), destroy: false, auto_approve, json, operation: Operation::Import }
     }
 }
 
@@ -175,7 +190,7 @@ fn show(context: &CommandContext, arguments: &Arguments, plan: &CheckedPlan) {
     if arguments.json {
         context.terminal.line(&planning::document(plan, arguments.planning.show_sensitive).to_string());
     } else if arguments.file.is_none() || plan.is_refused() {
-        planning::show(&context.terminal, plan, arguments.planning.show_sensitive);
+        planning::show(&context.terminal, plan, arguments.format(&context.terminal));
     }
 }
 
@@ -225,7 +240,7 @@ impl Reviewer for Prompt<'_> {
                 "follows from the changes so far"
             };
             terminal.line(&format!("\n{subject} {what}:\n"));
-            planning::show(terminal, plan, arguments.planning.show_sensitive);
+            planning::show(terminal, plan, arguments.format(terminal));
         }
     }
 

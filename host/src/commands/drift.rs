@@ -4,16 +4,18 @@ use std::sync::Arc;
 
 use clap::Args;
 
+use super::planning::Detail;
 use crate::context::CommandContext;
 use crate::evaluation::Evaluation;
 use crate::exit::{Done, Outcome};
 use crate::observer::QuietObserver;
 use crate::render::document::{Phase, drift_document, write_diagnostics};
-use crate::render::plan::{View, write_drift};
+use crate::render::plan::{View, drift_text};
 
 /// `pravo drift`
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "Examples:\n  pravo drift\n  pravo drift --accept")]
+#[command(mut_arg("summary", |summary| summary.help("Print one line per object")))]
 pub struct Drift {
     /// Options of the evaluation.
     #[command(flatten)]
@@ -24,6 +26,9 @@ pub struct Drift {
     /// Print the result as JSON
     #[arg(long)]
     pub json: bool,
+    /// How much of the drift to show.
+    #[command(flatten)]
+    pub detail: Detail,
     /// Show sensitive values
     #[arg(long)]
     pub show_sensitive: bool,
@@ -43,15 +48,13 @@ async fn drift(context: &CommandContext, arguments: &Drift) -> Outcome {
     let workspace = context.loader(&arguments.evaluation).with_observer(Arc::new(QuietObserver::new(terminal.clone()))).open()?;
     let report = workspace.drift(arguments.accept).await?;
     terminal.live("");
-    let shown = View { paint: terminal.out, show_sensitive: arguments.show_sensitive };
+    let format = arguments.detail.format(terminal, arguments.show_sensitive);
     if arguments.json {
         let mut diagnostics = write_diagnostics(&report.warnings, &report.sources, Phase::Plan);
         diagnostics.extend(write_diagnostics(&report.errors, &report.sources, Phase::Plan));
-        terminal.line(&drift_document(&report.drift, report.read, diagnostics, shown).to_string());
+        terminal.line(&drift_document(&report.drift, report.read, diagnostics, format.view).to_string());
     } else {
-        let mut text = String::new();
-        write_drift(&mut text, &report.drift, shown);
-        terminal.print(&text);
+        terminal.print(&drift_text(&report.drift, format));
     }
     terminal.report(&report.warnings, &report.sources);
     terminal.report(&report.errors, &report.sources);

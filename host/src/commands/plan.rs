@@ -6,18 +6,23 @@ use std::sync::Arc;
 use clap::{Args, ValueHint};
 use pravo_workspace::{CheckedPlan, Observer, Workspace, check_plan_destination};
 
-use super::planning::{self, Planning, failed_document};
+use super::planning::{self, Detail, Planning, failed_document};
 use crate::context::CommandContext;
 use crate::exit::{Done, Failure, Outcome};
 use crate::observer::{LineObserver, QuietObserver};
 
 /// `pravo plan`
 #[derive(Clone, Debug, Args)]
-#[command(after_help = "Examples:\n  pravo plan\n  pravo plan --out plan.bin -refresh=all\n  pravo plan --target web --detailed-exitcode")]
+#[command(
+    after_help = "Examples:\n  pravo plan\n  pravo plan --out plan.bin -refresh=all\n  pravo plan --summary\n  pravo plan --target web --detailed-exitcode"
+)]
 pub struct Plan {
     /// What to plan.
     #[command(flatten)]
     pub planning: Planning,
+    /// How much of the plan to show.
+    #[command(flatten)]
+    pub detail: Detail,
     /// Plan to destroy all objects in the state
     #[arg(long)]
     pub destroy: bool,
@@ -44,7 +49,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
     if arguments.json {
         context.terminal.line(&planning::document(&checked, arguments.planning.show_sensitive).to_string());
     } else {
-        planning::show(&context.terminal, &checked, arguments.planning.show_sensitive);
+        planning::show(&context.terminal, &checked, arguments.detail.format(&context.terminal, arguments.planning.show_sensitive));
     }
     if checked.is_refused() || !checked.blocked().is_empty() {
         return Ok(Done::Failed);

@@ -10,7 +10,7 @@ use serde_json::Value as Json;
 use crate::evaluation::Evaluation;
 use crate::exit::Failure;
 use crate::render::document::{Phase, plan_document, write_diagnostics};
-use crate::render::plan::{View, changes_text, heading};
+use crate::render::plan::{Format, View, changes_text, heading};
 use crate::render::published;
 use crate::terminal::Terminal;
 
@@ -55,6 +55,23 @@ pub struct Planning {
     pub import: Option<(Address, String)>,
 }
 
+/// Options of commands that show a plan.
+#[derive(Clone, Copy, Debug, Default, Args)]
+pub struct Detail {
+    /// Print one line per object, with deletions and replacements first
+    #[arg(long, conflicts_with = "json")]
+    pub summary: bool,
+    /// Do not fold long bodies or identical changes, and show empty attributes
+    #[arg(long, conflicts_with = "json")]
+    pub full: bool,
+}
+
+impl Detail {
+    pub(super) fn format(self, terminal: &Terminal, show_sensitive: bool) -> Format {
+        Format { view: View { paint: terminal.out, show_sensitive }, summary: self.summary, full: self.full, is_undo: false }
+    }
+}
+
 /// `-refresh=…`
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum RefreshArgument {
@@ -92,7 +109,7 @@ impl Planning {
 }
 
 /// Prints a plan on stdout, and its warnings, errors and violations on stderr.
-pub(super) fn show(terminal: &Terminal, checked: &CheckedPlan, show_sensitive: bool) {
+pub(super) fn show(terminal: &Terminal, checked: &CheckedPlan, format: Format) {
     let plan = checked.inner();
     match plan.provenance().and_then(heading) {
         // Scripts look for "No changes" in the first line.
@@ -100,7 +117,7 @@ pub(super) fn show(terminal: &Terminal, checked: &CheckedPlan, show_sensitive: b
         Some(heading) => terminal.line(&format!("{heading}\n")),
         None => {}
     }
-    terminal.print(&changes_text(&plan.document, plan.published(), View { paint: terminal.out, show_sensitive }));
+    terminal.print(&changes_text(&plan.document, plan.published(), format));
     terminal.report(&plan.document.warnings, &plan.sources);
     if plan.is_partial() {
         terminal.note("\nNote: --target or --exclude was given; this plan does not cover the whole specification.");

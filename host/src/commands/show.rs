@@ -7,7 +7,7 @@ use pravo_model::state::{Record, StateStore as _, Status};
 use pravo_workspace::CheckedPlan;
 use pravo_workspace::records::Schemas;
 
-use super::planning;
+use super::planning::{self, Detail};
 use crate::context::CommandContext;
 use crate::exit::{Done, Outcome};
 use crate::render::document::{attributes, state_document};
@@ -18,6 +18,7 @@ use crate::render::value::members_text;
 /// `pravo show`
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "Examples:\n  pravo show\n  pravo show plan.bin --json")]
+#[command(mut_arg("summary", |summary| summary.requires("file")), mut_arg("full", |full| full.requires("file")))]
 pub struct Show {
     /// The saved plan to show instead of the state
     #[arg(value_name = "FILE", value_hint = ValueHint::FilePath)]
@@ -31,6 +32,9 @@ pub struct Show {
     /// Print the plan as Markdown, for a pull request
     #[arg(long, requires = "file", conflicts_with = "json")]
     pub markdown: bool,
+    /// How much of the plan to show.
+    #[command(flatten)]
+    pub detail: Detail,
     /// Show sensitive values
     #[arg(long)]
     pub show_sensitive: bool,
@@ -45,12 +49,13 @@ pub(super) fn run(context: &CommandContext, arguments: &Show) -> Outcome {
 
 fn plan(context: &CommandContext, arguments: &Show, file: &std::path::Path) -> Outcome {
     let plan = CheckedPlan::without_policies(context.loader(&arguments.evaluation).read_plan(file)?);
+    let format = arguments.detail.format(&context.terminal, arguments.show_sensitive);
     if arguments.json {
         context.terminal.line(&planning::document(&plan, arguments.show_sensitive).to_string());
     } else if arguments.markdown {
-        context.terminal.print(&crate::render::markdown::full_markdown(plan.inner(), arguments.show_sensitive));
+        context.terminal.print(&crate::render::markdown::full_markdown(plan.inner(), format));
     } else {
-        planning::show(&context.terminal, &plan, arguments.show_sensitive);
+        planning::show(&context.terminal, &plan, format);
     }
     Ok(Done::Success)
 }

@@ -3,66 +3,98 @@
 //! Anything that comes from the specification or a provider is put in a code span or a fence that it cannot close. The result fits into one GitHub
 //! comment, which is limited to 65,536 characters.
 
-use pravo_engine::{Plan, Provenance, PublishAction, PublishedChange};
-use pravo_model::plan::{Action, PlanDocument, ResourceChange};
+use pravo_engine::{Plan, Provenance, PublishedChange};
+use pravo_model::plan::PlanDocument;
 
+use super::entry::Entry;
+use super::line::{Line, Sign};
 use super::paint::Paint;
-use super::plan::{View, changes_text, plan_line};
-use super::published;
+use super::plan::{Format, View, plan_line, totals};
+use super::text::{counted, plain_line};
+use super::{outline, published};
 
+/// The size of the whole comment, less room for its fixed parts. No character is smaller than a byte.
+const COMMENT_BYTES: usize = 60_000;
+const DESTRUCTIVE_BYTES: usize = 35_000;
+const WARNINGS_BYTES: usize = 6_000;
+const TAGS_BYTES: usize = 2_000;
+
+/// How many changes other than deletions and replacements are listed above the diff, and in how many bytes.
 const LISTED_CHANGES: usize = 30;
 const LIST_BYTES: usize = 8_000;
-const TAGS_BYTES: usize = 2_000;
-const DIFF_BYTES: usize = 45_000;
 
 /// Longer lines of the diff are truncated, which also limits the length of the fence.
 const LINE_BYTES: usize = 1_000;
+const CODE_BYTES: usize = 300;
 
 /// Renders a plan as Markdown. `is_partial` indicates that it was limited by `--target` or `--exclude`.
 pub fn plan_markdown(plan: &PlanDocument, is_partial: bool, show_sensitive: bool) -> String {
-    markdown(plan, &[], None, is_partial, show_sensitive)
+    markdown(plan, &[], None, is_partial, Format::new(View { show_sensitive, ..View::default() }))
 }
 
 /// Like [`plan_markdown`], but also shows the published values, the state and the stage.
-pub(crate) fn full_markdown(plan: &Plan, show_sensitive: bool) -> String {
-    markdown(&plan.document, plan.published(), plan.provenance(), plan.is_partial(), show_sensitive)
+pub(crate) fn full_markdown(plan: &Plan, format: Format) -> String {
+    markdown(&plan.document, plan.published(), plan.provenance(), plan.is_partial(), format)
 }
 
-fn markdown(plan: &PlanDocument, published: &[PublishedChange], provenance: Option<&Provenance>, is_partial: bool, show_sensitive: bool) -> String {
+fn markdown(plan: &PlanDocument, published: &[PublishedChange], provenance: Option<&Provenance>, is_partial: bool, format: Format) -> String {
     let title = match published {
         [] if !plan.has_changes() => "No changes.".to_owned(),
         [] => plan_line(plan.summary, Paint::plain()),
         _ => format!("{} {}", plan_line(plan.summary, Paint::plain()), published::summary_line(published, Paint::plain())),
     };
-    let mut changes: Vec<&ResourceChange> = plan.changes.iter().collect();
-    // Destructive changes come first, so that they are the last to be omitted.
-    changes.sort_by_key(|change| !destroys(change));
-    let drift = plan.drift.iter().map(|drift| format!("- changed outside of pravo: {}", code(drift.address.as_str())));
-    let warnings = plan.warnings.iter().map(|warning| format!("- warning: {}", code(&warning.summary)));
-    let items = changes.into_iter().map(list_item).chain(published.iter().map(published_item));
-    let (list, unlisted) = fitting(items.chain(warnings).chain(drift), LISTED_CHANGES, LIST_BYTES);
+    let mut entries = outline::entries(plan, published, format);
+    outline::sort_by_importance(&mut entries);
+    let (destructive, others) = entries.split_at(entries.partition_point(Entry::is_destructive));
 
     let mut blocks = vec![format!("### {title}\n")];
     blocks.extend(provenance.map(state_and_tags));
     blocks.extend(is_partial.then(|| "This plan covers only part of the specification.\n".to_owned()));
-    blocks.push(if unlisted > 0 { format!("{list}- and {unlisted} more\n") } else { list });
-    blocks.push(details(&changes_text(plan, published, View { show_sensitive, ..View::default() })));
+    blocks.push(list(plan.warnings.iter().map(|warning| format!("- warning: {}", code(&warning.summary))), usize::MAX, WARNINGS_BYTES));
+    let (mut items, unlisted) = fitting(destructive.iter().map(list_item), usize::MAX, DESTRUCTIVE_BYTES);
+    items.extend((unlisted > 0).then(|| format!("- **and {unlisted} more deletions or replacements**\n")));
+    let room = |blocks: &[String]| COMMENT_BYTES.saturating_sub(blocks.iter().map(String::len).sum());
+    let (most_items, most_bytes) =
+        if format.summary { (usize::MAX, room(&blocks).saturating_sub(items.len())) } else { (LISTED_CHANGES, LIST_BYTES) };
+    blocks.push(items + &list(others.iter().map(list_item), most_items, most_bytes));
+
+    let mut without_diff = 0;
+    if !format.summary {
+        let (details, complete) = details(&entries, &totals(plan, published, Paint::plain()), room(&blocks));
+        without_diff = destructive.len().saturating_sub(complete);
+        blocks.push(details);
+    }
+    blocks.insert(1, caution(destructive.len(), unlisted, without_diff));
     blocks.retain(|block| !block.is_empty());
     blocks.join("\n")
 }
 
-fn destroys(change: &ResourceChange) -> bool {
-    change.action.is_replace() || matches!(change.action, Action::Delete | Action::DeleteDeposed)
+/// Says how many deletions and replacements the comment has no room for.
+fn caution(all: usize, unlisted: usize, without_diff: usize) -> String {
+    let missing = match (unlisted, without_diff) {
+        (0, 0) => return String::new(),
+        (0, _) => format!("All are listed, but the details leave out or cut short {without_diff}"),
+        _ => format!("This comment has no room to list {unlisted} of them"),
+    };
+    format!("**Deletions and replacements: {all}. {missing}.** `pravo show` prints the whole plan.\n")
 }
 
-fn list_item(change: &ResourceChange) -> String {
-    let emphasis = if destroys(change) { "**" } else { "" };
-    format!("- {emphasis}{}{emphasis} {} ({})", change.action_name(), code(change.address.as_str()), code(&change.type_name))
+fn list(items: impl Iterator<Item = String>, most_items: usize, most_bytes: usize) -> String {
+    let (list, unlisted) = fitting(items, most_items, most_bytes);
+    if unlisted > 0 { format!("{list}- and {unlisted} more\n") } else { list }
 }
 
-fn published_item(change: &PublishedChange) -> String {
-    let action = if change.action == PublishAction::Delete { "**stop publishing**" } else { "publish" };
-    format!("- {action} {}", code(&published::path(change)))
+fn list_item(entry: &Entry) -> String {
+    let emphasis = if entry.is_destructive() { "**" } else { "" };
+    let mut item = format!("- {emphasis}{}{emphasis} {}", entry.verb, code(&entry.subject));
+    if !entry.about.is_empty() {
+        item.push_str(&format!(" ({})", entry.about.iter().map(|text| code(text)).collect::<Vec<_>>().join(", ")));
+    }
+    let cause = format!("{} {}", entry.reason, if entry.details.is_empty() { String::new() } else { code(&entry.details) });
+    if !cause.trim().is_empty() {
+        item.extend([": ", cause.trim()]);
+    }
+    item
 }
 
 fn state_and_tags(Provenance { state, tags, .. }: &Provenance) -> String {
@@ -70,25 +102,41 @@ fn state_and_tags(Provenance { state, tags, .. }: &Provenance) -> String {
     let more = (unlisted > 0).then(|| format!("and {unlisted} more"));
     let tags: Vec<&str> = listed.lines().chain(more.as_deref()).collect();
     let tags = if tags.is_empty() { String::new() } else { format!(". Tags: {}", tags.join(", ")) };
-    format!("State: {}{tags}\n", code(&state[..state.floor_char_boundary(LINE_BYTES)]))
+    format!("State: {}{tags}\n", code(state))
 }
 
-fn details(text: &str) -> String {
-    let (diff, left_out) = fitting(text.lines().map(diff_line), usize::MAX, DIFF_BYTES);
+/// The collapsed diff, and the number of entries that it shows completely.
+fn details(entries: &[Entry], totals: &[String], most_bytes: usize) -> (String, usize) {
+    let lines: Vec<Vec<Line>> = entries.iter().map(Entry::lines).collect();
+    let totals: String = totals.iter().map(|line| truncated(line, LINE_BYTES) + "\n").collect();
+    let (mut diff, left_out) = fitting(lines.iter().flatten().map(diff_line), usize::MAX, most_bytes.saturating_sub(totals.len()));
+    let mut shown = lines.iter().map(Vec::len).sum::<usize>() - left_out;
+    let complete = lines.iter().map_while(|entry| shown.checked_sub(entry.len()).map(|rest| shown = rest)).count();
+    diff.extend([if left_out > 0 { "…\n\n" } else { "" }, &totals]);
     let fence = backticks(&diff, 3);
-    let note = if left_out > 0 { format!("{left_out} more lines do not fit; `pravo show` prints all.\n\n") } else { String::new() };
-    format!("<details><summary>Details</summary>\n\n{fence}diff\n{diff}{fence}\n\n{note}</details>\n")
+    let note =
+        if left_out > 0 { format!("There is no room for {}; `pravo show` prints all.\n\n", counted(left_out, "more line")) } else { String::new() };
+    (format!("<details><summary>Details</summary>\n\n{fence}diff\n{diff}{fence}\n\n{note}</details>\n"), complete)
 }
 
-/// Moves a line's sign to the first column, where it determines the line's colour.
-fn diff_line(line: &str) -> String {
-    let cut = if line.len() > LINE_BYTES { "…" } else { "" };
-    let (line, _) = line.split_at(line.floor_char_boundary(LINE_BYTES));
-    let (indent, rest) = line.split_at(line.len() - line.trim_start().len());
-    match rest.split_once(' ') {
-        Some((sign @ ("+" | "-" | "~"), rest)) => format!("{}{indent} {rest}{cut}", sign.replace('~', "!")),
-        _ => format!("{line}{cut}"),
+/// A line with its sign in the first column, where it determines the line's colour. Any other line starts with a space.
+fn diff_line(line: &Line) -> String {
+    let blanks = " ".repeat(line.indent);
+    let text = match line.sign {
+        Sign::Add | Sign::Remove => format!("{}{blanks} {}", line.sign.text(), line.text),
+        Sign::Change => format!("!{blanks} {}", line.text),
+        Sign::DeleteThenCreate | Sign::CreateThenDelete => format!("! {} {}", line.sign.text(), line.text),
+        _ => line.painted(Paint::plain()),
+    };
+    truncated(text.trim_end(), LINE_BYTES)
+}
+
+/// Cuts out the middle of a long text, because its end may hold a new value or a remark such as `forces replacement`.
+fn truncated(text: &str, most_bytes: usize) -> String {
+    if text.len() <= most_bytes {
+        return text.to_owned();
     }
+    format!("{}…{}", &text[..text.floor_char_boundary(most_bytes / 2)], &text[text.ceil_char_boundary(text.len() - most_bytes / 2)..])
 }
 
 /// Returns the lines that fit within the limits, and the number of those that do not.
@@ -101,8 +149,9 @@ fn fitting(lines: impl Iterator<Item = String>, most_lines: usize, most_bytes: u
 }
 
 fn code(text: &str) -> String {
-    let (delimiter, padding) = (backticks(text, 1), if text.contains('`') { " " } else { "" });
-    format!("{delimiter}{padding}{}{padding}{delimiter}", text.replace(char::is_control, " "))
+    let text = truncated(&plain_line(&text.replace(char::is_control, " ")), CODE_BYTES);
+    let (delimiter, padding) = (backticks(&text, 1), if text.contains('`') { " " } else { "" });
+    format!("{delimiter}{padding}{text}{padding}{delimiter}")
 }
 
 /// Returns a run of backticks that is longer than any in `text`.
@@ -117,15 +166,7 @@ mod tests {
     #[test]
     fn text_cannot_leave_its_code() {
         assert_eq!(code("a`</details>\n@all"), "`` a`</details> @all ``");
-        assert_eq!(details("```\n  ~ a"), "<details><summary>Details</summary>\n\n````diff\n```\n!   a\n````\n\n</details>\n");
-    }
-
-    #[test]
-    fn a_large_plan_fits_one_comment() {
-        let text = details(&format!("{}\n{}", "`".repeat(100_000), "  + ü\n".repeat(50_000)));
-        assert!(
-            text.len() + LIST_BYTES + TAGS_BYTES + 3 * LINE_BYTES < 65_000
-                && text.ends_with("more lines do not fit; `pravo show` prints all.\n\n</details>\n")
-        );
+        let entry = Entry { headers: vec!["```".to_owned()], ..Entry::default() };
+        assert_eq!(details(&[entry], &[], 100), ("<details><summary>Details</summary>\n\n````diff\n  # ```\n\n````\n\n</details>\n".to_owned(), 1));
     }
 }

@@ -1,17 +1,18 @@
-//! Renders a plan: a header and a body for each change, sorted by address, then the `Plan:` and `Graph:` lines.
+//! Renders a plan as text: its entries, in full or as a summary, then the `Plan:` and `Graph:` lines.
 
 use std::fmt::Write as _;
 
 use pravo_engine::{Provenance, PublishedChange};
-use pravo_model::plan::{Action, Drift, GraphCounts, Invocation, PlanDocument, Reason, ResourceChange, Summary};
-use pravo_model::specification::Kind;
-use pravo_model::{Path, Value};
+use pravo_model::Path;
+use pravo_model::plan::{Drift, GraphCounts, PlanDocument, ResourceChange, Summary};
 
-use super::diff::{Body, write_body};
+use super::diff::Style;
+use super::entry::Entry;
+use super::line::write_lines;
 use super::marks::Marks;
 use super::paint::{Color, Paint};
-use super::published;
-use super::text::{plain_line, quote, some_of};
+use super::text::{plain_line, some_of};
+use super::{outline, published};
 
 /// How changes are shown.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -28,9 +29,31 @@ impl View {
     }
 }
 
+/// A view, and how much of a plan it shows.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Format {
+    pub view: View,
+    /// One line per object.
+    pub summary: bool,
+    /// Nothing is folded or left out.
+    pub full: bool,
+    /// Whether the plan comes from earlier records instead of the specification.
+    pub is_undo: bool,
+}
+
+impl Format {
+    pub(super) fn new(view: View) -> Self {
+        Self { view, ..Self::default() }
+    }
+
+    pub(super) fn style(self) -> Style {
+        if self.full { Style::Full } else { Style::Brief }
+    }
+}
+
 /// The whole plan as `pravo plan` prints it: the drift, the changes and the two summary lines.
 pub fn plan_text(plan: &PlanDocument, view: View) -> String {
-    changes_text(plan, &[], view)
+    changes_text(plan, &[], Format::new(view))
 }
 
 /// The lines that name the state and the stage. They are omitted for the default state without tags.
@@ -43,32 +66,48 @@ pub(crate) fn heading(Provenance { state, tags, .. }: &Provenance) -> Option<Str
 }
 
 /// Like [`plan_text`], but also shows the changes to published values.
-pub(crate) fn changes_text(plan: &PlanDocument, published: &[PublishedChange], view: View) -> String {
+pub(crate) fn changes_text(plan: &PlanDocument, published: &[PublishedChange], format: Format) -> String {
+    let mut out = entries_text(outline::entries(plan, published, format), format);
+    out.extend(totals(plan, published, format.view.paint).into_iter().map(|line| line + "\n"));
+    out
+}
+
+/// The objects that have changed outside of pravo.
+pub(crate) fn drift_text(drift: &[Drift], format: Format) -> String {
+    entries_text(outline::drift_entries(drift, format), format)
+}
+
+fn entries_text(mut entries: Vec<Entry>, format: Format) -> String {
     let mut out = String::new();
-    write_drift(&mut out, &plan.drift, view);
-    for change in &plan.changes {
-        write_change(&mut out, change, view);
+    if format.summary {
+        outline::sort_by_importance(&mut entries);
     }
-    for invocation in &plan.invocations {
-        write_invocation(&mut out, invocation, view);
+    for entry in &entries {
+        write_lines(&mut out, &if format.summary { entry.summary() } else { entry.lines() }, format.view.paint);
     }
-    for change in published {
-        published::write_change(&mut out, change, view);
+    if format.summary && !entries.is_empty() {
+        out.push('\n');
     }
+    out
+}
+
+/// The lines at the end of a plan.
+pub(super) fn totals(plan: &PlanDocument, published: &[PublishedChange], paint: Paint) -> Vec<String> {
+    let mut lines = Vec::new();
     if !published.is_empty() {
-        let _ = writeln!(out, "{}", published::summary_line(published, view.paint));
+        lines.push(published::summary_line(published, paint));
     }
     if plan.has_changes() || !published.is_empty() {
         let actions = if plan.invocations.is_empty() { String::new() } else { format!(" Actions: {} to invoke.", plan.invocations.len()) };
-        let _ = writeln!(out, "{}{actions}", plan_line(plan.summary, view.paint));
+        lines.push(plan_line(plan.summary, paint) + &actions);
     } else if plan.held_back.is_empty() {
-        let _ = writeln!(out, "{}", no_changes_line(plan.graph, view.paint));
+        lines.push(no_changes_line(plan.graph, paint));
     }
     if !plan.held_back.is_empty() {
-        let _ = writeln!(out, "Held back: {}.", some_of(&plan.held_back, 20));
+        lines.push(format!("Held back: {}.", plain_line(&some_of(&plan.held_back, 20))));
     }
-    let _ = writeln!(out, "{}", graph_line(plan.graph));
-    out
+    lines.push(graph_line(plan.graph));
+    lines
 }
 
 /// `Plan: A to add, C to change, D to destroy.`
@@ -99,145 +138,21 @@ pub fn no_changes_line(counts: GraphCounts, paint: Paint) -> String {
 
 /// Writes a header and a body for each object that has changed outside of pravo.
 pub fn write_drift(out: &mut String, drift: &[Drift], view: View) {
-    for found in drift {
-        let gone = found.after.is_null();
-        let what = if gone { "has been deleted outside of pravo" } else { "has changed outside of pravo" };
-        write_header(out, &format!("{} ({}) {what}", found.address, found.type_name), view.paint);
-        let hidden = view.hidden(&found.sensitive);
-        let (sign, color) = if gone { ("-", Color::Red) } else { ("~", Color::Yellow) };
-        let block = Block { sign, color, kind: kind(found.kind), type_name: &found.type_name, name: found.address.as_str(), remark: "" };
-        let body = Body { before: &found.before, after: &found.after, hidden: &hidden, forces: &Marks::default() };
-        write_block(out, block, body, view.paint);
-    }
+    out.push_str(&drift_text(drift, Format::new(view)));
 }
 
 /// Writes the headers and the body of one change.
 pub fn write_change(out: &mut String, change: &ResourceChange, view: View) {
-    for header in headers(change) {
-        write_header(out, &header, view.paint);
-    }
-    if change.action == Action::NoOp && change.import.is_none() {
-        out.push('\n');
-        return;
-    }
-    let (sign, color) = sign(change.action);
-    let (hidden, forces) = (view.hidden(&change.sensitive), Marks::new(&change.replace_paths));
-    let block = Block { sign, color, kind: kind(change.kind), type_name: &change.type_name, name: change.address.as_str(), remark: remark(change) };
-    let nothing = Value::Null;
-    // An object that is only imported or forgotten does not change, so its attributes have no signs.
-    let (before, after) = match change.action {
-        Action::NoOp => return write_unchanged(out, block, &change.after, &hidden, view.paint),
-        Action::Forget => return write_unchanged(out, block, &change.before, &hidden, view.paint),
-        Action::Delete | Action::DeleteDeposed => (&change.before, &nothing),
-        Action::Create | Action::Read => (&nothing, &change.after),
-        _ => (&change.before, &change.after),
-    };
-    write_block(out, block, Body { before, after, hidden: &hidden, forces: &forces }, view.paint);
-}
-
-fn write_invocation(out: &mut String, invocation: &Invocation, view: View) {
-    let Invocation { address, type_name, trigger, config, sensitive, .. } = invocation;
-    let when = trigger.as_ref().map(|(resource, trigger)| format!(": {} of {resource}", trigger.name())).unwrap_or_default();
-    write_header(out, &format!("{address} ({type_name}) will be invoked{when}"), view.paint);
-    let block = Block { sign: "!", color: Color::Cyan, kind: "action", type_name, name: address.as_str(), remark: "" };
-    write_unchanged(out, block, config, &view.hidden(sensitive), view.paint);
-}
-
-/// The keyword that is printed before a type name.
-fn kind(kind: Kind) -> &'static str {
-    match kind {
-        Kind::Resource => "resource",
-        Kind::Data => "data",
-        Kind::Ephemeral => "ephemeral",
-    }
-}
-
-pub(super) fn write_header(out: &mut String, text: &str, paint: Paint) {
-    let _ = writeln!(out, "  {}", paint.paint(Color::Bold, &format!("# {text}")));
-}
-
-/// The headers of a change, without their `#`. A move and an import come before the change itself.
-pub(super) fn headers(change: &ResourceChange) -> Vec<String> {
-    let ResourceChange { address, type_name, .. } = change;
-    let mut headers = Vec::new();
-    if let Some(previous) = &change.previous {
-        headers.push(format!("{previous} has moved to {address}"));
-    }
-    if change.import.is_some() {
-        headers.push(format!("{address} will be imported"));
-    }
-    let what = match change.action {
-        Action::NoOp => return headers,
-        Action::Create => "will be created",
-        Action::Read => "will be read during apply",
-        Action::Update => "will be updated in-place",
-        Action::DeleteThenCreate | Action::CreateThenDelete => "must be replaced",
-        Action::Delete => "will be destroyed",
-        Action::DeleteDeposed => {
-            headers.push(format!("{address} (deposed {}) will be destroyed", change.deposed.as_deref().unwrap_or("object")));
-            return headers;
-        }
-        Action::Forget => "will no longer be managed by pravo, but will not be destroyed",
-    };
-    headers.push(format!("{address} ({type_name}) {what}"));
-    headers
-}
-
-fn sign(action: Action) -> (&'static str, Color) {
-    match action {
-        Action::NoOp => (" ", Color::Dim),
-        Action::Create => ("+", Color::Green),
-        Action::Read => ("<=", Color::Cyan),
-        Action::Update => ("~", Color::Yellow),
-        Action::DeleteThenCreate => ("-/+", Color::Yellow),
-        Action::CreateThenDelete => ("+/-", Color::Yellow),
-        Action::Delete | Action::DeleteDeposed => ("-", Color::Red),
-        Action::Forget => (".", Color::Dim),
-    }
-}
-
-/// The reason for a replacement that no attribute forces.
-fn remark(change: &ResourceChange) -> &'static str {
-    match change.reason {
-        Reason::Tainted if change.action.is_replace() => " # tainted",
-        Reason::Requested if change.action.is_replace() => " # requested",
-        Reason::Dependency if change.action.is_replace() && change.replace_paths.is_empty() => " # replace_triggered_by",
-        _ => "",
-    }
-}
-
-/// The line that opens the body of a resource.
-#[derive(Clone, Copy)]
-struct Block<'a> {
-    sign: &'a str,
-    color: Color,
-    kind: &'a str,
-    type_name: &'a str,
-    name: &'a str,
-    remark: &'a str,
-}
-
-fn write_opening(out: &mut String, block: Block<'_>, paint: Paint) {
-    let sign = paint.paint(block.color, block.sign);
-    let padding = " ".repeat(3_usize.saturating_sub(block.sign.len()));
-    let _ = writeln!(out, "{padding}{sign} {} {} {} {{{}", block.kind, quote(block.type_name), quote(block.name), block.remark);
-}
-
-fn write_block(out: &mut String, block: Block<'_>, body: Body<'_>, paint: Paint) {
-    write_opening(out, block, paint);
-    write_body(out, body, 6, paint);
-    out.push_str("    }\n\n");
-}
-
-/// Writes an object without diff signs.
-fn write_unchanged(out: &mut String, block: Block<'_>, object: &Value, hidden: &Marks, paint: Paint) {
-    write_opening(out, block, paint);
-    super::diff::write_plain(out, object, hidden, 6, paint);
-    out.push_str("    }\n\n");
+    let format = Format::new(view);
+    out.push_str(&entries_text(outline::folded(vec![Entry::of_change(change, format)], format), format));
 }
 
 #[cfg(test)]
 mod tests {
+    use pravo_model::Value;
+    use pravo_model::plan::{Action, Reason};
+    use pravo_model::specification::Kind;
+
     use super::*;
 
     fn change(address: &str, action: Action) -> ResourceChange {

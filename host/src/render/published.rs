@@ -7,19 +7,21 @@ use pravo_model::Value;
 use pravo_workspace::values::marks_below;
 use serde_json::{Value as Json, json};
 
-use super::diff::{Body, write_body};
+use super::diff::{Body, Diff, Style};
+use super::entry::Entry;
 use super::json::{path_to_json, redacted, unknown_paths};
+use super::line::Sign;
 use super::marks::Marks;
 use super::paint::{Color, Paint};
-use super::plan::{View, write_header};
+use super::plan::View;
 use super::text::label;
 
 /// The path of a value in the specification.
-pub(super) fn path(change: &PublishedChange) -> String {
+fn path(change: &PublishedChange) -> String {
     if change.name == PUBLISH { PUBLISH.to_owned() } else { format!("{PUBLISH}.{}", label(&change.name)) }
 }
 
-pub(super) fn write_change(out: &mut String, change: &PublishedChange, view: View) {
+pub(super) fn entry(change: &PublishedChange, view: View) -> Entry {
     let what = match change.action {
         PublishAction::Create if change.name == PUBLISH => "may gain values whose names are known after apply",
         PublishAction::Create => "will be published",
@@ -27,13 +29,18 @@ pub(super) fn write_change(out: &mut String, change: &PublishedChange, view: Vie
         PublishAction::Delete => "will no longer be published",
         _ => "will change",
     };
-    write_header(out, &format!("{} {what}", path(change)), view.paint);
+    let (sign, verb) = match change.action {
+        PublishAction::Create => (Sign::Add, "publish"),
+        PublishAction::Delete => (Sign::Remove, "stop publishing"),
+        _ => (Sign::Change, "publish"),
+    };
+    let mut entry = Entry { sign, verb, subject: path(change), headers: vec![format!("{} {what}", path(change))], ..Entry::default() };
     if change.before != change.after {
         let [before, after] = [&change.before, &change.after].map(|value| Value::object([(change.name.as_str(), value.clone())]));
         let hidden = view.hidden(&marks_below(&[&change.name], &change.sensitive));
-        write_body(out, Body { before: &before, after: &after, hidden: &hidden, forces: &Marks::default() }, 2, view.paint);
+        entry.body = Diff::between(Body { before: &before, after: &after, hidden: &hidden, forces: &Marks::default() }, Style::Full);
     }
-    out.push('\n');
+    entry
 }
 
 /// `Publish: A to add, C to change, R to remove.`

@@ -63,6 +63,11 @@ pub fn some_of(all: impl IntoIterator<Item: ToString>, most: usize) -> String {
     values::some_of(all, most)
 }
 
+/// A number with a noun that has a regular plural, as in `2 lines`.
+pub(crate) fn counted(count: usize, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

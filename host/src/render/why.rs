@@ -4,13 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 use pravo_engine::Plan;
-use pravo_model::plan::{Reason, ResourceChange};
+use pravo_model::plan::ResourceChange;
 use pravo_model::{Address, Dependencies, Value};
 
 use super::diff::{Body, write_body};
+use super::entry::{explanation, headers};
+use super::kubernetes;
 use super::marks::Marks;
 use super::paint::Color;
-use super::plan::{View, headers};
+use super::plan::View;
 
 /// Lists the changes in a plan, each followed by those that it depends on.
 pub fn why_text(plan: &Plan, view: View) -> String {
@@ -56,7 +58,7 @@ fn write_cause(out: &mut String, change: &ResourceChange, gone: bool, causes: &[
     for header in headers(change) {
         let _ = writeln!(out, "{}", view.paint.paint(Color::Bold, &header));
     }
-    if let Some(reason) = reason(change, gone) {
+    if let Some(reason) = if gone { Some("its object has been deleted outside of pravo") } else { explanation(change.reason) } {
         let _ = writeln!(out, "    {reason}");
     }
     let (before, after) = differing(change);
@@ -70,28 +72,13 @@ fn write_cause(out: &mut String, change: &ResourceChange, gone: bool, causes: &[
     }
 }
 
-/// The reason for a change, unless its attributes already show it.
-fn reason(change: &ResourceChange, gone: bool) -> Option<&'static str> {
-    Some(match change.reason {
-        _ if gone => "its object has been deleted outside of pravo",
-        Reason::New => "it has no record",
-        Reason::LeftSpecification => "it is no longer in the specification",
-        Reason::Tainted => "its creation failed partway",
-        Reason::Requested => "--replace asks for it",
-        Reason::Drift => "the object differs from its record",
-        Reason::Destroy => "--destroy asks for it",
-        Reason::Deposed => "a failed replacement left it",
-        Reason::Deferred => "its inputs are not known until the apply, or the apply changes them",
-        Reason::ProviderUnknown => "the configuration of its provider is not known until the apply",
-        Reason::Retry => "--retry asks for it",
-        Reason::Configuration | Reason::Dependency => return None,
-    })
-}
-
 /// The attributes that cause an update or a replacement: those that force the replacement, or else all that differ.
 fn differing(change: &ResourceChange) -> (Value, Value) {
-    let (Some(before), Some(after)) = (change.before.as_map(), change.after.as_map()) else { return (Value::Null, Value::Null) };
     let forces = Marks::new(&change.replace_paths);
+    let body = Body { before: &change.before, after: &change.after, hidden: &Marks::default(), forces: &forces };
+    let reduced = kubernetes::is_object(&change.type_name, body).then(|| kubernetes::reduced(body));
+    let (before, after) = reduced.as_ref().map_or((body.before, body.after), |(before, after)| (before, after));
+    let (Some(before), Some(after)) = (before.as_map(), after.as_map()) else { return (Value::Null, Value::Null) };
     let differs = |name: &str| if forces.is_empty() { before.get(name) != after.get(name) } else { !forces.member(name).is_empty() };
     let part = |entries: &pravo_model::Entries| {
         Value::Map(entries.iter().filter(|(name, _)| differs(name)).map(|(name, value)| (name.clone(), value.clone())).collect())
@@ -102,7 +89,7 @@ fn differing(change: &ResourceChange) -> (Value, Value) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use pravo_model::plan::Action;
+    use pravo_model::plan::{Action, Reason};
     use pravo_model::specification::Kind;
     use pravo_model::{Name, Path};
 

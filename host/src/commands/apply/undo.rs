@@ -6,7 +6,7 @@ use clap::{Args, ValueHint};
 use pravo_workspace::{LockedWorkspace, Operation};
 
 use super::{Arguments, carry_out, loader, show};
-use crate::commands::planning::Planning;
+use crate::commands::planning::{Detail, Planning};
 use crate::context::CommandContext;
 use crate::evaluation::Evaluation;
 use crate::exit::{Done, Outcome};
@@ -32,15 +32,17 @@ pub struct Undo {
     /// Print events as JSON, one object per line
     #[arg(long)]
     json: bool,
+    #[command(flatten)]
+    detail: Detail,
     /// Show sensitive values
     #[arg(long)]
     show_sensitive: bool,
 }
 
 pub(crate) async fn run(context: &CommandContext, undo: Undo) -> Outcome {
-    let Undo { transaction, evaluation, policies, dry_run, auto_approve, json, show_sensitive } = undo;
+    let Undo { transaction, evaluation, policies, dry_run, auto_approve, json, detail, show_sensitive } = undo;
     let planning = Planning { evaluation, policies, show_sensitive, ..Planning::default() };
-    let arguments = Arguments { file: None, planning, destroy: false, auto_approve, json, operation: Operation::Undo(transaction) };
+    let arguments = Arguments { file: None, planning, detail, destroy: false, auto_approve, json, operation: Operation::Undo(transaction) };
     let workspace = loader(context, &arguments).open()?;
     let locked = if dry_run { None } else { Some(workspace.lock_for(arguments.operation)?) };
     let undo = workspace.prepare_undo(transaction).await?;

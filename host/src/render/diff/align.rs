@@ -1,46 +1,172 @@
 //! Decides which elements of two lists are compared with each other.
 
+use std::collections::{HashMap, HashSet};
+use std::ops::Range;
+
 use pravo_model::Value;
 use similar::{Algorithm, DiffOp, capture_diff_slices};
 
-/// Returns the edits that turn one list into another. Structs that differ only in how they represent an unset value are paired with each other. Old
-/// SDKs switch between null and an empty value, and that must not make an unchanged element look like a change to its neighbour.
-pub(super) fn align(old: &[Value], new: &[Value]) -> Vec<DiffOp> {
-    let keys = |list: &[Value]| list.iter().map(without_unset).collect::<Vec<_>>();
-    let mut edits = Vec::new();
-    for edit in capture_diff_slices(Algorithm::Myers, &keys(old), &keys(new)) {
-        if !matches!(edit, DiffOp::Equal { .. }) {
-            edits.push(edit);
-            continue;
-        }
-        for (old_index, new_index) in edit.old_range().zip(edit.new_range()) {
-            match edits.last_mut() {
-                _ if old.get(old_index) != new.get(new_index) => edits.push(DiffOp::Replace { old_index, old_len: 1, new_index, new_len: 1 }),
-                Some(DiffOp::Equal { len, .. }) => *len += 1,
-                _ => edits.push(DiffOp::Equal { old_index, new_index, len: 1 }),
-            }
-        }
-    }
-    edits
+use super::item::{Item, Shape};
+
+/// The members that name an element, most telling first. Case is ignored.
+const NAMES: [&str; 19] = [
+    "name",
+    "sid",
+    "key",
+    "alert",
+    "record",
+    "job_name",
+    "title",
+    "id",
+    "device_name",
+    "rule_number",
+    "rule_no",
+    "containerPort",
+    "container_port",
+    "port",
+    "mountPath",
+    "mount_path",
+    "host",
+    "path",
+    "type",
+];
+
+/// How far ahead a similar element is looked for. The limit keeps the search linear.
+const LOOKAHEAD: usize = 8;
+
+/// A member and its value.
+pub(super) type Name<'i> = (&'i str, &'i Item<'i>);
+
+/// What happens to an element, by its indexes in the old and the new list.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Edit {
+    Remove(usize),
+    Add(usize),
+    Pair(usize, usize),
+    Move(usize, usize),
 }
 
-fn without_unset(element: &Value) -> Value {
-    let is_unset = |value: &Value| value.is_null() || value.as_str() == Some("") || value.as_list().is_some_and(<[Value]>::is_empty);
-    match element {
-        Value::Map(entries) => Value::object(entries.iter().filter(|(_, value)| !is_unset(value)).map(|(name, value)| (name.clone(), value.clone()))),
-        other => other.clone(),
+pub(super) struct Alignment<'i> {
+    pub edits: Vec<Edit>,
+    pub old_names: Vec<Option<Name<'i>>>,
+    pub new_names: Vec<Option<Name<'i>>>,
+}
+
+/// What makes two elements the same one.
+#[derive(PartialEq, Eq, Hash)]
+enum Key<'i> {
+    Name(Name<'i>),
+    /// The members that are set. Old SDKs switch between null and an empty value, and that must not make an element look like another one.
+    Members(Vec<Name<'i>>),
+    Whole(&'i Item<'i>),
+}
+
+/// Matches elements by their names, then by their values, and then by similarity.
+pub(super) fn align<'i>(old: &'i [Item<'i>], new: &'i [Item<'i>]) -> Alignment<'i> {
+    let ambiguous: HashSet<Name<'i>> = repeated_names(old).chain(repeated_names(new)).collect();
+    let names = |list: &'i [Item<'i>]| list.iter().map(|item| names(item).find(|name| !ambiguous.contains(name))).collect::<Vec<_>>();
+    let (old_names, new_names) = (names(old), names(new));
+    let keys = |list: &'i [Item<'i>], names: &[Option<Name<'i>>]| list.iter().zip(names).map(|(item, name)| key(item, *name)).collect::<Vec<_>>();
+    let operations = capture_diff_slices(Algorithm::Myers, &keys(old, &old_names), &keys(new, &new_names));
+    let indexes = |names: &[Option<Name<'i>>]| names.iter().enumerate().filter_map(|(index, name)| Some(((*name)?, index))).collect();
+    let mut aligner = Aligner {
+        old,
+        new,
+        old_indexes: indexes(&old_names),
+        new_indexes: indexes(&new_names),
+        alignment: Alignment { edits: Vec::new(), old_names, new_names },
+    };
+    for operation in operations {
+        if let DiffOp::Equal { .. } = operation {
+            aligner.alignment.edits.extend(operation.old_range().zip(operation.new_range()).map(|(old, new)| Edit::Pair(old, new)));
+        } else {
+            aligner.unmatched(operation.old_range(), operation.new_range());
+        }
     }
+    aligner.alignment
+}
+
+struct Aligner<'i> {
+    old: &'i [Item<'i>],
+    new: &'i [Item<'i>],
+    old_indexes: HashMap<Name<'i>, usize>,
+    new_indexes: HashMap<Name<'i>, usize>,
+    alignment: Alignment<'i>,
+}
+
+impl Aligner<'_> {
+    /// Aligns the elements between two matches.
+    fn unmatched(&mut self, old: Range<usize>, new: Range<usize>) {
+        let Alignment { edits, old_names, new_names } = &mut self.alignment;
+        let removed: Vec<usize> = old.filter(|&index| old_names[index].is_none_or(|name| !self.new_indexes.contains_key(&name))).collect();
+        let is_one_for_one = removed.len() == 1 && new.len() == 1;
+        let (mut removed, mut pending) = (removed.as_slice(), Vec::new());
+        for index in new {
+            if let Some(from) = new_names[index].and_then(|name| self.old_indexes.get(&name)) {
+                pending.push(Edit::Move(*from, index));
+                continue;
+            }
+            let is_counterpart = |&from: &usize| {
+                let have_names = old_names[from].is_some() && new_names[index].is_some();
+                is_similar(&self.old[from], &self.new[index]).is_some_and(|is_similar| is_similar || is_one_for_one && !have_names)
+            };
+            let Some(skipped) = removed.iter().take(LOOKAHEAD).position(is_counterpart) else {
+                pending.push(Edit::Add(index));
+                continue;
+            };
+            edits.extend(removed[..skipped].iter().copied().map(Edit::Remove).chain(pending.drain(..)));
+            edits.push(Edit::Pair(removed[skipped], index));
+            removed = &removed[skipped + 1..];
+        }
+        edits.extend(removed.iter().copied().map(Edit::Remove).chain(pending));
+    }
+}
+
+/// Whether most members of two structs are equal, or `None` if they are not both structs.
+fn is_similar(old: &Item<'_>, new: &Item<'_>) -> Option<bool> {
+    let (old, new) = (old.members()?, new.members()?);
+    let [old_count, new_count] = [old, new].map(|members| members.values().filter(|member| !member.is_unset()).count());
+    let equal = new.iter().filter(|(name, member)| !member.is_unset() && old.get(name.as_ref()) == Some(member)).count();
+    Some(2 * equal > old_count.max(new_count))
+}
+
+fn key<'i>(item: &'i Item<'i>, name: Option<Name<'i>>) -> Key<'i> {
+    match (name, item.members()) {
+        (Some(name), _) => Key::Name(name),
+        (None, Some(members)) => {
+            Key::Members(members.iter().filter(|(_, item)| !item.is_unset()).map(|(name, item)| (name.as_ref(), item)).collect())
+        }
+        (None, None) => Key::Whole(item),
+    }
+}
+
+/// The members that could name an element. A sensitive one never does.
+fn names<'i>(item: &'i Item<'i>) -> impl Iterator<Item = Name<'i>> {
+    let can_name = |item: &Item<'_>| {
+        !item.is_hidden && !item.is_blank() && matches!(item.shape, Shape::String(_) | Shape::Token(_) | Shape::Leaf(Value::Number(_)))
+    };
+    let members = item.members().filter(|_| !item.is_hidden).into_iter().flatten().filter(|(_, member)| can_name(member));
+    let rank = |name: &str| NAMES.iter().position(|known| known.eq_ignore_ascii_case(name));
+    let mut ranked: Vec<_> = members.filter_map(|(name, member)| Some((rank(name)?, (name.as_ref(), member)))).collect();
+    ranked.sort_by_key(|(rank, _)| *rank);
+    ranked.into_iter().map(|(_, name)| name)
+}
+
+fn repeated_names<'i>(list: &'i [Item<'i>]) -> impl Iterator<Item = Name<'i>> {
+    let mut seen = HashSet::new();
+    list.iter().flat_map(names).filter(move |name| !seen.insert(*name))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::render::marks::Marks;
 
     #[test]
     fn a_rule_that_stays_is_compared_with_itself() {
-        let rule = |port: i64, description: Value| Value::object([("port", port.into()), ("description", description)]);
-        let edits = align(&[rule(80, "".into()), rule(443, "".into())], &[rule(443, Value::Null), rule(8443, "".into())]);
-        let ranges: Vec<_> = edits.iter().map(|edit| (edit.old_range(), edit.new_range())).collect();
-        assert_eq!(ranges, [(0..1, 0..0), (1..2, 0..1), (2..2, 1..2)]);
+        let rule = |port: i64, description: Value| Value::object([("to_port", port.into()), ("description", description)]);
+        let lists = [[rule(80, "".into()), rule(443, "".into())], [rule(443, Value::Null), rule(8443, "".into())]];
+        let [old, new] = lists.each_ref().map(|list| list.each_ref().map(|rule| Item::new(rule, &Marks::default(), &Marks::default())));
+        assert_eq!(align(&old, &new).edits, [Edit::Remove(0), Edit::Pair(1, 0), Edit::Add(1)]);
     }
 }

@@ -2,16 +2,44 @@
 
 use super::*;
 use pravo_model::{Path, PathStep};
+use serde_json::{Value as Json, json};
 
 fn diff(before: &Value, after: &Value) -> String {
     diff_marked(before, after, &[], &[])
 }
 
-fn diff_marked(before: &Value, after: &Value, hidden: &[Path], forces: &[Path]) -> String {
+fn tree(before: &Value, after: &Value, hidden: &[Path], forces: &[Path], style: Style) -> Diff {
+    Diff::between(Body { before, after, hidden: &Marks::new(hidden), forces: &Marks::new(forces) }, style)
+}
+
+fn text(diff: &Diff) -> String {
     let mut out = String::from("\n");
-    let (hidden, forces) = (Marks::new(hidden), Marks::new(forces));
-    write_body(&mut out, Body { before, after, hidden: &hidden, forces: &forces }, 2, Paint::plain());
+    write_lines(&mut out, &diff.lines(2), Paint::plain());
     out
+}
+
+fn diff_marked(before: &Value, after: &Value, hidden: &[Path], forces: &[Path]) -> String {
+    text(&tree(before, after, hidden, forces, Style::Brief))
+}
+
+fn value(json: Json) -> Value {
+    match json {
+        Json::Null => Value::Null,
+        Json::Bool(truth) => truth.into(),
+        Json::Number(number) => Value::Number(number.to_string().parse().unwrap()),
+        Json::String(text) => text.into(),
+        Json::Array(elements) => Value::List(elements.into_iter().map(value).collect()),
+        Json::Object(members) => Value::object(members.into_iter().map(|(name, member)| (name, value(member)))),
+    }
+}
+
+/// The diff of an attribute `a`.
+fn change(before: impl Into<Json>, after: impl Into<Json>) -> String {
+    diff(&value(json!({"a": before.into()})), &value(json!({"a": after.into()})))
+}
+
+fn path(steps: &str) -> Path {
+    Path(steps.split('.').map(|step| step.parse().map_or_else(|_| PathStep::Attribute(step.into()), PathStep::Index)).collect())
 }
 
 fn keepers(entries: &[(&str, &str)]) -> Value {
@@ -32,14 +60,8 @@ fn a_creation_shows_what_is_set() {
         "
   + content  = (known after apply)
   + filename = \"note.txt\"
-  + list     = [
-      + 1,
-      + [],
-    ]
-  + tags     = {
-      + a     = \"1\"
-      + \"b-c\" = \"2\"
-    }
+  + list     = [1, []]
+  + tags     = { a = \"1\", \"b-c\" = \"2\" }
 "
     );
 }
@@ -67,10 +89,7 @@ fn a_replacement_says_what_forces_it() {
         diff_marked(&before, &after, &[], &[Path::attribute("length"), Path::attribute("keepers")]),
         "
   ~ id      = \"x\" -> (known after apply)
-  ~ keepers = { # forces replacement
-      ~ b = \"2\" -> \"3\"
-        # (1 unchanged element hidden)
-    }
+  ~ keepers.b = \"2\" -> \"3\" # forces replacement
   ~ length  = 2 -> 3 # forces replacement
 "
     );
@@ -81,8 +100,8 @@ fn what_comes_or_goes_may_force_a_replacement() {
     let with = Value::object([("keepers", keepers(&[("a", "1")]))]);
     let without = Value::object([("keepers", Value::Null)]);
     let shown = |before, after| diff_marked(before, after, &[], &[Path::attribute("keepers")]);
-    assert_eq!(shown(&without, &with), "\n  + keepers = { # forces replacement\n      + a = \"1\"\n    }\n");
-    assert_eq!(shown(&with, &without), "\n  - keepers = { # forces replacement\n      - a = \"1\"\n    } -> null\n");
+    assert_eq!(shown(&without, &with), "\n  + keepers = { a = \"1\" } # forces replacement\n");
+    assert_eq!(shown(&with, &without), "\n  - keepers = { a = \"1\" } -> null # forces replacement\n");
 }
 
 #[test]
@@ -95,10 +114,7 @@ fn what_is_sensitive_is_never_written() {
     assert_eq!(
         text,
         "
-  ~ m = {
-      ~ k = (sensitive value)
-        # (1 unchanged element hidden)
-    }
+  ~ m.k = (sensitive value)
   ~ s = (sensitive value)
 "
     );
@@ -147,16 +163,12 @@ fn lists_show_where_a_change_is() {
 
 #[test]
 fn structs_in_lists_are_compared_by_member() {
-    let list = |port: i64| Value::object([("rules", Value::List(vec![Value::object([("port", Value::integer(port)), ("host", Value::from("h"))])]))]);
+    let list =
+        |weight: i64| Value::object([("rules", Value::List(vec![Value::object([("weight", Value::integer(weight)), ("host", Value::from("h"))])]))]);
     assert_eq!(
         diff(&list(1), &list(2)),
         "
-  ~ rules = [
-      ~ {
-          ~ port = 1 -> 2
-            # (1 unchanged element hidden)
-        },
-    ]
+  ~ rules[host=\"h\"].weight = 1 -> 2
 "
     );
 }
@@ -175,7 +187,6 @@ fn texts_are_compared_line_by_line() {
 "
     );
     assert_eq!(diff(&text("one\n"), &text("one")), "\n  ~ content = \"one\\n\" -> \"one\"\n");
-    assert_eq!(diff(&text("one\ntwo\n"), &text("one\ntwo")), "\n  ~ content = \"one\\ntwo\\n\" -> \"one\\ntwo\"\n");
     assert_eq!(
         diff(&Value::Null, &text("one\ntwo\n")),
         "
@@ -197,22 +208,17 @@ fn of_a_long_text_the_lines_next_to_a_change_are_shown() {
         diff(&text("old"), &text("new")),
         "
   ~ content = <<-EOT
-        # (7 unchanged lines hidden)
-        7
+        # (8 unchanged lines hidden)
         8
         9
       - old
       + new
         11
         12
-        13
-        # (6 unchanged lines hidden)
+        # (7 unchanged lines hidden)
     EOT
 "
     );
-    for (count, follows, precedes, expected) in [(6, true, true, 0..0), (7, true, true, 0..0), (8, true, true, 3..5), (2, false, true, 0..0)] {
-        assert_eq!(far_lines(count, follows, precedes), expected);
-    }
 }
 
 #[test]
@@ -222,12 +228,8 @@ fn a_change_of_kind_shows_both() {
     assert_eq!(
         diff(&before, &after),
         "
-  ~ a = \"x\" -> {
-      + k = \"v\"
-    }
-  ~ b = {
-      - k = \"v\"
-    } -> (known after apply)
+  ~ a = \"x\" -> { k = \"v\" }
+  ~ b = { k = \"v\" } -> (known after apply)
 "
     );
 }
@@ -240,4 +242,161 @@ fn depth_is_bounded() {
     }
     let text = diff(&Value::Null, &Value::object([("a", value)]));
     assert!(text.contains("[…]"));
+}
+
+#[test]
+fn new_objects_omit_empty_attributes_but_not_empty_blocks_or_map_keys() {
+    let new = value(json!({"list": [], "map": {}, "text": "", "tags": {"a": ""}, "rule": {"allow": {}, "ids": [], "note": "", "ttl": null, "n": 0}}));
+    assert_eq!(diff(&Value::Null, &new), "\n  + rule = { allow = {}, n = 0 }\n  + tags = { a = \"\" }\n");
+    assert!(text(&tree(&Value::Null, &new, &[], &[], Style::Schemaless)).contains(r#"{ allow = {}, ids = [], n = 0, note = "", ttl = null }"#));
+    assert!(text(&tree(&Value::Null, &new, &[], &[], Style::Full)).contains("+ list = []"));
+}
+
+#[test]
+fn null_and_an_empty_string_differ_only_if_nothing_else_does() {
+    assert_eq!(change(json!({"n": 1, "note": ""}), json!({"n": 2, "note": null})), "\n  ~ a.n = 1 -> 2\n");
+    assert_eq!(change(json!({"n": 1, "note": ""}), json!({"n": 1, "note": null})), "\n  ~ a.note = \"\" -> null\n");
+    assert!(change(json!({"n": 1, "allowed": null}), json!({"n": 2, "allowed": []})).contains("~ allowed = null -> []"));
+}
+
+#[test]
+fn elements_are_matched_by_name() {
+    let variable = |name: &str, value: &str| json!({"name": name, "value": value});
+    assert_eq!(
+        change([variable("A", "1"), variable("DEBUG", "off")], [variable("NEW", "1"), variable("A", "1"), variable("DEBUG", "on")]),
+        r#"
+  ~ a = [
+      + { name = "NEW", value = "1" },
+        { name = "A", value = "1" },
+      ~ [name="DEBUG"].value = "off" -> "on"
+    ]
+"#
+    );
+    let moved = change([variable("A", "1"), variable("B", "2"), variable("C", "3")], [variable("C", "4"), variable("A", "1"), variable("B", "2")]);
+    assert!(moved.contains("~ [name=\"C\"] = (moved from index 2 to 0)\n      ~ [name=\"C\"].value = \"3\" -> \"4\"\n"), "{moved}");
+}
+
+#[test]
+fn a_repeated_name_gives_way_to_another_member() {
+    let mounts = |read_only: bool| json!([{"name": "v", "mountPath": "/a"}, {"name": "v", "mountPath": "/b", "readOnly": read_only}]);
+    assert_eq!(change(mounts(true), mounts(false)), "\n  ~ a[mountPath=\"/b\"].readOnly = true -> false\n");
+}
+
+#[test]
+fn an_element_without_a_name_is_shown_with_its_other_members() {
+    let rules = |verb: &str| json!([{"resources": ["pods"], "verbs": ["get"]}, {"resources": ["secrets"], "verbs": [verb]}]);
+    assert_eq!(
+        change(rules("get"), rules("*")),
+        r#"
+  ~ a[1] = {
+        resources = ["secrets"]
+      ~ verbs     = [
+          - "get",
+          + "*",
+        ]
+    }
+"#
+    );
+}
+
+#[test]
+fn a_secret_stays_hidden_when_its_element_shifts_and_never_names_it() {
+    let before = value(json!({"a": [{"name": "db", "password": "hunter1"}, {"key": "hunter2", "n": 1, "m": 1}]}));
+    let after = value(json!({"a": [{"name": "x"}, {"name": "y"}, {"name": "db", "password": "hunter1"}, {"key": "hunter2", "n": 2, "m": 1}]}));
+    for style in [Style::Brief, Style::Full] {
+        let text = text(&tree(&before, &after, &[path("a.0.password"), path("a.1.key")], &[], style));
+        assert!(!text.contains("hunter") && text.contains("n = 1 -> 2"), "{text}");
+    }
+    let [before, after] = ["hunter1", "hunter2"].map(|secret| value(json!({"a": json!({secret: 1}).to_string()})));
+    assert_eq!(diff_marked(&before, &after, &[path("a")], &[]), "\n  ~ a = (sensitive value)\n");
+}
+
+#[test]
+fn json_is_compared_by_structure() {
+    let old = r#"{"Version": "1", "Statement": [{"Sid": "Read", "Action": ["a", "b", "c"]}]}"#;
+    assert_eq!(
+        change(old, r#"{"Statement":[{"Action":["a","b","c","d"],"Sid":"Read"}],"Version":"1"}"#),
+        r#"
+  ~ a = json.Marshal({
+      ~ Statement[Sid="Read"].Action = [
+            # (2 unchanged elements hidden)
+            "c",
+          + "d",
+        ]
+    })
+"#
+    );
+    assert_eq!(change(Json::Null, r#"{"b":null,"a":[1.0]}"#), "\n  + a = json.Marshal({ a = [1.0], b = null })\n");
+}
+
+#[test]
+fn yaml_is_compared_by_structure() {
+    let old = "# jobs\njobs:\n- name: a\n  every: 5\n- name: b\n  every: 5\nlevel: info\n";
+    let new = "# jobs\nlevel: 'info'\njobs:\n    - name: a\n      every: 5\n    - {every: 10, name: b}\n";
+    assert_eq!(change(old, new), "\n  ~ a = yaml.Marshal({\n      ~ jobs[name=\"b\"].every = 5 -> 10\n    })\n");
+    assert!(
+        change("name: a\nn: 1\n---\nname: b\n", "name: a\nn: 2\n---\nname: b\n").contains("yaml.MarshalStream([\n      ~ [name=\"a\"].n = 1 -> 2")
+    );
+}
+
+#[test]
+fn parsing_hides_no_difference() {
+    for (old, new, shown) in [
+        (r#"{"a":1,"b":2}"#, r#"{"b": 2, "a": 1}"#, "only whitespace, quoting or key order changes"),
+        (r#"{"a":1,"b":1}"#, r#"{"a":1.0,"b":2}"#, "a = 1 -> 1.0"),
+        (r#"{"a":1,"b":1}"#, r#"{"a":0,"a":1,"b":2}"#, r#"\"a\":0,\"a\":1"#),
+        ("a: 1\nb: 1\n", "a: 1 # why\nb: 2\n", "+ a: 1 # why"),
+        ("# x\na: 1\nb: 1\n", "a: 1\n# x\nb: 1\n", "+ # x"),
+        ("a: 1\nb: 1\n", "a: 0\na: 1\nb: 2\n", "+ a: 0"),
+        ("a: 1\nb: 1\n", "a: &x 1\nb: *x\n", "+ b: *x"),
+        ("a: x\nb: 1\n", "a: !Ref x\nb: 2\n", "+ a: !Ref x"),
+        ("a: no\nb: 1\n", "a: 'no'\nb: 2\n", "a = no -> \"no\""),
+        ("a: 0755\nb: 1\n", "a: 755\nb: 2\n", "a = 0755 -> 755"),
+        ("on: 1\nb: 1\n", "'on': 1\nb: 2\n", "+ 'on': 1"),
+        ("one\ntwo\n", "one\ntwo", "+ two # (no newline at the end)"),
+        ("one\ntwo\n", "one \ntwo\n", "+ one  # (trailing whitespace)"),
+        ("one\ntwo\n", "one\r\ntwo\r\n", "+ one # (ends with CRLF)"),
+    ] {
+        let text = change(old, new);
+        assert!(text.contains(shown), "{old:?} to {new:?}: {text}");
+    }
+    let [old, new] = ["[1]", "[ 1 ]"].map(|text| value(json!({"a": text})));
+    assert_eq!(text(&tree(&old, &new, &[], &[], Style::Full)), "\n  ~ a = \"[1]\" -> \"[ 1 ]\"\n");
+}
+
+#[test]
+fn parsing_is_bounded() {
+    let aliases: String = (1..40).map(|level| format!("a{level}: &a{level} [*a{0}, *a{0}]\n", level - 1)).collect();
+    let deep = format!("{}{}", "[".repeat(100_000), "]".repeat(100_000));
+    for text in [format!("a0: &a0 x\n{aliases}"), format!("{}x\n\n", "- ".repeat(100_000)), deep, format!("[{}1]", "1,".repeat(3 << 20))] {
+        assert!(embedded::parse(&text, 0).is_none());
+    }
+}
+
+#[test]
+fn a_long_line_shows_the_part_that_changes() {
+    let line = |word: &str| format!("{}{word}{}", "é".repeat(500), "ü".repeat(500));
+    let part = |word: &str| format!("…\"{}{word}{}\"…", "é".repeat(15), "ü".repeat(15));
+    assert_eq!(change(line("à"), line("á!")), format!("\n  ~ a = {} -> {} # (970 unchanged characters hidden)\n", part("à"), part("á!")));
+}
+
+#[test]
+fn a_fold_counts_removals_and_keeps_what_forces_a_replacement() {
+    let side = |count: usize, text: &str| Value::object([("m", Value::object((0..count).map(|key| (format!("k{key:03}"), Value::from(text)))))]);
+    let mut diff = tree(&side(900, "old"), &side(500, "new"), &[], &[path("m.k499")], Style::Brief);
+    diff.fold(100);
+    let text = text(&diff);
+    assert!(text.contains("~ k499 = \"old\" -> \"new\" # forces replacement"), "{text}");
+    assert!(text.contains("# (801 lines hidden: 499 changed, 302 removed; --full shows them)"), "{text}");
+}
+
+#[test]
+fn a_fold_keeps_the_short_parts() {
+    let mut diff = tree(&Value::Null, &value(json!({"a": {"long": (0..5000).collect::<Vec<_>>(), "privileged": true}})), &[], &[], Style::Brief);
+    diff.fold(100);
+    let text = text(&diff);
+    assert!(
+        text.lines().count() < 110 && text.contains("# (4905 lines hidden; --full shows them)") && text.contains("+ privileged = true"),
+        "{text}"
+    );
 }

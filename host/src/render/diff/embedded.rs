@@ -1,0 +1,183 @@
+//! Parses JSON and YAML in strings, so that they can be compared by structure.
+//!
+//! Parsing must not hide a difference. Scalars therefore keep their spelling, and a text with repeated keys, anchors or tags is not parsed. Without
+//! aliases, a document is also never larger than its text.
+
+use std::fmt;
+
+use saphyr_parser::{Event, Parser, ScalarStyle, Span, StrInput};
+use serde::Deserializer as _;
+use serde::de::{MapAccess, Visitor};
+use serde_json::value::RawValue;
+
+use super::item::{Item, Members, Shape};
+use crate::render::text::MAX_DEPTH;
+
+/// Longer strings are compared as text.
+const MAX_BYTES: usize = 4 << 20;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Format {
+    Json,
+    Yaml,
+    YamlStream,
+}
+
+impl Format {
+    /// The CUE function that produces such a string.
+    pub fn function(self) -> &'static str {
+        match self {
+            Format::Json => "json.Marshal",
+            Format::Yaml => "yaml.Marshal",
+            Format::YamlStream => "yaml.MarshalStream",
+        }
+    }
+}
+
+/// A struct or a list.
+pub(super) struct Document {
+    pub format: Format,
+    pub root: Item<'static>,
+    /// What the structure does not show: comments, and keys that may not be strings.
+    pub rest: Vec<String>,
+}
+
+/// Parses a string that is `depth` levels deep in its object.
+pub(super) fn parse(text: &str, depth: usize) -> Option<Document> {
+    json(text, depth).or_else(|| yaml(text, depth))
+}
+
+pub(super) fn json(text: &str, depth: usize) -> Option<Document> {
+    if text.len() > MAX_BYTES || !text.trim_start().starts_with(['{', '[']) {
+        return None;
+    }
+    Some(Document { format: Format::Json, root: json_item(serde_json::from_str(text).ok()?, depth)?, rest: Vec::new() })
+}
+
+fn json_item(raw: &RawValue, depth: usize) -> Option<Item<'static>> {
+    let text = raw.get();
+    let shape = match text.bytes().next()? {
+        _ if depth > MAX_DEPTH => return None,
+        b'{' => {
+            let mut members = Members::new();
+            for (key, value) in serde_json::Deserializer::from_str(text).deserialize_map(Pairs).ok()? {
+                insert_new(&mut members, key, json_item(value, depth + 1)?)?;
+            }
+            Shape::Map(members)
+        }
+        b'[' => {
+            let elements: Vec<&RawValue> = serde_json::from_str(text).ok()?;
+            Shape::List(elements.into_iter().map(|element| json_item(element, depth + 1)).collect::<Option<_>>()?)
+        }
+        b'"' => Shape::String(serde_json::from_str::<String>(text).ok()?.into()),
+        _ => Shape::Token(text.to_owned()),
+    };
+    Some(Item::unmarked(shape, depth))
+}
+
+/// Reads the members of a JSON object, including repeated ones.
+struct Pairs;
+
+impl<'de> Visitor<'de> for Pairs {
+    type Value = Vec<(String, &'de RawValue)>;
+
+    fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("an object")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
+        std::iter::from_fn(|| map.next_entry().transpose()).collect()
+    }
+}
+
+fn insert_new(members: &mut Members<'static>, key: String, item: Item<'static>) -> Option<()> {
+    members.insert(key.into(), item).is_none().then_some(())
+}
+
+fn yaml(text: &str, depth: usize) -> Option<Document> {
+    // Almost any single line is valid YAML, and the parser stops at a NUL.
+    if text.len() > MAX_BYTES || text.lines().nth(1).is_none() || text.contains('\0') {
+        return None;
+    }
+    let mut reader = YamlReader { parser: Parser::new_from_str(text), rest: text.lines().filter_map(comment).map(str::to_owned).collect() };
+    let mut roots = Vec::new();
+    loop {
+        match reader.next()? {
+            (Event::StreamStart | Event::DocumentStart(_) | Event::DocumentEnd, _) => {}
+            (Event::StreamEnd, _) => break,
+            (Event::Scalar(..), _) => return None,
+            start => roots.push(reader.item(start, depth)?),
+        }
+    }
+    let (format, root) = if roots.len() > 1 { (Format::YamlStream, Item::unmarked(Shape::List(roots), depth)) } else { (Format::Yaml, roots.pop()?) };
+    Some(Document { format, root, rest: reader.rest })
+}
+
+/// The part of a line that may be a comment. The parser does not report comments, and a false positive only causes a comparison by line.
+fn comment(line: &str) -> Option<&str> {
+    line.find('#').map(|start| line.split_at(start).1)
+}
+
+struct YamlReader<'t> {
+    parser: Parser<'t, StrInput<'t>>,
+    rest: Vec<String>,
+}
+
+impl<'t> YamlReader<'t> {
+    fn next(&mut self) -> Option<(Event<'t>, Span)> {
+        self.parser.next_event()?.ok()
+    }
+
+    fn item(&mut self, (event, span): (Event<'t>, Span), depth: usize) -> Option<Item<'static>> {
+        let shape = match event {
+            _ if depth > MAX_DEPTH => return None,
+            // Prose often parses as a plain scalar of several lines, whose line breaks would be lost.
+            Event::Scalar(text, ScalarStyle::Plain, 0, None) if text.is_empty() || span.start.line() == span.end.line() => plain_scalar(&text),
+            Event::Scalar(text, style, 0, None) if style != ScalarStyle::Plain => Shape::String(text.into_owned().into()),
+            Event::SequenceStart(0, None) => self.sequence(depth + 1)?,
+            Event::MappingStart(0, None) => self.mapping(depth + 1)?,
+            _ => return None,
+        };
+        Some(Item::unmarked(shape, depth))
+    }
+
+    fn sequence(&mut self, depth: usize) -> Option<Shape<'static>> {
+        let mut elements = Vec::new();
+        loop {
+            match self.next()? {
+                (Event::SequenceEnd, _) => return Some(Shape::List(elements)),
+                start => elements.push(self.item(start, depth)?),
+            }
+        }
+    }
+
+    fn mapping(&mut self, depth: usize) -> Option<Shape<'static>> {
+        let mut members = Members::new();
+        loop {
+            let key = match self.next()? {
+                (Event::MappingEnd, _) => return Some(Shape::Map(members)),
+                start => self.item(start, depth)?,
+            };
+            let key = match key.shape {
+                Shape::String(key) => key.into_owned(),
+                Shape::Token(key) => {
+                    self.rest.push(key.clone());
+                    key
+                }
+                _ => return None,
+            };
+            let start = self.next()?;
+            insert_new(&mut members, key, self.item(start, depth)?)?;
+        }
+    }
+}
+
+/// A scalar without quotes only counts as a string if every version of YAML reads it as one.
+fn plain_scalar(text: &str) -> Shape<'static> {
+    const KEYWORDS: [&str; 9] = ["y", "n", "yes", "no", "on", "off", "true", "false", "null"];
+    if text.starts_with(|c: char| c.is_alphabetic() || c == '/' || c == '_') && !KEYWORDS.iter().any(|word| word.eq_ignore_ascii_case(text)) {
+        Shape::String(text.to_owned().into())
+    } else {
+        Shape::Token(if text.is_empty() { "null" } else { text }.to_owned())
+    }
+}

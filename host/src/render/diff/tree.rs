@@ -1,0 +1,160 @@
+//! The tree of a diff, and its layout as lines.
+
+use crate::render::line::{Line, Sign};
+use crate::render::paint::Color;
+use crate::render::text::counted;
+
+/// Longer labels do not push the `=` of their neighbours to the right.
+const ALIGNED_WIDTH: usize = 40;
+
+/// The attributes of one object.
+#[derive(Clone, Debug, Default)]
+pub(in crate::render) struct Diff {
+    pub(super) nodes: Vec<Node>,
+    /// The width of the widest label, including those of attributes that are not shown.
+    pub(super) width: usize,
+    pub(super) aligns_all: bool,
+}
+
+/// One line, or a line that opens a block together with the block. All text is already escaped.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(in crate::render) struct Node {
+    pub(super) sign: Sign,
+    pub(super) place: Place,
+    pub(super) text: String,
+    pub(super) block: Option<Block>,
+    pub(super) forces: bool,
+    pub(super) remark: Option<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Block {
+    pub nodes: Vec<Node>,
+    pub closing: String,
+}
+
+/// Where a node is in its parent.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) enum Place {
+    Member(String),
+    /// Steps that lead to a change, such as `tags.env` or `[name="web"].image`.
+    Path(String),
+    Element,
+    /// A line of a string, or a value on its own.
+    #[default]
+    Line,
+    /// A comment on what is not shown.
+    Note,
+}
+
+impl Node {
+    pub(super) fn new(sign: Sign, text: impl Into<String>) -> Self {
+        Self { sign, text: text.into(), ..Self::default() }
+    }
+
+    pub(super) fn with_block(sign: Sign, opening: &str, nodes: Vec<Node>, closing: &str) -> Self {
+        Self { block: Some(Block { nodes, closing: closing.to_owned() }), ..Self::new(sign, opening) }
+    }
+
+    pub(super) fn note(text: &str) -> Self {
+        Self::new(Sign::Keep, format!("# ({text})")).at(Place::Note)
+    }
+
+    /// A note that counts what is not shown, if there is anything.
+    pub(super) fn unchanged(count: usize, noun: &str) -> Option<Self> {
+        (count > 0).then(|| Self::note(&format!("{} hidden", counted(count, &format!("unchanged {noun}")))))
+    }
+
+    pub(super) fn at(self, place: Place) -> Self {
+        Self { place, ..self }
+    }
+
+    /// Puts text before and after the value.
+    pub(super) fn between(mut self, before: &str, after: &str) -> Self {
+        self.text.insert_str(0, before);
+        self.block.as_mut().map_or(&mut self.text, |block| &mut block.closing).push_str(after);
+        self
+    }
+
+    pub(super) fn path(&self) -> Option<&str> {
+        if let Place::Member(path) | Place::Path(path) = &self.place { Some(path) } else { None }
+    }
+
+    pub(super) fn children(&self) -> &[Node] {
+        self.block.as_ref().map_or(&[], |block| &block.nodes)
+    }
+
+    pub(super) fn shows_forcing(&self) -> bool {
+        self.forces || self.children().iter().any(Node::shows_forcing)
+    }
+
+    fn changed_paths(&self, parent: &str, paths: &mut Vec<String>) {
+        let path = join(parent, self.path().unwrap_or_default());
+        let changed = || self.children().iter().filter(|child| child.sign != Sign::Keep);
+        if self.sign == Sign::Change && changed().next().is_some() && changed().all(|child| child.path().is_some()) {
+            changed().for_each(|child| child.changed_paths(&path, paths));
+        } else {
+            paths.push(path);
+        }
+    }
+}
+
+/// Appends steps to a path.
+pub(super) fn join(path: &str, steps: &str) -> String {
+    if path.is_empty() || steps.starts_with('[') { format!("{path}{steps}") } else { format!("{path}.{steps}") }
+}
+
+impl Diff {
+    /// The attributes that change.
+    pub fn changes(&self) -> impl Iterator<Item = &Node> {
+        self.nodes.iter().filter(|node| node.sign != Sign::Keep)
+    }
+
+    /// The diff without what is particular to its object, such as an unchanged `id`.
+    pub fn only_changes(&self) -> Self {
+        Self { nodes: self.changes().cloned().collect(), ..Self::default() }
+    }
+
+    pub fn changed_paths(&self) -> Vec<String> {
+        let mut paths = Vec::new();
+        self.changes().for_each(|node| node.changed_paths("", &mut paths));
+        paths
+    }
+
+    /// Whether any line says that it forces the replacement.
+    pub fn shows_forcing(&self) -> bool {
+        self.nodes.iter().any(Node::shows_forcing)
+    }
+
+    pub fn add_note(&mut self, text: &str) {
+        self.nodes.push(Node::note(text));
+    }
+
+    pub fn lines(&self, indent: usize) -> Vec<Line> {
+        let mut lines = Vec::new();
+        self.lay_out(&self.nodes, indent, self.width, &mut lines);
+        lines
+    }
+
+    fn lay_out(&self, nodes: &[Node], indent: usize, least_width: usize, lines: &mut Vec<Line>) {
+        let widths = nodes.iter().filter_map(|node| if let Place::Member(label) = &node.place { Some(label.chars().count()) } else { None });
+        let width = widths.chain([least_width]).filter(|width| self.aligns_all || *width <= ALIGNED_WIDTH).max().unwrap_or(0);
+        for node in nodes {
+            let head = match &node.place {
+                Place::Member(label) => format!("{label}{} = ", " ".repeat(width.saturating_sub(label.chars().count()))),
+                Place::Path(path) => format!("{path} = "),
+                _ => String::new(),
+            };
+            let comma = if node.place == Place::Element { "," } else { "" };
+            let mut text = format!("{head}{}{}", node.text, if node.block.is_none() { comma } else { "" });
+            for remark in node.forces.then_some("forces replacement").into_iter().chain(node.remark.as_deref()) {
+                text.extend([" # ", remark]);
+            }
+            lines.push(Line { indent, sign: node.sign, text, color: (node.place == Place::Note).then_some(Color::Dim) });
+            if let Some(block) = &node.block {
+                self.lay_out(&block.nodes, indent + 4, 0, lines);
+                lines.push(Line::new(indent, Sign::Keep, format!("{}{comma}", block.closing)));
+            }
+        }
+    }
+}

@@ -1,0 +1,95 @@
+//! Shows a value that is added, removed or kept as a whole.
+
+use pravo_model::Value;
+
+use super::item::{Item, Members, Shape};
+use super::tree::{Diff, Node, Place};
+use super::{Style, embedded, strings};
+use crate::render::json::SENSITIVE;
+use crate::render::line::Sign;
+use crate::render::text::{label, plain_line, scalar};
+
+/// A struct or a list is written on one line if it fits in this many bytes.
+const ONE_LINE: usize = 80;
+
+/// The attributes of an object, without signs.
+pub(super) fn attributes(object: &Item<'_>, style: Style) -> Diff {
+    let shown = object.members().into_iter().flatten().filter(|(_, item)| is_shown_attribute(item, style));
+    let nodes = shown.map(|(name, item)| node(item, Sign::Keep, style).at(Place::Member(label(name)))).collect();
+    Diff { nodes, width: 0, aligns_all: style == Style::Plain }
+}
+
+pub(super) fn is_shown_attribute(item: &Item<'_>, style: Style) -> bool {
+    let is_empty = item.is_unset() || item.members().is_some_and(Members::is_empty);
+    !(item.is_null() || style.shortens() && is_empty && !item.is_hidden)
+}
+
+/// A value with the same sign on all of its parts.
+pub(super) fn node(item: &Item<'_>, sign: Sign, style: Style) -> Node {
+    let node = match &item.shape {
+        _ if item.is_hidden => Node::new(sign, SENSITIVE),
+        Shape::Leaf(Value::List(_)) => Node::new(sign, "[…]"),
+        Shape::Leaf(Value::Map(_)) => Node::new(sign, "{…}"),
+        Shape::Leaf(value) => Node::new(sign, scalar(value).unwrap_or_default()),
+        Shape::Token(token) => Node::new(sign, plain_line(token)),
+        Shape::String(text) => string(text, item.depth, sign, style),
+        Shape::List(elements) => {
+            let nodes = elements.iter().map(|element| node(element, sign, style).at(Place::Element)).collect();
+            collection(sign, ["[", "]"], nodes, style)
+        }
+        Shape::Map(members) => {
+            let nodes = shown_members(members, style).map(|(name, member)| node(member, sign, style).at(Place::Member(label(name)))).collect();
+            collection(sign, ["{", "}"], nodes, style)
+        }
+    };
+    Node { forces: item.forces, ..node }
+}
+
+/// An unchanged value as context for a change, if it fits on one short line and no part of it is sensitive on either side.
+pub(super) fn context(old: &Item<'_>, new: &Item<'_>, style: Style) -> Option<Node> {
+    let is_public = [old, new].iter().all(|item| !item.any(|part| part.is_hidden));
+    is_public.then(|| node(new, Sign::Keep, style)).filter(|node| node.block.is_none() && node.text.len() <= 2 * ONE_LINE)
+}
+
+fn shown_members<'i>(members: &'i Members<'i>, style: Style) -> impl Iterator<Item = (&'i str, &'i Item<'i>)> {
+    // This may be a map of strings, such as tags, in which an empty value still sets a key.
+    let has_only_strings = members.values().all(|member| matches!(member.shape, Shape::String(_)));
+    let shows_all = style != Style::Brief || has_only_strings;
+    let is_shown = move |member: &Item<'_>| shows_all || !member.is_unset() || member.is_hidden && !member.is_null();
+    members.iter().filter(move |(_, member)| is_shown(member)).map(|(name, member)| (name.as_ref(), member))
+}
+
+fn string(text: &str, depth: usize, sign: Sign, style: Style) -> Node {
+    // YAML is readable as it is.
+    let document = (style != Style::Plain).then(|| embedded::json(text, depth + 1)).flatten();
+    match document {
+        Some(document) if text.trim().len() > "{}".len() => {
+            node(&document.root, sign, style.for_document()).between(&format!("{}(", document.format.function()), ")")
+        }
+        _ => strings::whole(text, sign, style),
+    }
+}
+
+fn collection(sign: Sign, [opening, closing]: [&str; 2], nodes: Vec<Node>, style: Style) -> Node {
+    if nodes.is_empty() {
+        return Node::new(sign, format!("{opening}{closing}"));
+    }
+    match one_line(&nodes).filter(|_| style != Style::Plain) {
+        Some(line) if opening == "{" => Node::new(sign, format!("{{ {line} }}")),
+        Some(line) => Node::new(sign, format!("[{line}]")),
+        None => Node::with_block(sign, opening, nodes, closing),
+    }
+}
+
+fn one_line(nodes: &[Node]) -> Option<String> {
+    let mut line = String::new();
+    for node in nodes {
+        line.push_str(if line.is_empty() { "" } else { ", " });
+        line.extend(node.path().into_iter().flat_map(|label| [label, " = "]));
+        line.push_str(&node.text);
+        if line.len() > ONE_LINE || node.block.is_some() || node.forces || node.remark.is_some() {
+            return None;
+        }
+    }
+    Some(line)
+}

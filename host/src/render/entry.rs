@@ -1,0 +1,301 @@
+//! What a plan says about one object, or about several that change in the same way. The text, the summary and Markdown are all made from entries.
+
+use pravo_model::plan::{Action, Drift, Invocation, Reason, ResourceChange};
+use pravo_model::specification::Kind;
+use pravo_model::{Path, PathStep, Value};
+
+use super::diff::{Body, Diff, Style};
+use super::kubernetes;
+use super::line::{Line, Sign};
+use super::marks::Marks;
+use super::paint::Color;
+use super::plan::Format;
+use super::text::{label, plain_line, quote, some_of};
+
+/// How many paths a summary names.
+const NAMED_PATHS: usize = 3;
+/// Addresses are wrapped at this column.
+const WIDTH: usize = 120;
+
+/// All text is already escaped.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Entry {
+    pub sign: Sign,
+    /// What happens, such as `create`.
+    pub verb: &'static str,
+    /// An address, or a number of resources.
+    pub subject: String,
+    /// The type, and what else identifies the object.
+    pub about: Vec<String>,
+    /// In pravo's own words. It is followed by `details`.
+    pub reason: &'static str,
+    /// Paths or addresses.
+    pub details: String,
+    /// The lines above the body, without their `#`.
+    pub headers: Vec<String>,
+    /// The resources that the entry stands for, if there are several.
+    pub addresses: Vec<String>,
+    /// The line that opens the body.
+    pub opening: Option<String>,
+    pub body: Diff,
+    /// Whether the next entry follows without a blank line.
+    pub is_compact: bool,
+}
+
+impl Entry {
+    pub fn of_change(change: &ResourceChange, format: Format) -> Self {
+        let (hidden, forces) = (format.view.hidden(&change.sensitive), Marks::new(&change.replace_paths));
+        let (before, after) = match change.action {
+            Action::Delete | Action::DeleteDeposed | Action::Forget => (&change.before, &Value::Null),
+            Action::Create | Action::Read | Action::NoOp => (&Value::Null, &change.after),
+            _ => (&change.before, &change.after),
+        };
+        let (type_name, body) = (change.type_name.as_str(), Body { before, after, hidden: &hidden, forces: &forces });
+        let mut entry = Self::of_object(sign(change.action), change.action_name(), change.address.as_str(), type_name, body);
+        entry.headers = headers(change);
+        entry.about.extend(change.deposed.iter().map(|key| format!("deposed {}", plain_line(key))));
+        entry.body = match change.action {
+            Action::NoOp if change.import.is_none() => Diff::default(),
+            // An object that is only imported or forgotten does not change, so its attributes have no signs.
+            Action::NoOp | Action::Forget => unchanged(type_name, body, format),
+            _ => diff(type_name, body, format),
+        };
+        (entry.reason, entry.details) = cause(change, &entry.body, &hidden, format);
+        if change.action != Action::NoOp {
+            entry.about.extend(change.previous.iter().map(|previous| format!("moved from {}", plain_line(previous.as_str()))));
+            entry.about.extend(change.import.iter().map(|_| "imported".to_owned()));
+        }
+        if change.action != Action::NoOp || change.import.is_some() {
+            let remarks = unlisted_identity(type_name, body).into_iter().chain(entry.replacement_remark(change));
+            entry.opening = Some(opening(keyword(change.kind), type_name, change.address.as_str(), remarks));
+        }
+        if change.action == Action::Update && entry.body.changes().next().is_none() && kubernetes::is_object(type_name, body) {
+            entry.body.add_note("the manifest is unchanged, and is applied again");
+        }
+        entry
+    }
+
+    pub fn of_drift(drift: &Drift, format: Format) -> Self {
+        let Drift { address, type_name, before, after, .. } = drift;
+        let body = Body { before, after, hidden: &format.view.hidden(&drift.sensitive), forces: &Marks::default() };
+        let (what, reason) = if after.is_null() { ("been deleted", "deleted outside of pravo") } else { ("changed", "changed outside of pravo in") };
+        let mut diff = diff(type_name, body, format);
+        if !after.is_null() && diff.changes().next().is_none() {
+            diff = Diff::between(body, Style::Schemaless);
+        }
+        Self {
+            reason,
+            details: if after.is_null() { String::new() } else { some_of(diff.changed_paths(), NAMED_PATHS) },
+            headers: vec![plain_line(&format!("{address} ({type_name}) has {what} outside of pravo"))],
+            opening: Some(opening(keyword(drift.kind), type_name, address.as_str(), unlisted_identity(type_name, body))),
+            body: diff,
+            ..Self::of_object(if after.is_null() { Sign::Remove } else { Sign::Change }, DRIFT, address.as_str(), type_name, body)
+        }
+    }
+
+    pub fn of_invocation(invocation: &Invocation, format: Format) -> Self {
+        let Invocation { address, type_name, trigger, config, sensitive, .. } = invocation;
+        let trigger = trigger.as_ref().map(|(resource, trigger)| plain_line(&format!("{} of {resource}", trigger.name())));
+        let when = trigger.as_ref().map(|trigger| format!(": {trigger}")).unwrap_or_default();
+        let body = Body { before: &Value::Null, after: config, hidden: &format.view.hidden(sensitive), forces: &Marks::default() };
+        Self {
+            details: trigger.unwrap_or_default(),
+            headers: vec![plain_line(&format!("{address} ({type_name}) will be invoked{when}"))],
+            opening: Some(opening("action", type_name, address.as_str(), None)),
+            body: unchanged(type_name, body, format),
+            ..Self::of_object(Sign::Invoke, "invoke", address.as_str(), type_name, body)
+        }
+    }
+
+    fn of_object(sign: Sign, verb: &'static str, address: &str, type_name: &str, body: Body<'_>) -> Self {
+        let about = std::iter::once(plain_line(type_name)).chain(identity(type_name, body)).collect();
+        Self { sign, verb, subject: plain_line(address), about, ..Self::default() }
+    }
+
+    /// The reason for a replacement, unless a line of the body gives it.
+    fn replacement_remark(&self, change: &ResourceChange) -> Option<String> {
+        match change.reason {
+            _ if !change.action.is_replace() => None,
+            Reason::Tainted => Some("tainted".to_owned()),
+            Reason::Requested => Some("requested".to_owned()),
+            Reason::Dependency if change.replace_paths.is_empty() => Some("replace_triggered_by".to_owned()),
+            _ => (!change.replace_paths.is_empty() && !self.body.shows_forcing()).then(|| format!("{} forces replacement", self.details)),
+        }
+    }
+
+    /// Whether the apply deletes or replaces something.
+    pub fn is_destructive(&self) -> bool {
+        self.verb != DRIFT && matches!(self.sign, Sign::Remove | Sign::DeleteThenCreate | Sign::CreateThenDelete)
+    }
+
+    pub fn lines(&self) -> Vec<Line> {
+        let header = |text| Line { color: Some(Color::Bold), ..Line::new(0, Sign::Keep, format!("# {text}")) };
+        let mut lines: Vec<Line> = self.headers.iter().map(header).chain(self.address_lines(2)).collect();
+        match &self.opening {
+            Some(opening) => {
+                lines.push(Line::new(2, self.sign, opening));
+                lines.extend(self.body.lines(6));
+                lines.push(Line::new(2, Sign::Keep, "}"));
+            }
+            None => lines.extend(self.body.lines(2)),
+        }
+        lines.extend((!self.is_compact).then(Line::default));
+        lines
+    }
+
+    /// One line, followed by the addresses if there are several.
+    pub fn summary(&self) -> Vec<Line> {
+        let about = if self.about.is_empty() { String::new() } else { format!(" ({})", self.about.join(", ")) };
+        let cause = format!("{} {}", self.reason, self.details);
+        let cause = if cause.trim().is_empty() { String::new() } else { format!(": {}", cause.trim()) };
+        let sign = if self.verb == DRIFT { Sign::Keep } else { self.sign };
+        std::iter::once(Line::new(2, sign, format!("{:7} {}{about}{cause}", self.verb, self.subject))).chain(self.address_lines(12)).collect()
+    }
+
+    fn address_lines(&self, indent: usize) -> Vec<Line> {
+        let mut lines: Vec<Line> = Vec::new();
+        for (index, address) in self.addresses.iter().enumerate() {
+            let comma = if index + 1 < self.addresses.len() { "," } else { "" };
+            match lines.last_mut() {
+                Some(line) if line.text.len() + address.len() < WIDTH => line.text.extend([" ", address, comma]),
+                _ => lines.push(Line::new(indent, Sign::Keep, format!("{address}{comma}"))),
+            }
+        }
+        lines
+    }
+}
+
+/// The verb of an entry that reports what has already happened.
+pub(super) const DRIFT: &str = "drift";
+
+/// Compares the attributes of a resource.
+pub(super) fn diff(type_name: &str, body: Body<'_>, format: Format) -> Diff {
+    if format.full || !kubernetes::is_object(type_name, body) {
+        return Diff::between(body, format.style());
+    }
+    let (before, after) = kubernetes::reduced(body);
+    Diff::between(Body { before: &before, after: &after, ..body }, Style::Schemaless)
+}
+
+fn unchanged(type_name: &str, body: Body<'_>, format: Format) -> Diff {
+    if format.full || !kubernetes::is_object(type_name, body) {
+        return Diff::unchanged(latest(body), body.hidden, format.style());
+    }
+    Diff::unchanged(&kubernetes::essentials(latest(body)), body.hidden, Style::Schemaless)
+}
+
+fn latest(body: Body<'_>) -> &Value {
+    if body.after.is_null() { body.before } else { body.after }
+}
+
+/// What identifies a Kubernetes object. If it is replaced, this is the one that is deleted.
+fn identity(type_name: &str, body: Body<'_>) -> Option<String> {
+    let sides = kubernetes::is_object(type_name, body).then_some([body.before, body.after])?;
+    sides.into_iter().find_map(|side| kubernetes::identity(side, body.hidden))
+}
+
+/// The identity of an object that has no `id` to show.
+fn unlisted_identity(type_name: &str, body: Body<'_>) -> Option<String> {
+    identity(type_name, body).filter(|_| [body.before, body.after].iter().all(|side| side.attribute("id").as_str().is_none()))
+}
+
+fn opening(keyword: &str, type_name: &str, address: &str, remarks: impl IntoIterator<Item = String>) -> String {
+    remarks.into_iter().fold(format!("{keyword} {} {} {{", quote(type_name), quote(address)), |line, remark| format!("{line} # {remark}"))
+}
+
+/// The keyword that is printed before a type name.
+fn keyword(kind: Kind) -> &'static str {
+    match kind {
+        Kind::Resource => "resource",
+        Kind::Data => "data",
+        Kind::Ephemeral => "ephemeral",
+    }
+}
+
+fn sign(action: Action) -> Sign {
+    match action {
+        Action::NoOp => Sign::Keep,
+        Action::Create => Sign::Add,
+        Action::Read => Sign::Read,
+        Action::Update => Sign::Change,
+        Action::DeleteThenCreate => Sign::DeleteThenCreate,
+        Action::CreateThenDelete => Sign::CreateThenDelete,
+        Action::Delete | Action::DeleteDeposed => Sign::Remove,
+        Action::Forget => Sign::Forget,
+    }
+}
+
+/// The headers of a change, without their `#`. A move and an import come before the change itself.
+pub(super) fn headers(change: &ResourceChange) -> Vec<String> {
+    let ResourceChange { address, type_name, .. } = change;
+    let own = |what: &str| Some(format!("{address} ({type_name}) {what}"));
+    let action = match change.action {
+        Action::NoOp => None,
+        Action::Create => own("will be created"),
+        Action::Read => own("will be read during apply"),
+        Action::Update => own("will be updated in-place"),
+        Action::DeleteThenCreate | Action::CreateThenDelete => own("must be replaced"),
+        Action::Delete => own("will be destroyed"),
+        Action::DeleteDeposed => Some(format!("{address} (deposed {}) will be destroyed", change.deposed.as_deref().unwrap_or("object"))),
+        Action::Forget => own("will no longer be managed by pravo, but will not be destroyed"),
+    };
+    let moved = change.previous.as_ref().map(|previous| format!("{previous} has moved to {address}"));
+    let imported = change.import.as_ref().map(|_| format!("{address} will be imported"));
+    [moved, imported, action].iter().flatten().map(|header| plain_line(header)).collect()
+}
+
+/// The reason and the details for the summary of a change.
+fn cause(change: &ResourceChange, diff: &Diff, hidden: &Marks, format: Format) -> (&'static str, String) {
+    let reason = match change.action {
+        Action::Update => return ("", some_of(diff.changed_paths(), NAMED_PATHS)),
+        Action::NoOp => return change.previous.as_ref().map_or(("", String::new()), |previous| ("from", plain_line(previous.as_str()))),
+        Action::Create | Action::Read => "",
+        Action::Forget => "the object is kept",
+        Action::Delete if format.is_undo => "its creation is undone",
+        Action::Delete if change.reason == Reason::Destroy => "this is a destroy plan",
+        Action::Delete | Action::DeleteDeposed => explanation(change.reason).unwrap_or_default(),
+        Action::DeleteThenCreate | Action::CreateThenDelete => match change.reason {
+            Reason::Tainted | Reason::Requested => explanation(change.reason).unwrap_or_default(),
+            _ if !change.replace_paths.is_empty() => {
+                return ("forced by", some_of(change.replace_paths.iter().map(|path| public_path(path, hidden)), usize::MAX));
+            }
+            Reason::Dependency => "replace_triggered_by asks for it",
+            reason => explanation(reason).unwrap_or("it cannot be updated in-place"),
+        },
+    };
+    (reason, String::new())
+}
+
+/// The reason for a change, unless its attributes already show it.
+pub(super) fn explanation(reason: Reason) -> Option<&'static str> {
+    Some(match reason {
+        Reason::New => "it has no record",
+        Reason::LeftSpecification => "it is no longer in the specification",
+        Reason::Tainted => "its creation failed partway",
+        Reason::Requested => "--replace asks for it",
+        Reason::Drift => "the object differs from its record",
+        Reason::Destroy => "--destroy asks for it",
+        Reason::Deposed => "a failed replacement left it",
+        Reason::Deferred => "its inputs are not known until the apply, or the apply changes them",
+        Reason::ProviderUnknown => "the configuration of its provider is not known until the apply",
+        Reason::Retry => "--retry asks for it",
+        Reason::Configuration | Reason::Dependency => return None,
+    })
+}
+
+/// A path up to where it would reveal a value: a key in a sensitive map, or an element of a set.
+fn public_path(path: &Path, mut hidden: &Marks) -> String {
+    let mut text = String::new();
+    for step in path.steps() {
+        match step {
+            _ if hidden.here() && !text.is_empty() => break,
+            PathStep::Attribute(name) | PathStep::Key(name) => {
+                text.extend([if text.is_empty() { "" } else { "." }, &label(name)]);
+                hidden = if hidden.here() { hidden } else { hidden.member(name) };
+            }
+            PathStep::Index(index) if hidden.is_empty() => text.push_str(&format!("[{index}]")),
+            PathStep::Index(_) | PathStep::Element(_) => break,
+        }
+    }
+    text
+}

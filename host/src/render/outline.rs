@@ -1,0 +1,125 @@
+//! Turns a plan into entries, and folds what repeats: identical updates, identical drift, and moves. Deletions and replacements always keep an
+//! entry of their own.
+
+use std::collections::{BTreeMap, HashMap};
+
+use pravo_engine::PublishedChange;
+use pravo_model::Address;
+use pravo_model::plan::{Action, Drift, PlanDocument, ResourceChange};
+
+use super::entry::{DRIFT, Entry};
+use super::line::Sign;
+use super::plan::Format;
+use super::published;
+use super::text::{counted, plain_line};
+
+/// How many identical changes it takes to fold them.
+const LEAST_FOLDED: usize = 5;
+/// How many moves that follow no pattern are listed.
+const LISTED_MOVES: usize = 20;
+/// The length to which a very long body is folded, if it shows an object as a whole.
+const OBJECT_LINES: usize = 100;
+/// The same for an update or a replacement, in which every line is a change.
+const CHANGE_LINES: usize = 200;
+
+/// The drift, then the changes by address, the actions and the published values.
+pub(super) fn entries(plan: &PlanDocument, published: &[PublishedChange], format: Format) -> Vec<Entry> {
+    let is_move = |change: &ResourceChange| change.action == Action::NoOp && change.import.is_none() && change.previous.is_some();
+    let folds_moves = !format.full && plan.changes.iter().filter(|change| is_move(change)).count() >= LEAST_FOLDED;
+    let (moves, changes): (Vec<_>, Vec<_>) = plan.changes.iter().partition(|change| folds_moves && is_move(change));
+    let changes = changes.into_iter().map(|change| Entry::of_change(change, format));
+    let others = changes.chain(plan.invocations.iter().map(|invocation| Entry::of_invocation(invocation, format)));
+
+    let mut entries = drift_entries(&plan.drift, format);
+    entries.extend(move_entries(&moves, format));
+    entries.extend(folded(others.collect(), format));
+    entries.extend(published.iter().map(|change| published::entry(change, format.view)));
+    entries
+}
+
+pub(super) fn drift_entries(drift: &[Drift], format: Format) -> Vec<Entry> {
+    folded(drift.iter().map(|drift| Entry::of_drift(drift, format)).collect(), format)
+}
+
+/// Puts deletions and replacements first, and drift last.
+pub(super) fn sort_by_importance(entries: &mut [Entry]) {
+    entries.sort_by_key(|entry| (!entry.is_destructive(), entry.verb == DRIFT, entry.is_destructive() && entry.sign != Sign::Remove));
+}
+
+pub(super) fn folded(entries: Vec<Entry>, format: Format) -> Vec<Entry> {
+    if format.full {
+        return entries;
+    }
+    let mut entries = merge_identical(entries);
+    for entry in &mut entries {
+        let is_change = matches!(entry.sign, Sign::Change | Sign::DeleteThenCreate | Sign::CreateThenDelete);
+        entry.body.fold(if is_change { CHANGE_LINES } else { OBJECT_LINES });
+    }
+    entries
+}
+
+/// Replaces each set of identical updates with one entry, in the place of the first.
+fn merge_identical(entries: Vec<Entry>) -> Vec<Entry> {
+    let mut sets: HashMap<Vec<_>, Vec<usize>> = HashMap::new();
+    // A second header reports a move or an import, which the merged entry would lose.
+    for (index, entry) in entries.iter().enumerate().filter(|(_, entry)| entry.sign == Sign::Change && entry.headers.len() == 1) {
+        sets.entry(entry.body.changes().collect()).or_default().push(index);
+    }
+    let mut replacements: HashMap<usize, Option<Entry>> = HashMap::new();
+    for (_, set) in sets.into_iter().filter(|(changes, set)| !changes.is_empty() && set.len() >= LEAST_FOLDED) {
+        let mut merged = Some(merged(&entries[set[0]], set.iter().map(|&index| entries[index].subject.clone()).collect()));
+        replacements.extend(set.into_iter().map(|index| (index, merged.take())));
+    }
+    entries.into_iter().enumerate().filter_map(|(index, entry)| replacements.remove(&index).unwrap_or(Some(entry))).collect()
+}
+
+fn merged(first: &Entry, addresses: Vec<String>) -> Entry {
+    let subject = counted(addresses.len(), "resource");
+    let what = if first.verb == DRIFT { "have changed outside of pravo" } else { "will be updated in-place" };
+    let (headers, details) = (vec![format!("{subject} {what}: {}", first.details)], first.details.clone());
+    let Entry { sign, verb, reason, .. } = *first;
+    Entry { sign, verb, subject, reason, details, headers, addresses, body: first.body.only_changes(), ..Entry::default() }
+}
+
+/// One line for each group that moves as a whole, and one for each of the other moves.
+fn move_entries(moves: &[&ResourceChange], format: Format) -> Vec<Entry> {
+    let mut groups: BTreeMap<Option<(Address, Address)>, Vec<&ResourceChange>> = BTreeMap::new();
+    for change in moves {
+        groups.entry(change.previous.as_ref().and_then(|previous| moved_group(previous, &change.address))).or_default().push(change);
+    }
+    let (mut entries, mut single) = (Vec::new(), Vec::new());
+    for (group, changes) in groups {
+        match group.filter(|_| changes.len() >= LEAST_FOLDED) {
+            Some((from, to)) => entries.push(many_moves(counted(changes.len(), "resource"), format!("{from}.* to {to}.*"))),
+            None => single.extend(changes),
+        }
+    }
+    single.sort_by_key(|change| &change.address);
+    let unlisted = if format.summary || single.len() <= LISTED_MOVES + 1 { 0 } else { single.split_off(LISTED_MOVES).len() };
+    entries.extend(single.into_iter().map(|change| Entry { is_compact: true, ..Entry::of_change(change, format) }));
+    if unlisted > 0 {
+        let subject = counted(unlisted, "more resource");
+        entries.push(Entry { verb: "move", headers: vec![format!("{subject} have moved; --full lists them")], subject, ..Entry::default() });
+    }
+    if let Some(last) = entries.last_mut() {
+        last.is_compact = false;
+    }
+    entries
+}
+
+fn many_moves(subject: String, route: String) -> Entry {
+    let details = plain_line(&route);
+    let headers = vec![format!("{subject} have moved from {details}")];
+    Entry { verb: "move", subject, reason: "from", details, headers, is_compact: true, ..Entry::default() }
+}
+
+/// The two addresses without the end that they have in common, if they have one.
+fn moved_group(from: &Address, to: &Address) -> Option<(Address, Address)> {
+    let (mut from, mut to) = (from.segments(), to.segments());
+    let length = to.len();
+    while from.len() > 1 && to.len() > 1 && from.last() == to.last() {
+        from.pop();
+        to.pop();
+    }
+    (to.len() < length).then_some((Address::from_segments(&from).ok()?, Address::from_segments(&to).ok()?))
+}
