@@ -69,13 +69,22 @@ impl Style {
 }
 
 impl Diff {
-    /// Compares the attributes of two objects.
+    /// Compares the attributes of two objects. Those that identify an object are shown even if they are unchanged.
     pub fn between(body: Body<'_>, style: Style) -> Self {
+        Self::with_context(body, &["id", "name"], style)
+    }
+
+    /// Like [`Diff::between`], with a choice of the unchanged attributes to show.
+    pub fn with_context(body: Body<'_>, context: &[&str], style: Style) -> Self {
         let [before, after] = [body.before, body.after].map(|value| Item::new(value, body.hidden, body.forces));
-        let diff = compare::attributes(&before, &after, style);
+        let diff = compare::attributes(&before, &after, context, style);
         // If only empty values differ, they are the change.
         let is_update = !body.before.is_null() && !body.after.is_null();
-        if style == Style::Brief && is_update && diff.changes().next().is_none() { compare::attributes(&before, &after, Style::Full) } else { diff }
+        if style == Style::Brief && is_update && diff.changes().next().is_none() {
+            compare::attributes(&before, &after, context, Style::Full)
+        } else {
+            diff
+        }
     }
 
     /// Lists the attributes of an object that does not change.

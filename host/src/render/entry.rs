@@ -58,7 +58,7 @@ impl Entry {
             Action::NoOp if change.import.is_none() => Diff::default(),
             // An object that is only imported or forgotten does not change, so its attributes have no signs.
             Action::NoOp | Action::Forget => unchanged(type_name, body, format),
-            _ => diff(type_name, body, format),
+            action => diff(type_name, body, action.is_replace(), format),
         };
         (entry.reason, entry.details) = cause(change, &entry.body, &hidden, format);
         if change.action != Action::NoOp {
@@ -79,7 +79,7 @@ impl Entry {
         let Drift { address, type_name, before, after, .. } = drift;
         let body = Body { before, after, hidden: &format.view.hidden(&drift.sensitive), forces: &Marks::default() };
         let (what, reason) = if after.is_null() { ("been deleted", "deleted outside of pravo") } else { ("changed", "changed outside of pravo in") };
-        let mut diff = diff(type_name, body, format);
+        let mut diff = diff(type_name, body, false, format);
         if !after.is_null() && diff.changes().next().is_none() {
             diff = Diff::between(body, Style::Schemaless);
         }
@@ -169,12 +169,13 @@ impl Entry {
 pub(super) const DRIFT: &str = "drift";
 
 /// Compares the attributes of a resource.
-pub(super) fn diff(type_name: &str, body: Body<'_>, format: Format) -> Diff {
+fn diff(type_name: &str, body: Body<'_>, is_replacement: bool, format: Format) -> Diff {
     if format.full || !kubernetes::is_object(type_name, body) {
         return Diff::between(body, format.style());
     }
     let (before, after) = kubernetes::reduced(body);
-    Diff::between(Body { before: &before, after: &after, ..body }, Style::Schemaless)
+    let context: &[&str] = if is_replacement { &kubernetes::ESSENTIAL } else { &["id"] };
+    Diff::with_context(Body { before: &before, after: &after, ..body }, context, Style::Schemaless)
 }
 
 fn unchanged(type_name: &str, body: Body<'_>, format: Format) -> Diff {

@@ -13,7 +13,7 @@ const INTERNAL: [&str; 2] = ["contains", "prerequisite"];
 /// Computed attributes that describe one plan. Their recorded values are out of date.
 const ABOUT_THE_PLAN: [&str; 2] = ["unchecked", "conflicts"];
 /// All that matters about an object that is deleted, forgotten, or imported as it is.
-const ESSENTIAL: [&str; 3] = ["id", "deletion", "keep"];
+pub(super) const ESSENTIAL: [&str; 3] = ["id", "deletion", "keep"];
 /// Metadata that the server changes by itself.
 const SERVER_METADATA: [&str; 5] = ["creationTimestamp", "generation", "managedFields", "resourceVersion", "uid"];
 

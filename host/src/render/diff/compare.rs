@@ -21,7 +21,7 @@ const PATH_BYTES: usize = 120;
 
 type Side<'i> = Option<&'i Item<'i>>;
 
-pub(super) fn attributes(before: &Item<'_>, after: &Item<'_>, style: Style) -> Diff {
+pub(super) fn attributes(before: &Item<'_>, after: &Item<'_>, context: &[&str], style: Style) -> Diff {
     let none = Members::new();
     let (mut diff, mut unchanged) = (Diff::default(), 0);
     for (name, old, new) in paired(before.members().unwrap_or(&none), after.members().unwrap_or(&none)) {
@@ -33,8 +33,7 @@ pub(super) fn attributes(before: &Item<'_>, after: &Item<'_>, style: Style) -> D
         }
         let label = label(name);
         diff.width = diff.width.max(label.chars().count());
-        // The attributes that identify an object are shown even if they are unchanged.
-        if is_same && !(old == new && matches!(name, "id" | "name")) {
+        if is_same && !(old == new && context.contains(&name)) {
             unchanged += 1;
         } else {
             diff.nodes.extend(member(Place::Member(label), old, new, style));
