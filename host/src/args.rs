@@ -195,6 +195,16 @@ mod tests {
     }
 
     #[test]
+    fn consent_is_given_when_planning() {
+        let Command::Plan(plan) = parse("plan --adopt --force-conflicts").unwrap().command else { panic!() };
+        let options = plan.planning.options();
+        assert!(options.adopt && options.force_conflicts && parse("undo 1 --force-conflicts").is_ok());
+        for line in ["apply saved --adopt", "apply saved --force-conflicts", "undo 1 --adopt"] {
+            assert!(parse(line).is_err(), "{line}");
+        }
+    }
+
+    #[test]
     fn short_options_stay_short() {
         let cli = parse("plan -C dir -t name=a=b -tother=x").unwrap();
         assert_eq!(cli.global.directory, Some(PathBuf::from("dir")));

@@ -27,7 +27,7 @@ use crate::terminal::Terminal;
 #[command(after_help = "Examples:\n  pravo apply\n  pravo apply --auto-approve\n  pravo apply plan.bin")]
 pub struct Apply {
     /// A saved plan, which is applied exactly and without confirmation
-    #[arg(value_name = "FILE", value_hint = ValueHint::FilePath, conflicts_with_all = ["refresh", "targets", "excludes", "replace", "retry", "retry_all", "relocate", "invoke", "destroy"])]
+    #[arg(value_name = "FILE", value_hint = ValueHint::FilePath, conflicts_with_all = ["refresh", "targets", "excludes", "replace", "retry", "retry_all", "relocate", "adopt", "force_conflicts", "invoke", "destroy"])]
     pub file: Option<PathBuf>,
     /// What to plan.
     #[command(flatten)]

@@ -41,8 +41,14 @@ pub struct Planning {
     /// Confirm that the objects of this provider instance, resource or group are in the provider's current location; repeatable
     #[arg(long, value_name = "ADDR")]
     pub relocate: Vec<Address>,
+    /// Import objects that already exist instead of failing to create them
+    #[arg(long)]
+    pub adopt: bool,
+    /// Take over fields that another manager has set, for this run only
+    #[arg(long)]
+    pub force_conflicts: bool,
     /// Run this provider action and nothing else; repeatable
-    #[arg(long, value_name = "ADDR", conflicts_with_all = ["targets", "excludes", "replace", "retry", "retry_all", "relocate"])]
+    #[arg(long, value_name = "ADDR", conflicts_with_all = ["targets", "excludes", "replace", "retry", "retry_all", "relocate", "adopt", "force_conflicts"])]
     pub invoke: Vec<Address>,
     /// Check the plan against this policy, a CUE file or package directory; repeatable
     #[arg(long = "policy", value_name = "PATH", value_hint = ValueHint::AnyPath)]
@@ -88,7 +94,7 @@ pub enum RefreshArgument {
 
 impl Planning {
     pub(crate) fn options(&self) -> PlanOptions {
-        let mut options = PlanOptions::default();
+        let mut options = PlanOptions::default().with_adopt(self.adopt).with_force_conflicts(self.force_conflicts);
         options.refresh = self.refresh.map(|refresh| match refresh {
             RefreshArgument::True => Refresh::Aged,
             RefreshArgument::Expired => Refresh::Expired,

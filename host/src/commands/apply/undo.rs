@@ -23,6 +23,9 @@ pub struct Undo {
     /// Check the plan against this policy, a CUE file or package directory; repeatable
     #[arg(long = "policy", value_name = "PATH", value_hint = ValueHint::AnyPath)]
     policies: Vec<PathBuf>,
+    /// Take over fields that another manager has set, for this run only
+    #[arg(long)]
+    force_conflicts: bool,
     /// Only show the plan
     #[arg(long, conflicts_with = "auto_approve")]
     dry_run: bool,
@@ -40,12 +43,12 @@ pub struct Undo {
 }
 
 pub(crate) async fn run(context: &CommandContext, undo: Undo) -> Outcome {
-    let Undo { transaction, evaluation, policies, dry_run, auto_approve, json, detail, show_sensitive } = undo;
+    let Undo { transaction, evaluation, policies, force_conflicts, dry_run, auto_approve, json, detail, show_sensitive } = undo;
     let planning = Planning { evaluation, policies, show_sensitive, ..Planning::default() };
     let arguments = Arguments { file: None, planning, detail, destroy: false, auto_approve, json, operation: Operation::Undo(transaction) };
     let workspace = loader(context, &arguments).open()?;
     let locked = if dry_run { None } else { Some(workspace.lock_for(arguments.operation)?) };
-    let undo = workspace.prepare_undo(transaction).await?;
+    let undo = workspace.prepare_undo(transaction).await?.with_force_conflicts(force_conflicts);
     let outcome = plan_and_apply(context, &arguments, &undo, locked).await;
     undo.close().await;
     outcome
