@@ -1,5 +1,8 @@
 //! Requests to the API server, and its responses.
 
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+
 use pravo_sdk::http::{self, Request, Response, escape};
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
@@ -20,6 +23,8 @@ pub struct Api {
     /// The mark of new objects.
     pub owner: String,
     pub detection: Detection,
+    /// The Helm releases that an import has warned about.
+    pub reported_releases: RefCell<BTreeSet<String>>,
     pub discovered: Discovered,
 }
 
@@ -32,7 +37,15 @@ pub struct Target {
 
 impl Api {
     pub fn new(server: String, namespace: String, manager: String) -> Self {
-        Self { server, namespace, owner: manager.clone(), manager, detection: Detection::default(), discovered: Discovered::default() }
+        Self {
+            server,
+            namespace,
+            owner: manager.clone(),
+            manager,
+            detection: Detection::default(),
+            reported_releases: RefCell::default(),
+            discovered: Discovered::default(),
+        }
     }
 
     pub fn target(&self, kind: Kind, namespace: Option<&str>, name: &str) -> Target {

@@ -21,7 +21,7 @@ pub fn run(text: &str, context: &Context) -> Result<Object> {
     let id = Id::parse(text)
         .ok_or_else(|| Error::Other("Write the ID as Kind[.group]/[namespace/]name, such as Deployment/default/web or Namespace/shop.".to_owned()))?;
     let (target, live) = find(&id, api)?;
-    other_project(&target, &live, api).into_iter().chain(helm_release(&live)).for_each(|warning| context.warn(warning));
+    other_project(&target, &live, api).into_iter().chain(helm_release(&live, api)).for_each(|warning| context.warn(warning));
     Claim::store(context, &target.id, &live, Migration::Pending);
     let manifest = installed::manifest(&live, Claim::load(context).manager(), &api.namespace)?;
     Ok(Object { manifest, id: target.id.to_string().into(), object: stored(live)?, ..Object::default() })
@@ -50,7 +50,7 @@ fn other_project(target: &Target, live: &Json, api: &Api) -> Option<Diagnostic> 
 }
 
 /// Helm deletes what its release Secrets list. pravo does not delete those, because the release may have objects that are not imported.
-fn helm_release(live: &Json) -> Option<Diagnostic> {
+fn helm_release(live: &Json, api: &Api) -> Option<Diagnostic> {
     let annotations = &live["metadata"]["annotations"];
     let (name, namespace) = (annotations[HELM_RELEASE].as_str()?, annotations["meta.helm.sh/release-namespace"].as_str()?);
     // The command is meant to be pasted into a shell.
@@ -60,5 +60,6 @@ fn helm_release(live: &Json) -> Option<Diagnostic> {
         "helm uninstall would delete its objects, and helm upgrade would change them. Once pravo has all of them, make Helm forget the release:\n\
          kubectl delete secret --namespace {namespace} --selector owner=helm,name={name}"
     );
-    Some(Diagnostic::warning(format!("Helm still has the release {name}"), detail))
+    let is_first = api.reported_releases.borrow_mut().insert(format!("{namespace}/{name}"));
+    is_first.then(|| Diagnostic::warning(format!("Helm still has the release {name}"), detail))
 }
