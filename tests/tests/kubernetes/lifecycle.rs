@@ -35,8 +35,7 @@ fn ownership() {
     let taken = object("ConfigMap", "taken", r#"manifest: data: a: "1""#);
     let project = cluster.project(&format!("a: {taken}"));
     run(&project, "plan --out saved", 0, &[]);
-    cluster.kubectl("create configmap taken");
-    cluster.kubectl(r#"patch configmap taken -p {"data":{"theirs":"2"}}"#);
+    cluster.kubectl("create configmap taken --from-literal=theirs=2 --field-manager=colleague");
     for line in ["apply saved", "plan"] {
         run(&project, line, 1, &[r#"$import: "ConfigMap/default/taken""#]);
     }
@@ -92,7 +91,7 @@ fn imports() {
     let project = cluster.project(&map("old", r#"a: "1", b: "2", c: "3""#));
     run(&project, APPLY, 0, &["1 imported"]);
     declare(&project, &map("new", ""));
-    run(&project, "plan", 1, &["new imports the object that old would delete", r#"$from: "old""#]);
+    run(&project, "plan", 0, &["old has moved to new", "0 to destroy"]);
 
     declare(&project, &map("old", r#"a: "1""#));
     run(&project, "plan --out saved", 0, &[r#""colleague" has set them too: .data.b. To remove them"#]);

@@ -139,8 +139,9 @@ fn undo_restores_the_imported_manifest() {
     let Some(cluster) = &Cluster::shared() else { return };
     cluster.kubectl("create configmap undone --from-literal=mode=old --from-literal=dropped=1");
     cluster.kubectl(r#"patch configmap undone -p {"data":{"edited":"old"}}"#);
-    let project = cluster.project(&resource(&config_map("undone", &json!({"mode": "new", "edited": "new"})), ""));
+    let project = cluster.project(&resource(&config_map("undone", &json!({"mode": "new"})), ""));
     run(&project, "import a ConfigMap/undone --auto-approve", 0, &[]);
+    declare(&project, &resource(&config_map("undone", &json!({"mode": "new", "edited": "new"})), ""));
     let printed = run(&project, APPLY, 1, &[r#"1 conflict with "kubectl-patch" using v1: .data.edited"#]);
     assert!(!printed.contains("kubectl-create"), "{printed}");
     run(&project, "apply --auto-approve --force-conflicts", 0, &["1 changed"]);
@@ -160,6 +161,11 @@ fn an_imported_secret_stays_hidden() {
         assert_hidden(&through_a_file(&project));
         assert_eq!(cluster.kubectl(&format!("get secret {name} -o jsonpath={{.data}}")), r#"{"kept":"aHVudGVyLW5ldw=="}"#, "{name}");
     }
+    // The first plan of a project has no key to encrypt the imported values with.
+    cluster.kubectl("create secret generic hidden-same --from-literal=a=hunter");
+    let same = object("Secret", "hidden-same", r#"$import: "Secret/hidden-same", manifest: data: a: "aHVudGVy""#);
+    assert_hidden(&through_a_file(&cluster.project(&format!("a: {same}"))));
+
     cluster.kubectl("create configmap hidden-map --from-literal=a=hunter-old");
     let project = cluster.project(&resource(&config_map("hidden-map", &json!({"a": "hunter-new"})), r#"sensitive: ["data.a"]"#));
     assert_hidden(&run(&project, ADOPT, 0, &["1 changed"]));

@@ -9,17 +9,9 @@ use crate::manifest::LAST_APPLIED;
 /// The annotation with which Helm, and every program that embeds it, marks the objects of a release.
 pub const HELM_RELEASE: &str = "meta.helm.sh/release-name";
 
-/// The managers that write whole manifests. The server uses the last one for the fields of an object that had no `managedFields`.
-const INSTALLERS: [&str; 8] = [
-    "helm",
-    "kubectl-client-side-apply",
-    "kubectl-create",
-    "kubectl-expose",
-    "kubectl-last-applied",
-    "kubectl-replace",
-    "kubectl-run",
-    "before-first-apply",
-];
+/// The managers that write whole manifests.
+const INSTALLERS: [&str; 7] =
+    ["helm", "kubectl-client-side-apply", "kubectl-create", "kubectl-expose", "kubectl-last-applied", "kubectl-replace", "kubectl-run"];
 
 const CONTROL_PLANE: [&str; 7] = [
     "kube-apiserver",

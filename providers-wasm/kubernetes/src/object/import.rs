@@ -27,6 +27,12 @@ pub fn run(text: &str, context: &Context) -> Result<Object> {
     Ok(Object { manifest, id: target.id.to_string().into(), object: stored(live)?, ..Object::default() })
 }
 
+/// Whether an imported object is updated even if its manifest is the same. A saved plan cannot hold the values of a Secret before there is a state,
+/// so the apply has to get them from the server.
+pub fn needs_update(recorded: &Object, context: &Context) -> bool {
+    recorded.has_secret_values() && Claim::load(context).migration == Migration::Pending
+}
+
 /// Reads an object in the version in which it was installed, because `managedFields` describes it in that version.
 fn find(id: &Id, api: &Api) -> Result<(Target, Json)> {
     let read = |kind| {

@@ -29,7 +29,7 @@ use crate::fields::added::Detection;
 use crate::fields::conflict::Conflict;
 use crate::id::Id;
 use crate::kind::Kind;
-use crate::manifest::{contents, text};
+use crate::manifest::{contents, is_core, text};
 use crate::ready::{Awaited, ROLLED_OUT};
 use crate::secrets::{self, check_sensitive};
 use crate::validate::validate;
@@ -107,6 +107,10 @@ impl Object {
 
     fn uid(&self) -> Option<&str> {
         text(&self.object, &["metadata", "uid"])
+    }
+
+    fn has_secret_values(&self) -> bool {
+        is_core(&self.object, "Secret") && !self.object.attribute("data").is_null()
     }
 
     fn is_forced(&self) -> bool {

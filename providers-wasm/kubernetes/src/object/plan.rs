@@ -10,7 +10,7 @@ use super::claim::Claim;
 use super::plan_update::Planner;
 use super::takeover::Takeover;
 use super::update::Update;
-use super::{Context, Object, replace};
+use super::{Context, Object, import, replace};
 use crate::api::{self, Target};
 use crate::error::{Error, Result};
 use crate::forecast::{forecast, forget};
@@ -30,6 +30,11 @@ struct DryRun<'a> {
 }
 
 pub fn all(mut plans: Vec<(&mut Plan<Object>, &Context)>) {
+    for (plan, context) in &mut plans {
+        if plan.prior.as_ref().is_some_and(|prior| import::needs_update(prior, context)) {
+            plan.planned.object = Value::Unknown;
+        }
+    }
     // The SDK leaves `object` known if nothing changes.
     plans.retain(|(plan, _)| plan.planned.object.is_unknown());
     let Some((_, first)) = plans.first() else { return };

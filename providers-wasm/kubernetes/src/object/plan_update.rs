@@ -106,12 +106,13 @@ impl<'a> Planner<'a> {
         Ok(())
     }
 
-    /// Whether the manifest is only another way to write the imported one, as `stringData` is for `data`. The record must have all of its fields,
+    /// Whether the manifest is only another way to write the imported one, as `1000m` is for `1`. The record must have all of its fields,
     /// because those are the ones that are checked for drift.
     fn is_as_imported(&self, old: &Json, new: &Json, answer: &Value) -> Result<bool> {
         let (planned, prior) = (&self.plan.planned, self.prior);
         let with_new_settings = Object { manifest: prior.manifest.clone(), object: prior.object.clone(), ..planned.clone() };
-        Ok(with_new_settings.to_value() == prior.to_value()
+        Ok(!prior.has_secret_values()
+            && with_new_settings.to_value() == prior.to_value()
             && old["apiVersion"] == new["apiVersion"]
             && has_fields_of(old, new, &answer.to_json()?)
             && content(answer)? == content(&prior.object)?)

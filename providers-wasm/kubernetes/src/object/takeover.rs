@@ -13,7 +13,7 @@ use crate::body::body;
 use crate::error::Result;
 use crate::fields::added::removable;
 use crate::fields::conflict::Conflict;
-use crate::fields::installed::{intended, last_applied, without_bookkeeping};
+use crate::fields::installed::{self, intended, last_applied, without_bookkeeping};
 use crate::fields::managers::{Manager, annotation, entries, fields_of, managers};
 use crate::fields::set::FieldSet;
 use crate::fields::step;
@@ -45,7 +45,10 @@ impl Takeover {
 
     /// Only fields in the recorded manifest are removed, because those are the ones that the plan shows.
     pub fn new(prior: &Object, planned: &Object, claim: &Claim, update: &Update, live: &Json) -> Result<Self> {
-        let (old, new) = (body(&prior.manifest, &claim.mark)?, &update.body);
+        let (mut old, new) = (body(&prior.manifest, &claim.mark)?, &update.body);
+        if claim.migration == Migration::Pending {
+            restore_withheld(&mut old, &body(&installed::manifest(live, &update.manager, "")?, &claim.mark)?);
+        }
         let (all, applied, detection) = (managers(live), last_applied(live), planned.detection(update.api));
         let mut takeover = Self::default();
         for manager in &all {
@@ -134,6 +137,16 @@ impl Takeover {
         let patch = json!({"metadata": {"resourceVersion": live["metadata"]["resourceVersion"], "managedFields": rewritten}});
         let request = Request::patch(update.api.url(&update.target)).query("fieldManager", &update.manager);
         api::object(request.header("content-type", "application/merge-patch+json").body(patch.to_string()).send()).map(drop)
+    }
+}
+
+/// A saved plan replaces the secrets in an imported manifest with nulls. An import itself records no nulls.
+fn restore_withheld(recorded: &mut Json, installed: &Json) {
+    match recorded {
+        Json::Null => recorded.clone_from(installed),
+        Json::Object(fields) => fields.iter_mut().for_each(|(name, field)| restore_withheld(field, &installed[name])),
+        Json::Array(elements) => elements.iter_mut().enumerate().for_each(|(at, element)| restore_withheld(element, &installed[at])),
+        _ => {}
     }
 }
 
