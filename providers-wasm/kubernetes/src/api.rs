@@ -1,7 +1,7 @@
 //! Requests to the API server, and its responses.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use pravo_sdk::http::{self, Request, Response, escape};
@@ -25,6 +25,8 @@ pub struct Api {
     /// The mark of new objects.
     pub owner: String,
     pub detection: Detection,
+    /// The Helm releases that an import has warned about.
+    pub reported_releases: RefCell<BTreeSet<String>>,
     pub discovered: Discovered,
     pub inventories: Inventories,
     /// The prerequisites that an apply has given up on, and how long it waited for each.
@@ -40,8 +42,8 @@ pub struct Target {
 
 impl Api {
     pub fn new(server: String, namespace: String, manager: String) -> Self {
-        let (detection, discovered, inventories, given_up) = Default::default();
-        Self { server, namespace, owner: manager.clone(), manager, detection, discovered, inventories, given_up }
+        let (detection, reported_releases, discovered, inventories, given_up) = Default::default();
+        Self { server, namespace, owner: manager.clone(), manager, detection, reported_releases, discovered, inventories, given_up }
     }
 
     pub fn target(&self, kind: Kind, namespace: Option<&str>, name: &str) -> Target {
