@@ -10,7 +10,7 @@ use serde_json::Value as Json;
 use crate::evaluation::Evaluation;
 use crate::exit::Failure;
 use crate::render::document::{Phase, plan_document, write_diagnostics};
-use crate::render::plan::{View, changes_text, heading};
+use crate::render::plan::{Format, View, changes_text, heading};
 use crate::render::published;
 use crate::terminal::Terminal;
 
@@ -41,8 +41,14 @@ pub struct Planning {
     /// Confirm that the objects of this provider instance, resource or group are in the provider's current location; repeatable
     #[arg(long, value_name = "ADDR")]
     pub relocate: Vec<Address>,
+    /// Import objects that already exist instead of failing to create them
+    #[arg(long)]
+    pub adopt: bool,
+    /// Take over fields that another manager has set, for this run only
+    #[arg(long)]
+    pub force_conflicts: bool,
     /// Run this provider action and nothing else; repeatable
-    #[arg(long, value_name = "ADDR", conflicts_with_all = ["targets", "excludes", "replace", "retry", "retry_all", "relocate"])]
+    #[arg(long, value_name = "ADDR", conflicts_with_all = ["targets", "excludes", "replace", "retry", "retry_all", "relocate", "adopt", "force_conflicts"])]
     pub invoke: Vec<Address>,
     /// Check the plan against this policy, a CUE file or package directory; repeatable
     #[arg(long = "policy", value_name = "PATH", value_hint = ValueHint::AnyPath)]
@@ -53,6 +59,23 @@ pub struct Planning {
     /// The address and the ID for `pravo import`.
     #[arg(skip)]
     pub import: Option<(Address, String)>,
+}
+
+/// Options of commands that show a plan.
+#[derive(Clone, Copy, Debug, Default, Args)]
+pub struct Detail {
+    /// Print one line per object, with deletions and replacements first
+    #[arg(long, conflicts_with = "json")]
+    pub summary: bool,
+    /// Do not fold long bodies or identical changes, and show empty attributes
+    #[arg(long, conflicts_with = "json")]
+    pub full: bool,
+}
+
+impl Detail {
+    pub(super) fn format(self, terminal: &Terminal, show_sensitive: bool) -> Format {
+        Format { view: View { paint: terminal.out, show_sensitive }, summary: self.summary, full: self.full, is_undo: false }
+    }
 }
 
 /// `-refresh=…`
@@ -71,7 +94,7 @@ pub enum RefreshArgument {
 
 impl Planning {
     pub(crate) fn options(&self) -> PlanOptions {
-        let mut options = PlanOptions::default();
+        let mut options = PlanOptions::default().with_adopt(self.adopt).with_force_conflicts(self.force_conflicts);
         options.refresh = self.refresh.map(|refresh| match refresh {
             RefreshArgument::True => Refresh::Aged,
             RefreshArgument::Expired => Refresh::Expired,
@@ -92,7 +115,7 @@ impl Planning {
 }
 
 /// Prints a plan on stdout, and its warnings, errors and violations on stderr.
-pub(super) fn show(terminal: &Terminal, checked: &CheckedPlan, show_sensitive: bool) {
+pub(super) fn show(terminal: &Terminal, checked: &CheckedPlan, format: Format) {
     let plan = checked.inner();
     match plan.provenance().and_then(heading) {
         // Scripts look for "No changes" in the first line.
@@ -100,7 +123,7 @@ pub(super) fn show(terminal: &Terminal, checked: &CheckedPlan, show_sensitive: b
         Some(heading) => terminal.line(&format!("{heading}\n")),
         None => {}
     }
-    terminal.print(&changes_text(&plan.document, plan.published(), View { paint: terminal.out, show_sensitive }));
+    terminal.print(&changes_text(&plan.document, plan.published(), format));
     terminal.report(&plan.document.warnings, &plan.sources);
     if plan.is_partial() {
         terminal.note("\nNote: --target or --exclude was given; this plan does not cover the whole specification.");

@@ -1,12 +1,18 @@
 //! Requests to the API server, and its responses.
 
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
 use pravo_sdk::http::{self, Request, Response, escape};
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
 
 use crate::error::{Error, Result};
+use crate::fields::added::Detection;
 use crate::id::{Id, group_of};
 use crate::kind::{Discovered, Kind};
+use crate::list::inventory::Inventories;
 use crate::refusal::Status;
 
 const NO_ROUTE: &str = "404 page not found";
@@ -16,7 +22,15 @@ pub struct Api {
     pub server: String,
     pub namespace: String,
     pub manager: String,
+    /// The mark of new objects.
+    pub owner: String,
+    pub detection: Detection,
+    /// The Helm releases that an import has warned about.
+    pub reported_releases: RefCell<BTreeSet<String>>,
     pub discovered: Discovered,
+    pub inventories: Inventories,
+    /// The prerequisites that an apply has given up on, and how long it waited for each.
+    pub given_up: RefCell<BTreeMap<String, Duration>>,
 }
 
 /// An object in one version of its kind.
@@ -28,7 +42,8 @@ pub struct Target {
 
 impl Api {
     pub fn new(server: String, namespace: String, manager: String) -> Self {
-        Self { server, namespace, manager, discovered: Discovered::default() }
+        let (detection, reported_releases, discovered, inventories, given_up) = Default::default();
+        Self { server, namespace, owner: manager.clone(), manager, detection, reported_releases, discovered, inventories, given_up }
     }
 
     pub fn target(&self, kind: Kind, namespace: Option<&str>, name: &str) -> Target {
