@@ -16,6 +16,8 @@
 //! | How does a dry run become a plan? | `object::plan`, `object::plan_update`, `forecast` |
 //! | Does a rejected dry run mean a replacement, or a wait for another object? | `refusal`, `object::replace` |
 //! | When is an object ready? | `ready`, `object::settle` |
+//! | What else is deleted with an object? | `object::delete`, `list::inventory` |
+//! | What happens to a Job that deletes itself, or to a Helm hook? | `object::jobs` |
 //! | Which values are secret? | `secrets` |
 
 #![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::expect_used))]

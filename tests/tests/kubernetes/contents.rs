@@ -121,12 +121,14 @@ fn forgotten_objects() {
     let Some(cluster) = &Cluster::shared() else { return };
     let space = format!("space: {}", object("Namespace", "cellar", ""));
     let claim = object("PersistentVolumeClaim", "wine", &format!(r#"manifest: {{metadata: namespace: "cellar", spec: {{{CLAIM}}}}}"#));
-    let kept = format!(r#"{} & {{manifest: metadata: annotations: "helm.sh/resource-policy": "keep"}}"#, map("cellar", "kept"));
-    let project = cluster.project(&format!("{space}, claim: {claim}, kept: {kept}"));
-    run(&project, APPLY, 0, &["3 added"]);
-    run(&project, "state rm claim kept", 0, &[]);
-    declare(&project, "");
-    run(&project, "plan", 0, &["1 PersistentVolumeClaim: wine", "1 ConfigMap: kept"]);
+    let managed = format!("{space}, managed: {}", map("cellar", "managed"));
+    let project = cluster.project(&format!("{managed}, claim: {claim}, kept: {}, kept: keep: true", map("cellar", "kept")));
+    run(&project, APPLY, 0, &["4 added"]);
+    declare(&project, &format!(r#"{managed}, $forget: ["claim"]"#));
+    run(&project, APPLY, 0, &[]);
+    let printed =
+        run(&project, &format!("{PLAN_DESTROY} --json"), 0, &["deletes PersistentVolumeClaim/cellar/wine", "deletes ConfigMap/cellar/kept"]);
+    lacks(&printed, &["deletes ConfigMap/cellar/managed"]);
 }
 
 #[test]

@@ -16,6 +16,7 @@ mod lists;
 mod manifests;
 mod order;
 mod plans;
+mod pod;
 mod prerequisites;
 mod proxy;
 mod refusals;

@@ -15,6 +15,7 @@ use crate::discovery::Deletable;
 use crate::error::{Error, Result};
 use crate::id::{Id, group_of};
 use crate::kind::Kind;
+use crate::manifest::OWNER;
 
 /// A list ends after this many objects, or after its first page once the inventory is full.
 const MAX_PER_KIND: usize = 5_000;
@@ -33,9 +34,6 @@ const TOTAL_TIME: Duration = Duration::from_secs(45);
 /// The token controller deletes a Secret with this annotation when its ServiceAccount is gone.
 const ACCOUNT_UID: &str = "kubernetes.io/service-account.uid";
 
-/// The annotation with which a chart says that an object must outlive its release.
-pub const RESOURCE_POLICY: &str = "helm.sh/resource-policy";
-
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Scope {
     Namespace(String),
@@ -48,7 +46,7 @@ pub struct Entry {
     pub id: Id,
     pub uid: String,
     pub owners: Vec<Owner>,
-    /// The object with only those annotations that say who manages it. Others may hold a copy of a Secret.
+    /// The object with nothing but its mark. Other annotations may hold a copy of a Secret.
     pub stub: Json,
 }
 
@@ -97,7 +95,7 @@ fn entry(item: &RawValue, kind: &Kind) -> Result<Option<Entry>> {
     let Metadata { namespace, name, uid, deletion_timestamp, owner_references, annotations } = parse::<Item>(item)?.metadata;
     let (mut owners, mut annotations) = (owner_references.unwrap_or_default(), annotations.unwrap_or_default());
     owners.extend(annotations.remove(ACCOUNT_UID).filter(|_| kind.kind == "Secret").map(|uid| Owner { kind: "ServiceAccount".to_owned(), uid }));
-    annotations.retain(|name, _| name.starts_with("pravo.dev/") || name == RESOURCE_POLICY);
+    annotations.retain(|name, _| name == OWNER);
     let stub = if annotations.is_empty() { Json::Null } else { json!({"metadata": {"annotations": annotations}}) };
     let id = Id { kind: kind.kind.clone(), group: group_of(&kind.api_version).to_owned(), namespace, name };
     Ok(deletion_timestamp.is_none().then_some(Entry { id, uid, owners, stub }))

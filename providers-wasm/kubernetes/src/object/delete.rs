@@ -15,17 +15,14 @@ use super::claim::Claim;
 use super::{Context, Object};
 use crate::api::{Api, Target, answer, found};
 use crate::error::Result;
-use crate::list::inventory::{Entry, RESOURCE_POLICY};
+use crate::list::inventory::Entry;
 use crate::manifest::{is_terminating, mark};
 use crate::mark::is_made_by;
 pub use plan::{plan, plan_replacements};
 
 pub fn is_kept(object: &Object) -> bool {
-    object.keep.known().copied().unwrap_or_else(|| is_keep_policy(object.field(&["metadata", "annotations", RESOURCE_POLICY])))
-}
-
-fn is_keep_policy(policy: &str) -> bool {
-    policy.trim().eq_ignore_ascii_case("keep")
+    let resource_policy = object.field(&["metadata", "annotations", "helm.sh/resource-policy"]);
+    object.keep.known().copied().unwrap_or_else(|| resource_policy.trim().eq_ignore_ascii_case("keep"))
 }
 
 fn policy(object: &Object) -> &str {
@@ -37,9 +34,9 @@ fn is_recorded(live: &Json, object: &Object, context: &Context) -> bool {
     mark(live).map_or(live["metadata"]["uid"].as_str() == object.uid(), |mark| mark == Claim::load(context).mark)
 }
 
-/// Whether this project created an object.
+/// Whether this project created an object. Earlier releases used the bare field manager as the mark.
 fn is_own(entry: &Entry, api: &Api) -> bool {
-    is_made_by(&entry.stub, &api.owner)
+    is_made_by(&entry.stub, &api.owner) || is_made_by(&entry.stub, &api.manager)
 }
 
 pub fn run(object: &Object, context: &Context) -> pravo_sdk::Result<()> {

@@ -234,7 +234,8 @@ impl Resource for Object {
         }
     }
 
-    fn plan_all(plans: Vec<(&mut Plan<Self>, &Context)>) {
+    fn plan_all(mut plans: Vec<(&mut Plan<Self>, &Context)>) {
+        delete::plan_replacements(&mut plans);
         plan::all(plans);
     }
 
@@ -251,6 +252,9 @@ impl Resource for Object {
     }
 
     fn update(prior: Self, planned: Self, context: &Context) -> Result<Self> {
+        if let Some(updated) = jobs::update_record(&prior, &planned, context)? {
+            return Ok(updated);
+        }
         apply::run(planned, apply::Mode::Update { prior: &prior }, context)
     }
 

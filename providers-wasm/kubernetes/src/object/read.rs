@@ -17,11 +17,16 @@ use crate::mark::{is_made_by, owner_of};
 pub fn all(recorded: Vec<(Object, &Context)>) -> Vec<pravo_sdk::Result<Option<Object>>> {
     let Some(api) = recorded.first().map(|(_, context)| context.configuration) else { return Vec::new() };
     api.discovered.forget_failures();
+    api.discover(recorded.iter().map(|(object, _)| object.field(&["apiVersion"])));
     let targets: Vec<_> = recorded.iter().map(|(object, _)| found(object.location(api))).collect();
-    let mut answers = api.get_all(&targets.iter().flatten().flatten().collect::<Vec<_>>()).into_iter();
+    // Looking for added fields needs the whole object, even if it has not changed.
+    let states = recorded.iter().map(|(object, _)| Some(&object.object).filter(|_| !object.detection(api).is_enabled));
+    let wanted: Vec<_> = targets.iter().zip(states).filter_map(|(target, state)| Some((target.as_ref().ok()?.as_ref()?, state))).collect();
+    let mut answers = api.get_changed(&wanted).into_iter();
     let mut exists = |object: &mut Object, context: &Context, target: Result<Option<Target>>| {
         let Some(target) = target? else { return Ok(false) };
-        answers.next().transpose()?.flatten().map_or(Ok(false), |live| refresh(object, &target, live, context))
+        let live = answers.next().transpose()?.flatten().filter(|live| !(jobs::is_removing_itself(live) && jobs::has_removed_itself(object)));
+        live.map_or(Ok(false), |live| refresh(object, &target, live, context))
     };
     let read = |((mut object, context), target)| match exists(&mut object, context, target) {
         Ok(true) => {

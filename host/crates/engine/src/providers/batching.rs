@@ -47,7 +47,8 @@ impl EncodedSize for CurrentObject {
 
 impl EncodedSize for PlanRequest {
     fn bytes(&self) -> usize {
-        self.proposed.bytes() + self.config.bytes() + self.private.len()
+        // A deletion has only a prior object.
+        self.proposed.bytes().max(self.prior.bytes()) + self.config.bytes() + self.private.len()
     }
 }
 

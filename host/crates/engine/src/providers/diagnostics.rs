@@ -107,7 +107,7 @@ impl Reporter {
     }
 
     /// The CUE path of an attribute.
-    fn path(&self, path: &Path) -> String {
+    pub(crate) fn path(&self, path: &Path) -> String {
         match path.steps().first() {
             None => self.address.to_string(),
             Some(pravo_model::PathStep::Attribute(_) | pravo_model::PathStep::Key(_)) => format!("{}.{path}", self.address),

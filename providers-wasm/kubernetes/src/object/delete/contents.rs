@@ -1,17 +1,15 @@
 //! What a Namespace or a CustomResourceDefinition contains.
-//!
-//! The objects of this project are left out, because the host refuses a plan that does not delete them too.
 
 use serde_json::Value as Json;
 
 use super::dependents::{Cascade, is_routine};
+use super::is_own;
 use super::losses::{Losses, is_claim};
-use super::{is_keep_policy, is_own};
 use crate::api::Api;
 use crate::error::Error;
 use crate::id::Id;
 use crate::kind::Kind;
-use crate::list::inventory::{Entry, Gap, Inventory, RESOURCE_POLICY, Scope};
+use crate::list::inventory::{Entry, Gap, Inventory, Scope};
 
 /// What the cluster or a service mesh puts into every namespace.
 const IN_EVERY_NAMESPACE: [(&str, &str); 4] = [
@@ -25,7 +23,9 @@ pub fn of_namespace(name: &str, losses: &mut Losses, api: &Api) {
     let inventories = [api.inventory(&Scope::Namespace(name.to_owned()))];
     let [inventory] = &inventories;
     let (covered, others): (Vec<_>, Vec<_>) =
-        inventory.in_namespace(name).iter().partition(|entry| is_in_plan(entry, api) || is_bookkeeping(entry, inventory));
+        inventory.in_namespace(name).iter().partition(|entry| is_own(entry, api) || is_bookkeeping(entry, inventory));
+    // Controllers copy annotations to the objects that they create.
+    losses.add_own(covered.iter().copied().filter(|entry| is_own(entry, api) && entry.owners.is_empty()));
     // The plans for the owners report their dependents.
     let cascade = Cascade::from(covered.iter().map(|entry| entry.uid.as_str()), &inventories);
     losses.add(others.into_iter().filter(|entry| is_claim(&entry.id) || !cascade.takes(&entry.uid) && !is_routine(entry)));
@@ -37,7 +37,8 @@ pub fn of_definition(definition: &Json, losses: &mut Losses, api: &Api) {
         Some(kind) => Inventory::of(&[kind], None, api),
         None => Inventory::unavailable(Gap { what: "its objects".to_owned(), error: Some(Error::Other("It serves no version.".to_owned())) }),
     };
-    losses.add(inventory.entries().iter().filter(|entry| !is_in_plan(entry, api)));
+    losses.add(inventory.entries().iter().filter(|entry| !is_own(entry, api)));
+    losses.add_own(inventory.entries().iter().filter(|entry| is_own(entry, api)));
     losses.add_gaps(&inventory.gaps);
 }
 
@@ -52,12 +53,6 @@ fn defined_kind(definition: &Json) -> Option<Kind> {
         namespaced: spec["scope"] == "Namespaced",
         has_status: false,
     })
-}
-
-/// An object that was kept or forgotten still has the project's mark. So those that ask to be kept, and those that hold data, are always named.
-fn is_in_plan(entry: &Entry, api: &Api) -> bool {
-    let asks_to_be_kept = entry.stub["metadata"]["annotations"][RESOURCE_POLICY].as_str().is_some_and(is_keep_policy);
-    is_own(entry, api) && !asks_to_be_kept && !is_claim(&entry.id)
 }
 
 fn is_bookkeeping(Entry { id, .. }: &Entry, inventory: &Inventory) -> bool {

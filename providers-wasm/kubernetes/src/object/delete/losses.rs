@@ -2,13 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pravo_sdk::{Diagnostic, DiagnosticExt};
+use pravo_sdk::{Diagnostic, DiagnosticExt, Path, PathStep};
 
 use crate::id::Id;
 use crate::list::inventory::{Entry, Gap, Inventory};
 
 const NAMES_SHOWN: usize = 10;
 const KINDS_SHOWN: usize = 30;
+
+/// The host keeps 1,000 diagnostics of a reply.
+const MAX_OWN: usize = 900;
 
 const CLAIM: &str = "PersistentVolumeClaim";
 
@@ -63,6 +66,8 @@ pub struct Losses {
     certain: ByKind,
     /// Dependents that have other owners too.
     shared: ByKind,
+    /// The contents that have this project's mark.
+    own: Vec<Id>,
     volume: Option<Diagnostic>,
     /// What could not be checked, by the reason.
     gaps: BTreeMap<String, BTreeSet<String>>,
@@ -70,7 +75,7 @@ pub struct Losses {
 
 impl Losses {
     pub fn of(id: &Id) -> Self {
-        Self { id: id.clone(), certain: ByKind::default(), shared: ByKind::default(), volume: None, gaps: BTreeMap::new() }
+        Self { id: id.clone(), certain: ByKind::default(), shared: ByKind::default(), own: Vec::new(), volume: None, gaps: BTreeMap::new() }
     }
 
     pub fn add<'e>(&mut self, entries: impl Iterator<Item = &'e Entry>) {
@@ -79,6 +84,22 @@ impl Losses {
 
     pub fn add_shared<'e>(&mut self, entries: impl Iterator<Item = &'e Entry>) {
         self.shared.add(entries, home(&self.id));
+    }
+
+    pub fn add_own<'e>(&mut self, entries: impl Iterator<Item = &'e Entry>) {
+        self.own.extend(entries.map(|entry| entry.id.clone()));
+        self.own.sort_by_key(|id| !is_claim(id));
+        if self.own.len() > MAX_OWN {
+            self.own.truncate(MAX_OWN);
+            self.add_gaps(&[Gap { what: "the objects that this project has kept or forgotten".to_owned(), error: None }]);
+        }
+    }
+
+    /// An object that was kept or forgotten still has the mark. Only the host can tell, and drops the warning if the plan deletes the object.
+    fn released(&self, object: &Id, advice: &str) -> Diagnostic {
+        let detail = format!("This project created it, but no longer manages it.\n{advice}");
+        let path = Path::attribute("contains").then(PathStep::Key(object.to_string().into()));
+        Diagnostic::warning(format!("Deleting {} also deletes {object}", self.id), detail).at(path)
     }
 
     pub fn add_volume(&mut self, name: &str, policy: &str) {
@@ -121,6 +142,7 @@ impl Losses {
             let detail = format!("{}\n{advice}", self.certain.lines());
             warnings.push(Diagnostic::warning(format!("{verb} {id} also deletes {}", self.certain.count()), detail));
         }
+        warnings.extend(self.own.iter().map(|object| self.released(object, advice)));
         if !self.shared.0.is_empty() {
             let detail = format!("{}\nThe cluster deletes an object once all of its owners are gone.", self.shared.lines());
             warnings.push(Diagnostic::warning(format!("{verb} {id} may also delete {} with several owners", self.shared.count()), detail));

@@ -1,11 +1,11 @@
 //! Objects whose deletion also deletes others, such as a namespace. A plan must show everything that it deletes.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use pravo_diag::Diagnostic;
 use pravo_model::specification::Kind;
 use pravo_model::state::StateView;
-use pravo_model::{Address, Value};
+use pravo_model::{Address, Path, PathStep, Value};
 
 use crate::plan::canonical::CanonicalInstances;
 use crate::plan::dispatch::Dispatcher;
@@ -37,6 +37,8 @@ pub(super) fn check(draft: &mut Draft<'_>, canonical: &mut CanonicalInstances, d
     if deleted.is_empty() {
         return Ok(());
     }
+    let announced = planned_contents(graph, &deleted);
+    report.warnings.retain(|warning| !announced.contains(&warning.path));
     let mut edges = Vec::new();
     for (id, node) in graph.iter() {
         for Remaining { family, identity, is_new } in remaining(node, prior.view, canonical, dispatcher)? {
@@ -84,6 +86,20 @@ fn deleted_containers(graph: &Graph) -> HashMap<Family, Vec<Container<'_>>> {
         }
     }
     deleted
+}
+
+/// A provider cannot tell which of a container's contents are still managed, so it may warn about each at `contains[identity]`. These are the paths
+/// of the warnings about objects that the plan already accounts for.
+fn planned_contents(graph: &Graph, deleted: &HashMap<Family, Vec<Container<'_>>>) -> HashSet<String> {
+    let mut paths = HashSet::new();
+    for old in graph.iter().filter_map(|(_, node)| node.visited()).filter(|old| old.deletes()) {
+        let identity = old.subject.identity(&old.before).unwrap_or_default();
+        let (Some(identity), Some(attribute)) = (identity.first().and_then(Value::as_str), &old.subject.schema().contains) else { continue };
+        let path = Path::attribute(attribute.clone()).then(PathStep::Key(identity.into()));
+        let containers = deleted.get(&family(old)).into_iter().flatten().filter(|container| matches(container.pattern, identity));
+        paths.extend(containers.map(|container| container.subject.reporter.path(&path)));
+    }
+    paths
 }
 
 /// An object that is meant to exist after the apply.
