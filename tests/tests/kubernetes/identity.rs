@@ -60,6 +60,17 @@ fn objects_can_change_places() {
 }
 
 #[test]
+fn an_object_does_not_inherit_the_namespace_that_its_predecessor_named() {
+    let Some(cluster) = &Cluster::shared() else { return };
+    let (first, second) = (object("ConfigMap", "named", r#"manifest: metadata: namespace: "kube-public""#), object("ConfigMap", "unnamed", ""));
+    let project = cluster.project(&format!("maps: [{first}, {second}]"));
+    run(&project, APPLY, 0, &[]);
+    declare(&project, &format!("maps: [{second}]"));
+    run(&project, APPLY, 0, &["0 added, 0 changed, 1 destroyed"]);
+    cluster.kubectl("get configmap unnamed");
+}
+
+#[test]
 fn instances_for_one_cluster_share_its_objects() {
     let Some(cluster) = &Cluster::shared() else { return };
     let other = r#"$other: k8s.#Provider & {kubeconfig: "cluster.yaml", namespace: "elsewhere"}"#;

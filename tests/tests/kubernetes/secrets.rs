@@ -102,3 +102,18 @@ fn misspelt() {
         assert_hidden(&run(&project, "plan", code, &[words]));
     }
 }
+
+#[test]
+fn an_import_hides_what_its_resource_marks() {
+    let Some(cluster) = &Cluster::shared() else { return };
+    cluster.kubectl("create configmap marked-listed --from-literal=stays=1 --from-literal=goes=quince-jelly");
+    cluster.kubectl("create configmap marked-tagged --from-literal=a=quince-paste");
+    let listed = object("ConfigMap", "marked-listed", r#"manifest: data: stays: "1", sensitive: ["data.*"]"#);
+    let tagged = object("ConfigMap", "marked-tagged", r#"manifest: data: a: "quince-paste" @sensitive()"#);
+    let project = cluster.project(&format!("listed: {listed}, tagged: {tagged}"));
+    for line in ["plan --adopt --full --out saved", "apply saved", "state show tagged"] {
+        let printed = run(&project, line, 0, &[]);
+        assert!(!printed.contains("quince"), "{printed}");
+    }
+    run(&project, CHECK, 0, &[]);
+}

@@ -206,3 +206,12 @@ fn conflicts_are_forced_for_one_run() {
     change("a");
     run(&project, CHECK, 1, &["conflict with"]);
 }
+
+#[test]
+fn a_plain_import_is_not_stopped_by_a_conflict() {
+    let Some(cluster) = &Cluster::shared() else { return };
+    cluster.kubectl("create configmap disputed --from-literal=a=theirs --field-manager=colleague");
+    let project = cluster.project(&format!("a: {}", object("ConfigMap", "disputed", r#"manifest: data: a: "ours""#)));
+    run(&project, "import a ConfigMap/default/disputed --auto-approve", 0, &[]);
+    run(&project, "plan", 1, &["colleague", "--force-conflicts"]);
+}

@@ -142,6 +142,7 @@ pub struct ResourceSchema {
     pub prerequisite: Option<Name>,
     /// A computed attribute with a pattern for the identities of the objects of this type that the service deletes along with this one.
     /// The pattern is their first segments, separated by `/`; `*` is any segment. It also names this object as a `prerequisite`.
+    /// When a deletion is planned, a warning at this attribute with an identity as its key is dropped if the plan deletes that object too.
     #[serde(default)]
     pub contains: Option<Name>,
     /// The attributes of the identity that are file paths, so that `./a` and `a` identify the same object. See [`Self::is_path`].

@@ -10,7 +10,7 @@ use crate::manifest;
 use crate::mark::manager_of;
 
 /// A record's private data.
-#[derive(Serialize, Deserialize)]
+#[derive(Default, Serialize, Deserialize)]
 pub struct Claim {
     /// The plan for a replacement has no record, so this tells it which object is about to be deleted.
     pub id: String,
@@ -18,6 +18,9 @@ pub struct Claim {
     pub mark: String,
     #[serde(default)]
     pub migration: Migration,
+    /// In the plan for a replacement, whether the old manifest named its namespace.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    named_namespace: bool,
 }
 
 /// Whether kubectl or Helm still have to hand over the fields that they set before the import.
@@ -33,8 +36,7 @@ pub enum Migration {
 
 impl Claim {
     pub fn load(context: &Context) -> Self {
-        let mut claim =
-            serde_json::from_slice(&context.private()).unwrap_or(Self { id: String::new(), mark: String::new(), migration: Migration::Done });
+        let mut claim = serde_json::from_slice(&context.private()).unwrap_or(Self { migration: Migration::Done, ..Self::default() });
         if claim.mark.is_empty() {
             claim.mark.clone_from(&context.configuration.owner);
         }
@@ -44,8 +46,22 @@ impl Claim {
     /// Claims an object under its current mark. An object that another state created keeps its manager, so that its fields can
     /// still be removed.
     pub fn store(context: &Context, id: &Id, live: &Json, migration: Migration) {
-        let claim = Self { id: id.to_string(), mark: manifest::mark(live).unwrap_or_default().to_owned(), migration };
-        context.set_private(serde_json::to_vec(&claim).unwrap_or_default());
+        let claim = Self { id: id.to_string(), mark: manifest::mark(live).unwrap_or_default().to_owned(), migration, named_namespace: false };
+        claim.save(context);
+    }
+
+    /// Notes that the object is replaced by a different one, which must not inherit a namespace that only the old manifest named.
+    pub fn release_namespace(self, context: &Context) {
+        Self { named_namespace: true, ..self }.save(context);
+    }
+
+    fn save(&self, context: &Context) {
+        context.set_private(serde_json::to_vec(self).unwrap_or_default());
+    }
+
+    /// The object whose namespace a manifest without one keeps.
+    pub fn predecessor(&self) -> Option<Id> {
+        Id::parse(&self.id).filter(|_| !self.named_namespace)
     }
 
     pub fn manager(&self) -> &str {

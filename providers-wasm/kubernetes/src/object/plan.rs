@@ -14,7 +14,7 @@ use super::{Context, Object, import, replace};
 use crate::api::{self, Target};
 use crate::error::{Error, Result};
 use crate::forecast::{forecast, forget};
-use crate::id::{Id, group_of};
+use crate::id::group_of;
 use crate::manifest::{NAMING, all_of_kind, part, stored};
 use crate::mark::is_made_by;
 use crate::refusal::Status;
@@ -80,14 +80,14 @@ fn check_names(plans: &mut [(&mut Plan<Object>, &Context)]) {
     for (plan, context) in plans {
         let is_unchecked_create = plan.prior.is_none() && plan.planned.unchecked.known().is_some();
         let lacks_namespace = plan.planned.prerequisite.known().is_some_and(|id| id.starts_with("Namespace/"));
-        let replaced = Claim::load(context).id;
+        let replaced = Claim::load(context);
         if !is_unchecked_create || lacks_namespace || NAMING.iter().any(|fields| part(&plan.planned.manifest, fields).is_unknown()) {
             continue;
         }
         // The kind may exist in another version, if this plan also changes its definition.
-        let Ok(target) = plan.planned.destination_in_any_version(api, Id::parse(&replaced)) else { continue };
+        let Ok(target) = plan.planned.destination_in_any_version(api, replaced.predecessor()) else { continue };
         plan.planned.id = target.id.to_string().into();
-        if replaced != target.id.to_string() {
+        if replaced.id != target.id.to_string() {
             open.push((plan, target));
         }
     }
@@ -116,12 +116,15 @@ fn prepare<'a>(plan: &mut Plan<Object>, context: &Context<'a>) -> Result<Option<
     {
         plan.replace = replace::for_name(prior, &before, &plan.planned.manifest);
         if !plan.replace.is_empty() {
+            if !prior.field(&["metadata", "namespace"]).is_empty() {
+                claim.release_namespace(context);
+            }
             return Ok(None);
         }
         plan.planned.id = before.to_string().into();
     }
     if NAMING.iter().all(|fields| !part(&plan.planned.manifest, fields).is_unknown()) {
-        let target = plan.planned.destination(api, Id::parse(&claim.id))?;
+        let target = plan.planned.destination(api, claim.predecessor())?;
         plan.planned.id = target.id.to_string().into();
         if plan.planned.manifest.is_wholly_known() && plan.planned.has_known_settings() {
             let Some(prior) = &plan.prior else {

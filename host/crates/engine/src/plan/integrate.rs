@@ -12,6 +12,7 @@ use super::examine::{DeletionJob, Disposal, Examined, ExaminedDeletion, Resource
 use super::jobs::JobResult;
 use super::node::{Node, NodeOutcome, RecordWrite, Visited};
 use super::report::Report;
+use super::withheld::has_rules;
 use crate::providers::calls::{ResourcePlan, Verdict};
 use crate::providers::instances::Instances;
 use crate::providers::pool::Pool;
@@ -56,8 +57,9 @@ impl Integrator<'_> {
             (_, value) => (value, &[]),
         };
         visited.before = before.clone();
-        visited.sensitive_before =
-            marks::of_object(&visited.subject, &body, before, &marks::union([&marks::after_read(record, &recorded, before), by_old_schema]));
+        let listed = if matches!(source, Source::Import(_)) { marks::listed_by(&visited.subject, &body, before) } else { Vec::new() };
+        let inherited = marks::union([&marks::after_read(record, &recorded, before), by_old_schema, &listed]);
+        visited.sensitive_before = marks::of_object(&visited.subject, &body, before, &inherited);
         match plan {
             Some(plan) if matches!(disposal, Disposal::Keep) => self.create_beside(&mut visited, plan)?,
             Some(plan) => self.take_plan(&mut visited, &body, &source, record, plan)?,
@@ -69,6 +71,10 @@ impl Integrator<'_> {
         if let Source::Import(key) = &source {
             let is_secret = visited.subject.clone().hiding_value(before, &visited.sensitive_before).reporter.is_secret_id(&key.text());
             visited.import = Some(if is_secret { REDACTED.to_owned() } else { key.text() });
+            // A saved plan leaves these values out, so an update has to record them.
+            if visited.action == Action::NoOp && has_rules(&visited.subject) && !visited.sensitive_before.is_empty() {
+                (visited.action, visited.planned_from) = (Action::Update, None);
+            }
         } else if current.is_some() {
             self.note_read(&visited, recorded.clone());
         }

@@ -127,7 +127,7 @@ pub(super) fn may_be_withheld(sources: &SourceMap, value: &str) -> bool {
     value.len() >= FRAGMENT && sources.has_unknown_secret() || value.len() >= MIN_LENGTH && sources.secrets().any(|secret| overlap(value, secret))
 }
 
-fn has_rules(subject: &Subject) -> bool {
+pub(super) fn has_rules(subject: &Subject) -> bool {
     !subject.schema().sensitive_rules.is_empty()
 }
 

@@ -63,6 +63,17 @@ pub(crate) fn of_object(subject: &Subject, body: &Body, object: &Value, inherite
     union([&marks, &copies(subject, &body.config, object, &union([&marks, &body.ephemeral]))])
 }
 
+/// The paths of an existing object that the body lists as sensitive, even if the object itself does not list them yet.
+pub(crate) fn listed_by(subject: &Subject, body: &Body, object: &Value) -> Vec<Path> {
+    let lists = subject.schema().sensitive_rules.iter().filter_map(|rule| rule.listed_in.as_ref());
+    let mut changed = lists.filter(|name| body.config.attribute(name) != object.attribute(name)).peekable();
+    let Some(mut attributes) = changed.peek().and(object.as_map()).cloned() else { return Vec::new() };
+    for name in changed {
+        attributes.insert(name.clone(), body.config.attribute(name).clone());
+    }
+    subject.schema().sensitive_by_rule(&Value::Map(attributes))
+}
+
 /// The marks of an object that was read without a body: those of [`after_read`], and the copies of secrets before and after.
 pub(crate) fn of_drift(subject: &Subject, record: &Record, before: &Value, after: &Value) -> Vec<Path> {
     let marks = after_read(Some(record), before, after);

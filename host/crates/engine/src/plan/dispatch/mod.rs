@@ -141,7 +141,9 @@ impl Dispatcher<'_> {
                 rebinds = relocates || record.instance != provider.instance.address && !self.is_within_reach(draft, record);
             }
         }
-        let consent = self.rules.round.consent;
+        let mut consent = self.rules.round.consent;
+        // `pravo import` changes no object, so conflicts do not matter yet.
+        consent.force_conflicts |= self.rules.options.import.is_some();
         self.jobs.push(Some(id), Job::Resource(Box::new(ResourceJob { subject, slot, body, visit, source, rebinds, consent })));
         Ok(None)
     }
