@@ -3,6 +3,7 @@
 mod aws;
 mod bad_input;
 mod binaries;
+mod cidr;
 mod commands;
 mod concurrency;
 mod contract;

@@ -205,7 +205,11 @@ impl program::Loader for Packages {
             let canonical = path.split_once(':').map_or(path, |(path, _)| path).to_owned();
             return Ok(LoadedPackage::Files { path: canonical, name: package.name.clone(), files: Arc::clone(&package.files) });
         }
-        let standard = pravo_cue::packages::package(path).map(LoadedPackage::Standard);
+        let standard = pravo_specification::package::native(path).map(LoadedPackage::Standard);
         standard.ok_or_else(|| Box::new(Diagnostic::error("cue.import", format!("there is no package {path:?}"))))
+    }
+
+    fn extensions(&self) -> &'static [&'static pravo_cue::builtin::Package] {
+        pravo_specification::package::NATIVE
     }
 }

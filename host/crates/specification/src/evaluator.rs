@@ -36,10 +36,14 @@ impl program::Loader for Packages {
             let canonical = path.split_once(':').map_or(path, |(path, _)| path).to_owned();
             return Ok(program::LoadedPackage::Files { path: canonical, name: package.name.clone(), files: Arc::clone(&package.files) });
         }
-        match pravo_cue::packages::package(path) {
+        match crate::package::native(path) {
             Some(standard) => Ok(program::LoadedPackage::Standard(standard)),
             None => Err(Box::new(Diagnostic::error("cue.import", format!("there is no standard package {path:?}")))),
         }
+    }
+
+    fn extensions(&self) -> &'static [&'static pravo_cue::builtin::Package] {
+        crate::package::NATIVE
     }
 }
 

@@ -9,7 +9,7 @@ use pravo_diag::{Diagnostic, SourceMap, Span};
 use crate::evaluator::NO_SPAN;
 use crate::literals;
 use crate::load::{Package, Reader};
-use crate::package::{POLICY, builtin, package_name};
+use crate::package::{POLICY, builtin, native, package_name};
 use crate::requirements::PROVIDERS;
 
 #[derive(Default)]
@@ -29,6 +29,7 @@ impl Imports {
         while let Some((path, at)) = open.pop() {
             if imports.paths.insert(path.clone(), at).is_some()
                 || is_standard(&path)
+                || native(&path).is_some()
                 || path.starts_with(PROVIDERS)
                 || builtin(without_qualifier(&path)).is_some()
             {

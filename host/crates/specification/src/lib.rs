@@ -11,6 +11,7 @@
 //! | How do tags get into fields, and which tags can select the state? | `load::tags`, `load::state_tags` |
 //! | Which providers does a root need? | `requirements` |
 //! | How does a provider's schema become CUE? | [`package`] |
+//! | How are subnets and host addresses calculated? | `package::cidr` |
 //! | Why does a schema with thousands of types cost only what is used? | `package::selection` |
 //! | How are blocks written as structs, and how are paths and answers translated? | `schema`, `package::attribute` |
 //! | Is this struct a resource, an alias or a copy, and of which provider instance? | `nodes`, `conversation::walk`, `conversation::template` |

@@ -39,6 +39,8 @@ pub(super) struct Lowering<'c, 'a> {
     pub outer: Option<OuterPackage>,
     /// Standard packages that are referred to without an import, where that may be.
     pub missing_imports: Vec<String>,
+    /// The host's packages that may be referred to in the same way.
+    pub extensions: &'static [&'static Standard],
     pub targets: Vec<ImportTarget>,
     pub scopes: Scopes<'a>,
     pub experiments: crate::syntax::Experiments,
@@ -77,6 +79,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             package_names,
             outer: None,
             missing_imports: Vec::new(),
+            extensions: &[],
             targets,
             scopes: Scopes::default(),
             experiments,

@@ -32,6 +32,12 @@ pub enum LoadedPackage {
 pub trait Loader {
     /// The package of an import path, as it stands in the import.
     fn package(&mut self, path: &str, sources: &mut SourceMap) -> Result<LoadedPackage, Box<Diagnostic>>;
+
+    /// The host's own packages of functions, which [`Loader::package`] returns as [`LoadedPackage::Standard`]. Like the standard packages,
+    /// they need no import in [`Main::expressions`].
+    fn extensions(&self) -> &'static [&'static Standard] {
+        &[]
+    }
 }
 
 /// The main package of a program, with data and standalone expressions.
@@ -248,6 +254,7 @@ impl Compiler<'_> {
             let names: Vec<(&str, Span, bool)> = imports.iter().map(|(_, name)| (name.as_str(), NOWHERE, false)).collect();
             let mut lowering = Lowering::new(&mut self.code, &mut self.diagnostics, path, &scope.names, targets, file.experiments);
             lowering.outer = Some(scope.outer);
+            lowering.extensions = self.loader.extensions();
             let id = lowering.file(file, &names);
             let missing_imports = std::mem::take(&mut lowering.missing_imports);
             if missing_imports.is_empty() {

@@ -109,10 +109,10 @@ impl Lowering<'_, '_> {
             return None;
         }
         let member = self.code.interner.name(member).0;
-        let path = standard(name)?;
-        let package = crate::packages::package(&path)?;
+        let extension = || self.extensions.iter().copied().find(|package| package.path.rsplit('/').next() == Some(name));
+        let package = standard(name).and_then(|path| crate::packages::package(&path)).or_else(extension)?;
         let declared = package.source.lines().any(|line| line.strip_prefix(member).is_some_and(|rest| rest.starts_with(':')));
-        (declared || package.functions.iter().any(|function| function.name == member)).then_some(path)
+        (declared || package.functions.iter().any(|function| function.name == member)).then(|| package.path.to_owned())
     }
 }
 

@@ -2,6 +2,7 @@
 //!
 //! Advice looks at the code of an error and at the source that it points to, never at its wording. It never decides whether a run fails.
 
+mod cidr;
 mod hcl;
 mod outline;
 mod warnings;
@@ -49,6 +50,9 @@ fn help(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
         return Some(help);
     }
     let at = error.labels.iter().map(|label| label.span).find(|span| !outline.is_generated(*span))?;
+    if let Some(help) = cidr::call(error, at, outline) {
+        return Some(help);
+    }
     match error.code.as_str() {
         "cue.reference" => hcl::name(outline.rest(at)),
         "cue.eval" => match outline.field_at(at) {

@@ -49,6 +49,11 @@ impl<'s> Outline<'s> {
         self.sources.get(span.file).and_then(|source| source.text().get(span.start as usize..span.end as usize)).unwrap_or("")
     }
 
+    /// The text of the file that contains a span.
+    pub(super) fn file(&self, span: Span) -> &'s str {
+        self.sources.get(span.file).map_or("", |source| source.text())
+    }
+
     /// The text from the start of a span to the end of its line.
     pub(super) fn rest(&self, span: Span) -> &'s str {
         self.sources.get(span.file).and_then(|source| source.text().get(span.start as usize..)?.lines().next()).unwrap_or("")

@@ -1,4 +1,8 @@
-//! pravo's built-in packages: settings, meta fields of groups, and plans for policies.
+//! pravo's built-in packages: settings, meta fields of groups, plans for policies, and address arithmetic.
+
+use pravo_cue::builtin::Package;
+
+use crate::imports::without_qualifier;
 
 /// Import path of the settings package.
 pub const SETTINGS: &str = "pravo.dev/settings";
@@ -122,4 +126,14 @@ pub fn builtin(import_path: &str) -> Option<&'static str> {
         POLICY => Some(POLICY_TEXT),
         _ => None,
     }
+}
+
+/// The built-in packages whose functions are written in Rust.
+#[doc(hidden)]
+pub static NATIVE: &[&Package] = &[&super::cidr::CIDR];
+
+/// Returns a standard package of CUE, or one of [`NATIVE`].
+#[doc(hidden)]
+pub fn native(import_path: &str) -> Option<&'static Package> {
+    NATIVE.iter().copied().find(|package| package.path == without_qualifier(import_path)).or_else(|| pravo_cue::packages::package(import_path))
 }

@@ -14,6 +14,7 @@
 
 mod attribute;
 mod builtin;
+mod cidr;
 mod import;
 mod provider;
 mod selection;
@@ -22,6 +23,8 @@ pub(crate) mod writer;
 
 pub(crate) use attribute::{VIEW, without_view};
 pub use builtin::{META, POLICY, SETTINGS, builtin};
+#[doc(hidden)]
+pub use builtin::{NATIVE, native};
 pub use import::{Import, import_file, literal};
 pub(crate) use provider::{REPLACE_TRIGGERED_BY, argument_field};
 pub use provider::{package_name, provider_package};
