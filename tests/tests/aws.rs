@@ -1,5 +1,6 @@
 //! The real AWS provider against a mock of AWS, with the project in `tests/projects/aws`. `--nocapture` shows what each command prints.
 
+use std::collections::BTreeSet;
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, TcpStream};
 use std::path::PathBuf;
@@ -7,6 +8,7 @@ use std::process::Command;
 
 use pravo_tests::support::parts::{Server, program, provider_directory};
 use pravo_tests::support::sandbox::{Ran, Sandbox};
+use serde_json::Value;
 
 struct Project {
     sandbox: Sandbox,
@@ -16,7 +18,11 @@ struct Project {
 
 impl Project {
     fn new() -> Option<Self> {
-        let project = Self { mirror: provider_directory()?, aws: Server::moto()?, sandbox: Sandbox::with(include_str!("../projects/aws/main.cue")) };
+        Self::of(include_str!("../projects/aws/main.cue"))
+    }
+
+    fn of(main: &str) -> Option<Self> {
+        let project = Self { mirror: provider_directory()?, aws: Server::moto()?, sandbox: Sandbox::with(main) };
         project.sandbox.write("endpoint.cue", format!("package shop\n_endpoint: {:?}\n", project.aws.url()));
         project.expect(&format!("init --approve --provider-dir {}", project.mirror.display()), 0, &["hashicorp/aws"]);
         Some(project)
@@ -55,6 +61,7 @@ fn a_project_lives_from_init_to_destroy() {
     let Some(project) = Project::new() else { return };
     project.expect("plan --out first.plan", 0, &["Plan: 10 to add, 0 to change, 0 to destroy."]);
     project.expect("apply first.plan", 0, &["10 added, 0 changed, 0 destroyed"]);
+    project.expect("drift", 0, &["No drift."]);
     project.expect("apply -refresh=all --auto-approve", 0, &["No changes.", "11 refreshed"]);
     project.expect(
         "output --json out",
@@ -117,4 +124,28 @@ fn what_terraform_made_is_taken_over_without_changes() {
     }
     project.expect("state import-tfstate terraform/terraform.tfstate", 0, &["aws_subnet.subnets[\"b\"] has been imported to subnets.b"]);
     project.expect("plan --detailed-exitcode", 0, &["No changes."]);
+}
+
+#[test]
+fn what_one_resource_does_to_another_is_not_drift() {
+    let Some(project) = Project::of(include_str!("../projects/aws-attachments/main.cue")) else { return };
+    project.expect("apply --auto-approve", 0, &["17 added"]);
+    project.expect("drift", 0, &["No drift. 17 records"]);
+
+    let group = project.sandbox.pravo("output --raw firewall.id").exits(0).stdout;
+    let rule = "IpPermissions.1.IpProtocol=tcp&IpPermissions.1.FromPort=22&IpPermissions.1.ToPort=22&IpPermissions.1.IpRanges.1.CidrIp=0.0.0.0/0";
+    project.ec2(&format!("Action=AuthorizeSecurityGroupIngress&GroupId={group}&{rule}"));
+    project.edit("[80, 443]", "[443, 8443]");
+    project.expect("apply --auto-approve", 0, &["1 added, 0 changed, 1 destroyed"]);
+    let drift = |line, code| serde_json::from_str::<Value>(&project.sandbox.pravo(line).exits(code).stdout).unwrap()["drift"].take();
+    let found = drift("drift --json", 2);
+    assert_eq!(found, drift("plan --json -refresh=all", 0));
+    let [entry] = &found.as_array().unwrap()[..] else { panic!("{found:#}") };
+    let ports = |side: &str| entry[side]["ingress"].as_array().unwrap().iter().map(|rule| rule["to_port"].as_u64().unwrap()).collect::<BTreeSet<_>>();
+    assert_eq!((ports("before"), ports("after")), ([443, 8443].into(), [22, 443, 8443].into()));
+    assert!(entry["before"].as_object().unwrap().iter().all(|(name, value)| name == "ingress" || entry["after"][name] == *value), "{entry:#}");
+
+    // The group itself is left alone. Restoring its rules would remove the one that pravo does not manage.
+    project.expect("undo --auto-approve", 0, &["1 added, 0 changed, 1 destroyed"]);
+    assert!(project.ec2("Action=DescribeSecurityGroups").contains(">22<"));
 }

@@ -1,6 +1,7 @@
 //! Terraform's real providers against their real services.
 
 mod deletions;
+mod drift;
 mod inputs;
 mod lifecycle;
 mod locations;

@@ -7,6 +7,7 @@ mod body;
 mod events;
 mod remedy;
 mod replay;
+mod side_effects;
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
@@ -119,7 +120,7 @@ impl Undo {
     }
 
     fn read_history(&mut self, state: &dyn StateView, then: TransactionId) -> Result<(), Failure> {
-        let events = events::since(state, then)?;
+        let (events, affected) = (events::since(state, then)?, side_effects::since(state, then)?);
         self.departures.keep = state.heads()?.into_iter().map(|(address, _)| address).collect();
         for address in state.history(then, NOW)?.into_iter().map(|entry| entry.address).collect::<BTreeSet<_>>() {
             let (old, new) = (living(state.record_at(&address, then)?), state.record(&address)?);
@@ -129,7 +130,8 @@ impl Undo {
                 continue;
             }
             let new = living(new);
-            if old.clone().zip(new.clone()).is_some_and(|(old, new)| is_same_object(old, new)) {
+            let is_side_effect = affected.contains(&address) && !events.contains_key(&address);
+            if old.clone().zip(new.clone()).is_some_and(|(old, new)| is_side_effect || is_same_object(old, new)) {
                 continue;
             }
             let (remedy, warning) = remedy::choose(&address, old.is_some(), events.get(&address).map_or(&[], Vec::as_slice), new.is_some());

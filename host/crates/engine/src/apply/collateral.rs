@@ -13,6 +13,7 @@ use pravo_model::provider::Providers;
 use pravo_model::specification::Kind;
 use pravo_model::state::{Change, Head, Record, StateError, StateView, Status};
 
+pub(super) use self::names::NAMES;
 use self::names::{Directory, Names};
 use crate::plan::{Content, Edges, dependents};
 use crate::records::record::{UNVERIFIED, is_unverified};

@@ -10,6 +10,7 @@
 //! | When are intents and results committed? | `turns` |
 //! | What are the records in the middle of an apply? | `overlay`, `pending` |
 //! | Which configuration deletes an object, and what else may disappear with it? | `deleters`, `collateral` |
+//! | Why is a role's record updated when a policy is attached to it? | `side_effects` |
 //! | How do several rounds form one transaction? | `rounds` |
 
 mod collateral;
@@ -22,6 +23,7 @@ mod results;
 mod rounds;
 mod run;
 mod schedule;
+mod side_effects;
 mod stale;
 mod step;
 mod turns;
@@ -46,6 +48,7 @@ use crate::plan::Content;
 use crate::providers::instances::{Instances, stored};
 use crate::providers::pool::Pool;
 use crate::providers::services::Services;
+use crate::records::attributes::KnownAttributes;
 use crate::records::ledger::Ledger;
 use crate::records::renewal;
 use crate::run::failure::{Failure, state_diagnostic};
@@ -127,6 +130,7 @@ async fn steps(request: &ApplyRun<'_>, services: &Arc<Services>, specification: 
     let content = &request.plan.content;
     let view = request.store.view()?;
     request.engine.providers.set_project(view.project_id());
+    services.pool.load_known_attributes(&*view)?;
     let (key, instances, mut deleters) = (view.key(), Instances::new(&*view)?, Deleters::new(content, Instances::new(&*view)?));
     let (annotations, is_encrypted) = (annotations(request, &*view)?, view.is_encrypted());
     let applied_mark = content.saved().map(|provenance| provenance.mark_applied(&*view, request.writer.transaction().0)).transpose()?;
@@ -192,6 +196,11 @@ fn annotations(request: &ApplyRun<'_>, state: &dyn StateView) -> Result<Vec<Anno
     if !exposed.is_empty() && state.annotation(stored::EXPOSED)? != listed {
         annotations.push((stored::EXPOSED.to_owned(), listed));
     }
+    let Content { targets, puts, .. } = &request.plan.content;
+    let written = targets.iter().map(|target| (target.binding.package.as_str(), target.kind, target.type_name.as_str()));
+    let written = written.chain(puts.iter().map(|record| (record.binding.package.as_str(), record.head.kind, record.type_name.as_str())));
+    let attributes = KnownAttributes::read(state)?;
+    annotations.extend(attributes.updated(&*request.engine.providers, written));
     let known = renewal::observed(state)?;
     if !seen.is_subset(&known) {
         annotations.push((renewal::OBSERVED.to_owned(), serde_json::to_vec(&(&known | seen)).ok()));

@@ -3,6 +3,7 @@
 //! A step starts once all its prerequisites are durable and its body is known. Steps that depend on a failure are skipped, and the rest continue.
 
 mod finish;
+mod side_effects;
 mod start;
 
 use std::collections::{HashMap, HashSet};
@@ -22,6 +23,7 @@ use super::pending::PendingFingerprints;
 use super::request::{Applied, ApplyRun};
 use super::results::{Produced, Results};
 use super::schedule::{Schedule, StepId};
+use super::side_effects::SideEffects;
 use super::step::{StepContext, StepResult};
 use crate::front_end::answers::{self, Answers};
 use crate::front_end::conversation::{Ending, Participant, converse};
@@ -53,6 +55,7 @@ pub(super) struct Applier<'a> {
     /// Ephemerals with the steps that they wait for.
     opening: Vec<(Box<Body>, Vec<StepId>)>,
     results: Results,
+    side_effects: SideEffects,
     pending_fingerprints: PendingFingerprints,
     jobs: JoinSet<FinishedStep>,
     /// The addresses that have a running step. Steps for one address never overlap.
@@ -128,6 +131,7 @@ impl<'a> Applier<'a> {
             bodies: HashMap::new(),
             opening: Vec::new(),
             results: Results::new(Answers::new(Functions::new(content.key, &content.calls))),
+            side_effects: SideEffects::new(content, &*request.engine.providers),
             pending_fingerprints: PendingFingerprints::new(content, &key),
             jobs: JoinSet::new(),
             busy: HashSet::new(),
@@ -144,6 +148,7 @@ impl<'a> Applier<'a> {
 
     /// Runs all steps.
     pub(super) async fn run(&mut self, specification: &mut dyn Conversation) {
+        self.applied.errors.extend(self.side_effects.load(&self.context.pool, &mut self.overlay).err());
         if let Ok(Ending::Invalid(errors)) = converse(specification, self, None).await {
             // A result violated a constraint. The steps that already have their bodies still run.
             self.applied.errors.extend(errors);
@@ -164,11 +169,14 @@ impl<'a> Applier<'a> {
         {
             self.applied.errors.push(state_diagnostic(&error));
         }
+        let recorded = self.record_side_effects().await;
+        self.applied.errors.extend(recorded.err());
         locate(&mut self.applied.errors, specification.locator());
         self.applied.sources = specification.sources().clone();
     }
 
     fn add_body(&mut self, body: Box<Body>) {
+        self.side_effects.add_body(&body);
         match self.schedule.producer(&body.address) {
             Some(step) if body.reads_failed => self.skip(step),
             Some(_) => _ = self.bodies.insert(body.address.clone(), body),

@@ -106,6 +106,7 @@ async fn finish(request: &DriftRun<'_>, begun: Timestamp, report: &mut DriftRepo
 async fn compare(request: &DriftRun<'_>) -> Result<(DriftReport, Vec<Change>), Failure> {
     request.engine.providers.set_project(request.state.project_id());
     let services = Services::new(&request.engine.providers, &request.engine.observer);
+    services.pool.load_known_attributes(request.state)?;
     let compared = compare_all(request, &services).await;
     let warnings = services.ephemerals.close().await;
     let (mut report, changes) = compared?;

@@ -74,7 +74,7 @@ impl Integrator<'_> {
         if visit.reason.is_none()
             && visited.action != Action::NoOp
             && visited.subject.is_terraform()
-            && !visited.subject.has_drifted(&recorded, before)
+            && crate::providers::old_sdk::equivalent(&recorded, before)
         {
             self.report.renewing.insert((visited.subject.package().to_owned(), body.type_name.to_string()));
         }

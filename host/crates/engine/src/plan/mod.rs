@@ -141,6 +141,7 @@ impl<'a> PlanRun<'a> {
         }
         self.engine.providers.set_project(self.state.project_id());
         let services = Services::new(&self.engine.providers, &self.engine.observer);
+        services.pool.load_known_attributes(self.state)?;
         let planned = planned(&self, &services).await;
         let warnings = services.ephemerals.close().await;
         let mut plan = planned?;

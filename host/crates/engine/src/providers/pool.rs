@@ -8,7 +8,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::provider::{Provider, ProviderBinding, Providers, Subject};
 use pravo_model::schema::{Block, ProviderSchema};
 use pravo_model::specification::Kind;
-use pravo_model::state::Record;
+use pravo_model::state::{Record, StateError, StateView};
 use pravo_model::{Address, Location, Path, Type, Value};
 use tokio::sync::OnceCell;
 
@@ -16,6 +16,7 @@ use crate::bodies::deprecations::deprecates;
 use crate::bodies::schema_check::check_config;
 use crate::providers::batching::Bulk;
 use crate::providers::diagnostics::{Failed, Phase, Reporter};
+use crate::records::attributes::KnownAttributes;
 use crate::records::location::{self, Site};
 use crate::records::renewal::Renewal;
 use crate::secrets::schema_paths::{holds_secrets, sensitive_paths};
@@ -67,6 +68,7 @@ pub(crate) struct Pool {
     providers: Arc<dyn Providers>,
     slots: Mutex<HashMap<Key, Arc<Slot>>>,
     types: Mutex<Types>,
+    known_attributes: OnceLock<Arc<KnownAttributes>>,
 }
 
 /// The types of bodies, each derived from its schema once.
@@ -109,7 +111,18 @@ impl std::hash::Hash for SchemaId {
 
 impl Pool {
     pub(crate) fn new(providers: Arc<dyn Providers>) -> Arc<Self> {
-        Arc::new(Self { providers, slots: Mutex::default(), types: Mutex::default() })
+        Arc::new(Self { providers, slots: Mutex::default(), types: Mutex::default(), known_attributes: OnceLock::new() })
+    }
+
+    /// Loads the attributes that the types had at the last apply. A run that compares objects with their records does this first.
+    pub(crate) fn load_known_attributes(&self, state: &dyn StateView) -> Result<(), StateError> {
+        let known = KnownAttributes::read(state)?;
+        self.known_attributes.get_or_init(|| Arc::new(known));
+        Ok(())
+    }
+
+    pub(super) fn known_attributes(&self) -> Arc<KnownAttributes> {
+        Arc::clone(self.known_attributes.get_or_init(Arc::default))
     }
 
     /// The source of providers, their schemas and their hashes.

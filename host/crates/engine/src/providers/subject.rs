@@ -14,6 +14,7 @@ use serde_json::value::RawValue;
 
 use crate::providers::diagnostics::Reporter;
 use crate::providers::pool::{BodyType, Pool};
+use crate::records::attributes::KnownAttributes;
 use crate::secrets::marks;
 use crate::secrets::schema_paths::{holds_secrets, sensitive_paths};
 use crate::shape::Shape;
@@ -28,6 +29,9 @@ pub(crate) struct Subject {
     schema: Arc<ProviderSchema>,
     body_type: Arc<BodyType>,
     is_action: bool,
+    pub(super) known_attributes: Arc<KnownAttributes>,
+    /// Whether its record has an older schema version.
+    pub(super) is_upgraded: bool,
 }
 
 impl Subject {
@@ -44,7 +48,17 @@ impl Subject {
                 .with_path(address.to_string())
                 .with_help("remove the record with pravo state rm, or use a version of the provider that has the type"));
         };
-        Ok(Self { reporter, kind, type_name: Arc::clone(type_name), binding: Arc::clone(binding), schema, body_type, is_action: false })
+        Ok(Self {
+            reporter,
+            kind,
+            type_name: Arc::clone(type_name),
+            binding: Arc::clone(binding),
+            schema,
+            body_type,
+            is_action: false,
+            known_attributes: pool.known_attributes(),
+            is_upgraded: false,
+        })
     }
 
     /// The subject for a record, with the type that it was stored as.
@@ -60,7 +74,18 @@ impl Subject {
             return Err(Diagnostic::error("provider.type", format!("{}: the provider has no action {}", body.address, body.type_name)));
         };
         let (type_name, body_type) = (Arc::clone(&body.type_name), Arc::new(BodyType::new(&action.block)));
-        Ok(Self { reporter, kind: body.kind, type_name, binding: Arc::clone(binding), schema, body_type, is_action: true }.hiding(body))
+        Ok(Self {
+            reporter,
+            kind: body.kind,
+            type_name,
+            binding: Arc::clone(binding),
+            schema,
+            body_type,
+            is_action: true,
+            known_attributes: pool.known_attributes(),
+            is_upgraded: false,
+        }
+        .hiding(body))
     }
 
     /// Keeps the secrets of a body out of all messages.
@@ -68,8 +93,9 @@ impl Subject {
         self.hiding_value(&body.config, &marks::union([&body.sensitive, &body.ephemeral]))
     }
 
-    /// Keeps the secrets of a record's objects out of all messages.
+    /// Keeps the secrets of a record's objects out of all messages, and notes whether the record has to be upgraded.
     pub(crate) fn hiding_record(mut self, record: Option<&Record>) -> Self {
+        self.is_upgraded = record.and_then(|record| record.object.as_ref()).is_some_and(|object| object.schema_version < self.schema().version);
         let objects = record.into_iter().flat_map(Record::objects);
         for object in objects {
             if self.has_secrets() || !object.sensitive.is_empty() {

@@ -24,6 +24,9 @@ pub(crate) struct Ledger {
     /// Any other record that disappears has lost its object: it was destroyed, or found to be gone.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) forgotten: BTreeSet<Address>,
+    /// Records without a step, whose objects other steps have changed.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) affected: BTreeSet<Address>,
 }
 
 /// The store drops an annotation whose name ends with a transaction's number when it prunes that transaction.
@@ -49,7 +52,22 @@ impl Ledger {
         ledger.created.extend(with(Action::Create));
         ledger.imported.extend(content.imports.iter().map(|(address, _)| address.clone()));
         ledger.forgotten.extend(with(Action::Forget));
-        Ok(serde_json::to_vec(&ledger).ok().map(|bytes| (annotation_name(transaction), Some(bytes))))
+        Ok(ledger.encode(transaction))
+    }
+
+    /// The annotation that adds records to [`Ledger::affected`].
+    pub(crate) fn with_affected(
+        state: &dyn StateView,
+        transaction: TransactionId,
+        affected: impl Iterator<Item = Address>,
+    ) -> Result<Option<Annotation>, StateError> {
+        let mut ledger = Self::read(state, transaction)?.unwrap_or_default();
+        ledger.affected.extend(affected);
+        Ok(ledger.encode(transaction))
+    }
+
+    fn encode(&self, transaction: TransactionId) -> Option<Annotation> {
+        serde_json::to_vec(self).ok().map(|bytes| (annotation_name(transaction), Some(bytes)))
     }
 }
 
@@ -61,7 +79,7 @@ mod tests {
     fn format_1_is_read_and_written() {
         let stored = r#"{"created":["web.\"a-b\""],"imported":["db"],"forgotten":["old[0]"]}"#;
         let set = |address: &str| [address.parse().unwrap()].into();
-        let ledger = Ledger { created: set(r#"web."a-b""#), imported: set("db"), forgotten: set("old[0]") };
+        let ledger = Ledger { created: set(r#"web."a-b""#), imported: set("db"), forgotten: set("old[0]"), ..Ledger::default() };
         assert_eq!(serde_json::from_str::<Ledger>(stored).unwrap(), ledger);
         assert_eq!(serde_json::to_string(&ledger).unwrap(), stored);
         assert_eq!(serde_json::from_str::<Ledger>("{}").unwrap(), Ledger::default());

@@ -6,8 +6,10 @@
 //! | How does a plan know that a body is unchanged without asking a provider? | `fingerprint` |
 //! | Where does an object live, and may this provider touch it? | `location` |
 //! | Which types become due as time passes? | `renewal` |
+//! | Which attributes has an upgrade of a provider added? | `attributes` |
 //! | Was a record created or imported, and destroyed or forgotten? | `ledger` |
 
+pub(crate) mod attributes;
 pub(crate) mod fingerprint;
 pub(crate) mod ledger;
 pub(crate) mod location;

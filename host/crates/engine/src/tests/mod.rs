@@ -11,6 +11,7 @@ mod copies;
 mod credentials;
 mod data;
 mod destroy;
+mod drift;
 mod failures;
 mod front_end;
 mod lifecycle;

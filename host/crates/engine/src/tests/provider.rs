@@ -56,6 +56,16 @@ pub(super) struct World {
     /// The hash of the files that a resource with a `note` reads.
     pub(super) files: Option<[u8; 32]>,
     pub(super) is_terraform: bool,
+    /// Whether things have the attribute `region`.
+    has_regions: bool,
+}
+
+impl World {
+    /// Switches to a version of the provider that has one more attribute.
+    pub(super) fn upgrade(&mut self) {
+        self.has_regions = true;
+        self.objects.values_mut().for_each(|object| *object = set(object, "region", Value::Null));
+    }
 }
 
 pub(super) type Shared = Arc<Mutex<World>>;
@@ -66,7 +76,7 @@ pub(super) struct Fakes(pub(super) Shared);
 fn fake_schema(world: &World) -> ProviderSchema {
     let mut password = optional(Type::String);
     password.sensitive = true;
-    let thing = schema([
+    let mut thing = schema([
         ("name", optional(Type::String)),
         ("size", optional(Type::Number)),
         ("note", both(Type::String)),
@@ -74,6 +84,7 @@ fn fake_schema(world: &World) -> ProviderSchema {
         ("secret", write_only(Type::String)),
         ("password", password),
     ]);
+    thing.attributes.extend(world.has_regions.then(|| ("region".into(), both(Type::String))));
     let resource = |block| ResourceSchema {
         block,
         plans_destroy: world.asks_destroy,
@@ -250,6 +261,9 @@ impl Provider for Fakes {
             value = set(&value, "name", "else".into());
         }
         world.objects.insert(id, value.clone());
+        if let Some(parent) = value.attribute("password").as_str().filter(|_| world.is_terraform).and_then(|id| world.objects.get_mut(id)) {
+            *parent = set(parent, "note", format!("attached to {name}").into());
+        }
         let object = CurrentObject { value, private: b"made".to_vec() };
         match fault {
             Some(Fault::Crash) => Err(crashed(operation)),

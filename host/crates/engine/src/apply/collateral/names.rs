@@ -12,7 +12,7 @@ use serde_json::{Map, Value as Json};
 use crate::plan::StepTarget;
 
 /// The attributes by which other objects refer to an object, in addition to those of its type's identity.
-const NAMES: [&str; 3] = ["id", "name", "arn"];
+pub(in crate::apply) const NAMES: [&str; 3] = ["id", "name", "arn"];
 
 /// Attributes inside blocks count only if their names end in one of these words.
 const NESTED: [&str; 7] = ["id", "name", "arn", "path", "key", "prefix", "namespace"];

@@ -92,6 +92,9 @@ impl Applier<'_> {
         self.busy.remove(&address);
         self.diagnostics(diagnostics);
         if let Some(record) = record {
+            if let (Some(record), Ok(outcome)) = (&record, result) {
+                self.side_effects.add_result(&self.context.pool, record, outcome);
+            }
             self.overlay.write(&address, record);
         }
         if self.schedule.task(step).is_some_and(|(_, target)| !target.replaces.is_empty()) {

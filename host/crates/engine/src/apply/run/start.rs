@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use futures::future::join_all;
 use pravo_diag::Diagnostic;
 use pravo_model::specification::Body;
 use pravo_model::state::{Change, Head, Status};
@@ -96,8 +97,11 @@ impl Applier<'_> {
                 Ok(Some(job)) => {
                     self.busy.insert(target.address.clone());
                     self.schedule.set(step, StepState::Running);
-                    let context = Arc::clone(&self.context);
-                    self.jobs.spawn(async move { FinishedStep::Step(Box::new(step::run(context, job).await)) });
+                    let (context, affected) = (Arc::clone(&self.context), self.side_effects.expect(&job));
+                    self.jobs.spawn(async move {
+                        join_all(affected.iter().map(|one| one.read_baseline(&context, &job.slot))).await;
+                        FinishedStep::Step(Box::new(step::run(context, job).await))
+                    });
                 }
                 Ok(None) => later.push(step),
                 Err(error) => {

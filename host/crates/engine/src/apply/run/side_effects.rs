@@ -1,0 +1,33 @@
+//! Records the side effects of the steps, once all of them have ended.
+
+use pravo_diag::Diagnostic;
+use pravo_model::state::Change;
+
+use super::Applier;
+use crate::records::ledger::Ledger;
+use crate::run::failure::state_diagnostic;
+
+impl Applier<'_> {
+    pub(super) async fn record_side_effects(&mut self) -> Result<(), Diagnostic> {
+        if self.context.turns.is_ending() {
+            return Ok(());
+        }
+        self.overlay.reopen();
+        let records = tokio::select! {
+            records = self.side_effects.collect(&self.context, &self.instances, &mut self.overlay) => records?,
+            () = self.request.engine.interrupt.reached(1) => return Ok(()),
+        };
+        self.overlay.reopen();
+        if records.is_empty() {
+            return Ok(());
+        }
+        let writer = &self.context.writer;
+        let affected = records.iter().map(|record| record.address.clone()).filter(|address| self.side_effects.is_dependency(address));
+        let ledger = self.request.store.view().and_then(|view| Ledger::with_affected(&*view, writer.transaction(), affected));
+        let ledger = ledger.map_err(|error| state_diagnostic(&error))?;
+        // The records must not change without the ledger, and a store need not support annotations. If the store cannot be written at all,
+        // the next commit fails.
+        let _ = writer.commit_annotated(records.into_iter().map(|record| Change::Put(Box::new(record))).collect(), Vec::from_iter(ledger)).await;
+        Ok(())
+    }
+}
