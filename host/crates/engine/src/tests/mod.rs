@@ -14,6 +14,7 @@ mod destroy;
 mod drift;
 mod failures;
 mod front_end;
+mod implied_moves;
 mod lifecycle;
 mod locations;
 mod many;
