@@ -146,6 +146,6 @@ fn what_one_resource_does_to_another_is_not_drift() {
     assert!(entry["before"].as_object().unwrap().iter().all(|(name, value)| name == "ingress" || entry["after"][name] == *value), "{entry:#}");
 
     // The group itself is left alone. Restoring its rules would remove the one that pravo does not manage.
-    project.expect("undo --auto-approve", 0, &["1 added, 0 changed, 1 destroyed"]);
+    project.expect("undo 2 --auto-approve", 0, &["1 added, 0 changed, 1 destroyed"]);
     assert!(project.ec2("Action=DescribeSecurityGroups").contains(">22<"));
 }

@@ -16,7 +16,7 @@ $aws: aws.#Provider & {
 	secret_key:              "test"
 	skip_metadata_api_check: true
 	s3_use_path_style:       true
-	endpoints: {for service in ["ec2", "iam", "s3", "sns", "sqs", "sts"] {(service): _endpoint}}
+	endpoints: {for service in ["ec2", "iam", "s3", "sns", "sts"] {(service): _endpoint}}
 }
 
 let AWS = $aws.#Resource

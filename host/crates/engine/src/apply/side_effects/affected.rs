@@ -79,7 +79,7 @@ impl Affected {
         let config = subject.shape().complete(&body.config);
         let ignore = &body.meta.ignore_changes;
         let input = PlanInput { prior: &value, private: &current.private, config: &config, ignore, replace: false, tainted: false };
-        calls.plan(&input).await.ok().filter(|plan| plan.verdict == Verdict::NoOp)?;
+        calls.plan(&input).await.ok().filter(|plan| plan.verdict != Verdict::Replace && !subject.has_drifted(&value, &plan.planned))?;
         let sensitive = marks::of_object(&subject, body, &value, &marks::after_read(Some(&record), &recorded, &value));
         let object = record::store(&subject, &CurrentObject { value, ..current }, &sensitive).ok()?;
         Some(Record { object: Some(object), ..record })
