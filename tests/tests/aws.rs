@@ -144,8 +144,4 @@ fn what_one_resource_does_to_another_is_not_drift() {
     let ports = |side: &str| entry[side]["ingress"].as_array().unwrap().iter().map(|rule| rule["to_port"].as_u64().unwrap()).collect::<BTreeSet<_>>();
     assert_eq!((ports("before"), ports("after")), ([443, 8443].into(), [22, 443, 8443].into()));
     assert!(entry["before"].as_object().unwrap().iter().all(|(name, value)| name == "ingress" || entry["after"][name] == *value), "{entry:#}");
-
-    // The group itself is left alone. Restoring its rules would remove the one that pravo does not manage.
-    project.expect("undo 2 --auto-approve", 0, &["1 added, 0 changed, 1 destroyed"]);
-    assert!(project.ec2("Action=DescribeSecurityGroups").contains(">22<"));
 }

@@ -64,6 +64,14 @@ fn postgresql() {
     postgres.sql("alter role app createdb");
     root.apply();
     assert_eq!(drifted(&root), ["app.create_database", "readers.roles"]);
+
+    // Undo leaves the role alone. Restoring its memberships would also revoke one that pravo does not manage.
+    root.edit("usage:", "signals: P.postgresql_grant_role & {role: app.name, grant_role: \"pg_signal_backend\"}\nusage:");
+    root.apply();
+    postgres.sql("grant pg_read_all_stats to app");
+    let undone = root.pravo("undo 3 --auto-approve").exits(0).stdout;
+    assert!(undone.contains("0 added, 0 changed, 1 destroyed"), "{undone}");
+    assert_eq!(postgres.sql("select pg_has_role('app', 'pg_read_all_stats', 'member')"), "t");
 }
 
 #[test]

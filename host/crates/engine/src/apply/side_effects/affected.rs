@@ -80,7 +80,10 @@ impl Affected {
         let ignore = &body.meta.ignore_changes;
         let input = PlanInput { prior: &value, private: &current.private, config: &config, ignore, replace: false, tainted: false };
         calls.plan(&input).await.ok().filter(|plan| plan.verdict != Verdict::Replace && !subject.has_drifted(&value, &plan.planned))?;
-        let sensitive = marks::of_object(&subject, body, &value, &marks::after_read(Some(&record), &recorded, &value));
+        let inherited = marks::after_read(Some(&record), &recorded, &value);
+        let mut sensitive = marks::of_object(&subject, body, &value, &inherited);
+        // A step cannot have copied its secret to an attribute that has not changed.
+        sensitive.retain(|mark| inherited.contains(mark) || recorded.get(mark) != value.get(mark));
         let object = record::store(&subject, &CurrentObject { value, ..current }, &sensitive).ok()?;
         Some(Record { object: Some(object), ..record })
     }
