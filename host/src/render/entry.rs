@@ -12,8 +12,6 @@ use super::paint::Color;
 use super::plan::Format;
 use super::text::{label, plain_line, quote, some_of};
 
-/// How many paths a summary names.
-const NAMED_PATHS: usize = 3;
 /// Addresses are wrapped at this column.
 const WIDTH: usize = 120;
 
@@ -85,7 +83,7 @@ impl Entry {
         }
         Self {
             reason,
-            details: if after.is_null() { String::new() } else { some_of(diff.changed_paths(), NAMED_PATHS) },
+            details: if after.is_null() { String::new() } else { diff.changed_paths() },
             headers: vec![plain_line(&format!("{address} ({type_name}) has {what} outside of pravo"))],
             opening: Some(opening(keyword(drift.kind), type_name, address.as_str(), unlisted_identity(type_name, body))),
             body: diff,
@@ -248,7 +246,7 @@ pub(super) fn headers(change: &ResourceChange) -> Vec<String> {
 /// The reason and the details for the summary of a change.
 fn cause(change: &ResourceChange, diff: &Diff, hidden: &Marks, format: Format) -> (&'static str, String) {
     let reason = match change.action {
-        Action::Update => return ("", some_of(diff.changed_paths(), NAMED_PATHS)),
+        Action::Update => return ("", diff.changed_paths()),
         Action::NoOp => return change.previous.as_ref().map_or(("", String::new()), |previous| ("from", plain_line(previous.as_str()))),
         Action::Create | Action::Read => "",
         Action::Forget => "the object is kept",

@@ -125,6 +125,10 @@ impl Aligner<'_> {
 /// Whether most members of two structs are equal, or `None` if they are not both structs.
 fn is_similar(old: &Item<'_>, new: &Item<'_>) -> Option<bool> {
     let (old, new) = (old.members()?, new.members()?);
+    // One wide struct may be compared with many others, so it is not scanned for those that are far smaller.
+    if old.len() > 2 * new.len() {
+        return Some(false);
+    }
     let [old_count, new_count] = [old, new].map(|members| members.values().filter(|member| !member.is_unset()).count());
     let equal = new.iter().filter(|(name, member)| !member.is_unset() && old.get(name.as_ref()) == Some(member)).count();
     Some(2 * equal > old_count.max(new_count))

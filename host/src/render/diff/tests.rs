@@ -391,6 +391,12 @@ fn a_fold_counts_removals_and_keeps_what_forces_a_replacement() {
 }
 
 #[test]
+fn a_summary_names_the_first_changes() {
+    let side = |n: i64| value(json!({"a": n, "b": {"c": [n], "d": [{"name": "x", "e": n, "f": n}]}, "g": n}));
+    assert_eq!(tree(&side(1), &side(2), &[], &[], Style::Brief).changed_paths(), r#"a, b.c, b.d[name="x"].e and 2 more"#);
+}
+
+#[test]
 fn a_fold_keeps_the_short_parts() {
     let mut diff = tree(&Value::Null, &value(json!({"a": {"long": (0..5000).collect::<Vec<_>>(), "privileged": true}})), &[], &[], Style::Brief);
     diff.fold(100);

@@ -2,10 +2,12 @@
 
 use crate::render::line::{Line, Sign};
 use crate::render::paint::Color;
-use crate::render::text::counted;
+use crate::render::text::{counted, some_of};
 
 /// Longer labels do not push the `=` of their neighbours to the right.
 const ALIGNED_WIDTH: usize = 40;
+/// How many paths a summary names.
+const NAMED_PATHS: usize = 3;
 
 /// The attributes of one object.
 #[derive(Clone, Debug, Default)]
@@ -88,14 +90,16 @@ impl Node {
         self.forces || self.children().iter().any(Node::shows_forcing)
     }
 
-    fn changed_paths(&self, parent: &str, paths: &mut Vec<String>) {
-        let path = join(parent, self.path().unwrap_or_default());
+    /// Calls `found` with the steps to each change.
+    fn visit_changes<'n>(&'n self, steps: &mut Vec<&'n str>, found: &mut impl FnMut(&[&str])) {
+        steps.push(self.path().unwrap_or_default());
         let changed = || self.children().iter().filter(|child| child.sign != Sign::Keep);
         if self.sign == Sign::Change && changed().next().is_some() && changed().all(|child| child.path().is_some()) {
-            changed().for_each(|child| child.changed_paths(&path, paths));
+            changed().for_each(|child| child.visit_changes(steps, found));
         } else {
-            paths.push(path);
+            found(steps);
         }
+        steps.pop();
     }
 }
 
@@ -115,10 +119,15 @@ impl Diff {
         Self { nodes: self.changes().cloned().collect(), ..Self::default() }
     }
 
-    pub fn changed_paths(&self) -> Vec<String> {
+    /// The paths of the first few changes, and the number of the others.
+    pub fn changed_paths(&self) -> String {
         let mut paths = Vec::new();
-        self.changes().for_each(|node| node.changed_paths("", &mut paths));
-        paths
+        let mut found = |steps: &[&str]| {
+            let steps = if paths.len() < NAMED_PATHS { steps } else { &[] };
+            paths.push(steps.iter().fold(String::new(), |path, step| join(&path, step)));
+        };
+        self.changes().for_each(|node| node.visit_changes(&mut Vec::new(), &mut found));
+        some_of(paths, NAMED_PATHS)
     }
 
     /// Whether any line says that it forces the replacement.
