@@ -21,7 +21,7 @@ fn twelve_kinds() {
     run(&project, "drift", 2, &["nginx:edge", "o.Service"]);
     run(&project, CHECK, 1, &[r#"conflict with "colleague""#, "force: true"]);
     declare(&project, r#"o: Deployment: force: true, _namespaced: {ConfigMap: data: greeting: "hi", Job: spec: completionMode: "Indexed"}"#);
-    run(&project, "apply --auto-approve --refresh=all", 0, &["forces replacement", "sessionAffinity", "2 added, 2 changed, 1 destroyed"]);
+    run(&project, "apply --auto-approve --refresh=all --full", 0, &["forces replacement", "sessionAffinity", "2 added, 2 changed, 1 destroyed"]);
     assert_eq!(cluster.kubectl("-n shop get deployment web -o jsonpath={..image}"), "x nginx:1.27");
     run(&project, CHECK, 0, &[]);
 

@@ -79,6 +79,6 @@ fn a_changed_block_of_a_terraform_provider_is_named() {
     assert!(!created.contains("= null") && !created.contains("= []"), "{created}");
     root.edit("\"off\"", "\"on\"");
     let plan = root.pravo("plan").exits(0).stdout;
-    assert!(plan.contains(r#"~ spec.template.spec.container[name="frontend"].env[name="DEBUG"].value = "off" -> "on""#), "{plan}");
+    assert!(plan.contains(r#"~ spec[0].template[0].spec[0].container[name="frontend"].env[name="DEBUG"].value = "off" -> "on""#), "{plan}");
     root.pravo(DESTROY).exits(0);
 }

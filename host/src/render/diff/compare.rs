@@ -157,6 +157,7 @@ fn selector(alignment: &Alignment<'_>, from: usize, to: usize) -> Option<String>
 }
 
 fn element(old: &[Item<'_>], new: &[Item<'_>], (from, to): (usize, usize), alignment: &Alignment<'_>, style: Style) -> Vec<Node> {
+    let is_alone = old.len() == 1 && new.len() == 1;
     let (old, new) = (&old[from], &new[to]);
     if old == new {
         return Vec::new();
@@ -167,7 +168,12 @@ fn element(old: &[Item<'_>], new: &[Item<'_>], (from, to): (usize, usize), align
     let Some((before, after)) = old.members().zip(new.members()).filter(|_| !old.is_hidden && !new.is_hidden) else {
         return member(place, Some(old), Some(new), style);
     };
-    let node = changed_block(["{", "}"], members(before, after, context, style));
+    let mut nodes = members(before, after, context, style);
+    // A single block that only leads to another list needs nothing to identify it.
+    if is_alone && nodes.iter().all(|node| node.sign == Sign::Keep || matches!(&node.place, Place::Path(path) if path.contains('['))) {
+        nodes.retain(|node| node.sign != Sign::Keep);
+    }
+    let node = changed_block(["{", "}"], nodes);
     node.map(|node| with_path(Node { forces: old.forces || new.forces, ..node.at(place) })).into_iter().collect()
 }
 
