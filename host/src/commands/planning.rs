@@ -94,7 +94,7 @@ pub enum RefreshArgument {
 
 impl Planning {
     pub(crate) fn options(&self) -> PlanOptions {
-        let mut options = PlanOptions::default().with_adopt(self.adopt).with_force_conflicts(self.force_conflicts);
+        let mut options = PlanOptions::default();
         options.refresh = self.refresh.map(|refresh| match refresh {
             RefreshArgument::True => Refresh::Aged,
             RefreshArgument::Expired => Refresh::Expired,
@@ -107,6 +107,8 @@ impl Planning {
         options.retry.clone_from(&self.retry);
         options.retry_all = self.retry_all;
         options.relocate.clone_from(&self.relocate);
+        options.adopt = self.adopt;
+        options.force_conflicts = self.force_conflicts;
         options.invoke.clone_from(&self.invoke);
         options.policies.clone_from(&self.policies);
         options.import.clone_from(&self.import);

@@ -1,7 +1,7 @@
 //! The engine: plan and apply.
 //!
 //! A plan writes nothing. An apply makes each step durable before any step that depends on it starts. A resource that is not reached is
-//! never sent to a provider, and a provider is not started unless one of its resources is reached or due.
+//! not sent to a provider unless a step of the apply names it, and a provider is not started unless one of its resources is reached or due.
 //!
 //! The engine works only through the traits of `pravo_model`. It knows nothing about CUE, WebAssembly or redb, prints nothing and opens
 //! no files.

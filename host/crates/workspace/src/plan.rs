@@ -46,20 +46,6 @@ pub struct PlanOptions {
     pub import: Option<(Address, String)>,
 }
 
-impl PlanOptions {
-    /// Sets the field `adopt`.
-    #[must_use]
-    pub fn with_adopt(self, adopt: bool) -> Self {
-        Self { adopt, ..self }
-    }
-
-    /// Sets the field `force_conflicts`.
-    #[must_use]
-    pub fn with_force_conflicts(self, force_conflicts: bool) -> Self {
-        Self { force_conflicts, ..self }
-    }
-}
-
 /// A plan that has been checked against the policies.
 pub struct CheckedPlan {
     pub(crate) plan: Plan,

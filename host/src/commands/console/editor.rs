@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use pravo_model::Value;
+use pravo_specification::package::{NATIVE, native};
 use pravo_workspace::Workspace;
 use rustyline::error::ReadlineError;
 use rustyline::history::DefaultHistory;
@@ -43,13 +44,18 @@ impl<'w> LineEditor<'w> {
 /// The names that an expression can use.
 struct Names<'w>(&'w Workspace);
 
+/// The import paths of the packages that an expression can use without an import.
+fn package_paths() -> impl Iterator<Item = &'static str> {
+    pravo_cue::packages::paths().chain(NATIVE.iter().map(|package| package.path))
+}
+
 fn package_name(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or(path)
 }
 
 impl Names<'_> {
     fn top(&self) -> Vec<String> {
-        self.0.root().field_names().into_iter().chain(pravo_cue::packages::paths().map(|path| package_name(path).to_owned())).collect()
+        self.0.root().field_names().into_iter().chain(package_paths().map(|path| package_name(path).to_owned())).collect()
     }
 
     /// The fields of a value, or the functions of a standard package.
@@ -62,7 +68,7 @@ impl Names<'_> {
                 _ => Vec::new(),
             },
             Err(_) => {
-                let packages = pravo_cue::packages::paths().filter(|path| package_name(path) == operand).filter_map(pravo_cue::packages::package);
+                let packages = package_paths().filter(|path| package_name(path) == operand).filter_map(native);
                 packages.flat_map(|package| package.functions).map(|function| function.name.to_owned()).collect()
             }
         }

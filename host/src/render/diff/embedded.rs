@@ -5,7 +5,7 @@
 
 use std::fmt;
 
-use saphyr_parser::{Event, Parser, ScalarStyle, Span, StrInput};
+use granit_parser::{Event, Parser, ScalarStyle, Span, StrInput};
 use serde::Deserializer as _;
 use serde::de::{MapAccess, Visitor};
 use serde_json::value::RawValue;
@@ -99,13 +99,16 @@ fn yaml(text: &str, depth: usize) -> Option<Document> {
     if text.len() > MAX_BYTES || text.lines().nth(1).is_none() || text.contains('\0') {
         return None;
     }
-    let mut reader = YamlReader { parser: Parser::new_from_str(text), rest: text.lines().filter_map(comment).map(str::to_owned).collect() };
+    let mut reader = YamlReader {
+        parser: Parser::new_from_str_with_options(text, granit_parser::options! { emit_comments: false }),
+        rest: text.lines().filter_map(comment).map(str::to_owned).collect(),
+    };
     let mut roots = Vec::new();
     loop {
         match reader.next()? {
-            (Event::StreamStart | Event::DocumentStart(_) | Event::DocumentEnd, _) => {}
-            (Event::StreamEnd, _) => break,
-            (Event::Scalar(..), _) => return None,
+            (Event::StreamStart { .. } | Event::DocumentStart { .. } | Event::DocumentEnd { .. }, _) => {}
+            (Event::StreamEnd { .. }, _) => break,
+            (Event::Scalar { .. }, _) => return None,
             start => roots.push(reader.item(start, depth)?),
         }
     }
@@ -132,10 +135,16 @@ impl<'t> YamlReader<'t> {
         let shape = match event {
             _ if depth > MAX_DEPTH => return None,
             // Prose often parses as a plain scalar of several lines, whose line breaks would be lost.
-            Event::Scalar(text, ScalarStyle::Plain, 0, None) if text.is_empty() || span.start.line() == span.end.line() => plain_scalar(&text),
-            Event::Scalar(text, style, 0, None) if style != ScalarStyle::Plain => Shape::String(text.into_owned().into()),
-            Event::SequenceStart(0, None) => self.sequence(depth + 1)?,
-            Event::MappingStart(0, None) => self.mapping(depth + 1)?,
+            Event::Scalar { value: text, style: ScalarStyle::Plain { .. }, anchor_id: 0, tag: None, .. }
+                if text.is_empty() || span.start.line() == span.end.line() =>
+            {
+                plain_scalar(&text)
+            }
+            Event::Scalar { value: text, style, anchor_id: 0, tag: None, .. } if !matches!(style, ScalarStyle::Plain { .. }) => {
+                Shape::String(text.into_owned().into())
+            }
+            Event::SequenceStart { anchor_id: 0, tag: None, .. } => self.sequence(depth + 1)?,
+            Event::MappingStart { anchor_id: 0, tag: None, .. } => self.mapping(depth + 1)?,
             _ => return None,
         };
         Some(Item::unmarked(shape, depth))
@@ -145,7 +154,7 @@ impl<'t> YamlReader<'t> {
         let mut elements = Vec::new();
         loop {
             match self.next()? {
-                (Event::SequenceEnd, _) => return Some(Shape::List(elements)),
+                (Event::SequenceEnd { .. }, _) => return Some(Shape::List(elements)),
                 start => elements.push(self.item(start, depth)?),
             }
         }
@@ -155,7 +164,7 @@ impl<'t> YamlReader<'t> {
         let mut members = Members::new();
         loop {
             let key = match self.next()? {
-                (Event::MappingEnd, _) => return Some(Shape::Map(members)),
+                (Event::MappingEnd { .. }, _) => return Some(Shape::Map(members)),
                 start => self.item(start, depth)?,
             };
             let key = match key.shape {

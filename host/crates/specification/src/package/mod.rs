@@ -25,9 +25,9 @@ pub(crate) mod writer;
 
 pub(crate) use attribute::{VIEW, without_view};
 pub use builtin::{META, POLICY, SETTINGS, builtin};
-pub(crate) use bundle::{BUNDLE, BUNDLE_MARK, EMBEDDED_MARK};
 #[doc(hidden)]
 pub use builtin::{NATIVE, native};
+pub(crate) use bundle::{BUNDLE, BUNDLE_MARK, EMBEDDED_MARK};
 pub use import::{Import, import_file, literal};
 pub(crate) use provider::{REPLACE_TRIGGERED_BY, argument_field};
 pub use provider::{package_name, provider_package};
