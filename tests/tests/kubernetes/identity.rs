@@ -24,6 +24,9 @@ fn a_new_address_is_a_move() {
     let before = uids(cluster, &objects);
 
     declare(&project, &group("new"));
+    for limit in ["--exclude new", "--target old"] {
+        run(&project, &format!("plan {limit}"), 1, &["its object may have moved to new."]);
+    }
     run(&project, "plan --out saved", 0, &["old.claim has moved to new.claim", "old.reader has moved to new.reader"]);
     run(&project, "apply saved", 0, &[NOTHING_CHANGED]);
     run(&project, CHECK, 0, &[]);
@@ -106,8 +109,19 @@ fn a_destroy_does_not_overlook_the_protection_of_a_renamed_resource() {
     run(&project, APPLY, 0, &[]);
     for protection in ["keep: true", "$lifecycle: prevent_destroy: true"] {
         declare(&project, &format!("new: {}", object("ConfigMap", "protected", protection)));
-        run(&project, DESTROY, 1, &["new restricts its deletion but has no record"]);
+        run(&project, DESTROY, 1, &["old may have moved to new"]);
     }
     declare(&project, &format!("new: {}", object("ConfigMap", "protected", "")));
     run(&project, DESTROY, 0, &[r#""destroyed":1"#]);
+}
+
+#[test]
+fn objects_that_do_not_follow_a_new_default_namespace_are_reported_once() {
+    let Some(cluster) = &Cluster::shared() else { return };
+    let maps = format!("a: {}, b: {}", object("ConfigMap", "settled-a", ""), object("ConfigMap", "settled-b", ""));
+    let project = cluster.project(&maps);
+    run(&project, APPLY, 0, &[]);
+    declare(&project, &format!(r#"{maps}, $k8s: namespace: "kube-public""#));
+    let printed = run(&project, "plan", 0, &["in the namespace default, but the provider's namespace is kube-public", "No changes"]);
+    assert_eq!(printed.matches("Warning").count(), 1, "{printed}");
 }

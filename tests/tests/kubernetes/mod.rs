@@ -20,6 +20,7 @@ mod pod;
 mod prerequisites;
 mod proxy;
 mod refusals;
+mod scaling;
 mod secrets;
 mod settings;
 mod takeover;

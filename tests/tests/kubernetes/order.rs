@@ -55,9 +55,9 @@ fn nothing_is_removed_after_a_failed_change() {
     let Some(cluster) = &Cluster::shared() else { return };
     let project = cluster.project(&format!("old: {}", object("ConfigMap", "still-used", "")));
     run(&project, APPLY, 0, &[]);
-    declare(&project, &format!("new: {}", object("ConfigMap", "contested", "")));
+    declare(&project, &format!("new: {}", object("ConfigMap", "snatched", "")));
     run(&project, "plan --out saved", 0, &[]);
-    cluster.kubectl("create configmap contested");
+    cluster.kubectl("create configmap snatched");
     run(&project, "apply saved", 1, &["this project did not create it"]);
     cluster.kubectl("get configmap still-used");
 }

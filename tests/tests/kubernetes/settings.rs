@@ -28,11 +28,16 @@ fn a_replacement_and_a_destroy_use_the_current_settings() {
     run(&project, "plan --out saved", 0, &[]);
     run(&project, "apply saved", 0, &["1 added, 0 changed, 1 destroyed"]);
     assert_orphaned(cluster, "outlives-replacement");
+    give_dependent(cluster, "owner", "outlives-undo");
+    run(&project, "undo 2 --auto-approve", 0, &["1 added, 0 changed, 1 destroyed"]);
+    assert_orphaned(cluster, "outlives-undo");
+    declare(&project, &map("1", "keep: true"));
+    run(&project, "undo 1 --auto-approve", 1, &["without the setting keep"]);
 
-    declare(&project, &map("2", ""));
+    declare(&project, &map("1", ""));
     run(&project, APPLY, 0, &["1 changed"]);
     give_dependent(cluster, "owner", "outlives-destroy");
-    declare(&project, &map("2", r#"deletion: "Orphan""#));
+    declare(&project, &map("3", r#"deletion: "Orphan""#));
     run(&project, "destroy --auto-approve", 0, &["Orphan", "1 destroyed"]);
     assert_orphaned(cluster, "outlives-destroy");
 }
@@ -50,7 +55,7 @@ fn a_kept_object_is_never_deleted() {
     run(&project, APPLY, 0, &shown);
     run(&project, CHECK, 0, &[]);
 
-    // This may be another object, so the absence of `keep` says nothing about the recorded one.
+    // This is another object, so the absence of `keep` says nothing about the recorded one.
     declare(&project, &format!("a: {}", object("ConfigMap", "kept-d", "")));
     run(&project, DESTROY, 0, &[r#""destroyed":0"#]);
     assert_eq!(run(&project, "state list", 0, &[]).trim(), "");

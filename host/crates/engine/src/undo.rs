@@ -5,11 +5,12 @@
 
 mod body;
 mod events;
+mod protection;
 mod remedy;
 mod replay;
 mod side_effects;
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
@@ -19,6 +20,7 @@ use pravo_model::specification::Kind;
 use pravo_model::state::{Record, StateView, TransactionId};
 use pravo_model::{Address, Entries, Value};
 
+use self::protection::Protection;
 use self::remedy::Remedy;
 use self::replay::Replay;
 use crate::front_end::FrontEnd;
@@ -41,8 +43,7 @@ pub struct Undo {
     pub(crate) replay: Replay,
     /// The objects as they were.
     wanted: BTreeMap<Address, Value>,
-    /// The resources that the current specification protects with `prevent_destroy`.
-    protected: HashSet<Address>,
+    protection: Protection,
     warnings: Vec<Diagnostic>,
     services: Arc<Services>,
 }
@@ -93,7 +94,7 @@ impl Engine<'_> {
             departures: Departures::default(),
             replay: Replay::new(specification.as_ref()),
             wanted: BTreeMap::new(),
-            protected: HashSet::new(),
+            protection: Protection::default(),
             warnings: Vec::new(),
             services: Arc::clone(&services),
         };
@@ -108,13 +109,17 @@ impl Engine<'_> {
 
 impl Undo {
     async fn survey(&mut self, configuring: Configuring<'_>, specification: &mut Box<dyn Conversation>) -> Result<(), Failure> {
-        let collect = |(instances, protected): &mut (Vec<_>, HashSet<_>), found| match found {
-            Found::Instance(instance) if instance.config.is_wholly_known() => instances.push(instance),
-            Found::Body(body) if body.meta.prevent_destroy => _ = protected.insert(body.address),
-            _ => {}
+        let providers = self.services.pool.providers();
+        let collect = |(instances, protection): &mut (Vec<_>, Protection), found| {
+            protection.add(providers, &found);
+            if let Found::Instance(instance) = found
+                && instance.config.is_wholly_known()
+            {
+                instances.push(instance);
+            }
         };
         let configured = configuring.run(specification, collect).await?;
-        (self.replay.instances, self.protected) = configured.found;
+        (self.replay.instances, self.protection) = configured.found;
         self.warnings.extend(configured.warnings);
         Ok(())
     }
@@ -140,7 +145,8 @@ impl Undo {
                 (Remedy::Destroy, _) => {}
                 (Remedy::Forget, _) => self.departures.forget.push((address.clone(), None)),
                 (Remedy::Restore, Some(old)) => match body::of_record(&self.services.pool, &self.replay.instances, &old) {
-                    Ok((body, object)) => {
+                    Ok((mut body, mut object)) => {
+                        self.protection.keep_settings(&self.services.pool, new.as_ref(), &mut body, &mut object);
                         self.replay.bodies.push(body);
                         self.wanted.insert(address.clone(), object);
                     }
@@ -170,14 +176,10 @@ impl Undo {
     /// Adds warnings to its plan about everything that cannot be restored.
     ///
     /// # Errors
-    /// If the plan destroys something that `prevent_destroy` protects.
+    /// If the plan destroys something that the specification protects.
     pub fn review(&self, plan: &mut Plan) -> Result<(), Failure> {
         let document = &mut plan.document;
-        let mut destroyed = document.changes.iter().filter(|change| change.action == Action::Delete || change.action.is_replace());
-        if let Some(change) = destroyed.find(|change| self.protected.contains(&change.address)) {
-            let text = format!("undo refused: $lifecycle.prevent_destroy is set on {}", change.address);
-            return Err(Failure::of(Diagnostic::error("plan.prevent_destroy", text)));
-        }
+        document.changes.iter().try_for_each(|change| self.protection.check(change)).map_err(Failure::of)?;
         let unplanned = |address| (address, irreversible(address, "the changed attributes cannot be configured"));
         let mut short: BTreeMap<&Address, Diagnostic> = self.wanted.keys().map(unplanned).collect();
         for change in document.changes.iter().filter(|change| change.deposed.is_none()) {

@@ -19,7 +19,7 @@ const MAX_ENTRIES: usize = 500_000;
 /// The longest name, in bytes.
 const MAX_NAME: usize = 256;
 
-/// The largest number of stages, patterns and paths that order the objects of one type. Every change is compared with all of them.
+/// The largest number of stages, patterns and paths that name and order the objects of one type. Every change is compared with all of them.
 const MAX_ORDER: usize = 1000;
 
 /// A schema with the types of its blocks.
@@ -120,7 +120,7 @@ fn check_resource(type_name: &str, resource: &ResourceSchema, count: &mut usize)
 fn features_problem(features: &ResourceFeatures, resource: &ResourceSchema) -> Option<String> {
     // The host copies these from the configuration into the record.
     let is_setting = |name| resource.block.attributes.get(name).is_some_and(|setting| !(setting.computed || setting.write_only || setting.sensitive));
-    let stages = features.apply_order.iter().chain(&features.delete_order).chain([&features.order_by]);
+    let stages = features.apply_order.iter().chain(&features.delete_order).chain([&features.order_by, &features.named_by]);
     let problem = if features.identifies_objects && (resource.identity.len() != 1 || !resource.exclusive) {
         "identifies its objects, but is not exclusive or does not have exactly one identity attribute"
     } else if features.conflicts.as_ref().is_some_and(|name| !resource.volatile.contains(name)) {

@@ -12,6 +12,7 @@ mod plan_update;
 mod prerequisites;
 mod read;
 mod replace;
+mod scaling;
 mod settle;
 mod stale;
 mod takeover;
@@ -208,6 +209,7 @@ impl Resource for Object {
 
     fn features(features: &mut ResourceFeatures) {
         features.identifies_objects = true;
+        features.named_by = vec!["manifest.kind".to_owned(), "manifest.metadata.name".to_owned()];
         features.conflicts = Some("conflicts".into());
         features.deletion_settings = vec!["deletion".into(), "keep".into(), "timeout".into()];
         features.may_keep = true;

@@ -34,6 +34,7 @@ pub fn all(mut plans: Vec<(&mut Plan<Object>, &Context)>) {
         if plan.prior.as_ref().is_some_and(|prior| import::needs_update(prior, context)) {
             plan.planned.object = Value::Unknown;
         }
+        plan.diagnostics.0.extend(other_namespace(plan, &context.configuration.namespace));
     }
     // The SDK leaves `object` known if nothing changes.
     plans.retain(|(plan, _)| plan.planned.object.is_unknown());
@@ -41,6 +42,15 @@ pub fn all(mut plans: Vec<(&mut Plan<Object>, &Context)>) {
     first.configuration.discovered.forget_failures();
     dry_run_all(&mut plans);
     check_names(&mut plans);
+}
+
+/// Warns that an object whose manifest has no namespace does not follow a new default. The host shows identical warnings once.
+fn other_namespace(plan: &Plan<Object>, default: &str) -> Option<Diagnostic> {
+    let namespace = plan.prior.as_ref()?.parsed_id()?.namespace.filter(|namespace| namespace != default)?;
+    let detail = "Their manifests have no namespace, so they stay where they were created, while new objects go to the provider's namespace.\n\
+                  Set metadata.namespace to say where they belong. Changing it replaces them.";
+    let summary = format!("Some objects are in the namespace {namespace}, but the provider's namespace is {default}");
+    part(&plan.planned.manifest, &["metadata", "namespace"]).is_null().then(|| Diagnostic::warning(summary, detail))
 }
 
 fn dry_run_all(plans: &mut [(&mut Plan<Object>, &Context)]) {

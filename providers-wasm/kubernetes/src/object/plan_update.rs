@@ -7,6 +7,7 @@ use serde_json::Value as Json;
 use super::claim::{Claim, Migration};
 use super::leftovers::{self, Change};
 use super::plan::{expect, unchecked};
+use super::scaling::Scaling;
 use super::takeover::{Takeover, with_managers};
 use super::update::Update;
 use super::{Object, replace, stale};
@@ -102,6 +103,8 @@ impl<'a> Planner<'a> {
             return Ok(());
         }
         warnings.into_iter().for_each(|warning| self.warn(warning));
+        let (id, manifest) = (&self.update.target.id, &self.plan.planned.manifest);
+        self.plan.diagnostics.0.extend(Scaling { id, before: &self.prior.object, after: &answer, manifest, orphans: false }.check());
         expect(self.plan, answer, &self.prior.object);
         Ok(())
     }

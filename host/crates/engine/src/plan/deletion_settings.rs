@@ -2,32 +2,15 @@
 
 use pravo_diag::Diagnostic;
 use pravo_model::provider::CurrentObject;
+use pravo_model::schema::ResourceFeatures;
 use pravo_model::{Name, Value};
 
+use super::unplanned::name;
 use crate::providers::subject::Subject;
 
 /// The object that a replacement deletes, with the settings of the configuration that replaces it. `None` if they are the same.
 pub(super) fn for_replacement(subject: &Subject, object: &CurrentObject, config: &Value) -> Result<Option<CurrentObject>, Diagnostic> {
-    overlay(subject, object, config, subject.features().deletion_settings.iter())
-}
-
-/// The object that a destroy deletes, with the settings in the specification. `None` if they are the same.
-///
-/// A destroy does not plan the configuration. If anything else in it has changed, it may describe a different object, so the settings that it
-/// omits keep their recorded values.
-pub(super) fn for_destroy(subject: &Subject, recorded: &Value, object: &CurrentObject, config: &Value) -> Result<Option<CurrentObject>, Diagnostic> {
-    let settings = &subject.features().deletion_settings;
-    let mut configured = config.as_map().into_iter().flatten().filter(|(name, value)| !value.is_null() && !settings.contains(name));
-    let is_same_object = configured.all(|(name, value)| recorded.attribute(name) == value);
-    overlay(subject, object, config, settings.iter().filter(|name| is_same_object || !config.attribute(name).is_null()))
-}
-
-fn overlay<'n>(
-    subject: &Subject,
-    object: &CurrentObject,
-    config: &Value,
-    settings: impl Iterator<Item = &'n Name>,
-) -> Result<Option<CurrentObject>, Diagnostic> {
+    let settings = subject.features().deletion_settings.iter();
     let changed: Vec<&Name> = settings.filter(|name| config.attribute(name) != object.value.attribute(name)).collect();
     let Some(attributes) = object.value.as_map().filter(|_| !changed.is_empty()) else { return Ok(None) };
     let mut attributes = attributes.clone();
@@ -36,6 +19,20 @@ fn overlay<'n>(
         attributes.insert(name.clone(), value.clone());
     }
     Ok(Some(CurrentObject { value: Value::Map(attributes), private: object.private.clone() }))
+}
+
+/// The object that a destroy deletes, with the settings in the specification. `None` if they are the same, or if the resource now names another
+/// object.
+pub(super) fn for_destroy(subject: &Subject, object: &CurrentObject, config: &Value) -> Result<Option<CurrentObject>, Diagnostic> {
+    let [configured, recorded] = [config, &object.value].map(|object| name(subject.features(), object));
+    let is_renamed = configured.iter().zip(&recorded).any(|(configured, recorded)| configured.is_some() && configured != recorded);
+    if is_renamed { Ok(None) } else { for_replacement(subject, object, config) }
+}
+
+/// The deletion settings that a configuration sets.
+pub(crate) fn configured(features: &ResourceFeatures, config: &Value) -> Vec<(Name, Value)> {
+    let settings = features.deletion_settings.iter().map(|name| (name.clone(), config.attribute(name).clone()));
+    settings.filter(|(_, value)| !value.is_null()).collect()
 }
 
 fn unknown(subject: &Subject, name: &Name) -> Diagnostic {

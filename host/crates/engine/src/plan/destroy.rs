@@ -1,19 +1,19 @@
 //! A plan that deletes everything in the state. The specification only supplies meta fields and the providers' configurations.
 
-use std::collections::HashSet;
+use std::collections::HashMap;
 
 use pravo_diag::Diagnostic;
 use pravo_model::front_end::Conversation;
-use pravo_model::plan::Action;
 use pravo_model::specification::{Body, Kind};
 use pravo_model::{Address, Value};
 
-use super::graph::Graph;
+use super::deletion_settings;
+use super::draft::Draft;
 use super::named::check_relocated;
-use super::node::Visited;
 use super::planner::Planner;
 use super::prior::Prior;
 use super::surveyed::Surveyed;
+use super::unplanned::possible_moves;
 use crate::front_end::provider_configs::{Configured, Configuring};
 use crate::plan::PlanRun;
 use crate::providers::services::Services;
@@ -62,6 +62,10 @@ async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Resul
         let id = draft.graph.enter(address, body.kind);
         let node = draft.graph.node_mut(id);
         (node.walked, node.kind) = (true, body.kind);
+        let schema = surveyed.schema(dispatcher.pool.providers(), body).filter(|_| body.kind == Kind::Resource);
+        if let Some(features) = schema.as_ref().and_then(|schema| schema.features(&body.type_name)) {
+            draft.unplanned.add(id, body, features);
+        }
         if let Some(head) = draft.prior.unclaimed.get(address).filter(|head| head.kind == Kind::Resource) {
             let is_due = dispatcher.rules.is_due(body, head.read_at, true);
             draft.report.counts.within_age += u64::from(!is_due && dispatcher.in_scope(address));
@@ -70,7 +74,7 @@ async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Resul
     }
     planner.plan_orphans();
     planner.wait_for_all().await?;
-    planner.draft.report.errors.extend(check_unapplied_moves(&planner.draft.graph, &bodies));
+    planner.draft.report.errors.extend(check_unapplied_moves(&planner.draft, &bodies));
     planner.draft.report.errors.extend(check_relocated(&planner.draft.graph, planner.dispatcher.rules.round));
     planner.draft.report.check()
 }
@@ -84,24 +88,14 @@ fn recorded_at<'b>(prior: &Prior<'_>, surveyed: &Surveyed, body: &'b Body) -> &'
     }
 }
 
-/// A destroy plans no bodies, so it cannot tell whether a resource without a record is a removed one under a new address. That matters if the
-/// resource asks for a treatment that no removed record has.
-fn check_unapplied_moves(graph: &Graph, bodies: &[(&Address, &Body)]) -> Option<Diagnostic> {
-    let removed = graph.iter().filter(|(_, node)| !node.walked).filter_map(|(_, node)| node.visited());
-    let removed: Vec<&Visited> = removed.filter(|old| old.subject.features().identifies_objects && old.action != Action::NoOp).collect();
-    let old = removed.iter().find(|old| old.deletes())?;
-    let settings = |object: &Value| Vec::from_iter(old.subject.features().deletion_settings.iter().map(|name| object.attribute(name).clone()));
-    let mut recorded: HashSet<Vec<Value>> = removed.iter().map(|old| settings(&old.before)).collect();
-    recorded.insert(settings(&Value::Null));
-    let is_new = |address: &Address| graph.find(address).is_some_and(|id| graph.node(id).head.is_none());
-    let (new, _) = bodies.iter().find(|(address, body)| {
-        let is_candidate = body.kind == Kind::Resource && body.type_name == old.subject.type_name && is_new(address);
-        is_candidate && (body.meta.prevent_destroy || !recorded.contains(&settings(&body.config)))
+/// Refuses to delete an object that may have moved to a resource which protects it, or which has other deletion settings.
+fn check_unapplied_moves(draft: &Draft<'_>, bodies: &[(&Address, &Body)]) -> Option<Diagnostic> {
+    let bodies: HashMap<&Address, &Body> = bodies.iter().copied().collect();
+    let (old, new) = possible_moves(draft).find(|(old, new)| {
+        let settings = |object: &Value| deletion_settings::configured(old.subject.features(), object);
+        bodies.get(&new.address).is_some_and(|body| body.meta.prevent_destroy || settings(&body.config) != settings(&old.before))
     })?;
-    let text = format!(
-        "destroy refused: {new} restricts its deletion but has no record, and it may be a removed resource such as {}",
-        old.subject.address()
-    );
+    let text = format!("destroy refused: {} may have moved to {}, which asks for it to be deleted differently", old.subject.address(), new.address);
     Some(Diagnostic::error("plan.unapplied_move", text).with_help("run pravo apply first, so that the records move to their new addresses"))
 }
 

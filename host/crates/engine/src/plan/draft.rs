@@ -9,6 +9,7 @@ use super::node::{Hold, NodeId, NodeOutcome};
 use super::prior::Prior;
 use super::recovery::uncertain;
 use super::report::Report;
+use super::unplanned::Unplanned;
 
 pub(super) struct Draft<'a> {
     pub(super) prior: Prior<'a>,
@@ -16,12 +17,19 @@ pub(super) struct Draft<'a> {
     /// So far, only what the apply writes before its first step.
     pub(super) content: Content,
     pub(super) report: Report,
+    pub(super) unplanned: Unplanned,
 }
 
 impl<'a> Draft<'a> {
     pub(super) fn new(state: &'a dyn StateView) -> Result<Self, StateError> {
         let prior = Prior::read(state)?;
-        Ok(Self { graph: Graph::with_capacity(prior.unclaimed.len()), prior, content: Content::default(), report: Report::default() })
+        Ok(Self {
+            graph: Graph::with_capacity(prior.unclaimed.len()),
+            prior,
+            content: Content::default(),
+            report: Report::default(),
+            unplanned: Unplanned::default(),
+        })
     }
 
     pub(super) fn load(&mut self, id: NodeId) -> Result<Option<Record>, Diagnostic> {

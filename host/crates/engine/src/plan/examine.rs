@@ -260,7 +260,7 @@ impl DeletionJob {
         let (disposal, private) = if current.value.is_null() {
             (Disposal::Delete, current.private.clone())
         } else {
-            let adjusted = config.as_ref().map_or(Ok(None), |config| deletion_settings::for_destroy(subject, &recorded, &current, config));
+            let adjusted = config.as_ref().map_or(Ok(None), |config| deletion_settings::for_destroy(subject, &current, config));
             Disposal::plan(&mut calls, &current, adjusted).await?
         };
         Ok(ExaminedDeletion { recorded, current: read.then_some(current), private, disposal })

@@ -95,9 +95,8 @@ fn loses_object(node: &Node, dispatcher: &Dispatcher<'_>) -> bool {
     match &node.outcome {
         Some(NodeOutcome::Visited(old)) => (old.deletes() || old.keeps_object) && !old.subject.is_same_object(&old.before, &old.after),
         // It was removed from the specification, but is outside the targets.
-        Some(NodeOutcome::Recorded) if !node.walked && node.kind == Kind::Resource => {
-            let options = dispatcher.rules.options;
-            !options.departures.keep.contains(&node.address) && !options.excludes.iter().any(|excluded| excluded.contains(&node.address))
+        Some(NodeOutcome::Recorded) => {
+            !node.walked && node.kind == Kind::Resource && !dispatcher.rules.options.departures.keep.contains(&node.address)
         }
         _ => false,
     }

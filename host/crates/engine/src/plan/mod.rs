@@ -16,7 +16,7 @@
 //! | Which secrets stay out of a plan file? | `withheld` |
 //! | Which addresses do `--target` and `--exclude` select? | `scope`, `surveyed` |
 //! | What happens to the intents of a killed run? | `recovery` |
-//! | When does a record move without `$from`? | `implied_moves`, `canonical` |
+//! | When does a record move without `$from`? | `implied_moves`, `canonical`, `unplanned` |
 //! | Which settings does a deletion use, and when is an object kept? | `deletion_settings`, `examine` |
 //! | Why is a resource replaced along with another? | `triggers` |
 //! | What is left for the next round of an apply? | `round` |
@@ -54,6 +54,7 @@ mod scope;
 mod stored_value;
 mod surveyed;
 mod triggers;
+mod unplanned;
 mod withheld;
 
 use std::collections::BTreeSet;
@@ -68,6 +69,7 @@ use pravo_model::state::StateView;
 pub(crate) use cycle::through as cycle_through;
 pub(crate) use data::{Basis, Content, Step, StepTarget, Work};
 pub use data::{Plan, Violation};
+pub(crate) use deletion_settings::configured as configured_deletion_settings;
 pub use file::PlanFileError;
 pub(crate) use finish::abandoned;
 pub(crate) use graph::Graph;

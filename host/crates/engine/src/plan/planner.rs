@@ -253,6 +253,9 @@ impl<'a> Planner<'a> {
         if body.kind != Kind::Ephemeral {
             self.moves.claim(&mut self.draft, id, &body)?;
         }
+        if !self.dispatcher.in_scope(&body.address) {
+            self.draft.unplanned.add(id, &body, subject.features());
+        }
         self.imports.extend(Import::of(&body, &subject));
         self.draft.graph.connect(id, provider.dependencies(&body));
         let node = self.draft.graph.node_mut(id);

@@ -1,6 +1,5 @@
 //! The counts, the drift and the diagnostics of a plan.
 
-use std::collections::HashSet;
 use std::time::Duration;
 
 use pravo_diag::{Diagnostic, SourceMap};
@@ -48,11 +47,8 @@ impl Report {
         self.warnings.extend(warnings);
     }
 
-    /// Drops repeated warnings, and adds those about what was lost and about records that have not been read for a long time.
+    /// Adds the warnings about what was lost, and about records that have not been read for a long time.
     pub(super) fn summarize(&mut self) {
-        // What a provider has to say about an import often holds for many objects.
-        let mut seen = HashSet::new();
-        self.warnings.retain(|warning| warning.code != "import.warning" || seen.insert((warning.summary.clone(), warning.detail.clone())));
         self.lost.sort();
         if !self.lost.is_empty() {
             let warning = Diagnostic::warning("plan.lost", format!("a deletion by pravo has also removed {}", some_of(&self.lost)))

@@ -42,17 +42,17 @@ impl Surveyed {
         }
     }
 
-    /// Like [`Self::add`], but keeps the attributes of resources whose types have deletion settings.
+    /// Like [`Self::add`], but keeps the attributes of resources whose types have features, such as deletion settings.
     pub(super) fn add_for_destroy(&mut self, providers: &dyn Providers, found: Found) {
         match found {
-            Found::Body(body) if self.schema(providers, &body).is_some_and(|schema| has_deletion_settings(&schema, &body)) => {
+            Found::Body(body) if self.schema(providers, &body).is_some_and(|schema| schema.features(&body.type_name).is_some()) => {
                 self.bodies.insert(body.address.clone(), *body);
             }
             other => self.add(other),
         }
     }
 
-    fn schema(&self, providers: &dyn Providers, body: &Body) -> Option<Arc<ProviderSchema>> {
+    pub(super) fn schema(&self, providers: &dyn Providers, body: &Body) -> Option<Arc<ProviderSchema>> {
         providers.schema(&self.instances.get(&body.instance)?.binding.package).ok()
     }
 
@@ -81,10 +81,6 @@ impl Surveyed {
         let named = Selection { targets: &targets, excludes: &excludes, destroy: options.destroy, left };
         scope(&edges, &named).map_err(|errors| Failure::new(errors, SourceMap::new()))
     }
-}
-
-fn has_deletion_settings(schema: &ProviderSchema, body: &Body) -> bool {
-    schema.features(&body.type_name).is_some_and(|features| !features.deletion_settings.is_empty())
 }
 
 /// Replaces aliases with the addresses that they refer to. An alias is also kept if a record still has its address.

@@ -16,6 +16,9 @@ pub struct ResourceFeatures {
     /// already exists, plan its identity and add a warning at that attribute. The host then moves a record, imports the object if the operator
     /// passed `--adopt`, or turns the warning into an error.
     pub identifies_objects: bool,
+    /// The configured strings that name an object, as paths with dots. If two configurations differ in one of them, they describe different
+    /// objects. This is for runs that do not plan every resource, such as a destroy.
+    pub named_by: Vec<String>,
     /// A volatile attribute in which a plan lists what it would take over from other writers, with a warning at the same attribute. The host
     /// turns the warning into an error unless the operator passed `--force-conflicts`.
     pub conflicts: Option<Name>,

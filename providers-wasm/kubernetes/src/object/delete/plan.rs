@@ -1,19 +1,25 @@
 //! Warns about what is deleted along with an object. If that cannot be determined, it says so, and the plan goes on.
 
-use pravo_sdk::Plan;
+use pravo_sdk::{Diagnostic, DiagnosticExt, Plan};
 use serde_json::Value as Json;
 
 use super::losses::{Losses, is_claim};
 use super::{contents, dependents, is_kept, is_recorded, policy, volume};
 use crate::api::{Api, found};
+use crate::body::body;
 use crate::error::Result;
+use crate::fields::added::removable;
+use crate::fields::installed::{intended, last_applied};
+use crate::fields::managers::{Manager, managers};
+use crate::fields::step;
 use crate::id::{Id, group_of};
 use crate::list::inventory::Gap;
-use crate::manifest::is_terminating;
+use crate::manifest::{is_terminating, stored};
 use crate::object::claim::Claim;
+use crate::object::scaling::Scaling;
 use crate::object::{Context, Object, jobs};
 
-const KEEP: &str = "To leave it in the cluster with everything in it, set keep: true.";
+const KEEP: &str = "To leave it in the cluster with all of that, set keep: true.";
 const ORPHAN: &str = r#"To leave them in the cluster, set deletion: "Orphan"."#;
 
 pub fn plan(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
@@ -21,8 +27,10 @@ pub fn plan(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
     let Some(id) = object.parsed_id() else { return Ok(()) };
     let is_namespace = id.group.is_empty() && id.kind == "Namespace";
     let is_definition = id.group == "apiextensions.k8s.io" && id.kind == "CustomResourceDefinition";
+    // The token controller deletes the tokens of an account under any policy.
+    let is_account = id.group.is_empty() && id.kind == "ServiceAccount";
     let mut losses = Losses::of(&id);
-    if policy(object) != "Orphan" {
+    if policy(object) != "Orphan" || is_account {
         dependents::of(&id, object.uid(), &mut losses, api);
     }
     // Most objects take nothing with them, and need no request of their own.
@@ -36,24 +44,46 @@ pub fn plan(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
             Err(error) => losses.add_gaps(&[Gap { what: "the object itself".to_owned(), error: Some(error) }]),
         }
     }
-    let advice = if is_namespace || is_definition { KEEP } else { ORPHAN };
+    let advice = if is_namespace || is_definition || is_account { KEEP } else { ORPHAN };
     losses.warnings("Deleting", advice).into_iter().for_each(|warning| context.warn(warning));
     Ok(())
 }
 
-/// Warns that the Pods of a workload are deleted if it is replaced. That goes without saying for a deletion, and [`plan`] cannot tell the two
-/// apart. The plan for the new object can, because it has the claim on the old one.
+/// Reports what a replacement loses. That goes without saying for a deletion, and [`plan`] cannot tell the two apart. The plan for the new object
+/// can, because it has the claim on the old one.
 pub fn plan_replacements(plans: &mut [(&mut Plan<Object>, &Context)]) {
-    for (plan, context) in plans.iter_mut().filter(|(plan, _)| plan.prior.is_none() && policy(&plan.planned) != "Orphan" && !is_kept(&plan.planned)) {
-        let Some(id) = Id::parse(&Claim::load(context).id).filter(dependents::is_workload) else { continue };
+    for (plan, context) in plans.iter_mut().filter(|(plan, _)| plan.prior.is_none() && !is_kept(&plan.planned)) {
+        let (new, claim) = (&plan.planned, Claim::load(context));
+        let Some(id) = Id::parse(&claim.id) else { continue };
+        let orphans = policy(new) == "Orphan";
+        let is_namesake = new.field(&["kind"]) == id.kind && new.field(&["metadata", "name"]) == id.name;
+        let takes_pods = dependents::is_workload(&id) && !orphans;
         // The plan for the deletion reports what cannot be checked.
-        let Ok(Some(live)) = doomed(&plan.planned, &id, context) else { continue };
+        let Some(Ok(Some(live))) = (is_namesake || takes_pods).then(|| doomed(new, &id, context)) else { continue };
         let mut losses = Losses::of(&id);
-        if let Some(uid) = live["metadata"]["uid"].as_str().filter(|_| !jobs::has_finished(&live)) {
+        if let Some(uid) = live["metadata"]["uid"].as_str().filter(|_| takes_pods && !jobs::has_finished(&live)) {
             dependents::pods(&id, uid, &mut losses, context.configuration);
         }
         plan.diagnostics.0.extend(losses.warnings("Replacing", ORPHAN));
+        if is_namesake {
+            plan.diagnostics.0.extend(lost_fields(&id, &live, new, &claim));
+            let before = stored(live).unwrap_or_default();
+            plan.diagnostics.0.extend(Scaling { id: &id, before: &before, after: &new.manifest, manifest: &new.manifest, orphans }.check());
+        }
     }
+}
+
+/// Warns about the fields that other people and programs have set, which the new object will not have.
+fn lost_fields(id: &Id, live: &Json, new: &Object, claim: &Claim) -> Option<Diagnostic> {
+    let (all, applied, body) = (managers(live), last_applied(live), body(&new.manifest, &claim.mark).ok()?);
+    let is_other = |manager: &&Manager| !manager.is(claim.manager()) && !claim.succeeds(manager, &all) && !manager.is_control_plane();
+    let line = |manager: &Manager| {
+        let paths: Vec<_> = removable(&intended(manager, live, &applied)).outside(&body).paths().iter().map(|path| step::describe(path)).collect();
+        (!paths.is_empty()).then(|| format!("{:?} has set {}", manager.name, paths.join(", ")))
+    };
+    let lines: Vec<_> = all.iter().filter(|manager| manager.subresource.is_empty()).filter(is_other).filter_map(line).collect();
+    let detail = new.redact(&format!("{}\nTo keep them, add them to the manifest.", lines.join("\n")));
+    (!lines.is_empty()).then(|| Diagnostic::warning(format!("Replacing {id} drops fields that others have set"), detail))
 }
 
 /// The live object, if a deletion would have any effect on it.

@@ -1,6 +1,6 @@
 //! Rules based on the identities of planned objects: no two resources may share one, and none may take one that is in use.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
@@ -24,6 +24,7 @@ pub(super) fn check(draft: &mut Draft<'_>, canonical: &mut CanonicalInstances, d
     report.errors.extend(deleted_imports(graph));
     report.check()?;
     refuse_existing(graph, report);
+    drop_repeated_warnings(graph, report);
     report.check()
 }
 
@@ -78,6 +79,17 @@ fn refuse_existing(graph: &Graph, report: &mut Report) {
             None => report.warnings.push(warning),
         }
     }
+}
+
+/// A provider that identifies its objects names them in its warnings, so identical ones are about something that many objects share.
+fn drop_repeated_warnings(graph: &Graph, report: &mut Report) {
+    let identified = graph.iter().filter_map(|(_, node)| node.visited()).filter(|visited| visited.subject.features().identifies_objects);
+    let addresses: HashSet<&str> = identified.filter(|_| !report.warnings.is_empty()).map(|visited| visited.subject.address().as_str()).collect();
+    let mut seen = HashSet::new();
+    report.warnings.retain(|warning| {
+        let address = warning.path.strip_suffix(".$import").unwrap_or(&warning.path);
+        !addresses.contains(address) || warning.detail.is_empty() || seen.insert((warning.summary.clone(), warning.detail.clone()))
+    });
 }
 
 fn duplicate(owner: &Address, second: &Visited) -> Diagnostic {

@@ -35,6 +35,7 @@ use super::moves::Moves;
 use super::node::{NodeId, RecordWrite, Visited};
 use super::planner::Planner;
 use super::round::Remaining;
+use super::unplanned::check_left_out;
 use crate::run::failure::Failure;
 
 pub(super) fn finish(planner: Planner<'_>, mut invocations: Vec<PlannedInvocation>) -> Result<Plan, Failure> {
@@ -48,6 +49,10 @@ pub(super) fn finish(planner: Planner<'_>, mut invocations: Vec<PlannedInvocatio
     let mut canonical = CanonicalInstances::assign(&mut draft.graph, &dispatcher);
     identities::check(&mut draft, &mut canonical, &dispatcher)?;
     let lacking = prerequisites::check(&mut draft.graph, &mut draft.report)?;
+    if !options.destroy {
+        draft.report.errors.extend(check_left_out(&draft));
+        draft.report.check()?;
+    }
     hold::hold_possible_moves(&mut draft.graph);
     let renames = lookalikes::renames(&draft.graph);
     draft.report.warnings.extend(lookalikes::warning(&renames));

@@ -10,6 +10,7 @@ use super::actions::PlannedAction;
 use super::containers::matches;
 use crate::plan::graph::Graph;
 use crate::plan::node::{NodeId, Visited};
+use crate::plan::unplanned::string_at;
 
 /// The stages of one change. Those for deletions are numbered after those for creates and updates.
 pub(super) struct Staged {
@@ -45,7 +46,7 @@ fn staged(visited: &Visited, lacks_prerequisite: bool) -> Staged {
 
 /// The first stage with a pattern that matches an object. `None` if there is none, or if the values that decide it are not known.
 fn stage(features: &ResourceFeatures, stages: &[Vec<String>], object: &Value) -> Option<usize> {
-    let parts = features.order_by.iter().map(|path| path.split('.').fold(object, Value::attribute).as_str());
+    let parts = features.order_by.iter().map(|path| string_at(object, path));
     let key = parts.collect::<Option<Vec<_>>>()?.join("/");
     let find = |is_match: &dyn Fn(&str) -> bool| stages.iter().position(|patterns| patterns.iter().any(|pattern| is_match(pattern)));
     find(&|pattern| pattern != "*" && matches(pattern, &key)).or_else(|| find(&|pattern| pattern == "*"))

@@ -1,0 +1,72 @@
+//! What the current specification says about deleting objects. An undo follows it, even though it restores earlier configurations.
+
+use std::collections::{HashMap, HashSet};
+
+use pravo_diag::Diagnostic;
+use pravo_model::plan::{Action, ResourceChange};
+use pravo_model::provider::Providers;
+use pravo_model::specification::{Body, InstanceId};
+use pravo_model::state::Record;
+use pravo_model::{Address, Name, Value};
+
+use crate::front_end::survey::Found;
+use crate::plan::configured_deletion_settings;
+use crate::providers::pool::Pool;
+use crate::providers::subject::Subject;
+use crate::records::record;
+
+#[derive(Default)]
+pub(super) struct Protection {
+    packages: HashMap<InstanceId, String>,
+    /// The resources with `prevent_destroy`.
+    protected: HashSet<Address>,
+    /// The deletion settings of the resources that have any.
+    settings: HashMap<Address, Vec<(Name, Value)>>,
+}
+
+impl Protection {
+    pub(super) fn add(&mut self, providers: &dyn Providers, found: &Found) {
+        match found {
+            Found::Instance(instance) => _ = self.packages.insert(instance.id, instance.binding.package.clone()),
+            Found::Body(body) => {
+                self.protected.extend(body.meta.prevent_destroy.then(|| body.address.clone()));
+                let schema = self.packages.get(&body.instance).and_then(|package| providers.schema(package).ok());
+                let settings = schema.and_then(|schema| Some(configured_deletion_settings(schema.features(&body.type_name)?, &body.config)));
+                self.settings.extend(settings.filter(|settings| !settings.is_empty()).map(|settings| (body.address.clone(), settings)));
+            }
+        }
+    }
+
+    /// Gives an earlier body and its object the deletion settings that are set now, in the specification or else in the `current` record.
+    pub(super) fn keep_settings(&self, pool: &Pool, current: Option<&Record>, body: &mut Body, object: &mut Value) {
+        let Some(subject) =
+            current.filter(|current| *current.type_name == *body.type_name).and_then(|current| Subject::of_record(pool, current).ok())
+        else {
+            return;
+        };
+        if subject.features().deletion_settings.is_empty() {
+            return;
+        }
+        let recorded = configured_deletion_settings(subject.features(), &record::current(&subject, current));
+        let specified = self.settings.get(&body.address).into_iter().flatten().filter(|(_, value)| value.is_wholly_known()).cloned();
+        for (name, value) in recorded.into_iter().chain(specified) {
+            for target in [&mut body.config, &mut *object] {
+                if let Value::Map(attributes) = target {
+                    attributes.insert(name.clone(), value.clone());
+                }
+            }
+        }
+    }
+
+    /// Refuses a change that deletes a protected object, or that deletes one differently than the specification says.
+    pub(super) fn check(&self, change: &ResourceChange) -> Result<(), Diagnostic> {
+        let address = &change.address;
+        if self.protected.contains(address) && (change.action == Action::Delete || change.action.is_replace()) {
+            return Err(Diagnostic::error("plan.prevent_destroy", format!("undo refused: $lifecycle.prevent_destroy is set on {address}")));
+        }
+        let settings = self.settings.get(address).filter(|_| change.action == Action::Delete);
+        let Some((name, _)) = settings.into_iter().flatten().find(|(name, value)| change.before.attribute(name) != value) else { return Ok(()) };
+        let text = format!("undo refused: it would delete {address} without the setting {name}, which has not been applied yet");
+        Err(Diagnostic::error("plan.deletion_setting", text).with_help("apply the setting first, or remove it from the specification"))
+    }
+}
