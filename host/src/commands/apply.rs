@@ -191,6 +191,8 @@ fn show(context: &CommandContext, arguments: &Arguments, plan: &CheckedPlan) {
         context.terminal.line(&planning::document(plan, arguments.planning.show_sensitive).to_string());
     } else if arguments.file.is_none() || plan.is_refused() {
         planning::show(&context.terminal, plan, arguments.format(&context.terminal));
+    } else {
+        context.terminal.report(&plan.document().warnings, plan.sources());
     }
 }
 

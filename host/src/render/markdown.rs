@@ -3,6 +3,7 @@
 //! Anything that comes from the specification or a provider is put in a code span or a fence that it cannot close. The result fits into one GitHub
 //! comment, which is limited to 65,536 characters.
 
+use pravo_diag::Diagnostic;
 use pravo_engine::{Plan, Provenance, PublishedChange};
 use pravo_model::plan::PlanDocument;
 
@@ -50,7 +51,7 @@ fn markdown(plan: &PlanDocument, published: &[PublishedChange], provenance: Opti
     let mut blocks = vec![format!("### {title}\n")];
     blocks.extend(provenance.map(state_and_tags));
     blocks.extend(is_partial.then(|| "This plan covers only part of the specification.\n".to_owned()));
-    blocks.push(list(plan.warnings.iter().map(|warning| format!("- warning: {}", code(&warning.summary))), usize::MAX, WARNINGS_BYTES));
+    blocks.push(warnings(&plan.warnings));
     let (mut items, unlisted) = fitting(destructive.iter().map(list_item), usize::MAX, DESTRUCTIVE_BYTES);
     items.extend((unlisted > 0).then(|| format!("- **and {unlisted} more deletions or replacements**\n")));
     let room = |blocks: &[String]| COMMENT_BYTES.saturating_sub(blocks.iter().map(String::len).sum());
@@ -67,6 +68,19 @@ fn markdown(plan: &PlanDocument, published: &[PublishedChange], provenance: Opti
     blocks.insert(1, caution(destructive.len(), unlisted, without_diff));
     blocks.retain(|block| !block.is_empty());
     blocks.join("\n")
+}
+
+/// Lists the warnings, with their details if there is room for all of those.
+fn warnings(warnings: &[Diagnostic]) -> String {
+    let item = |warning: &Diagnostic| format!("- warning: {}", code(&warning.summary));
+    let detailed = warnings.iter().map(|warning| match warning.detail.is_empty() {
+        true => item(warning),
+        false => format!("{}: {}", item(warning), code(&warning.detail)),
+    });
+    match fitting(detailed, usize::MAX, WARNINGS_BYTES) {
+        (all, 0) => all,
+        _ => list(warnings.iter().map(item), usize::MAX, WARNINGS_BYTES),
+    }
 }
 
 /// Says how many deletions and replacements the comment has no room for.

@@ -103,6 +103,20 @@ fn a_move_waits_for_a_provider_that_is_not_configured_yet() {
 }
 
 #[test]
+fn a_move_waits_for_a_namespace_that_is_not_known_yet() {
+    let Some(cluster) = &Cluster::shared() else { return };
+    let project = cluster.project(&format!("old: {}", object("ConfigMap", "unplaced", "")));
+    run(&project, APPLY, 0, &[]);
+    let before = uids(cluster, "configmap/unplaced");
+    let first = object("ConfigMap", "unplaced-first", "");
+    let second = object("ConfigMap", "unplaced-second", "manifest: data: uid: first.object.metadata.uid");
+    let new = object("ConfigMap", "unplaced", "manifest: metadata: namespace: second.object.metadata.namespace");
+    declare(&project, &format!("first: {first}, second: {second}, new: {new}"));
+    run(&project, APPLY, 0, &["may have moved between them", "old has moved to new", "2 added, 1 changed, 0 destroyed"]);
+    assert_eq!(uids(cluster, "configmap/unplaced"), before);
+}
+
+#[test]
 fn a_destroy_does_not_overlook_the_protection_of_a_renamed_resource() {
     let Some(cluster) = &Cluster::shared() else { return };
     let project = cluster.project(&format!("old: {}", object("ConfigMap", "protected", "")));

@@ -74,3 +74,39 @@ fn a_namespace_is_not_deleted_around_an_object_that_stays() {
     declare(&project, r#"$forget: ["a"]"#);
     run(&project, "plan", 1, &["deleting space would also delete a"]);
 }
+
+#[test]
+fn an_unrelated_successor_does_not_decide_about_a_kept_object() {
+    let Some(cluster) = &Cluster::shared() else { return };
+    let [kept, other] = [("slot-kept", "keep: true"), ("slot-other", "")].map(|(name, fields)| object("ConfigMap", name, fields));
+    let project = cluster.project(&format!("maps: [{kept}, {other}]"));
+    run(&project, APPLY, 0, &[]);
+    declare(&project, &format!("maps: [{other}, {}]", object("ConfigMap", "slot-new", "keep: false")));
+    run(&project, APPLY, 0, &["slot-kept is marked to be kept", "1 added, 0 changed, 0 destroyed"]);
+    cluster.kubectl("get configmap slot-kept");
+}
+
+#[test]
+fn an_annotation_on_the_live_object_keeps_it() {
+    let Some(cluster) = &Cluster::shared() else { return };
+    let second = format!("b: {}", object("ConfigMap", "annotated-b", ""));
+    let project = cluster.project(&format!("a: {}, {second}", object("ConfigMap", "annotated-a", "")));
+    run(&project, APPLY, 0, &[]);
+    cluster.kubectl("annotate configmap annotated-a annotated-b helm.sh/resource-policy=keep");
+    declare(&project, &second);
+    run(&project, APPLY, 0, &["annotated-a was left in place"]);
+    run(&project, "destroy --auto-approve", 0, &["will no longer be managed"]);
+    cluster.kubectl("get configmap annotated-a annotated-b");
+}
+
+#[test]
+fn a_saved_plan_says_what_else_it_deletes() {
+    let Some(cluster) = &Cluster::shared() else { return };
+    let project = cluster.project(&format!("a: {}", object("ConfigMap", "reviewed", "")));
+    run(&project, APPLY, 0, &[]);
+    give_dependent(cluster, "reviewed", "bystander");
+    run(&project, "plan --destroy --out saved", 0, &[]);
+    for line in ["show saved", "show saved --summary", "show saved --markdown", "show saved --json", "apply saved"] {
+        run(&project, line, 0, &["bystander"]);
+    }
+}

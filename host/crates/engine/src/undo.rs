@@ -27,7 +27,9 @@ use crate::front_end::FrontEnd;
 use crate::front_end::provider_configs::Configuring;
 use crate::front_end::survey::Found;
 use crate::plan::Plan;
+use crate::providers::diagnostics::some_of;
 use crate::providers::services::Services;
+use crate::providers::subject::Subject;
 use crate::run::engine::Engine;
 use crate::run::failure::Failure;
 use crate::run::observer::Silent;
@@ -126,6 +128,7 @@ impl Undo {
 
     fn read_history(&mut self, state: &dyn StateView, then: TransactionId) -> Result<(), Failure> {
         let (events, affected) = (events::since(state, then)?, side_effects::since(state, then)?);
+        let mut adopted = Vec::new();
         self.departures.keep = state.heads()?.into_iter().map(|(address, _)| address).collect();
         for address in state.history(then, NOW)?.into_iter().map(|entry| entry.address).collect::<BTreeSet<_>>() {
             let (old, new) = (living(state.record_at(&address, then)?), state.record(&address)?);
@@ -143,7 +146,11 @@ impl Undo {
             self.warnings.extend(warning);
             match (remedy, old) {
                 (Remedy::Destroy, _) => {}
-                (Remedy::Forget, _) => self.departures.forget.push((address.clone(), None)),
+                (Remedy::Forget, _) => {
+                    let subject = new.and_then(|new| Subject::of_record(&self.services.pool, &new).ok());
+                    adopted.extend(subject.filter(|subject| subject.features().identifies_objects).map(|_| address.clone()));
+                    self.departures.forget.push((address.clone(), None));
+                }
                 (Remedy::Restore, Some(old)) => match body::of_record(&self.services.pool, &self.replay.instances, &old) {
                     Ok((mut body, mut object)) => {
                         self.protection.keep_settings(&self.services.pool, new.as_ref(), &mut body, &mut object);
@@ -158,6 +165,13 @@ impl Undo {
                 (Remedy::Leave | Remedy::Restore, _) => continue,
             }
             self.departures.keep.remove(&address);
+        }
+        if !adopted.is_empty() {
+            let warning = Diagnostic::warning(
+                "undo.irreversible",
+                format!("the import of {} is undone, but the objects stay as they are now", some_of(&adopted)),
+            );
+            self.warnings.push(warning.with_help("to revert what pravo has changed in them, apply their earlier configuration instead"));
         }
         for intent in state.abandoned()? {
             if intent.transaction <= then {

@@ -16,13 +16,20 @@ use super::{Context, Object};
 use crate::api::{Api, Target, answer, found};
 use crate::error::Result;
 use crate::list::inventory::Entry;
-use crate::manifest::{is_terminating, mark};
+use crate::manifest::{is_terminating, mark, text};
 use crate::mark::is_made_by;
 pub use plan::{plan, plan_replacements};
 
+/// The annotation with which a chart or a person says that an object must outlive its release.
+const RESOURCE_POLICY: &str = "helm.sh/resource-policy";
+
 pub fn is_kept(object: &Object) -> bool {
-    let resource_policy = object.field(&["metadata", "annotations", "helm.sh/resource-policy"]);
-    object.keep.known().copied().unwrap_or_else(|| resource_policy.trim().eq_ignore_ascii_case("keep"))
+    let asks_for_it = |part| is_keep_policy(text(part, &["metadata", "annotations", RESOURCE_POLICY]));
+    object.keep.known().copied().unwrap_or_else(|| asks_for_it(&object.manifest) || asks_for_it(&object.object))
+}
+
+fn is_keep_policy(policy: Option<&str>) -> bool {
+    policy.is_some_and(|policy| policy.trim().eq_ignore_ascii_case("keep"))
 }
 
 fn policy(object: &Object) -> &str {
@@ -63,6 +70,11 @@ fn begin(object: &Object, context: &Context) -> Result<Option<(Target, Json)>> {
             format!("{} was left in place", target.id),
             "Another resource or someone else has since created or adopted it.",
         ));
+        return Ok(None);
+    }
+    if object.keep.is_null() && is_keep_policy(live["metadata"]["annotations"][RESOURCE_POLICY].as_str()) {
+        let detail = format!("It has since been annotated with {RESOURCE_POLICY}: keep.");
+        context.warn(Diagnostic::warning(format!("{} was left in place", target.id), detail));
         return Ok(None);
     }
     if !is_terminating(&live) {

@@ -9,16 +9,19 @@ use super::unplanned::name;
 use crate::providers::subject::Subject;
 
 /// The object that a replacement deletes, with the settings of the configuration that replaces it. `None` if they are the same.
-pub(super) fn for_replacement(subject: &Subject, object: &CurrentObject, config: &Value) -> Result<Option<CurrentObject>, Diagnostic> {
-    let settings = subject.features().deletion_settings.iter();
-    let changed: Vec<&Name> = settings.filter(|name| config.attribute(name) != object.value.attribute(name)).collect();
-    let Some(attributes) = object.value.as_map().filter(|_| !changed.is_empty()) else { return Ok(None) };
-    let mut attributes = attributes.clone();
-    for name in changed {
-        let value = Some(config.attribute(name)).filter(|value| value.is_wholly_known()).ok_or_else(|| unknown(subject, name))?;
-        attributes.insert(name.clone(), value.clone());
-    }
-    Ok(Some(CurrentObject { value: Value::Map(attributes), private: object.private.clone() }))
+///
+/// A new object with another identity may have nothing to do with the old one, as in a list. Its settings then only fill in those that the old
+/// one lacks, and do not switch anything off.
+pub(super) fn for_replacement(
+    subject: &Subject,
+    object: &CurrentObject,
+    config: &Value,
+    planned: &Value,
+) -> Result<Option<CurrentObject>, Diagnostic> {
+    let is_same_object = subject.is_same_object(&object.value, planned);
+    overlay(subject, object, config, |name| {
+        is_same_object || object.value.attribute(name).is_null() && config.attribute(name).as_bool() != Some(false)
+    })
 }
 
 /// The object that a destroy deletes, with the settings in the specification. `None` if they are the same, or if the resource now names another
@@ -26,13 +29,25 @@ pub(super) fn for_replacement(subject: &Subject, object: &CurrentObject, config:
 pub(super) fn for_destroy(subject: &Subject, object: &CurrentObject, config: &Value) -> Result<Option<CurrentObject>, Diagnostic> {
     let [configured, recorded] = [config, &object.value].map(|object| name(subject.features(), object));
     let is_renamed = configured.iter().zip(&recorded).any(|(configured, recorded)| configured.is_some() && configured != recorded);
-    if is_renamed { Ok(None) } else { for_replacement(subject, object, config) }
+    if is_renamed { Ok(None) } else { overlay(subject, object, config, |_| true) }
 }
 
 /// The deletion settings that a configuration sets.
 pub(crate) fn configured(features: &ResourceFeatures, config: &Value) -> Vec<(Name, Value)> {
     let settings = features.deletion_settings.iter().map(|name| (name.clone(), config.attribute(name).clone()));
     settings.filter(|(_, value)| !value.is_null()).collect()
+}
+
+fn overlay(subject: &Subject, object: &CurrentObject, config: &Value, applies: impl Fn(&Name) -> bool) -> Result<Option<CurrentObject>, Diagnostic> {
+    let settings = subject.features().deletion_settings.iter();
+    let changed: Vec<&Name> = settings.filter(|name| config.attribute(name) != object.value.attribute(name) && applies(name)).collect();
+    let Some(attributes) = object.value.as_map().filter(|_| !changed.is_empty()) else { return Ok(None) };
+    let mut attributes = attributes.clone();
+    for name in changed {
+        let value = Some(config.attribute(name)).filter(|value| value.is_wholly_known()).ok_or_else(|| unknown(subject, name))?;
+        attributes.insert(name.clone(), value.clone());
+    }
+    Ok(Some(CurrentObject { value: Value::Map(attributes), private: object.private.clone() }))
 }
 
 fn unknown(subject: &Subject, name: &Name) -> Diagnostic {

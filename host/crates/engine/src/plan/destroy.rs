@@ -64,7 +64,7 @@ async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Resul
         (node.walked, node.kind) = (true, body.kind);
         let schema = surveyed.schema(dispatcher.pool.providers(), body).filter(|_| body.kind == Kind::Resource);
         if let Some(features) = schema.as_ref().and_then(|schema| schema.features(&body.type_name)) {
-            draft.unplanned.add(id, body, features);
+            draft.unplanned.add(id, &body.type_name, features, &body.config);
         }
         if let Some(head) = draft.prior.unclaimed.get(address).filter(|head| head.kind == Kind::Resource) {
             let is_due = dispatcher.rules.is_due(body, head.read_at, true);
@@ -91,7 +91,7 @@ fn recorded_at<'b>(prior: &Prior<'_>, surveyed: &Surveyed, body: &'b Body) -> &'
 /// Refuses to delete an object that may have moved to a resource which protects it, or which has other deletion settings.
 fn check_unapplied_moves(draft: &Draft<'_>, bodies: &[(&Address, &Body)]) -> Option<Diagnostic> {
     let bodies: HashMap<&Address, &Body> = bodies.iter().copied().collect();
-    let (old, new) = possible_moves(draft).find(|(old, new)| {
+    let (old, new) = possible_moves(draft, &draft.unplanned).find(|(old, new)| {
         let settings = |object: &Value| deletion_settings::configured(old.subject.features(), object);
         bodies.get(&new.address).is_some_and(|body| body.meta.prevent_destroy || settings(&body.config) != settings(&old.before))
     })?;

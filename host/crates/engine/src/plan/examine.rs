@@ -178,7 +178,8 @@ impl ResourceJob {
         let mut disposal = Disposal::Delete;
         // Terraform's providers do not expect to be asked about the deletion in a replacement.
         if plan.verdict == Verdict::Replace && !prior.value.is_null() && !self.subject.is_terraform() {
-            (disposal, _) = Disposal::plan(&mut calls, prior, deletion_settings::for_replacement(&self.subject, prior, &config)).await?;
+            (disposal, _) =
+                Disposal::plan(&mut calls, prior, deletion_settings::for_replacement(&self.subject, prior, &config, &plan.planned)).await?;
         }
         let shape = self.subject.shape();
         // Its input files may change before the apply, so the provider has to be asked again then.

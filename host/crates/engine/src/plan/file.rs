@@ -42,6 +42,9 @@ struct File {
     summary: Summary,
     blocked: Vec<Diagnostic>,
     held_back: Vec<Address>,
+    /// Without their source locations, since the file has no sources.
+    #[serde(default)]
+    warnings: Vec<Diagnostic>,
     /// Large sets of addresses are written here once, and are left empty in the content.
     junctions: Vec<[Half; 2]>,
     /// Which set in the content corresponds to which junction.
@@ -200,6 +203,7 @@ impl Plan {
             summary: document.summary,
             blocked: self.blocked.clone(),
             held_back: document.held_back,
+            warnings: document.warnings.into_iter().map(|warning| Diagnostic { labels: Vec::new(), ..warning }).collect(),
             junctions: junctions.written,
             shared,
             content,
@@ -248,7 +252,7 @@ impl Plan {
             graph: file.graph,
             summary: file.summary,
             held_back: file.held_back,
-            ..PlanDocument::default()
+            warnings: file.warnings,
         };
         Ok(Self { document, blocked: file.blocked, content: file.content, ..Self::default() })
     }

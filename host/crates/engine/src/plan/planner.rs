@@ -254,7 +254,7 @@ impl<'a> Planner<'a> {
             self.moves.claim(&mut self.draft, id, &body)?;
         }
         if !self.dispatcher.in_scope(&body.address) {
-            self.draft.unplanned.add(id, &body, subject.features());
+            self.draft.unplanned.add(id, &body.type_name, subject.features(), &body.config);
         }
         self.imports.extend(Import::of(&body, &subject));
         self.draft.graph.connect(id, provider.dependencies(&body));

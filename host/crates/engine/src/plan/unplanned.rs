@@ -1,6 +1,6 @@
 //! Resources that are in the specification but that their provider does not plan: those outside the targets, and all of them in a destroy.
 //!
-//! Their identities are not known, so an object that has moved to one of them would look as if it had been removed. Only the configured names
+//! Their identities are not known, like those of resources that wait for an unknown value. So an object that has moved to one of them would look as if it had been removed. Only the configured names
 //! can show that.
 
 use std::collections::HashMap;
@@ -9,7 +9,6 @@ use std::sync::Arc;
 use pravo_diag::Diagnostic;
 use pravo_model::Value;
 use pravo_model::schema::ResourceFeatures;
-use pravo_model::specification::Body;
 
 use super::draft::Draft;
 use super::node::{Node, NodeId, Visited};
@@ -34,8 +33,8 @@ pub(super) struct Unplanned {
 }
 
 impl Unplanned {
-    pub(super) fn add(&mut self, id: NodeId, body: &Body, features: &ResourceFeatures) {
-        let (type_name, name) = (Arc::clone(&body.type_name), name(features, &body.config));
+    pub(super) fn add(&mut self, id: NodeId, type_name: &Arc<str>, features: &ResourceFeatures, config: &Value) {
+        let (type_name, name) = (Arc::clone(type_name), name(features, config));
         match name.contains(&None) {
             _ if !features.identifies_objects => {}
             true => self.partly_named.push((type_name, name, id)),
@@ -45,8 +44,8 @@ impl Unplanned {
 }
 
 /// The objects that the plan deletes, each with an unplanned resource that may describe it.
-pub(super) fn possible_moves<'d>(draft: &'d Draft<'_>) -> impl Iterator<Item = (&'d Visited, &'d Node)> {
-    let Draft { graph, unplanned, prior, .. } = draft;
+pub(super) fn possible_moves<'d>(draft: &'d Draft<'_>, unplanned: &'d Unplanned) -> impl Iterator<Item = (&'d Visited, &'d Node)> {
+    let Draft { graph, prior, .. } = draft;
     let deleted = graph.iter().filter_map(|(_, node)| node.visited()).filter(|old| old.deletes() && old.subject.features().identifies_objects);
     deleted.filter(|old| !old.subject.is_same_object(&old.before, &old.after)).flat_map(move |old| {
         let (subject, features) = (&old.subject, old.subject.features());
@@ -66,7 +65,7 @@ pub(super) fn possible_moves<'d>(draft: &'d Draft<'_>) -> impl Iterator<Item = (
 
 /// The error for a limited plan that may delete the object of a resource that it leaves out.
 pub(super) fn check_left_out(draft: &Draft<'_>) -> Option<Diagnostic> {
-    let (old, new) = possible_moves(draft).next().map(|(old, new)| (old.subject.address(), &new.address))?;
+    let (old, new) = possible_moves(draft, &draft.unplanned).next().map(|(old, new)| (old.subject.address(), &new.address))?;
     let text = format!("{old} would be deleted, but its object may have moved to {new}, which --target or --exclude leaves out");
     Some(Diagnostic::error("plan.unapplied_move", text).with_help("include both in the plan, or leave both out"))
 }

@@ -12,8 +12,9 @@ use super::propagate::upstream;
 use crate::plan::dispatch::Dispatcher;
 use crate::plan::draft::Draft;
 use crate::plan::graph::Graph;
-use crate::plan::node::{Hold, Node, NodeId, NodeOutcome, Visited};
+use crate::plan::node::{Hold, Node, NodeId, NodeOutcome};
 use crate::plan::scope::{Edges, dependents};
+use crate::plan::unplanned::{Unplanned, possible_moves};
 use crate::providers::diagnostics::some_of;
 
 /// Takes nodes that were already decided out of the plan, together with what depends on them.
@@ -31,18 +32,26 @@ pub(in crate::plan) fn hold(graph: &mut Graph, nodes: &[NodeId], why: Hold) {
     }
 }
 
-/// A resource that was planned without its provider has no identity yet, so it may be a removed one under a new address. Both wait for the
-/// round in which the provider can tell.
-pub(super) fn hold_possible_moves(graph: &mut Graph) {
-    let candidates =
-        || graph.iter().filter_map(|(id, node)| Some((id, node.visited().filter(|visited| visited.subject.features().identifies_objects)?)));
-    let types = |is_wanted: fn(&Visited) -> bool| {
-        HashSet::<_>::from_iter(candidates().filter(|(_, visited)| is_wanted(visited)).map(|(_, visited)| &*visited.subject.type_name))
-    };
-    let in_doubt = &types(|new| new.is_provisional) & &types(Visited::deletes);
-    let is_held = |visited: &Visited| (visited.is_provisional || visited.deletes()) && in_doubt.contains(&*visited.subject.type_name);
-    let held: Vec<NodeId> = candidates().filter(|(_, visited)| is_held(visited)).map(|(id, _)| id).collect();
-    hold(graph, &held, Hold::ForProvider);
+/// A new object whose identity is not known yet may be one that the plan deletes at another address. Both wait for the round in which that is
+/// known. `lacking` are the nodes that wait for something that no round provides.
+pub(super) fn hold_possible_moves(draft: &mut Draft<'_>, lacking: &HashSet<NodeId>) {
+    let mut unidentified = Unplanned::default();
+    for (id, node) in draft.graph.iter().filter(|(id, _)| !lacking.contains(id)) {
+        if let Some(new) = node.visited().filter(|new| new.creates() && new.subject.identity(&new.after).is_none()) {
+            unidentified.add(id, &new.subject.type_name, new.subject.features(), &new.after);
+        }
+    }
+    let pairs = possible_moves(draft, &unidentified).map(|(old, new)| [old.subject.address(), &new.address]).filter(|[old, new]| old != new);
+    let addresses = Vec::from_iter(pairs.flatten().cloned().collect::<BTreeSet<_>>());
+    if addresses.is_empty() {
+        return;
+    }
+    let warning = Diagnostic::warning("plan.waiting", format!("{} cannot be planned before the other changes are applied", some_of(&addresses)));
+    let detail =
+        "An object may have moved between them, which depends on those changes. pravo apply plans them in a further round, and shows it first.";
+    draft.report.warnings.push(warning.with_detail(detail));
+    let held: Vec<NodeId> = addresses.iter().filter_map(|address| draft.graph.find(address)).collect();
+    hold(&mut draft.graph, &held, Hold::Deferred);
 }
 
 /// Holds back the deletion and the replacement of whatever an object that is held back still uses.

@@ -53,7 +53,7 @@ pub(super) fn finish(planner: Planner<'_>, mut invocations: Vec<PlannedInvocatio
         draft.report.errors.extend(check_left_out(&draft));
         draft.report.check()?;
     }
-    hold::hold_possible_moves(&mut draft.graph);
+    hold::hold_possible_moves(&mut draft, &lacking);
     let renames = lookalikes::renames(&draft.graph);
     draft.report.warnings.extend(lookalikes::warning(&renames));
 
