@@ -71,12 +71,14 @@ impl Style {
 impl Diff {
     /// Compares the attributes of two objects. Those that identify an object are shown even if they are unchanged.
     pub fn between(body: Body<'_>, style: Style) -> Self {
-        Self::with_context(body, &["id", "name"], style)
+        Self::with_context(body, &["id", "name"], &Value::Null, style)
     }
 
-    /// Like [`Diff::between`], with a choice of the unchanged attributes to show.
-    pub fn with_context(body: Body<'_>, context: &[&str], style: Style) -> Self {
-        let [before, after] = [body.before, body.after].map(|value| Item::new(value, body.hidden, body.forces));
+    /// Like [`Diff::between`], with a choice of the unchanged attributes to show. `outcome` has the shape of `body.after`, and holds the values
+    /// that removed members get instead. It must contain no secrets.
+    pub fn with_context(body: Body<'_>, context: &[&str], outcome: &Value, style: Style) -> Self {
+        let [before, mut after] = [body.before, body.after].map(|value| Item::new(value, body.hidden, body.forces));
+        after.set_outcome(outcome);
         let diff = compare::attributes(&before, &after, context, style);
         // If only empty values differ, they are the change.
         let is_update = !body.before.is_null() && !body.after.is_null();

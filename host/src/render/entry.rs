@@ -2,7 +2,7 @@
 
 use pravo_model::plan::{Action, Drift, Invocation, Reason, ResourceChange};
 use pravo_model::specification::Kind;
-use pravo_model::{Path, PathStep, Value};
+use pravo_model::{Address, Path, PathStep, Value};
 
 use super::diff::{Body, Diff, Style};
 use super::kubernetes;
@@ -36,6 +36,7 @@ pub(super) struct Entry {
     /// The line that opens the body.
     pub opening: Option<String>,
     pub body: Diff,
+    pub is_import: bool,
     /// Whether the next entry follows without a blank line.
     pub is_compact: bool,
 }
@@ -49,14 +50,19 @@ impl Entry {
             _ => (&change.before, &change.after),
         };
         let (type_name, body) = (change.type_name.as_str(), Body { before, after, hidden: &hidden, forces: &forces });
-        let mut entry = Self::of_object(sign(change.action), change.action_name(), change.address.as_str(), type_name, body);
-        entry.headers = headers(change);
+        let mut entry = Self::of_object(sign(change.action), change.action_name(), &change.address, type_name, body);
+        (entry.headers, entry.is_import) = (headers(change), change.import.is_some());
+        if is_brief_import(change, format) {
+            let source = identity(type_name, body).map(|identity| format!(" from {identity}"));
+            entry.headers.last_mut().into_iter().for_each(|header| header.extend(source.as_deref()));
+            return entry;
+        }
         entry.about.extend(change.deposed.iter().map(|key| format!("deposed {}", plain_line(key))));
         entry.body = match change.action {
             Action::NoOp if change.import.is_none() => Diff::default(),
             // An object that is only imported or forgotten does not change, so its attributes have no signs.
             Action::NoOp | Action::Forget => unchanged(type_name, body, format),
-            action => diff(type_name, body, action.is_replace(), format),
+            _ => diff(type_name, body, Some(change), format),
         };
         (entry.reason, entry.details) = cause(change, &entry.body, &hidden, format);
         if change.action != Action::NoOp {
@@ -68,7 +74,8 @@ impl Entry {
             entry.opening = Some(opening(keyword(change.kind), type_name, change.address.as_str(), remarks));
         }
         if change.action == Action::Update && entry.body.changes().next().is_none() && kubernetes::is_object(type_name, body) {
-            entry.body.add_note("the manifest is unchanged, and is applied again");
+            let is_same = !entry.is_import && before.attribute("manifest") == after.attribute("manifest");
+            entry.body.add_note(if is_same { "the manifest is unchanged, and is applied again" } else { "no field of the object changes" });
         }
         entry
     }
@@ -77,7 +84,7 @@ impl Entry {
         let Drift { address, type_name, before, after, .. } = drift;
         let body = Body { before, after, hidden: &format.view.hidden(&drift.sensitive), forces: &Marks::default() };
         let (what, reason) = if after.is_null() { ("been deleted", "deleted outside of pravo") } else { ("changed", "changed outside of pravo in") };
-        let mut diff = diff(type_name, body, false, format);
+        let mut diff = diff(type_name, body, None, format);
         if !after.is_null() && diff.changes().next().is_none() {
             diff = Diff::between(body, Style::Schemaless);
         }
@@ -87,7 +94,7 @@ impl Entry {
             headers: vec![plain_line(&format!("{address} ({type_name}) has {what} outside of pravo"))],
             opening: Some(opening(keyword(drift.kind), type_name, address.as_str(), unlisted_identity(type_name, body))),
             body: diff,
-            ..Self::of_object(if after.is_null() { Sign::Remove } else { Sign::Change }, DRIFT, address.as_str(), type_name, body)
+            ..Self::of_object(if after.is_null() { Sign::Remove } else { Sign::Change }, DRIFT, address, type_name, body)
         }
     }
 
@@ -101,13 +108,14 @@ impl Entry {
             headers: vec![plain_line(&format!("{address} ({type_name}) will be invoked{when}"))],
             opening: Some(opening("action", type_name, address.as_str(), None)),
             body: unchanged(type_name, body, format),
-            ..Self::of_object(Sign::Invoke, "invoke", address.as_str(), type_name, body)
+            ..Self::of_object(Sign::Invoke, "invoke", address, type_name, body)
         }
     }
 
-    fn of_object(sign: Sign, verb: &'static str, address: &str, type_name: &str, body: Body<'_>) -> Self {
-        let about = std::iter::once(plain_line(type_name)).chain(identity(type_name, body)).collect();
-        Self { sign, verb, subject: plain_line(address), about, ..Self::default() }
+    fn of_object(sign: Sign, verb: &'static str, address: &Address, type_name: &str, body: Body<'_>) -> Self {
+        let identity = identity(type_name, body).and_then(|identity| kubernetes::beyond_address(identity, address));
+        let about = std::iter::once(plain_line(type_name)).chain(identity).collect();
+        Self { sign, verb, subject: plain_line(address.as_str()), about, ..Self::default() }
     }
 
     /// The reason for a replacement, unless a line of the body gives it.
@@ -166,14 +174,21 @@ impl Entry {
 /// The verb of an entry that reports what has already happened.
 pub(super) const DRIFT: &str = "drift";
 
-/// Compares the attributes of a resource.
-fn diff(type_name: &str, body: Body<'_>, is_replacement: bool, format: Format) -> Diff {
+/// Whether this imports a Kubernetes object as it is, which takes one line.
+pub(super) fn is_brief_import(change: &ResourceChange, format: Format) -> bool {
+    let body = Body { before: &change.before, after: &change.after, hidden: &Marks::default(), forces: &Marks::default() };
+    !format.full && change.action == Action::NoOp && change.import.is_some() && kubernetes::is_object(&change.type_name, body)
+}
+
+/// Compares the attributes of a resource. `change` is `None` for drift.
+fn diff(type_name: &str, body: Body<'_>, change: Option<&ResourceChange>, format: Format) -> Diff {
     if format.full || !kubernetes::is_object(type_name, body) {
         return Diff::between(body, format.style());
     }
-    let (before, after) = kubernetes::reduced(body);
-    let context: &[&str] = if is_replacement { &kubernetes::ESSENTIAL } else { &["id"] };
-    Diff::with_context(Body { before: &before, after: &after, ..body }, context, Style::Schemaless)
+    let (before, after) = kubernetes::reduced(body, change);
+    let outcome = change.map(|change| kubernetes::outcome(body, change)).unwrap_or_default();
+    let context: &[&str] = if change.is_some_and(|change| change.action.is_replace()) { &kubernetes::ESSENTIAL } else { &["id"] };
+    Diff::with_context(Body { before: &before, after: &after, ..body }, context, &outcome, Style::Schemaless)
 }
 
 fn unchanged(type_name: &str, body: Body<'_>, format: Format) -> Diff {

@@ -22,6 +22,8 @@ const TAGS_BYTES: usize = 2_000;
 /// How many changes other than deletions and replacements are listed above the diff, and in how many bytes.
 const LISTED_CHANGES: usize = 30;
 const LIST_BYTES: usize = 8_000;
+/// Room for the bullet before a list of addresses, and for the count after it.
+const COUNT_BYTES: usize = 32;
 
 /// Longer lines of the diff are truncated, which also limits the length of the fence.
 const LINE_BYTES: usize = 1_000;
@@ -56,7 +58,7 @@ fn markdown(plan: &PlanDocument, published: &[PublishedChange], provenance: Opti
     let room = |blocks: &[String]| COMMENT_BYTES.saturating_sub(blocks.iter().map(String::len).sum());
     let (most_items, most_bytes) =
         if format.summary { (usize::MAX, room(&blocks).saturating_sub(items.len())) } else { (LISTED_CHANGES, LIST_BYTES) };
-    blocks.push(items + &list(others.iter().map(list_item), most_items, most_bytes));
+    blocks.push(items + &list_with_addresses(others, most_items, most_bytes));
 
     let mut without_diff = 0;
     if !format.summary {
@@ -82,6 +84,22 @@ fn caution(all: usize, unlisted: usize, without_diff: usize) -> String {
 fn list(items: impl Iterator<Item = String>, most_items: usize, most_bytes: usize) -> String {
     let (list, unlisted) = fitting(items, most_items, most_bytes);
     if unlisted > 0 { format!("{list}- and {unlisted} more\n") } else { list }
+}
+
+/// Lists entries. The folded ones share the remaining room to name their resources.
+fn list_with_addresses(entries: &[Entry], most_items: usize, most_bytes: usize) -> String {
+    let spare = most_bytes.saturating_sub(entries.iter().take(most_items).map(|entry| list_item(entry).len() + 1).sum());
+    let folded = entries.iter().take(most_items).filter(|entry| !entry.addresses.is_empty()).count();
+    let share = (spare / folded.max(1)).saturating_sub(COUNT_BYTES);
+    let item = |entry: &Entry| {
+        let (names, unlisted) = fitting(entry.addresses.iter().map(|address| code(address) + ","), usize::MAX, share);
+        let more = if unlisted > 0 { format!(" and {unlisted} more") } else { String::new() };
+        match names.strip_suffix(",\n") {
+            Some(names) => format!("{}\n  - {}{more}", list_item(entry), names.replace('\n', " ")),
+            None => list_item(entry),
+        }
+    };
+    list(entries.iter().map(item), most_items, most_bytes)
 }
 
 fn list_item(entry: &Entry) -> String {

@@ -1,5 +1,5 @@
-//! Turns a plan into entries, and folds what repeats: identical updates, identical drift, and moves. Deletions and replacements always keep an
-//! entry of their own.
+//! Turns a plan into entries, and folds what repeats: identical updates, identical drift, moves and imports. Deletions and replacements always
+//! keep an entry of their own.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -7,7 +7,7 @@ use pravo_engine::PublishedChange;
 use pravo_model::Address;
 use pravo_model::plan::{Action, Drift, PlanDocument, ResourceChange};
 
-use super::entry::{DRIFT, Entry};
+use super::entry::{DRIFT, Entry, is_brief_import};
 use super::line::Sign;
 use super::plan::Format;
 use super::published;
@@ -15,8 +15,8 @@ use super::text::{counted, plain_line};
 
 /// How many identical changes it takes to fold them.
 const LEAST_FOLDED: usize = 5;
-/// How many moves that follow no pattern are listed.
-const LISTED_MOVES: usize = 20;
+/// How many imports, or moves that follow no pattern, are listed.
+const LISTED: usize = 20;
 /// The length to which a very long body is folded, if it shows an object as a whole.
 const OBJECT_LINES: usize = 100;
 /// The same for an update or a replacement, in which every line is a change.
@@ -27,11 +27,13 @@ pub(super) fn entries(plan: &PlanDocument, published: &[PublishedChange], format
     let is_move = |change: &ResourceChange| change.action == Action::NoOp && change.import.is_none() && change.previous.is_some();
     let folds_moves = !format.full && plan.changes.iter().filter(|change| is_move(change)).count() >= LEAST_FOLDED;
     let (moves, changes): (Vec<_>, Vec<_>) = plan.changes.iter().partition(|change| folds_moves && is_move(change));
+    let (imports, changes): (Vec<_>, Vec<_>) = changes.into_iter().partition(|change| is_brief_import(change, format));
     let changes = changes.into_iter().map(|change| Entry::of_change(change, format));
     let others = changes.chain(plan.invocations.iter().map(|invocation| Entry::of_invocation(invocation, format)));
 
     let mut entries = drift_entries(&plan.drift, format);
     entries.extend(move_entries(&moves, format));
+    entries.extend(paragraph(listed(imports, "import", "will be imported", format)));
     entries.extend(folded(others.collect(), format));
     entries.extend(published.iter().map(|change| published::entry(change, format.view)));
     entries
@@ -60,13 +62,14 @@ pub(super) fn folded(entries: Vec<Entry>, format: Format) -> Vec<Entry> {
 
 /// Replaces each set of identical updates with one entry, in the place of the first.
 fn merge_identical(entries: Vec<Entry>) -> Vec<Entry> {
-    let mut sets: HashMap<Vec<_>, Vec<usize>> = HashMap::new();
-    // A second header reports a move or an import, which the merged entry would lose.
-    for (index, entry) in entries.iter().enumerate().filter(|(_, entry)| entry.sign == Sign::Change && entry.headers.len() == 1) {
-        sets.entry(entry.body.changes().collect()).or_default().push(index);
+    let mut sets: HashMap<(Vec<_>, bool), Vec<usize>> = HashMap::new();
+    // Any further header reports a move, which the merged entry would lose.
+    let can_merge = |entry: &Entry| entry.sign == Sign::Change && entry.headers.len() == 1 + usize::from(entry.is_import);
+    for (index, entry) in entries.iter().enumerate().filter(|(_, entry)| can_merge(entry)) {
+        sets.entry((entry.body.changes().collect(), entry.is_import)).or_default().push(index);
     }
     let mut replacements: HashMap<usize, Option<Entry>> = HashMap::new();
-    for (_, set) in sets.into_iter().filter(|(changes, set)| !changes.is_empty() && set.len() >= LEAST_FOLDED) {
+    for (_, set) in sets.into_iter().filter(|((changes, _), set)| !changes.is_empty() && set.len() >= LEAST_FOLDED) {
         let mut merged = Some(merged(&entries[set[0]], set.iter().map(|&index| entries[index].subject.clone()).collect()));
         replacements.extend(set.into_iter().map(|index| (index, merged.take())));
     }
@@ -75,10 +78,15 @@ fn merge_identical(entries: Vec<Entry>) -> Vec<Entry> {
 
 fn merged(first: &Entry, addresses: Vec<String>) -> Entry {
     let subject = counted(addresses.len(), "resource");
-    let what = if first.verb == DRIFT { "have changed outside of pravo" } else { "will be updated in-place" };
+    let what = match first.verb {
+        DRIFT => "have changed outside of pravo",
+        _ if first.is_import => "will be imported and updated in-place",
+        _ => "will be updated in-place",
+    };
+    let about = first.is_import.then(|| "imported".to_owned()).into_iter().collect();
     let (headers, details) = (vec![format!("{subject} {what}: {}", first.details)], first.details.clone());
     let Entry { sign, verb, reason, .. } = *first;
-    Entry { sign, verb, subject, reason, details, headers, addresses, body: first.body.only_changes(), ..Entry::default() }
+    Entry { sign, verb, subject, about, reason, details, headers, addresses, body: first.body.only_changes(), ..Entry::default() }
 }
 
 /// One line for each group that moves as a whole, and one for each of the other moves.
@@ -95,12 +103,23 @@ fn move_entries(moves: &[&ResourceChange], format: Format) -> Vec<Entry> {
         }
     }
     single.sort_by_key(|change| &change.address);
-    let unlisted = if format.summary || single.len() <= LISTED_MOVES + 1 { 0 } else { single.split_off(LISTED_MOVES).len() };
-    entries.extend(single.into_iter().map(|change| Entry { is_compact: true, ..Entry::of_change(change, format) }));
+    entries.extend(listed(single, "move", "have moved", format));
+    paragraph(entries)
+}
+
+/// One line for each of the first changes, and a count of the others.
+fn listed(mut changes: Vec<&ResourceChange>, verb: &'static str, what: &str, format: Format) -> Vec<Entry> {
+    let unlisted = if format.summary || changes.len() <= LISTED + 1 { 0 } else { changes.split_off(LISTED).len() };
+    let mut entries: Vec<_> = changes.into_iter().map(|change| Entry { is_compact: true, ..Entry::of_change(change, format) }).collect();
     if unlisted > 0 {
         let subject = counted(unlisted, "more resource");
-        entries.push(Entry { verb: "move", headers: vec![format!("{subject} have moved; --full lists them")], subject, ..Entry::default() });
+        entries.push(Entry { verb, headers: vec![format!("{subject} {what}; --full lists them")], subject, ..Entry::default() });
     }
+    entries
+}
+
+/// Ends compact entries with a blank line.
+fn paragraph(mut entries: Vec<Entry>) -> Vec<Entry> {
     if let Some(last) = entries.last_mut() {
         last.is_compact = false;
     }

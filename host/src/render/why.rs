@@ -61,7 +61,7 @@ fn write_cause(out: &mut String, change: &ResourceChange, gone: bool, causes: &[
     if let Some(reason) = if gone { Some("its object has been deleted outside of pravo") } else { explanation(change.reason) } {
         let _ = writeln!(out, "    {reason}");
     }
-    let (before, after) = differing(change);
+    let (before, after) = differing(change, view);
     if !before.is_null() {
         let body = Body { before: &before, after: &after, hidden: &view.hidden(&change.sensitive), forces: &Marks::new(&change.replace_paths) };
         write_body(out, body, 2, view.paint);
@@ -73,10 +73,10 @@ fn write_cause(out: &mut String, change: &ResourceChange, gone: bool, causes: &[
 }
 
 /// The attributes that cause an update or a replacement: those that force the replacement, or else all that differ.
-fn differing(change: &ResourceChange) -> (Value, Value) {
+fn differing(change: &ResourceChange, view: View) -> (Value, Value) {
     let forces = Marks::new(&change.replace_paths);
-    let body = Body { before: &change.before, after: &change.after, hidden: &Marks::default(), forces: &forces };
-    let reduced = kubernetes::is_object(&change.type_name, body).then(|| kubernetes::reduced(body));
+    let body = Body { before: &change.before, after: &change.after, hidden: &view.hidden(&change.sensitive), forces: &forces };
+    let reduced = kubernetes::is_object(&change.type_name, body).then(|| kubernetes::reduced(body, Some(change)));
     let (before, after) = reduced.as_ref().map_or((body.before, body.after), |(before, after)| (before, after));
     let (Some(before), Some(after)) = (before.as_map(), after.as_map()) else { return (Value::Null, Value::Null) };
     let differs = |name: &str| if forces.is_empty() { before.get(name) != after.get(name) } else { !forces.member(name).is_empty() };

@@ -1,8 +1,9 @@
 //! How plans show Kubernetes objects.
 
 use pravo_tests::support::root::Root;
+use serde_json::json;
 
-use super::cluster::{APPLY, Cluster, DESTROY, declare, object, run};
+use super::cluster::{APPLY, Cluster, DESTROY, declare, object, resource, run, workload};
 
 fn deployment(name: &str, debug: &str) -> String {
     format!(
@@ -81,4 +82,111 @@ fn a_changed_block_of_a_terraform_provider_is_named() {
     let plan = root.pravo("plan").exits(0).stdout;
     assert!(plan.contains(r#"~ spec[0].template[0].spec[0].container[name="frontend"].env[name="DEBUG"].value = "off" -> "on""#), "{plan}");
     root.pravo(DESTROY).exits(0);
+}
+
+#[test]
+fn a_takeover_shows_what_changes_in_the_object() {
+    let Some(cluster) = &Cluster::shared() else { return };
+    let manifest = |env| workload("Deployment", "shown-takeover", json!({"env": env, "resources": {"limits": {"cpu": 1}}}));
+    let kept = json!({"name": "IP", "valueFrom": {"fieldRef": {"fieldPath": "status.hostIP"}}});
+    cluster.install("create --field-manager=helm", &manifest(json!([kept, {"name": "DEBUG", "value": "1"}])));
+    // The controller's first write must not fall between the import and the dry run.
+    cluster.kubectl("wait deployment/shown-takeover --for=jsonpath={.status.observedGeneration}=1");
+    let mut new = manifest(json!([kept]));
+    new["metadata"]["labels"] = json!(null);
+    new["spec"]["replicas"] = json!(1);
+    new["spec"]["template"]["spec"]["hostNetwork"] = json!(false);
+    let changes = [r#"~ object.spec.template.spec.containers[name="web"].env = ["#, r#"- { name = "DEBUG", value = "1" },"#];
+    let plan = run(&cluster.project(&resource(&new, "")), "plan --adopt", 0, &changes);
+    for noise in ["manifest", "null", "cpu", "replicas", "hostNetwork", "generation", "known after apply"] {
+        assert!(!plan.contains(noise), "{noise}: {plan}");
+    }
+}
+
+#[test]
+fn a_takeover_hides_a_sensitive_number() {
+    let Some(cluster) = &Cluster::shared() else { return };
+    let manifest = workload("Deployment", "shown-number", json!({}));
+    cluster.install("apply", &manifest);
+    let secret = resource(&manifest, "manifest: spec: minReadySeconds: pin");
+    let project = cluster.project(&format!("pin: int @tag(pin,type=int) @sensitive()\n{secret}"));
+    let plan = run(&project, "plan --adopt -t pin=73", 0, &["spec.minReadySeconds = (sensitive value)"]);
+    assert!(!plan.contains("= 73"), "{plan}");
+}
+
+#[test]
+fn imports_are_brief_and_folded() {
+    let Some(cluster) = &Cluster::shared() else { return };
+    let item = |i| json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": format!("brief-{i}")}, "data": {"a": "1"}});
+    let list = json!({"apiVersion": "v1", "kind": "List", "metadata": {"name": "brief"}, "items": (10..38).map(item).collect::<Vec<_>>()});
+    cluster.install("apply", &list);
+    let declaration = |i| {
+        let name = format!("brief-{i}");
+        format!("ConfigMap: {name:?}: {}\n", object("ConfigMap", &name, &format!(r#"manifest: data: a: "{}""#, if i < 15 { 2 } else { 1 })))
+    };
+    let project = cluster.project(&(10..38).map(declaration).collect::<String>());
+    let expected = [
+        "  # ConfigMap.\"brief-34\" will be imported from ConfigMap/default/brief-34\n  # 3 more resources will be imported; --full lists them\n\n",
+        "  # 5 resources will be imported and updated in-place: object.data.a\n    ConfigMap.\"brief-10\", ",
+        "  ~ object.data.a = \"1\" -> \"2\"\n",
+    ];
+    run(&project, "plan --adopt --out saved", 0, &expected);
+    let summary = ["import  ConfigMap.\"brief-37\" (kubernetes_object, in default)\n", "update  5 resources (imported): object.data.a\n"];
+    run(&project, "show saved --summary", 0, &summary);
+    assert_eq!(run(&project, "show saved --full", 0, &[]).matches("will be imported\n").count(), 28);
+}
+
+#[test]
+fn an_update_shows_the_effect_of_the_manifest() {
+    let Some(cluster) = &Cluster::shared() else { return };
+    let manifest = |version: &str, container| {
+        let mut manifest = workload("Deployment", "shown-effect", container);
+        manifest["metadata"]["labels"] = json!({"chart": version, "version": version});
+        manifest["spec"]["template"]["metadata"]["annotations"] = json!({"checksum": version});
+        manifest
+    };
+    let mut old = manifest("1", json!({"imagePullPolicy": "Never", "workingDir": "/", "resources": {"limits": {"cpu": "1"}}}));
+    old["spec"]["replicas"] = json!(3);
+    let project = cluster.project(&resource(&old, ""));
+    run(&project, APPLY, 0, &[]);
+
+    let mut new = manifest("2", json!({"args": null, "workingDir": null, "resources": {"limits": {"cpu": 1}}}));
+    new["metadata"]["namespace"] = json!("default");
+    declare(&project, &resource(&new, ""));
+    let plan = run(&project, "plan --out saved", 0, &["= 3 -> null # becomes 1\n", "\"Never\" -> null # becomes \"IfNotPresent\"\n", "- workingDir"]);
+    assert!(["namespace", "args", "cpu"].iter().all(|noise| !plan.contains(noise)) && plan.matches("becomes").count() == 2, "{plan}");
+    let summary = run(&project, "show saved --summary", 0, &[": manifest.spec.replicas, ", ".workingDir and 3 more\n"]);
+    assert!(!summary.contains("metadata"), "{summary}");
+
+    new["metadata"]["namespace"] = json!("kube-public");
+    declare(&project, &resource(&new, ""));
+    run(&project, "plan", 0, &["\"kube-public\" # forces replacement"]);
+    run(&project, DESTROY, 0, &[]);
+}
+
+#[test]
+fn conflicts_and_deletion_settings_are_shown() {
+    let Some(cluster) = &Cluster::shared() else { return };
+    let settings = r#"deletion: "Orphan", manifest: data: a: "1""#;
+    let project = cluster.project(&format!("a: {}", object("ConfigMap", "shown-settings", settings)));
+    run(&project, APPLY, 0, &[]);
+    cluster.kubectl(r#"patch configmap shown-settings -p {"data":{"a":"theirs"}}"#);
+    let plan = run(&project, "apply --auto-approve --refresh=all --force-conflicts", 0, &[]);
+    let conflicts = plan.lines().find(|line| line.trim_start().starts_with("+ conflicts")).expect(&plan);
+    assert!(conflicts.contains("kubectl-patch") && conflicts.contains(".data.a"), "{plan}");
+
+    declare(&project, &format!("a: {}", object("ConfigMap", "shown-settings-2", settings)));
+    let plan = run(&project, "plan", 0, &["must be replaced"]);
+    assert!(plan.lines().any(|line| line.split_whitespace().eq(["deletion", "=", "\"Orphan\""])) && !plan.contains("conflicts"), "{plan}");
+    run(&project, DESTROY, 0, &[]);
+}
+
+#[test]
+fn an_update_without_a_difference_says_so() {
+    let Some(cluster) = &Cluster::shared() else { return };
+    cluster.kubectl("create secret generic shown-same --from-literal=a=hunter");
+    let project = cluster.project(&format!("a: {}", object("Secret", "shown-same", r#"manifest: data: a: "aHVudGVy""#)));
+    run(&project, "plan --adopt", 0, &["will be updated in-place", "# (no field of the object changes)"]);
+    run(&project, "import a Secret/shown-same --auto-approve", 0, &[]);
+    run(&project, "plan", 0, &["will be updated in-place", "# (the manifest is unchanged, and is applied again)"]);
 }

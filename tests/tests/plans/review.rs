@@ -96,8 +96,24 @@ fn identical_updates_are_folded() {
 ";
     assert!(plan.contains(expected), "{plan}");
     root.prints(0, "show saved --summary", "  ~ update  6 resources: early_renewal_hours\n");
+    let item = "- update `6 resources`: `early_renewal_hours`\n  - `certs.c0`, `certs.c1`, `certs.c2`, `certs.c3`, `certs.c4`, `certs.c5`\n";
+    root.prints(0, "show saved --markdown", item);
+    root.prints(0, "show saved --markdown --summary", item);
     assert_eq!(root.run("show saved --full").matches("= 24 -> 48").count(), 6);
     assert_eq!(root.run("show saved --summary --full").matches(": early_renewal_hours\n").count(), 6);
+}
+
+#[test]
+fn markdown_counts_the_folded_resources_that_it_cannot_name() {
+    let long = |days| certificates(40, days).replace("certs:", &format!("{}:", "c".repeat(250)));
+    let root = Root::new(&long(1));
+    root.run("init");
+    root.run(APPLY);
+    root.set(&long(2)).run("plan --out saved");
+    let markdown = root.run("show saved --markdown");
+    let names = markdown.lines().find(|line| line.starts_with("  - `c")).expect(&markdown);
+    assert!(names.ends_with(&format!("` and {} more", 40 - names.matches("`c").count())), "{markdown}");
+    assert_eq!(root.run("show saved --markdown --summary").matches("`ccc").count(), 40);
 }
 
 #[test]

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use pravo_model::Value;
+
 use super::align::{Alignment, Edit, align};
 use super::embedded::{self, Document};
 use super::item::{Item, Members, Shape};
@@ -10,6 +12,7 @@ use super::tree::{Block, Diff, Node, Place, join};
 use super::{Style, whole};
 use crate::render::json::SENSITIVE;
 use crate::render::line::Sign;
+use crate::render::marks::Marks;
 use crate::render::text::label;
 
 /// How many elements of a list are shown before and after an addition or a removal.
@@ -83,7 +86,7 @@ fn pair(old: &Item<'_>, new: &Item<'_>, style: Style) -> Vec<Node> {
     let node = match (&old.shape, &new.shape) {
         _ if old.is_hidden || new.is_hidden => Some(Node::new(sign, SENSITIVE)),
         _ if sign == Sign::Keep => Some(whole::node(new, sign, style)),
-        (Shape::Map(old), Shape::Map(new)) => changed_block(["{", "}"], members(old, new, 0, style)),
+        (Shape::Map(before), Shape::Map(after)) => changed_block(["{", "}"], members(before, after, new.outcome, 0, style)),
         (Shape::List(before), Shape::List(after)) => changed_block(["[", "]"], elements(before, after, old.may_be_set && new.may_be_set, style)),
         (Shape::String(before), Shape::String(after)) => Some(string(before, after, new.depth, style)),
         _ => return replaced(old, new, style),
@@ -109,11 +112,13 @@ fn replaced(old: &Item<'_>, new: &Item<'_>, style: Style) -> Vec<Node> {
 }
 
 /// The changed members of a struct, and up to `context` of the others.
-fn members(old: &Members<'_>, new: &Members<'_>, mut context: usize, style: Style) -> Vec<Node> {
+fn members(old: &Members<'_>, new: &Members<'_>, outcome: &Value, mut context: usize, style: Style) -> Vec<Node> {
     let mut nodes = Vec::new();
     for (name, old, new) in paired(old, new) {
         if !is_same(old, new, style) {
-            nodes.extend(member(Place::Member(label(name)), old, new, style));
+            let remark = old.filter(|_| new.is_none()).and_then(|old| becomes(old, outcome.attribute(name), style));
+            let changed = member(Place::Member(label(name)), old, new, style).into_iter();
+            nodes.extend(changed.map(|node| Node { remark: remark.clone().or(node.remark), ..node }));
         } else if let Some(node) =
             old.zip(new).filter(|(_, new)| context > 0 && !new.is_unset()).and_then(|(old, new)| whole::context(old, new, style))
         {
@@ -122,6 +127,16 @@ fn members(old: &Members<'_>, new: &Members<'_>, mut context: usize, style: Styl
         }
     }
     nodes
+}
+
+/// The remark for a removed member that gets another value instead.
+fn becomes(old: &Item<'_>, outcome: &Value, style: Style) -> Option<String> {
+    let new = Item::new(outcome, &Marks::default(), &Marks::default());
+    let is_empty = new.is_unset() || new.members().is_some_and(Members::is_empty);
+    if is_empty || !outcome.is_wholly_known() || new == *old || old.any(|part| part.is_hidden) {
+        return None;
+    }
+    Some(whole::context(&new, &new, style).map_or_else(|| "gets another value; --full shows it".to_owned(), |node| format!("becomes {}", node.text)))
 }
 
 fn elements(old: &[Item<'_>], new: &[Item<'_>], may_be_set: bool, style: Style) -> Vec<Node> {
@@ -168,7 +183,7 @@ fn element(old: &[Item<'_>], new: &[Item<'_>], (from, to): (usize, usize), align
     let Some((before, after)) = old.members().zip(new.members()).filter(|_| !old.is_hidden && !new.is_hidden) else {
         return member(place, Some(old), Some(new), style);
     };
-    let mut nodes = members(before, after, context, style);
+    let mut nodes = members(before, after, new.outcome, context, style);
     // A single block that only leads to another list needs nothing to identify it.
     if is_alone && nodes.iter().all(|node| node.sign == Sign::Keep || matches!(&node.place, Place::Path(path) if path.contains('['))) {
         nodes.retain(|node| node.sign != Sign::Keep);

@@ -20,6 +20,8 @@ pub(super) struct Item<'a> {
     /// Whether it is a list in the canonical order of a set.
     pub may_be_set: bool,
     pub depth: usize,
+    /// What the value turns into once defaults are filled in, or null.
+    pub outcome: &'a Value,
 }
 
 #[derive(Debug, PartialEq, Eq, Hash)]
@@ -39,7 +41,7 @@ impl<'a> Item<'a> {
     }
 
     pub fn unmarked(shape: Shape<'a>, depth: usize) -> Self {
-        Self { shape, is_hidden: false, forces: false, may_be_set: false, depth }
+        Self { shape, is_hidden: false, forces: false, may_be_set: false, depth, outcome: &Value::Null }
     }
 
     fn at_depth(value: &'a Value, hidden: &Marks, forces: &Marks, depth: usize) -> Self {
@@ -57,7 +59,16 @@ impl<'a> Item<'a> {
         };
         let shows_parts = matches!(shape, Shape::List(_) | Shape::Map(_)) && !hidden.here();
         let forces = if shows_parts { forces.here() } else { !forces.is_empty() };
-        Self { shape, is_hidden: hidden.here(), forces, may_be_set: value.as_list().is_some_and(<[Value]>::is_sorted), depth }
+        Self { shape, is_hidden: hidden.here(), forces, may_be_set: value.as_list().is_some_and(<[Value]>::is_sorted), depth, outcome: &Value::Null }
+    }
+
+    pub fn set_outcome(&mut self, outcome: &'a Value) {
+        self.outcome = outcome;
+        match (&mut self.shape, outcome) {
+            (Shape::Map(members), Value::Map(_)) => members.iter_mut().for_each(|(name, member)| member.set_outcome(outcome.attribute(name))),
+            (Shape::List(elements), Value::List(outcomes)) => elements.iter_mut().zip(outcomes).for_each(|(item, value)| item.set_outcome(value)),
+            _ => {}
+        }
     }
 
     pub fn members(&self) -> Option<&Members<'a>> {

@@ -8,6 +8,8 @@ use crate::render::text::{counted, some_of};
 const ALIGNED_WIDTH: usize = 40;
 /// How many paths a summary names.
 const NAMED_PATHS: usize = 3;
+/// What a summary names last. Every release of a Kubernetes application changes these, in its objects and in their pod templates.
+const ROUTINE_PATHS: [&str; 2] = [".metadata.labels", ".metadata.annotations"];
 
 /// The attributes of one object.
 #[derive(Clone, Debug, Default)]
@@ -122,11 +124,9 @@ impl Diff {
     /// The paths of the first few changes, and the number of the others.
     pub fn changed_paths(&self) -> String {
         let mut paths = Vec::new();
-        let mut found = |steps: &[&str]| {
-            let steps = if paths.len() < NAMED_PATHS { steps } else { &[] };
-            paths.push(steps.iter().fold(String::new(), |path, step| join(&path, step)));
-        };
+        let mut found = |steps: &[&str]| paths.push(steps.iter().fold(String::new(), |path, step| join(&path, step)));
         self.changes().for_each(|node| node.visit_changes(&mut Vec::new(), &mut found));
+        paths.sort_by_cached_key(|path| ROUTINE_PATHS.iter().any(|routine| path.contains(routine)));
         some_of(paths, NAMED_PATHS)
     }
 
