@@ -65,6 +65,13 @@ fn an_encrypted_log_opens_with_its_history_and_its_plan() {
 }
 
 #[test]
+fn a_plan_of_format_2_keeps_its_warnings() {
+    let sandbox = Sandbox::new();
+    sandbox.write("saved.plan", include_bytes!("../fixtures/format-2-warnings.plan"));
+    sandbox.pravo("show saved.plan").exits(0).says(&["new looks like old under a new name"]);
+}
+
+#[test]
 fn a_lock_file_of_format_2_is_read_whole() {
     for text in [include_str!("../fixtures/format-2.lock"), include_str!("../fixtures/format-2-inputs.lock")] {
         assert_eq!(pravo_registry::Lock::parse(text, "pravo.lock".as_ref()).unwrap().text(), text);

@@ -123,3 +123,18 @@ impl KnownAttributes {
         (stored != self.stored).then(|| (ANNOTATION.to_owned(), stored))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn format_1_is_read() {
+        let stored = br#"{"example/a":{"resources":{"a_b":["id","rule.port"]},"data_sources":{"a_b":["name"]}}}"#;
+        let known = KnownAttributes { stored: Some(stored.to_vec()), ..KnownAttributes::default() };
+        let of = |kind| Vec::from_iter(known.of("example/a", kind, "a_b").into_iter().flatten());
+        assert_eq!(of(Kind::Resource), ["id", "rule.port"]);
+        assert_eq!(of(Kind::Data), ["name"]);
+        assert_eq!(ANNOTATION, "known attributes 1");
+    }
+}
