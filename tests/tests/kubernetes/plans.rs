@@ -154,6 +154,8 @@ fn an_update_shows_the_effect_of_the_manifest() {
     new["metadata"]["namespace"] = json!("default");
     declare(&project, &resource(&new, ""));
     let plan = run(&project, "plan --out saved", 0, &["= 3 -> null # becomes 1\n", "\"Never\" -> null # becomes \"IfNotPresent\"\n", "- workingDir"]);
+    // The warning about the replicas quotes the whole manifest.
+    let (plan, _) = plan.split_once("Warning").expect("there is a warning");
     assert!(["namespace", "args", "cpu"].iter().all(|noise| !plan.contains(noise)) && plan.matches("becomes").count() == 2, "{plan}");
     let summary = run(&project, "show saved --summary", 0, &[": manifest.spec.replicas, ", ".workingDir and 3 more\n"]);
     assert!(!summary.contains("metadata"), "{summary}");

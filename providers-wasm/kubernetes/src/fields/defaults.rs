@@ -9,8 +9,11 @@ use crate::kind::is_built_in;
 const CONTAINERS: &[&str] = &["containers", "initContainers"];
 const PROBES: &[&str] = &["livenessProbe", "readinessProbe", "startupProbe"];
 
-/// The names of the enclosing field, and the fields in it with their defaults as JSON. The object itself has the name `""`.
-const CONSTANTS: [(&[&str], &[(&str, &str)]); 19] = [
+/// Fields with their defaults as JSON.
+type Defaults = &'static [(&'static str, &'static str)];
+
+/// The names of the enclosing field, and the defaults in it. The object itself has the name `""`.
+const CONSTANTS: [(&[&str], Defaults); 19] = [
     (&[""], &[("type", r#""Opaque""#), ("reclaimPolicy", r#""Delete""#), ("volumeBindingMode", r#""Immediate""#)]),
     (&["", "spec"], &[("preemptionPolicy", r#""PreemptLowerPriority""#)]),
     // Workloads.

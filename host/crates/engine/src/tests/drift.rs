@@ -72,9 +72,10 @@ async fn an_attribute_that_an_upgrade_adds_is_not_drift_but_one_that_was_null_is
     assert_eq!(drifted(&mut bench).await, ["password"]);
 
     bench.applied().await;
-    let mut world = bench.world.lock().unwrap();
-    let other = world.objects.values_mut().find(|object| object.attribute("name").as_str() == Some("other1")).unwrap();
-    *other = set(other, "region", "there".into());
-    drop(world);
+    {
+        let mut world = bench.world.lock().unwrap();
+        let other = world.objects.values_mut().find(|object| object.attribute("name").as_str() == Some("other1")).unwrap();
+        *other = set(other, "region", "there".into());
+    }
     assert_eq!(drifted(&mut bench).await, ["region"], "after the apply, the attribute is no longer new");
 }
