@@ -139,7 +139,7 @@ impl ResourceJob {
     fn object_to_adopt(&self, examined: &Examined, diagnostics: &mut Vec<Diagnostic>) -> Option<String> {
         let may_adopt = self.consent.adopt && matches!(self.source, Source::Nothing | Source::Record);
         let plan = examined.plan.as_ref().filter(|plan| may_adopt && plan.verdict == Verdict::Create)?;
-        let id = self.subject.identity(&plan.planned)?.first()?.as_str()?.to_owned();
+        let id = self.subject.primary_identity(&plan.planned)?;
         consent::take_warning(diagnostics, consent::existence_path(&self.subject)).map(|_| id)
     }
 

@@ -34,11 +34,14 @@ pub(super) struct Unplanned {
 
 impl Unplanned {
     pub(super) fn add(&mut self, id: NodeId, type_name: &Arc<str>, features: &ResourceFeatures, config: &Value) {
+        if !features.identifies_objects {
+            return;
+        }
         let (type_name, name) = (Arc::clone(type_name), name(features, config));
-        match name.contains(&None) {
-            _ if !features.identifies_objects => {}
-            true => self.partly_named.push((type_name, name, id)),
-            false => self.named.entry((type_name, name)).or_default().push(id),
+        if name.contains(&None) {
+            self.partly_named.push((type_name, name, id));
+        } else {
+            self.named.entry((type_name, name)).or_default().push(id);
         }
     }
 }
@@ -53,7 +56,7 @@ pub(super) fn possible_moves<'d>(draft: &'d Draft<'_>, unplanned: &'d Unplanned)
         let may_match = |name: &ObjectName| name.iter().zip(&key.1).all(|(part, other)| part.is_none() || part == other);
         // A resource whose own record has that name is for another object, such as one in a different namespace.
         let has_namesake = |node: &Node| {
-            let record = prior.view.record(node.stored_address()).ok().flatten().filter(|_| node.head.is_some());
+            let record = node.head.as_ref().and_then(|_| prior.view.record(node.stored_address()).ok().flatten());
             record.is_some_and(|record| name(features, &record::current(subject, Some(&record))) == key.1)
         };
         let named = unplanned.named.get(&key).into_iter().flatten().map(|id| graph.node(*id)).filter(|node| !has_namesake(node));

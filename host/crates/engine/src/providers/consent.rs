@@ -4,7 +4,7 @@
 //! has allowed that kind of change for this run.
 
 use pravo_diag::Diagnostic;
-use pravo_model::Value;
+use pravo_model::{Path, Value};
 use serde::{Deserialize, Serialize};
 
 use super::subject::Subject;
@@ -22,12 +22,12 @@ pub struct Consent {
 /// The path of the warning that the object of a create already exists.
 pub(crate) fn existence_path(subject: &Subject) -> Option<String> {
     let attribute = subject.schema().identity.first().filter(|_| subject.features().identifies_objects)?;
-    Some(format!("{}.{attribute}", subject.address()))
+    Some(subject.reporter.path(&Path::attribute(attribute.clone())))
 }
 
 /// The path of the warning that a change overwrites what others have set.
 pub(crate) fn conflicts_path(subject: &Subject) -> Option<String> {
-    Some(format!("{}.{}", subject.address(), subject.features().conflicts.as_ref()?))
+    Some(subject.reporter.path(&Path::attribute(subject.features().conflicts.clone()?)))
 }
 
 /// Removes the warnings at a path, and returns the first of them.

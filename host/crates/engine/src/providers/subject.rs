@@ -135,6 +135,11 @@ impl Subject {
         (identity.iter().all(|part| part.is_wholly_known()) && identity.iter().any(|part| !part.is_null())).then_some(identity)
     }
 
+    /// The first part of the identity, if it is a string. Imports and containers refer to an object by it.
+    pub(crate) fn primary_identity(&self, object: &Value) -> Option<String> {
+        self.identity(object)?.first()?.as_str().map(str::to_owned)
+    }
+
     /// Whether two values are known to describe one real object.
     pub(crate) fn is_same_object(&self, left: &Value, right: &Value) -> bool {
         self.identity(left).is_some_and(|left| Some(left) == self.identity(right))

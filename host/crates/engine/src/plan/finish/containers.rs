@@ -93,10 +93,9 @@ fn deleted_containers(graph: &Graph) -> HashMap<Family, Vec<Container<'_>>> {
 fn planned_contents(graph: &Graph, deleted: &HashMap<Family, Vec<Container<'_>>>) -> HashSet<String> {
     let mut paths = HashSet::new();
     for old in graph.iter().filter_map(|(_, node)| node.visited()).filter(|old| old.deletes()) {
-        let identity = old.subject.identity(&old.before).unwrap_or_default();
-        let (Some(identity), Some(attribute)) = (identity.first().and_then(Value::as_str), &old.subject.schema().contains) else { continue };
-        let path = Path::attribute(attribute.clone()).then(PathStep::Key(identity.into()));
-        let containers = deleted.get(&family(old)).into_iter().flatten().filter(|container| matches(container.pattern, identity));
+        let (Some(identity), Some(attribute)) = (old.subject.primary_identity(&old.before), &old.subject.schema().contains) else { continue };
+        let path = Path::attribute(attribute.clone()).then(PathStep::Key(identity.as_str().into()));
+        let containers = deleted.get(&family(old)).into_iter().flatten().filter(|container| matches(container.pattern, &identity));
         paths.extend(containers.map(|container| container.subject.reporter.path(&path)));
     }
     paths
@@ -112,7 +111,7 @@ struct Remaining {
 /// The object that a node is to have after the apply, and any that it leaves in place.
 fn remaining(node: &Node, state: &dyn StateView, canonical: &mut CanonicalInstances, dispatcher: &Dispatcher<'_>) -> Result<Vec<Remaining>, Failure> {
     let remaining = |subject: &Subject, family: Family, object: &Value, is_new: bool| {
-        Some(Remaining { family, identity: subject.identity(object)?.first()?.as_str()?.to_owned(), is_new })
+        Some(Remaining { family, identity: subject.primary_identity(object)?, is_new })
     };
     let is_unplanned = match &node.outcome {
         Some(NodeOutcome::Visited(visited)) => {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 
 use pravo_diag::Diagnostic;
 use pravo_model::plan::Action;
-use pravo_model::{Address, Value};
+use pravo_model::{Address, Path, Value};
 
 use super::containers;
 use crate::plan::graph::Graph;
@@ -62,7 +62,7 @@ fn waiting(graph: &Graph) -> HashMap<String, Waiting<'_>> {
     let entries = concerned().filter_map(|(id, visited, attribute)| {
         let prerequisite = visited.after.attribute(attribute).as_str()?;
         let provider = changing.get(&visited.key(vec![Value::from(prerequisite)])).copied().cloned();
-        Some((format!("{}.{attribute}", visited.subject.address()), Waiting { id, visited, prerequisite, provider }))
+        Some((visited.subject.reporter.path(&Path::attribute(attribute.clone())), Waiting { id, visited, prerequisite, provider }))
     });
     entries.collect()
 }
