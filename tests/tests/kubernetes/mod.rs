@@ -24,6 +24,7 @@ mod scaling;
 mod secrets;
 mod settings;
 mod takeover;
+mod undo_takeover;
 
 use std::os::unix::fs::PermissionsExt;
 

@@ -214,5 +214,6 @@ fn a_plain_import_is_not_stopped_by_a_conflict() {
     let project = cluster.project(&format!("a: {}", object("ConfigMap", "disputed", r#"manifest: data: a: "ours""#)));
     run(&project, "import a ConfigMap/default/disputed --auto-approve", 0, &[]);
     run(&project, "plan", 1, &["colleague", "--force-conflicts"]);
-    run(&project, "undo 1 --auto-approve", 0, &["the objects stay as they are now"]);
+    let printed = run(&project, "undo 1 --auto-approve", 0, &["will no longer be managed", "0 changed"]);
+    assert!(!printed.contains("Warning"), "{printed}");
 }

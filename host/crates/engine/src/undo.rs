@@ -1,10 +1,11 @@
 //! Rolls back to an earlier state. Its records become a specification, which is planned and applied like any other.
 //!
 //! Only addresses that have changed since then get a body. An object is destroyed only if the history shows that it was created, and created
-//! only if the history shows that it is gone.
+//! only if the history shows that it is gone. An imported object is never destroyed in order to undo its import: its record is dropped.
 
 mod body;
 mod events;
+mod imports;
 mod protection;
 mod remedy;
 mod replay;
@@ -16,10 +17,11 @@ use std::sync::Arc;
 use pravo_diag::Diagnostic;
 use pravo_model::front_end::{Conversation, Purpose};
 use pravo_model::plan::{Action, ResourceChange};
-use pravo_model::specification::Kind;
+use pravo_model::specification::{Body, Kind};
 use pravo_model::state::{Record, StateView, TransactionId};
 use pravo_model::{Address, Entries, Value};
 
+use self::imports::Imports;
 use self::protection::Protection;
 use self::remedy::Remedy;
 use self::replay::Replay;
@@ -29,7 +31,7 @@ use crate::front_end::survey::Found;
 use crate::plan::Plan;
 use crate::providers::diagnostics::some_of;
 use crate::providers::services::Services;
-use crate::providers::subject::Subject;
+use crate::records::imports::is_restorable;
 use crate::run::engine::Engine;
 use crate::run::failure::Failure;
 use crate::run::observer::Silent;
@@ -45,6 +47,8 @@ pub struct Undo {
     pub(crate) replay: Replay,
     /// The objects as they were.
     wanted: BTreeMap<Address, Value>,
+    /// The imports that are undone after their objects have been restored.
+    forgets_last: Vec<ResourceChange>,
     protection: Protection,
     warnings: Vec<Diagnostic>,
     services: Arc<Services>,
@@ -96,6 +100,7 @@ impl Engine<'_> {
             departures: Departures::default(),
             replay: Replay::new(specification.as_ref()),
             wanted: BTreeMap::new(),
+            forgets_last: Vec::new(),
             protection: Protection::default(),
             warnings: Vec::new(),
             services: Arc::clone(&services),
@@ -128,7 +133,7 @@ impl Undo {
 
     fn read_history(&mut self, state: &dyn StateView, then: TransactionId) -> Result<(), Failure> {
         let (events, affected) = (events::since(state, then)?, side_effects::since(state, then)?);
-        let mut adopted = Vec::new();
+        let (mut imports, mut unrestored) = (Imports::since(state, then)?, Vec::new());
         self.departures.keep = state.heads()?.into_iter().map(|(address, _)| address).collect();
         for address in state.history(then, NOW)?.into_iter().map(|entry| entry.address).collect::<BTreeSet<_>>() {
             let (old, new) = (living(state.record_at(&address, then)?), state.record(&address)?);
@@ -146,17 +151,17 @@ impl Undo {
             self.warnings.extend(warning);
             match (remedy, old) {
                 (Remedy::Destroy, _) => {}
-                (Remedy::Forget, _) => {
-                    let subject = new.and_then(|new| Subject::of_record(&self.services.pool, &new).ok());
-                    adopted.extend(subject.filter(|subject| subject.features().identifies_objects).map(|_| address.clone()));
-                    self.departures.forget.push((address.clone(), None));
-                }
-                (Remedy::Restore, Some(old)) => match body::of_record(&self.services.pool, &self.replay.instances, &old) {
-                    Ok((mut body, mut object)) => {
-                        self.protection.keep_settings(&self.services.pool, new.as_ref(), &mut body, &mut object);
-                        self.replay.bodies.push(body);
-                        self.wanted.insert(address.clone(), object);
+                (Remedy::Forget, _) => match new.filter(|new| is_restorable(&self.services.pool, new)) {
+                    Some(current) => {
+                        if imports.take(state, &address)?.and_then(|imported| self.undo_import(&imported, &current)).is_none() {
+                            self.departures.forget.push((address.clone(), None));
+                            unrestored.push(address.clone());
+                        }
                     }
+                    None => self.departures.forget.push((address.clone(), None)),
+                },
+                (Remedy::Restore, Some(old)) => match self.earlier_body(&old, new.as_ref()) {
+                    Ok((body, object)) => self.restore(body, object),
                     Err(why) => {
                         self.warnings.push(irreversible(&address, &why));
                         continue;
@@ -166,11 +171,12 @@ impl Undo {
             }
             self.departures.keep.remove(&address);
         }
-        if !adopted.is_empty() {
+        if !unrestored.is_empty() {
             let warning = Diagnostic::warning(
                 "undo.irreversible",
-                format!("the import of {} is undone, but the objects stay as they are now", some_of(&adopted)),
+                format!("the import of {} is undone, but the objects stay as they are now", some_of(&unrestored)),
             );
+            let warning = warning.with_detail("The history does not have them as they were imported, or not in a form that can be restored.");
             self.warnings.push(warning.with_help("to revert what pravo has changed in them, apply their earlier configuration instead"));
         }
         for intent in state.abandoned()? {
@@ -187,7 +193,19 @@ impl Undo {
         Ok(())
     }
 
-    /// Adds warnings to its plan about everything that cannot be restored.
+    /// The body and the object that an earlier record is restored with, or the reason why it cannot be restored.
+    fn earlier_body(&self, earlier: &Record, current: Option<&Record>) -> Result<(Body, Value), String> {
+        let (mut body, mut object) = body::of_record(&self.services.pool, &self.replay.instances, earlier)?;
+        self.protection.keep_settings(&self.services.pool, current, &mut body, &mut object);
+        Ok((body, object))
+    }
+
+    fn restore(&mut self, body: Body, object: Value) {
+        self.wanted.insert(body.address.clone(), object);
+        self.replay.bodies.push(body);
+    }
+
+    /// Completes its plan with the imports that are undone last, and with warnings about everything that cannot be restored.
     ///
     /// # Errors
     /// If the plan destroys something that the specification protects.
@@ -210,6 +228,9 @@ impl Undo {
             }
         }
         document.warnings.extend(self.warnings.iter().cloned());
+        document.changes.extend(self.forgets_last.iter().cloned());
+        document.changes.sort_by_cached_key(|change| change.address.segments());
+        plan.content.forgets_last = self.forgets_last.iter().map(|change| change.address.clone()).collect();
         Ok(())
     }
 

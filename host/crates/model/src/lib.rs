@@ -22,6 +22,8 @@
 //! | Where does an object live? | `location` |
 //! | What does a plan show, and what may reject it? | `plan`, `policy` |
 //! | What does the state hold? | `state` |
+//! | What did an object look like when it was imported? | `imported` |
+//! | Has a secret been purged from a record? | `purged` |
 //! | How is untrusted text displayed safely? | [`text`] |
 //! | What exists only to keep the released API working? | `compat` |
 
@@ -39,6 +41,9 @@ pub mod dependencies;
 #[cfg(feature = "host")]
 #[doc(hidden)]
 pub mod front_end;
+#[cfg(feature = "host")]
+#[doc(hidden)]
+pub mod imported;
 pub mod json;
 mod label;
 pub mod limits;
@@ -54,6 +59,9 @@ pub mod plan;
 #[cfg(feature = "host")]
 pub mod policy;
 pub mod provider;
+#[cfg(feature = "host")]
+#[doc(hidden)]
+pub mod purged;
 #[cfg(feature = "host")]
 pub mod refresh;
 pub mod reserved;

@@ -13,7 +13,6 @@ use std::collections::BTreeSet;
 use pravo_model::state::TransactionId;
 use redb::{ReadableTable, WriteTransaction};
 
-pub use self::purge::is_purged;
 pub(crate) use self::purge::{Purged, purge};
 pub(crate) use self::salvage::{is_lost, salvage};
 pub use self::secret::Secret;

@@ -92,7 +92,7 @@ mod view;
 mod writer;
 
 pub use crypto::Keys;
-pub use history::{Secret, is_purged};
+pub use history::Secret;
 pub use holder::Holder;
 pub use log::lease::LockStatus;
 pub use operator::{Notice, Operator, Warning};

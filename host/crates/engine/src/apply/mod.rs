@@ -33,7 +33,7 @@ use std::sync::Arc;
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::front_end::Conversation;
-use pravo_model::state::{Annotation, Change, StateView, Timestamp, TransactionRecord};
+use pravo_model::state::{Annotation, Change, Record, StateView, Timestamp, TransactionRecord};
 use tokio::sync::Semaphore;
 
 use self::collateral::Collateral;
@@ -50,7 +50,7 @@ use crate::providers::pool::Pool;
 use crate::providers::services::Services;
 use crate::records::attributes::KnownAttributes;
 use crate::records::ledger::Ledger;
-use crate::records::renewal;
+use crate::records::{imports, renewal};
 use crate::run::failure::{Failure, state_diagnostic};
 use crate::run::observer::{Operation, RunEvent};
 use crate::secrets::REDACTED;
@@ -132,7 +132,9 @@ async fn steps(request: &ApplyRun<'_>, services: &Arc<Services>, specification: 
     request.engine.providers.set_project(view.project_id());
     services.pool.load_known_attributes(&*view)?;
     let (key, instances, mut deleters) = (view.key(), Instances::new(&*view)?, Deleters::new(content, Instances::new(&*view)?));
-    let (annotations, is_encrypted) = (annotations(request, &*view)?, view.is_encrypted());
+    let puts = content.unsealed_puts(&key).map_err(Failure::of)?;
+    let (mut annotations, is_encrypted) = (annotations(request, &*view)?, view.is_encrypted());
+    annotations.extend(imports::annotation(content, &puts, &services.pool, &*view, request.writer.transaction())?);
     let applied_mark = content.saved().map(|provenance| provenance.mark_applied(&*view, request.writer.transaction().0)).transpose()?;
     drop(view);
     if let Some(mark) = applied_mark {
@@ -148,7 +150,7 @@ async fn steps(request: &ApplyRun<'_>, services: &Arc<Services>, specification: 
     if content.destroy {
         deleters.survey(request, services).await?;
     }
-    write_findings(request, &key, is_encrypted).await?;
+    write_findings(request, puts, is_encrypted).await?;
     if !content.destroy {
         deleters.survey(request, services).await?;
     }
@@ -176,6 +178,10 @@ async fn steps(request: &ApplyRun<'_>, services: &Arc<Services>, specification: 
     applier.applied.transaction.imported = content.imports.len() as u64;
     if applier.needs_conversation() {
         applier.run(specification).await;
+    }
+    if !content.forgets_last.is_empty() && applier.applied.is_complete() && request.plan.document.held_back.is_empty() {
+        let committed = request.writer.commit(content.forgets_last.iter().cloned().map(Change::Remove).collect()).await;
+        applier.applied.errors.extend(committed.err().map(|error| state_diagnostic(&error)));
     }
     if !content.steps.is_empty() || !content.removes.is_empty() {
         let changes = instance_changes(content, &mut applier, &context.pool);
@@ -210,11 +216,11 @@ fn annotations(request: &ApplyRun<'_>, state: &dyn StateView) -> Result<Vec<Anno
 }
 
 /// Writes the plan's findings (moves, refreshed records and so on) in one commit, before any step.
-async fn write_findings(request: &ApplyRun<'_>, key: &[u8; 32], is_encrypted: bool) -> Result<(), Failure> {
+async fn write_findings(request: &ApplyRun<'_>, puts: Vec<Record>, is_encrypted: bool) -> Result<(), Failure> {
     let content = &request.plan.content;
     let moves = content.moves.iter().map(|(from, to)| Change::Move { from: from.clone(), to: to.clone() });
     let removes = content.removes.iter().map(|address| Change::Remove(address.clone()));
-    let puts = content.unsealed_puts(key).map_err(Failure::of)?.into_iter().map(|record| Change::Put(Box::new(record)));
+    let puts = puts.into_iter().map(|record| Change::Put(Box::new(record)));
     let heads = content.heads.iter().map(|(address, head)| Change::Head(address.clone(), Box::new(head.clone())));
     let closes = content.closes.iter().map(|(address, key)| Change::Close(address.clone(), key.clone()));
     // The plan file of an earlier version may hold credentials.

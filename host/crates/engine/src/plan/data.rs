@@ -101,6 +101,7 @@ impl Plan {
             && content.closes.is_empty()
             && content.puts.is_empty()
             && content.removes.is_empty()
+            && content.forgets_last.is_empty()
             && content.heads.is_empty()
             && content.instances.is_empty())
     }
@@ -205,6 +206,9 @@ pub(crate) struct Content {
     /// The targets that pass local files to their providers, by index, each with a hash of those files.
     #[serde(default)]
     pub(crate) input_files: Vec<(usize, [u8; 32])>,
+    /// In an undo, the records that are dropped once every step has succeeded. The plan of an undo is never saved.
+    #[serde(skip)]
+    pub(crate) forgets_last: Vec<Address>,
     #[serde(skip)]
     pub(crate) secret_tags: Vec<String>,
     /// The names of the tags that may differ in the apply.

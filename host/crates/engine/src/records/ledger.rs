@@ -45,7 +45,7 @@ impl Ledger {
         let content = &plan.content;
         let with = |action| plan.document.changes.iter().filter(move |change| change.action == action).map(|change| change.address.clone());
         let only_updates = content.targets.iter().all(|target| matches!(target.action, Action::NoOp | Action::Read | Action::Update));
-        if only_updates && content.imports.is_empty() && content.removes.is_empty() {
+        if only_updates && content.imports.is_empty() && content.removes.is_empty() && content.forgets_last.is_empty() {
             return Ok(None);
         }
         let mut ledger = Self::read(state, transaction)?.unwrap_or_default();

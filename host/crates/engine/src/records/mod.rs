@@ -8,9 +8,11 @@
 //! | Which types become due as time passes? | `renewal` |
 //! | Which attributes has an upgrade of a provider added? | `attributes` |
 //! | Was a record created or imported, and destroyed or forgotten? | `ledger` |
+//! | What was an object like before the apply that imported it? | `imports` |
 
 pub(crate) mod attributes;
 pub(crate) mod fingerprint;
+pub(crate) mod imports;
 pub(crate) mod ledger;
 pub(crate) mod location;
 pub(crate) mod record;

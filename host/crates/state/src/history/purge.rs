@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use pravo_model::imported::ImportedObjects;
+use pravo_model::purged::PURGED;
 use pravo_model::state::{Object, Record};
 use pravo_model::{Address, Path, PathStep};
 use redb::{ReadableTable as _, WriteTransaction};
@@ -11,9 +13,6 @@ use crate::encode::{self, DecodeContext};
 use crate::error::{Failure, printable};
 use crate::junctions::Junctions;
 use crate::tables::{ANNOTATIONS, ORIGINS, TRANSACTIONS, Tables};
-
-/// The JSON string that replaces a value.
-const PURGED: &str = "\"(purged by pravo state prune)\"";
 
 /// What a purge found.
 #[derive(Default)]
@@ -26,18 +25,13 @@ pub(crate) struct Purged {
     pub(crate) obstacles: BTreeSet<String>,
 }
 
-/// Whether a purge has removed a value from this version of a record, which therefore cannot be restored.
-#[doc(hidden)]
-pub fn is_purged(record: &Record) -> bool {
-    record.objects().flat_map(|object| [&object.attributes, &object.private]).any(|bytes| memchr::memmem::find(bytes, PURGED.as_bytes()).is_some())
-}
-
 pub(crate) fn purge(to: &WriteTransaction, secret: &Secret) -> Result<Purged, Failure> {
     let (junctions, mut purged) = (Junctions::default(), Purged::default());
     let mut tables = Tables::open(to, &junctions)?;
     let used = purged.check_records(&tables, secret)?;
     purged.remove_instances(&mut tables, &used, secret)?;
     purged.redact_history(&mut tables, secret)?;
+    purged.redact_imports(to, secret)?;
     for row in to.open_table(ANNOTATIONS)?.iter()? {
         let (name, value) = row?;
         purged.obstacle_if(secret.is_in(value.value()), || format!("the {} values", printable(name.value())));
@@ -124,6 +118,24 @@ impl Purged {
                     self.redacted.insert(address.clone());
                 }
             }
+        }
+        Ok(())
+    }
+
+    fn redact_imports(&mut self, to: &WriteTransaction, secret: &Secret) -> Result<(), Failure> {
+        let (mut annotations, mut redacted) = (to.open_table(ANNOTATIONS)?, Vec::new());
+        for row in annotations.iter()? {
+            let (name, value) = row?;
+            let imports = ImportedObjects::is_annotation(name.value()).then(|| ImportedObjects::decode(value.value()));
+            let Some(mut imports) = imports.flatten() else { continue };
+            for (address, object) in imports.0.iter_mut().filter(|(_, object)| is_in_object(object, secret)) {
+                redact(object, secret);
+                self.redacted.insert(address.clone());
+            }
+            redacted.extend(imports.encode().map(|bytes| (name.value().to_owned(), bytes)));
+        }
+        for (name, bytes) in redacted {
+            annotations.insert(name.as_str(), bytes.as_slice())?;
         }
         Ok(())
     }

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use pravo_diag::Diagnostic;
 use pravo_engine::{Consent, PlanOptions};
+use pravo_model::purged::is_purged;
 use pravo_model::specification::Kind;
 use pravo_model::state::{StateView, TransactionId};
 
@@ -64,7 +65,7 @@ impl Undo<'_> {
 fn undoable(view: &dyn StateView, transaction: u64) -> Result<TransactionId, Error> {
     let (transaction, before) = (existing(view, transaction)?, TransactionId(transaction.saturating_sub(1)));
     for address in view.history(before, TransactionId(u64::MAX))?.into_iter().map(|entry| entry.address).collect::<BTreeSet<_>>() {
-        if view.record_at(&address, before)?.is_some_and(|record| record.head.kind == Kind::Resource && pravo_state::is_purged(&record)) {
+        if view.record_at(&address, before)?.is_some_and(|record| record.head.kind == Kind::Resource && is_purged(&record)) {
             let text = format!("transaction {transaction} cannot be undone: a secret was purged from the earlier version of {address}");
             return Err(Error::of(Diagnostic::error("undo.purged", text).with_help("revert the specification and apply it instead")));
         }

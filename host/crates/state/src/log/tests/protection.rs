@@ -63,7 +63,7 @@ fn a_purge_leaves_no_copy_however_often_it_is_interrupted() {
         }
         let state = there.open(&store);
         assert_eq!(["a", "other"].map(|name| value_at(&state, name, 1).unwrap()), ["(purged by pravo state prune)", "first"]);
-        let is_purged = |name| crate::is_purged(&state.view().unwrap().record_at(&at(name), TransactionId(1)).unwrap().unwrap());
+        let is_purged = |name| pravo_model::purged::is_purged(&state.view().unwrap().record_at(&at(name), TransactionId(1)).unwrap().unwrap());
         assert_eq!(["a", "private", "other"].map(is_purged), [true, true, false]);
         assert!(!is_in_store(&store) && !is_in_cache(&here) && !is_in_cache(&there) && there.warnings().is_empty(), "{writes}");
         if is_done {

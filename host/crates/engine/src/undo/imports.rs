@@ -1,0 +1,90 @@
+//! Undoes the import of an object that pravo may have changed since: it is restored to what it was, and then forgotten.
+
+use std::collections::{HashMap, HashSet};
+
+use pravo_model::plan::{Action, Reason, ResourceChange};
+use pravo_model::purged::is_purged;
+use pravo_model::specification::Kind;
+use pravo_model::state::{Object, Record, StateError, StateView, TransactionId};
+use pravo_model::{Address, Value};
+
+use super::{NOW, Undo, living};
+use crate::providers::subject::Subject;
+use crate::records::imports;
+use crate::records::ledger::Ledger;
+use crate::secrets::marks;
+
+/// The last import at each address, by the record's current address.
+pub(super) struct Imports(HashMap<Address, Import>);
+
+struct Import {
+    transaction: TransactionId,
+    /// `None` if the transaction did nothing but import, so that its record has the object.
+    object: Option<Object>,
+}
+
+impl Imports {
+    /// Leaves out the imports by an apply of an earlier version, which did not keep the objects.
+    pub(super) fn since(state: &dyn StateView, after: TransactionId) -> Result<Self, StateError> {
+        let mut found = HashMap::new();
+        for run in state.transactions()?.into_iter().filter(|run| run.id > after.0) {
+            let transaction = TransactionId(run.id);
+            let imported = Ledger::read(state, transaction)?.unwrap_or_default().imported;
+            if imported.is_empty() {
+                continue;
+            }
+            let only_imported = run.ended.is_some() && [run.added, run.changed, run.destroyed, run.failed] == [0; 4];
+            let mut objects = imports::read(state, transaction)?.0;
+            let moved: HashMap<Address, Address> = state.moves(transaction, NOW)?.into_iter().collect();
+            // The ledger is written first, so it may list imports that never happened.
+            let written = state.history(TransactionId(run.id.saturating_sub(1)), transaction)?;
+            let written: HashSet<Address> = written.into_iter().map(|entry| entry.address).collect();
+            for then in imported {
+                let object = objects.remove(&then);
+                let address = moved.get(&then).cloned().unwrap_or(then);
+                match (written.contains(&address), object.is_some() || only_imported) {
+                    (true, true) => _ = found.insert(address, Import { transaction, object }),
+                    (true, false) => _ = found.remove(&address),
+                    (false, _) => {}
+                }
+            }
+        }
+        Ok(Self(found))
+    }
+
+    /// The record of an address as it was imported, if the history still has all of it.
+    pub(super) fn take(&mut self, state: &dyn StateView, address: &Address) -> Result<Option<Record>, StateError> {
+        let Some(Import { transaction, object }) = self.0.remove(address) else { return Ok(None) };
+        let record = living(state.record_at(address, transaction)?);
+        Ok(record.map(|record| Record { object: object.or(record.object), ..record }).filter(|record| !is_purged(record)))
+    }
+}
+
+impl Undo {
+    /// Forgets an object, after restoring it if its configuration has changed since its import. `None` if it cannot be restored.
+    pub(super) fn undo_import(&mut self, imported: &Record, current: &Record) -> Option<()> {
+        let (body, object) = self.earlier_body(imported, Some(current)).ok()?;
+        if body.config == self.earlier_body(current, Some(current)).ok()?.0.config {
+            self.departures.forget.push((body.address, None));
+            return Some(());
+        }
+        let subject = Subject::of_record(&self.services.pool, imported).ok()?;
+        self.forgets_last.push(ResourceChange {
+            address: body.address.clone(),
+            previous: None,
+            kind: Kind::Resource,
+            type_name: imported.type_name.clone(),
+            provider: imported.binding.package.clone(),
+            action: Action::Forget,
+            reason: Reason::LeftSpecification,
+            import: None,
+            deposed: None,
+            sensitive: marks::union([&subject.sensitive(&object), &body.sensitive, &current.object.as_ref()?.sensitive]),
+            before: object.clone(),
+            after: Value::Null,
+            replace_paths: Vec::new(),
+        });
+        self.restore(body, object);
+        Some(())
+    }
+}

@@ -1,0 +1,64 @@
+//! Undoing a takeover restores the objects and gives them up.
+
+use serde_json::{Value as Json, json};
+
+use super::cluster::{APPLY, Cluster, declare, object, resource, run, workload};
+
+const ADOPT: &str = "apply --auto-approve --adopt";
+
+fn config_map(address: &str, name: &str, mode: &str) -> String {
+    format!("{address}: {}\n", object("ConfigMap", name, &format!("manifest: data: mode: {mode:?}")))
+}
+
+#[test]
+fn adopted_objects_are_restored_and_created_ones_deleted() {
+    let Some(cluster) = &Cluster::shared() else { return };
+    cluster.kubectl("create configmap back-changed --from-literal=mode=old --from-literal=dropped=1");
+    cluster.kubectl("create configmap back-later --from-literal=mode=old");
+    cluster.kubectl("create configmap back-same --from-literal=mode=old");
+    let others = config_map("same", "back-same", "old") + &config_map("created", "back-created", "new");
+    let project = cluster.project(&(config_map("changed", "back-changed", "new") + &config_map("later", "back-later", "old") + &others));
+    run(&project, ADOPT, 0, &["3 imported, 1 added, 1 changed"]);
+    declare(&project, &(config_map("renamed", "back-changed", "newer") + &config_map("later", "back-later", "new") + &others));
+    run(&project, APPLY, 0, &["0 added, 2 changed, 0 destroyed"]);
+
+    run(&project, "undo 1 --auto-approve", 0, &["renamed (kubernetes_object) will no longer be managed", "0 added, 2 changed, 1 destroyed"]);
+    let data = cluster.kubectl("get configmap back-changed back-later back-same back-created --ignore-not-found -o jsonpath={..data}");
+    assert_eq!(data, r#"{"dropped":"1","mode":"old"} {"mode":"old"} {"mode":"old"}"#);
+    assert_eq!(run(&project, "state list", 0, &[]).trim(), "");
+
+    // The record was dropped, not destroyed, so undoing the undo must not create the object.
+    run(&project, "undo 3 --dry-run", 0, &["1 to add", "its record was dropped"]);
+}
+
+#[test]
+fn the_installer_can_upgrade_again() {
+    let Some(cluster) = &Cluster::shared() else { return };
+    let deployment = |container: Json| workload("Deployment", "back-installer", container);
+    cluster.install("apply", &deployment(json!({"env": [{"name": "MODE", "value": "1"}]})));
+    let template = || cluster.kubectl("get deployment back-installer -o jsonpath={.spec.template}");
+    let before = template();
+    let project = cluster.project(&resource(&deployment(json!({"image": "web:2"})), r#"$import: "Deployment/default/back-installer""#));
+    run(&project, APPLY, 0, &["1 imported, 0 added, 1 changed"]);
+    run(&project, "undo 1 --auto-approve", 0, &["1 changed"]);
+    assert_eq!(template(), before);
+    cluster.install("apply", &deployment(json!({"image": "web:3"})));
+    assert!(template().contains("web:3"));
+}
+
+#[test]
+fn a_secret_is_restored_unless_it_was_purged() {
+    let Some(cluster) = &Cluster::shared() else { return };
+    let secret = |name: &str| object("Secret", name, r#"manifest: stringData: password: "second-password""#);
+    cluster.kubectl("create secret generic back-kept --from-literal=password=first-password");
+    cluster.kubectl("create secret generic back-purged --from-literal=password=leaked-password");
+    let project = cluster.project(&format!("kept: {}\npurged: {}", secret("back-kept"), secret("back-purged")));
+    run(&project, ADOPT, 0, &["2 imported, 0 added, 2 changed"]);
+    project.write("leaked", "leaked-password");
+    run(&project, "state prune --purge leaked", 0, &["Purged the secret from the history of purged."]);
+
+    let printed = run(&project, "undo 1 --auto-approve", 0, &["the import of purged is undone, but the objects stay as they are now", "1 changed"]);
+    let (first, second) = ("Zmlyc3QtcGFzc3dvcmQ=", "c2Vjb25kLXBhc3N3b3Jk");
+    assert!([first, second, "-password"].iter().all(|secret| !printed.contains(secret)), "{printed}");
+    assert_eq!(cluster.kubectl("get secret back-kept back-purged -o jsonpath={..password}"), format!("{first} {second}"));
+}
