@@ -28,6 +28,7 @@ mod data;
 mod discovery;
 mod drift;
 mod error;
+mod field_path;
 mod fields;
 mod forecast;
 mod id;

@@ -107,6 +107,16 @@ impl Status {
         causes.filter(|cause| !cause.field.is_empty() && !cause.is_immutable()).map(|cause| &*cause.field).collect()
     }
 
+    /// The first field that the refusal is about, in the server's notation.
+    pub fn field(&self) -> Option<&str> {
+        if self.is_misshapen() {
+            // `failed to create typed patch object (…): .spec.replica: field not declared in schema`, or `…): errors:` and a line for each.
+            let errors = self.message.split_once("): ")?.1;
+            return Some(errors.trim_start_matches("errors:").trim_start().split_once(": ")?.0).filter(|field| field.starts_with('.'));
+        }
+        self.details.causes.iter().map(|cause| &*cause.field).find(|field| !field.is_empty())
+    }
+
     pub fn conflicts(&self) -> Vec<Conflict> {
         self.details.causes.iter().filter(|cause| cause.reason == "FieldManagerConflict").map(Cause::conflict).collect()
     }

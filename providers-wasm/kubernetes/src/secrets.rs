@@ -3,7 +3,7 @@
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use pravo_sdk::schema::{SensitiveRule, pattern_steps};
-use pravo_sdk::{Diagnostic, DiagnosticExt, Problem, Value};
+use pravo_sdk::{Diagnostic, DiagnosticExt, Path, Problem, Value};
 
 use crate::manifest::LAST_APPLIED;
 
@@ -57,10 +57,14 @@ pub fn unmatched(paths: &[String], resource: &Value) -> Vec<Diagnostic> {
     unmatched.map(|path| warning(path).at_attribute("sensitive")).collect()
 }
 
+/// The paths of a resource's secrets.
+pub fn paths(resource: &Value) -> Vec<Path> {
+    rules(&["manifest", "object"]).into_iter().flat_map(|rule| rule.apply(resource)).collect()
+}
+
 /// Redacts a resource's secrets from a message, whether they appear verbatim, quoted or in base64.
 pub fn redact(message: &str, resource: &Value) -> String {
-    let paths = rules(&["manifest", "object"]).into_iter().flat_map(|rule| rule.apply(resource));
-    let mut open: Vec<&Value> = paths.filter_map(|path| resource.get(&path)).collect();
+    let mut open: Vec<&Value> = paths(resource).iter().filter_map(|path| resource.get(path)).collect();
     let mut secrets = Vec::new();
     while let Some(value) = open.pop() {
         match value {

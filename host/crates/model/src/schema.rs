@@ -137,7 +137,8 @@ pub struct ResourceSchema {
     #[serde(default)]
     pub exclusive: bool,
     /// A computed attribute in which a plan may give the identity of another object of this type that has to change first.
-    /// If the plan changes that object, the warnings at this attribute are dropped; otherwise they are errors.
+    /// If the plan changes that object, the warnings at this attribute are dropped; otherwise they are errors. The path of such a warning
+    /// may continue with the path that the error is about.
     #[serde(default)]
     pub prerequisite: Option<Name>,
     /// A computed attribute with a pattern for the identities of the objects of this type that the service deletes along with this one.

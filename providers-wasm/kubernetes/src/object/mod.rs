@@ -22,10 +22,11 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use pravo_sdk::schema::{ResourceFeatures, ResourceSchema};
-use pravo_sdk::{Attr, Diagnostic, DiagnosticExt, Diagnostics, Plan, Problem, Resource, Result, Value, validators};
+use pravo_sdk::{Attr, Diagnostic, DiagnosticExt, Diagnostics, Path, Plan, Problem, Resource, Result, Value, validators};
 
 use crate::api::{Api, Target};
 use crate::error::{self, Error};
+use crate::field_path;
 use crate::fields::added::Detection;
 use crate::fields::conflict::Conflict;
 use crate::id::Id;
@@ -189,7 +190,15 @@ impl Object {
 
     fn failure(&self, verb: &str, error: &Error, api: &Api) -> Diagnostic {
         let described = error.describe(verb, &self.title(), &api.server);
-        Diagnostic { detail: self.redact(&described.detail), ..described }
+        let field = error.status().and_then(|status| self.field_to_show(status.field()?));
+        Diagnostic { detail: self.redact(&described.detail), path: field.unwrap_or_default(), ..described }
+    }
+
+    /// The path of a field that the server has named. The host quotes the line that sets it, so this is `None` if that may show a secret.
+    fn field_to_show(&self, field: &str) -> Option<Path> {
+        let path = field_path::below("manifest", Some(field_path::resolve(&self.manifest, field)).filter(|path| !path.steps().is_empty())?);
+        let overlaps = |secret: &Path| secret.steps().iter().zip(path.steps()).all(|(one, other)| one == other);
+        (!secrets::paths(&pravo_sdk::Object::to_value(self)).iter().any(overlaps)).then_some(path)
     }
 }
 

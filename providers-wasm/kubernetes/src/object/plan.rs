@@ -13,6 +13,7 @@ use super::update::Update;
 use super::{Context, Object, import, replace};
 use crate::api::{self, Target};
 use crate::error::{Error, Result};
+use crate::field_path;
 use crate::forecast::{forecast, forget};
 use crate::id::group_of;
 use crate::manifest::{NAMING, all_of_kind, part, stored};
@@ -199,15 +200,15 @@ fn refused(plan: &mut Plan<Object>, context: &Context, target: Option<&Target>, 
         }
         return unchecked(plan, &format!("{missing} does not exist yet"));
     }
-    let Diagnostic { summary, detail, .. } = plan.planned.failure("plan", error, context.configuration);
+    let Diagnostic { summary, detail, path, .. } = plan.planned.failure("plan", error, context.configuration);
     let detail = plan.prior.iter().fold(detail, |detail, prior| prior.redact(&detail));
     match (target.and_then(|target| target.kind.definition()), error.status()) {
         // Only the host knows whether this plan changes the definition. If not, it turns the warning into an error.
         (Some(definition), Some(status)) if status.is_about_schema() => {
             unchecked(plan, "its definition has to change first");
             plan.planned.prerequisite = definition.into();
-            plan.diagnostics.push(Diagnostic::warning(summary, detail).at_attribute("prerequisite"));
+            plan.diagnostics.push(Diagnostic::warning(summary, detail).at(field_path::below("prerequisite", path)));
         }
-        _ => plan.diagnostics.push(Diagnostic::error(summary, detail)),
+        _ => plan.diagnostics.push(Diagnostic::error(summary, detail).at(path)),
     }
 }

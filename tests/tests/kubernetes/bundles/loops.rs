@@ -2,8 +2,8 @@
 
 use pravo_tests::support::sandbox::Sandbox;
 
-use super::{config_map, declare, fails, manifest, plain, project, stream};
-use crate::kubernetes::cluster::{Cluster, HEAD, object, run};
+use super::{BUNDLE, config_map, declare, fails, manifest, plain, project, stream};
+use crate::kubernetes::cluster::{APPLY, Cluster, HEAD, definition, object, run};
 use crate::kubernetes::secrets::assert_hidden;
 
 const LOOP: &str = "_text: _ @embed(file=app.yaml,type=text)
@@ -105,4 +105,48 @@ fn syntax_errors_name_the_file_and_line() {
             fails(&project, "validate", &["--> app.yaml:6:", "decode.cue:3:"]);
         }
     }
+}
+
+#[test]
+fn errors_point_to_the_field_in_the_yaml() {
+    let Some(cluster) = &Cluster::shared() else { return };
+    let service = |port: &str| manifest("v1", "Service", "name: pointed") + "spec:\n  ports:\n  - {name: a, port: 1}\n  - name: b\n" + port;
+    let project = project(cluster, "", "");
+    for (port, words, position) in [
+        ("    port: 70000\n", "must be between 1 and 65535", "--> app.yaml:12:11"),
+        ("    port: 2\n    typo: 3\n", "field not declared in schema", "--> app.yaml:13:11"),
+        ("    port: 2\n    typo: 3\n    other: 4\n", "field not declared in schema", "--> app.yaml:1"),
+    ] {
+        project.write("app.yaml", stream(&[config_map("pointed"), service(port)]));
+        declare_with_yaml(&project, LOOP);
+        fails(&project, "plan", &[words, position]);
+        declare(&project, BUNDLE);
+        fails(&project, "plan", &[words, position]);
+    }
+
+    project.write("app.yaml", stream(&[config_map("pointed"), service("    port: 2\n")]));
+    declare_with_yaml(&project, &format!("{LOOP}\napp: Service: [_]: manifest: spec: ports: [...{{port: <2}}]"));
+    fails(&project, "validate", &["invalid value 2", "--> app.yaml:12:11", "main.cue:"]);
+    // A field that the specification adds is not in the file, and neither is a manifest that merely has the same name.
+    declare_with_yaml(&project, &format!("{LOOP}\napp: Service: [_]: manifest: spec: type: \"Other\""));
+    fails(&project, "plan", &["Unsupported value", "--> main.cue:"]);
+    declare_with_yaml(&project, &format!("{LOOP}\nown: {}", object("Service", "pointed", "manifest: spec: ports: [{port: 1 & 2}]")));
+    assert!(!run(&project, "validate", 1, &["conflicting values"]).contains("app.yaml"));
+}
+
+#[test]
+fn a_custom_resource_is_rejected_at_its_field() {
+    let Some(cluster) = &Cluster::shared() else { return };
+    let owner = cluster.project(&format!("definition: {}", definition("Pointed")));
+    run(&owner, APPLY, 0, &[]);
+    let project = project(cluster, BUNDLE, &(manifest("example.net/v1", "Pointed", "name: a") + "spec:\n  size: large\n"));
+    fails(&project, "plan", &["--> app.yaml:5:3"]);
+}
+
+#[test]
+fn an_empty_file_is_a_warning() {
+    let Some(cluster) = &Cluster::shared() else { return };
+    let project = project(cluster, "", "\n");
+    declare_with_yaml(&project, LOOP);
+    run(&project, "plan", 0, &["Warning: app.yaml is empty"]);
 }

@@ -95,6 +95,11 @@ impl<'d> Located<'d> {
         self.get(path)?.value.as_str()
     }
 
+    /// A copy of the value, with its positions.
+    pub fn to_document(self) -> Document {
+        Document::new((self.value.clone(), self.locations.clone()))
+    }
+
     /// The value as an expression, with spans in `file`.
     pub fn expression(self, file: FileId) -> Expression {
         syntax::expression(self.value, self.locations, file)

@@ -12,8 +12,8 @@ use super::edges::EdgeCache;
 use super::groups::Groups;
 use super::registry::Registry;
 use crate::evaluator::RootEvaluator;
-use crate::kubernetes::explain_if_in_bundle;
 use crate::kubernetes::secrets::hide_if_in_secret;
+use crate::kubernetes::{DecodedManifests, explain_if_in_bundle};
 
 /// Batches are small, since the engine works on one while the next is evaluated.
 const BATCH: usize = 100;
@@ -21,6 +21,7 @@ const BATCH: usize = 100;
 pub(super) struct Context {
     pub(super) evaluator: RootEvaluator,
     pub(super) sources: SourceMap,
+    pub(super) decoded: DecodedManifests,
     /// Keyed by provider package.
     pub(super) schemas: HashMap<String, Arc<ProviderSchema>>,
     pub(super) purpose: Purpose,
@@ -32,9 +33,14 @@ pub(super) struct Context {
 }
 
 impl Context {
-    pub(super) fn new(evaluator: RootEvaluator, sources: SourceMap, schemas: HashMap<String, Arc<ProviderSchema>>) -> Self {
+    pub(super) fn new(
+        evaluator: RootEvaluator,
+        sources: SourceMap,
+        decoded: DecodedManifests,
+        schemas: HashMap<String, Arc<ProviderSchema>>,
+    ) -> Self {
         let (purpose, registry, groups, edges, events, errors) = Default::default();
-        Self { evaluator, sources, schemas, purpose, registry, groups, edges, events, errors }
+        Self { evaluator, sources, decoded, schemas, purpose, registry, groups, edges, events, errors }
     }
 
     /// Whether objects will be created or updated from the bodies.
@@ -55,6 +61,7 @@ impl Context {
         for error in &mut errors {
             explain_if_in_bundle(error, &self.evaluator);
             hide_if_in_secret(error, &self.evaluator, &mut self.sources);
+            self.decoded.explain(error, &self.evaluator);
         }
         errors.sort_by_key(|error| error.labels.first().map(|label| (label.span.file, label.span.start)));
         errors.dedup();

@@ -51,6 +51,7 @@ use self::output::WantedOutputs;
 use self::questions::Questions;
 use self::walk::Walk;
 use crate::evaluator::RootEvaluator;
+use crate::kubernetes::{DecodedManifests, EmbeddedText};
 use crate::load::Package;
 use crate::requirements::ProviderRequirement;
 
@@ -61,6 +62,7 @@ pub(crate) struct RootInfo {
     pub(crate) requirements: Vec<ProviderRequirement>,
     /// The syntax of the user's packages.
     pub(crate) packages: Arc<Vec<Package>>,
+    pub(crate) embedded: Vec<EmbeddedText>,
 }
 
 pub(crate) struct CueConversation {
@@ -78,7 +80,7 @@ impl CueConversation {
     pub(crate) fn new(evaluator: RootEvaluator, sources: SourceMap, schemas: HashMap<String, Arc<ProviderSchema>>, root: RootInfo) -> Self {
         Self {
             walk: Walk::new(evaluator.session.root(), Arc::clone(&root.packages)),
-            cx: Context::new(evaluator, sources, schemas),
+            cx: Context::new(evaluator, sources, DecodedManifests::new(&root.embedded), schemas),
             root,
             ignored: IgnoredAttributes::default(),
             instances: InstanceQueue::default(),
@@ -198,7 +200,8 @@ impl Locator for CueConversation {
     }
 
     fn locate(&self, path: &str) -> Option<Span> {
-        lookup::span(&self.cx.evaluator, &path.parse().ok()?)
+        let (Context { evaluator, decoded, .. }, path) = (&self.cx, path.parse().ok()?);
+        lookup::span(evaluator, &path).map(|written| decoded.locate(&path, evaluator).unwrap_or(written))
     }
 
     fn written_path(&self, path: &str) -> Option<String> {

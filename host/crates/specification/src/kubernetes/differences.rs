@@ -5,13 +5,13 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use pravo_cue::Value;
-use pravo_cue::data::{Document, Located};
+use pravo_cue::data::{Document, Format, Located};
 use pravo_cue::syntax::ast::File;
 use pravo_diag::{Diagnostic, FileId, SourceMap, Span};
 
 use super::{documents, span};
 use crate::literals;
-use crate::load::decode_error_span;
+use crate::load::{Encoding, decode_error_span};
 
 const CODE: &str = "specification.yaml";
 
@@ -35,7 +35,8 @@ pub(crate) fn differences<'f>(embedded: &[EmbeddedText], files: impl Iterator<It
     let decodes_text =
         files.clone().flat_map(File::imports).any(|import| literals::decode(&import.path.text).is_some_and(|path| path == "encoding/yaml"));
     let embedded = embedded.iter().filter(|embedded| embedded.is_yaml || decodes_text);
-    let mut warnings: Vec<Diagnostic> = embedded.flat_map(|embedded| in_text(&embedded.text, embedded.file)).collect();
+    let mut warnings: Vec<Diagnostic> = embedded.clone().filter_map(|embedded| if_blank(embedded, sources)).collect();
+    warnings.extend(embedded.flat_map(|embedded| in_text(&embedded.text, embedded.file)));
     warnings.extend(files.filter(|_| decodes_text).flat_map(|file| in_strings(file.span.file, sources)));
     let omitted = warnings.len().saturating_sub(MOST);
     warnings.truncate(MOST);
@@ -43,6 +44,16 @@ pub(crate) fn differences<'f>(embedded: &[EmbeddedText], files: impl Iterator<It
         last.detail = format!("There are {omitted} more differences.");
     }
     warnings
+}
+
+/// kubectl refuses a file without objects, but for CUE it is an empty stream. A failed `helm template > file` leaves such a file.
+fn if_blank(embedded: &EmbeddedText, sources: &SourceMap) -> Option<Diagnostic> {
+    let path = sources.get(embedded.file)?.path();
+    (!embedded.is_yaml && embedded.text.trim().is_empty() && Encoding::of(path) == Some(Encoding::Data(Format::Yaml))).then(|| {
+        Diagnostic::warning(CODE, format!("{} is empty", path.display()))
+            .with_detail("Any resources that were created from its documents will be deleted.")
+            .with_help("check that the command that wrote it succeeded")
+    })
 }
 
 fn in_text(text: &str, file: FileId) -> Vec<Diagnostic> {

@@ -5,9 +5,11 @@
 //! [`positions`] leads from those back to the YAML, and [`errors`] explains their evaluation errors.
 //!
 //! Diagnostics quote a copy of each file in which Secrets are masked ([`masking`]), and [`secrets`] keeps their values out of messages.
-//! [`differences`] warns if CUE's own YAML decoder reads a manifest differently from kubectl.
+//! [`differences`] warns if CUE's own YAML decoder reads a manifest differently from kubectl, and [`decoded`] leads from such a
+//! manifest back to its file.
 
 mod bundle;
+mod decoded;
 mod differences;
 mod documents;
 mod errors;
@@ -22,6 +24,7 @@ use std::ops::Range;
 use pravo_diag::{FileId, Span};
 
 pub(crate) use bundle::Bundle;
+pub(crate) use decoded::DecodedManifests;
 pub(crate) use differences::{EmbeddedText, differences};
 pub(crate) use errors::explain_if_in_bundle;
 pub(crate) use hooks::Hooks;

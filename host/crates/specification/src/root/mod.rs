@@ -250,6 +250,7 @@ impl Root {
             settings: settings.engine,
             requirements: self.requirements.clone(),
             packages: Arc::clone(&self.own),
+            embedded: self.reader.embedded().to_vec(),
         };
         Ok((CueConversation::new(evaluator, sources, found.collect(), root), settings))
     }

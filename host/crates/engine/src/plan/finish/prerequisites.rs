@@ -27,10 +27,14 @@ struct Waiting<'g> {
 pub(super) fn check(graph: &mut Graph, report: &mut Report) -> Result<HashSet<NodeId>, Failure> {
     let waiting = waiting(graph);
     for warning in std::mem::take(&mut report.warnings) {
-        match waiting.get(&warning.path) {
+        let ends = warning.path.match_indices('.').map(|(at, _)| at).chain([warning.path.len()]);
+        let found = ends.filter_map(|end| warning.path.split_at_checked(end)).find_map(|(start, rest)| Some((waiting.get(start)?, rest.to_owned())));
+        match found {
             None => report.warnings.push(warning),
-            Some(Waiting { provider: Some(_), .. }) => {}
-            Some(Waiting { visited, .. }) => report.errors.push(consent::refusal(&visited.subject, warning)),
+            Some((Waiting { provider: Some(_), .. }, _)) => {}
+            Some((Waiting { visited, .. }, rest)) => {
+                report.errors.push(consent::refusal(&visited.subject, warning).with_path(format!("{}{rest}", visited.subject.address())));
+            }
         }
     }
     report.check()?;

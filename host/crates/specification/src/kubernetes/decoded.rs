@@ -1,0 +1,108 @@
+//! Leads from a manifest that `encoding/yaml` has decoded back to its embedded file.
+//!
+//! A function only gets a string, so the parts of its result have no positions. The document is therefore found by its kind, namespace and name.
+
+use std::collections::HashMap;
+use std::sync::OnceLock;
+
+use pravo_cue::Node;
+use pravo_cue::data::{Document, Located};
+use pravo_diag::{Diagnostic, FileId, Label, Span};
+use pravo_model::{Address, Segment};
+
+use super::{EmbeddedText, span};
+use crate::evaluator::RootEvaluator;
+use crate::nodes;
+
+/// More documents than this with one identity do not help to find a conflict.
+const MOST_LABELS: usize = 2;
+
+/// The manifests in the files that are embedded as text. They are decoded when the first position is needed.
+pub(crate) struct DecodedManifests {
+    texts: Vec<EmbeddedText>,
+    by_kind_and_name: OnceLock<HashMap<(String, String), Vec<Manifest>>>,
+}
+
+struct Manifest {
+    file: FileId,
+    document: Document,
+}
+
+impl DecodedManifests {
+    pub(crate) fn new(embedded: &[EmbeddedText]) -> Self {
+        Self { texts: embedded.iter().filter(|embedded| !embedded.is_yaml).cloned().collect(), by_kind_and_name: OnceLock::new() }
+    }
+
+    /// The position of a path into a manifest, or of a resource that has one. `None` if no document, or more than one, has that value.
+    pub(crate) fn locate(&self, path: &Address, evaluator: &RootEvaluator) -> Option<Span> {
+        match self.positions(path, evaluator)[..] {
+            [only] => Some(only),
+            _ => None,
+        }
+    }
+
+    /// Adds the positions in the YAML to an evaluation error.
+    pub(crate) fn explain(&self, error: &mut Diagnostic, evaluator: &RootEvaluator) {
+        let Some(path) = error.path.parse().ok().filter(|_| error.code.starts_with("cue.")) else { return };
+        let mut positions = self.positions(&path, evaluator);
+        positions.retain(|span| error.labels.iter().all(|label| label.span != *span));
+        error.labels.splice(..0, positions.into_iter().take(MOST_LABELS).map(|span| Label { span, message: String::new() }));
+    }
+
+    fn positions(&self, path: &Address, evaluator: &RootEvaluator) -> Vec<Span> {
+        if self.texts.is_empty() {
+            return Vec::new();
+        }
+        let (session, segments) = (&evaluator.session, path.segments());
+        let along = evaluator.nodes_along(&segments);
+        let existing = segments.get(..along.len() - 1).unwrap_or_default();
+        // The outermost one, since a manifest may contain others.
+        let inside = along.iter().enumerate().map(|(depth, node)| (*node, existing.get(depth..).unwrap_or_default()));
+        let below = along.last().and_then(|resource| nodes::field(session, *resource, "manifest")).map(|manifest| (manifest, &[][..]));
+        let found = inside.chain(below).find_map(|(node, rest)| Some((self.candidates(node, evaluator)?, rest)));
+        found.map_or_else(Vec::new, |(manifests, rest)| manifests.filter_map(|manifest| manifest.position(rest)).collect())
+    }
+
+    /// The documents that a node may have been decoded from. `None` if it is not a manifest, or if it is written in CUE.
+    fn candidates(&self, node: Node, evaluator: &RootEvaluator) -> Option<impl Iterator<Item = &Manifest> + use<'_>> {
+        let session = &evaluator.session;
+        let field = |path: &[&str]| path.iter().try_fold(node, |parent, name| nodes::field(session, parent, name));
+        let text = |path: &[&str]| Some(session.scalar(field(path)?)?.as_str()?.to_owned());
+        [field(&["kind"])?, field(&["metadata", "name"])?].into_iter().find(|node| session.spans(*node).is_empty())?;
+        let manifests = self.by_kind_and_name.get_or_init(|| self.decode()).get(&(text(&["kind"])?, text(&["metadata", "name"])?))?;
+        let namespace = text(&["metadata", "namespace"]);
+        Some(manifests.iter().filter(move |manifest| manifest.may_be_in(namespace.as_deref())))
+    }
+
+    fn decode(&self) -> HashMap<(String, String), Vec<Manifest>> {
+        let mut found: HashMap<_, Vec<_>> = HashMap::new();
+        for EmbeddedText { file, text, .. } in self.texts.iter().filter(|embedded| embedded.text.contains("apiVersion")) {
+            for document in Document::cue_yaml(text).unwrap_or_default() {
+                let items = document.root().get(&["items"]).into_iter().flat_map(Located::elements);
+                for root in items.chain([document.root()]) {
+                    let Some((kind, name)) = root.text(&["kind"]).zip(root.text(&["metadata", "name"])) else { continue };
+                    found.entry((kind.to_owned(), name.to_owned())).or_default().push(Manifest { file: *file, document: root.to_document() });
+                }
+            }
+        }
+        found
+    }
+}
+
+impl Manifest {
+    /// A specification may add a namespace, and two documents may conflict in theirs.
+    fn may_be_in(&self, namespace: Option<&str>) -> bool {
+        self.document.root().text(&["metadata", "namespace"]).zip(namespace).is_none_or(|(own, other)| own == other)
+    }
+
+    /// The manifest as a whole is where its kind is.
+    fn position(&self, path: &[Segment]) -> Option<Span> {
+        let root = self.document.root();
+        let value = path.iter().try_fold(root, |parent, segment| match segment {
+            Segment::Field(name) => parent.get(&[name]),
+            Segment::Index(index) => parent.elements().nth(usize::try_from(*index).ok()?),
+            Segment::Hidden(..) => None,
+        });
+        Some(span(self.file, if path.is_empty() { root.get(&["kind"])? } else { value? }.range()))
+    }
+}
