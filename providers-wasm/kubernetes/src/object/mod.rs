@@ -222,6 +222,7 @@ impl Resource for Object {
         features.conflicts = Some("conflicts".into());
         features.deletion_settings = vec!["deletion".into(), "keep".into(), "timeout".into()];
         features.may_keep = true;
+        features.skips_upgrade = true;
         order::declare(features);
     }
 

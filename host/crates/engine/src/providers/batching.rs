@@ -13,9 +13,14 @@ use pravo_model::provider::*;
 use pravo_model::schema::ProviderSchema;
 use tokio::sync::oneshot;
 
-/// How long the first request of a batch waits for others, and how often it waits again while more keep arriving.
+/// How long the first request of a batch waits for others, and how often it waits again while more keep arriving. The timer rounds up to
+/// the next millisecond.
 const GATHER: Duration = Duration::from_millis(2);
 const GATHER_ROUNDS: usize = 50;
+
+/// A small batch waits less, because waiting would otherwise be a large part of a small run.
+const SMALL_BATCH: usize = 16;
+const GATHER_SMALL: Duration = Duration::from_micros(500);
 
 /// The number of requests that count as one call towards the parallelism.
 pub(crate) const PER_CALL: usize = 100;
@@ -139,7 +144,7 @@ impl<Q, A> BatchGuard<'_, Q, A> {
         let length = || self.batcher.waiting.lock().unwrap_or_else(PoisonError::into_inner).get(self.type_name).map(Vec::len);
         for _ in 0..GATHER_ROUNDS {
             let before = length();
-            tokio::time::sleep(GATHER).await;
+            tokio::time::sleep(if before < Some(SMALL_BATCH) { GATHER_SMALL } else { GATHER }).await;
             if length() == before {
                 break;
             }

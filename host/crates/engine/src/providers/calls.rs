@@ -4,7 +4,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::provider::{Called, CurrentObject, MoveRequest, PlanRequest, PlannedObject, Reply, StoredObject, Subject as Checked};
 use pravo_model::specification::{IgnoreChanges, Meta};
 use pravo_model::state::{Object, Record};
-use pravo_model::{Path, Value};
+use pravo_model::{Path, Value, json};
 
 use crate::bodies::ignore_changes::ignore_changes;
 use crate::bodies::schema_check::check_config;
@@ -161,6 +161,12 @@ impl Calls<'_> {
             );
             self.diagnostics.push(Diagnostic::error("provider.older", text).with_help("update $version to the newer provider and run pravo init"));
             return Err(Failed);
+        }
+        if object.schema_version == current
+            && self.subject.features().skips_upgrade
+            && let Ok(value) = json::decode_bytes(&object.attributes, self.subject.value_type())
+        {
+            return Ok(value);
         }
         let stored = StoredObject { type_name: self.subject.type_name.to_string(), version: object.schema_version, json: object.attributes.clone() };
         let called = self.provider.upgrade(&stored).await;

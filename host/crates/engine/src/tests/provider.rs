@@ -49,6 +49,8 @@ pub(super) struct World {
     /// The features of `thing`. If it identifies its objects, a new name forces a replacement.
     pub(super) features: ResourceFeatures,
     pub(super) selectors: Vec<(String, String)>,
+    /// How many records it was asked to upgrade.
+    pub(super) upgrades: usize,
     pub(super) legacy: bool,
     pub(super) generation: String,
     pub(super) hash: String,
@@ -213,6 +215,7 @@ impl Provider for Fakes {
     }
 
     async fn upgrade(&self, stored: &StoredObject) -> Called<Value> {
+        self.0.lock().unwrap().upgrades += 1;
         let schema = fake_schema(&self.0.lock().unwrap());
         let block = &schema.resources[&stored.type_name].block;
         Ok(Reply::of(pravo_model::json::decode_bytes(&stored.json, &block.value_type()).unwrap()))

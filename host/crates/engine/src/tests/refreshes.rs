@@ -104,3 +104,16 @@ async fn drift_reads_every_record_and_may_record_it() {
     assert!(drifted(&bench, false).await.drift.is_empty(), "it is recorded");
     assert_eq!(bench.planned().await, ["~ a", "+ b", "+1 ~1 -0 =0", "planned 2 of 2, 1 refreshed."], "and the next plan undoes it");
 }
+
+#[tokio::test]
+async fn a_type_may_skip_the_upgrade_of_current_records() {
+    for (skips_upgrade, upgrades) in [(false, 2), (true, 0)] {
+        let mut bench = two();
+        bench.world.lock().unwrap().features.skips_upgrade = skips_upgrade;
+        bench.applied().await;
+        change(&bench, "id-1", "name", "z");
+        bench.options.refresh = Refresh::All;
+        assert_eq!(bench.planned().await, ["a changed outside", "~ a", "+0 ~1 -0 =0", "planned 2 of 2, 2 refreshed."]);
+        assert_eq!(bench.world.lock().unwrap().upgrades, upgrades);
+    }
+}

@@ -27,6 +27,9 @@ pub struct ResourceFeatures {
     pub deletion_settings: Vec<Name>,
     /// Whether the plan for a deletion may return the object unchanged. The host then removes the record and leaves the object in place.
     pub may_keep: bool,
+    /// Whether the host may decode a record of the current schema version itself, instead of passing it to `upgrade`. This saves time for large
+    /// objects. A record that does not fit the schema is still passed to the provider.
+    pub skips_upgrade: bool,
     /// The configured strings that determine the stage of an object, as paths with dots. They are joined with `/`, and the result is matched
     /// against patterns in the same way as for [`super::ResourceSchema::contains`].
     pub order_by: Vec<String>,

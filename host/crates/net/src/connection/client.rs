@@ -10,7 +10,9 @@ use http::{Request, Response, Uri};
 use http_body_util::combinators::BoxBody;
 use hyper::body::Incoming;
 use hyper_util::client::legacy;
+use hyper_util::client::legacy::connect::capture_connection;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
+use tokio::sync::Semaphore;
 use tower::util::BoxCloneSyncService;
 
 use super::dial::{Connector, Dialer};
@@ -30,6 +32,9 @@ const MAX_IDLE: usize = 16;
 /// An HTTP/2 connection is pinged after this much silence, because a dead one would block all requests to its host.
 const PING_AFTER: Duration = Duration::from_secs(30);
 
+/// How long requests wait for a host's first connection, which they can all share if it uses HTTP/2, before they open their own.
+const FIRST_CONNECTION: Duration = Duration::from_secs(2);
+
 /// How many times a request is resent immediately if the server says that it did not process it.
 const MAX_RESENDS: usize = 2;
 
@@ -38,6 +43,8 @@ pub(crate) type RequestBody = BoxBody<Bytes, std::io::Error>;
 pub(crate) struct Client {
     dialer: Arc<Dialer>,
     pool: legacy::Client<BoxCloneSyncService<Uri, TokioIo<Connection>, Error>, RequestBody>,
+    /// Held by the request that opens the first connection, and closed once that has succeeded or failed.
+    first_connection: Semaphore,
 }
 
 impl Client {
@@ -58,7 +65,7 @@ impl Client {
             .http1_max_headers(MAX_HEADERS)
             .http2_max_header_list_size(MAX_HEADER_BYTES)
             .build(BoxCloneSyncService::new(dial));
-        Ok(Self { dialer, pool })
+        Ok(Self { dialer, pool, first_connection: Semaphore::new(1) })
     }
 
     /// Sends the request that `build` returns, and waits for the response headers.
@@ -72,11 +79,28 @@ impl Client {
             if let Some(login) = self.dialer.forwarder(request.uri()).and_then(Proxy::authorization) {
                 request.headers_mut().insert(PROXY_AUTHORIZATION, login);
             }
-            match self.pool.request(request).await {
+            match self.request(request).await {
                 Err(error) if resends < MAX_RESENDS && is_unprocessed(&error) => resends += 1,
                 outcome => return outcome.map_err(Error::sending),
             }
         }
+    }
+
+    /// The pool does not know a host's protocol before it has connected, so it would open a connection for each of the first requests.
+    async fn request(&self, mut request: Request<RequestBody>) -> Result<Response<Incoming>, legacy::Error> {
+        let turn = match self.dialer.may_multiplex(request.uri()) {
+            true => tokio::time::timeout(FIRST_CONNECTION, self.first_connection.acquire()).await.ok().and_then(Result::ok),
+            false => None,
+        };
+        if turn.is_none() {
+            return self.pool.request(request).await;
+        }
+        let mut connection = capture_connection(&mut request);
+        let release = async {
+            drop(connection.wait_for_connection_metadata().await);
+            self.first_connection.close();
+        };
+        tokio::join!(self.pool.request(request), release).0
     }
 }
 

@@ -57,6 +57,11 @@ impl Dialer {
         self.settings.proxy.as_ref().map(|(proxy, _)| proxy).filter(|proxy| !proxy.is_socks() && !is_https(target))
     }
 
+    /// Whether a connection may use HTTP/2, and so carry several requests at once.
+    pub(crate) fn may_multiplex(&self, target: &Uri) -> bool {
+        is_https(target) && self.settings.tls.protocols.contains(&HTTP2)
+    }
+
     pub(crate) async fn dial(&self, target: Uri) -> Result<Connection, Error> {
         let late = |_| Err(ErrorCode::Connect.because(format!("cannot connect: timed out after {CONNECT_TIME:?}")));
         tokio::time::timeout(CONNECT_TIME, self.connect(target)).await.unwrap_or_else(late).map_err(|error| match &self.settings.proxy {

@@ -104,10 +104,7 @@ impl<'a> RunningStep<'a> {
     }
 
     fn turned_into_replacement(&mut self, paths: &[Problem]) -> Failed {
-        let text = format!(
-            "{}: provider produced inconsistent final plan: an update was planned, but the values that are known now require a replacement",
-            self.done.address
-        );
+        let text = format!("{}: an update was planned, but the values that are known now require a replacement", self.done.address);
         let detail: Vec<String> = paths.iter().map(|problem| format!("{}: {}", problem.path, problem.message)).collect();
         self.done.diagnostics.push(
             Diagnostic::error("apply.replacement", text)

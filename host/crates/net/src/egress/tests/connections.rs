@@ -1,3 +1,5 @@
+use std::sync::atomic::{AtomicUsize, Ordering};
+
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 
@@ -43,14 +45,22 @@ async fn a_components_proxy_must_be_approved_and_leads_only_to_granted_hosts() {
     assert_eq!(fetch(vec![proxy.host()], "https://api.invalid").await.unwrap(), [own.cert.der().to_vec()]);
 }
 
-/// An HTTP/2 server that resets its first streams for these reasons.
-async fn resetting(own: &Certified, reasons: Vec<h2::Reason>) -> String {
+/// An HTTP/2 server that resets its first streams for these reasons. It serves only its first connection, but counts all of them.
+async fn resetting(own: &Certified, reasons: Vec<h2::Reason>) -> (String, Arc<AtomicUsize>) {
     let mut config = tls_config(own, None);
     config.alpn_protocols = vec![b"h2".into()];
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let host = listener.local_addr().unwrap().to_string();
+    let connections = Arc::new(AtomicUsize::new(1));
+    let counter = connections.clone();
     tokio::spawn(async move {
-        let stream = TlsAcceptor::from(Arc::new(config)).accept(listener.accept().await.unwrap().0).await.unwrap();
+        let first = listener.accept().await.unwrap().0;
+        tokio::spawn(async move {
+            while listener.accept().await.is_ok() {
+                counter.fetch_add(1, Ordering::Relaxed);
+            }
+        });
+        let stream = TlsAcceptor::from(Arc::new(config)).accept(first).await.unwrap();
         let (mut connection, mut reasons) = (h2::server::handshake(stream).await.unwrap(), reasons.into_iter());
         while let Some(Ok((request, mut respond))) = connection.accept().await {
             assert!(!request.headers().contains_key("host"), "the host is named twice");
@@ -60,7 +70,7 @@ async fn resetting(own: &Certified, reasons: Vec<h2::Reason>) -> String {
             }
         }
     });
-    host
+    (host, connections)
 }
 
 #[tokio::test]
@@ -71,7 +81,7 @@ async fn a_write_is_sent_again_only_if_its_stream_was_refused() {
         (vec![h2::Reason::REFUSED_STREAM; 3], Err(ErrorCode::Connect)),
         (vec![h2::Reason::INTERNAL_ERROR], Err(ErrorCode::Lost)),
     ] {
-        let host = resetting(&own, reasons).await;
+        let (host, _) = resetting(&own, reasons).await;
         let outcome = trusting(&host, &own).apply(Request::new("POST", format!("https://{host}/")).header("host", &host)).await;
         assert_eq!(outcome.map(|response| response.status).map_err(|error| error.code), expected);
     }
@@ -116,4 +126,14 @@ async fn an_unverified_certificate_may_be_one_that_cannot_be_checked() {
     let fetch = async |verify| trusting(&server.host(), &own).sender(Phase::Plan).peer_certificates(server.url(""), verify, None).await;
     assert_fails(fetch(true).await, ErrorCode::Tls, "certificate is not valid");
     assert_eq!(fetch(false).await.unwrap(), [own.cert.der().to_vec()]);
+}
+
+#[tokio::test]
+async fn the_first_requests_to_an_http2_host_share_one_connection() {
+    let own = certified("127.0.0.1");
+    let (host, connections) = resetting(&own, Vec::new()).await;
+    let client = trusting(&host, &own);
+    let requests = (0..8).map(|_| client.plan(Request::new("GET", format!("https://{host}/"))));
+    assert!(futures::future::join_all(requests).await.into_iter().all(|response| response.is_ok_and(|response| response.status == 200)));
+    assert_eq!(connections.load(Ordering::Relaxed), 1);
 }
