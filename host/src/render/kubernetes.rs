@@ -14,7 +14,7 @@ use super::text::plain_line;
 const BUILT_IN: &str = "kubernetes_object";
 const TYPES: [&str; 2] = [BUILT_IN, "kubernetes_manifest"];
 /// Computed attributes that only pravo itself uses.
-const INTERNAL: [&str; 2] = ["contains", "prerequisite"];
+const INTERNAL: [&str; 3] = ["contains", "preexisting", "prerequisite"];
 /// Computed attributes that describe one plan. Their recorded values are out of date.
 const ABOUT_THE_PLAN: [&str; 2] = ["unchecked", "conflicts"];
 /// All that matters about an object that is deleted or forgotten.

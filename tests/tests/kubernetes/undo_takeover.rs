@@ -62,3 +62,63 @@ fn a_secret_is_restored_unless_it_was_purged() {
     assert!([first, second, "-password"].iter().all(|secret| !printed.contains(secret)), "{printed}");
     assert_eq!(cluster.kubectl("get secret back-kept back-purged -o jsonpath={..password}"), format!("{first} {second}"));
 }
+
+#[test]
+fn a_saved_plan_does_not_lose_the_secrets_that_it_imports() {
+    let Some(cluster) = &Cluster::shared() else { return };
+    cluster.kubectl("create secret generic back-saved --from-literal=changed=first --from-literal=dropped=first");
+    cluster.kubectl("create configmap back-saved --from-literal=changed=first");
+    let secret = object("Secret", "back-saved", r#"manifest: stringData: changed: "second""#);
+    let marked = object("ConfigMap", "back-saved", r#"manifest: data: changed: "second", sensitive: ["data.changed"]"#);
+    let project = cluster.project(&format!("secret: {secret}\nmarked: {marked}"));
+    run(&project, "plan --adopt --out saved", 0, &[]);
+    run(&project, "apply saved", 0, &["2 imported, 0 added, 2 changed"]);
+    let printed = run(&project, "undo 1 --auto-approve", 0, &["2 changed"]);
+    assert!(!printed.contains("first") && !printed.contains("Zmlyc3Q="), "{printed}");
+    let data = cluster.kubectl("get secret/back-saved configmap/back-saved -o jsonpath={..data}");
+    assert_eq!(data, r#"{"changed":"Zmlyc3Q=","dropped":"Zmlyc3Q="} {"changed":"first"}"#);
+}
+
+#[test]
+fn an_object_that_a_create_only_found_is_never_deleted() {
+    let Some(cluster) = &Cluster::shared() else { return };
+    cluster.kubectl("create configmap back-twice --from-literal=mode=old");
+    let project = cluster.project(&config_map("a", "back-twice", "new"));
+    let mode = || cluster.kubectl("get configmap back-twice -o jsonpath={.data.mode}");
+    for transaction in [1, 3] {
+        run(&project, ADOPT, 0, &["1 imported, 0 added, 1 changed"]);
+        run(&project, &format!("undo {transaction} --auto-approve"), 0, &["1 changed, 0 destroyed"]);
+        assert_eq!(mode(), "old");
+    }
+    run(&project, APPLY, 0, &["ConfigMap/default/back-twice already exists", "1 added"]);
+    declare(&project, &config_map("a", "back-twice", "newer"));
+    run(&project, APPLY, 0, &["1 changed"]);
+    run(&project, "undo 5 --auto-approve", 0, &["the objects stay as they are now", "0 destroyed"]);
+    assert_eq!(mode(), "newer");
+
+    // Nor is it deleted to bring back the object that it replaced.
+    declare(&project, &config_map("a", "back-other", "new"));
+    run(&project, APPLY, 0, &["1 added"]);
+    declare(&project, &config_map("a", "back-twice", "new"));
+    run(&project, APPLY, 0, &["1 added, 0 changed, 1 destroyed"]);
+    run(&project, "undo 9 --auto-approve", 1, &["whose object was there before"]);
+}
+
+#[test]
+fn overwritten_fields_and_deleted_objects_come_back() {
+    let Some(cluster) = &Cluster::shared() else { return };
+    let mut deployment = workload("Deployment", "back-scaled", json!({}));
+    cluster.install("apply", &deployment);
+    cluster.kubectl("scale deployment back-scaled --replicas=5");
+    cluster.kubectl("create configmap back-deleted --from-literal=mode=old");
+    deployment["spec"]["replicas"] = 6.into();
+    let project = cluster.project(&format!("{}\n{}", resource(&deployment, ""), config_map("deleted", "back-deleted", "old")));
+    run(&project, "apply --auto-approve --adopt --force-conflicts", 0, &["2 imported, 0 added, 1 changed"]);
+    declare(&project, &resource(&deployment, "").replacen("a:", "renamed:", 1));
+    run(&project, APPLY, 0, &["1 destroyed"]);
+
+    let printed = run(&project, "undo 1 --auto-approve", 0, &["1 added, 1 changed, 0 destroyed"]);
+    assert_eq!(printed.matches("Warning").count(), 1, "only the new object is worth a warning: {printed}");
+    assert_eq!(cluster.kubectl("get deployment/back-scaled configmap/back-deleted -o jsonpath={..spec.replicas},{..mode}"), "5,old");
+    assert_eq!(run(&project, "state list", 0, &[]).trim(), "");
+}

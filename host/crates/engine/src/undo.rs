@@ -21,6 +21,7 @@ use pravo_model::specification::{Body, Kind};
 use pravo_model::state::{Record, StateView, TransactionId};
 use pravo_model::{Address, Entries, Value};
 
+use self::events::Event;
 use self::imports::Imports;
 use self::protection::Protection;
 use self::remedy::Remedy;
@@ -147,19 +148,24 @@ impl Undo {
             if old.clone().zip(new.clone()).is_some_and(|(old, new)| is_side_effect || is_same_object(old, new)) {
                 continue;
             }
-            let (remedy, warning) = remedy::choose(&address, old.is_some(), events.get(&address).map_or(&[], Vec::as_slice), new.is_some());
+            let events = events.get(&address).map_or(&[][..], Vec::as_slice);
+            let imported = imports.take(state, &address)?.filter(|imported| is_restorable(&self.services.pool, imported));
+            let is_lost_import = old.is_none() && new.is_none() && events == [Event::Imported, Event::Destroyed];
+            if is_lost_import && imported.as_ref().and_then(|imported| self.undo_import(imported, None)).is_some() {
+                continue;
+            }
+            let (remedy, warning) = remedy::choose(&address, old.is_some(), events, new.is_some());
             self.warnings.extend(warning);
+            let is_preexisting = new.as_ref().is_some_and(|new| self.protection.add_record(&self.services.pool, new));
             match (remedy, old) {
-                (Remedy::Destroy, _) => {}
-                (Remedy::Forget, _) => match new.filter(|new| is_restorable(&self.services.pool, new)) {
-                    Some(current) => {
-                        if imports.take(state, &address)?.and_then(|imported| self.undo_import(&imported, &current)).is_none() {
-                            self.departures.forget.push((address.clone(), None));
-                            unrestored.push(address.clone());
-                        }
+                (Remedy::Destroy, _) if !is_preexisting => {}
+                (Remedy::Destroy | Remedy::Forget, _) => {
+                    let imported = imported.filter(|_| remedy == Remedy::Forget);
+                    if imported.and_then(|imported| self.undo_import(&imported, new.as_ref())).is_none() {
+                        self.departures.forget.push((address.clone(), None));
+                        unrestored.extend(new.filter(|new| is_restorable(&self.services.pool, new)).map(|new| new.address));
                     }
-                    None => self.departures.forget.push((address.clone(), None)),
-                },
+                }
                 (Remedy::Restore, Some(old)) => match self.earlier_body(&old, new.as_ref()) {
                     Ok((body, object)) => self.restore(body, object),
                     Err(why) => {
@@ -187,7 +193,9 @@ impl Undo {
                     .push(irreversible(&intent.address, "a run was interrupted while changing it").with_help("run pravo apply to recover from that"));
             }
         }
-        for (before, address) in state.moves(then, NOW)? {
+        let forgotten = self.departures.forget.iter().map(|(address, _)| address).chain(self.forgets_last.iter().map(|change| &change.address));
+        let forgotten: BTreeSet<&Address> = forgotten.collect();
+        for (before, address) in state.moves(then, NOW)?.into_iter().filter(|(_, address)| !forgotten.contains(address)) {
             self.warnings.push(irreversible(&address, &format!("it was moved from {before}, and keeps its new address")));
         }
         Ok(())

@@ -1,38 +1,38 @@
-//! Objects as they were when they were imported. The history keeps only the last version that a transaction wrote, so it loses them if the
-//! same apply goes on to update them.
-
-use std::collections::BTreeMap;
+//! An object as it was when it was imported. The history keeps only the last version that a transaction wrote, so it loses the object if the
+//! same apply goes on to update it.
 
 use serde::{Deserialize, Serialize};
 
 use crate::Address;
-use crate::state::{Object, TransactionId};
+use crate::state::{Annotation, Object, TransactionId};
 
-const PREFIX: &str = "imported objects 1 of transaction ";
+const PREFIX: &str = "imported object 1 at ";
 
-/// Format 1: JSON in an annotation per transaction. Addresses are those that the records have after the transaction's moves.
-#[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ImportedObjects(pub BTreeMap<Address, Object>);
+/// Format 1: JSON in an annotation of its own.
+#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ImportedObject {
+    /// The address that its record has after the transaction's moves.
+    pub address: Address,
+    /// The transaction that imported it.
+    pub transaction: TransactionId,
+    /// The object, without its private bytes.
+    pub object: Object,
+}
 
-impl ImportedObjects {
+impl ImportedObject {
     /// The store drops an annotation whose name ends with a transaction's number when it prunes that transaction.
-    pub fn annotation_name(transaction: TransactionId) -> String {
-        format!("{PREFIX}{transaction}")
+    pub fn annotation_name(address: &Address, transaction: TransactionId) -> String {
+        format!("{PREFIX}{address} in transaction {transaction}")
     }
 
-    /// Whether an annotation has this format.
-    pub fn is_annotation(name: &str) -> bool {
-        name.starts_with(PREFIX)
+    /// `None` if the annotation is not in this format.
+    pub fn from_annotation(name: &str, bytes: &[u8]) -> Option<Self> {
+        name.strip_prefix(PREFIX).and_then(|_| serde_json::from_slice(bytes).ok())
     }
 
-    /// `None` if the bytes are not in this format.
-    pub fn decode(bytes: &[u8]) -> Option<Self> {
-        serde_json::from_slice(bytes).ok()
-    }
-
-    /// `None` if the attributes of an object are not text.
-    pub fn encode(&self) -> Option<Vec<u8>> {
-        serde_json::to_vec(self).ok()
+    /// The annotation is removed if the object's attributes are not text.
+    pub fn to_annotation(&self) -> Annotation {
+        (Self::annotation_name(&self.address, self.transaction), serde_json::to_vec(self).ok())
     }
 }
 
@@ -42,11 +42,11 @@ mod tests {
 
     #[test]
     fn format_1_is_read_and_written() {
-        let stored = br#"{"app.\"a-b\"":{"attributes":"{\"id\":\"x\"}","schema_version":2}}"#;
+        let name = r#"imported object 1 at app."a-b" in transaction 7"#;
+        let stored = br#"{"address":"app.\"a-b\"","transaction":7,"object":{"attributes":"{\"id\":\"x\"}","schema_version":2}}"#;
         let object = Object { attributes: br#"{"id":"x"}"#.to_vec(), schema_version: 2, private: Vec::new(), sensitive: Vec::new() };
-        let objects = ImportedObjects([(r#"app."a-b""#.parse().unwrap(), object)].into());
-        assert_eq!(objects.encode().unwrap(), stored);
-        assert_eq!(ImportedObjects::decode(stored), Some(objects));
-        assert_eq!(ImportedObjects::annotation_name(TransactionId(7)), "imported objects 1 of transaction 7");
+        let imported = ImportedObject { address: r#"app."a-b""#.parse().unwrap(), transaction: TransactionId(7), object };
+        assert_eq!(imported.to_annotation(), (name.to_owned(), Some(stored.to_vec())));
+        assert_eq!(ImportedObject::from_annotation(name, stored), Some(imported));
     }
 }

@@ -60,17 +60,23 @@ fn send(object: &mut Object, mode: Mode<'_>, context: &Context) -> Result<(Targe
     Ok((target, live?))
 }
 
-fn create_or_adopt(object: &Object, target: &Target, context: &Context) -> Result<Json> {
+fn create_or_adopt(object: &mut Object, target: &Target, context: &Context) -> Result<Json> {
     let api = context.configuration;
     let outcome = creation(object, target, api)?.send();
     let warnings = outcome.iter().flat_map(api::warnings).collect();
     let live = match api::object(outcome) {
         Err(error) if error.code() == Some(409) => api.get(target)?.ok_or(error)?,
-        created => return created.inspect(|_| forward(warnings, object, context)),
+        created => {
+            let created = created?;
+            forward(warnings, object, context);
+            object.preexisting = Attr::Null;
+            return Ok(created);
+        }
     };
     if !is_made_by(&live, &api.owner) {
         return Err(Error::Foreign(target.id.clone()));
     }
+    object.preexisting = true.into();
     let nothing = Object::default();
     let update = Update::new(&nothing.manifest, object, target, &adoption_mark(&live, &api.owner), api)?;
     write(&nothing, object, update.only_for(live["metadata"]["uid"].as_str()), context)

@@ -70,5 +70,6 @@ pub fn update_record(prior: &Object, planned: &Object, context: &Context) -> pra
     }
     let mut updated = Object { id: prior.id.clone(), object: prior.object.clone(), ..planned.clone() };
     (updated.unchecked, updated.prerequisite, updated.conflicts) = Default::default();
+    updated.preexisting = prior.preexisting.clone();
     Ok(Some(updated))
 }

@@ -82,6 +82,9 @@ pub struct Object {
     /// If the plan could not do a dry run, the reason why.
     #[pravo(computed)]
     unchecked: Attr<String>,
+    /// `true` if the object was there before the resource created it, because this project had managed it earlier.
+    #[pravo(computed)]
+    preexisting: Attr<bool>,
     /// In a plan, the fields that `--force-conflicts` takes over from other managers.
     #[pravo(computed)]
     conflicts: Attr<Vec<String>>,
@@ -208,7 +211,7 @@ impl Resource for Object {
     fn schema(schema: &mut ResourceSchema) {
         schema.identity = vec!["id".to_owned()];
         schema.repeatable = true;
-        schema.volatile = vec!["object".into(), "unchecked".into(), "conflicts".into(), "prerequisite".into(), "contains".into()];
+        schema.volatile = ["object", "unchecked", "preexisting", "conflicts", "prerequisite", "contains"].map(Into::into).into();
         schema.contains = Some("contains".into());
         schema.prerequisite = Some("prerequisite".into());
         schema.exclusive = true;
@@ -220,6 +223,8 @@ impl Resource for Object {
         features.identifies_objects = true;
         features.named_by = vec!["manifest.kind".to_owned(), "manifest.metadata.name".to_owned()];
         features.conflicts = Some("conflicts".into());
+        features.preexisting = Some("preexisting".into());
+        features.mirrored = Some(("manifest".into(), "object".into()));
         features.deletion_settings = vec!["deletion".into(), "keep".into(), "timeout".into()];
         features.may_keep = true;
         features.skips_upgrade = true;

@@ -16,7 +16,7 @@ use crate::error::{Error, Result};
 use crate::field_path;
 use crate::forecast::{forecast, forget};
 use crate::id::group_of;
-use crate::manifest::{NAMING, all_of_kind, part, stored};
+use crate::manifest::{NAMING, all_of_kind, is_terminating, part, stored};
 use crate::mark::is_made_by;
 use crate::refusal::Status;
 use crate::secrets;
@@ -59,6 +59,7 @@ fn dry_run_all(plans: &mut [(&mut Plan<Object>, &Context)]) {
     let (mut asked, mut requests) = (Vec::new(), Vec::new());
     for (plan, context) in plans {
         (plan.planned.unchecked, plan.planned.prerequisite, plan.planned.conflicts) = (Attr::Null, Attr::Null, Attr::Null);
+        plan.planned.preexisting = plan.prior.as_ref().map_or(Attr::Null, |prior| prior.preexisting.clone());
         plan.planned.note_contents();
         match prepare(plan, context) {
             Ok(Some((dry_run, request))) => {
@@ -108,6 +109,12 @@ fn check_names(plans: &mut [(&mut Plan<Object>, &Context)]) {
             Ok(Some(live)) if !is_made_by(&live, &api.owner) => {
                 let Diagnostic { summary, detail, .. } = plan.planned.failure("plan", &Error::Foreign(target.id), api);
                 plan.diagnostics.push(Diagnostic::warning(summary, detail).at_attribute("id"));
+            }
+            Ok(Some(live)) if !is_terminating(&live) => {
+                let detail = "This project managed it earlier, so the apply takes it over without checking it first. To import it and see what \
+                              changes, use --adopt.";
+                plan.diagnostics.push(Diagnostic::warning(format!("{} already exists", target.id), detail).at_attribute("preexisting"));
+                plan.planned.preexisting = true.into();
             }
             Ok(_) => {}
             Err(error) => plan.diagnostics.push(plan.planned.failure("plan", &error, api)),

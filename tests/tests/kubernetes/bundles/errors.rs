@@ -64,3 +64,8 @@ fn a_rejected_object_is_found_in_its_file() {
     declare(&project, &format!("app: resources: [_]: [_]: force: true\napp: patch: [_]: [_]: metadata: labels: a: \"b\"\n{BUNDLE}"));
     fails(&project, "plan", &["Invalid value", "app.yaml:6:7"]);
 }
+
+#[test]
+fn a_missing_separator_does_not_drop_an_object() {
+    fails(&plain(EMBED, config_map("a") + &config_map("b")), "validate", &["another manifest starts here", "app.yaml:4:1"]);
+}

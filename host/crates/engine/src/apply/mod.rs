@@ -28,7 +28,7 @@ mod stale;
 mod step;
 mod turns;
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
@@ -134,7 +134,9 @@ async fn steps(request: &ApplyRun<'_>, services: &Arc<Services>, specification: 
     let (key, instances, mut deleters) = (view.key(), Instances::new(&*view)?, Deleters::new(content, Instances::new(&*view)?));
     let puts = content.unsealed_puts(&key).map_err(Failure::of)?;
     let (mut annotations, is_encrypted) = (annotations(request, &*view)?, view.is_encrypted());
-    annotations.extend(imports::annotation(content, &puts, &services.pool, &*view, request.writer.transaction())?);
+    let (imported, incomplete) = imports::to_keep(content, &puts, &services.pool);
+    annotations.extend(imported.into_iter().filter_map(|record| imports::annotation(record, request.writer.transaction())));
+    let incomplete_imports = Mutex::new(incomplete.into_iter().map(|record| record.address.clone()).collect());
     let applied_mark = content.saved().map(|provenance| provenance.mark_applied(&*view, request.writer.transaction().0)).transpose()?;
     drop(view);
     if let Some(mark) = applied_mark {
@@ -166,6 +168,7 @@ async fn steps(request: &ApplyRun<'_>, services: &Arc<Services>, specification: 
         key: content.key,
         parallelism,
         collateral,
+        incomplete_imports,
         consent: content.remaining.as_ref().map(|remaining| remaining.consent).unwrap_or_default(),
         locations: content.saved().map(|_| content.locations.clone()).unwrap_or_default(),
         triggered: content.targets.iter().flat_map(|target| target.replaces.iter().cloned()).collect(),

@@ -6,12 +6,13 @@
 mod call;
 mod create_update;
 mod delete;
+mod import;
 mod invoke;
 mod replan;
 mod verify;
 
 use std::collections::{BTreeMap, HashSet};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use pravo_diag::Diagnostic;
@@ -47,6 +48,8 @@ pub(super) struct StepContext {
     pub(super) collateral: Collateral,
     /// The resources that are replaced by `replace_triggered_by`.
     pub(super) triggered: HashSet<Address>,
+    /// The imported records whose secrets a saved plan has left out, until their first step has read them.
+    pub(super) incomplete_imports: Mutex<HashSet<Address>>,
     /// Where the provider instances of a saved plan have to point.
     pub(super) locations: BTreeMap<Address, Location>,
     pub(super) consent: Consent,
@@ -120,10 +123,10 @@ struct RunningStep<'a> {
 }
 
 /// Runs a step.
-pub(super) async fn run(context: Arc<StepContext>, job: StepJob) -> StepResult {
+pub(super) async fn run(context: Arc<StepContext>, mut job: StepJob) -> StepResult {
     // The semaphores are never closed.
     let permit = Arc::clone(&context.preparing).acquire_owned().await.ok();
-    let done = StepResult {
+    let mut done = StepResult {
         step: job.step,
         address: job.target.address.clone(),
         result: Err(Failed),
@@ -133,10 +136,11 @@ pub(super) async fn run(context: Arc<StepContext>, job: StepJob) -> StepResult {
         began: Instant::now(),
         diagnostics: Vec::new(),
     };
+    let completed = import::complete(&context, &mut job, &mut done.diagnostics).await;
     let mut run = RunningStep { context: &context, job: &job, permit, turn: None, done };
     let located = run.check_location().await;
     let result = match &job.work {
-        _ if located.is_err() => Err(Failed),
+        _ if completed.and(located).is_err() => Err(Failed),
         Work::Create => run.create().await,
         Work::Update => run.update().await,
         Work::Invoke => run.invoke().await,

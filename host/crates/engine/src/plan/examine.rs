@@ -140,7 +140,8 @@ impl ResourceJob {
         let may_adopt = self.consent.adopt && matches!(self.source, Source::Nothing | Source::Record);
         let plan = examined.plan.as_ref().filter(|plan| may_adopt && plan.verdict == Verdict::Create)?;
         let id = self.subject.primary_identity(&plan.planned)?;
-        consent::take_warning(diagnostics, consent::existence_path(&self.subject)).map(|_| id)
+        let paths = [consent::existence_path(&self.subject), consent::preexisting_path(&self.subject)];
+        paths.into_iter().find_map(|path| consent::take_warning(diagnostics, path)).map(|_| id)
     }
 
     async fn examine(&self, services: &Services, key: &[u8; 32], diagnostics: &mut Vec<Diagnostic>) -> Result<Examined, Failed> {

@@ -25,6 +25,11 @@ pub(crate) fn existence_path(subject: &Subject) -> Option<String> {
     Some(subject.reporter.path(&Path::attribute(attribute.clone())))
 }
 
+/// The path of the warning that the object of a create already exists, and that the create takes it over.
+pub(crate) fn preexisting_path(subject: &Subject) -> Option<String> {
+    Some(subject.reporter.path(&Path::attribute(subject.features().preexisting.clone()?)))
+}
+
 /// The path of the warning that a change overwrites what others have set.
 pub(crate) fn conflicts_path(subject: &Subject) -> Option<String> {
     Some(subject.reporter.path(&Path::attribute(subject.features().conflicts.clone()?)))

@@ -3,7 +3,8 @@
 
 use std::collections::HashSet;
 
-use pravo_model::imported::ImportedObjects;
+use pravo_model::Address;
+use pravo_model::imported::ImportedObject;
 use pravo_model::state::{Annotation, Object, Record, StateError, StateView, TransactionId};
 
 use crate::plan::Content;
@@ -15,28 +16,21 @@ pub(crate) fn is_restorable(pool: &Pool, record: &Record) -> bool {
     Subject::of_record(pool, record).is_ok_and(|subject| subject.features().identifies_objects)
 }
 
-/// Empty for a transaction of `pravo import`, whose records are as they were imported, and for those of earlier versions.
-pub(crate) fn read(state: &dyn StateView, transaction: TransactionId) -> Result<ImportedObjects, StateError> {
-    let stored = state.annotation(&ImportedObjects::annotation_name(transaction))?;
-    Ok(stored.and_then(|bytes| ImportedObjects::decode(&bytes)).unwrap_or_default())
+/// `None` for a transaction of `pravo import`, whose records are as they were imported, and for those of earlier versions.
+pub(crate) fn read(state: &dyn StateView, address: &Address, transaction: TransactionId) -> Result<Option<Object>, StateError> {
+    let name = ImportedObject::annotation_name(address, transaction);
+    Ok(state.annotation(&name)?.and_then(|bytes| ImportedObject::from_annotation(&name, &bytes)).map(|imported| imported.object))
 }
 
-/// The annotation that adds a plan's imports to those of its transaction. `puts` are the records that the plan writes first.
-pub(crate) fn annotation(
-    content: &Content,
-    puts: &[Record],
-    pool: &Pool,
-    state: &dyn StateView,
-    transaction: TransactionId,
-) -> Result<Option<Annotation>, StateError> {
-    let imported: HashSet<_> = content.imports.iter().map(|(address, _)| address).collect();
-    let records = puts.iter().filter(|record| !content.adopts_only && imported.contains(&record.address) && is_restorable(pool, record));
-    let added: Vec<_> =
-        records.filter_map(|record| Some((record.address.clone(), Object { private: Vec::new(), ..record.object.clone()? }))).collect();
-    if added.is_empty() {
-        return Ok(None);
-    }
-    let mut all = read(state, transaction)?;
-    all.0.extend(added);
-    Ok(all.encode().map(|bytes| (ImportedObjects::annotation_name(transaction), Some(bytes))))
+pub(crate) fn annotation(record: &Record, transaction: TransactionId) -> Option<Annotation> {
+    let object = Object { private: Vec::new(), ..record.object.clone()? };
+    Some(ImportedObject { address: record.address.clone(), transaction, object }.to_annotation())
+}
+
+/// The records among `puts` whose objects have to be kept: first those that are complete, and then those whose secrets a saved plan has
+/// left out.
+pub(crate) fn to_keep<'r>(content: &Content, puts: &'r [Record], pool: &Pool) -> (Vec<&'r Record>, Vec<&'r Record>) {
+    let imported: HashSet<_> = content.imports.iter().map(|(address, _)| address).filter(|_| !content.adopts_only).collect();
+    let records = puts.iter().filter(|record| imported.contains(&record.address) && is_restorable(pool, record));
+    records.partition(|record| content.saved().is_none() || record.object.as_ref().is_some_and(|object| object.sensitive.is_empty()))
 }

@@ -16,7 +16,7 @@ pub(super) fn of_record(pool: &Pool, instances: &[Instance], old: &Record) -> Re
     let instance = instance.ok_or_else(|| format!("its provider instance {} is not in the specification, or not known yet", old.instance))?;
     let object = old.object.as_ref().filter(|object| object.schema_version == subject.schema().version);
     let object = object.ok_or("it was recorded with a different version of its provider's schema")?;
-    let value = subject.restore(object);
+    let mut value = subject.restore(object);
     let body = Body {
         address: old.address.clone(),
         kind: Kind::Resource,
@@ -31,6 +31,10 @@ pub(super) fn of_record(pool: &Pool, instances: &[Instance], old: &Record) -> Re
         reads_failed: false,
         span: instance.span,
     };
+    // Volatile attributes change by themselves, so nobody expects them back.
+    if let Value::Map(attributes) = &mut value {
+        attributes.retain(|name, _| !subject.schema().volatile.contains(name));
+    }
     Ok((body, value))
 }
 

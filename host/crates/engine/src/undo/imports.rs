@@ -10,8 +10,8 @@ use pravo_model::{Address, Value};
 
 use super::{NOW, Undo, living};
 use crate::providers::subject::Subject;
-use crate::records::imports;
 use crate::records::ledger::Ledger;
+use crate::records::{imports, record};
 use crate::secrets::marks;
 
 /// The last import at each address, by the record's current address.
@@ -34,13 +34,12 @@ impl Imports {
                 continue;
             }
             let only_imported = run.ended.is_some() && [run.added, run.changed, run.destroyed, run.failed] == [0; 4];
-            let mut objects = imports::read(state, transaction)?.0;
             let moved: HashMap<Address, Address> = state.moves(transaction, NOW)?.into_iter().collect();
             // The ledger is written first, so it may list imports that never happened.
             let written = state.history(TransactionId(run.id.saturating_sub(1)), transaction)?;
             let written: HashSet<Address> = written.into_iter().map(|entry| entry.address).collect();
             for then in imported {
-                let object = objects.remove(&then);
+                let object = imports::read(state, &then, transaction)?;
                 let address = moved.get(&then).cloned().unwrap_or(then);
                 match (written.contains(&address), object.is_some() || only_imported) {
                     (true, true) => _ = found.insert(address, Import { transaction, object }),
@@ -61,14 +60,26 @@ impl Imports {
 }
 
 impl Undo {
-    /// Forgets an object, after restoring it if its configuration has changed since its import. `None` if it cannot be restored.
-    pub(super) fn undo_import(&mut self, imported: &Record, current: &Record) -> Option<()> {
-        let (body, object) = self.earlier_body(imported, Some(current)).ok()?;
-        if body.config == self.earlier_body(current, Some(current)).ok()?.0.config {
-            self.departures.forget.push((body.address, None));
-            return Some(());
-        }
+    /// Forgets an object, after restoring it if it is gone or its configuration has changed since its import. `None` if it cannot be restored.
+    pub(super) fn undo_import(&mut self, imported: &Record, current: Option<&Record>) -> Option<()> {
         let subject = Subject::of_record(&self.services.pool, imported).ok()?;
+        let (mut body, mut object) = self.earlier_body(imported, current).ok()?;
+        if let Some(current) = current {
+            let config = self.earlier_body(current, Some(current)).ok()?.0.config;
+            if body.config == config {
+                self.departures.forget.push((body.address, None));
+                return Some(());
+            }
+            if let Some((configured, live)) = &subject.features().mirrored {
+                let live = record::current(&subject, Some(imported)).attribute(live).clone();
+                let restored = with_overwritten(body.config.attribute(configured), config.attribute(configured), &live);
+                for target in [&mut body.config, &mut object] {
+                    if let Value::Map(attributes) = target {
+                        attributes.insert(configured.clone(), restored.clone());
+                    }
+                }
+            }
+        }
         self.forgets_last.push(ResourceChange {
             address: body.address.clone(),
             previous: None,
@@ -79,12 +90,29 @@ impl Undo {
             reason: Reason::LeftSpecification,
             import: None,
             deposed: None,
-            sensitive: marks::union([&subject.sensitive(&object), &body.sensitive, &current.object.as_ref()?.sensitive]),
+            sensitive: marks::union([&subject.sensitive(&object), &body.sensitive, marks::recorded(current)]),
             before: object.clone(),
             after: Value::Null,
             replace_paths: Vec::new(),
         });
         self.restore(body, object);
         Some(())
+    }
+}
+
+/// Adds to an `earlier` configuration the fields that only the `current` one sets, with the values that they had in the `live` object. Leaving
+/// out such a field would reset it, although somebody else may have set it, as an autoscaler does. Lists stay as they are.
+fn with_overwritten(earlier: &Value, current: &Value, live: &Value) -> Value {
+    match (earlier, current, live) {
+        (Value::Null | Value::Map(_), Value::Map(fields), Value::Map(_)) => {
+            let restored = fields.iter().map(|(name, field)| (name.clone(), with_overwritten(earlier.attribute(name), field, live.attribute(name))));
+            let mut all = earlier.as_map().cloned().unwrap_or_default();
+            for (name, value) in restored.filter(|(_, value)| !value.is_null()) {
+                all.insert(name, value);
+            }
+            if all.is_empty() { earlier.clone() } else { Value::Map(all) }
+        }
+        (Value::Null, _, Value::Bool(_) | Value::Number(_) | Value::String(_)) if current != live => live.clone(),
+        _ => earlier.clone(),
     }
 }

@@ -20,6 +20,8 @@ pub(super) struct Protection {
     packages: HashMap<InstanceId, String>,
     /// The resources with `prevent_destroy`.
     protected: HashSet<Address>,
+    /// The records whose objects were there before they were created.
+    preexisting: HashSet<Address>,
     /// The deletion settings of the resources that have any.
     settings: HashMap<Address, Vec<(Name, Value)>>,
 }
@@ -35,6 +37,14 @@ impl Protection {
                 self.settings.extend(settings.filter(|settings| !settings.is_empty()).map(|settings| (body.address.clone(), settings)));
             }
         }
+    }
+
+    /// Protects the object of a current record if its create only found it. Returns whether that is so.
+    pub(super) fn add_record(&mut self, pool: &Pool, current: &Record) -> bool {
+        let subject = Subject::of_record(pool, current).ok().filter(|subject| subject.features().preexisting.is_some());
+        let is_preexisting = subject.is_some_and(|subject| subject.is_preexisting(&record::current(&subject, Some(current))));
+        self.preexisting.extend(is_preexisting.then(|| current.address.clone()));
+        is_preexisting
     }
 
     /// Gives an earlier body and its object the deletion settings that are set now, in the specification or else in the `current` record.
@@ -63,6 +73,10 @@ impl Protection {
         let address = &change.address;
         if self.protected.contains(address) && (change.action == Action::Delete || change.action.is_replace()) {
             return Err(Diagnostic::error("plan.prevent_destroy", format!("undo refused: $lifecycle.prevent_destroy is set on {address}")));
+        }
+        if self.preexisting.contains(address) && change.action.is_replace() {
+            let text = format!("undo refused: it would replace {address}, whose object was there before its resource took it over");
+            return Err(Diagnostic::error("undo.preexisting", text).with_help("apply the earlier specification instead"));
         }
         let settings = self.settings.get(address).filter(|_| change.action == Action::Delete);
         let Some((name, _)) = settings.into_iter().flatten().find(|(name, value)| change.before.attribute(name) != value) else { return Ok(()) };

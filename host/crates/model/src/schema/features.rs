@@ -22,6 +22,13 @@ pub struct ResourceFeatures {
     /// A volatile attribute in which a plan lists what it would take over from other writers, with a warning at the same attribute. The host
     /// turns the warning into an error unless the operator passed `--force-conflicts`.
     pub conflicts: Option<Name>,
+    /// A volatile attribute that is `true` if a create has found its object instead of creating it, which a provider may do for an object that
+    /// it has marked as this project's. An undo never deletes such an object. With `--adopt`, the host imports it, and drops the warnings at
+    /// this attribute.
+    pub preexisting: Option<Name>,
+    /// A configured attribute, and the computed one that shows the same fields as the service has them. If a change has added a field to
+    /// the first, undoing the object's import gives that field the value that it had in the second.
+    pub mirrored: Option<(Name, Name)>,
     /// Attributes that only control how the object is deleted. A replacement or a destroy uses their current configuration instead of the
     /// recorded values.
     pub deletion_settings: Vec<Name>,

@@ -5,7 +5,7 @@ use pravo_cue::data::{DecodeError, Document};
 /// The documents of a YAML or JSON file, including empty ones.
 pub(super) fn decode(text: &str) -> Result<Vec<Document>, DecodeError> {
     if !text.trim_start().starts_with('{') {
-        return yaml(text);
+        return check_joined(text).and_then(|()| yaml(text));
     }
     // YAML in flow style starts with a brace too. The decoder that gets further has the more useful error.
     Document::go_json(text).or_else(|as_json| {
@@ -37,6 +37,24 @@ fn check_separators(text: &str) -> Result<(), DecodeError> {
             _ => continue,
         };
         return Err(DecodeError { message: problem.to_owned(), line: number, column: 1 });
+    }
+    Ok(())
+}
+
+/// Refuses two manifests without a separator, as `cat a.yaml b.yaml` leaves them. kubectl takes them for one with repeated keys, and so
+/// drops the first. pravo would then delete its object.
+fn check_joined(text: &str) -> Result<(), DecodeError> {
+    const KEYS: [&str; 3] = ["apiVersion:", "kind:", "metadata:"];
+    // For each key, the lines of the current document that start with it.
+    let mut lines: [Vec<_>; 3] = Default::default();
+    for (line, number) in text.lines().zip(1..) {
+        if line.starts_with("---") {
+            lines = Default::default();
+        }
+        KEYS.iter().zip(&mut lines).filter(|(key, _)| line.starts_with(*key)).for_each(|(_, lines)| lines.push(number));
+        if let Some(Some(line)) = lines.iter().map(|lines| lines.get(1).copied()).min() {
+            return Err(DecodeError { message: "another manifest starts here: put a line with --- before it".to_owned(), line, column: 1 });
+        }
     }
     Ok(())
 }

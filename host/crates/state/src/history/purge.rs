@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use pravo_model::imported::ImportedObjects;
+use pravo_model::imported::ImportedObject;
 use pravo_model::purged::PURGED;
 use pravo_model::state::{Object, Record};
 use pravo_model::{Address, Path, PathStep};
@@ -126,16 +126,14 @@ impl Purged {
         let (mut annotations, mut redacted) = (to.open_table(ANNOTATIONS)?, Vec::new());
         for row in annotations.iter()? {
             let (name, value) = row?;
-            let imports = ImportedObjects::is_annotation(name.value()).then(|| ImportedObjects::decode(value.value()));
-            let Some(mut imports) = imports.flatten() else { continue };
-            for (address, object) in imports.0.iter_mut().filter(|(_, object)| is_in_object(object, secret)) {
-                redact(object, secret);
-                self.redacted.insert(address.clone());
-            }
-            redacted.extend(imports.encode().map(|bytes| (name.value().to_owned(), bytes)));
+            let imported = ImportedObject::from_annotation(name.value(), value.value());
+            redacted.extend(imported.filter(|imported| is_in_object(&imported.object, secret)));
         }
-        for (name, bytes) in redacted {
-            annotations.insert(name.as_str(), bytes.as_slice())?;
+        for mut imported in redacted {
+            redact(&mut imported.object, secret);
+            let (name, bytes) = imported.to_annotation();
+            annotations.insert(name.as_str(), bytes.unwrap_or_default().as_slice())?;
+            self.redacted.insert(imported.address);
         }
         Ok(())
     }

@@ -45,7 +45,7 @@ impl Undo<'_> {
         let Self { workspace, inner, consent } = self;
         let policies = workspace.protect_policies(policies);
         let options = PlanOptions { departures: inner.departures.clone(), lock: workspace.lock_file_hash.clone(), ..PlanOptions::default() };
-        let mut plan = workspace.engine(inner).plan(&*workspace.view()?, options).with_consent(*consent).run().await?;
+        let mut plan = workspace.engine(inner).plan(&*workspace.view()?, options).with_consent(*consent).run().await.map_err(with_way_out)?;
         inner.review(&mut plan)?;
         Ok(CheckedPlan::new(plan, Policies::load(&workspace.loader, &policies)?))
     }
@@ -59,6 +59,14 @@ impl Undo<'_> {
     pub async fn close(self) {
         self.workspace.loader.reporter.warn(&self.inner.close().await, self.workspace.loaded.sources());
     }
+}
+
+/// A provider's advice is meant for an apply.
+fn with_way_out(mut failure: pravo_engine::Failure) -> pravo_engine::Failure {
+    for error in failure.diagnostics.iter_mut().filter(|error| error.code == "plan.rejected" && error.help.is_empty()) {
+        "undo has neither --replace nor --adopt; if this change needs one, apply the earlier specification instead".clone_into(&mut error.help);
+    }
+    failure
 }
 
 /// Checks that a transaction exists, and that no secret has been purged from any of the records that would be restored.
