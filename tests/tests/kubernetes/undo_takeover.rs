@@ -40,7 +40,8 @@ fn the_installer_can_upgrade_again() {
     let before = template();
     let project = cluster.project(&resource(&deployment(json!({"image": "web:2"})), r#"$import: "Deployment/default/back-installer""#));
     run(&project, APPLY, 0, &["1 imported, 0 added, 1 changed"]);
-    run(&project, "undo 1 --auto-approve", 0, &["1 changed"]);
+    let printed = run(&project, "undo 1 --auto-approve", 0, &["1 changed"]);
+    assert!(!printed.contains("apiVersion"), "the forgotten manifest is not printed: {printed}");
     assert_eq!(template(), before);
     cluster.install("apply", &deployment(json!({"image": "web:3"})));
     assert!(template().contains("web:3"));

@@ -150,3 +150,18 @@ fn an_empty_file_is_a_warning() {
     declare_with_yaml(&project, LOOP);
     run(&project, "plan", 0, &["Warning: app.yaml is empty"]);
 }
+
+#[test]
+fn a_missing_field_points_to_its_object_and_a_secret_tag_stays_hidden() {
+    let Some(cluster) = &Cluster::shared() else { return };
+    let secret = manifest("v1", "Secret", "name: b") + "stringData: {password: hunter1}\n";
+    let project = project(cluster, "", &stream(&[config_map("a"), secret]));
+    let single = "_unused: yaml.Marshal(1)\n".to_owned() + BUNDLE;
+    for (declarations, objects) in [(LOOP, "app"), (&single, "app: resources")] {
+        declare_with_yaml(&project, &format!("{declarations}\n{objects}: ConfigMap: [_]: manifest: data!: _"));
+        fails(&project, "validate", &["required", "app.yaml:2:7"]);
+        let tagged = "manifest: stringData: password: string @tag(password) @sensitive()";
+        declare_with_yaml(&project, &format!("{declarations}\n{objects}: Secret: b: {tagged}"));
+        fails(&project, "validate -t password=hunter2", &["stringData.password"]);
+    }
+}

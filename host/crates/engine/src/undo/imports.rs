@@ -63,6 +63,7 @@ impl Undo {
     /// Forgets an object, after restoring it if it is gone or its configuration has changed since its import. `None` if it cannot be restored.
     pub(super) fn undo_import(&mut self, imported: &Record, current: Option<&Record>) -> Option<()> {
         let subject = Subject::of_record(&self.services.pool, imported).ok()?;
+        let before = record::current(&subject, Some(imported));
         let (mut body, mut object) = self.earlier_body(imported, current).ok()?;
         if let Some(current) = current {
             let config = self.earlier_body(current, Some(current)).ok()?.0.config;
@@ -71,8 +72,7 @@ impl Undo {
                 return Some(());
             }
             if let Some((configured, live)) = &subject.features().mirrored {
-                let live = record::current(&subject, Some(imported)).attribute(live).clone();
-                let restored = with_overwritten(body.config.attribute(configured), config.attribute(configured), &live);
+                let restored = with_overwritten(body.config.attribute(configured), config.attribute(configured), before.attribute(live));
                 for target in [&mut body.config, &mut object] {
                     if let Value::Map(attributes) = target {
                         attributes.insert(configured.clone(), restored.clone());
@@ -90,8 +90,8 @@ impl Undo {
             reason: Reason::LeftSpecification,
             import: None,
             deposed: None,
-            sensitive: marks::union([&subject.sensitive(&object), &body.sensitive, marks::recorded(current)]),
-            before: object.clone(),
+            sensitive: marks::union([&subject.sensitive(&before), &body.sensitive, marks::recorded(current)]),
+            before,
             after: Value::Null,
             replace_paths: Vec::new(),
         });

@@ -10,12 +10,13 @@ mod yaml;
 
 use std::collections::BTreeSet;
 
-use pravo_diag::{Diagnostic, SourceMap, Span};
+use pravo_diag::{Diagnostic, Label, SourceMap, Span};
 
 use outline::{Outline, WrittenField, words};
 pub(crate) use warnings::warnings;
 
 use crate::kubernetes::secrets::hide_if_quoting_secret;
+use crate::load::Encoding;
 
 /// The maximum number of errors that get advice.
 const MOST_ADVISED: usize = 50;
@@ -42,8 +43,10 @@ pub fn advise(diagnostics: &[Diagnostic], sources: &SourceMap) -> Vec<Diagnostic
     }
     advised.extend_from_slice(rest);
     advised.iter_mut().for_each(|error| hide_if_quoting_secret(error, sources));
-    // An error that hides a sensitive value has a single label, which must not quote the tag that supplied the value.
-    for error in advised.iter_mut().filter(|error| error.labels.len() == 1) {
+    // An error that hides a sensitive value has a single label in the code, which must not quote the tag that supplied the value.
+    let is_cue = |span: Span| sources.get(span.file).is_some_and(|source| Encoding::of(source.path()) == Some(Encoding::Cue));
+    let is_in_code = |label: &&Label| is_cue(label.span) || outline.is_generated(label.span) || outline.is_tag(label.span);
+    for error in advised.iter_mut().filter(|error| error.labels.iter().filter(is_in_code).count() == 1) {
         error.labels.retain(|label| !outline.is_tag(label.span));
     }
     advised

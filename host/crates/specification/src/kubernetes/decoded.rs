@@ -35,32 +35,34 @@ impl DecodedManifests {
 
     /// The position of a path into a manifest, or of a resource that has one. `None` if no document, or more than one, has that value.
     pub(crate) fn locate(&self, path: &Address, evaluator: &RootEvaluator) -> Option<Span> {
-        match self.positions(path, evaluator)[..] {
-            [only] => Some(only),
-            _ => None,
-        }
+        let (manifests, rest) = self.find(path, evaluator)?;
+        let mut positions = manifests.iter().filter_map(|manifest| manifest.position(&rest));
+        positions.next().filter(|_| positions.next().is_none())
     }
 
-    /// Adds the positions in the YAML to an evaluation error.
+    /// Adds to an evaluation error the position of its value in the YAML or, if the YAML does not have it, that of its object.
     pub(crate) fn explain(&self, error: &mut Diagnostic, evaluator: &RootEvaluator) {
-        let Some(path) = error.path.parse().ok().filter(|_| error.code.starts_with("cue.")) else { return };
-        let mut positions = self.positions(&path, evaluator);
-        positions.retain(|span| error.labels.iter().all(|label| label.span != *span));
-        error.labels.splice(..0, positions.into_iter().take(MOST_LABELS).map(|span| Label { span, message: String::new() }));
+        let Some((manifests, rest)) = error.path.parse().ok().and_then(|path| self.find(&path, evaluator)) else { return };
+        for manifest in manifests.into_iter().take(MOST_LABELS) {
+            match manifest.position(&rest) {
+                Some(span) => error.labels.insert(0, Label { span, message: String::new() }),
+                None => error.labels.extend(manifest.position(&[]).map(|span| Label { span, message: "the object".to_owned() })),
+            }
+        }
     }
 
-    fn positions(&self, path: &Address, evaluator: &RootEvaluator) -> Vec<Span> {
+    /// The documents that a path may lead into, and the part of it below them that exists.
+    fn find(&self, path: &Address, evaluator: &RootEvaluator) -> Option<(Vec<&Manifest>, Vec<Segment>)> {
         if self.texts.is_empty() {
-            return Vec::new();
+            return None;
         }
-        let (session, segments) = (&evaluator.session, path.segments());
+        let segments = path.segments();
         let along = evaluator.nodes_along(&segments);
-        let existing = segments.get(..along.len() - 1).unwrap_or_default();
+        let existing = segments.get(..along.len() - 1)?;
         // The outermost one, since a manifest may contain others.
         let inside = along.iter().enumerate().map(|(depth, node)| (*node, existing.get(depth..).unwrap_or_default()));
-        let below = along.last().and_then(|resource| nodes::field(session, *resource, "manifest")).map(|manifest| (manifest, &[][..]));
-        let found = inside.chain(below).find_map(|(node, rest)| Some((self.candidates(node, evaluator)?, rest)));
-        found.map_or_else(Vec::new, |(manifests, rest)| manifests.filter_map(|manifest| manifest.position(rest)).collect())
+        let below = along.last().and_then(|resource| nodes::field(&evaluator.session, *resource, "manifest")).map(|manifest| (manifest, &[][..]));
+        inside.chain(below).find_map(|(node, rest)| Some((self.candidates(node, evaluator)?.collect(), rest.to_vec())))
     }
 
     /// The documents that a node may have been decoded from. `None` if it is not a manifest, or if it is written in CUE.

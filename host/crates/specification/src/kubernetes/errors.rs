@@ -15,11 +15,14 @@ pub(crate) fn explain_if_in_bundle(error: &mut Diagnostic, evaluator: &RootEvalu
     let segments = path.segments();
     let nodes = evaluator.nodes_along(&segments);
     let is_bundle = |node: &Node| evaluator.session.attributes(*node).iter().any(|attribute| attribute == EMBEDDED_MARK);
-    let Some(depth) = nodes.iter().rposition(is_bundle).filter(|_| error.code.starts_with("cue.")) else { return };
+    let Some(depth) = nodes.iter().rposition(is_bundle) else { return };
     let (Some(segments), Some(nodes)) = (segments.get(depth..), nodes.get(depth..)) else { return };
     let explainer = Explainer { evaluator, positions, segments, nodes };
-    explainer.missing_object(error);
-    explainer.wrong_manifest(error);
+    if error.code.starts_with("cue.") {
+        explainer.missing_object(error);
+        explainer.wrong_manifest(error);
+    }
+    explainer.show_object(error);
 }
 
 struct Explainer<'e> {
@@ -61,9 +64,7 @@ impl Explainer<'_> {
             let edits = ["patch", "remove"]
                 .into_iter()
                 .filter_map(|field| self.deepest_written(nodes::field(&self.evaluator.session, *bundle, field)?, &path));
-            let object =
-                self.nodes.get(3).and_then(|resource| self.evaluator.span(*resource)).map(|span| Label { span, message: "the object".to_owned() });
-            error.labels = edits.max().map(|(_, span)| Label { span, message: String::new() }).into_iter().chain(object).collect();
+            error.labels = edits.max().map(|(_, span)| Label { span, message: String::new() }).into_iter().collect();
             return;
         }
         let value = if error.labels.iter().any(is_generated) {
@@ -78,6 +79,14 @@ impl Explainer<'_> {
         if error.help.is_empty() && error.code == "cue.eval" && error.labels.len() > 1 {
             "to override a value of the YAML, set it in the bundle's patch".clone_into(&mut error.help);
         }
+    }
+
+    /// Adds the position of the object to an error that does not point into its file, such as one about a missing field.
+    fn show_object(&self, error: &mut Diagnostic) {
+        let ([_, _, _, Segment::Field(field), ..], [_, _, _, resource, ..]) = (self.segments, self.nodes) else { return };
+        let is_new = |span: &Span| field == "manifest" && error.labels.iter().all(|label| label.span.file != span.file);
+        let object = self.evaluator.span(*resource).filter(is_new);
+        error.labels.extend(object.map(|span| Label { span, message: "the object".to_owned() }));
     }
 
     /// The last value along a path that the user wrote, and how deep it is.
