@@ -86,6 +86,9 @@ impl<C: 'static> Provider<C> {
         let (registered, mut schema) = Registered::<D>::named();
         D::schema(&mut schema);
         self.server.schema.data_sources.insert(D::NAME.to_owned(), schema);
+        if D::PURE {
+            self.server.schema.set_pure(D::NAME);
+        }
         self.server.data_sources.insert(D::NAME, Box::new(registered));
         self
     }

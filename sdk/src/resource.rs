@@ -163,6 +163,12 @@ pub trait DataSource: Object + 'static {
     /// The provider's configured state.
     type Configuration: 'static;
 
+    /// Whether the result depends only on the arguments and on the provider's version and settings. If so, plans use the recorded result
+    /// until one of those changes.
+    ///
+    /// Do not set this if [`DataSource::read`] uses a request, a file, a variable, the clock, randomness, a credential or a sensitive setting.
+    const PURE: bool = false;
+
     /// Validates the configuration, beyond the checks on individual attributes.
     fn validate(config: &Self, diagnostics: &mut Diagnostics) {
         let _ = (config, diagnostics);

@@ -27,6 +27,41 @@ for i in %s {
 	buckets: "\(i)": $aws.#Resource.aws_s3_bucket & {bucket: "bucket-\(i)"}
 }
 '''
+# Five pure data sources, and a resource that uses them all.
+DATA_CUE = r'''
+cloud: $aws.#Data.aws_partition
+region: $aws.#Data.aws_region
+logs: $aws.#Data.aws_elb_service_account
+ec2: $aws.#Data.aws_service_principal & {service_name: "ec2"}
+trust: $aws.#Data.aws_iam_policy_document & {
+	statement: [{actions: ["sts:AssumeRole"], principals: [{type: "Service", identifiers: [ec2.name]}, {type: "AWS", identifiers: [logs.arn]}]}]
+}
+role: $aws.#Resource.aws_iam_role & {name: "\(cloud.partition)-\(region.name)", assume_role_policy: trust.json}
+'''
+DATA_HCL = '''
+data "aws_partition" "cloud" {}
+data "aws_region" "region" {}
+data "aws_elb_service_account" "logs" {}
+data "aws_service_principal" "ec2" { service_name = "ec2" }
+data "aws_iam_policy_document" "trust" {
+  statement {
+    actions = ["sts:AssumeRole"]
+    principals {
+      type        = "Service"
+      identifiers = [data.aws_service_principal.ec2.name]
+    }
+    principals {
+      type        = "AWS"
+      identifiers = [data.aws_elb_service_account.logs.arn]
+    }
+  }
+}
+resource "aws_iam_role" "role" {
+  name               = "${data.aws_partition.cloud.partition}-${data.aws_region.region.name}"
+  assume_role_policy = data.aws_iam_policy_document.trust.json
+}
+'''
+ROWS = ['apply of all', 'plan, no changes', 'plan -refresh=all', 'plan, 5 data sources']
 HCL = {
     'aws_vpc': 'cidr_block = "10.${count.index}.0.0/16"',
     'aws_subnet': 'vpc_id = aws_vpc.all[count.index].id\ncidr_block = "10.${count.index}.1.0/24"',
@@ -76,13 +111,21 @@ def timed(arguments, directory, expected, times=1):
     return run.seconds, max([run.megabytes, *samples])
 
 
+def plan_with_data_sources(tool, file, text, times):
+    """Adds the data sources to a project, applies them, and times a plan without changes."""
+    file.write_text(file.read_text() + text)
+    measure.run([tool, 'apply', '--auto-approve'], file.parent, ENVIRONMENT)
+    return timed([tool, 'plan'], file.parent, 'No changes', times)
+
+
 def with_pravo(binary, mirror, count, directory, endpoint):
     provider = (PROJECT / 'main.cue').read_text().split('\nassets:')[0].replace('"encoding/json"', '')
     pathlib.Path(directory, 'main.cue').write_text(f'{provider}\n_endpoint: "{endpoint}"' + CUE % list(range(count)))
     measure.run([binary, 'init', '--approve', '--provider-dir', mirror], directory, ENVIRONMENT)
     return [timed([binary, 'apply', '--auto-approve'], directory, f'{count * 4} added'),
             timed([binary, 'plan'], directory, 'No changes', 5),
-            timed([binary, 'plan', '-refresh=all'], directory, 'No changes')]
+            timed([binary, 'plan', '-refresh=all'], directory, 'No changes'),
+            plan_with_data_sources(binary, pathlib.Path(directory, 'main.cue'), DATA_CUE, 5)]
 
 
 def with_terraform(mirror, count, directory, endpoint):
@@ -92,7 +135,7 @@ def with_terraform(mirror, count, directory, endpoint):
     measure.run(['terraform', 'init', f'-plugin-dir={mirror}'], directory, ENVIRONMENT)
     applied = timed(['terraform', 'apply', '-auto-approve'], directory, f'{count * 4} added')
     planned = timed(['terraform', 'plan'], directory, 'No changes')
-    return [applied, planned, planned]
+    return [applied, planned, planned, plan_with_data_sources('terraform', pathlib.Path(directory, 'main.tf'), DATA_HCL, 1)]
 
 
 def main():
@@ -106,7 +149,7 @@ def main():
     with tempfile.TemporaryDirectory() as directory, moto() as endpoint:
         theirs = with_terraform(mirror, count, directory, endpoint)
     print(f'{count * 4:<4} objects            pravo s     MB  terraform s     MB  times faster')
-    for name, (seconds, memory), (other, its) in zip(['apply of all', 'plan, no changes', 'plan -refresh=all'], ours, theirs):
+    for name, (seconds, memory), (other, its) in zip(ROWS, ours, theirs):
         print(f'{name:22} {seconds:8.3f} {memory:6.0f} {other:12.3f} {its:6.0f} {other / seconds:13.1f}')
 
 

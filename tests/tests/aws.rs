@@ -113,6 +113,38 @@ fn a_project_lives_from_init_to_destroy() {
 }
 
 #[test]
+fn pure_data_sources_start_the_provider_only_when_their_inputs_change() {
+    let Some(project) = Project::of(include_str!("../projects/aws-data/main.cue")) else { return };
+    project.sandbox.write("profiles", "[default]\nregion = eu-west-1\n");
+    // Returns the output, and whether the provider was started.
+    let run = |line: &str, variables: &[(&str, &str)]| {
+        let mut command = project.sandbox.command(line);
+        command.env("AWS_CONFIG_FILE", project.sandbox.path().join("profiles")).env("PRAVO_LOG", "debug").envs(variables.iter().copied());
+        let ran = Ran::from(command.output().unwrap()).exits(0);
+        (ran.stdout, ran.stderr.contains("starting a provider"))
+    };
+    let is_fast = |variables| matches!(run("plan", variables), (printed, false) if printed.contains("No changes."));
+    run("plan --out first.plan", &[]);
+    run("apply first.plan", &[]);
+    assert!(is_fast(&[]));
+    assert!(is_fast(&[("AWS_SESSION_TOKEN", "another login")]));
+
+    // Without `role`, which would hold everything back in another region, only the data sources can notice the change.
+    project.edit("role: $aws", "// role: $aws");
+    project.edit("// caller:", "caller:");
+    run("apply --auto-approve", &[]);
+    assert!(!is_fast(&[]));
+    project.edit("aws_caller_identity", "aws_caller_identity & {$lifecycle: refresh: \"1h\"}");
+    assert!(is_fast(&[]));
+
+    let (printed, _) = run("plan", &[("AWS_REGION", "cn-north-1")]);
+    assert!(printed.contains("aws-cn cn-north-1"), "{printed}");
+    project.sandbox.write("profiles", "[default]\nregion = us-gov-west-1\n");
+    let (printed, _) = run("plan", &[]);
+    assert!(printed.contains("aws-us-gov us-gov-west-1"), "{printed}");
+}
+
+#[test]
 fn what_terraform_made_is_taken_over_without_changes() {
     let Some(terraform) = program("terraform") else { return };
     let Some(project) = Project::new() else { return };

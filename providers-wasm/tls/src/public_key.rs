@@ -67,6 +67,8 @@ pub struct PublicKey {
 impl DataSource for PublicKey {
     type Configuration = Settings;
 
+    const PURE: bool = true;
+
     fn validate(config: &Self, diagnostics: &mut Diagnostics) {
         validate::either([("private_key_pem", &config.private_key_pem), ("private_key_openssh", &config.private_key_openssh)], diagnostics);
     }

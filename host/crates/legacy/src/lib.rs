@@ -19,6 +19,7 @@
 //! | Which strings in a configuration are local files? | `inputs` |
 //! | Which settings are credentials? | `credentials` |
 //! | Which settings outside the configuration go into fingerprints? | `selectors` |
+//! | Which data sources can be answered from the state? | `pure` |
 //! | Which server, region and account does an instance use? | `location` |
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
@@ -34,6 +35,7 @@ mod location;
 mod plugin;
 mod program;
 mod provider;
+mod pure;
 mod reply;
 mod rpc;
 mod schema;
@@ -53,6 +55,8 @@ pub use inputs::{Inputs, Proposal, Proposals};
 #[doc(hidden)]
 pub use location::{component_location, location};
 pub use plugin::{is_reattached_in, shutdown};
+#[doc(hidden)]
+pub use pure::is_pure;
 pub use selectors::selectors_in;
 
 /// The messages of the provider service. Public for servers in tests only.

@@ -336,6 +336,11 @@ fn mentions_dynamic(kind: &Type) -> bool {
     }
 }
 
+/// The key of a data source's features. A resource type may have the same name.
+fn data_source_key(name: &str) -> String {
+    format!("data.{name}")
+}
+
 impl ProviderSchema {
     /// The features of a resource type, if it asks for any.
     pub fn features(&self, type_name: &str) -> Option<&ResourceFeatures> {
@@ -349,6 +354,18 @@ impl ProviderSchema {
         } else {
             self.lazy.features.insert(type_name.to_owned(), features);
         }
+    }
+
+    /// Whether a data source is declared to depend only on its arguments and on the provider's version and configuration.
+    #[doc(hidden)]
+    pub fn is_pure(&self, data_source: &str) -> bool {
+        self.features(&data_source_key(data_source)).is_some_and(|features| features.pure)
+    }
+
+    /// Declares that a data source is pure.
+    #[doc(hidden)]
+    pub fn set_pure(&mut self, data_source: &str) {
+        self.lazy.features.entry(data_source_key(data_source)).or_default().pure = true;
     }
 
     /// Whether the provider is a Terraform binary.

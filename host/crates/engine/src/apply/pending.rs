@@ -1,11 +1,12 @@
 //! Fingerprints that only the apply can compute. They belong to unchanged records whose bodies contained unknowns during the plan, or whose
 //! state had no key yet.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use pravo_model::Address;
 use pravo_model::plan::Action;
-use pravo_model::state::{Change, Head, Status};
+use pravo_model::specification::Kind;
+use pravo_model::state::{Change, Head, Status, Timestamp};
 
 use crate::plan::Content;
 use crate::records::fingerprint::{Fingerprints, plan_key};
@@ -26,6 +27,12 @@ impl PendingFingerprints {
         let mut heads: HashMap<_, _> = written.filter(|(_, head)| is_open(head)).map(|(address, head)| (address.clone(), head.clone())).collect();
         for target in content.targets.iter().filter(|target| target.action != Action::DeleteDeposed) {
             heads.remove(&target.address);
+        }
+        // The apply may run with other variables than the plan. Its fingerprint must not vouch for a result from another location.
+        let constant = content.instances.iter().filter(|(_, instance)| instance.dependencies.is_empty()).map(|(address, _)| address);
+        let checked: HashSet<&Address> = constant.filter(|address| content.locations.contains_key(*address)).collect();
+        for record in content.puts.iter().filter(|record| record.head.kind == Kind::Data && !checked.contains(&record.instance)) {
+            heads.entry(record.address.clone()).and_modify(|head| head.read_at = Timestamp(0));
         }
         Self { heads, changes: Vec::new() }
     }

@@ -15,6 +15,7 @@
 //! | Which state may a saved plan be applied to? | `provenance` |
 //! | Which secrets stay out of a plan file? | `withheld` |
 //! | Which addresses do `--target` and `--exclude` select? | `scope`, `surveyed` |
+//! | When is a data source answered from its record? | `reuse` |
 //! | What happens to the intents of a killed run? | `recovery` |
 //! | When does a record move without `$from`? | `implied_moves`, `canonical`, `unplanned` |
 //! | Which settings does a deletion use, and when is an object kept? | `deletion_settings`, `examine` |
@@ -49,6 +50,7 @@ mod provenance;
 mod publication;
 mod recovery;
 mod report;
+mod reuse;
 mod round;
 mod scope;
 mod stored_value;
@@ -57,7 +59,7 @@ mod triggers;
 mod unplanned;
 mod withheld;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
@@ -199,7 +201,7 @@ impl<'a> PlanRun<'a> {
 async fn planned(request: &PlanRun<'_>, services: &Arc<Services>) -> Result<Plan, Failure> {
     let publishes = request.publishes();
     // What one pass leaves to the next.
-    let (mut needed, mut implied, mut scope) = (BTreeSet::new(), ImpliedMoves::default(), None);
+    let (mut needed, mut due, mut implied, mut scope) = (BTreeSet::new(), HashSet::new(), ImpliedMoves::default(), None);
     loop {
         let mut specification = request.engine.front_end.start(&request.first_purpose())?;
         let settings = specification.settings();
@@ -207,7 +209,7 @@ async fn planned(request: &PlanRun<'_>, services: &Arc<Services>) -> Result<Plan
         let is_whole = !request.options.is_limited() && !request.options.destroy;
         let (planner, ahead) = overlap(is_whole.then_some(specification.as_mut()), || Planner::new(request, services, settings));
         let mut planner = planner?;
-        planner.dispatcher.ephemerals.addresses = needed;
+        (planner.dispatcher.ephemerals.addresses, planner.dispatcher.reuse.due) = (needed, due);
         planner.draft.prior.readdress(&implied.origins);
         planner.secrets = (publishes || !request.options.tags.is_empty()).then(ConfiguredSecrets::default);
         let invocations = match decide_all(request, services, &mut planner, &mut specification, ahead, &mut scope).await {
@@ -215,7 +217,7 @@ async fn planned(request: &PlanRun<'_>, services: &Arc<Services>) -> Result<Plan
             Err(Halt::Failed(failure)) => return Err(located(failure, specification.as_ref())),
             Err(Halt::Restart) => {
                 planner.dispatcher.jobs.abandon().await?;
-                needed = planner.dispatcher.ephemerals.addresses;
+                (needed, due) = (planner.dispatcher.ephemerals.addresses, planner.dispatcher.reuse.due);
                 continue;
             }
         };
@@ -224,7 +226,7 @@ async fn planned(request: &PlanRun<'_>, services: &Arc<Services>) -> Result<Plan
             let moved = implied.extend(&mut planner.draft, &planner.dispatcher).map_err(Failure::of)?;
             if !moved.is_empty() {
                 moved.iter().for_each(|address| services.forget_read(address));
-                needed = planner.dispatcher.ephemerals.addresses;
+                (needed, due) = (planner.dispatcher.ephemerals.addresses, planner.dispatcher.reuse.due);
                 continue;
             }
         }
@@ -285,10 +287,14 @@ async fn decide_all(
     planner.dispatcher.check_retyped(&mut planner.draft);
     planner.plan_orphans();
     let invocations = planner.dispatcher.plan_invocations(&mut planner.draft, specification.locator());
-    if planner.dispatcher.ephemerals.grew {
+    if planner.dispatcher.must_restart() {
         return Err(Halt::Restart);
     }
     planner.wait_for_all().await?;
+    planner.dispatcher.reuse.check_changes(&planner.draft.graph);
+    if planner.dispatcher.must_restart() {
+        return Err(Halt::Restart);
+    }
     planner.draft.report.errors.extend(named::check_options(&planner.draft.graph, options, specification.locator()));
     planner.draft.report.errors.extend(named::check_relocated(&planner.draft.graph, request.round));
     planner.draft.report.check()?;

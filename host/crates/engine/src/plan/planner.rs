@@ -22,6 +22,7 @@ use super::jobs::{Finished, Job, JobResult, Jobs};
 use super::moves::{Moves, move_with_instance};
 use super::needed::NeededEphemerals;
 use super::node::{Hold, NodeId, NodeOutcome};
+use super::reuse::Reuse;
 use super::scope::Scope;
 use crate::bodies::deprecations::warnings;
 use crate::front_end::answers::{self, Answers, UNKNOWN};
@@ -42,7 +43,7 @@ use crate::secrets::ConfiguredSecrets;
 /// Why a conversation ends without a plan.
 pub(super) enum Halt {
     Failed(Failure),
-    /// More ephemerals are needed, and the next conversation opens them.
+    /// More ephemerals or data sources are needed, and the next conversation opens or reads them.
     Restart,
 }
 
@@ -108,7 +109,7 @@ impl Participant for Planner<'_> {
                 let dispatched = self.dispatcher.dispatch(&mut self.draft, id);
                 self.conclude(id, dispatched);
             }
-            if self.dispatcher.ephemerals.grew {
+            if self.dispatcher.must_restart() {
                 return Err(Halt::Restart);
             }
             let Some(finished) = self.dispatcher.jobs.try_next()? else { return Ok(()) };
@@ -130,11 +131,13 @@ impl Participant for Planner<'_> {
 impl<'a> Planner<'a> {
     pub(super) fn new(request: &'a PlanRun<'a>, services: &Arc<Services>, settings: EngineSettings) -> Result<Self, Failure> {
         let (key, round) = (request.state.key(), request.round);
+        let (draft, instances) = (Draft::new(request.state)?, Instances::new(request.state)?);
         let dispatcher = Dispatcher {
             rules: Rules { options: &request.options, round, default_age: settings.refresh },
             scope: round.remaining.map_or_else(|| (!request.options.invoke.is_empty()).then(Scope::default), |remaining| remaining.scope.clone()),
             pool: Arc::clone(&services.pool),
-            instances: Instances::new(request.state)?,
+            reuse: Reuse::new(&instances, &draft.prior),
+            instances,
             ephemerals: NeededEphemerals::default(),
             triggers: Default::default(),
             pending: HashMap::new(),
@@ -142,7 +145,7 @@ impl<'a> Planner<'a> {
             retyped: Vec::new(),
             jobs: Jobs::new(Arc::clone(services), request.engine.interrupt.clone(), plan_key(&key), settings.parallelism),
         };
-        let (draft, answers) = (Draft::new(request.state)?, Answers::new(Functions::new(plan_key(&key), &[])));
+        let answers = Answers::new(Functions::new(plan_key(&key), &[]));
         let renewing = renewal::observed(request.state)?;
         Ok(Self {
             draft,
@@ -204,6 +207,7 @@ impl<'a> Planner<'a> {
     }
 
     pub(super) fn add_instance(&mut self, instance: Instance) {
+        self.dispatcher.reuse.add_inputs(&self.draft.graph, &instance.dependencies);
         let providers = self.dispatcher.pool.providers();
         self.secrets.iter_mut().for_each(|secrets| secrets.add_instance(providers, &instance));
         if let Ok(schema) = providers.schema(&instance.binding.package) {
@@ -258,6 +262,7 @@ impl<'a> Planner<'a> {
         }
         self.imports.extend(Import::of(&body, &subject));
         self.draft.graph.connect(id, provider.dependencies(&body));
+        self.dispatcher.reuse.add_body(&self.draft.graph, &body.address);
         let node = self.draft.graph.node_mut(id);
         node.expires =
             subject.expires(&body.config) || self.renewing.iter().any(|(package, name)| **name == *body.type_name && package == subject.package());

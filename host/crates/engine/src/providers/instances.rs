@@ -72,7 +72,7 @@ impl ProviderInstance {
             config,
             ephemeral,
             sensitive,
-            // Every plan reads a data source anyway.
+            // A data source that reads files is not pure, so it is read again anyway.
             files: (*kind == Kind::Resource).then(|| pool.providers().input_digest(&self.binding, type_name, config)).flatten(),
         };
         let exact = fingerprint::fingerprint(key, &input)?;
@@ -124,6 +124,11 @@ impl Instances {
     /// What the last configuration of an instance read.
     pub(crate) fn stored_dependencies(&self, address: &Address) -> impl Iterator<Item = &Address> {
         self.stored.get(address).into_iter().flat_map(|record| record.dependencies.iter())
+    }
+
+    /// What the last configurations of all instances read.
+    pub(crate) fn all_stored_dependencies(&self) -> impl Iterator<Item = &Dependencies> {
+        self.stored.values().map(|record| &record.dependencies)
     }
 
     /// The slot of an instance's last configuration, if the state has all of it.

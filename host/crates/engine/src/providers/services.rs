@@ -20,6 +20,8 @@ pub(crate) struct Services {
     pub(crate) observer: Arc<dyn Observer>,
     pub(crate) ephemerals: Ephemerals,
     reads: Mutex<HashMap<Address, CurrentObject>>,
+    /// The results of data sources, each with the configuration that it was read with.
+    results: Mutex<HashMap<Address, (Value, Value)>>,
 }
 
 impl Services {
@@ -29,6 +31,7 @@ impl Services {
             observer: Arc::clone(observer),
             ephemerals: Ephemerals::default(),
             reads: Mutex::default(),
+            results: Mutex::default(),
         })
     }
 
@@ -45,15 +48,16 @@ impl Services {
         self.reads.lock().unwrap_or_else(PoisonError::into_inner).remove(address);
     }
 
-    /// Reads a data source, unless this run has already read it.
+    /// Reads a data source, unless this run has already read it with the same configuration.
     pub(crate) async fn read_data(&self, subject: &Subject, slot: &Slot, config: &Value, diagnostics: &mut Vec<Diagnostic>) -> Result<Value, Failed> {
-        if let Some(cached) = self.cached_read(subject.address()) {
-            return Ok(cached.value);
+        let results = || self.results.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some((_, value)) = results().get(subject.address()).filter(|(earlier, _)| earlier == config) {
+            return Ok(value.clone());
         }
         let provider = self.pool.get(slot, diagnostics).await?;
         self.observer.event(RunEvent::Reading { address: subject.address().clone() });
         let value = Calls { provider: &provider, subject, diagnostics }.read_data(config).await?;
-        self.cache_read(subject.address(), CurrentObject { value: value.clone(), private: Vec::new() });
+        results().insert(subject.address().clone(), (config.clone(), value.clone()));
         Ok(value)
     }
 }

@@ -15,7 +15,7 @@ use crate::providers::subject::Subject;
 use pravo_model::json;
 
 /// The `read_at` of a record whose object a deletion may have affected. The next plan reads it regardless of its refresh age. (Zero marks a
-/// record from another program's state, which has never been read.)
+/// record that is not known to have been read in its location, such as one from another program's state.)
 pub(crate) const UNVERIFIED: Timestamp = Timestamp(1);
 
 pub(crate) fn is_unverified(head: &Head) -> bool {

@@ -24,6 +24,7 @@ mod plans;
 mod providers;
 mod recovery;
 mod refreshes;
+mod reuse;
 mod rounds;
 mod scale;
 mod skipping;

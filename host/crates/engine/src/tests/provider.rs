@@ -48,6 +48,8 @@ pub(super) struct World {
     pub(super) repeatable: bool,
     /// The features of `thing`. If it identifies its objects, a new name forces a replacement.
     pub(super) features: ResourceFeatures,
+    /// Whether `look` is declared to be pure. Its result still depends on `generation`.
+    pub(super) is_pure: bool,
     pub(super) selectors: Vec<(String, String)>,
     /// How many records it was asked to upgrade.
     pub(super) upgrades: usize,
@@ -116,6 +118,9 @@ fn fake_schema(world: &World) -> ProviderSchema {
         ..ProviderSchema::default()
     };
     provider.set_features("thing", world.features.clone());
+    if world.is_pure {
+        provider.set_pure("look");
+    }
     provider
 }
 

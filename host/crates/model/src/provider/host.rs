@@ -231,6 +231,13 @@ pub trait Providers: Send + Sync {
         None
     }
 
+    /// Whether the result of a data source is determined by what its fingerprint covers: its arguments, and the provider's version,
+    /// configuration and location.
+    #[doc(hidden)]
+    fn is_pure(&self, binding: &ProviderBinding, _config: &Value, data_source: &str) -> bool {
+        self.schema(&binding.package).is_ok_and(|schema| schema.is_pure(data_source))
+    }
+
     /// Paths in a package's configuration that hold credentials. They rotate, so fingerprints leave them out.
     fn credentials(&self, _package: &str) -> Vec<Path> {
         Vec::new()

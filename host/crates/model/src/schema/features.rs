@@ -47,4 +47,23 @@ pub struct ResourceFeatures {
     pub delete_order: Vec<Vec<String>>,
     /// If this attribute is set, the apply of the object waits for something that a later stage may provide, so later stages do not wait for it.
     pub waits: Option<Name>,
+    /// For a data source, see [`super::ProviderSchema::is_pure`].
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) pure: bool,
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::schema::ProviderSchema;
+
+    /// Released components contain this form.
+    #[test]
+    fn a_pure_data_source_is_declared_apart_from_the_resource_of_the_same_name() {
+        let declared = ProviderSchema { lazy: serde_json::from_str(r#"{"data.a": {"pure": true}}"#).unwrap(), ..ProviderSchema::default() };
+        assert!(declared.is_pure("a") && !declared.is_pure("b"));
+        assert_eq!(declared.features("a"), None);
+        let mut built = ProviderSchema::default();
+        built.set_pure("a");
+        assert_eq!(built, declared);
+    }
 }

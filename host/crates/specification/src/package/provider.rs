@@ -157,6 +157,8 @@ fn resource(writer: &mut Writer, kind: Kind, marker: &str, name: &str, schema: &
         // The identity's attributes are checked along with the other meta fields, so that the error can name them.
         writer.line(if schema.identity_schema.is_some() { "$import?: string | {...}" } else { "$import?: string" });
         writer.line("$lifecycle?: #Lifecycle @watch()");
+    } else if kind == Kind::Data {
+        writer.line("$lifecycle?: refresh?: string");
     }
     let tail = attributes.deprecated.as_deref().map(deprecated).unwrap_or_default();
     writer.close(&format!("}}{tail}"));

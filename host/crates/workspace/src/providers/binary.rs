@@ -59,6 +59,12 @@ impl BinaryPackage {
         pravo_legacy::location(&self.name, allow, &self.root, &self.schema().ok()?.provider, config, &self.environment)
     }
 
+    /// A development override or a reattached provider may have any code, whatever its address.
+    pub(super) fn is_pure(&self, allow: &str, config: &Value, data_source: &str) -> bool {
+        let Some(release) = self.installed.as_ref().filter(|installed| !installed.is_override()) else { return false };
+        pravo_legacy::is_pure(&release.locked.source.to_string(), data_source, || self.location(&Allow::parse(allow).ok()?, config))
+    }
+
     pub(super) fn input_digest(&self, type_name: &str, config: &Value) -> Option<[u8; 32]> {
         let inputs = self.inputs.get_or_init(|| Some(Inputs::new(&self.name, &self.root, self.schema().ok()?, &self.environment)));
         inputs.as_ref()?.digest(type_name, config)

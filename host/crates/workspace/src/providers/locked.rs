@@ -120,6 +120,14 @@ impl Providers for LockedProviders {
         }
     }
 
+    fn is_pure(&self, binding: &ProviderBinding, config: &Value, data_source: &str) -> bool {
+        match self.package(&binding.package) {
+            Ok(ProviderPackage::Component(component)) => component.schema().is_ok_and(|schema| schema.is_pure(data_source)),
+            Ok(ProviderPackage::Binary(binary)) => binary.is_pure(&binding.allow, config, data_source),
+            Err(_) => false,
+        }
+    }
+
     fn credentials(&self, package: &str) -> Vec<Path> {
         self.schema(package).map(|schema| pravo_legacy::credentials(&schema.provider)).unwrap_or_default()
     }

@@ -20,6 +20,7 @@ use super::graph::Graph;
 use super::jobs::{Job, Jobs};
 use super::needed::NeededEphemerals;
 use super::node::{Hold, Node, NodeId, NodeOutcome, Visited};
+use super::reuse::{Reuse, Reused};
 use super::scope::Scope;
 use super::triggers::Triggers;
 use crate::proposed::placeholder;
@@ -42,6 +43,7 @@ pub(super) struct Dispatcher<'a> {
     pub(super) pool: Arc<Pool>,
     pub(super) instances: Instances,
     pub(super) ephemerals: NeededEphemerals,
+    pub(super) reuse: Reuse,
     pub(super) triggers: Triggers,
     /// A cache for [`Dispatcher::is_pending`].
     pub(super) pending: HashMap<Address, bool>,
@@ -55,6 +57,11 @@ pub(super) struct Dispatcher<'a> {
 impl Dispatcher<'_> {
     pub(super) fn in_scope(&self, address: &Address) -> bool {
         self.scope.as_ref().is_none_or(|scope| scope.holds(address))
+    }
+
+    /// Whether this conversation has given an answer that it should not have, and has to start over.
+    pub(super) fn must_restart(&self) -> bool {
+        self.ephemerals.grew || self.reuse.grew
     }
 
     /// Whether an earlier round has held an address back for a reason that still applies.
@@ -213,6 +220,15 @@ impl Dispatcher<'_> {
         let must_wait = node.waits.upstream.changes;
         let same = node.fingerprint.is_some() && node.head.as_ref().is_some_and(|head| head.fingerprint == node.fingerprint);
         if !must_wait && same && (self.rules.options.refresh == Refresh::Off || self.rules.round.has_planned(&body.address)) {
+            return Ok(Some(draft.unchanged(id)));
+        }
+        if let Some(head) = node.head.as_ref().filter(|_| !must_wait && same)
+            && let Some(reused) = self.reuse.decide(self.rules, self.pool.providers(), &provider.instance, &body, head)
+        {
+            match reused {
+                Reused::Pure => draft.report.counts.not_read += 1,
+                Reused::Pinned | Reused::Recent => draft.report.counts.within_age += 1,
+            }
             return Ok(Some(draft.unchanged(id)));
         }
         let slot = self.slot(&draft.graph, id, &body, provider);
