@@ -67,6 +67,7 @@ fn help(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
     match error.code.as_str() {
         "cue.reference" => hcl::name(outline.rest(at)),
         "cue.eval" => match outline.field_at(at) {
+            Some(_) if error.path.contains(".$lifecycle.") => None,
             Some(field) => hcl::meta_argument(&field.name).filter(|_| error.help.is_empty() && outline.has_providers()).map(str::to_owned),
             None => literal_type(error, at, outline).or_else(|| provider_member(at, outline)).or_else(|| call_of_own_field(error, at, outline)),
         },
