@@ -55,7 +55,8 @@ async fn a_pure_data_source_starts_no_provider() {
 
 #[tokio::test]
 async fn a_pure_data_source_is_read_after_any_of_its_inputs_has_changed() {
-    let changes: [(&str, fn(&mut Bench)); 7] = [
+    type Edit = fn(&mut Bench);
+    let changes: [(&str, Edit); 7] = [
         ("an argument", |bench| bench.script.set("seen", look().with("key", "other"))),
         ("the instance", |bench| bench.script.set("seen", look().with("key", "k").on("$plain"))),
         ("a setting", |bench| bench.configure("$fake", "region", "there")),
