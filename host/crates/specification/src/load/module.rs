@@ -62,12 +62,25 @@ impl Reader {
         let file = self.file(&directory.join(MODULE_FILE))?;
         let text = |path| lookup(&file.declarations, path).into_iter().find_map(|value| literals::text(value).ok());
         let (path, language) = (text(&["module"]).unwrap_or_default(), text(&["language", "version"]));
-        if language.is_none() {
-            let help = "add language: version: \"v0.17.1\"";
-            return Err(vec![Diagnostic::error("cue.module", "the module file has no language.version").at(file.span, "").with_help(help)]);
-        }
+        check_language(language.as_deref(), &file).map_err(|error| vec![*error])?;
         Ok((Module { directory, path: without_version(&path).to_owned(), language }, file))
     }
+}
+
+/// Refuses a language version that is missing, malformed or too new, since it decides what the module's files mean.
+fn check_language(language: Option<&str>, file: &File) -> Result<(), Box<Diagnostic>> {
+    let current = LanguageVersion::CURRENT;
+    let (problem, help) = match language.map(|text| (text, LanguageVersion::parse(text))) {
+        Some((_, Some(version))) if version <= current => return Ok(()),
+        Some((text, Some(_))) => (
+            format!("the module needs language version {text}, but pravo supports CUE up to {current}"),
+            "upgrade pravo, or lower the version if the module uses nothing newer".to_owned(),
+        ),
+        Some((text, None)) => (format!("the language version {text:?} is not valid"), format!("write it like \"{current}\"")),
+        None => ("the module file has no language.version".to_owned(), format!("add language: version: \"{current}\"")),
+    };
+    let span = lookup(&file.declarations, &["language", "version"]).first().map_or(file.span, |value| value.span());
+    Err(Box::new(Diagnostic::error("cue.module", problem).at(span, "").with_help(help)))
 }
 
 fn without_version(path: &str) -> &str {

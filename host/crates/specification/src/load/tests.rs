@@ -40,6 +40,23 @@ fn what_cannot_be_read_is_refused() {
 }
 
 #[test]
+fn a_newer_or_malformed_language_version_is_refused() {
+    let load = |version: &str| {
+        let module = format!("module: \"x.y/z\"\nlanguage: version: \"{version}\"");
+        root(&[("cue.mod/module.cue", &module), ("a.cue", "package a")], &[]).map(drop)
+    };
+    for version in ["v0.9.0", "v0.17.1", "v0.17.1-alpha.1"] {
+        assert_eq!(load(version), Ok(()));
+    }
+    for version in ["v0.17.2", "v0.18.0-alpha.1", "v1.0.0"] {
+        assert_eq!(load(version).unwrap_err(), [format!("the module needs language version {version}, but pravo supports CUE up to v0.17.1")]);
+    }
+    for version in ["0.17.0", "v0.18", "latest"] {
+        assert_eq!(load(version).unwrap_err(), [format!("the language version {version:?} is not valid")]);
+    }
+}
+
+#[test]
 fn tags_set_fields_and_choose_files() {
     let files = [
         ("a.cue", "package a\nregion: string @tag(region)\nn: int @tag(n,type=int)\nenv: string @tag(env,short=dev|prod)\n"),
