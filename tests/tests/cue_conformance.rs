@@ -30,6 +30,11 @@ fn evaluator() {
 }
 
 #[test]
+fn more_of_the_evaluator() {
+    conforms("cue-more");
+}
+
+#[test]
 fn standard_packages() {
     conforms("cue-pkg");
 }

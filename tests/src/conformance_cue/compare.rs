@@ -7,8 +7,10 @@ use pravo_cue::syntax::ast::{
 use pravo_cue::syntax::{Format, format_expression, literal};
 use pravo_cue::{Kinds, Number, Value};
 
+use super::archive::Archive;
 use super::attribute::Directive;
 use super::collect::{Step, step};
+use super::evaluate;
 
 /// `Ok` if the value matches, otherwise a description of what was found.
 pub type Verdict = Result<(), String>;
@@ -36,21 +38,21 @@ impl Wanted {
     }
 }
 
-/// The error of a value: its own, or the first permanent error nested in it.
+/// The error of a value: its own if that is permanent, otherwise the most severe permanent error nested in it, otherwise its own.
 pub fn problem(tree: &Tree) -> Option<&Problem> {
-    if let Content::Bottom(problem) = &tree.content {
-        return Some(problem);
-    }
-    children(tree).find_map(|child| problem(child).filter(|problem| !problem.code.is_incomplete()))
+    let is_permanent = |problem: &&Problem| !problem.code.is_incomplete();
+    let severity = |problem: &&Problem| [Code::Eval, Code::User, Code::StructuralCycle].iter().position(|code| *code == problem.code);
+    let nested = || children(tree).filter_map(problem).filter(is_permanent).min_by_key(severity);
+    tree.problem().filter(is_permanent).or_else(nested).or(tree.problem())
 }
 
-/// The fields and elements of a value, except for those that are only constraints.
+/// The fields and elements of a value, except for optional fields.
 pub fn children(tree: &Tree) -> impl Iterator<Item = &Tree> {
     let elements = match &tree.content {
         Content::List { elements, .. } => elements.as_slice(),
         _ => &[],
     };
-    let fields = tree.fields.iter().filter(|field| field.constraint.is_none()).map(|field| &field.value);
+    let fields = tree.fields.iter().filter(|field| field.constraint != Some(Mark::Optional)).map(|field| &field.value);
     fields.chain(elements)
 }
 
@@ -138,6 +140,8 @@ pub fn equal(expected: &Expression, tree: &Tree) -> Verdict {
         Expression::Parenthesised(node) => equal(&node.inner, tree),
         Expression::Alias(node) => equal(&node.value, tree),
         Expression::Struct(node) => structure(node, tree),
+        // As with any expected struct, closedness is asserted separately.
+        Expression::Call(call) if text(&call.function) == "close" && call.arguments.len() == 1 => equal(&call.arguments[0], tree),
         Expression::Bottom(_) => {
             if problem(tree).is_some() {
                 Ok(())
@@ -394,10 +398,17 @@ fn is_constraint(expected: &Expression, constraint: &Constraint) -> bool {
         (Expression::Unary(node), Constraint::Bound { operator, operand }) => node.operator == *operator && equal(&node.operand, operand).is_ok(),
         (Expression::Call(_) | Expression::Selector(_), Constraint::Validator(written)) => {
             let plain = |text: &str| text.replace([' ', '\n', '\t'], "").trim_end_matches("()").to_owned();
-            plain(&text(expected)) == plain(written)
+            plain(&text(expected)) == plain(written) || same_call(expected, written)
         }
         _ => false,
     }
+}
+
+/// Whether a validator is the expected call, with its arguments compared by value.
+fn same_call(expected: &Expression, written: &str) -> bool {
+    let Expression::Call(call) = expected else { return false };
+    let Some(arguments) = written.strip_prefix(&format!("{}(", text(&call.function))).and_then(|rest| rest.strip_suffix(')')) else { return false };
+    evaluate::archive(&Archive::parse(&format!("-- in.cue --\n[{arguments}]\n"))).is_ok_and(|list| elements(&call.arguments, &list.tree).is_ok())
 }
 
 /// Checks the directives on a field of an expected struct.

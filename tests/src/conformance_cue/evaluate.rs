@@ -119,6 +119,6 @@ fn evaluate(module: &mut Module<'_>, files: Vec<ast::File>, mut sources: SourceM
     let root = session.root();
     session.want(root, Want::Final);
     session.run().map_err(|limit| limit.to_string())?;
-    let tree = pravo_cue::export::tree_of(&mut session, root, &sources).map_err(|limit| limit.to_string())?;
+    let tree = pravo_cue::export::full_tree_of(&mut session, root, &sources).map_err(|limit| limit.to_string())?;
     Ok(Evaluated { sources, files, session, root, tree })
 }

@@ -30,6 +30,7 @@
 //! | How are structural cycles detected from the references that a conjunct came through? | `rules::cycles` |
 //! | How are disjunctions first filtered and then forked? | `eval::disjunctions` |
 //! | Which fields does a closed struct allow, for each occurrence of a definition? | `rules::closedness` |
+//! | When does the error of a struct apply to a field that is selected from it? | `eval::selections` |
 //! | In which order are fields listed? | `order` |
 //! | How do questions, answers, traces, marks and origins work? | `hosting` |
 //! | How does an unknown value keep its type? | `rules::unknowns` |

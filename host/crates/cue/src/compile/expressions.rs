@@ -7,7 +7,7 @@ use pravo_diag::Span;
 use super::lowering::{ImportTarget, Lowering, unparenthesised};
 use super::scopes::{Binding, Scope};
 use crate::Number;
-use crate::program::{Core, DEFAULT, Element, Expr, ExprId, Operator, Slot};
+use crate::program::{Core, DEFAULT, Element, Expr, ExprId, Operands, Operator, Slot};
 use crate::syntax::ast::{self, BinaryOperator, Expression, LiteralKind, UnaryOperator};
 use crate::syntax::format::{binary_text, unary_text};
 use crate::syntax::{Format, format_expression, literal};
@@ -48,10 +48,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
                 let mut operands = vec![self.expression(&call.function).0];
                 operands.extend(call.arguments.iter().map(|argument| self.expression(argument).0));
                 if matches!(operands.first().map(|id| self.code.expr(ExprId(*id))), Some(Expr::Core(Core::CloseAll))) {
-                    self.check_close_all(call);
-                    if !self.experiments.explicit_open {
-                        return self.code.add(Expr::Bad, span);
-                    }
+                    return self.closing_call(call, operands);
                 }
                 let operands = self.code.range(&operands);
                 self.code.add(Expr::Call(operands), span)
@@ -71,14 +68,29 @@ impl<'c, 'a> Lowering<'c, 'a> {
         }
     }
 
-    /// `__closeAll` closes what is written in its argument, and nothing else.
-    fn check_close_all(&mut self, call: &ast::Call) {
+    /// `__closeAll` and `__reclose` close what is written in their argument, and nothing else.
+    fn closing_call(&mut self, call: &ast::Call, mut operands: Vec<u32>) -> ExprId {
+        let is_reclose = matches!(unparenthesised(&call.function), Expression::Identifier(name) if name.name == "__reclose");
         if !self.experiments.explicit_open {
-            let text = "__closeAll may only be used when explicitopen is enabled".into();
+            let text = format!("{} may only be used when explicitopen is enabled", if is_reclose { "__reclose" } else { "__closeAll" });
             self.error("cue.call", text, call.span, "add @experiment(explicitopen) at the top of the file");
-        } else if !matches!(call.arguments.first().map(unparenthesised), Some(Expression::Struct(_) | Expression::List(_))) {
-            self.error("cue.call", "argument must be a struct or list literal".into(), call.span, "");
+            return self.code.add(Expr::Bad, call.span);
         }
+        let is_close = |called: Operands| self.code.expr(self.code.callee(called)) == Expr::Core(Core::Close);
+        let is_literal = operands.get(1).is_some_and(|argument| match self.code.expr(ExprId(*argument)) {
+            Expr::Struct(_) | Expr::List(_) => true,
+            Expr::Call(called) => is_reclose && is_close(called),
+            _ => false,
+        });
+        if !is_literal {
+            self.error("cue.call", "argument must be a struct or list literal".into(), call.span, "");
+            return self.code.add(Expr::Bad, call.span);
+        }
+        if is_reclose {
+            operands[1] = self.code.add(Expr::Open(ExprId(operands[1])), call.span).0;
+        }
+        let operands = self.code.range(&operands);
+        self.code.add(Expr::Call(operands), call.span)
     }
 
     pub(super) fn literal(&mut self, literal: &ast::Literal) -> ExprId {

@@ -143,7 +143,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
     }
 
     pub(super) fn predeclared(&mut self, name: &str, span: Span) -> Option<ExprId> {
-        if name == "__closeAll" {
+        if matches!(name, "__closeAll" | "__reclose") {
             return Some(self.code.add(Expr::Core(Core::CloseAll), span));
         }
         let name = name.strip_prefix("__").unwrap_or(name);

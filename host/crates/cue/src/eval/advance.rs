@@ -124,6 +124,9 @@ impl Evaluator {
             match result {
                 Ok(()) => {
                     progress = true;
+                    if self.graph.take_last_incomplete() == node && pending::may_add_fields(&self.graph, task) {
+                        self.memo.failed_tasks.entry(node).or_default().push(task);
+                    }
                     let read = self.tracer.own_reads(&self.graph, task, read);
                     if read != TraceId::NONE {
                         self.tracer.add_to(&mut self.graph, node, read);

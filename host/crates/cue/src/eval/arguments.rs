@@ -8,7 +8,7 @@ use crate::graph::{BottomId, ErrorCode, Flags, FrameId, Graph, NoValue, OneOfMan
 use crate::hosting::{Tracer, attributes, owners};
 use crate::intern::Label;
 use crate::program::{ExprId, Operands, Presence};
-use crate::rules::unknowns;
+use crate::rules::{errors, unknowns};
 use crate::{Kinds, Node, Value};
 
 /// What a function does with the parts of a list or struct that need not be concrete.
@@ -33,6 +33,14 @@ impl ElementUse {
 }
 
 impl Evaluator {
+    /// Evaluates one argument of a call.
+    pub(super) fn argument(&mut self, wanted: Kinds, expr: ExprId, env: FrameId, at: Node) -> Run<Operand> {
+        Ok(match self.eval_as(wanted, expr, env, at)? {
+            Operand::Bottom(bottom) => Operand::Bottom(errors::of_argument(&mut self.graph, bottom)),
+            value => value,
+        })
+    }
+
     /// Evaluates arguments, from a parameter on.
     pub(super) fn arguments(
         &mut self,
@@ -62,7 +70,7 @@ impl Evaluator {
                 out.push(Value::Handle(self.graph.deref(target)));
                 continue;
             }
-            let value = match self.eval_as(parameter.kinds, operand, env, at)? {
+            let value = match self.argument(parameter.kinds, operand, env, at)? {
                 Operand::Scalar(scalar) => self.graph.scalars.value(scalar),
                 Operand::Unknown(_) => {
                     unknown = true;
@@ -80,7 +88,7 @@ impl Evaluator {
                             unknown = true;
                             continue;
                         }
-                        Err(NoValue::Bottom(bottom)) => return Ok(Err(Operand::Bottom(bottom))),
+                        Err(NoValue::Bottom(bottom)) => return Ok(Err(Operand::Bottom(errors::of_argument(&mut self.graph, bottom)))),
                         Err(NoValue::Open(kinds)) => {
                             return Ok(Err(Operand::Bottom(self.bottom_at(ErrorCode::Incomplete, at, Reason::NotConcrete(kinds), operand))));
                         }
@@ -209,7 +217,7 @@ impl Evaluator {
         Ok(Ok(Value::Struct(fields.collect())))
     }
 
-    /// The error of a list, unknown in whole or in part, that has an element of none of the wanted kinds.
+    /// The error of a list, unknown or incomplete in whole or in part, that has an element of none of the wanted kinds.
     pub(super) fn wrong_element(&mut self, wanted: Kinds, list: ExprId, env: FrameId, at: Node) -> Run<Option<BottomId>> {
         let (declared, elements) = match self.resolve(list, env, at)? {
             Target::Node(node, _) => {
@@ -226,11 +234,11 @@ impl Evaluator {
     }
 }
 
-/// The node, or its default, if that is a list.
+/// The node, or its default, if that is a list whose elements are known.
 fn decided_list(graph: &Graph, node: Node) -> Option<Node> {
     let node = graph.deref(node);
     let decided = graph.default_node(node).unwrap_or(node);
-    (graph.node(decided).kinds == Kinds::LIST && graph.is_composite(decided)).then_some(decided)
+    (graph.node(decided).kinds == Kinds::LIST && graph.is_composite(decided) && graph.error_code(decided).is_none()).then_some(decided)
 }
 
 /// Whether a part has more to it than its data: defaults, closedness, hidden fields, optional fields or patterns. A hosted part counts

@@ -3,7 +3,7 @@
 use super::evaluator::Evaluator;
 use crate::graph::{Bound, Check, Conjunct, ErrorCode, Flags, Operand, Reason, Run, Stop, Validator};
 use crate::limits::LimitExceeded;
-use crate::program::{ExprId, Operator};
+use crate::program::{Expr, ExprId, Operator};
 use crate::rules::bounds;
 use crate::schedule::deadlocks;
 use crate::{Kinds, Node};
@@ -54,7 +54,9 @@ impl Evaluator {
             }
             Operand::Node(target) if equality && self.graph.is_composite(target) => self.unify_equality(node, conjunct, operator, target),
             Operand::Node(target) => {
-                let val = if self.graph.is_composite(target) {
+                // A type that is written as the operand never becomes concrete.
+                let is_type = matches!(self.program.code.expr(operand), Expr::Kind(kinds) if kinds != Kinds::TOP);
+                let val = if is_type || self.graph.is_composite(target) {
                     let reason = Reason::Text(format!("invalid operand for bound {}: {}", operator.text(), self.graph.node(target).kinds));
                     Operand::Bottom(self.bottom_at(ErrorCode::Eval, node, reason, conjunct.expr))
                 } else {
@@ -107,6 +109,9 @@ impl Evaluator {
         Ok(match self.equal_nodes(value, target)? {
             Ok(equal) if equal != (operator == Operator::Equal) => {
                 Some((ErrorCode::Eval, format!("invalid value: out of bound {}{}", operator.text(), self.graph.node(target).kinds)))
+            }
+            Err(bottom) if !self.graph.is_final(bottom) => {
+                Some((ErrorCode::Incomplete, format!("cannot check {}{}: a part is not concrete", operator.text(), self.graph.node(target).kinds)))
             }
             Ok(_) | Err(_) => None,
         })

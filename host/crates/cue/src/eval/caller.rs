@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::evaluator::Evaluator;
-use crate::builtin::{Demand, Failure, Host, Openness};
+use crate::builtin::{Demand, Failure, Function, Host, Openness};
 use crate::graph::{Datum, FrameId, Operand, ROOT, Run, Scalar};
 use crate::program::NULL_BY_DEFAULT;
 use crate::rules::{errors, structs};
@@ -23,6 +23,13 @@ pub(super) struct Caller<'s> {
 }
 
 impl Caller<'_> {
+    /// Runs a function, unless it has to wait.
+    pub fn call(mut self, function: Function, arguments: &[Value]) -> Run<Result<Value, Failure>> {
+        self.eval.calls.is_cyclic = false;
+        let result = (function.code)(arguments, &mut self);
+        self.eval.calls.interrupted.take().map_or(Ok(result), Err)
+    }
+
     /// Unifies a constraint with a value on a separate node and passes that to `judge`. A call that has to wait reuses the node when retried.
     fn probe<T>(
         &mut self,
@@ -49,6 +56,7 @@ impl Host for Caller<'_> {
         let check = (self.eval.graph.node(constraint).conjuncts.first().map(|conjunct| conjunct.expr), value.clone());
         let running = &self.eval.calls.accepting;
         if running.len() >= NESTED_CHECKS || running.contains(&check) {
+            self.eval.calls.is_cyclic = true;
             return Err(Failure::eval("structural cycle: the constraint contains this call"));
         }
         self.eval.calls.accepting.push(check);
@@ -108,7 +116,7 @@ impl Host for Caller<'_> {
 /// Whether the unification of a value and a constraint meets a demand.
 fn meets(eval: &mut Evaluator, probe: Node, demand: Demand) -> Run<Result<(), Failure>> {
     if eval.has_final_error(probe)? {
-        return Ok(Err(Failure::Eval(eval.report().bottom_text(errors::first_below(&eval.graph, probe)))));
+        return Ok(Err(Failure::Eval(eval.report().bottom_text(errors::final_below(&eval.graph, probe)))));
     }
     Ok(match demand {
         Demand::Present if errors::lacks_required(&eval.graph, probe) => Err(Failure::incomplete("a required field is missing")),

@@ -13,7 +13,7 @@ use crate::{IntegerDivision, Kinds, Node, Value};
 impl Evaluator {
     /// A call as an operand.
     pub(super) fn call(&mut self, expr: ExprId, operands: Operands, env: FrameId, at: Node) -> Run<Operand> {
-        let function = self.program.code.callee(operands);
+        let function = self.called(operands, env, at)?;
         match self.program.code.expr(function) {
             Expr::Core(core) => match core {
                 Core::Len => self.len(expr, operands, env, at),
@@ -27,10 +27,25 @@ impl Evaluator {
                 }
             },
             _ => match self.callee(function, expr, env, at)? {
+                Ok((.., function)) if makes_validator(function, operands) => {
+                    let node = self.inline_node(expr, env, at);
+                    self.value_of(node)
+                }
                 Ok((_, package, function)) => self.call_function(expr, package, function, operands, env, at),
                 Err(val) => Ok(val),
             },
         }
+    }
+
+    /// The function operand of a call, looking through fields and `let`s that rename a predeclared function.
+    fn called(&mut self, operands: Operands, env: FrameId, at: Node) -> Run<ExprId> {
+        let written = self.program.code.callee(operands);
+        if !self.program.code.is_reference(written) {
+            return Ok(written);
+        }
+        let Operand::Node(holder) = self.eval(written, env, at)? else { return Ok(written) };
+        let held = self.graph.state(holder).and_then(|state| state.function);
+        Ok(held.filter(|held| matches!(self.program.code.expr(*held), Expr::Core(_))).unwrap_or(written))
     }
 
     /// The function that an expression means.
@@ -75,7 +90,7 @@ impl Evaluator {
 
     /// A call that is unified with a node.
     pub(super) fn unify_call(&mut self, node: Node, conjunct: Conjunct, operands: Operands) -> Run<()> {
-        let function = self.program.code.callee(operands);
+        let function = self.called(operands, conjunct.env, node)?;
         match self.program.code.expr(function) {
             Expr::Core(core @ (Core::Close | Core::CloseAll | Core::And | Core::Or | Core::Error | Core::MatchN | Core::MatchIf)) => {
                 self.unify_predeclared(node, conjunct, core, operands)
@@ -85,13 +100,7 @@ impl Evaluator {
                 self.unify_operand(node, val, conjunct)
             }
             _ => match self.callee(function, conjunct.expr, conjunct.env, node)? {
-                Ok((index, _, function))
-                    if function.validator
-                        && (operands.count as usize) == function.parameters.len()
-                        && function.parameters.last().is_none_or(|parameter| !parameter.optional) =>
-                {
-                    self.unify_validator(node, conjunct, index, function, operands)
-                }
+                Ok((index, _, function)) if makes_validator(function, operands) => self.unify_validator(node, conjunct, index, function, operands),
                 Ok((_, package, function)) => {
                     let val = self.call_function(conjunct.expr, package, function, operands, conjunct.env, node)?;
                     self.unify_operand(node, val, conjunct)
@@ -112,16 +121,12 @@ impl Evaluator {
             {
                 return self.add_validator(node, conjunct, index, function, Vec::new());
             }
-            self.unify_kinds(node, Kinds::FUNCTION, conjunct.expr)?;
-            let before = self.graph.state_mut(node).function.get_or_insert((index, conjunct.expr)).0;
-            if before != index {
-                let reason = Reason::Text("two different functions".into());
-                self.fail_at(ErrorCode::Eval, node, reason, conjunct.expr);
-            }
-            return Ok(());
         }
-        let reason = Reason::Text("a function is not a value: call it".into());
-        self.fail_at(ErrorCode::Eval, node, reason, conjunct.expr);
+        self.unify_kinds(node, Kinds::FUNCTION, conjunct.expr)?;
+        let before = *self.graph.state_mut(node).function.get_or_insert(conjunct.expr);
+        if self.program.code.expr(before) != self.program.code.expr(conjunct.expr) {
+            self.fail_at(ErrorCode::Eval, node, Reason::Text("two different functions".into()), conjunct.expr);
+        }
         Ok(())
     }
 
@@ -133,20 +138,18 @@ impl Evaluator {
         }
         let arguments = match self.arguments(function, 0, operands, env, at)? {
             Ok(arguments) => arguments,
-            Err(unknown @ Operand::Unknown(_)) => {
-                let Some(wanted) = element_kinds(package, function.name) else { return Ok(unknown) };
-                return Ok(self.wrong_element(wanted, self.program.code.operand(operands, 1), env, at)?.map_or(unknown, Operand::Bottom));
+            Err(Operand::Bottom(bottom)) if self.graph.is_final(bottom) => return Ok(Operand::Bottom(bottom)),
+            Err(undecided) => {
+                let Some(wanted) = element_kinds(package, function.name) else { return Ok(undecided) };
+                return Ok(self.wrong_element(wanted, self.program.code.operand(operands, 1), env, at)?.map_or(undecided, Operand::Bottom));
             }
-            Err(val) => return Ok(val),
         };
         // A result is about as large as the arguments. Functions that can grow more check the budget themselves.
         let size = arguments.iter().map(Value::size).sum();
         self.budget.charge(size);
         self.budget.reserve(&self.graph, size, at, expr)?;
         let nodes = self.argument_nodes(function, operands, env, at)?;
-        let result = (function.code)(&arguments, &mut Caller { eval: self, arguments: nodes, validates: false });
-        self.calls.interrupted.take().map_or(Ok(()), Err)?;
-        match result {
+        match (Caller { eval: self, arguments: nodes, validates: false }).call(function, &arguments)? {
             Ok(value) => {
                 let size = value.size();
                 self.budget.charge(size);
@@ -166,7 +169,7 @@ impl Evaluator {
     fn failed_call(&mut self, expr: ExprId, name: &str, failure: Failure, at: Node) -> Run<Operand> {
         let (code, text) = match failure {
             Failure::Incomplete(text) => (ErrorCode::Incomplete, text),
-            Failure::Eval(text) => (ErrorCode::Eval, text),
+            Failure::Eval(text) => (self.calls.failure_code(), text),
             Failure::Limit(_) => return Err(self.budget.exceeded_in_call(&self.graph, at, expr)),
         };
         let reason = Reason::Text(format!("error in call to {name}: {text}"));
@@ -174,11 +177,16 @@ impl Evaluator {
     }
 }
 
+/// Whether a call leaves out the first argument of a validator.
+fn makes_validator(function: Function, operands: Operands) -> bool {
+    function.validator && operands.count as usize == function.parameters.len() && function.parameters.last().is_none_or(|last| !last.optional)
+}
+
 /// The function that a node holds, including a validator without arguments.
 fn function_of(graph: &Graph, node: Node) -> Option<FunctionId> {
     let state = graph.state(graph.deref(node))?;
-    match (state.function, state.validators.as_slice()) {
-        (Some((index, _)), _) => Some(index),
+    match (state.function.map(|function| graph.code().expr(function)), state.validators.as_slice()) {
+        (Some(Expr::Function(index)), _) => Some(FunctionId(index)),
         (None, [Validator { check: Check::Call(function, _), expr, .. }]) if matches!(graph.code().expr(*expr), Expr::Function(_)) => Some(*function),
         _ => None,
     }

@@ -4,12 +4,13 @@ use std::sync::Arc;
 
 use super::evaluator::Evaluator;
 use crate::graph::{
-    BottomId, Conjunct, ErrorCode, Flags, FrameId, Id, InfoId, NodeState, OneOfMany, Operand, Phase, Reason, Run, Scalar, Stop, Task, Wait, spans,
+    BottomId, Conjunct, ErrorCode, Flags, FrameId, Graph, Id, InfoId, NodeState, OneOfMany, Operand, Phase, Reason, Run, Scalar, Stop, Task, Wait,
+    spans,
 };
 use crate::intern::Label;
 use crate::order::iteration;
 use crate::program::{ComprehensionId, Declared, Element, Expr, ExprId, ListId, LoweredClause, Presence, Slot, StructId};
-use crate::rules::{cycles, embedding};
+use crate::rules::{cycles, embedding, errors};
 use crate::{Kinds, Node};
 
 /// The result of the clauses.
@@ -34,7 +35,7 @@ impl Evaluator {
                 match self.clause(node, *clause, frame, &mut next) {
                     Ok(None) => {}
                     Ok(Some(Operand::Bottom(other))) => {
-                        bottom = bottom.or(Some(other));
+                        bottom = errors::worse(&self.graph, bottom, other);
                     }
                     Ok(Some(_)) => unknown = true,
                     Err(Stop::Limit) => return Err(Stop::Limit),
@@ -112,7 +113,9 @@ impl Evaluator {
             return Ok(Some(Operand::Unknown(Kinds::TOP)));
         }
         let kinds = self.graph.node(over).kinds;
-        if !self.graph.is_composite(over) {
+        // Braces that hold only comprehensions are an empty struct to these.
+        let is_own_struct = over == node && kinds == Kinds::TOP && !self.graph.node(over).structs.is_empty();
+        if !self.graph.is_composite(over) && !is_own_struct {
             let code = if kinds.intersects(Kinds::STRUCT | Kinds::LIST) { ErrorCode::Incomplete } else { ErrorCode::Eval };
             let reason = Reason::Text(format!("cannot range over a value of type {kinds}: it must be a list or a struct"));
             return Ok(Some(Operand::Bottom(self.bottom_at(code, node, reason, source))));
@@ -122,7 +125,7 @@ impl Evaluator {
                 let length = state.list.as_ref().and_then(|list| list.length);
                 length.is_none() && state.tasks.iter().any(|task| matches!(task, Task::List(_)))
             };
-            if kinds == Kinds::LIST && self.graph.state(over).is_some_and(unknown) {
+            if kinds == Kinds::LIST && self.graph.state(over).is_some_and(unknown) && !(over == node && maps_itself(&self.graph, node)) {
                 let reason = Reason::Text("cannot range over a list that is still being built".into());
                 return Ok(Some(Operand::Bottom(self.bottom_at(ErrorCode::Incomplete, node, reason, source))));
             }
@@ -292,4 +295,17 @@ impl Evaluator {
         }
         Ok(())
     }
+}
+
+/// Whether a list is open and empty, and only comprehensions could add to it. If these go over the list itself, it stays empty.
+fn maps_itself(graph: &Graph, node: Node) -> bool {
+    let is_one_comprehension = |task: &Task| match task {
+        Task::List(list) => {
+            matches!(graph.code().expr(list.expr), Expr::List(id) if graph.code().list(ListId(id)).is_some_and(|list| list.len() == 1))
+        }
+        _ => false,
+    };
+    graph.is_open_list(node)
+        && graph.list_length(node) == 0
+        && graph.state(node).is_some_and(|state| matches!(&*state.tasks, [only] if is_one_comprehension(only)))
 }

@@ -4,11 +4,12 @@ use thin_vec::ThinVec;
 
 use super::evaluator::Evaluator;
 use crate::graph::{
-    Conjunct, Datum, ErrorCode, Flags, Graph, InfoId, NO_NODE, OccurrenceId, Operand, Phase, Reason, Run, Scalar, Target, Task, Term, TraceId,
+    BottomId, Conjunct, Datum, ErrorCode, Flags, Graph, InfoId, NO_NODE, OccurrenceId, Operand, Phase, Reason, Run, Scalar, Target, Task, Term,
+    TraceId,
 };
 use crate::hosting::attributes;
 use crate::program::{Expr, ExprId, Operands, StructId};
-use crate::rules::{cycles, references};
+use crate::rules::{cycles, errors, references};
 use crate::{Kinds, Node};
 
 impl Evaluator {
@@ -235,7 +236,17 @@ impl Evaluator {
 
     fn unify_open(&mut self, node: Node, conjunct: Conjunct, inner: ExprId) -> Run<()> {
         match self.resolve(inner, conjunct.env, node)? {
-            Target::Node(target, _) => self.unify_reference(node, target, conjunct, true),
+            Target::Node(target, definition) => {
+                if self.graph.has(target, Flags::INLINE) {
+                    // Opening a value does not undo what it has refused.
+                    self.try_settle(target)?;
+                    let refused = errors::disallowed_field(&self.graph, self.graph.deref(target));
+                    if refused != BottomId::NONE {
+                        self.graph.fail(node, refused);
+                    }
+                }
+                self.unify_reference(node, target, conjunct, definition)
+            }
             Target::Scalar(scalar) => self.unify_scalar(node, scalar, conjunct.expr),
             Target::Unknown(..) => {
                 self.graph.set(node, Flags::UNKNOWN);

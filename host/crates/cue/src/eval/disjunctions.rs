@@ -15,6 +15,12 @@ use crate::program::ExprId;
 use crate::rules::{Branches, FEW, branches, closedness, cycles, defaults, forks, structs};
 use crate::{Kinds, Map, Node};
 
+/// How often disjunctions may reach a node again, through other definitions or references.
+const REPETITIONS: usize = 10_000;
+
+/// For how many disjunctions of one node branches may be tried, each inside a branch of the previous one.
+const NESTED_FORKS: usize = 100;
+
 /// A disjunction and the branches of it that are left.
 struct Group {
     disjunction: Conjunct,
@@ -44,8 +50,13 @@ impl Evaluator {
         let known = state.disjunctions.iter().map(|other| (other.expr, other.env)).chain(state.decided.iter().map(|mark| (mark.expr, mark.env)));
         if !known.into_iter().any(|other| other == (conjunct.expr, conjunct.env)) {
             state.disjunctions.push(conjunct);
-        } else if !state.repeated_disjunctions.contains(&conjunct) && state.repeated_disjunctions.len() < 1_000 {
+        } else if !state.repeated_disjunctions.contains(&conjunct) {
             state.repeated_disjunctions.push(conjunct);
+            let count = state.repeated_disjunctions.len();
+            self.graph.count_visits(count / 4);
+            if count > REPETITIONS {
+                return Err(self.budget.exceed(&self.graph, "repeated disjunctions in one value", REPETITIONS as u64, node, conjunct.expr));
+            }
         }
         Ok(())
     }
@@ -80,10 +91,8 @@ impl Evaluator {
                 return Ok(joined);
             }
             let Some(Group { disjunction, left }) = groups.into_iter().next() else { return Ok(false) };
-            if self.graph.state(node).is_some_and(|state| state.choices.len() > 100) {
-                self.fail_at(ErrorCode::Structural, node, Reason::Structural, disjunction.expr);
-                self.graph.state_mut(node).disjunctions.clear();
-                return Ok(true);
+            if self.graph.state(node).is_some_and(|state| state.choices.len() >= NESTED_FORKS) {
+                return Err(self.budget.exceed(&self.graph, "undecided disjunctions in one value", NESTED_FORKS as u64, node, disjunction.expr));
             }
             forks::create(&mut self.graph, &mut self.budget, node, disjunction, &left);
         }
@@ -252,14 +261,7 @@ impl Evaluator {
                 return Ok(false);
             }
             _ => {
-                let kinds = all.iter().fold(Kinds::NONE, |kinds, (disjunct, _)| {
-                    kinds
-                        | match disjunct {
-                            Disjunct::Scalar(scalar) => self.graph.scalars.kind(*scalar),
-                            Disjunct::Kinds(kinds) => *kinds,
-                            Disjunct::Node(node) => self.graph.node(*node).kinds,
-                        }
-                });
+                let kinds = all.iter().fold(Kinds::NONE, |kinds, (disjunct, _)| kinds | self.graph.kinds_of_disjunct(*disjunct));
                 self.graph.node_mut(node).kinds = kinds;
                 self.graph.state_mut(node).disjuncts = all.into();
                 return Ok(false);

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use pravo_diag::Span;
 
-use crate::graph::{BottomId, ErrorCode, FrameId, Graph, MAP_ENTRY, NO_NODE, Reason, Run, Stop, TraceId};
+use crate::graph::{BottomId, ErrorCode, FrameId, Graph, MAP_ENTRY, NO_NODE, Reason, Run, Stop, Task, TraceId};
 use crate::hosting::{Questions, Tracer, WatchedReads};
 use crate::intern::Label;
 use crate::limits::{Budget, Limits};
@@ -53,19 +53,32 @@ pub(super) struct Memo {
     pub missed: Vec<Node>,
     /// The nodes for optional fields that a hosted node does not set, by struct and label.
     pub stand_ins: Map<(Node, Label), Node>,
+    /// The tasks that left a node incomplete and might have added to its fields.
+    pub failed_tasks: Map<Node, Vec<Task>>,
+    /// Fields that were selected while their struct waited for an answer: struct, field and reader.
+    pub early_selections: Vec<(Node, Node, Node)>,
 }
 
 /// The functions and validators that are running.
 #[derive(Default)]
 pub(super) struct Calls {
     /// Each running `matchN`, `matchIf` or `==x`, with the size of its data.
-    pub checking: Vec<(ExprId, usize)>,
+    pub checking: Vec<(ExprId, FrameId, usize)>,
     /// Each constraint that encoded data is being checked against, with that data.
     pub accepting: Vec<(Option<ExprId>, Value)>,
     /// The nodes that interrupted calls reuse, by constraint and value.
     pub probes: Map<Node, Vec<(Value, Node)>>,
     /// Why the running function cannot go on.
     pub interrupted: Option<Stop>,
+    /// Whether the running function was given a constraint that contains its own call.
+    pub is_cyclic: bool,
+}
+
+impl Calls {
+    /// The code of the final error that a function has returned.
+    pub fn failure_code(&self) -> ErrorCode {
+        if self.is_cyclic { ErrorCode::Structural } else { ErrorCode::Eval }
+    }
 }
 
 impl Evaluator {
@@ -97,7 +110,12 @@ impl Evaluator {
 
     /// Tells the budget the size of the tables that it cannot see.
     pub(super) fn measure_tables(&mut self) {
-        let entries = self.memo.or_calls.len() + self.memo.lets.len() + self.memo.inline.len() + self.questions.count() as usize;
+        let entries = self.memo.or_calls.len()
+            + self.memo.lets.len()
+            + self.memo.inline.len()
+            + self.memo.failed_tasks.len()
+            + self.memo.early_selections.len()
+            + self.questions.count() as usize;
         self.budget.set_tables(entries * MAP_ENTRY + self.schedule.memory());
     }
 

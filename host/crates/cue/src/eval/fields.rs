@@ -66,9 +66,8 @@ impl Evaluator {
     fn constrain_by_patterns(&mut self, node: Node, arc: Node) -> Run<()> {
         let label = self.graph.node(arc).label;
         if label.is_index() {
-            return self.constrain_element(node, arc, label.id());
-        }
-        if !label.is_regular() {
+            self.constrain_element(node, arc, label.id())?;
+        } else if !label.is_regular() {
             return Ok(());
         }
         for at in 0..self.graph.state(node).map_or(0, |state| state.patterns.len()) {

@@ -160,12 +160,16 @@ impl Evaluator {
                 failed.push(bottom);
                 continue;
             }
+            if self.program.code.expr(branch.expr) == Expr::Bottom {
+                failed.push(self.bottom_at(ErrorCode::User, node, Reason::Explicit, branch.expr));
+                continue;
+            }
             let other = errors::expr_culprit(&self.graph, branch.expr, Kinds::TOP);
             let mut spans = vec![spans::of_expr(&self.graph, branch.expr)];
             spans.extend(spans::of_conflict(&self.graph, node, branch.expr));
             failed.push(self.bottom(ErrorCode::Eval, node, Reason::Conflict(found, other), spans));
         }
-        self.fail_at(ErrorCode::Eval, node, Reason::Disjunction(failed), disjunction.expr);
+        self.fail_at(errors::disjunction_code(&self.graph, &failed), node, Reason::Disjunction(failed), disjunction.expr);
         self.graph.state_mut(node).disjunctions.clear();
     }
 

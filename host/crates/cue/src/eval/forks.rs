@@ -54,8 +54,7 @@ impl Evaluator {
         }
         if leaves.is_empty() {
             let spans = vec![spans::of_expr(&self.graph, forks.disjunction.0)];
-            let some = |code| failed.iter().any(|bottom| self.graph.code_of(*bottom) == code);
-            let code = [ErrorCode::Cycle, ErrorCode::Incomplete].into_iter().find(|code| some(*code)).unwrap_or(ErrorCode::Eval);
+            let code = errors::disjunction_code(&self.graph, &failed);
             let bottom = self.bottom(code, node, Reason::Disjunction(failed), spans);
             self.graph.fail(node, bottom);
             let state = self.graph.state_mut(node);
@@ -104,7 +103,7 @@ impl Evaluator {
     /// The error that eliminates a fork, or `BottomId::NONE`.
     fn error_in(&mut self, fork: Node) -> Run<BottomId> {
         if self.has_final_error(fork)? {
-            return Ok(errors::first_below(&self.graph, fork));
+            return Ok(errors::final_below(&self.graph, fork));
         }
         Ok(errors::in_members(&self.graph, fork))
     }

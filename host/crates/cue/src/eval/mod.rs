@@ -22,9 +22,9 @@
 //! | job | start | then |
 //! |---|---|---|
 //! | settle a node | [`run`] | [`advance`] |
-//! | unify a conjunct | [`conjuncts`] | [`scalars`], [`bounds`], [`structs`], [`lists`], [`references`], [`comprehensions`], [`validators`] |
+//! | unify a conjunct | [`conjuncts`] | [`scalars`], [`bounds`], [`structs`], [`lists`], [`references`], [`comprehensions`], [`validators`], [`matchers`] |
 //! | decide a disjunction | [`disjunctions`] | [`filters`], [`forks`] |
-//! | compute an operand | [`operands`] | [`resolve`], [`operators`], [`calls`] |
+//! | compute an operand | [`operands`] | [`resolve`], [`selections`], [`operators`], [`calls`] |
 //! | ask the host | [`hosted`] | [`unset`], [`pointers`] |
 //!
 //! These files call each other, as the language's constructs contain each other. A rule that needs no evaluation belongs in [`crate::rules`].
@@ -37,6 +37,7 @@ mod calls;
 mod chains;
 mod comprehensions;
 mod conjuncts;
+mod custom_errors;
 mod disjunctions;
 mod equality;
 mod evaluator;
@@ -45,6 +46,7 @@ mod filters;
 mod forks;
 mod hosted;
 mod lists;
+mod matchers;
 mod operands;
 mod operators;
 mod patterns;
@@ -54,6 +56,7 @@ mod references;
 mod resolve;
 mod run;
 mod scalars;
+mod selections;
 mod structs;
 mod tries;
 mod unset;

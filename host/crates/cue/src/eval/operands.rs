@@ -7,7 +7,7 @@ use super::evaluator::Evaluator;
 use crate::graph::{BottomId, Datum, Disjunct, ErrorCode, Flags, FrameId, Operand, Phase, Reason, Run, Scalar, Stop, Target};
 use crate::intern::Label;
 use crate::program::{Expr, ExprId, Operands};
-use crate::rules::unknowns;
+use crate::rules::{errors, unknowns};
 use crate::schedule::pending;
 use crate::{Kinds, Node};
 
@@ -83,7 +83,9 @@ impl Evaluator {
         }
         if data.phase != Phase::Settled {
             if pending::is_undetermined(&self.graph, node) {
-                let bottom = self.bottom(ErrorCode::Cycle, node, Reason::Cycle, Vec::new());
+                // With `_`, it has a value, just not a concrete one.
+                let code = if data.flags.contains(Flags::TOP) { ErrorCode::Incomplete } else { ErrorCode::Cycle };
+                let bottom = self.bottom(code, node, Reason::Cycle, Vec::new());
                 return Ok(Operand::Bottom(bottom));
             }
             return Ok(Operand::Node(node));
@@ -112,7 +114,7 @@ impl Evaluator {
                 Err(Stop::Limit) => return Err(Stop::Limit),
                 Err(other) => stop = stop.or(Some(other)),
                 Ok(Operand::Unknown(_)) => unknown = true,
-                Ok(Operand::Bottom(other)) => bottom = bottom.or(Some(other)),
+                Ok(Operand::Bottom(other)) => bottom = errors::worse(&self.graph, bottom, other),
                 Ok(Operand::Node(node)) => {
                     let composite = self.graph.is_composite(node);
                     let val = if composite {
@@ -122,7 +124,7 @@ impl Evaluator {
                         self.not_concrete(node, piece, at)
                     };
                     if let Operand::Bottom(other) = val {
-                        bottom = bottom.or(Some(other));
+                        bottom = errors::worse(&self.graph, bottom, other);
                     }
                 }
                 Ok(Operand::Scalar(scalar)) => {
@@ -130,14 +132,16 @@ impl Evaluator {
                     self.budget.charge_scalar(&self.graph, scalar);
                     match scalar {
                         Scalar::Text(text) => out.extend_from_slice(self.graph.scalars.texts.get(text).as_bytes()),
-                        Scalar::Bytes(data) => out.extend_from_slice(self.graph.scalars.bytes_of(data)),
+                        Scalar::Bytes(data) if bytes => out.extend_from_slice(self.graph.scalars.bytes_of(data)),
+                        Scalar::Bytes(data) => push_as_text(&mut out, self.graph.scalars.bytes_of(data)),
                         Scalar::Int(value) => {
                             let _ = write!(out, "{value}");
                         }
                         Scalar::Bool(value) => out.extend_from_slice(if value { b"true" } else { b"false" }),
                         Scalar::Null => {
                             let reason = Reason::Text("invalid interpolation: cannot use null here".into());
-                            bottom = bottom.or(Some(self.bottom_at(ErrorCode::Eval, at, reason, piece)));
+                            let other = self.bottom_at(ErrorCode::Eval, at, reason, piece);
+                            bottom = errors::worse(&self.graph, bottom, other);
                         }
                         Scalar::Number(_) => {
                             out.extend(self.graph.scalars.number_of(scalar).into_iter().flat_map(|number| number.in_text().into_bytes()));
@@ -166,7 +170,8 @@ impl Evaluator {
     /// Slices of lists, strings and bytes.
     fn slice(&mut self, expr: ExprId, operands: Operands, env: FrameId, at: Node) -> Run<Operand> {
         let base = self.program.code.operand(operands, 0);
-        let base = self.eval_as(Kinds::LIST | Kinds::STRING | Kinds::BYTES, base, env, at)?;
+        let sliceable = Kinds::LIST | Kinds::STRING | Kinds::BYTES;
+        let base = self.eval_as(sliceable, base, env, at)?;
         let mut ends = [None, None];
         for (index, end) in ends.iter_mut().enumerate() {
             let operand = self.program.code.operand(operands, index as u32 + 1);
@@ -178,7 +183,7 @@ impl Evaluator {
                 Operand::Unknown(_) if matches!(base, Operand::Bottom(_)) => return Ok(base),
                 Operand::Unknown(_) => return Ok(Operand::Unknown(self.graph.kinds_of(base))),
                 Operand::Bottom(bottom) => return Ok(Operand::Bottom(bottom)),
-                Operand::Node(node) if self.graph.is_incomplete(node) => return Ok(self.not_concrete(node, operand, at)),
+                Operand::Node(node) if self.graph.kinds(node).intersects(Kinds::INT) => return Ok(self.not_concrete(node, operand, at)),
                 _ => {
                     let reason = Reason::Text("slice index must be an integer".into());
                     return Ok(Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, operand)));
@@ -191,7 +196,7 @@ impl Evaluator {
             Operand::Scalar(Scalar::Text(text)) => self.graph.scalars.texts.get(text).len(),
             Operand::Scalar(Scalar::Bytes(bytes)) => self.graph.scalars.bytes_of(bytes).len(),
             Operand::Node(node) if self.graph.node(node).kinds == Kinds::LIST => self.graph.list_length(node) as usize,
-            Operand::Node(node) if self.graph.is_incomplete(node) => return Ok(self.not_concrete(node, expr, at)),
+            Operand::Node(node) if self.graph.kinds(node).intersects(sliceable) => return Ok(self.not_concrete(node, expr, at)),
             _ => {
                 let reason = Reason::Text("cannot slice this value: it must be a list, string or bytes".into());
                 return Ok(Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, expr)));
@@ -236,5 +241,15 @@ impl Evaluator {
             Operand::Unknown(kinds) => Operand::Bottom(unknowns::wrong_type(&mut self.graph, &self.tracer, kinds, wanted, expr, at)),
             known => known,
         })
+    }
+}
+
+/// Appends bytes to a string. Each run of invalid UTF-8 becomes one replacement character.
+fn push_as_text(out: &mut Vec<u8>, bytes: &[u8]) {
+    for (index, chunk) in bytes.utf8_chunks().enumerate() {
+        out.extend_from_slice(chunk.valid().as_bytes());
+        if !chunk.invalid().is_empty() && (index == 0 || !chunk.valid().is_empty()) {
+            out.extend_from_slice("\u{FFFD}".as_bytes());
+        }
     }
 }

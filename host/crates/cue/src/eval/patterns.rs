@@ -5,7 +5,9 @@ use std::sync::Arc;
 use thin_vec::ThinVec;
 
 use super::evaluator::Evaluator;
-use crate::graph::{BottomId, Conjunct, Disjunct, Flags, FrameId, InfoId, Matcher, OccurrenceId, Pattern, Run, Scalar, StructInfo, Task};
+use crate::graph::{
+    BottomId, Conjunct, Disjunct, ErrorCode, Flags, FrameId, InfoId, Matcher, OccurrenceId, Pattern, Reason, Run, Scalar, StructInfo, Task, spans,
+};
 use crate::intern::Label;
 use crate::program::{Declared, Expr, ExprId, Operator, Presence, Slot};
 use crate::rules::{OccurrenceList, bounds, closedness, cycles};
@@ -16,8 +18,8 @@ impl Evaluator {
     /// Unifies a pattern; one that must be computed becomes a task.
     pub(super) fn unify_pattern(&mut self, node: Node, pattern: ExprId, slot: Slot, env: FrameId, info: InfoId) -> Run<()> {
         let matcher = match self.program.code.expr(pattern) {
-            Expr::Kind(kinds) if !kinds.intersects(Kinds::STRING) => return Ok(()),
-            Expr::Kind(_) => Some(Matcher::All),
+            Expr::Kind(kinds) if !kinds.intersects(Kinds::STRING | Kinds::INT) => return Ok(()),
+            Expr::Kind(kinds) => Some(Matcher::Kinds(kinds)),
             Expr::Text(text) => Some(Matcher::Text(text)),
             Expr::Bound { operator: operator @ (Operator::Match | Operator::NotMatch), operand } => match self.program.code.expr(operand) {
                 Expr::Text(text) => {
@@ -63,18 +65,25 @@ impl Evaluator {
     /// Gives an arc a pattern's value, if it matches.
     pub(super) fn apply_pattern(&mut self, node: Node, pattern: &Pattern, arc: Node) -> Run<()> {
         let label = self.graph.node(arc).label;
-        if label.is_regular() && self.matches(&pattern.matcher, label) {
+        if (label.is_regular() || label.is_index()) && self.matches(&pattern.matcher, label) {
             let info = cycles::optional_info(&mut self.graph, pattern.info);
             self.add_slot(arc, pattern.slot, pattern.env, info, node, false)?;
         }
         Ok(())
     }
 
-    /// Whether a pattern covers a label.
+    /// Whether a pattern covers a regular label or an index.
     fn matches(&mut self, matcher: &Matcher, label: Label) -> bool {
+        if label.is_index() {
+            return match matcher {
+                Matcher::Kinds(kinds) => kinds.intersects(Kinds::INT),
+                Matcher::Node(node) => self.admits(*node, Scalar::Int(i64::from(label.id()))),
+                Matcher::Text(_) | Matcher::Regex(..) => false,
+            };
+        }
         let text = label.text();
         match matcher {
-            Matcher::All => true,
+            Matcher::Kinds(kinds) => kinds.intersects(Kinds::STRING),
             Matcher::Text(other) => *other == text,
             Matcher::Regex(pattern, positive) => {
                 let text = Arc::clone(self.graph.scalars.texts.get(text));
@@ -122,8 +131,20 @@ impl Evaluator {
                 !evidence.iter().any(|evidence| self.graph.occurrences.accepts_evidence(*requirement, *evidence))
                     && !closedness::is_inherited(&self.graph, *requirement, node)
             }),
-            // Inside a definition, only a node with a struct literal is closed.
-            None => evidence.is_empty() && !self.graph.node(node).structs.is_empty(),
+            // Inside a definition, only a node with a struct literal is closed, and no operand.
+            None => evidence.is_empty() && !self.graph.node(node).structs.is_empty() && !self.graph.has(node, Flags::UNROOTED),
+        }
+    }
+
+    /// Fails an optional field that its struct does not allow. That is no error of the struct, but the field can never be set.
+    pub(crate) fn refuse_if_closed(&mut self, field: Node) {
+        let (node, label) = (self.graph.node(field).parent, self.graph.node(field).label);
+        // As in `cue`, a struct that is only a constraint is not checked.
+        let is_present = self.graph.ancestors(node).all(|at| self.graph.node(at).presence != Presence::Optional);
+        if is_present && !self.allows(node, label) {
+            let spans = spans::of_node(&self.graph, field).into_iter().collect();
+            let bottom = self.bottom(ErrorCode::Eval, field, Reason::NotAllowed(label, node), spans);
+            self.graph.fail(self.graph.deref(field), bottom);
         }
     }
 

@@ -1,4 +1,4 @@
-//! The predeclared functions: `len`, `close`, `and`, `or`, `error` and integer division.
+//! The predeclared functions: `len`, `close`, `and`, `or` and integer division.
 
 use super::evaluator::Evaluator;
 use crate::graph::{BottomId, Closing, Conjunct, ConjunctInfo, Datum, ErrorCode, Flags, FrameId, Operand, Phase, Reason, Run, Scalar};
@@ -12,7 +12,7 @@ impl Evaluator {
             return Ok(Operand::Bottom(bottom));
         }
         let operand = self.program.code.operand(operands, 1);
-        let count = match self.eval_as(Kinds::STRING | Kinds::BYTES | Kinds::LIST | Kinds::STRUCT, operand, env, at)? {
+        let count = match self.argument(Kinds::STRING | Kinds::BYTES | Kinds::LIST | Kinds::STRUCT, operand, env, at)? {
             Operand::Unknown(_) => return Ok(Operand::Unknown(Kinds::INT)),
             Operand::Bottom(bottom) => return Ok(Operand::Bottom(bottom)),
             Operand::Scalar(Scalar::Text(text)) => self.graph.scalars.texts.get(text).len(),
@@ -64,8 +64,8 @@ impl Evaluator {
         if let Some(bottom) = self.argument_count(expr, operands, "integer division", 2, 2, at) {
             return Ok(Operand::Bottom(bottom));
         }
-        let a = self.eval_as(Kinds::INT, self.program.code.operand(operands, 1), env, at)?;
-        let b = self.eval_as(Kinds::INT, self.program.code.operand(operands, 2), env, at)?;
+        let a = self.argument(Kinds::INT, self.program.code.operand(operands, 1), env, at)?;
+        let b = self.argument(Kinds::INT, self.program.code.operand(operands, 2), env, at)?;
         let mut numbers = Vec::new();
         for (val, index) in [(a, 1), (b, 2)] {
             let operand = self.program.code.operand(operands, index);
@@ -106,35 +106,29 @@ impl Evaluator {
         }
         let argument = self.program.code.operand(operands, 1);
         match core {
-            Core::CloseAll if !matches!(self.program.code.expr(argument), Expr::Struct(_) | Expr::List(_)) => {
-                self.fail_at(ErrorCode::Eval, node, Reason::Compile, conjunct.expr);
-                Ok(())
+            Core::Close => {
+                self.unify_kinds(node, Kinds::STRUCT, conjunct.expr)?;
+                self.unify_closed(node, Conjunct { expr: argument, ..conjunct }, Closing::Once(node))
             }
-            Core::Close | Core::CloseAll => {
-                let data = self.graph.info(conjunct.info);
-                let closing = if core == Core::Close { Closing::Once(node) } else { Closing::Recursive };
-                let occurrence = self.graph.occurrences.push(data.occurrence, false, closing);
-                let info = self.graph.push_info(ConjunctInfo { occurrence, ..data });
-                if core == Core::Close {
-                    self.unify_kinds(node, Kinds::STRUCT, conjunct.expr)?;
+            Core::CloseAll => match self.program.code.expr(argument) {
+                Expr::Struct(_) | Expr::List(_) => self.unify_closed(node, Conjunct { expr: argument, ..conjunct }, Closing::Recursive),
+                Expr::Open(expr) => self.unify_closed(node, Conjunct { expr, ..conjunct }, Closing::Again(node)),
+                _ => {
+                    self.fail_at(ErrorCode::Eval, node, Reason::Compile, conjunct.expr);
+                    Ok(())
                 }
-                self.unify(node, Conjunct { expr: argument, info, ..conjunct })
-            }
-            Core::Error => {
-                let reason = match self.eval(argument, conjunct.env, node)? {
-                    Operand::Scalar(Scalar::Text(text)) => Reason::Text(self.graph.scalars.texts.get(text).to_string()),
-                    Operand::Bottom(bottom) => {
-                        self.graph.fail(node, bottom);
-                        return Ok(());
-                    }
-                    _ => Reason::Text("error called without a concrete message".into()),
-                };
-                self.fail_at(ErrorCode::User, node, reason, conjunct.expr);
-                Ok(())
-            }
+            },
+            Core::Error => self.unify_error(node, conjunct, argument),
             Core::And | Core::Or => self.unify_and_or(node, conjunct, core, argument),
             _ => self.unify_match(node, conjunct, core, operands, full),
         }
+    }
+
+    fn unify_closed(&mut self, node: Node, conjunct: Conjunct, closing: Closing) -> Run<()> {
+        let data = self.graph.info(conjunct.info);
+        let occurrence = self.graph.occurrences.push(data.occurrence, false, closing);
+        let info = self.graph.push_info(ConjunctInfo { occurrence, ..data });
+        self.unify(node, Conjunct { info, ..conjunct })
     }
 
     fn unify_and_or(&mut self, node: Node, conjunct: Conjunct, core: Core, argument: ExprId) -> Run<()> {
@@ -142,7 +136,7 @@ impl Evaluator {
             self.tracer.add_read(read);
             return self.unify(node, Conjunct { expr, ..conjunct });
         }
-        let list = match self.eval_as(Kinds::LIST, argument, conjunct.env, node)? {
+        let list = match self.argument(Kinds::LIST, argument, conjunct.env, node)? {
             Operand::Node(list) => list,
             other @ (Operand::Unknown(_) | Operand::Bottom(_)) => {
                 let other = if matches!(other, Operand::Unknown(_)) { Operand::Unknown(Kinds::TOP) } else { other };

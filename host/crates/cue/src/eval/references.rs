@@ -38,7 +38,8 @@ impl Evaluator {
         info.occurrence = embedding::of_reference(&mut self.graph, node, target, conjunct, info.occurrence);
         if embedding::is_opened(&self.graph, conjunct) {
             info.occurrence = self.graph.occurrences.push(info.occurrence, false, Closing::Opened);
-        } else if definition {
+        }
+        if definition {
             info.occurrence = embedding::definition_occurrence(&mut self.graph, info.occurrence, target, node);
         }
         let walked = !self.graph.has(target, Flags::TEMPLATE);

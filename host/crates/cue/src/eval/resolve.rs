@@ -86,8 +86,10 @@ impl Evaluator {
             Operand::Bottom(bottom) => return Ok(Target::Bottom(bottom)),
             Operand::Node(node) => {
                 let kinds = self.graph.node(node).kinds;
-                // An index that is not concrete is incomplete, except that a settled `_` is a final error.
-                let open = self.graph.is_incomplete(node) && (kinds != Kinds::TOP || self.graph.node(node).phase != Phase::Settled);
+                // An index that may become a string or number is incomplete, except that a settled `_` is a final error.
+                let open = self.graph.is_incomplete(node)
+                    && kinds.intersects(Kinds::NUMBER | Kinds::STRING)
+                    && (kinds != Kinds::TOP || self.graph.node(node).phase != Phase::Settled);
                 let code = if open { ErrorCode::Incomplete } else { ErrorCode::Eval };
                 return Ok(Target::Bottom(self.bottom_at(code, at, Reason::NotConcrete(kinds), expr)));
             }
@@ -179,7 +181,7 @@ impl Evaluator {
                     let choosing = self.graph.state(now).is_some_and(|state| !state.disjunctions.is_empty()) && !self.graph.has(now, Flags::ON_STACK);
                     if found.is_none() && self.graph.node(now).scalar.is_some() && label.is_regular() {
                         // A scalar has no fields, whatever else of it is not known yet.
-                        return Ok(Target::Bottom(self.without_fields(now, expr, at)));
+                        return Ok(Target::Bottom(self.without_fields(self.graph.node(now).kinds, expr, at)));
                     }
                     if found.is_none() || choosing {
                         return if found.is_none() && self.schedule.never_gains(&self.graph, now, label) {
@@ -204,10 +206,10 @@ impl Evaluator {
             found = self.graph.find_arc(node, label).filter(|arc| self.graph.node(*arc).presence == Presence::Member);
         }
         if let Some(arc) = found {
-            let bottom = self.graph.node(node).bottom;
-            if self.graph.is_final(bottom) {
+            if let Some(bottom) = self.error_of_selection(node, arc, at) {
                 return Ok(Target::Bottom(bottom));
             }
+            self.check_selection_later(node, arc, at);
             self.tracer.read_owner(&self.graph, arc);
             self.tracer.read_marks_of_whole(&mut self.graph, node);
             return Ok(Target::Node(arc, label.is_definition()));
@@ -217,9 +219,16 @@ impl Evaluator {
 
     /// Selects from the default of a disjunction. Without a default the result is incomplete, even if all branches have the field.
     fn select_decided(&mut self, node: Node, label: Label, expr: ExprId, at: Node) -> Run<Target> {
-        match self.graph.default_node(node) {
-            Some(default) if default != node => self.select(default, label, expr, at),
-            _ if self.graph.default_of(node).is_some() => self.absent(node, label, expr, at),
+        match (self.graph.default_node(node), self.graph.default_of(node)) {
+            (Some(default), _) if default != node => self.select(default, label, expr, at),
+            (_, Some(default)) => {
+                let kinds = self.graph.kinds_of_disjunct(default);
+                // An instance of a template may choose another branch.
+                if label.is_regular() && !kinds.intersects(Kinds::STRUCT | Kinds::LIST) && !self.may_stay_incomplete(at) {
+                    return Ok(Target::Bottom(self.without_fields(kinds, expr, at)));
+                }
+                self.absent(node, label, expr, at)
+            }
             _ => {
                 let kinds = self.graph.node(node).kinds;
                 Ok(Target::Bottom(self.bottom_at(ErrorCode::Incomplete, at, Reason::NotConcrete(kinds), expr)))
@@ -266,12 +275,12 @@ impl Evaluator {
         }
         self.note_read(node);
         if scalar && label.is_regular() {
-            return Ok(Target::Bottom(self.without_fields(node, expr, at)));
+            return Ok(Target::Bottom(self.without_fields(self.graph.node(node).kinds, expr, at)));
         }
         let has_length = self.graph.state(node).and_then(|state| state.list.as_ref()).is_some_and(|list| list.length.is_some());
-        // Hidden fields and definitions may be added to any value.
-        let final_ =
-            if label.is_index() { scalar || is_list && has_length } else { label.is_regular() && (is_list || self.is_closed_to(node, label)) };
+        // Hidden fields and definitions may be added to any value. As in `cue`, an operand does not count as closed.
+        let is_closed = |eval: &mut Self| !eval.graph.has(node, Flags::INLINE) && eval.is_closed_to(node, label);
+        let final_ = if label.is_index() { scalar || is_list && has_length } else { label.is_regular() && (is_list || is_closed(self)) };
         // A branch of an undecided disjunction may still declare the field.
         let choosing = self.graph.state(node).is_some_and(|state| !state.disjunctions.is_empty());
         let code = if final_ && !choosing { ErrorCode::Eval } else { ErrorCode::Incomplete };
@@ -279,8 +288,7 @@ impl Evaluator {
     }
 
     /// The error of a selection from something that has no fields.
-    fn without_fields(&mut self, node: Node, expr: ExprId, at: Node) -> BottomId {
-        let kinds = self.graph.node(node).kinds;
+    fn without_fields(&mut self, kinds: Kinds, expr: ExprId, at: Node) -> BottomId {
         let operand = match self.program.code.expr(expr) {
             Expr::Select { base, .. } | Expr::Index { base, .. } => format!(" {}", self.report().expr_text(base, kinds)),
             _ => String::new(),

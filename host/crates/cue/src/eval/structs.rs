@@ -126,7 +126,8 @@ impl Evaluator {
                 self.unify(node, Conjunct { expr: *value, env: frame, info: embedded })?;
             }
             Declared::Comprehension(id) => {
-                let embedded = embedding::embedded_info(&mut self.graph, info, true);
+                let explicit = self.program.code.struct_literal(literal).is_some_and(|structure| structure.explicit_open);
+                let embedded = embedding::embedded_info(&mut self.graph, info, !explicit);
                 let embedded = conditional_info(&mut self.graph, embedded);
                 self.graph.state_mut(node).tasks.push(Task::Comprehension { id: ComprehensionId(*id), env: frame, info: embedded });
             }

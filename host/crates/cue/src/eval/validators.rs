@@ -1,52 +1,15 @@
-//! Validators: `strings.MinRunes(3)`, `matchN`, `== {…}`.
+//! Validators: `strings.MinRunes(3)`, and when a node's validators are checked.
 
 use super::arguments::ElementUse;
 use super::caller::Caller;
 use super::evaluator::Evaluator;
 use crate::builtin::{Failure, Function};
 use crate::graph::{BottomId, Check, Conjunct, Datum, ErrorCode, Flags, Operand, Reason, Run, Scalar, Validator, spans};
-use crate::program::{Core, ExprId, FunctionId, Operands};
+use crate::program::{FunctionId, Operands};
 use crate::rules::{cycles, errors};
 use crate::{Node, Value};
 
-/// The result of unifying a value with a constraint.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Unification {
-    Valid,
-    /// A required field is missing.
-    MissingRequired,
-    Invalid,
-}
-
 impl Evaluator {
-    /// `matchN` and `matchIf`: validators over constraints.
-    pub(super) fn unify_match(&mut self, node: Node, conjunct: Conjunct, core: Core, operands: Operands, full: bool) -> Run<()> {
-        let skip = u32::from(full);
-        let mut nodes = Vec::new();
-        for index in 1 + skip..operands.count {
-            let operand = self.program.code.operand(operands, index);
-            let target = self.inline_node(operand, conjunct.env, node);
-            self.ensure(target)?;
-            nodes.push(self.graph.deref(target));
-        }
-        let validator = Validator {
-            opens: Some(self.graph.info(conjunct.info).occurrence),
-            expr: conjunct.expr,
-            env: conjunct.env,
-            check: Check::Match(core, nodes.into()),
-        };
-        if full {
-            let operand = self.program.code.operand(operands, 1);
-            let value = self.inline_node(operand, conjunct.env, node);
-            self.ensure(value)?;
-            let result = self.check_match(&validator, value)?;
-            return self.unify_scalar(node, Scalar::Bool(result.is_none()), conjunct.expr);
-        }
-        cycles::note_value(&mut self.graph, node, conjunct.info);
-        self.graph.state_mut(node).validators.push(validator);
-        Ok(())
-    }
-
     pub(super) fn unify_validator(&mut self, node: Node, conjunct: Conjunct, index: FunctionId, function: Function, operands: Operands) -> Run<()> {
         match self.arguments(function, 1, operands, conjunct.env, node)? {
             Ok(arguments) => self.add_validator(node, conjunct, index, function, arguments),
@@ -67,7 +30,7 @@ impl Evaluator {
         }
         for index_of_other in 0..self.graph.state(node).map_or(0, |state| state.validators.len()) {
             let Some(other) = self.graph.state(node).and_then(|state| state.validators.get(index_of_other)).cloned() else { break };
-            if self.same_validator(&other, conjunct, function, &arguments)? {
+            if self.same_validator(&other, conjunct, index, &arguments)? {
                 return Ok(());
             }
         }
@@ -81,14 +44,12 @@ impl Evaluator {
     }
 
     /// Whether a validator is there already: the same call, or the same function with equal arguments.
-    fn same_validator(&mut self, other: &Validator, conjunct: Conjunct, function: Function, arguments: &[Value]) -> Run<bool> {
+    fn same_validator(&mut self, other: &Validator, conjunct: Conjunct, function: FunctionId, arguments: &[Value]) -> Run<bool> {
         if other.expr == conjunct.expr && other.env == conjunct.env {
             return Ok(true);
         }
         let Check::Call(known, known_arguments) = &other.check else { return Ok(false) };
-        let known = self.program.code.function(*known);
-        let same = known.is_some_and(|(_, known)| std::ptr::fn_addr_eq(known.code, function.code));
-        if !same || known_arguments.len() != arguments.len() {
+        if !self.program.code.same_function(*known, function) || known_arguments.len() != arguments.len() {
             return Ok(false);
         }
         for (old, new) in known_arguments.iter().zip(arguments) {
@@ -117,9 +78,7 @@ impl Evaluator {
         let Some((_, function)) = self.program.code.function(function).copied() else { return Ok(None) };
         let mut arguments = vec![value];
         arguments.extend_from_slice(rest);
-        let result = (function.code)(&arguments, &mut Caller { eval: self, arguments: vec![Some(at)], validates: true });
-        self.calls.interrupted.take().map_or(Ok(()), Err)?;
-        match result {
+        match (Caller { eval: self, arguments: vec![Some(at)], validates: true }).call(function, &arguments)? {
             Ok(Value::Bool(false)) => Ok(Some(Failure::Eval(String::new()))),
             Ok(_) => Ok(None),
             Err(failure) => Ok(Some(failure)),
@@ -140,10 +99,10 @@ impl Evaluator {
                 if self.graph.node(node).scalar.is_none() && !self.graph.is_composite(node) {
                     continue;
                 }
-                if let Some((code, text)) = self.check_match_once(&validator, node)?
+                if let Some((code, reason)) = self.check_match_once(&validator, node)?
                     && !errors::has_failed_field(&self.graph, node)
                 {
-                    self.fail_at(code, node, Reason::Text(text), validator.expr);
+                    self.fail_at(code, node, reason, validator.expr);
                 }
                 continue;
             };
@@ -158,7 +117,7 @@ impl Evaluator {
             self.budget.charge(value.size());
             if let Some(failure) = self.run_validator(*function, value, arguments, node)? {
                 let (code, text) = match failure {
-                    Failure::Eval(text) => (ErrorCode::Eval, text),
+                    Failure::Eval(text) => (self.calls.failure_code(), text),
                     Failure::Incomplete(text) => (ErrorCode::Incomplete, text),
                     Failure::Limit(_) => return Err(self.budget.exceeded_in_call(&self.graph, node, validator.expr)),
                 };
@@ -186,82 +145,5 @@ impl Evaluator {
         };
         let texts: Vec<String> = arguments.iter().map(|value| text(self, value)).collect();
         if texts.is_empty() { String::new() } else { format!("({})", texts.join(", ")) }
-    }
-
-    /// Whether a value can be unified with a constraint without an error.
-    fn unification(&mut self, constraint: Node, value: Node, data: ExprId) -> Run<Unification> {
-        let probe = self.graph.new_anonymous(value, [Datum::Node(constraint)]);
-        self.graph.node_mut(probe).conjuncts.push(Conjunct::bare(data));
-        self.ensure(probe)?;
-        if self.has_final_error(probe)? {
-            return Ok(Unification::Invalid);
-        }
-        Ok(if errors::lacks_required(&self.graph, probe) { Unification::MissingRequired } else { Unification::Valid })
-    }
-
-    /// A value as `matchN` and `matchIf` see it: with defaults taken and without constraints.
-    fn as_data(&mut self, value: Node) -> Run<ExprId> {
-        let datum = match self.loose_tree(value, ElementUse::Read)? {
-            Ok(data) => Datum::Value(data),
-            Err(_) => Datum::Node(value),
-        };
-        Ok(self.graph.push_datum(datum))
-    }
-
-    /// The error of a `matchN`, `matchIf` or equality for a value, if it fails.
-    fn check_match(&mut self, validator: &Validator, value: Node) -> Run<Option<(ErrorCode, String)>> {
-        let (core, nodes) = match &validator.check {
-            Check::Match(core, nodes) => (core, nodes),
-            Check::Equality(operator, target) => return self.check_equality(value, *target, *operator),
-            Check::Call(..) => return Ok(None),
-        };
-        match (core, &**nodes) {
-            (Core::MatchN, [count, list]) => {
-                let list = self.graph.deref(*list);
-                let elements: Vec<Node> = self.graph.node(list).arcs.iter().copied().filter(|arc| self.graph.node(*arc).label.is_index()).collect();
-                let total = elements.len();
-                let (mut matched, mut open) = (0, 0);
-                let data = self.as_data(value)?;
-                for element in elements {
-                    match self.unification(element, value, data)? {
-                        Unification::Valid => matched += 1,
-                        Unification::MissingRequired => open += 1,
-                        Unification::Invalid => {}
-                    }
-                }
-                if self.admits(*count, Scalar::Int(matched)) {
-                    return Ok(None);
-                }
-                let later = (1..=open).any(|more| self.admits(*count, Scalar::Int(matched + more)));
-                let code = if later { ErrorCode::Incomplete } else { ErrorCode::Eval };
-                Ok(Some((code, format!("invalid value: {matched} of {total} constraints of matchN match"))))
-            }
-            (Core::MatchIf, [condition, then, otherwise]) => {
-                let data = self.as_data(value)?;
-                let (branch, name) = match self.unification(*condition, value, data)? {
-                    Unification::Valid => (*then, "then"),
-                    Unification::MissingRequired | Unification::Invalid => (*otherwise, "else"),
-                };
-                let code = match self.unification(branch, value, data)? {
-                    Unification::Valid => return Ok(None),
-                    Unification::MissingRequired => ErrorCode::Incomplete,
-                    Unification::Invalid => ErrorCode::Eval,
-                };
-                Ok(Some((code, format!("invalid value: it does not satisfy the {name} part of matchIf"))))
-            }
-            _ => Ok(None),
-        }
-    }
-
-    /// Like [`Self::check_match`], but a recursive constraint is entered again only for smaller data, so that it ends.
-    fn check_match_once(&mut self, validator: &Validator, value: Node) -> Run<Option<(ErrorCode, String)>> {
-        let size = self.loose_tree(value, ElementUse::Read)?.map_or(0, |data| data.size());
-        if self.calls.checking.iter().any(|(expr, outer)| *expr == validator.expr && *outer <= size) {
-            return Ok(None);
-        }
-        self.calls.checking.push((validator.expr, size));
-        let checked = self.check_match(validator, value);
-        self.calls.checking.pop();
-        checked
     }
 }

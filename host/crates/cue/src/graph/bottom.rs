@@ -1,7 +1,7 @@
 //! Errors as data: CUE's *bottom*.
 //!
-//! A [`Reason`] is worded when it is reported. The exceptions are [`Reason::Text`], which is formatted where the error arises, and
-//! [`Reason::Failed`], which the host has worded. No decision depends on either text.
+//! A [`Reason`] is worded when it is reported. The exceptions are [`Reason::Text`], which is formatted where the error arises,
+//! [`Reason::Custom`], which the program has worded, and [`Reason::Failed`], which the host has. No decision depends on these texts.
 
 use pravo_diag::{Diagnostic, Span};
 
@@ -41,6 +41,8 @@ pub(crate) enum Reason {
     /// A refused field, and the closed struct that refuses it.
     NotAllowed(Label, Node),
     Text(String),
+    /// The message of `error(…)`.
+    Custom(String),
     /// A field that is not there, and the node that it was looked for in.
     Undefined(Label, Node),
     OptionalReference(Label),
@@ -68,7 +70,7 @@ impl Reason {
     /// The bytes that it holds on the heap.
     pub fn size(&self) -> usize {
         match self {
-            Self::Text(text) => text.capacity(),
+            Self::Text(text) | Self::Custom(text) => text.capacity(),
             Self::Disjunction(parts) => size_of_val(parts.as_slice()),
             _ => 0,
         }

@@ -8,7 +8,7 @@ use super::ids::{FrameId, InfoId, OccurrenceId};
 use super::scalars::Scalar;
 use crate::intern::Text;
 use crate::program::{Core, ExprId, FunctionId, Operator, Slot};
-use crate::{Node, Value};
+use crate::{Kinds, Node, Value};
 
 /// A bound on a scalar.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -51,7 +51,7 @@ pub(crate) struct Pattern {
 /// Which labels a pattern covers.
 #[derive(Clone, Debug)]
 pub(crate) enum Matcher {
-    All,
+    Kinds(Kinds),
     Text(Text),
     Regex(Arc<Regex>, bool),
     Node(Node),

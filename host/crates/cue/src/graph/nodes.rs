@@ -149,10 +149,18 @@ impl Graph {
 
     /// Sets the error of a node. The first final error is kept.
     pub(crate) fn fail(&mut self, node: Node, bottom: BottomId) {
+        if !self.code_of(bottom).is_final() {
+            self.last_incomplete = node;
+        }
         let old = self.node(node).bottom;
         if old == BottomId::NONE || (!self.code_of(old).is_final() && self.code_of(bottom).is_final()) {
             self.node_mut(node).bottom = bottom;
         }
+    }
+
+    /// The node that was last given an incomplete error since the previous call, or `NO_NODE`.
+    pub(crate) fn take_last_incomplete(&mut self) -> Node {
+        std::mem::replace(&mut self.last_incomplete, NO_NODE)
     }
 
     /// Whether a node is another one, or below it.

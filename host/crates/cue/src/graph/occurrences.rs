@@ -14,6 +14,8 @@ pub(crate) enum Closing {
     Once(Node),
     /// It reopens the occurrences inside it (`x...`).
     Opened,
+    /// It closes this node as the occurrences that were reopened inside it did (`__reclose`).
+    Again(Node),
 }
 
 /// One occurrence of a definition, or a step between occurrences.
@@ -37,6 +39,8 @@ pub(crate) struct Occurrences {
     definitions: Map<(OccurrenceId, Node, u32), OccurrenceId>,
     /// Embedded references, by the occurrence of their literal and their target.
     embeddings: Map<(OccurrenceId, Node), OccurrenceId>,
+    /// What each occurrence of [`Closing::Again`] has turned out to be.
+    reclosed: Map<OccurrenceId, Closing>,
     /// Entries that were visited and are not counted as steps yet.
     visits: Cell<usize>,
 }
@@ -51,12 +55,12 @@ impl Occurrences {
             nearest: OccurrenceId::NONE,
             depth: 0,
         };
-        Self { entries: Table::new(top), definitions: Map::default(), embeddings: Map::default(), visits: Cell::default() }
+        Self { entries: Table::new(top), definitions: Map::default(), embeddings: Map::default(), reclosed: Map::default(), visits: Cell::default() }
     }
 
     /// An estimate of the bytes in use.
     pub(super) fn memory(&self) -> usize {
-        self.entries.bytes() + (self.definitions.len() + self.embeddings.len()) * MAP_ENTRY
+        self.entries.bytes() + (self.definitions.len() + self.embeddings.len() + self.reclosed.len()) * MAP_ENTRY
     }
 
     /// The entries that were visited since the last call.
@@ -90,6 +94,19 @@ impl Occurrences {
         let in_embedding = embedded || above.is_some_and(|above| above.in_embedding);
         self.entries.push(Occurrence { parent, embedded, in_embedding, closing, nearest, depth });
         id
+    }
+
+    /// Decides how an occurrence of [`Closing::Again`] closes.
+    pub(crate) fn close_again(&mut self, id: OccurrenceId, closing: Closing) {
+        self.reclosed.insert(id, closing);
+    }
+
+    /// How an occurrence closes, as far as that is decided.
+    pub(crate) fn closing(&self, id: OccurrenceId) -> Closing {
+        match self.get(id).closing {
+            undecided @ Closing::Again(_) => self.reclosed.get(&id).copied().unwrap_or(undecided),
+            closing => closing,
+        }
     }
 
     pub(crate) fn get(&self, id: OccurrenceId) -> Occurrence {

@@ -12,7 +12,7 @@ use super::ids::{InfoId, OccurrenceId, TraceId};
 use super::tasks::Tasks;
 use super::waits::Wait;
 use crate::intern::{Label, Text};
-use crate::program::{ExprId, FunctionId};
+use crate::program::ExprId;
 use crate::{Map, Node, QuestionId};
 
 /// What is known of a list.
@@ -56,8 +56,8 @@ pub(crate) struct RareState {
     pub sources: ThinVec<Node>,
     pub cyclic: ThinVec<Conjunct>,
     pub validators: ThinVec<Validator>,
-    /// The function that it is, and the expression that names it.
-    pub function: Option<(FunctionId, ExprId)>,
+    /// The expression that names the function which it is.
+    pub function: Option<ExprId>,
     /// Branches that are being tried.
     pub forks: Option<Box<Forks>>,
     pub index: Option<Box<Map<Label, u32>>>,

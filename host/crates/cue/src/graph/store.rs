@@ -25,6 +25,7 @@ pub(crate) struct Graph {
     /// The root of each package that was used.
     pub(super) roots: Vec<Option<Node>>,
     pub(super) wide: Map<Node, Wide>,
+    pub(super) last_incomplete: Node,
     frames: Table<FrameId, Frame>,
     alias_frames: Map<Frame, FrameId>,
     infos: Table<InfoId, ConjunctInfo>,
@@ -52,6 +53,7 @@ impl Graph {
             roots: vec![None; program.packages.len()],
             alias_frames: Map::default(),
             wide: Map::default(),
+            last_incomplete: NO_NODE,
             heap: 0,
             visits: Cell::default(),
             program,
@@ -160,7 +162,7 @@ impl Graph {
     }
 
     pub(crate) fn push_bottom(&mut self, mut bottom: BottomData) -> BottomId {
-        if let Reason::Text(text) = &mut bottom.reason {
+        if let Reason::Text(text) | Reason::Custom(text) = &mut bottom.reason {
             bottom::truncate(text);
         }
         self.count_heap(bottom.reason.size() + bottom.spans.capacity() * size_of::<Span>());

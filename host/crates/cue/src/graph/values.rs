@@ -4,6 +4,7 @@ use super::bottom::ErrorCode;
 use super::disjuncts::Disjunct;
 use super::flags::Flags;
 use super::ids::{BottomId, NO_NODE};
+use super::node::StructInfo;
 use super::operand::Operand;
 use super::store::Graph;
 use crate::intern::Label;
@@ -36,7 +37,11 @@ impl Graph {
     pub(crate) fn is_only_validated(&self, node: Node) -> bool {
         let data = self.node(node);
         let Some(state) = data.state.as_ref() else { return false };
-        !state.validators.is_empty() && state.list.is_none() && !data.flags.contains(Flags::STRUCT) && data.arcs.is_empty()
+        let constrains_fields = |StructInfo { literal, .. }: &StructInfo| {
+            self.code().struct_literal(*literal).is_some_and(|literal| literal.patterns || !literal.constraints.is_empty())
+        };
+        let is_struct = || data.flags.contains(Flags::STRUCT) || data.kinds == Kinds::STRUCT && data.structs.iter().any(constrains_fields);
+        !state.validators.is_empty() && state.list.is_none() && data.arcs.is_empty() && !is_struct()
     }
 
     /// Whether more information could make a node concrete.
@@ -102,6 +107,14 @@ impl Graph {
             Operand::Unknown(kinds) => kinds,
             Operand::Node(node) => self.node(node).kinds,
             Operand::Bottom(_) => Kinds::NONE,
+        }
+    }
+
+    pub(crate) fn kinds_of_disjunct(&self, disjunct: Disjunct) -> Kinds {
+        match disjunct {
+            Disjunct::Scalar(scalar) => self.scalars.kind(scalar),
+            Disjunct::Kinds(kinds) => kinds,
+            Disjunct::Node(node) => self.node(node).kinds,
         }
     }
 

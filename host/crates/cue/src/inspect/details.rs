@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use pravo_diag::Span;
 
-use crate::graph::{Check, Flags, Graph, NO_NODE, paths, spans};
+use crate::graph::{Check, Flags, Graph, NO_NODE, Validator, paths, spans};
 use crate::intern::LabelKind;
-use crate::program::{Operator, Presence};
+use crate::program::{Core, Operator, Presence};
 use crate::{Kinds, Node, Value};
 
 /// The arguments of the validators of a node, in their order.
@@ -21,17 +21,38 @@ pub(crate) fn validator_arguments(graph: &Graph, node: Node) -> Vec<Arc<[Value]>
 
 /// The function name of each validator other than `==x` and `!=x`; `None` for `matchN` and `matchIf`.
 pub(crate) fn validator_names(graph: &Graph, node: Node) -> Vec<Option<String>> {
-    let name = |check: &Check| {
-        let Check::Call(function, _) = check else { return None };
-        let (package, function) = graph.code().function(*function)?;
-        Some(format!("{}.{}", package.rsplit('/').next().unwrap_or(package), function.name))
-    };
-    checks(graph, graph.deref(node)).filter(|check| !matches!(check, Check::Equality(..))).map(name).collect()
+    checks(graph, graph.deref(node)).filter(|check| !matches!(check, Check::Equality(..))).map(|check| function_name(graph, check)).collect()
+}
+
+fn function_name(graph: &Graph, check: &Check) -> Option<String> {
+    let Check::Call(function, _) = check else { return None };
+    let (package, function) = graph.code().function(*function)?;
+    Some(format!("{}.{}", package.rsplit('/').next().unwrap_or(package), function.name))
 }
 
 /// The structs and lists that a node must be equal to, or must not.
 pub(crate) fn equalities(graph: &Graph, node: Node) -> Vec<(Operator, Node)> {
     checks(graph, node).filter_map(|check| if let Check::Equality(operator, target) = check { Some((*operator, *target)) } else { None }).collect()
+}
+
+/// The span, name and arguments of each validator of a node that takes constraints. These are handles.
+pub(crate) fn validators_of_constraints(graph: &Graph, node: Node) -> Vec<(Span, String, Vec<Value>)> {
+    let handles = |nodes: &[Node]| nodes.iter().copied().map(Value::Handle).collect::<Vec<_>>();
+    let described = |validator: &Validator| {
+        let (name, arguments) = match &validator.check {
+            Check::Match(Core::MatchN, arguments) => match **arguments {
+                [count, list] => ("matchN".to_owned(), vec![Value::Handle(count), Value::List(handles(&graph.data_arcs(list)))]),
+                _ => return None,
+            },
+            Check::Match(_, arguments) => ("matchIf".to_owned(), handles(arguments)),
+            Check::Call(_, arguments) if arguments.iter().any(|argument| matches!(argument, Value::Handle(_))) => {
+                (function_name(graph, &validator.check)?, arguments.to_vec())
+            }
+            Check::Call(..) | Check::Equality(..) => return None,
+        };
+        Some((spans::of_expr(graph, validator.expr), name, arguments))
+    };
+    graph.state(graph.deref(node)).into_iter().flat_map(|state| &state.validators).filter_map(described).collect()
 }
 
 fn checks(graph: &Graph, node: Node) -> impl Iterator<Item = &Check> {

@@ -94,6 +94,7 @@ pub(crate) fn constraints(eval: &mut Evaluator, node: Node) -> Result<Vec<FieldA
     for arc in optional_fields(eval, node) {
         eval.settle_now(arc)?;
         let label = eval.graph.node(arc).label;
+        eval.refuse_if_closed(arc);
         if let Some(class) = class(label) {
             out.push(FieldArc { label, class, presence: Presence::Optional, node: eval.graph.deref(arc) });
         }
@@ -176,7 +177,7 @@ pub(crate) fn any_field(eval: &mut Evaluator, node: Node) -> Run<Option<Node>> {
     let node = eval.graph.deref(node);
     let mut patterns = eval.graph.state(node).map_or_else(ThinVec::new, |state| state.patterns.clone());
     patterns.retain(|pattern| match pattern.matcher {
-        Matcher::All => true,
+        Matcher::Kinds(kinds) => kinds.intersects(Kinds::STRING),
         Matcher::Node(label) => eval.graph.kinds(label).contains(Kinds::STRING) && !eval.graph.is_constrained(label),
         Matcher::Text(_) | Matcher::Regex(..) => false,
     });

@@ -112,7 +112,7 @@ pub(crate) fn shape(graph: &Graph, node: Node) -> Shape {
                 .iter()
                 .filter(|validator| !matches!(validator.check, Check::Equality(..)))
                 .map(|validator| validator.expr)
-                .chain(state.function.map(|function| function.1))
+                .chain(state.function)
                 .map(|expr| spans::of_expr(graph, expr))
                 .collect(),
         )

@@ -88,7 +88,7 @@ pub enum Core {
     Len,
     /// `close`
     Close,
-    /// `__closeAll`
+    /// `__closeAll`. With an argument that is [`Expr::Open`], `__reclose`.
     CloseAll,
     /// `and`
     And,

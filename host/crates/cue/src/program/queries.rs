@@ -1,6 +1,6 @@
 //! Questions about an expression that its syntax alone answers.
 
-use super::{Code, Declared, Element, Expr, ExprId, LetId, ListId, Operands, StructId};
+use super::{Code, Declared, Element, Expr, ExprId, FunctionId, LetId, ListId, Operands, StructId};
 use crate::intern::Label;
 use crate::{Kinds, Number};
 
@@ -111,6 +111,12 @@ impl Code {
             }
         }
         written
+    }
+
+    /// Whether two uses of functions name the same one.
+    pub(crate) fn same_function(&self, a: FunctionId, b: FunctionId) -> bool {
+        let name = |id| self.function(id).map(|(package, function)| (*package, function.name));
+        name(a) == name(b)
     }
 
     /// Whether a reference starts at the field of a struct or an imported package, and not at a `let` or an alias.

@@ -18,7 +18,10 @@ impl Report<'_> {
         if let Reason::Failed(diagnostic) = &data.reason {
             return (**diagnostic).clone();
         }
+        let is_custom = matches!(data.reason, Reason::Custom(_)) || !self.custom_messages(data).is_empty();
         let code = match data.code {
+            code if is_custom && code.is_final() => "cue.user",
+            ErrorCode::Incomplete if data.reason == Reason::Cycle => "cue.cycle",
             // Lowering has reported this already.
             ErrorCode::Eval if matches!(data.reason, Reason::Compile) => "cue.source",
             ErrorCode::Eval if matches!(data.reason, Reason::RequiredMissing(_)) => "cue.incomplete",
@@ -33,7 +36,7 @@ impl Report<'_> {
         }
         let path = paths::path(self.graph, blame::cycle_node(self.graph, data));
         let closest = match &data.reason {
-            Reason::Disjunction(failed) if failed.len() > 1 => self.closest(failed, data.node),
+            Reason::Disjunction(failed) if failed.len() > 1 && !is_custom => self.closest(failed, data.node),
             _ => None,
         };
         let text = closest.map_or_else(|| self.bottom_text(bottom), |closest| self.failed_branches(data, closest));

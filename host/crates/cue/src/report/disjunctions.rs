@@ -1,7 +1,7 @@
 //! The message for an empty disjunction: why each branch fails, and which came closest.
 
 use super::reporter::Report;
-use crate::graph::{BottomData, BottomId, Culprit, Reason, Scalar, paths};
+use crate::graph::{BottomData, BottomId, Culprit, Reason, Scalar, paths, versions};
 use crate::program::Expr;
 use crate::{Kinds, Node};
 
@@ -9,6 +9,23 @@ use crate::{Kinds, Node};
 const SHOWN: usize = 8;
 
 impl Report<'_> {
+    /// The distinct messages of the branches that are `error(…)`. They replace the reasons why the other branches failed.
+    pub(super) fn custom_messages(&self, data: &BottomData) -> Vec<&str> {
+        let Reason::Disjunction(failed) = &data.reason else { return Vec::new() };
+        let mut messages = Vec::new();
+        for part in
+            failed.iter().filter_map(|part| self.graph.bottom_data(*part)).filter(|part| versions::same_node(self.graph, part.node, data.node))
+        {
+            let own = if let Reason::Custom(text) = &part.reason { vec![text.as_str()] } else { self.custom_messages(part) };
+            for message in own {
+                if messages.len() < SHOWN && !messages.contains(&message) {
+                    messages.push(message);
+                }
+            }
+        }
+        messages
+    }
+
     /// The branch that came closest. A wrong kind or discriminator ranks lowest, then a disallowed field; a violated bound ranks highest.
     pub(super) fn closest(&self, failed: &[BottomId], about: Node) -> Option<BottomId> {
         let nearness = |bottom: &BottomId| {

@@ -14,10 +14,14 @@ impl Report<'_> {
 
     fn reason_text(&self, bottom: BottomId) -> String {
         let Some(data) = self.graph.bottom_data(bottom) else { return "error".into() };
+        let custom = self.custom_messages(data);
+        if !custom.is_empty() {
+            return custom.join("; ");
+        }
         match &data.reason {
             Reason::Conflict(a, b) => format!("conflicting values {} and {}", self.culprit_text(*a), self.culprit_text(*b)),
             Reason::NotAllowed(..) => "field not allowed".into(),
-            Reason::Text(text) => text.clone(),
+            Reason::Text(text) | Reason::Custom(text) => text.clone(),
             Reason::Undefined(label, _) if label.is_index() => format!("index out of range: {}", label.id()),
             Reason::Undefined(label, node) | Reason::MayChange(label, node)
                 if !self.graph.declares_constraint(*node, *label) && self.is_self_reference(*node, data.node) =>

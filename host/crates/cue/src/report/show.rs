@@ -27,6 +27,22 @@ impl Report<'_> {
         }
     }
 
+    /// An expression that has no value, for a message: references, operators and literals as they are written, anything else as `_`.
+    pub(crate) fn source_text(&self, expr: ExprId) -> String {
+        self.source_text_within(expr, SMALL)
+    }
+
+    fn source_text_within(&self, expr: ExprId, depth_left: usize) -> String {
+        let Some(depth_left) = depth_left.checked_sub(1) else { return "…".into() };
+        let text = |operand| self.source_text_within(operand, depth_left);
+        match self.graph.code().expr(expr) {
+            Expr::Select { base, label } => format!("{}.{}", text(base), paths::label_text(self.graph, label)),
+            Expr::Index { base, index } => format!("{}[{}]", text(base), text(index)),
+            Expr::Binary { operator, left, right } => format!("({} {} {})", text(left), operator.text(), text(right)),
+            _ => self.expr_text(expr, Kinds::TOP),
+        }
+    }
+
     /// A field or element for a message, with nested values elided.
     fn part_text(&self, expr: ExprId) -> String {
         match self.graph.code().expr(expr) {

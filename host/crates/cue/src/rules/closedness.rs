@@ -71,20 +71,30 @@ pub(crate) fn check(graph: &mut Graph, tracer: &Tracer, node: Node) {
 pub(crate) fn is_closed_by_call(graph: &Graph, node: Node) -> bool {
     let node = graph.deref(node);
     let requirements = graph.state(node).map_or(&[][..], |state| &state.requirements);
-    requirements.iter().any(|requirement| matches!(graph.occurrences.get(*requirement).closing, Closing::Once(_)))
+    requirements.iter().any(|requirement| matches!(graph.occurrences.closing(*requirement), Closing::Once(_)))
 }
 
 /// Adds the closing occurrences around a literal to the requirements of a node.
 pub(crate) fn require(graph: &mut Graph, node: Node, info: InfoId) {
     let mut at = graph.occurrences.get(graph.info(info).occurrence).nearest;
     let mut required = OccurrenceList::new();
+    let (mut is_opened, mut reopened) = (false, OccurrenceList::new());
     while at != OccurrenceId::NONE {
         let data = graph.occurrences.get(at);
-        match data.closing {
+        let is_below_reclose = matches!(data.closing, Closing::Again(only) if graph.deref(only) != graph.deref(node));
+        if matches!(data.closing, Closing::Again(_)) && !is_below_reclose {
+            close_again(graph, at, node, &reopened);
+        }
+        match graph.occurrences.closing(at) {
+            // The fields of a reopened value are closed again only if they were closed before.
+            _ if is_below_reclose && is_opened && reopened.is_empty() => {}
             Closing::Recursive => required.push(at),
             Closing::Once(only) if graph.deref(only) == graph.deref(node) => required.push(at),
-            Closing::Opened => required.clear(),
-            Closing::Once(_) | Closing::No => {}
+            Closing::Opened => {
+                is_opened = true;
+                reopened.append(&mut required);
+            }
+            Closing::Once(_) | Closing::Again(_) | Closing::No => {}
         }
         at = if data.parent == OccurrenceId::NONE { OccurrenceId::NONE } else { graph.occurrences.get(data.parent).nearest };
     }
@@ -99,6 +109,25 @@ pub(crate) fn require(graph: &mut Graph, node: Node, info: InfoId) {
             state::push_lean(&mut state.requirements, occurrence);
         }
     }
+}
+
+/// Lets `__reclose` close a node as strongly as the strongest occurrence that was reopened in it.
+fn close_again(graph: &mut Graph, reclose: OccurrenceId, node: Node, reopened: &[OccurrenceId]) {
+    if !reopened.is_empty() {
+        let is_recursive = reopened.iter().chain([&reclose]).any(|occurrence| graph.occurrences.closing(*occurrence) == Closing::Recursive);
+        graph.occurrences.close_again(reclose, if is_recursive { Closing::Recursive } else { Closing::Once(node) });
+    }
+}
+
+/// Whether a conjunct of a node comes from a definition, whatever the node's kind.
+pub(crate) fn is_from_definition(graph: &Graph, node: Node) -> bool {
+    let is_inside = |info: InfoId| {
+        let around = |at: &OccurrenceId| (*at != OccurrenceId::NONE).then(|| graph.occurrences.get(*at).parent);
+        std::iter::successors(Some(graph.info(info).occurrence), around).any(|at| graph.occurrences.closing(at) == Closing::Recursive)
+    };
+    let declared_in = |node: Node| graph.is_definition(node) || graph.node(node).conjuncts.iter().any(|conjunct| is_inside(conjunct.info));
+    let node = graph.deref(node);
+    declared_in(node) || graph.state(node).is_some_and(|state| state.origins.iter().any(|origin| graph.is_definition(origin.target)))
 }
 
 /// Whether closedness applies to a label.
@@ -132,7 +161,7 @@ fn requirements_above(graph: &Graph, node: Node) -> OccurrenceList {
         path.push(at);
         at = graph.node(at).parent;
     }
-    required.retain(|requirement| graph.occurrences.get(*requirement).closing == Closing::Recursive);
+    required.retain(|requirement| graph.occurrences.closing(*requirement) == Closing::Recursive);
     // A requirement that stops at an ancestor does not apply further down.
     while let Some(at) = path.pop().filter(|at| *at != node) {
         required.retain(|requirement| {

@@ -45,7 +45,9 @@ pub(crate) fn same_constraints(graph: &Graph, a: Node, b: Node) -> bool {
     let bound = |x: &Bound| q.bounds.iter().any(|y| x.operator == y.operator && graph.scalars.same(x.value, y.value));
     let validator = |x: &Validator| {
         q.validators.iter().any(|y| match (&x.check, &y.check) {
-            (Check::Call(f, these), Check::Call(g, those)) => (f, these) == (g, those) || (x.expr, x.env) == (y.expr, y.env),
+            (Check::Call(f, these), Check::Call(g, those)) => {
+                graph.code().same_function(*f, *g) && these == those || (x.expr, x.env) == (y.expr, y.env)
+            }
             _ => x.expr == y.expr && versions::same_frame(graph, x.env, y.env),
         })
     };

@@ -32,6 +32,26 @@ pub(crate) fn as_cycle(graph: &mut Graph, tracer: &Tracer, bottom: BottomId) -> 
     }
 }
 
+/// The code of a disjunction whose branches all failed: that of the branch which failed least. Custom errors do not count.
+pub(crate) fn disjunction_code(graph: &Graph, failed: &[BottomId]) -> ErrorCode {
+    let parts = || failed.iter().filter_map(|part| graph.bottom_data(*part)).filter(|part| !matches!(part.reason, Reason::Custom(_)));
+    let codes = [ErrorCode::Cycle, ErrorCode::Incomplete, ErrorCode::Structural, ErrorCode::User];
+    codes.into_iter().find(|code| parts().any(|part| part.code == *code)).unwrap_or(ErrorCode::Eval)
+}
+
+/// The error of a call whose argument has this one. An argument that waits for the call's result is merely not concrete.
+pub(crate) fn of_argument(graph: &mut Graph, bottom: BottomId) -> BottomId {
+    match graph.bottom_data(bottom).filter(|data| data.code == ErrorCode::Cycle && data.reason == Reason::Cycle).cloned() {
+        Some(data) => graph.push_bottom(BottomData { code: ErrorCode::Incomplete, ..data }),
+        None => bottom,
+    }
+}
+
+/// Which of two errors to report: the earlier one, unless only the later one is final.
+pub(crate) fn worse(graph: &Graph, earlier: Option<BottomId>, later: BottomId) -> Option<BottomId> {
+    earlier.filter(|earlier| graph.is_final(*earlier) || !graph.is_final(later)).or(Some(later))
+}
+
 /// A final copy of an error.
 pub(crate) fn as_final(graph: &mut Graph, tracer: &Tracer, bottom: BottomId, at: Node) -> BottomId {
     match graph.bottom_data(bottom).cloned() {
@@ -54,16 +74,16 @@ pub(crate) fn in_members(graph: &Graph, node: Node) -> BottomId {
     bottoms.into_iter().find(|bottom| *bottom != BottomId::NONE).unwrap_or(BottomId::NONE)
 }
 
-/// The first error at or below a node.
-pub(crate) fn first_below(graph: &Graph, node: Node) -> BottomId {
+/// The first final error at or below a node.
+pub(crate) fn final_below(graph: &Graph, node: Node) -> BottomId {
     let mut stack = vec![node];
     while let Some(node) = stack.pop() {
         let node = graph.deref(node);
         let data = graph.node(node);
-        if data.bottom != BottomId::NONE {
+        if graph.is_final(data.bottom) {
             return data.bottom;
         }
-        stack.extend(data.arcs.iter().rev());
+        stack.extend(data.arcs.iter().rev().filter(|arc| graph.node(**arc).presence != Presence::Optional));
     }
     BottomId::NONE
 }
@@ -115,6 +135,11 @@ pub(crate) fn is_missing_in_package(graph: &Graph, bottom: BottomId) -> bool {
 /// Whether an error is that of an undefined field.
 pub(crate) fn is_undefined(graph: &Graph, bottom: BottomId) -> bool {
     graph.bottom_data(bottom).is_some_and(|data| matches!(data.reason, Reason::Undefined(..)))
+}
+
+/// Whether the error of a node is that no branch of a disjunction is left.
+pub(crate) fn is_disjunction(graph: &Graph, node: Node) -> bool {
+    graph.bottom_data(graph.node(node).bottom).is_some_and(|data| matches!(data.reason, Reason::Disjunction(_)))
 }
 
 /// An expression as one side of a conflict.

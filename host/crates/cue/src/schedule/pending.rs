@@ -46,13 +46,30 @@ pub(crate) fn may_allow(graph: &Graph, node: Node, label: Label) -> bool {
 
 /// Whether an unfinished task of a node may add a conjunct at a path below it.
 pub(super) fn may_affect(graph: &Graph, node: Node, path: &[Label]) -> bool {
-    let Some(state) = graph.state(node) else { return false };
-    state.tasks.iter().any(|task| match task {
-        Task::Comprehension { id, .. } => declarations::comprehension_touches(graph.program(), *id, path, SEARCH_DEPTH),
+    graph.state(node).is_some_and(|state| state.tasks.iter().any(|task| task_affects(graph, *task, path)))
+}
+
+fn task_affects(graph: &Graph, task: Task, path: &[Label]) -> bool {
+    match task {
+        Task::Comprehension { id, .. } => declarations::comprehension_touches(graph.program(), id, path, SEARCH_DEPTH),
         Task::Conjunct(conjunct) => !declarations::is_scalar(graph.code().expr(conjunct.expr)),
         Task::List(_) => path.first().is_none_or(|label| label.is_index()),
         Task::Dynamic { .. } | Task::Pattern { .. } => true,
-    })
+    }
+}
+
+/// Whether a task may yield something other than a scalar.
+pub(crate) fn may_add_fields(graph: &Graph, task: Task) -> bool {
+    task_affects(graph, task, &[])
+}
+
+/// Whether a task may add a conjunct to a field. Computed labels and patterns only reach regular fields.
+pub(crate) fn may_declare(graph: &Graph, task: Task, label: Label) -> bool {
+    match task {
+        Task::Comprehension { id, .. } if !label.is_regular() => declarations::comprehension_names(graph.program(), id, &[label], SEARCH_DEPTH),
+        Task::Dynamic { .. } | Task::Pattern { .. } => label.is_regular(),
+        _ => task_affects(graph, task, &[label]),
+    }
 }
 
 /// Whether a waiting comprehension of a node declares the field at a path by name.

@@ -28,6 +28,7 @@ pub(super) fn is_predeclared(name: &str) -> bool {
         "number",
         "or",
         "quo",
+        "reclose",
         "rem",
         "rune",
         "string",

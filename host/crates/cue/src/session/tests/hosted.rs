@@ -492,3 +492,31 @@ fn a_part_of_a_marked_field_is_marked() {
     let marked = ["r", "s", "t"].map(|name| session.trace(session.member(session.root(), name).unwrap()).marks.sensitive);
     assert_eq!(marked, [true, true, false]);
 }
+
+#[test]
+fn a_field_is_not_selected_from_a_value_that_an_answer_leaves_incomplete() {
+    for reader in ["(t.sizes.extra & {o: 1}).o", "(t.sizes.extra & {o: 1}).o + 1"] {
+        let mut session = hosted(&format!("t: $random.#Resource.typed\nx: {reader}"));
+        let root = session.root();
+        session.want(root, Want::Final);
+        let questions = run(&mut session);
+        assert_eq!(texts(&questions), ["t:sizes"]);
+        session.answer(questions[0].0, Answer::Known(Value::Struct(Vec::new())), Marks::default());
+        assert!(run(&mut session).is_empty());
+        let x = at(&mut session, "x");
+        assert_eq!(session.error_code(x), Some(Code::Incomplete), "{reader}");
+    }
+}
+
+#[test]
+fn a_custom_message_hides_a_secret_in_a_struct() {
+    let mut session = hosted("pet: $random.#Resource.random_pet & {length: 2}\nx: 1 & 2 | error(\"bad \\({name: pet.id})\")");
+    let root = session.root();
+    session.want(root, Want::Final);
+    let questions = run(&mut session);
+    session.answer(questions[0].0, Answer::Known(Value::string("cat")), Marks { sensitive: true, ephemeral: false });
+    assert!(run(&mut session).is_empty());
+    let x = at(&mut session, "x");
+    let error = session.error(x).unwrap();
+    assert!(error.summary.contains("(sensitive value)") && !format!("{error:?}").contains("cat"), "{error:?}");
+}

@@ -262,3 +262,16 @@ fn regular_expressions_end() {
     );
     assert!(outcome(&text).is_ok());
 }
+
+#[test]
+fn the_disjunctions_of_one_value_are_limited() {
+    // Only a fork shows that the first branch fails.
+    let undecided = |count: usize| (0..count).map(|index| format!("x: {{a{index}: 1 & 2}} | {{}}\n")).collect::<String>();
+    assert_eq!(outcome(&undecided(5)), Ok(Vec::new()));
+    exceeds(&undecided(101), "undecided disjunctions in one value");
+
+    let (mut session, _) = start(&["import \"list\"\n#D: 1 | 2\nx: {for _ in list.Range(0, 10002, 1) {#D}}"], Vec::new());
+    let root = session.root();
+    session.want(root, Want::Final);
+    assert_eq!(session.run().map_err(readable), Err("repeated disjunctions in one value"));
+}

@@ -1,5 +1,6 @@
 //! The evaluator on small programs.
 
+mod codes;
 mod cycles;
 mod exports;
 mod hosted;

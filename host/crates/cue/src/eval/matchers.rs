@@ -1,0 +1,165 @@
+//! `matchN` and `matchIf`: validators that try a value against other constraints.
+//!
+//! Each constraint is unified with a copy of the value's data on a separate node, the *probe*. A recursive constraint is entered again only
+//! for smaller data, so that it ends. Recursion that no data justifies is a structural cycle.
+
+use super::arguments::ElementUse;
+use super::evaluator::Evaluator;
+use crate::Node;
+use crate::graph::{BottomId, Check, Conjunct, Datum, ErrorCode, Flags, Graph, Reason, Run, Scalar, Validator};
+use crate::program::{Core, ExprId, Operands, Presence};
+use crate::rules::{cycles, errors};
+
+/// How often one `matchN` may check the same data within itself with other arguments, as when a schema for negation is applied twice.
+const REENTRIES: usize = 3;
+
+/// Why a value does not satisfy a validator.
+type Mismatch = (ErrorCode, Reason);
+
+/// The result of unifying a value with a constraint.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Unification {
+    Valid,
+    /// A required field is missing, or something cannot be computed yet.
+    Incomplete,
+    /// The constraint contains itself where the value has no data.
+    Cyclic,
+    Invalid(BottomId),
+}
+
+impl Evaluator {
+    /// Adds `matchN` or `matchIf` to a node. With `full`, the value is the first argument and the node gets the verdict.
+    pub(super) fn unify_match(&mut self, node: Node, conjunct: Conjunct, core: Core, operands: Operands, full: bool) -> Run<()> {
+        let mut nodes = Vec::new();
+        for index in 1 + u32::from(full)..operands.count {
+            let target = self.inline_node(self.program.code.operand(operands, index), conjunct.env, node);
+            self.ensure(target)?;
+            nodes.push(self.graph.deref(target));
+        }
+        if let Some(bottom) = nodes.iter().find_map(|argument| error_of_argument(&self.graph, core, *argument)) {
+            self.graph.fail(node, bottom);
+            return Ok(());
+        }
+        let opens = Some(self.graph.info(conjunct.info).occurrence);
+        let validator = Validator { opens, expr: conjunct.expr, env: conjunct.env, check: Check::Match(core, nodes.into()) };
+        if full {
+            let value = self.inline_node(self.program.code.operand(operands, 1), conjunct.env, node);
+            self.ensure(value)?;
+            let result = self.check_match(&validator, value)?;
+            return self.unify_scalar(node, Scalar::Bool(result.is_none()), conjunct.expr);
+        }
+        cycles::note_value(&mut self.graph, node, conjunct.info);
+        self.graph.state_mut(node).validators.push(validator);
+        Ok(())
+    }
+
+    /// Checks a value against a `matchN`, `matchIf` or equality, unless that would never end.
+    pub(super) fn check_match_once(&mut self, validator: &Validator, value: Node) -> Run<Option<Mismatch>> {
+        let size = self.loose_tree(value, ElementUse::Read)?.map_or(0, |data| data.size());
+        let repeated = self.calls.checking.iter().filter(|(expr, _, outer)| *expr == validator.expr && *outer <= size);
+        if repeated.enumerate().any(|(count, (_, env, _))| *env == validator.env || count >= REENTRIES) {
+            return Ok(matches!(validator.check, Check::Match(..)).then_some((ErrorCode::Structural, Reason::Structural)));
+        }
+        self.calls.checking.push((validator.expr, validator.env, size));
+        let checked = self.check_match(validator, value);
+        self.calls.checking.pop();
+        checked
+    }
+
+    fn check_match(&mut self, validator: &Validator, value: Node) -> Run<Option<Mismatch>> {
+        match &validator.check {
+            Check::Match(core, arguments) => match (core, &**arguments) {
+                (Core::MatchN, [count, list]) => self.check_match_n(*count, *list, value),
+                (Core::MatchIf, [condition, then, otherwise]) => self.check_match_if(*condition, (*then, *otherwise), value),
+                _ => Ok(None),
+            },
+            Check::Equality(operator, target) => Ok(self.check_equality(value, *target, *operator)?.map(|(code, text)| (code, Reason::Text(text)))),
+            Check::Call(..) => Ok(None),
+        }
+    }
+
+    fn check_match_n(&mut self, count: Node, list: Node, value: Node) -> Run<Option<Mismatch>> {
+        let list = self.graph.deref(list);
+        let constraints = self.graph.data_arcs(self.graph.default_node(list).unwrap_or(list));
+        let (mut matched, mut open) = (0, 0);
+        let data = self.as_data(value)?;
+        for constraint in &constraints {
+            match self.unification(*constraint, value, data)? {
+                Unification::Valid => matched += 1,
+                Unification::Incomplete => open += 1,
+                Unification::Cyclic | Unification::Invalid(_) => {}
+            }
+        }
+        if self.admits(count, Scalar::Int(matched)) {
+            return Ok(None);
+        }
+        let later = (1..=open).any(|more| self.admits(count, Scalar::Int(matched + more)));
+        let code = if later { ErrorCode::Incomplete } else { ErrorCode::Eval };
+        Ok(Some((code, Reason::Text(format!("invalid value: {matched} of {} constraints of matchN match", constraints.len())))))
+    }
+
+    fn check_match_if(&mut self, condition: Node, (then, otherwise): (Node, Node), value: Node) -> Run<Option<Mismatch>> {
+        let data = self.as_data(value)?;
+        let (branch, name) = if self.unification(condition, value, data)? == Unification::Valid { (then, "then") } else { (otherwise, "else") };
+        let code = match self.unification(branch, value, data)? {
+            Unification::Valid => return Ok(None),
+            Unification::Incomplete => ErrorCode::Incomplete,
+            Unification::Cyclic => ErrorCode::Structural,
+            Unification::Invalid(bottom) => self.graph.code_of(bottom),
+        };
+        Ok(Some((code, Reason::Text(format!("invalid value: it does not satisfy the {name} part of matchIf")))))
+    }
+
+    /// A value as `matchN` and `matchIf` see it: with defaults taken and without constraints.
+    fn as_data(&mut self, value: Node) -> Run<ExprId> {
+        let datum = match self.loose_tree(value, ElementUse::Read)? {
+            Ok(data) => Datum::Value(data),
+            Err(_) => Datum::Node(value),
+        };
+        Ok(self.graph.push_datum(datum))
+    }
+
+    /// Unifies the data of a value with a constraint.
+    fn unification(&mut self, constraint: Node, value: Node, data: ExprId) -> Run<Unification> {
+        let probe = self.graph.new_anonymous(value, [Datum::Node(constraint)]);
+        self.graph.node_mut(probe).conjuncts.push(Conjunct::bare(data));
+        self.ensure(probe)?;
+        if self.has_final_error(probe)? {
+            return Ok(Unification::Invalid(errors::final_below(&self.graph, probe)));
+        }
+        let mut result = Unification::Valid;
+        let mut open = vec![probe];
+        while let Some(node) = open.pop() {
+            let node = self.graph.deref(node);
+            if self.recurs_without_data(node, constraint)? {
+                return Ok(Unification::Cyclic);
+            }
+            let data = self.graph.node(node);
+            if data.bottom != BottomId::NONE || data.presence == Presence::Required {
+                result = Unification::Incomplete;
+            }
+            let counts = |arc: &&Node| self.graph.node(**arc).presence != Presence::Optional && !self.graph.node(**arc).label.is_definition();
+            open.extend(data.arcs.iter().filter(counts));
+        }
+        Ok(result)
+    }
+
+    /// Whether a field of a probe has nothing but a validator that is running, and the constraint has come round to it again.
+    fn recurs_without_data(&mut self, field: Node, constraint: Node) -> Run<bool> {
+        let Some(state) = self.graph.state(field).filter(|_| self.graph.node(field).presence == Presence::Member) else { return Ok(false) };
+        let running = |validator: &Validator| self.calls.checking.iter().filter(|(expr, ..)| *expr == validator.expr).count();
+        let rounds = state.validators.iter().map(running).max().unwrap_or(0);
+        if rounds == 0 || !self.graph.is_incomplete(field) {
+            return Ok(false);
+        }
+        self.try_settle(constraint)?;
+        Ok(rounds > 1 || self.graph.has(constraint, Flags::CYCLIC))
+    }
+}
+
+/// The error that makes an argument useless. A constraint of `matchIf` may be an error on purpose, or lack only what the data supplies.
+fn error_of_argument(graph: &Graph, core: Core, argument: Node) -> Option<BottomId> {
+    let code = graph.error_code(argument)?;
+    let is_usable = core == Core::MatchIf && (code.is_final() || graph.has_structure(argument) || errors::is_disjunction(graph, argument));
+    (!is_usable).then(|| graph.node(argument).bottom)
+}
