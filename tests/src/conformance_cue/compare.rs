@@ -38,12 +38,12 @@ impl Wanted {
     }
 }
 
-/// The error of a value: its own if that is permanent, otherwise the most severe permanent error nested in it, otherwise its own.
+/// The error of a value: the most severe permanent error at or below it, otherwise its own.
 pub fn problem(tree: &Tree) -> Option<&Problem> {
     let is_permanent = |problem: &&Problem| !problem.code.is_incomplete();
     let severity = |problem: &&Problem| [Code::Eval, Code::User, Code::StructuralCycle].iter().position(|code| *code == problem.code);
-    let nested = || children(tree).filter_map(problem).filter(is_permanent).min_by_key(severity);
-    tree.problem().filter(is_permanent).or_else(nested).or(tree.problem())
+    let all = tree.problem().into_iter().chain(children(tree).filter_map(problem));
+    all.filter(is_permanent).min_by_key(severity).or(tree.problem())
 }
 
 /// The fields and elements of a value, except for optional fields.

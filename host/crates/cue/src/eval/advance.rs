@@ -72,6 +72,9 @@ impl Evaluator {
         // A failed node is marked too, since its message may contain the value.
         self.tracer.mark_attributes(&mut self.graph, node);
         self.graph.node_mut(node).phase = Phase::Settled;
+        if !self.memo.early_selections.is_empty() {
+            self.check_early_selections(node);
+        }
         if let Some(state) = self.graph.node_mut(node).state.as_deref_mut() {
             state.settled();
         }

@@ -55,15 +55,15 @@ pub(super) struct Memo {
     pub stand_ins: Map<(Node, Label), Node>,
     /// The tasks that left a node incomplete and might have added to its fields.
     pub failed_tasks: Map<Node, Vec<Task>>,
-    /// Fields that were selected while their struct waited for an answer: struct, field and reader.
-    pub early_selections: Vec<(Node, Node, Node)>,
+    /// The fields that were selected from a struct while it waited for an answer, each with its reader.
+    pub early_selections: Map<Node, Vec<(Node, Node)>>,
 }
 
 /// The functions and validators that are running.
 #[derive(Default)]
 pub(super) struct Calls {
-    /// Each running `matchN`, `matchIf` or `==x`, with the size of its data.
-    pub checking: Vec<(ExprId, FrameId, usize)>,
+    /// Each running `matchN`, `matchIf` or `==x`, with the size of its data if all of that is known.
+    pub checking: Vec<(ExprId, Option<usize>)>,
     /// Each constraint that encoded data is being checked against, with that data.
     pub accepting: Vec<(Option<ExprId>, Value)>,
     /// The nodes that interrupted calls reuse, by constraint and value.

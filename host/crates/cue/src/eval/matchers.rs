@@ -1,17 +1,17 @@
 //! `matchN` and `matchIf`: validators that try a value against other constraints.
 //!
-//! Each constraint is unified with a copy of the value's data on a separate node, the *probe*. A recursive constraint is entered again only
-//! for smaller data, so that it ends. Recursion that no data justifies is a structural cycle.
+//! Each constraint is unified with a copy of the value's data on a separate node, the *probe*. A recursive constraint ends because its
+//! data gets smaller. Recursion that no data justifies is a structural cycle.
 
 use super::arguments::ElementUse;
 use super::evaluator::Evaluator;
 use crate::Node;
 use crate::graph::{BottomId, Check, Conjunct, Datum, ErrorCode, Flags, Graph, Reason, Run, Scalar, Validator};
 use crate::program::{Core, ExprId, Operands, Presence};
-use crate::rules::{cycles, errors};
+use crate::rules::{cycles, errors, structs};
 
-/// How often one `matchN` may check the same data within itself with other arguments, as when a schema for negation is applied twice.
-const REENTRIES: usize = 3;
+/// How often a validator may run within itself on data that is no smaller, as when a schema for negation is applied twice.
+const REENTRIES: usize = 2;
 
 /// Why a value does not satisfy a validator.
 type Mismatch = (ErrorCode, Reason);
@@ -55,12 +55,16 @@ impl Evaluator {
 
     /// Checks a value against a `matchN`, `matchIf` or equality, unless that would never end.
     pub(super) fn check_match_once(&mut self, validator: &Validator, value: Node) -> Run<Option<Mismatch>> {
-        let size = self.loose_tree(value, ElementUse::Read)?.map_or(0, |data| data.size());
-        let repeated = self.calls.checking.iter().filter(|(expr, _, outer)| *expr == validator.expr && *outer <= size);
-        if repeated.enumerate().any(|(count, (_, env, _))| *env == validator.env || count >= REENTRIES) {
+        let size = self.loose_tree(value, ElementUse::Read)?.ok().map(|data| data.size());
+        let outer = || self.calls.checking.iter().filter(|(expr, _)| *expr == validator.expr).map(|(_, outer)| *outer);
+        // A recursion over data with unknown parts is checked when they are known.
+        if size.is_none() && outer().next().is_some() {
+            return Ok(None);
+        }
+        if outer().filter(|outer| outer.is_some() && *outer <= size).count() > REENTRIES {
             return Ok(matches!(validator.check, Check::Match(..)).then_some((ErrorCode::Structural, Reason::Structural)));
         }
-        self.calls.checking.push((validator.expr, validator.env, size));
+        self.calls.checking.push((validator.expr, size));
         let checked = self.check_match(validator, value);
         self.calls.checking.pop();
         checked
@@ -144,13 +148,18 @@ impl Evaluator {
         Ok(result)
     }
 
-    /// Whether a field of a probe has nothing but a validator that is running, and the constraint has come round to it again.
+    /// Whether a constraint has come round to a regular field that has a running validator and no concrete value.
     fn recurs_without_data(&mut self, field: Node, constraint: Node) -> Run<bool> {
-        let Some(state) = self.graph.state(field).filter(|_| self.graph.node(field).presence == Presence::Member) else { return Ok(false) };
-        let running = |validator: &Validator| self.calls.checking.iter().filter(|(expr, ..)| *expr == validator.expr).count();
+        let Some(state) = self.graph.state(field) else { return Ok(false) };
+        let running = |validator: &Validator| self.calls.checking.iter().filter(|(expr, _)| *expr == validator.expr).count();
         let rounds = state.validators.iter().map(running).max().unwrap_or(0);
-        if rounds == 0 || !self.graph.is_incomplete(field) {
+        let is_all_known = self.calls.checking.iter().all(|(_, size)| size.is_some());
+        let data = self.graph.node(field);
+        if rounds == 0 || !is_all_known || data.presence != Presence::Member || !self.graph.is_incomplete(field) {
             return Ok(false);
+        }
+        if data.conjuncts.iter().any(|conjunct| conjunct.expr.is_datum()) {
+            return Ok(rounds > 1 && structs::declares_member(&self.graph, data.parent, data.label));
         }
         self.try_settle(constraint)?;
         Ok(rounds > 1 || self.graph.has(constraint, Flags::CYCLIC))

@@ -87,7 +87,6 @@ impl Evaluator {
         if self.questions.any_open() {
             return Ok(());
         }
-        self.check_early_selections();
         self.check_assumed()?;
         self.check_postponed()?;
         self.measure_tables();

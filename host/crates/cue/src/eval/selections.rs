@@ -44,17 +44,19 @@ impl Evaluator {
     pub(super) fn check_selection_later(&mut self, whole: Node, field: Node, reader: Node) {
         let is_early = self.graph.node(whole).phase != Phase::Settled && !self.graph.has(whole, Flags::ON_STACK);
         if is_early && self.questions.any_open() && !self.reading.is_test && !self.graph.has(reader, Flags::FORKED) {
-            self.memo.early_selections.push((whole, field, reader));
+            self.memo.early_selections.entry(whole).or_default().push((field, reader));
+            self.graph.count_heap(size_of::<(Node, Node)>());
         }
     }
 
-    /// Fails the readers of fields whose struct has become incomplete since they read them.
-    pub(super) fn check_early_selections(&mut self) {
-        for (whole, field, reader) in std::mem::take(&mut self.memo.early_selections) {
-            let whole = self.graph.deref(whole);
-            if self.graph.error_code(whole) == Some(ErrorCode::Incomplete)
-                && let Some(bottom) = self.error_of_selection(whole, field, reader)
-            {
+    /// Fails the early readers of a value that has settled as incomplete.
+    pub(super) fn check_early_selections(&mut self, whole: Node) {
+        let selections = self.memo.early_selections.remove(&whole).unwrap_or_default();
+        if self.graph.error_code(whole) != Some(ErrorCode::Incomplete) {
+            return;
+        }
+        for (field, reader) in selections {
+            if let Some(bottom) = self.error_of_selection(whole, field, reader) {
                 self.graph.fail(pending::field_around(&self.graph, reader), bottom);
             }
         }

@@ -77,6 +77,12 @@ pub(crate) fn is_struct_by_default(graph: &Graph, node: Node) -> bool {
     own || data.state.as_ref().is_some_and(|state| state.disjuncts.iter().any(branch))
 }
 
+/// Whether a literal of a node declares a field that is neither optional nor required.
+pub(crate) fn declares_member(graph: &Graph, node: Node, label: Label) -> bool {
+    let mut declarations = graph.node(node).structs.iter().flat_map(|StructInfo { literal, .. }| graph.code().declarations(*literal));
+    declarations.any(|declared| matches!(declared, Declared::Field(field) if field.label == label && field.presence == Presence::Member))
+}
+
 /// How many optional and required fields a struct declares that are not there.
 pub(crate) fn missing_fields(graph: &Graph, node: Node) -> usize {
     let node = graph.deref(node);

@@ -31,3 +31,9 @@ fn custom_messages_replace_the_reasons_of_the_other_branches() {
     assert_eq!(evaluate(&[r#"x: {n: >5} | error("too small") | error("try 6"), x: n: 3"#]), "x: too small; try 6");
     assert_eq!(evaluate(&[r#"#Small: <5 | error("not small"), x: #Small | >100, x: 4 + 3"#]), "x: not small");
 }
+
+#[test]
+fn a_recursive_match_is_followed_as_far_as_the_data_goes() {
+    assert_eq!(evaluate(&["#T: matchN(1, [int, {a: #T}]), x: #T & {a: a: a: 1}"]), "{x: {a: {a: {a: 1}}}}");
+    assert_eq!(evaluate(&[r#"#T: matchN(1, [{a?: #T & {b: "added", ...}}]), x: #T & {a: a: a: a: {}}"#]), "{x: {a: {a: {a: {a: {}}}}}}");
+}

@@ -520,3 +520,17 @@ fn a_custom_message_hides_a_secret_in_a_struct() {
     let error = session.error(x).unwrap();
     assert!(error.summary.contains("(sensitive value)") && !format!("{error:?}").contains("cat"), "{error:?}");
 }
+
+#[test]
+fn a_recursive_match_accepts_data_with_an_unknown_part() {
+    let mut session = hosted(
+        "pet: $random.#Resource.random_pet & {length: 2}\n#S: matchN(1, [string, {n: #S, m?: #S}])\nx: #S & {n: n: n: n: n: pet.id, m: n: \"a\"}",
+    );
+    let root = session.root();
+    session.want(root, Want::Final);
+    let questions = run(&mut session);
+    session.answer(questions[0].0, Answer::Unknown, Marks::default());
+    assert!(run(&mut session).is_empty());
+    let x = at(&mut session, "x");
+    assert_eq!(session.errors(x), []);
+}
