@@ -183,7 +183,7 @@ impl Evaluator {
                         // A scalar has no fields, whatever else of it is not known yet.
                         return Ok(Target::Bottom(self.without_fields(self.graph.node(now).kinds, expr, at)));
                     }
-                    if found.is_none() || choosing {
+                    if found.is_none() || choosing || self.awaits_reference(now) {
                         return if found.is_none() && self.schedule.never_gains(&self.graph, now, label) {
                             self.absent(now, label, expr, at)
                         } else {

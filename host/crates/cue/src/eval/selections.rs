@@ -40,6 +40,15 @@ impl Evaluator {
         }
     }
 
+    /// Whether an operand has a reference that an answer may leave unresolved. Nothing else would report that, so its readers wait.
+    pub(super) fn awaits_reference(&self, whole: Node) -> bool {
+        let is_reference = |task: &Task| matches!(task, Task::Conjunct(conjunct) if self.program.code.is_reference(conjunct.expr));
+        self.graph.has(whole, Flags::UNROOTED)
+            && !self.graph.has(whole, Flags::ON_STACK)
+            && self.questions.any_open()
+            && self.graph.state(whole).is_some_and(|state| state.tasks.iter().any(is_reference))
+    }
+
     /// Remembers a selection from a value that is not settled and may still turn out to be incomplete.
     pub(super) fn check_selection_later(&mut self, whole: Node, field: Node, reader: Node) {
         let is_early = self.graph.node(whole).phase != Phase::Settled && !self.graph.has(whole, Flags::ON_STACK);

@@ -495,15 +495,16 @@ fn a_part_of_a_marked_field_is_marked() {
 
 #[test]
 fn a_field_is_not_selected_from_a_value_that_an_answer_leaves_incomplete() {
-    for reader in ["(t.sizes.extra & {o: 1}).o", "(t.sizes.extra & {o: 1}).o + 1"] {
+    for reader in ["(t.sizes.extra & {o: 1}).o", "(t.sizes.extra & {o: 1}).o + 1", "_y.o, _y: t.sizes.extra & {o: 1}"] {
         let mut session = hosted(&format!("t: $random.#Resource.typed\nx: {reader}"));
         let root = session.root();
         session.want(root, Want::Final);
         let questions = run(&mut session);
         assert_eq!(texts(&questions), ["t:sizes"]);
+        let x = at(&mut session, "x");
+        assert_eq!(body(&session, x), "waiting for 1", "{reader}");
         session.answer(questions[0].0, Answer::Known(Value::Struct(Vec::new())), Marks::default());
         assert!(run(&mut session).is_empty());
-        let x = at(&mut session, "x");
         assert_eq!(session.error_code(x), Some(Code::Incomplete), "{reader}");
     }
 }
