@@ -72,6 +72,9 @@ impl Evaluator {
         // A failed node is marked too, since its message may contain the value.
         self.tracer.mark_attributes(&mut self.graph, node);
         self.graph.node_mut(node).phase = Phase::Settled;
+        if !self.memo.early_selections.is_empty() {
+            self.check_early_selections(node);
+        }
         if let Some(state) = self.graph.node_mut(node).state.as_deref_mut() {
             state.settled();
         }
@@ -124,6 +127,9 @@ impl Evaluator {
             match result {
                 Ok(()) => {
                     progress = true;
+                    if self.graph.take_last_incomplete() == node && pending::may_add_fields(&self.graph, task) {
+                        self.memo.failed_tasks.entry(node).or_default().push(task);
+                    }
                     let read = self.tracer.own_reads(&self.graph, task, read);
                     if read != TraceId::NONE {
                         self.tracer.add_to(&mut self.graph, node, read);
