@@ -7,7 +7,7 @@ use super::store::Graph;
 use super::terms::Term;
 use crate::Node;
 use crate::graph::StructInfo;
-use crate::program::{Declared, Expr, ExprId, NOWHERE};
+use crate::program::{ComprehensionId, Declared, Expr, ExprId, NOWHERE};
 
 /// The span of an expression or of a file's struct.
 pub(crate) fn of_expr(graph: &Graph, expr: ExprId) -> Span {
@@ -20,20 +20,33 @@ pub(crate) fn of_expr(graph: &Graph, expr: ExprId) -> Span {
 
 /// The span of the label whose value is the conjunct; otherwise that of the conjunct.
 pub(crate) fn of_field(graph: &Graph, arc: Node, conjunct: Conjunct) -> Span {
-    let label = graph.node(arc).label;
-    let parent = graph.node(arc).parent;
-    for StructInfo { literal, .. } in &graph.node(parent).structs {
-        let Some(structure) = graph.code().struct_literal(*literal) else { continue };
-        for declared in &structure.declarations {
-            if let Declared::Field(field) = declared
-                && field.label == label
-                && field.slot.value == conjunct.expr
-            {
-                return field.span;
-            }
-        }
-    }
-    of_expr(graph, conjunct.expr)
+    let (label, structs) = (graph.node(arc).label, &graph.node(graph.node(arc).parent).structs);
+    let label_span = |declared: &Declared| match declared {
+        Declared::Field(field) if field.label == label && field.slot.value == conjunct.expr => Some(field.span),
+        _ => None,
+    };
+    let span = match declaration_of(graph, structs, conjunct) {
+        Some(Declared::Dynamic { .. } | Declared::Pattern { .. }) => None,
+        found => found.and_then(label_span).or_else(|| structs.iter().flat_map(|one| graph.code().declarations(one.literal)).find_map(label_span)),
+    };
+    span.unwrap_or_else(|| of_expr(graph, conjunct.expr))
+}
+
+/// Finds the declaration of a conjunct by binary search, since a struct may have very many. Literals are in the order of their frames
+/// unless one was repeated, and declarations in the order of their values. A miss therefore proves nothing.
+fn declaration_of<'g>(graph: &'g Graph, structs: &[StructInfo], conjunct: Conjunct) -> Option<&'g Declared> {
+    let value = |declared: &Declared| match declared {
+        Declared::Field(field) => field.slot.value,
+        Declared::Dynamic { slot, .. } | Declared::Pattern { slot, .. } => slot.value,
+        Declared::Embedding(value) => *value,
+        Declared::Comprehension(id) => graph.code().comprehension(ComprehensionId(*id)).map_or(ExprId::NONE, |comprehension| comprehension.value),
+    };
+    // A field with an alias has a frame of its own, inside that of its literal.
+    [conjunct.env, graph.frame(conjunct.env).up].into_iter().find_map(|frame| {
+        let literal = structs.get(structs.binary_search_by_key(&frame, |one| one.frame).ok()?)?.literal;
+        let declarations = graph.code().declarations(literal);
+        declarations.get(declarations.binary_search_by_key(&conjunct.expr, value).ok()?)
+    })
 }
 
 /// The span of a node's first declaration.
