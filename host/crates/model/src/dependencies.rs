@@ -106,7 +106,28 @@ impl Dependencies {
         if addresses.len() <= FEW || depth >= BITS {
             return Self(Set::Few(addresses.into()));
         }
-        Self::joined(parted(&addresses, depth).map(|half| Self::of(half, depth + 1)))
+        Self::of_placed(addresses.into_iter().map(|address| (place(&address), address)).collect(), depth)
+    }
+
+    fn of_placed(addresses: Vec<(u64, Address)>, depth: u32) -> Self {
+        if addresses.len() <= FEW || depth >= BITS {
+            return Self(Set::Few(addresses.into_iter().map(|(_, address)| address).collect()));
+        }
+        let (right, left) = addresses.into_iter().partition(|(place, _)| side(*place, depth) == 1);
+        Self::joined([left, right].map(|half| Self::of_placed(half, depth + 1)))
+    }
+
+    /// The union of many sets.
+    #[doc(hidden)]
+    pub fn union_of(sets: impl IntoIterator<Item = Self>) -> Self {
+        let (mut addresses, mut large) = (Vec::new(), Self::default());
+        for set in sets {
+            match set.parts() {
+                Parts::Addresses(few) => addresses.extend_from_slice(few),
+                Parts::Junction(_) => large = large.union(&set),
+            }
+        }
+        large.union(&addresses.into_iter().collect())
     }
 
     /// Joins two halves.

@@ -19,6 +19,7 @@
 //! | How does the engine talk to a specification? | `front_end`, `specification` |
 //! | What does a root configure? | `settings`, `refresh` |
 //! | How is a resource named, and how do thousands share their dependencies? | `address`, `dependencies` |
+//! | Which of many groups contain an address? | `prefixes` |
 //! | Where does an object live? | `location` |
 //! | What does a plan show, and what may reject it? | `plan`, `policy` |
 //! | What does the state hold? | `state` |
@@ -53,6 +54,8 @@ pub mod path;
 pub mod plan;
 #[cfg(feature = "host")]
 pub mod policy;
+#[cfg(feature = "host")]
+mod prefixes;
 pub mod provider;
 #[cfg(feature = "host")]
 pub mod refresh;
@@ -80,6 +83,9 @@ pub use dependencies::{Dependencies, Junction, JunctionId};
 pub use location::Location;
 pub use number::Number;
 pub use path::{Path, PathStep};
+#[cfg(feature = "host")]
+#[doc(hidden)]
+pub use prefixes::{Grouped, Prefixes};
 #[cfg(feature = "host")]
 pub use refresh::RefreshAge;
 pub use types::Type;

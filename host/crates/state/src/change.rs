@@ -3,7 +3,7 @@
 
 use std::collections::HashMap;
 
-use pravo_model::dependencies::Parts;
+use pravo_model::dependencies::{FEW, Parts};
 use pravo_model::state::{Change, Head, InstanceRecord, Intent, Record, TransactionId};
 use pravo_model::{Address, Dependencies, JunctionId};
 use redb::ReadableTable;
@@ -274,25 +274,45 @@ struct Renamed<'m> {
     from: HashMap<&'m Address, Vec<usize>>,
     /// Many records share a junction, so each junction is processed only once.
     known: HashMap<JunctionId, Dependencies>,
+    /// The last large set that was renamed address by address, before and after.
+    base: (Dependencies, Dependencies),
 }
 
 impl<'m> Renamed<'m> {
     fn new(moves: &'m [(Address, Address)]) -> Self {
         let mut from: HashMap<&Address, Vec<usize>> = HashMap::new();
         moves.iter().enumerate().for_each(|(index, (old, _))| from.entry(old).or_default().push(index));
-        Self { moves, from, known: HashMap::new() }
+        Self { moves, from, known: HashMap::new(), base: Default::default() }
     }
 
     fn all(&mut self, dependencies: &Dependencies) -> Dependencies {
         let Parts::Junction(junction) = dependencies.parts() else {
-            return dependencies.iter().map(|address| self.one(address).clone()).collect();
+            return self.each(dependencies.iter());
         };
         if let Some(known) = self.known.get(&junction.id()) {
             return known.clone();
         }
-        let new = self.moves.iter().fold(dependencies.clone(), |all, (from, to)| all.renamed(from, to));
+        let new = self.derived(dependencies).unwrap_or_else(|| {
+            self.base = (dependencies.clone(), self.each(dependencies.iter()));
+            self.base.1.clone()
+        });
         self.known.insert(junction.id(), new.clone());
         new
+    }
+
+    /// Renames only the addresses in which a set differs from the base, if those are few.
+    fn derived(&self, dependencies: &Dependencies) -> Option<Dependencies> {
+        let (before, after) = &self.base;
+        // If two addresses of the base have become one, leaving out either must not remove it.
+        if before.len() != after.len() || before.len().abs_diff(dependencies.len()) > FEW {
+            return None;
+        }
+        let (added, removed) = (dependencies.difference(before), before.difference(dependencies));
+        (removed.len() <= FEW).then(|| removed.iter().fold(after.clone(), |all, old| all.without(self.one(old))).union(&self.each(&added)))
+    }
+
+    fn each<'a>(&self, addresses: impl IntoIterator<Item = &'a Address>) -> Dependencies {
+        addresses.into_iter().map(|address| self.one(address).clone()).collect()
     }
 
     /// The address of a record after all moves.
@@ -304,5 +324,26 @@ impl<'m> Renamed<'m> {
             (at, after) = (to, index + 1);
         }
         at
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn similar_sets_are_renamed_like_their_addresses() {
+        let address = |name: &str, index: usize| format!("{name}{index}").parse::<Address>().unwrap();
+        let set = |indexes: std::ops::Range<usize>| Dependencies::from_iter(indexes.map(|index| address("a", index)));
+        let to_new = Vec::from_iter((0..45).map(|index| (address("a", index), address("b", index))));
+        let onto_another = vec![(address("a", 0), address("a", 10))];
+        let swap = [(0, 99), (41, 0), (99, 41)].map(|(from, to)| (address("a", from), address("a", to))).to_vec();
+        for moves in [to_new, onto_another, swap] {
+            let mut renamed = Renamed::new(&moves);
+            for before in [set(0..40), set(1..40), set(2..43), set(0..50), set(30..70), set(0..40)] {
+                let expected = moves.iter().fold(before.clone(), |all, (from, to)| all.renamed(from, to));
+                assert_eq!(renamed.all(&before), expected);
+            }
+        }
     }
 }

@@ -9,7 +9,7 @@ use pravo_diag::{Diagnostic, Severity};
 use pravo_model::settings::RootSettings;
 use pravo_model::specification::Output;
 use pravo_model::state::{Annotation, StateStore as _, StateView};
-use pravo_model::{Path, Value};
+use pravo_model::{PathStep, Value};
 use pravo_specification::Root;
 use pravo_state::State;
 use serde::{Deserialize, Serialize};
@@ -124,9 +124,9 @@ impl Roots {
 impl Remembered {
     fn of(values: &Output) -> Self {
         let mut remembered = Self { values: BTreeMap::new(), withheld: BTreeSet::new() };
+        let marked: BTreeSet<Option<&PathStep>> = values.sensitive.iter().map(|mark| mark.steps().first()).collect();
         for (name, value) in values.value.as_map().into_iter().flatten() {
-            let path = Path::attribute(name.clone());
-            if values.sensitive.iter().any(|mark| mark.contains(&path) || path.contains(mark)) {
+            if marked.contains(&None) || marked.contains(&Some(&PathStep::Attribute(name.clone()))) {
                 remembered.withheld.insert(name.to_string());
             } else {
                 remembered.values.insert(name.to_string(), values::to_json(value));

@@ -6,9 +6,9 @@ mod import;
 mod other_root;
 
 use pravo_diag::Diagnostic;
-use pravo_model::Address;
 use pravo_model::settings::StateSettings;
 use pravo_model::state::{Change, Record, StateStore as _, StateView, StateWriter, TransactionRecord};
+use pravo_model::{Address, Prefixes};
 use pravo_specification::Root;
 use pravo_state::{KeptFiles, Prune, Pruned, State};
 
@@ -111,7 +111,8 @@ pub(crate) fn is_same_place(one: &StateSettings, other: &StateSettings) -> bool 
 pub fn addresses(view: &dyn StateView, wanted: &[Address]) -> Result<Vec<Address>, Error> {
     let mut all: Vec<Address> = view.heads()?.into_iter().map(|(address, _)| address).collect();
     all.sort();
-    all.retain(|address| wanted.is_empty() || wanted.iter().any(|wanted| wanted.contains(address)));
+    let prefixes = Prefixes::from_iter(wanted);
+    all.retain(|address| wanted.is_empty() || prefixes.cover(address));
     Ok(all)
 }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use pravo_model::state::{Origin, Record, StateView, TransactionId, TransactionRecord};
-use pravo_model::{Address, Value};
+use pravo_model::{Address, Prefixes, Value};
 use pravo_workspace::records::Schemas;
 use pravo_workspace::state::history::existing;
 use serde::Serialize;
@@ -60,7 +60,8 @@ impl Logged {
 
 pub(super) fn log(context: &CommandContext, view: &dyn StateView, wanted: &[Address], all: bool, json: bool) -> Outcome {
     let mut log: Vec<Logged> = view.transactions()?.into_iter().rev().map(|record| Logged::read(view, record)).collect::<Result<_, _>>()?;
-    log.retain(|logged| wanted.is_empty() || logged.addresses.iter().any(|address| wanted.iter().any(|wanted| wanted.contains(address))));
+    let prefixes = Prefixes::from_iter(wanted);
+    log.retain(|logged| wanted.is_empty() || logged.addresses.iter().any(|address| prefixes.cover(address)));
     if json {
         let mut document = head("log");
         document.insert("transactions".into(), json!(log));

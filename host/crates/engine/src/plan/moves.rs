@@ -7,7 +7,7 @@ use std::collections::{BTreeSet, HashMap};
 
 use pravo_diag::{Diagnostic, Span};
 use pravo_model::specification::{Body, Group, Move};
-use pravo_model::{Address, Segment};
+use pravo_model::{Address, Prefixes, Segment};
 
 use super::draft::Draft;
 use super::node::{Node, NodeId};
@@ -91,16 +91,17 @@ impl Moves {
     /// one of the same type was removed from the specification.
     pub(super) fn check(&mut self, draft: &mut Draft<'_>) {
         let orphans = Orphans::default();
-        for group in std::mem::take(&mut self.groups) {
-            check_group_name(draft, &group, &orphans);
-            let has_record = |address: &Address| group.from.from.contains(address);
-            let records = draft.prior.unclaimed.keys().chain(self.records.keys()).any(has_record);
-            let walked =
-                draft.graph.iter().find(|(_, node)| node.walked && !group.address.contains(&node.address) && group.from.from.contains(&node.address));
-            if let Some((_, node)) = walked
-                && (records || node.head.is_some())
+        let groups = std::mem::take(&mut self.groups);
+        let prefixes = Prefixes::from_iter(groups.iter().flat_map(|group| [&group.address, &group.from.from]));
+        let members = prefixes.group(draft.graph.iter().map(|(id, node)| (&node.address, id)));
+        let records = prefixes.matched(draft.prior.unclaimed.keys().chain(self.records.keys()));
+        for group in groups {
+            check_group_name(draft, &group, members.of(&group.address), &orphans);
+            let mut old = members.of(&group.from.from).iter().map(|id| draft.graph.node(*id));
+            if let Some(node) = old.find(|node| node.walked && !group.address.contains(&node.address))
+                && (records.has(&group.from.from) || node.head.is_some())
             {
-                let text = still_there(&group.address, &node.address.clone());
+                let text = still_there(&group.address, &node.address);
                 draft.report.errors.push(Diagnostic::error("move.refused", text).at(group.from.span, "").with_help(ADVICE));
             }
         }
@@ -127,13 +128,12 @@ pub(super) fn move_with_instance(node: &mut Node, body: &Body, now: Fingerprints
 }
 
 /// Warns about a group whose `$from` matches no records, if there is a record that it might mean.
-fn check_group_name(draft: &mut Draft<'_>, group: &Group, orphans: &Orphans) {
+fn check_group_name(draft: &mut Draft<'_>, group: &Group, members: &[NodeId], orphans: &Orphans) {
     let (address, from) = (&group.address, &group.from.from);
-    if draft.prior.unclaimed.is_empty() || draft.graph.iter().any(|(_, node)| address.contains(&node.address) && node.head.is_some()) {
+    if draft.prior.unclaimed.is_empty() || members.iter().any(|id| draft.graph.node(*id).head.is_some()) {
         return;
     }
-    let new: Vec<NodeId> = draft.graph.iter().filter(|(_, node)| address.contains(&node.address)).map(|(id, _)| id).collect();
-    if let Some((id, candidate)) = new.into_iter().find_map(|id| Some((id, orphans.of_same_type(draft, id)?))) {
+    if let Some((id, candidate)) = members.iter().find_map(|&id| Some((id, orphans.of_same_type(draft, id)?))) {
         let text = format!("{address}: $from names {from}, which has no records below it");
         let help = format!(
             "{candidate} was removed from the specification and has the same type as {}; did you mean its group?",

@@ -1,5 +1,7 @@
 //! Checks the addresses that `--replace`, `--retry`, `--relocate`, `pravo import` and `$forget` name, once all nodes are known.
 
+use std::cell::LazyCell;
+
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::front_end::Locator;
@@ -35,13 +37,16 @@ pub(super) fn check_relocated(graph: &Graph, round: Round<'_>) -> Vec<Diagnostic
 
 /// A resource that is forgotten but is still in the specification would be created again. A name without a record may be misspelled.
 pub(super) fn check_forgotten(draft: &mut Draft<'_>, departures: &Departures) {
+    let left = || draft.prior.unclaimed.keys();
+    let walked = departures.forgotten().group(draft.graph.iter().filter(|(_, node)| node.walked).map(|(_, node)| (&node.address, node)));
+    let recorded = departures.forgotten().matched(left());
+    let doomed = LazyCell::new(|| left().filter(|address| !departures.forgets(address)).min());
     for (named, span) in &departures.forget {
-        let left = || draft.prior.unclaimed.keys();
-        if let Some((_, node)) = draft.graph.iter().find(|(_, node)| node.walked && named.contains(&node.address)) {
+        if let Some(node) = walked.of(named).first() {
             let error = Diagnostic::error("plan.forget", format!("$forget names {named}, but {} is still in the specification", node.address));
             draft.report.errors.push(error.at_known(*span).with_help("remove the resource from the specification; its object is kept"));
-        } else if !left().any(|address| named.contains(address))
-            && let Some(doomed) = left().filter(|address| !departures.forgets(address)).min()
+        } else if !recorded.has(named)
+            && let Some(doomed) = *doomed
         {
             let warning = Diagnostic::warning(
                 "plan.forget",

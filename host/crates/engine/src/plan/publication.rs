@@ -1,6 +1,6 @@
 //! What a plan does to the values that its root publishes for other roots.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 
 use pravo_model::specification::Output;
 use pravo_model::{Name, Path, PathStep, Value};
@@ -77,8 +77,9 @@ impl Publication {
             expected = before_entries.keys().cloned().chain([PUBLISH.into()]).map(|name| (name, Value::Unknown)).collect();
         }
         let names: BTreeSet<&Name> = before_entries.keys().chain(expected.keys()).collect();
+        let (marks_before, marks_after) = (MarksByName::new(before), MarksByName::new(after));
         let change = |name: &Name| {
-            let (old, new, old_marks, new_marks) = (before_entries.get(name), expected.get(name), marks_of(before, name), marks_of(after, name));
+            let (old, new, old_marks, new_marks) = (before_entries.get(name), expected.get(name), marks_before.of(name), marks_after.of(name));
             let action = match (old, new) {
                 (None, _) => PublishAction::Create,
                 (_, None) => PublishAction::Delete,
@@ -118,14 +119,29 @@ impl Publication {
     }
 }
 
-/// The marks within one of the values.
-fn marks_of(values: Option<&Output>, name: &Name) -> Vec<Path> {
-    let within = values.into_iter().flat_map(|values| &values.sensitive).filter_map(|mark| match mark.steps() {
-        [] => Some(Path::root()),
-        [PathStep::Attribute(first) | PathStep::Key(first), rest @ ..] if first == name => Some(Path(rest.to_vec())),
-        _ => None,
-    });
-    marks::union([&within.collect::<Vec<_>>()])
+/// The marks within each of the values.
+#[derive(Default)]
+struct MarksByName<'a> {
+    of_all: Vec<Path>,
+    of_one: HashMap<&'a Name, Vec<Path>>,
+}
+
+impl<'a> MarksByName<'a> {
+    fn new(values: Option<&'a Output>) -> Self {
+        let mut marks = Self::default();
+        for mark in values.into_iter().flat_map(|values| &values.sensitive) {
+            match mark.steps() {
+                [] => marks.of_all.push(Path::root()),
+                [PathStep::Attribute(name) | PathStep::Key(name), rest @ ..] => marks.of_one.entry(name).or_default().push(Path(rest.to_vec())),
+                _ => {}
+            }
+        }
+        marks
+    }
+
+    fn of(&self, name: &Name) -> Vec<Path> {
+        marks::union([&self.of_all, self.of_one.get(name).map_or(&[], Vec::as_slice)])
+    }
 }
 
 fn fits(expected: &Value, actual: &Value) -> bool {

@@ -5,7 +5,7 @@ use std::collections::{HashMap, HashSet};
 
 use pravo_diag::Diagnostic;
 use pravo_model::dependencies::Parts;
-use pravo_model::{Address, Dependencies, JunctionId};
+use pravo_model::{Address, Dependencies, JunctionId, Prefixes};
 use serde::{Deserialize, Serialize};
 
 /// The addresses that a plan covers, in both the specification and the state.
@@ -32,13 +32,17 @@ pub(crate) struct Selection<'a> {
 
 /// Computes the scope. An address that matches nothing is an error.
 pub(crate) fn scope(edges: &Edges, named: &Selection<'_>) -> Result<Scope, Vec<Diagnostic>> {
-    let unknown: Vec<Diagnostic> =
-        named.targets.iter().chain(named.excludes).filter(|name| !edges.keys().any(|address| name.contains(address))).map(names_nothing).collect();
+    let names = || named.targets.iter().chain(named.excludes);
+    let prefixes = Prefixes::from_iter(names());
+    let matched = prefixes.matched(edges.keys());
+    let unknown: Vec<Diagnostic> = names().filter(|name| !matched.has(name)).map(names_nothing).collect();
     if !unknown.is_empty() {
         return Err(unknown);
     }
-    let below =
-        |names: &[Address]| -> Vec<Address> { edges.keys().filter(|address| names.iter().any(|name| name.contains(address))).cloned().collect() };
+    let below = |names: &[Address]| -> Vec<Address> {
+        let prefixes = Prefixes::from_iter(names);
+        edges.keys().filter(|address| prefixes.cover(address)).cloned().collect()
+    };
     let targets = below(named.targets);
     let mut held: HashSet<Address> = if targets.is_empty() {
         edges.keys().cloned().collect()

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use pravo_diag::SourceMap;
-use pravo_model::Address;
 use pravo_model::front_end::{Conversation, Locator};
 use pravo_model::provider::Providers;
 use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::{Body, Instance, InstanceId};
+use pravo_model::{Address, Prefixes};
 
 use super::prior::Prior;
 use super::scope::{Edges, Scope, Selection, scope};
@@ -85,9 +85,11 @@ impl Surveyed {
 
 /// Replaces aliases with the addresses that they refer to. An alias is also kept if a record still has its address.
 pub(super) fn resolve_aliases(names: &[Address], edges: &Edges, locator: &dyn Locator) -> Vec<Address> {
+    let prefixes = Prefixes::from_iter(names);
+    let matched = prefixes.matched(edges.keys());
     let meant = |name: &Address| {
         let originals = locator.originals(name);
-        let is_own = originals.is_empty() || edges.keys().any(|address| name.contains(address));
+        let is_own = originals.is_empty() || matched.has(name);
         Some(name.clone()).filter(|_| is_own).into_iter().chain(originals)
     };
     names.iter().flat_map(meant).collect()

@@ -1,10 +1,11 @@
 //! The command-line options that affect a plan.
 
 use std::collections::BTreeSet;
+use std::sync::OnceLock;
 
 use pravo_diag::Span;
-use pravo_model::Address;
 use pravo_model::state::Timestamp;
+use pravo_model::{Address, Prefixes};
 use serde::{Deserialize, Serialize};
 
 /// `-refresh=…`: overrides refresh ages for one run.
@@ -89,10 +90,16 @@ pub struct Departures {
     pub forget: Vec<(Address, Option<Span>)>,
     /// Records that stay as they are.
     pub keep: BTreeSet<Address>,
+    /// An index of `forget`, built once a plan has taken over the options.
+    forgotten: OnceLock<Prefixes>,
 }
 
 impl Departures {
     pub(crate) fn forgets(&self, address: &Address) -> bool {
-        self.forget.iter().any(|(named, _)| named.contains(address))
+        self.forgotten().cover(address)
+    }
+
+    pub(crate) fn forgotten(&self) -> &Prefixes {
+        self.forgotten.get_or_init(|| self.forget.iter().map(|(named, _)| named).collect())
     }
 }

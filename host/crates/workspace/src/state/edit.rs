@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use pravo_diag::Diagnostic;
-use pravo_model::Address;
 use pravo_model::state::{Change, StateStore as _, StateView};
+use pravo_model::{Address, Prefixes};
 
 use super::{RootState, addresses, commit, entry, no_record};
 use crate::Error;
@@ -61,10 +61,12 @@ impl RootState {
     pub async fn remove_records(&self, wanted: &[Address]) -> Result<Vec<Removed>, Error> {
         let (lock, view) = (self.writable()?.lock("state rm")?, self.store.view()?);
         let known: BTreeSet<Address> = addresses(&*view, &[])?.into_iter().chain(with_abandoned_intent(&*view)?).collect();
-        if let Some(unknown) = wanted.iter().find(|wanted| !known.iter().any(|address| wanted.contains(address))) {
+        let prefixes = Prefixes::from_iter(wanted);
+        let matched = prefixes.matched(&known);
+        if let Some(unknown) = wanted.iter().find(|wanted| !matched.has(wanted)) {
             return Err(no_record(unknown, " or of anything under it"));
         }
-        let found: BTreeSet<Address> = known.into_iter().filter(|address| wanted.iter().any(|wanted| wanted.contains(address))).collect();
+        let found: BTreeSet<Address> = known.into_iter().filter(|address| prefixes.cover(address)).collect();
         let open = view.intents()?.into_iter().filter(|intent| found.contains(&intent.address));
         let changes = open.map(|intent| Change::Close(intent.address, intent.deposed)).chain(found.iter().cloned().map(Change::Remove)).collect();
         commit(&*lock.write()?, changes, entry("state rm")).await?;
