@@ -5,7 +5,7 @@ use pravo_diag::{Diagnostic, Span};
 use super::traces::Marks;
 use crate::graph::TraceId;
 use crate::intern::Label;
-use crate::{Kinds, Map, Node, QuestionId, Value};
+use crate::{Kinds, Map, Node, QuestionId, Set, Value};
 
 /// A question.
 #[derive(Clone, Debug)]
@@ -63,8 +63,10 @@ pub(crate) struct QuestionState {
 pub(crate) struct Questions {
     all: Vec<QuestionState>,
     by_field: Map<(Node, Vec<Label>), QuestionId>,
-    /// How many have no answer.
-    open: u32,
+    /// Each open question with each of its waiters.
+    waits: Set<(QuestionId, Node)>,
+    /// In the order of their answers.
+    answered: Vec<QuestionId>,
 }
 
 impl Questions {
@@ -86,20 +88,23 @@ impl Questions {
     }
 
     pub fn any_open(&self) -> bool {
-        self.open > 0
+        self.answered.len() < self.all.len()
+    }
+
+    pub fn answered(&self) -> &[QuestionId] {
+        &self.answered
     }
 
     pub fn raise(&mut self, question: QuestionState) -> QuestionId {
         let id = QuestionId(self.count());
         self.by_field.insert((question.owner, question.path.clone()), id);
         self.all.push(question);
-        self.open += 1;
         id
     }
 
     pub fn add_waiter(&mut self, id: QuestionId, node: Node) {
         if let Some(question) = self.all.get_mut(id.0 as usize)
-            && !question.waiters.contains(&node)
+            && self.waits.insert((id, node))
         {
             question.waiters.push(node);
         }
@@ -110,7 +115,8 @@ impl Questions {
         let Some(question) = self.all.get_mut(id.0 as usize).filter(|question| question.answer.is_none()) else { return Vec::new() };
         question.answer = Some(answer);
         question.marks = marks;
-        self.open -= 1;
+        self.answered.push(id);
+        question.waiters.iter().for_each(|waiter| _ = self.waits.remove(&(id, *waiter)));
         std::mem::take(&mut question.waiters)
     }
 }

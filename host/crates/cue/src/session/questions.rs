@@ -31,6 +31,12 @@ impl Session {
         self.eval.questions.count()
     }
 
+    /// The questions that have an answer, in the order in which they got it.
+    #[doc(hidden)]
+    pub fn answered(&self) -> &[QuestionId] {
+        self.eval.questions.answered()
+    }
+
     /// A question.
     pub fn question(&self, question: QuestionId) -> Option<Question> {
         let data = self.eval.questions.get(question)?;

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use pravo_cue::{Map, QuestionId};
 use pravo_model::Address;
 use pravo_model::front_end::Event;
-use pravo_model::specification::Body;
+use pravo_model::specification::{Body, InstanceId};
 
 use super::context::Context;
 use super::ignored::IgnoredAttributes;
@@ -22,7 +22,11 @@ pub(super) struct Bodies {
     seen: usize,
     queued: VecDeque<ResourceId>,
     parked: Map<QuestionId, Vec<ResourceId>>,
-    /// Waiting for their provider instance, their group or the walk. They are retried in every turn.
+    /// Keyed by the provider instance that has not been emitted.
+    unconfigured: Map<InstanceId, Vec<ResourceId>>,
+    /// How many of the emitted instances have released their resources.
+    seen_instances: usize,
+    /// Waiting for their group or the walk. They are retried in every turn.
     blocked: Vec<ResourceId>,
     /// Keyed by the resource whose ignored attributes must be checked first.
     held: Map<ResourceId, Vec<ResourceId>>,
@@ -34,17 +38,21 @@ impl Bodies {
     pub(super) fn emit(&mut self, cx: &mut Context, walk: &Walk, questions: &Questions, ignored: &mut IgnoredAttributes) -> bool {
         self.queued.extend(cx.registry.resources_since(self.seen).chain(self.blocked.drain(..)));
         self.seen = cx.registry.resources().len();
+        let seen_instances = std::mem::replace(&mut self.seen_instances, cx.registry.emitted_instances().len());
+        let configured = cx.registry.emitted_instances().iter().skip(seen_instances);
+        self.queued.extend(configured.filter_map(|instance| self.unconfigured.remove(instance)).flatten());
         let mut progressed = false;
         while let Some(id) = self.queued.pop_front() {
             match self.complete(cx, walk, questions, ignored, id) {
                 Ok(body) => {
                     progressed = true;
                     ignored.add(cx, id, &body);
-                    cx.registry.resource_mut(id).state = BodyState::Emitted;
+                    cx.registry.emit_resource(id);
                     let event = if cx.registry.resource(id).is_action { Event::Action } else { Event::Body };
                     cx.events.push(event(Box::new(body)));
                 }
                 Err(NotReady::Waiting(question)) => self.parked.entry(question).or_default().push(id),
+                Err(NotReady::Unconfigured(instance)) => self.unconfigured.entry(instance).or_default().push(id),
                 Err(NotReady::Blocked) => self.blocked.push(id),
                 Err(NotReady::Held(by)) => {
                     cx.registry.resource_mut(id).state = BodyState::Held(by);
@@ -72,12 +80,14 @@ impl Bodies {
     ) -> Result<Body, NotReady> {
         let resource = cx.registry.resource(id);
         match Readiness::of(&cx.evaluator.session, resource.node) {
-            // The last question is usually answered last, so the body is woken once.
-            Readiness::Waiting(questions) => return Err(questions.last().copied().map_or(NotReady::Blocked, NotReady::Waiting)),
+            Readiness::Waiting(questions) => return Err(NotReady::waiting_for(&questions)),
             Readiness::Failed { .. } => return Err(NotReady::Invalid(cx.evaluator.errors(resource.node))),
             Readiness::Ready => {}
         }
-        if cx.registry.instance(resource.instance).dependencies.is_none() || resource.group.is_some_and(|group| !cx.groups.is_resolved(group)) {
+        if cx.registry.instance(resource.instance).dependencies.is_none() {
+            return Err(NotReady::Unconfigured(resource.instance));
+        }
+        if resource.group.is_some_and(|group| !cx.groups.is_resolved(group)) {
             return Err(NotReady::Blocked);
         }
         let (depends_on, triggers) = (self.depends_on.read(cx, walk, id)?, triggers(cx, walk, id)?);
@@ -107,7 +117,8 @@ impl Bodies {
     }
 
     pub(super) fn is_done(&self, registry: &Registry) -> bool {
-        self.seen == registry.resources().len() && self.queued.is_empty() && self.parked.is_empty() && self.blocked.is_empty() && self.held.is_empty()
+        let is_waiting = !(self.parked.is_empty() && self.unconfigured.is_empty() && self.blocked.is_empty() && self.held.is_empty());
+        self.seen == registry.resources().len() && self.queued.is_empty() && !is_waiting
     }
 }
 

@@ -8,12 +8,13 @@
 use std::collections::BTreeSet;
 
 use pravo_cue::session::{Session, Shape, Want, WatchedRead};
-use pravo_cue::{Map, Node};
+use pravo_cue::{Map, Node, QuestionId};
 use pravo_diag::Diagnostic;
 use pravo_model::specification::{Body, IgnoreChanges};
 use pravo_model::{Address, Name, Path, PathStep, Value};
 
 use super::context::Context;
+use super::parked::Parked;
 use super::registry::{BodyState, Resource, ResourceId};
 use crate::convert::{path_from_cue, to_cue};
 use crate::names::qualified;
@@ -32,7 +33,11 @@ pub(super) struct IgnoredAttributes {
     early: Vec<WatchedRead>,
     /// Reads that have not been checked yet, keyed by the resource that is read.
     unchecked: Map<ResourceId, Vec<Read>>,
-    /// The addresses of those resources.
+    /// Those of the resources that have got a read or been emitted since the last check.
+    due: BTreeSet<ResourceId>,
+    /// Those whose checks wait for answers.
+    waiting: Parked<ResourceId>,
+    /// The addresses of all of them.
     awaited: Map<Address, ResourceId>,
     /// Whether an output will be read.
     pub(super) has_output: bool,
@@ -55,6 +60,7 @@ struct Read {
 impl IgnoredAttributes {
     /// Registers an emitted body.
     pub(super) fn add(&mut self, cx: &Context, id: ResourceId, body: &Body) {
+        self.due.extend(self.unchecked.contains_key(&id).then_some(id));
         if body.meta.ignore_changes == IgnoreChanges::None {
             return;
         }
@@ -82,12 +88,14 @@ impl IgnoredAttributes {
     pub(super) fn check(&mut self, cx: &mut Context) -> Result<Vec<ResourceId>, Vec<Diagnostic>> {
         self.collect(cx);
         let mut checked = Vec::new();
-        let emitted = self.unchecked.keys().copied().filter(|id| cx.registry.resource(*id).state == BodyState::Emitted);
-        for id in emitted.collect::<BTreeSet<_>>() {
-            let mut reads = self.unchecked.remove(&id).unwrap_or_default();
+        self.due.extend(self.waiting.wake(&cx.evaluator.session));
+        self.due.retain(|id| cx.registry.resource(*id).state == BodyState::Emitted);
+        for id in std::mem::take(&mut self.due) {
+            let Some(mut reads) = self.unchecked.remove(&id) else { continue };
+            let mut questions = Vec::new();
             self.ignoring.extend(self.unread.remove(&id).and_then(|ignore| Some((id, Ignoring::new(cx, id, &ignore)?))));
             match self.ignoring.get_mut(&id) {
-                Some(ignoring) => reads = ignoring.check(cx, id, reads, self.has_output || cx.uses_values())?,
+                Some(ignoring) => reads = ignoring.check(cx, id, reads, self.has_output || cx.uses_values(), &mut questions)?,
                 None => reads.clear(),
             }
             if reads.is_empty() {
@@ -95,6 +103,9 @@ impl IgnoredAttributes {
                 checked.push(id);
             } else {
                 self.unchecked.insert(id, reads);
+                questions.sort_unstable();
+                questions.dedup();
+                self.waiting.park(id, &questions);
             }
         }
         Ok(checked)
@@ -120,6 +131,7 @@ impl IgnoredAttributes {
     fn queue(&mut self, cx: &Context, id: ResourceId, read: Read) {
         self.awaited.insert(cx.registry.resource(id).address.clone(), id);
         self.unchecked.entry(id).or_default().push(read);
+        self.due.insert(id);
     }
 
     /// Replaces the ignored values in an output with the objects' actual values.
@@ -161,15 +173,23 @@ impl Ignoring {
     }
 
     /// Compares reads with the object, and reports those that differ if `refuses` is set. Returns the reads that are still
-    /// waiting for an answer.
-    fn check(&mut self, cx: &mut Context, id: ResourceId, reads: Vec<Read>, refuses: bool) -> Result<Vec<Read>, Vec<Diagnostic>> {
+    /// waiting, and adds what they wait for to `questions`.
+    fn check(
+        &mut self,
+        cx: &mut Context,
+        id: ResourceId,
+        reads: Vec<Read>,
+        refuses: bool,
+        questions: &mut Vec<QuestionId>,
+    ) -> Result<Vec<Read>, Vec<Diagnostic>> {
         let mut waiting = Vec::new();
         for read in reads {
             let Some(PathStep::Attribute(name)) = read.path.steps().first() else { continue };
             if !self.ignored.touches(&read.path) || self.configured.get(&read.path).is_none() {
                 continue;
             }
-            if !self.ask(cx, id, name)? {
+            if let Some(answer) = self.ask(cx, id, name)? {
+                questions.extend(cx.evaluator.session.waits_for(answer));
                 waiting.push(read);
             } else if let Some(reader) = read.reader.filter(|_| refuses && self.differing(cx, id, &read.path).is_some()) {
                 cx.errors.push(self.refusal(cx, id, &read.path, reader));
@@ -178,26 +198,26 @@ impl Ignoring {
         Ok(waiting)
     }
 
-    /// Requests an attribute of the object. Returns `false` if the answer is still pending.
-    fn ask(&mut self, cx: &mut Context, id: ResourceId, name: &Name) -> Result<bool, Vec<Diagnostic>> {
+    /// Requests an attribute of the object. Returns the node of the answer if that is still pending.
+    fn ask(&mut self, cx: &mut Context, id: ResourceId, name: &Name) -> Result<Option<Node>, Vec<Diagnostic>> {
         if self.object.contains_key(name) {
-            return Ok(true);
+            return Ok(None);
         }
         let evaluator = &mut cx.evaluator;
-        let Some(view) = evaluator.session.unset_field(cx.registry.resource(id).node, VIEW) else { return Ok(true) };
+        let Some(view) = evaluator.session.unset_field(cx.registry.resource(id).node, VIEW) else { return Ok(None) };
         evaluator.evaluate([view], Want::Value)?;
         // Objects do not contain write-only attributes.
-        let Some(attribute) = evaluator.session.member(view, name) else { return Ok(true) };
+        let Some(attribute) = evaluator.session.member(view, name) else { return Ok(None) };
         evaluator.evaluate([attribute], Want::Value)?;
         // The run reports an exceeded limit.
         let _ = evaluator.session.want_answer(attribute);
         evaluator.run()?;
         let answer = evaluator.session.answered_node(attribute);
         if evaluator.session.shape(answer) == Shape::Waiting {
-            return Ok(false);
+            return Ok(Some(answer));
         }
         self.object.insert(name.clone(), (answer, Tree::answered(&evaluator.session, answer).into_value()));
-        Ok(true)
+        Ok(None)
     }
 
     /// If the object differs from the body in an ignored value at `path`, returns the node of the answer and the object's value.

@@ -11,6 +11,7 @@ use pravo_model::schema::{AttributeKind, ProviderSchema};
 use pravo_model::specification::{Instance, InstanceId};
 
 use super::context::Context;
+use super::parked::Parked;
 use super::registry::{RegisteredInstance, Registry};
 use super::scan::{Scan, schema_paths};
 use crate::evaluator::{NO_SPAN, RootEvaluator};
@@ -24,7 +25,7 @@ use crate::tree::{Data, Field, Tree, configured_fields};
 pub(super) struct InstanceQueue {
     /// How many of the registered ones have been queued.
     seen: u32,
-    waiting: Vec<InstanceId>,
+    waiting: Parked<InstanceId>,
 }
 
 impl InstanceQueue {
@@ -32,15 +33,17 @@ impl InstanceQueue {
     pub(super) fn emit(&mut self, cx: &mut Context, requirements: &[ProviderRequirement]) -> bool {
         let new = std::mem::replace(&mut self.seen, cx.registry.instance_count())..self.seen;
         let mut progressed = false;
-        for id in std::mem::take(&mut self.waiting).into_iter().chain(new.map(InstanceId)) {
+        let mut woken = self.waiting.wake(&cx.evaluator.session);
+        woken.sort_unstable_by_key(|id| id.0);
+        for id in woken.into_iter().chain(new.map(InstanceId)) {
             let node = cx.registry.instance(id).node;
             match Readiness::of(&cx.evaluator.session, node) {
-                Readiness::Waiting(_) => self.waiting.push(id),
+                Readiness::Waiting(questions) => self.waiting.park(id, &questions),
                 Readiness::Failed { .. } => cx.errors.extend(cx.evaluator.errors(node)),
                 Readiness::Ready => {
                     progressed = true;
                     if let Some(instance) = read(cx, id, requirements) {
-                        cx.registry.instance_mut(id).dependencies = Some(instance.dependencies.clone());
+                        cx.registry.emit_instance(id, instance.dependencies.clone());
                         cx.events.push(Event::Instance(Box::new(instance)));
                     }
                 }

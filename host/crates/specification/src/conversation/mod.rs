@@ -22,6 +22,7 @@ mod ignored;
 mod instances;
 mod lookup;
 mod output;
+mod parked;
 mod presence;
 mod questions;
 mod reference_lists;

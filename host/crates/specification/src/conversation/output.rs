@@ -9,6 +9,7 @@ use pravo_model::{Address, Path, PathStep, Segment, Value};
 use super::context::Context;
 use super::ignored::IgnoredAttributes;
 use super::lookup;
+use super::parked::Parked;
 use super::scan::Scan;
 use crate::evaluator::RootEvaluator;
 use crate::names::{qualified, suggestion};
@@ -22,7 +23,9 @@ const PUBLISH: &str = "$publish";
 #[derive(Default)]
 pub(super) struct WantedOutputs {
     paths: Vec<Vec<Segment>>,
-    answered: Set<Node>,
+    /// The nodes of the outputs that have been found so far.
+    found: Set<Node>,
+    unsettled: Parked<Node>,
 }
 
 impl WantedOutputs {
@@ -35,25 +38,50 @@ impl WantedOutputs {
     /// Raises the questions that the outputs need. Called in every turn, since an answer may add fields.
     pub(super) fn request(&mut self, evaluator: &mut RootEvaluator) {
         let start = |path: &Vec<Segment>| expression(&mut evaluator.session, path).or_else(|| Some(find(evaluator, path).ok()?.0));
-        let mut stack: Vec<Node> = self.paths.iter().rev().filter_map(start).collect();
+        let mut nodes: Vec<Node> = self.paths.iter().rev().filter_map(start).collect();
+        nodes.retain(|node| self.found.insert(*node));
+        nodes.extend(self.unsettled.wake(&evaluator.session));
+        while !nodes.is_empty() {
+            let unsettled = self.visit(evaluator, nodes);
+            // The next run reports an exceeded limit.
+            let Ok(()) = evaluator.run() else { return };
+            let session = &evaluator.session;
+            let (waiting, settled): (Vec<Node>, Vec<Node>) = unsettled.into_iter().partition(|node| session.shape(*node) == Shape::Waiting);
+            waiting.into_iter().for_each(|node| self.unsettled.park(node, &session.waits_for(node)));
+            nodes = settled;
+        }
+    }
+
+    /// Requests some nodes, and those below them that are new. Returns the ones that have to be visited again once they have settled.
+    fn visit(&mut self, evaluator: &mut RootEvaluator, mut stack: Vec<Node>) -> Vec<Node> {
+        let mut unsettled = Vec::new();
         while let Some(node) = stack.pop() {
             let session = &mut evaluator.session;
             let node = nodes::resolve_default(session, node);
-            if !self.answered.contains(&node) {
-                // The next run reports an exceeded limit.
-                let _ = session.want_answer(node);
-                self.answered.extend((session.shape(session.answered_node(node)) != Shape::Waiting).then_some(node));
-            }
-            if !session.is_template(node) && matches!(session.shape(node), Shape::Struct { .. } | Shape::List { .. } | Shape::Waiting | Shape::Bottom)
-            {
+            want(session, node);
+            let shape = session.shape(node);
+            unsettled.extend((shape == Shape::Waiting).then_some(node));
+            if !session.is_template(node) && matches!(shape, Shape::Struct { .. } | Shape::List { .. } | Shape::Waiting | Shape::Bottom) {
                 let is_output = |(segment, child): &(Segment, Node)| match segment {
                     Segment::Field(name) => !name.starts_with('$') && HostKind::of(&evaluator.session, *child) != Some(HostKind::Provider),
                     Segment::Index(_) => true,
                     Segment::Hidden(..) => false,
                 };
-                stack.extend(evaluator.children(node).filter(is_output).map(|(_, child)| child));
+                stack.extend(evaluator.children(node).filter(is_output).map(|(_, child)| child).filter(|child| self.found.insert(*child)));
             }
         }
+        unsettled
+    }
+}
+
+fn want(session: &mut Session, node: Node) {
+    let is_hosted = nodes::ancestors(session, node).any(|above| HostKind::of(session, above).is_some());
+    if session.is_struct(node) && !is_hosted && !session.is_template(node) {
+        // Wanting everything in a group would include its definitions, whose resources have no objects to read.
+        session.want(node, Want::Value);
+    } else {
+        // The next run reports an exceeded limit.
+        let _ = session.want_answer(node);
     }
 }
 

@@ -12,7 +12,7 @@ use pravo_model::{Path, PathStep, Value};
 
 use super::context::Context;
 use super::instances;
-use super::registry::{BodyState, Registry, ResourceId};
+use super::registry::{Registry, ResourceId};
 use super::template::templates;
 use super::walk::Walk;
 use crate::convert::{path_from_cue, to_cue};
@@ -33,6 +33,8 @@ pub(super) struct Questions {
     postponed: Vec<QuestionId>,
     /// Emitted and not answered, with the resource that each is about.
     open: Map<QuestionId, Option<ResourceId>>,
+    /// How many of those are function calls.
+    open_calls: usize,
     failed: Set<QuestionId>,
 }
 
@@ -58,6 +60,10 @@ impl Questions {
             match route {
                 Ok(Route::Engine(owner, kind)) => {
                     self.open.insert(id, owner);
+                    match owner {
+                        Some(owner) => cx.registry.open_question(owner),
+                        None => self.open_calls += 1,
+                    }
                     cx.events.push(Event::Question(model::Question { id: model::QuestionId(id.0), kind }));
                 }
                 Ok(Route::Local(answer)) => {
@@ -73,6 +79,10 @@ impl Questions {
 
     pub(super) fn answer(&mut self, cx: &mut Context, id: QuestionId, answer: model::Answer) {
         let Some(owner) = self.open.remove(&id) else { return };
+        match owner {
+            Some(owner) => cx.registry.close_question(owner),
+            None => self.open_calls -= 1,
+        }
         let (value, marks) = match answer {
             model::Answer::Known { value, sensitive, ephemeral } => (value, Marks { sensitive, ephemeral }),
             model::Answer::Unknown { sensitive, ephemeral } => (Value::Unknown, Marks { sensitive, ephemeral }),
@@ -94,7 +104,7 @@ impl Questions {
 
     /// Whether the engine can answer any open question, that is, a function call or a question about a body that it has received.
     pub(super) fn can_be_answered(&self, registry: &Registry) -> bool {
-        self.open.values().any(|owner| owner.is_none_or(|owner| registry.resource(owner).state == BodyState::Emitted))
+        self.open_calls > 0 || registry.has_answerable_question()
     }
 
     /// Whether the engine failed to answer a question in these sets.

@@ -4,10 +4,11 @@
 use pravo_cue::session::{FieldClass, Session, Shape, Want};
 use pravo_cue::{Map, Node, QuestionId};
 use pravo_diag::{Diagnostic, Span};
-use pravo_model::specification::{Demand, Trigger};
+use pravo_model::specification::{Demand, InstanceId, Trigger};
 use pravo_model::{Address, Dependencies};
 
 use super::context::Context;
+use super::parked::awaited;
 use super::registry::{MAXIMUM_ALIASES, ResourceId};
 use super::walk::Walk;
 use crate::evaluator::NO_SPAN;
@@ -16,17 +17,25 @@ use crate::{cycle, nodes};
 /// Why a body cannot be emitted.
 pub(super) enum NotReady {
     Waiting(QuestionId),
-    /// It waits for something other than one answer.
+    /// Its provider instance has not been emitted.
+    Unconfigured(InstanceId),
+    /// It waits for something else.
     Blocked,
     /// It reads a resource whose ignored attributes are not checked yet.
     Held(ResourceId),
     Invalid(Vec<Diagnostic>),
 }
 
+impl NotReady {
+    pub(super) fn waiting_for(questions: &[QuestionId]) -> Self {
+        awaited(questions).map_or(Self::Blocked, Self::Waiting)
+    }
+}
+
 /// Why a reference does not resolve to any resources.
 enum Unresolved {
-    /// It names a group that may still grow.
-    Blocked,
+    /// It names a group that may grow when this question is answered.
+    Waiting(QuestionId),
     NoResource,
 }
 
@@ -44,22 +53,22 @@ impl DependsOn {
         evaluate_bindings(cx, list, &elements)?;
         let resource = cx.registry.resource(id);
 
-        let (mut found, mut errors, mut is_blocked) = (Dependencies::default(), Vec::new(), false);
+        let (mut found, mut errors, mut questions) = (Vec::new(), Vec::new(), Vec::new());
         for (span, target) in elements {
             if target.is_some_and(|target| is_self_reference(cx, id, list, target)) {
                 errors.push(cycle::diagnostic(&[&resource.address], |_| Some(span)));
                 continue;
             }
             match target.map(|target| self.resolve(cx, walk, target, 0)) {
-                Some(Ok(more)) => found = found.union(&more),
-                Some(Err(Unresolved::Blocked)) => is_blocked = true,
+                Some(Ok(more)) => found.push(more),
+                Some(Err(Unresolved::Waiting(question))) => questions.push(question),
                 Some(Err(Unresolved::NoResource)) | None => errors.push(no_resource(&resource.address, span)),
             }
         }
         if !errors.is_empty() {
             return Err(NotReady::Invalid(errors));
         }
-        if is_blocked { Err(NotReady::Blocked) } else { Ok(found.without(&resource.address)) }
+        if questions.is_empty() { Ok(Dependencies::union_of(found).without(&resource.address)) } else { Err(NotReady::waiting_for(&questions)) }
     }
 
     /// The resource that contains a node or, for a group, the resources in it.
@@ -82,8 +91,8 @@ impl DependsOn {
         if let Some(found) = self.groups.get(&node) {
             return Ok(found.clone());
         }
-        if walk.is_parked_below(session, node) {
-            return Err(Unresolved::Blocked);
+        if let Some(question) = walk.awaited_below(node) {
+            return Err(Unresolved::Waiting(question));
         }
         let found = registry.resources_below(&cx.evaluator, node);
         if found.is_empty() {
@@ -113,7 +122,7 @@ pub(super) fn triggers(cx: &Context, walk: &Walk, id: ResourceId) -> Result<Vec<
         for (span, target) in elements(cx, &resource.address, &field, list)? {
             match target.and_then(|node| cx.registry.resolve(session, node)).map(|id| cx.registry.resource(id)) {
                 Some(action) if action.is_action => found.push((trigger, action.address.clone())),
-                None if target.is_some_and(|node| walk.is_parked_below(session, node)) => return Err(NotReady::Blocked),
+                None if let Some(question) = target.and_then(|node| walk.awaited_below(node)) => return Err(NotReady::Waiting(question)),
                 _ => {
                     let help =
                         format!("assign the action to a field, restart: $provider.#Action.TYPE & {{…}}, then write {}: [restart]", trigger.name());
@@ -139,7 +148,7 @@ pub(super) fn evaluate_bindings(cx: &mut Context, list: Node, elements: &[(Span,
 pub(super) fn elements(cx: &Context, owner: &Address, field: &str, list: Node) -> Result<Vec<(Span, Option<Node>)>, NotReady> {
     let session = &cx.evaluator.session;
     match session.shape(list) {
-        Shape::Waiting => return Err(NotReady::Blocked),
+        Shape::Waiting => return Err(NotReady::waiting_for(&session.waits_for(list))),
         Shape::Bottom => return Err(NotReady::Invalid(cx.evaluator.errors(list))),
         _ => {}
     }

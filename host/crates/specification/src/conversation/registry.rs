@@ -37,6 +37,8 @@ pub(super) struct Resource {
     pub(super) group: Option<GroupId>,
     pub(super) span: Span,
     pub(super) state: BodyState,
+    /// How many questions about it the engine has received and not answered.
+    pub(super) open_questions: u32,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -65,7 +67,10 @@ pub(super) struct Registry {
     nested: Map<ResourceId, Vec<ResourceId>>,
     instances: Vec<RegisteredInstance>,
     instance_ids: Map<Node, InstanceId>,
+    emitted_instances: Vec<InstanceId>,
     aliases: Map<Node, Node>,
+    /// The sum of the open questions of the emitted resources.
+    answerable: u32,
 }
 
 impl Registry {
@@ -116,8 +121,34 @@ impl Registry {
         &self.instances[id.0 as usize]
     }
 
-    pub(super) fn instance_mut(&mut self, id: InstanceId) -> &mut RegisteredInstance {
-        &mut self.instances[id.0 as usize]
+    pub(super) fn emit_instance(&mut self, id: InstanceId, dependencies: Dependencies) {
+        self.instances[id.0 as usize].dependencies = Some(dependencies);
+        self.emitted_instances.push(id);
+    }
+
+    /// In the order in which they were emitted.
+    pub(super) fn emitted_instances(&self) -> &[InstanceId] {
+        &self.emitted_instances
+    }
+
+    pub(super) fn emit_resource(&mut self, id: ResourceId) {
+        self.resource_mut(id).state = BodyState::Emitted;
+        self.answerable += self.resource(id).open_questions;
+    }
+
+    pub(super) fn open_question(&mut self, owner: ResourceId) {
+        self.resource_mut(owner).open_questions += 1;
+        self.answerable += u32::from(self.resource(owner).state == BodyState::Emitted);
+    }
+
+    pub(super) fn close_question(&mut self, owner: ResourceId) {
+        self.resource_mut(owner).open_questions -= 1;
+        self.answerable -= u32::from(self.resource(owner).state == BodyState::Emitted);
+    }
+
+    /// Whether a question is open about a body that the engine has received.
+    pub(super) fn has_answerable_question(&self) -> bool {
+        self.answerable > 0
     }
 
     pub(super) fn resource_at(&self, node: Node) -> Option<ResourceId> {

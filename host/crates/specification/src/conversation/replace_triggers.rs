@@ -1,7 +1,7 @@
 //! `$lifecycle.replace_triggered_by`: the resources and attributes whose changes replace a resource.
 
 use pravo_cue::session::{Session, Shape};
-use pravo_cue::{LabelKind, Node};
+use pravo_cue::{LabelKind, Node, QuestionId};
 use pravo_diag::{Diagnostic, Span};
 use pravo_model::front_end::ReplaceTrigger;
 use pravo_model::specification::Kind;
@@ -24,7 +24,9 @@ enum Target {
     /// A resource of any kind, and an attribute of it or the root.
     Resource(ResourceId, Path),
     Group(Vec<ResourceId>),
-    /// A group that may still grow when a question is answered.
+    /// A group that may grow when this question is answered.
+    Growing(QuestionId),
+    /// A resource that the walk has not reached.
     Undecided,
     Nothing,
 }
@@ -44,6 +46,7 @@ pub(super) fn read(cx: &mut Context, walk: &Walk, id: ResourceId) -> Result<Vec<
         let found = match node.map_or(Target::Nothing, |node| target(cx, walk, node, 0)) {
             Target::Resource(source, path) => attribute(cx, id, source, &path).map(|attribute| vec![(source, attribute)]),
             Target::Group(members) => group(cx, id, members),
+            Target::Growing(question) => return Err(NotReady::Waiting(question)),
             Target::Undecided => return Err(NotReady::Blocked),
             Target::Nothing => Err(Refusal::new("has an element that does not refer to a resource", FORMS)),
         };
@@ -88,8 +91,8 @@ fn target(cx: &Context, walk: &Walk, node: Node, depth: u32) -> Target {
     if let Some(source) = registry.resource_at(node) {
         return Target::Resource(source, Path::root());
     }
-    if walk.is_parked_below(session, node) {
-        return Target::Undecided;
+    if let Some(question) = walk.awaited_below(node) {
+        return Target::Growing(question);
     }
     let members = if session.is_binding(node) { Vec::new() } else { registry.ids_below(&cx.evaluator, node) };
     if !members.is_empty() {

@@ -2,6 +2,7 @@
 //!
 //! A struct whose comprehensions wait for an answer is parked, and visited again for its new fields.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use pravo_cue::session::{Session, Shape, Want};
@@ -13,6 +14,7 @@ use super::checks::{Checks, CopiedStruct, bundle_without_files};
 use super::context::Context;
 use super::groups::{FromField, GroupId};
 use super::instances;
+use super::parked::scattered;
 use super::presence::PresenceCheck;
 use super::registry::{BodyState, Resource, ResourceId};
 use super::template::Templates;
@@ -60,6 +62,10 @@ impl Enclosing {
 pub(super) struct Walk {
     frontier: Vec<(Node, Enclosing)>,
     parked: Map<QuestionId, Vec<(Node, Enclosing)>>,
+    /// The parked nodes and their ancestors, each with the questions that are awaited at or below it, in the order of [`scattered`].
+    awaited: BTreeSet<(Node, u32, QuestionId)>,
+    /// The nodes in `awaited` for each question.
+    awaiting: Map<QuestionId, Vec<Node>>,
     /// The children of parked structs that were visited already.
     visited: Map<Node, Set<Node>>,
     templates: Templates,
@@ -69,8 +75,17 @@ pub(super) struct Walk {
 
 impl Walk {
     pub(super) fn new(root: Node, packages: Arc<Vec<Package>>) -> Self {
-        let (parked, visited, templates, checks) = Default::default();
-        Self { frontier: vec![(root, Enclosing::default())], parked, visited, templates, presence: PresenceCheck::new(packages), checks }
+        let (parked, awaited, awaiting, visited, templates, checks) = Default::default();
+        Self {
+            frontier: vec![(root, Enclosing::default())],
+            parked,
+            awaited,
+            awaiting,
+            visited,
+            templates,
+            presence: PresenceCheck::new(packages),
+            checks,
+        }
     }
 
     /// Visits everything that does not need an answer. Fails only if a limit is exceeded.
@@ -96,6 +111,15 @@ impl Walk {
 
     pub(super) fn wake(&mut self, answered: QuestionId) {
         self.frontier.extend(self.parked.remove(&answered).into_iter().flatten());
+        for node in self.awaiting.remove(&answered).unwrap_or_default() {
+            self.awaited.remove(&(node, scattered(answered), answered));
+        }
+    }
+
+    fn park(&mut self, session: &Session, question: QuestionId, node: Node, enclosing: Enclosing) {
+        self.parked.entry(question).or_default().push((node, enclosing));
+        let new = nodes::ancestors(session, node).filter(|above| self.awaited.insert((*above, scattered(question), question)));
+        self.awaiting.entry(question).or_default().extend(new);
     }
 
     pub(super) fn is_done(&self) -> bool {
@@ -107,9 +131,10 @@ impl Walk {
         self.parked.iter().flat_map(|(question, parked)| parked.iter().map(|(node, _)| (*question, *node)))
     }
 
-    /// Whether an answer may still reveal resources at or below a node.
-    pub(super) fn is_parked_below(&self, session: &Session, node: Node) -> bool {
-        self.parked().any(|(_, parked)| nodes::is_within(session, parked, node))
+    /// One of the questions whose answers may still reveal resources at or below a node.
+    pub(super) fn awaited_below(&self, node: Node) -> Option<QuestionId> {
+        let (above, _, question) = self.awaited.range((node, 0, QuestionId(0))..).next()?;
+        (*above == node).then_some(*question)
     }
 
     pub(super) fn presence(&self) -> &PresenceCheck {
@@ -124,7 +149,7 @@ impl Walk {
             Shape::Waiting if !session.open_comprehensions(node).is_empty() => self.visit_composite(cx, node, enclosing),
             Shape::Waiting => {
                 if let Some(question) = session.waits_for(node).first() {
-                    self.parked.entry(*question).or_default().push((node, enclosing));
+                    self.park(session, *question, node, enclosing);
                 }
             }
             Shape::Bottom if nodes::is_final_error(session, node) => cx.errors.extend(cx.evaluator.errors(node)),
@@ -191,7 +216,7 @@ impl Walk {
         }
         if let Some(question) = awaited {
             self.visited.insert(node, children.into_iter().collect());
-            self.parked.entry(question).or_default().push((node, enclosing));
+            self.park(session, question, node, enclosing);
         }
     }
 
@@ -219,6 +244,7 @@ impl Walk {
             group: enclosing.group,
             span: cx.evaluator.span(node).unwrap_or(NO_SPAN),
             state: BodyState::Pending,
+            open_questions: 0,
         };
         let id = cx.registry.add_resource(resource);
         cx.evaluator.session.want(node, Want::Body);

@@ -189,3 +189,11 @@ fn an_output_may_be_part_of_a_computed_attribute() {
     }
     assert_eq!(output(text, Some("image.versions[0]"), &unknown).unwrap().value, Value::Unknown);
 }
+
+#[test]
+fn outputs_do_not_evaluate_the_resources_in_definitions() {
+    let module = "#Module: {a: $random.#Resource.random_pet, b: $random.#Resource.random_pet & {prefix: a.id}}";
+    let answers = |question: &str| if question.ends_with(".length") { known(2) } else { known("fox") };
+    let all = output(&format!("{module}\nused: #Module\ngroup: {{{module}}}"), None, &answers).unwrap();
+    assert_eq!(all.value.attribute("used").attribute("b").attribute("prefix"), &"fox".into());
+}

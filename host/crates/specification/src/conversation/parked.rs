@@ -1,0 +1,63 @@
+//! Work that is set aside until a question is answered, so that a turn costs only what its answers have changed.
+
+use std::hash::Hash;
+
+use pravo_cue::session::Session;
+use pravo_cue::{Map, QuestionId, Set};
+
+/// Up to this many questions, it does not matter how often their reader is woken.
+const FEW: usize = 8;
+
+/// A rank that is unrelated to the order of the answers. When the first of many questions by this rank is answered, half of the others have
+/// been too, on average. So something that needs them all and waits for that one is woken a logarithmic number of times.
+pub(super) fn scattered(question: QuestionId) -> u32 {
+    question.0.wrapping_add(1).wrapping_mul(0x9E37_79B9)
+}
+
+/// The question at whose answer a reader of all of them should look again. The last of a few is usually answered last.
+pub(super) fn awaited(questions: &[QuestionId]) -> Option<QuestionId> {
+    if questions.len() <= FEW { questions.last() } else { questions.iter().min_by_key(|question| scattered(**question)) }.copied()
+}
+
+pub(super) struct Parked<T> {
+    items: Set<T>,
+    /// May still list an item that another question has woken.
+    by_question: Map<QuestionId, Vec<T>>,
+    /// Those without a question, which every turn wakes.
+    unattached: Vec<T>,
+    /// How many answers have been handled.
+    seen: usize,
+}
+
+impl<T> Default for Parked<T> {
+    fn default() -> Self {
+        Self { items: Set::default(), by_question: Map::default(), unattached: Vec::new(), seen: 0 }
+    }
+}
+
+impl<T: Copy + Eq + Hash> Parked<T> {
+    /// Sets an item aside that waits for these open questions.
+    pub(super) fn park(&mut self, item: T, questions: &[QuestionId]) {
+        self.items.insert(item);
+        match awaited(questions) {
+            None => self.unattached.push(item),
+            Some(question) if questions.len() > FEW => self.by_question.entry(question).or_default().push(item),
+            Some(_) => questions.iter().for_each(|question| self.by_question.entry(*question).or_default().push(item)),
+        }
+    }
+
+    /// Takes the items that may be able to go on.
+    pub(super) fn wake(&mut self, session: &Session) -> Vec<T> {
+        let seen = std::mem::replace(&mut self.seen, session.answered().len());
+        let mut woken = std::mem::take(&mut self.unattached);
+        if !self.by_question.is_empty() {
+            woken.extend(session.answered().iter().skip(seen).filter_map(|question| self.by_question.remove(question)).flatten());
+        }
+        woken.retain(|item| self.items.remove(item));
+        woken
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.items.is_empty()
+    }
+}
