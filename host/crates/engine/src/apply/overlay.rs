@@ -2,7 +2,7 @@
 //!
 //! No view of the state is kept open for long, because an open read transaction keeps the store from reusing freed pages.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
@@ -60,7 +60,7 @@ impl<'a> Overlay<'a> {
     }
 
     /// Every provider instance that a record belongs to.
-    pub(super) fn instances(&mut self) -> Result<Vec<Address>, Diagnostic> {
+    pub(super) fn instances(&mut self) -> Result<HashSet<Address>, Diagnostic> {
         let records = self.view().and_then(StateView::records).map_err(|error| state_diagnostic(&error))?;
         let kept = records.into_iter().filter(|record| !self.written.contains_key(&record.address));
         Ok(kept.chain(self.written.values().flatten().cloned()).map(|record| record.instance).collect())

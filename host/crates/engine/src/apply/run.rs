@@ -41,6 +41,9 @@ enum FinishedStep {
     Open(Address, Option<Produced>, Vec<Diagnostic>),
 }
 
+/// An ephemeral with the steps that have to be done before it is opened.
+type Ephemeral = (Box<Body>, Vec<StepId>);
+
 pub(super) struct Applier<'a> {
     request: &'a ApplyRun<'a>,
     context: Arc<StepContext>,
@@ -52,8 +55,10 @@ pub(super) struct Applier<'a> {
     schedule: Schedule<'a>,
     /// Bodies whose steps have not started, and those of actions.
     bodies: HashMap<Address, Box<Body>>,
-    /// Ephemerals with the steps that they wait for.
-    opening: Vec<(Box<Body>, Vec<StepId>)>,
+    /// Ephemerals that may be ready to open.
+    opening: Vec<Ephemeral>,
+    /// The other ones, by the step that they wait for.
+    unopened: HashMap<StepId, Vec<Ephemeral>>,
     results: Results,
     side_effects: SideEffects,
     pending_fingerprints: PendingFingerprints,
@@ -70,6 +75,7 @@ impl Participant for Applier<'_> {
     type Error = Infallible;
 
     fn on_instance(&mut self, instance: Instance) {
+        self.schedule.wake(&instance.address);
         match instances::fingerprint(&self.key, self.context.pool.providers(), &instance) {
             Ok(fingerprint) => self.instances.add(instance, fingerprint),
             Err(failure) => self.applied.errors.push(unavailable(failure)),
@@ -81,6 +87,7 @@ impl Participant for Applier<'_> {
     }
 
     fn on_action(&mut self, action: Box<Body>) {
+        self.schedule.wake(&action.address);
         self.bodies.insert(action.address.clone(), action);
     }
 
@@ -130,6 +137,7 @@ impl<'a> Applier<'a> {
             schedule: Schedule::new(&content.steps, &content.targets),
             bodies: HashMap::new(),
             opening: Vec::new(),
+            unopened: HashMap::new(),
             results: Results::new(Answers::new(Functions::new(content.key, &content.calls))),
             side_effects: SideEffects::new(content, &*request.engine.providers),
             pending_fingerprints: PendingFingerprints::new(content, &key),
@@ -177,6 +185,7 @@ impl<'a> Applier<'a> {
 
     fn add_body(&mut self, body: Box<Body>) {
         self.side_effects.add_body(&body);
+        self.schedule.wake(&body.address);
         match self.schedule.producer(&body.address) {
             Some(step) if body.reads_failed => self.skip(step),
             Some(_) => _ = self.bodies.insert(body.address.clone(), body),

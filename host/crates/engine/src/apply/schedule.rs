@@ -1,6 +1,6 @@
 //! Tracks the steps of an apply: which may start, and which are skipped after a failure.
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
 use std::sync::Arc;
 
 use pravo_model::Address;
@@ -8,7 +8,7 @@ use pravo_model::Address;
 use crate::plan::{Step, StepTarget, Work};
 
 /// The index of a step in its plan.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct StepId(usize);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,15 +33,22 @@ pub(super) struct Schedule<'a> {
     targets: &'a [Arc<StepTarget>],
     states: Vec<StepState>,
     dependents: Vec<Vec<StepId>>,
-    queue: VecDeque<StepId>,
+    /// Keyed by their places.
+    queue: BTreeMap<usize, StepId>,
+    /// The order in which steps were first queued. A step that was parked returns to its place.
+    places: HashMap<StepId, usize>,
     postponed: VecDeque<StepId>,
+    /// Queued steps that cannot start, by the address whose body, provider instance or running step they wait for.
+    parked: HashMap<Address, Vec<StepId>>,
+    /// The parked steps that come before the postponed ones.
+    overdue: HashSet<StepId>,
     producers: HashMap<&'a Address, StepId>,
     /// How many deletions are not done.
     deletions: usize,
 }
 
-fn next_queued(queue: &mut VecDeque<StepId>, states: &[StepState]) -> Option<StepId> {
-    std::iter::from_fn(|| queue.pop_front()).find(|id| states.get(id.0) == Some(&StepState::Queued))
+fn next_queued(next: impl FnMut() -> Option<StepId>, states: &[StepState]) -> Option<StepId> {
+    std::iter::from_fn(next).find(|id| states.get(id.0) == Some(&StepState::Queued))
 }
 
 impl<'a> Schedule<'a> {
@@ -52,8 +59,11 @@ impl<'a> Schedule<'a> {
             targets,
             states,
             dependents: vec![Vec::new(); steps.len()],
-            queue: VecDeque::new(),
+            queue: BTreeMap::new(),
+            places: HashMap::new(),
             postponed: VecDeque::new(),
+            parked: HashMap::new(),
+            overdue: HashSet::new(),
             producers: HashMap::new(),
             deletions: 0,
         };
@@ -108,6 +118,7 @@ impl<'a> Schedule<'a> {
         if let Some(state) = self.states.get_mut(id.0) {
             *state = new;
         }
+        self.overdue.remove(&id);
     }
 
     /// The steps whose state matches.
@@ -115,9 +126,9 @@ impl<'a> Schedule<'a> {
         (0..self.states.len()).map(StepId).filter(|id| wanted(self.state(*id))).collect()
     }
 
-    /// Takes the next step off the queue. The caller runs it, puts it back, or postpones it.
+    /// Takes the next step off the queue. The caller runs it, parks it, or postpones it.
     pub(super) fn pop(&mut self) -> Option<StepId> {
-        next_queued(&mut self.queue, &self.states)
+        next_queued(|| self.queue.pop_first().map(|(_, id)| id), &self.states)
     }
 
     pub(super) fn postpone(&mut self, id: StepId) {
@@ -125,12 +136,26 @@ impl<'a> Schedule<'a> {
     }
 
     pub(super) fn pop_postponed(&mut self) -> Option<StepId> {
-        next_queued(&mut self.postponed, &self.states)
+        next_queued(|| self.postponed.pop_front(), &self.states)
     }
 
-    /// Returns steps to the front of the queue.
-    pub(super) fn put_back(&mut self, steps: Vec<StepId>) {
-        steps.into_iter().rev().for_each(|id| self.queue.push_front(id));
+    /// Sets a step aside until [`Self::wake`] is called for an address.
+    pub(super) fn park(&mut self, id: StepId, awaited: Address, was_postponed: bool) {
+        self.parked.entry(awaited).or_default().push(id);
+        self.overdue.extend((!was_postponed).then_some(id));
+    }
+
+    /// Returns the steps that wait for an address to the queue.
+    pub(super) fn wake(&mut self, address: &Address) {
+        for id in self.parked.remove(address).unwrap_or_default() {
+            self.overdue.remove(&id);
+            self.queue.extend(self.places.get(&id).map(|place| (*place, id)));
+        }
+    }
+
+    /// Whether no step that should come before the postponed ones is parked.
+    pub(super) fn is_caught_up(&self) -> bool {
+        self.overdue.is_empty()
     }
 
     /// Marks a step as done, and queues the steps that only it blocked.
@@ -168,7 +193,9 @@ impl<'a> Schedule<'a> {
         let has_task = self.task(id).is_some();
         if has_task {
             self.set(id, StepState::Queued);
-            self.queue.push_back(id);
+            let place = self.places.len();
+            self.places.insert(id, place);
+            self.queue.insert(place, id);
         }
         has_task
     }

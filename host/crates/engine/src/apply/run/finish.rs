@@ -90,6 +90,7 @@ impl Applier<'_> {
 
     fn finish_step(&mut self, StepResult { step, address, result, record, produced, deposed, began, diagnostics }: StepResult) {
         self.busy.remove(&address);
+        self.schedule.wake(&address);
         self.diagnostics(diagnostics);
         if let Some(record) = record {
             if let (Some(record), Ok(outcome)) = (&record, result) {
@@ -117,6 +118,7 @@ impl Applier<'_> {
             self.results.resolve(&address, Some(produced));
         }
         self.schedule.finish(step);
+        self.opening.extend(self.unopened.remove(&step).unwrap_or_default());
     }
 
     pub(super) fn fail(&mut self, step: StepId) {
@@ -136,6 +138,7 @@ impl Applier<'_> {
     fn abort(&mut self, step: StepId, state: StepState) {
         let Some(cause) = self.schedule.address(step) else { return };
         for step in std::iter::once(step).chain(self.schedule.abort(step, state)) {
+            self.opening.extend(self.unopened.remove(&step).unwrap_or_default());
             let Some(address) = self.schedule.address(step) else { continue };
             if self.schedule.producer(address) == Some(step) {
                 self.results.resolve(address, None);

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use futures::future::join_all;
 use pravo_diag::Diagnostic;
+use pravo_model::Address;
 use pravo_model::specification::Body;
 use pravo_model::state::{Change, Head, Status};
 
@@ -18,6 +19,19 @@ use crate::providers::{functions, instances};
 
 /// How many steps may be in progress for each concurrent provider call. While some write their intents and results, others are prepared.
 const AHEAD: usize = 32;
+
+/// Why a queued step has no job.
+enum NotStarted {
+    /// The evaluation has not reached this body or provider instance, or another step is running for the address.
+    Awaits(Address),
+    Failed(Diagnostic),
+}
+
+impl From<Diagnostic> for NotStarted {
+    fn from(error: Diagnostic) -> Self {
+        Self::Failed(error)
+    }
+}
 
 impl Applier<'_> {
     pub(super) fn start(&mut self) {
@@ -38,13 +52,11 @@ impl Applier<'_> {
 
     fn start_ephemerals(&mut self) {
         for (body, mut steps) in std::mem::take(&mut self.opening) {
-            steps.retain(|step| self.schedule.state(*step) != StepState::Done);
-            if steps.iter().any(|step| matches!(self.schedule.state(*step), StepState::Failed | StepState::Skipped)) {
-                self.results.resolve(&body.address, None);
-            } else if steps.is_empty() {
-                self.open(body);
-            } else {
-                self.opening.push((body, steps));
+            while steps.pop_if(|step| self.schedule.state(*step) == StepState::Done).is_some() {}
+            match steps.last().map(|step| (*step, self.schedule.state(*step))) {
+                None => self.open(body),
+                Some((_, StepState::Failed | StepState::Skipped)) => self.results.resolve(&body.address, None),
+                Some((step, _)) => self.unopened.entry(step).or_default().push((body, steps)),
             }
         }
     }
@@ -70,8 +82,7 @@ impl Applier<'_> {
         schema.get(target.kind, &target.type_name).is_some_and(|schema| schema.volatile.iter().any(|name| target.after.attribute(name).is_unknown()))
     }
 
-    /// `caught_up` means that no earlier step is waiting for its body.
-    fn next_step(&mut self, caught_up: bool) -> Option<StepId> {
+    fn next_step(&mut self) -> Option<StepId> {
         while let Some(step) = self.schedule.pop() {
             if !self.schedule.task(step).is_some_and(|(_, target)| self.lacks_forecast(target)) {
                 return Some(step);
@@ -79,22 +90,25 @@ impl Applier<'_> {
             self.schedule.postpone(step);
         }
         // Jobs take their turns in no fixed order, so there must be a turn for each.
-        if (caught_up && self.jobs.len() < self.context.parallelism) || self.jobs.is_empty() { self.schedule.pop_postponed() } else { None }
+        if (self.schedule.is_caught_up() && self.jobs.len() < self.context.parallelism) || self.jobs.is_empty() {
+            self.schedule.pop_postponed()
+        } else {
+            None
+        }
     }
 
     fn start_steps(&mut self) {
-        let mut later = Vec::new();
         while self.jobs.len() < self.context.parallelism.saturating_mul(AHEAD)
-            && let Some(step) = self.next_step(later.is_empty())
+            && let Some(step) = self.next_step()
         {
             let Some((work, target)) = self.schedule.task(step) else { continue };
             let job = match work {
-                _ if self.busy.contains(&target.address) => Ok(None),
+                _ if self.busy.contains(&target.address) => Err(NotStarted::Awaits(target.address.clone())),
                 Work::Delete | Work::DeleteDeposed(_) => self.deletion(step, work, target),
                 Work::Create | Work::Update | Work::Read | Work::Invoke => self.job_with_body(step, work, target),
             };
             match job {
-                Ok(Some(job)) => {
+                Ok(job) => {
                     self.busy.insert(target.address.clone());
                     self.schedule.set(step, StepState::Running);
                     let (context, affected) = (Arc::clone(&self.context), self.side_effects.expect(&job));
@@ -103,25 +117,28 @@ impl Applier<'_> {
                         FinishedStep::Step(Box::new(step::run(context, job).await))
                     });
                 }
-                Ok(None) => later.push(step),
-                Err(error) => {
+                Err(NotStarted::Awaits(address)) => {
+                    let was_postponed = self.lacks_forecast(target);
+                    self.schedule.park(step, address, was_postponed);
+                }
+                Err(NotStarted::Failed(error)) => {
                     self.applied.errors.push(error);
                     self.fail(step);
                 }
             }
         }
-        self.schedule.put_back(later);
     }
 
-    /// `None` while the body is not known.
-    fn job_with_body(&mut self, step: StepId, work: &Work, target: &Arc<StepTarget>) -> Result<Option<StepJob>, Diagnostic> {
+    fn job_with_body(&mut self, step: StepId, work: &Work, target: &Arc<StepTarget>) -> Result<StepJob, NotStarted> {
         // An action may run more than once.
         let body = if *work == Work::Invoke { self.bodies.get(&target.address).cloned() } else { self.bodies.remove(&target.address) };
-        let Some((provider, body)) = body.and_then(|body| Some((self.instances.get(body.instance)?, body))) else { return Ok(None) };
+        let Some((provider, body)) = body.and_then(|body| Some((self.instances.get(body.instance)?, body))) else {
+            return Err(NotStarted::Awaits(target.address.clone()));
+        };
         if !provider.instance.config.is_wholly_known() {
             let text = format!("{}: the configuration of its provider {} is still not known", target.address, provider.instance.address);
             let help = "include its dependencies in the apply: check --target and --exclude";
-            return Err(Diagnostic::error("apply.unknown", text).at(provider.instance.span, "").with_help(help));
+            return Err(Diagnostic::error("apply.unknown", text).at(provider.instance.span, "").with_help(help).into());
         }
         let taints = taints(&mut self.overlay, target)?;
         let (pool, record) = (&self.context.pool, self.overlay.get(&target.address)?);
@@ -130,7 +147,7 @@ impl Applier<'_> {
             _ => provider.subject(pool, &body)?.hiding_record(record.as_ref()),
         };
         let (slot, fingerprints) = (instances::slot(pool, provider), provider.fingerprints(pool, &self.key, subject.shape(), &body));
-        Ok(Some(StepJob {
+        Ok(StepJob {
             step,
             work: work.clone(),
             target: Arc::clone(target),
@@ -142,21 +159,22 @@ impl Applier<'_> {
             replacing: None,
             precedes_deletions: self.schedule.has_open_deletions(),
             taints,
-        }))
+        })
     }
 
-    /// `None` while the evaluation has not reached the provider instance. The type and instance come from the record, since those of a new
-    /// object may differ.
-    fn deletion(&mut self, step: StepId, work: &Work, target: &Arc<StepTarget>) -> Result<Option<StepJob>, Diagnostic> {
+    /// The type and instance come from the record, since those of a new object may differ.
+    fn deletion(&mut self, step: StepId, work: &Work, target: &Arc<StepTarget>) -> Result<StepJob, NotStarted> {
         let record = self.overlay.get(&target.address)?;
         let (instance, binding, type_name) = match &record {
             Some(record) => (&record.instance, &record.binding, &record.type_name),
             None => (&target.instance, &target.binding, &target.type_name),
         };
-        let Some(slot) = self.deleters.slot(&self.context.pool, &self.instances, instance, binding)? else { return Ok(None) };
+        let Some(slot) = self.deleters.slot(&self.context.pool, &self.instances, instance, binding)? else {
+            return Err(NotStarted::Awaits(instance.clone()));
+        };
         let subject = Subject::new(&self.context.pool, &Arc::new(binding.clone()), target.kind, &type_name.as_str().into(), &target.address)?;
         let (subject, replacing) = (subject.hiding_record(record.as_ref()), self.replacing.get(&target.address).cloned());
-        Ok(Some(StepJob {
+        Ok(StepJob {
             step,
             work: work.clone(),
             target: Arc::clone(target),
@@ -168,7 +186,7 @@ impl Applier<'_> {
             replacing,
             precedes_deletions: true,
             taints: Vec::new(),
-        }))
+        })
     }
 }
 
