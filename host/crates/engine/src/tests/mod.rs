@@ -1,9 +1,11 @@
 //! Plan and apply against fakes: a scripted specification, an in-memory provider, an in-memory state.
 
+mod allocations;
 mod bench;
 mod provider;
 mod scripted;
 mod state;
+mod stepwise;
 
 mod actions;
 mod collateral;
@@ -14,6 +16,7 @@ mod destroy;
 mod drift;
 mod failures;
 mod front_end;
+mod growth;
 mod implied_moves;
 mod lifecycle;
 mod locations;
