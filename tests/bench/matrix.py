@@ -88,6 +88,9 @@ COMMANDS = {
     'state-prune': Command('state prune --before 2', edit=Edit(first=3), before=APPLY),
 }
 MAIN_COMMANDS = list(COMMANDS)[:8]
+# These commands print every edge, and in these shapes the number of edges is quadratic. Their cells are left empty.
+EDGE_LISTS = {'graph', 'state-graph', 'state-pull'}
+DENSE_SHAPES = {'all-read-all', 'after-group', 'mixed'}
 
 
 class Root:
@@ -154,15 +157,17 @@ def cell(command: Command, small: Run, large: Run, growth: float) -> str:
     return f'**{text}**' if max(time, memory) > growth * TOLERANCE else text
 
 
-def row(options: argparse.Namespace, shape: Shape) -> list[str]:
-    program = ['timeout', '--signal=TERM', '--kill-after=5', str(options.timeout), os.path.abspath(options.pravo)]
-    commands = [COMMANDS[name] for name in options.commands]
-    runs = []
+def row(options: argparse.Namespace, shape: str) -> list[str]:
+    program = ['timeout', '--kill-after=5', str(options.timeout), os.path.abspath(options.pravo)]
+    names = [name for name in options.commands if not (shape in DENSE_SHAPES and name in EDGE_LISTS)]
+    runs: dict[str, list[Run]] = {name: [] for name in names}
     for count in options.sizes:
         with tempfile.TemporaryDirectory() as directory:
-            root = Root(program, Path(directory), shape, count)
-            runs.append([min((root.measure(command) for _ in range(options.times)), key=lambda one: one.processor) for command in commands])
-    return [cell(*cells, options.sizes[1] / options.sizes[0]) for cells in zip(commands, *runs)]
+            root = Root(program, Path(directory), SHAPES[shape], count)
+            for name in names:
+                runs[name].append(min((root.measure(COMMANDS[name]) for _ in range(options.times)), key=lambda one: one.processor))
+    growth = options.sizes[1] / options.sizes[0]
+    return [cell(COMMANDS[name], *runs[name], growth) if name in runs else '' for name in options.commands]
 
 
 def main() -> int:
@@ -180,7 +185,7 @@ def main() -> int:
     print(f'| {options.sizes[0]:,} to {options.sizes[1]:,} | {" | ".join(options.commands)} |\n|---|{"---|" * len(options.commands)}')
     is_linear = True
     for name in options.shapes:
-        cells = row(options, SHAPES[name])
+        cells = row(options, name)
         is_linear &= not any(text.startswith('**') for text in cells)
         print(f'| {name} | {" | ".join(cells)} |', flush=True)
     return 0 if is_linear else 1

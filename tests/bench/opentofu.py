@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Compares pravo with OpenTofu on the same number of `random_pet` resources, and prints a Markdown table. `tofu` must be on the PATH.
+"""Compares pravo with OpenTofu on the same number of resources, and prints a Markdown table. `tofu` must be on the PATH.
 
-pravo uses its bundled provider, and OpenTofu the hashicorp/random binary in MIRROR. conda-forge has `opentofu` and `terraform-provider-random`.
-The two take turns, and the table has the median of each.
+pravo manages `random_pet` resources with its bundled provider. OpenTofu manages `terraform_data`, which needs no provider and is its fastest
+case, or with `--mirror` also `random_pet`. conda-forge has `opentofu` and `terraform-provider-random`. The table has medians.
 """
 import argparse
 import os
@@ -23,7 +23,12 @@ import (
 $random: random.#Provider
 pets: {for i in list.Range(0, %d, 1) {"p\(i)": $random.#Resource.random_pet & {length: 2}}}
 '''
-HCL = '''terraform {
+BUILT_IN = '''resource "terraform_data" "pets" {
+  count = %d
+  input = 2
+}
+'''
+RANDOM = '''terraform {
   required_providers {
     random = { source = "registry.terraform.io/hashicorp/random" }
   }
@@ -65,11 +70,12 @@ class Tool:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument('pravo')
-    parser.add_argument('mirror')
+    parser.add_argument('--mirror', help='a directory with the binary of hashicorp/random')
     parser.add_argument('--resources', type=int, default=2000)
     parser.add_argument('--times', type=int, default=3)
     options = parser.parse_args()
-    tools = [Tool(os.path.abspath(options.pravo), 'main.cue', CUE, []), Tool('tofu', 'main.tf', HCL, [f'-plugin-dir={os.path.abspath(options.mirror)}'])]
+    text, init = (RANDOM, [f'-plugin-dir={os.path.abspath(options.mirror)}']) if options.mirror else (BUILT_IN, [])
+    tools = [Tool(os.path.abspath(options.pravo), 'main.cue', CUE, []), Tool('tofu', 'main.tf', text, init)]
     rounds = [[tool.lifecycle(options.resources) for tool in tools] for _ in range(options.times)]
     print(f'| {options.resources:,} resources | pravo s | processor s | OpenTofu s | processor s | times faster |\n|---|---|---|---|---|---|')
     for step, name in enumerate(STEPS):
