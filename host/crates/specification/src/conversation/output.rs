@@ -76,7 +76,8 @@ impl WantedOutputs {
 
 fn want(session: &mut Session, node: Node) {
     let is_hosted = nodes::ancestors(session, node).any(|above| HostKind::of(session, above).is_some());
-    if session.is_struct(node) && !is_hosted && !session.is_template(node) {
+    let is_group = session.is_struct(node) || matches!(session.shape(node), Shape::List { .. });
+    if is_group && !is_hosted && !session.is_template(node) {
         // Wanting everything in a group would include its definitions, whose resources have no objects to read.
         session.want(node, Want::Value);
     } else {

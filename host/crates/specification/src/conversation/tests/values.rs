@@ -194,6 +194,6 @@ fn an_output_may_be_part_of_a_computed_attribute() {
 fn outputs_do_not_evaluate_the_resources_in_definitions() {
     let module = "#Module: {a: $random.#Resource.random_pet, b: $random.#Resource.random_pet & {prefix: a.id}}";
     let answers = |question: &str| if question.ends_with(".length") { known(2) } else { known("fox") };
-    let all = output(&format!("{module}\nused: #Module\ngroup: {{{module}}}"), None, &answers).unwrap();
+    let all = output(&format!("{module}\nused: #Module\ngroup: {{{module}}}\nlist: [{{{module}}}]"), None, &answers).unwrap();
     assert_eq!(all.value.attribute("used").attribute("b").attribute("prefix"), &"fox".into());
 }
