@@ -42,6 +42,12 @@ fn ten_times_the_size_is_ten_times_the_work() {
 }
 
 #[test]
+fn a_struct_that_is_declared_field_by_field_takes_linear_work() {
+    let steps = |size: usize| counts(&(0..size).map(|index| format!("all: f{index}: 1\n")).collect::<String>()).steps;
+    assert!(steps(5_000) <= 11 * steps(500), "{} steps for 500 fields, {} for 5,000", steps(500), steps(5_000));
+}
+
+#[test]
 fn no_shape_takes_more_than_it_did() {
     let found: Vec<(&str, u64, u64)> = shapes::SHAPES
         .iter()

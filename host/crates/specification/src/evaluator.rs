@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use pravo_cue::session::{Limits, Outcome, Question, Session, Want};
 use pravo_cue::syntax::ast::Expression;
-use pravo_cue::{LabelKind, Node, QuestionId, Set, program};
+use pravo_cue::{Label, LabelKind, Node, QuestionId, Set, program};
 use pravo_diag::{Diagnostic, FileId, SourceMap, Span};
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Segment};
@@ -121,7 +121,12 @@ impl RootEvaluator {
     pub(crate) fn child(&self, node: Node, segment: &Segment) -> Option<Node> {
         match segment {
             Segment::Field(name) => nodes::field(&self.session, node, name),
-            _ => self.children(node).find(|(other, _)| other == segment).map(|(_, child)| child),
+            Segment::Index(index) => {
+                // A label has room for fewer bits than an address.
+                let element = nodes::member(&self.session, node, Label::index(usize::try_from(*index).ok()?))?;
+                Some(element).filter(|element| self.segment(*element).as_ref() == Some(segment))
+            }
+            Segment::Hidden(..) => self.children(node).find(|(other, _)| other == segment).map(|(_, child)| child),
         }
     }
 

@@ -148,12 +148,10 @@ impl Evaluator {
     /// Adds a conjunct to a node, and to the nodes that referred to it before it was sealed.
     pub(crate) fn add_conjunct(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
         let node = self.graph.deref(node);
-        // The scan for a duplicate is cheap, so four conjuncts count as one visit.
-        self.graph.count_visits(self.graph.node(node).conjuncts.len() / 4);
-        let data = self.graph.node_mut(node);
-        if data.conjuncts.contains(&conjunct) {
+        if self.graph.has_conjunct(node, conjunct) {
             return Ok(());
         }
+        let data = self.graph.node_mut(node);
         data.conjuncts.push(conjunct);
         let (parent, is_new) = (data.parent, data.phase == Phase::New);
         if is_new

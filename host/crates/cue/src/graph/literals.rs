@@ -1,6 +1,7 @@
 //! The struct literals of a node. A comprehension can add thousands, so a *wide* node has an index of them.
 
-use super::ids::{FrameId, InfoId};
+use super::conjunct::Conjunct;
+use super::ids::{FrameId, InfoId, MAP_ENTRY};
 use super::node::StructInfo;
 use super::state;
 use super::store::Graph;
@@ -19,6 +20,20 @@ impl Graph {
             return structs.iter().any(|StructInfo { literal: other, frame, .. }| *other == literal && self.frame(*frame).up == env);
         }
         self.wide.get(&node).is_some_and(|wide| wide.literals.contains(&(literal, env)))
+    }
+
+    /// Whether a node has a conjunct. A struct that is declared one field at a time has one for each field.
+    pub(crate) fn has_conjunct(&mut self, node: Node, conjunct: Conjunct) -> bool {
+        let conjuncts = self.nodes.get(node.0 as usize).map_or(&[][..], |data| &data.conjuncts);
+        if conjuncts.len() < MANY {
+            return conjuncts.contains(&conjunct);
+        }
+        let wide = self.wide.entry(node).or_default();
+        let new = conjuncts.get(std::mem::replace(&mut wide.indexed, conjuncts.len())..).unwrap_or_default();
+        wide.conjuncts.extend(new);
+        let (is_there, bytes) = (wide.conjuncts.contains(&conjunct), new.len() * MAP_ENTRY);
+        self.count_heap(bytes);
+        is_there
     }
 
     /// Adds a literal with the frame that it pushed.

@@ -70,13 +70,16 @@ impl NodeData {
     }
 }
 
-/// An index of the struct literals of a wide node.
+/// An index of the struct literals and conjuncts of a wide node.
 #[derive(Debug, Default)]
 pub(super) struct Wide {
     /// Each literal with its environment.
     pub(super) literals: Set<(StructId, FrameId)>,
     /// The positions of those with optional or required fields.
     pub(super) constraining: Vec<u32>,
+    /// The node's first `indexed` conjuncts, if it has many.
+    pub(super) conjuncts: Set<Conjunct>,
+    pub(super) indexed: usize,
 }
 
 /// A struct literal that was unified with a node.

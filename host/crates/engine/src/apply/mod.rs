@@ -28,6 +28,7 @@ mod stale;
 mod step;
 mod turns;
 
+use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 
 use pravo_diag::Diagnostic;
@@ -247,7 +248,8 @@ async fn write_findings(request: &ApplyRun<'_>, puts: Vec<Record>, is_encrypted:
 
 /// The changes that store configurations which became known during the apply, and remove those that no record needs any more.
 fn instance_changes(content: &Content, applier: &mut Applier<'_>, pool: &Pool) -> Result<Vec<Change>, Diagnostic> {
-    let changed = applier.instances.changed(pool).into_iter().filter(|one| !content.instances.contains(one) && !content.displaced.contains(&one.0));
+    let planned: HashMap<&Address, _> = content.instances.iter().map(|one| (&one.0, one)).collect();
+    let changed = applier.instances.changed(pool).into_iter().filter(|one| planned.get(&one.0) != Some(&one) && !content.displaced.contains(&one.0));
     let mut changes: Vec<Change> = changed.map(|(address, record)| Change::PutInstance(address, Box::new(record))).collect();
     let left: Vec<Address> = applier.instances.left();
     // Without a conversation, every instance would look as if it had been removed.
