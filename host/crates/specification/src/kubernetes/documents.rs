@@ -48,7 +48,7 @@ fn check_joined(text: &str) -> Result<(), DecodeError> {
     // For each key, the lines of the current document that start with it.
     let mut lines: [Vec<_>; 3] = Default::default();
     for (line, number) in text.lines().zip(1..) {
-        if line.starts_with("---") {
+        if line.starts_with("---") || line.starts_with("...") {
             lines = Default::default();
         }
         KEYS.iter().zip(&mut lines).filter(|(key, _)| line.starts_with(*key)).for_each(|(_, lines)| lines.push(number));
