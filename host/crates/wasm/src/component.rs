@@ -96,13 +96,23 @@ impl WasmHost {
         if found != sha256.to_ascii_lowercase() {
             return Err(LoadError::Tampered { expected: sha256.chars().take(64).collect(), found });
         }
+        self.load_checked(bytes, found, inspection)
+    }
+
+    /// Like [`Self::load`], for a component that is part of the binary. Its hash was computed by the build, so it is not computed again.
+    #[doc(hidden)]
+    pub fn load_embedded(&self, bytes: &'static [u8], sha256: &str) -> Result<LoadedComponent, LoadError> {
+        self.load_checked(bytes, sha256.to_owned(), inspect(bytes, &self.options.limits)?)
+    }
+
+    fn load_checked(&self, bytes: &[u8], hash: String, inspection: Inspection) -> Result<LoadedComponent, LoadError> {
         // The lock is held during compilation, so that two concurrent loads compile a component only once.
         let mut loaded = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
-        let inner = match loaded.get(&found).and_then(Weak::upgrade) {
+        let inner = match loaded.get(&hash).and_then(Weak::upgrade) {
             Some(inner) => inner,
             None => {
-                let inner = Arc::new(self.prepare(bytes, &found, inspection)?);
-                loaded.insert(found, Arc::downgrade(&inner));
+                let inner = Arc::new(self.prepare(bytes, &hash, inspection)?);
+                loaded.insert(hash, Arc::downgrade(&inner));
                 inner
             }
         };

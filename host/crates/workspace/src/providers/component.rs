@@ -122,7 +122,10 @@ impl ComponentPackage {
         if let Some(compiled) = self.compiled.get() {
             return Ok(compiled);
         }
-        let compiled = self.sandbox.host.load(self.component()?.bytes(), &self.pinned.locked.hash.hex());
+        let compiled = match self.component()? {
+            Component::Bundled(bundled) => self.sandbox.host.load_embedded(bundled.bytes, &bundled.hash().hex()),
+            Component::Read(bytes) => self.sandbox.host.load(bytes, &self.pinned.locked.hash.hex()),
+        };
         let compiled = compiled.map_err(|error| unavailable(format!("provider {}: {error}", self.name)))?;
         Ok(self.compiled.get_or_init(|| compiled))
     }
