@@ -1,7 +1,7 @@
 //! Rolls back to an earlier state. Its records become a specification, which is planned and applied like any other.
 //!
 //! Only addresses that have changed since then get a body. An object is destroyed only if the history shows that it was created, and created
-//! only if the history shows that it is gone. An imported object is never destroyed in order to undo its import: its record is dropped.
+//! only if the history shows that it is gone. Undoing an import drops the record, after restoring the object if its type allows that.
 
 mod body;
 mod events;

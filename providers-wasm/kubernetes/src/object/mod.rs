@@ -200,7 +200,7 @@ impl Object {
     /// The path of a field that the server has named. The host quotes the line that sets it, so this is `None` if that may show a secret.
     fn field_to_show(&self, field: &str) -> Option<Path> {
         let path = field_path::below("manifest", Some(field_path::resolve(&self.manifest, field)).filter(|path| !path.steps().is_empty())?);
-        let overlaps = |secret: &Path| secret.steps().iter().zip(path.steps()).all(|(one, other)| one == other);
+        let overlaps = |secret: &Path| secret.contains(&path) || path.contains(secret);
         (!secrets::paths(&pravo_sdk::Object::to_value(self)).iter().any(overlaps)).then_some(path)
     }
 }

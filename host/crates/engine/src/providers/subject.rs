@@ -145,11 +145,6 @@ impl Subject {
         self.identity(left).is_some_and(|left| Some(left) == self.identity(right))
     }
 
-    /// Whether the create of an object found it instead of creating it.
-    pub(crate) fn is_preexisting(&self, object: &Value) -> bool {
-        self.features().preexisting.as_ref().is_some_and(|name| *object.attribute(name) == Value::Bool(true))
-    }
-
     /// Decodes a stored object without its provider. Attributes that no longer fit the schema are null.
     pub(crate) fn restore(&self, object: &Object) -> Value {
         let Type::Object(kinds) = self.value_type() else { return Value::Null };

@@ -3,7 +3,7 @@
 use pravo_model::schema::AttributeKind;
 use pravo_model::specification::{Body, Instance, Kind, Meta};
 use pravo_model::state::Record;
-use pravo_model::{Dependencies, Value};
+use pravo_model::{Dependencies, Name, Value};
 
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
@@ -36,6 +36,15 @@ pub(super) fn of_record(pool: &Pool, instances: &[Instance], old: &Record) -> Re
         attributes.retain(|name, _| !subject.schema().volatile.contains(name));
     }
     Ok((body, value))
+}
+
+/// Sets an attribute in both the body and the object that it is expected to produce.
+pub(super) fn set(body: &mut Body, object: &mut Value, name: &Name, value: &Value) {
+    for target in [&mut body.config, object] {
+        if let Value::Map(attributes) = target {
+            attributes.insert(name.clone(), value.clone());
+        }
+    }
 }
 
 /// The attributes that can be configured. A record does not say which ones were, so this leaves out those that providers fill in themselves

@@ -73,11 +73,7 @@ impl Undo {
             }
             if let Some((configured, live)) = &subject.features().mirrored {
                 let restored = with_overwritten(body.config.attribute(configured), config.attribute(configured), before.attribute(live));
-                for target in [&mut body.config, &mut object] {
-                    if let Value::Map(attributes) = target {
-                        attributes.insert(configured.clone(), restored.clone());
-                    }
-                }
+                super::body::set(&mut body, &mut object, configured, &restored);
             }
         }
         self.forgets_last.push(ResourceChange {

@@ -7,7 +7,7 @@ use pravo_model::plan::{Action, ResourceChange};
 use pravo_model::provider::Providers;
 use pravo_model::specification::{Body, InstanceId};
 use pravo_model::state::Record;
-use pravo_model::{Address, Name, Value};
+use pravo_model::{Address, Name, Path, Value};
 
 use crate::front_end::survey::Found;
 use crate::plan::configured_deletion_settings;
@@ -41,8 +41,11 @@ impl Protection {
 
     /// Protects the object of a current record if its create only found it. Returns whether that is so.
     pub(super) fn add_record(&mut self, pool: &Pool, current: &Record) -> bool {
-        let subject = Subject::of_record(pool, current).ok().filter(|subject| subject.features().preexisting.is_some());
-        let is_preexisting = subject.is_some_and(|subject| subject.is_preexisting(&record::current(&subject, Some(current))));
+        let flag = Subject::of_record(pool, current).ok().and_then(|subject| {
+            let path = Path::attribute(subject.features().preexisting.clone()?);
+            Some(record::attribute(&subject, current.object.as_ref()?, &path))
+        });
+        let is_preexisting = flag == Some(Value::Bool(true));
         self.preexisting.extend(is_preexisting.then(|| current.address.clone()));
         is_preexisting
     }
@@ -60,11 +63,7 @@ impl Protection {
         let recorded = configured_deletion_settings(subject.features(), &record::current(&subject, current));
         let specified = self.settings.get(&body.address).into_iter().flatten().filter(|(_, value)| value.is_wholly_known()).cloned();
         for (name, value) in recorded.into_iter().chain(specified) {
-            for target in [&mut body.config, &mut *object] {
-                if let Value::Map(attributes) = target {
-                    attributes.insert(name.clone(), value.clone());
-                }
-            }
+            super::body::set(body, object, &name, &value);
         }
     }
 
