@@ -123,3 +123,20 @@ fn overwritten_fields_and_deleted_objects_come_back() {
     assert_eq!(cluster.kubectl("get deployment/back-scaled configmap/back-deleted -o jsonpath={..spec.replicas},{..mode}"), "5,old");
     assert_eq!(run(&project, "state list", 0, &[]).trim(), "");
 }
+
+#[test]
+fn a_value_that_became_sensitive_after_its_import_stays_hidden() {
+    let Some(cluster) = &Cluster::shared() else { return };
+    cluster.kubectl("create configmap back-marked --from-literal=mode=old --from-literal=token=hunter1");
+    let marked = |mode: &str, more: &str| {
+        format!("a: {}", object("ConfigMap", "back-marked", &format!(r#"manifest: data: {{mode: "{mode}", token: "hunter1"}}{more}"#)))
+    };
+    let project = cluster.project(&marked("old", ""));
+    run(&project, ADOPT, 0, &["1 imported"]);
+    declare(&project, &marked("new", r#", sensitive: ["data.token"]"#));
+    run(&project, APPLY, 0, &["1 changed"]);
+    for form in ["--full", "--json"] {
+        let printed = run(&project, &format!("undo 1 --dry-run {form}"), 0, &["ConfigMap/default/back-marked"]);
+        assert!(!printed.contains("hunter1"), "{printed}");
+    }
+}
