@@ -10,6 +10,7 @@ mod contract;
 mod crate_edges;
 mod cue_conformance;
 mod formats;
+mod gateway;
 mod guide;
 mod init;
 mod kubernetes;

@@ -6,12 +6,13 @@ use std::sync::Arc;
 
 use pravo_files::Environment;
 use pravo_model::Value;
-use pravo_model::capability::{Allow, GrantPath};
+use pravo_model::capability::{Allow, GrantPath, Needs};
 use pravo_model::provider::{Provider, ProviderFailure};
-use pravo_model::schema::ProviderSchema;
+use pravo_model::schema::{Block, ProviderSchema};
 
 use crate::confine::Policy;
 use crate::error::{Error, Result};
+use crate::gateway::{self, GatewayOptions};
 use crate::plugin::{Plugin, while_starting};
 use crate::program::Program;
 use crate::provider::BinaryProvider;
@@ -42,6 +43,7 @@ impl Binary {
             root: absolute(root.into()),
             inputs: BTreeSet::new(),
             environment: environment.clone(),
+            gateway: None,
         };
         Self { sessions: Arc::new(Sessions::new(program)) }
     }
@@ -51,6 +53,23 @@ impl Binary {
     #[must_use]
     pub fn with_inputs(&self, inputs: BTreeSet<GrantPath>) -> Self {
         Self { sessions: Arc::new(Sessions::new(Program { inputs, ..Program::clone(&self.sessions.program) })) }
+    }
+
+    /// Returns the same executable with every process behind the gateway, also the one that is asked for the schema. It shares no
+    /// processes with this one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn behind_gateway(&self, options: GatewayOptions) -> Self {
+        Self { sessions: Arc::new(Sessions::new(Program { gateway: Some(options), ..Program::clone(&self.sessions.program) })) }
+    }
+
+    /// What an instance with a known configuration needs to have approved behind the gateway. No process is started.
+    ///
+    /// # Errors
+    /// If the configuration cannot work behind the gateway.
+    #[doc(hidden)]
+    pub fn gateway_needs(&self, schema: &ProviderSchema, allow: &Allow, config: &Value) -> Result<Needs, String> {
+        gateway::needs(&self.sessions.program, allow, &schema.provider, config)
     }
 
     /// Starts a process, asks it for its schema and ends it.
@@ -69,7 +88,7 @@ impl Binary {
 
     async fn fetch_schema(&self, allow: &Allow) -> Result<ProviderSchema> {
         let program = &self.sessions.program;
-        let plugin = Plugin::start(program, &Policy::new(program, allow, &Value::Null)?).await?;
+        let plugin = Plugin::start(program, &Policy::new(program, allow, &Block::default(), &Value::Null)?).await?;
         let ask = async { Ok((plugin.call(rpc::SCHEMA, ()).await?, plugin.call_optional(rpc::IDENTITY_SCHEMAS, ()).await?.unwrap_or_default())) };
         let answered = while_starting(program, ask).await;
         plugin.shutdown().await;

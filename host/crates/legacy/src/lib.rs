@@ -30,6 +30,7 @@ mod confine;
 mod credentials;
 mod dynamic;
 mod error;
+mod gateway;
 mod inputs;
 mod location;
 mod plugin;
@@ -50,6 +51,8 @@ pub use confine::{confinement_in, default_grants};
 pub use credentials::credentials;
 #[doc(hidden)]
 pub use credentials::{credentials_in, looks_like_credential};
+#[doc(hidden)]
+pub use gateway::GatewayOptions;
 #[doc(hidden)]
 pub use inputs::{Inputs, Proposal, Proposals};
 #[doc(hidden)]

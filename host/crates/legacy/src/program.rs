@@ -7,6 +7,7 @@ use pravo_files::Environment;
 use pravo_model::capability::GrantPath;
 
 use crate::error::Error;
+use crate::gateway::GatewayOptions;
 
 /// What is run, and where.
 #[derive(Clone)]
@@ -19,6 +20,8 @@ pub(crate) struct Program {
     pub(crate) inputs: BTreeSet<GrantPath>,
     /// The operator's environment, of which a process gets only what its policy allows.
     pub(crate) environment: Environment,
+    /// Set if its processes run behind the gateway.
+    pub(crate) gateway: Option<GatewayOptions>,
 }
 
 impl Program {

@@ -12,6 +12,7 @@ use tokio::sync::{OnceCell, watch};
 
 use crate::confine::Policy;
 use crate::error::{Error, Result};
+use crate::gateway::{self, placeholder};
 use crate::inputs::{self, Inputs, Owner};
 use crate::plugin::{Plugin, while_starting};
 use crate::program::Program;
@@ -118,6 +119,12 @@ impl Session {
         if running.plugin.is_reattached() {
             return Vec::new();
         }
+        if let (Owner::Body(kind, type_name), Some(_)) = (owner, &running.policy.gateway)
+            && let Some(reason) = gateway::unsupported(&self.program, kind, type_name)
+        {
+            return Reply::<()>::error(format!("{type_name} cannot work behind the gateway: {reason}")).diagnostics;
+        }
+        let config = if matches!(owner, Owner::Provider) { self.config_of(running) } else { config };
         let mut diagnostics = inputs::check(&self.inputs, owner, config, &running.policy);
         if matches!(owner, Owner::Provider) {
             diagnostics.extend(inputs::check_variables(&running.policy));
@@ -125,8 +132,22 @@ impl Session {
         diagnostics
     }
 
-    /// Returns a configured process. A new one is started if the last one has crashed, was stopped, or is older than one of its granted
-    /// files.
+    /// Fails if a provider behind the gateway has derived a value from a placeholder.
+    pub(crate) fn check_result(&self, result: Option<&proto::DynamicValue>) -> Result<()> {
+        let is_derived = |result: &proto::DynamicValue| placeholder::is_in(&result.msgpack) || placeholder::is_in(&result.json);
+        if self.program.gateway.is_none() || !result.is_some_and(is_derived) {
+            return Ok(());
+        }
+        let advice = "Behind the gateway, a provider cannot presign URLs or pass on its own token. Use another instance, without the gateway.";
+        Err(Error::invalid("returned a value that is derived from the placeholder for its credentials").with_detail(advice))
+    }
+
+    pub(crate) fn provider_name(&self) -> &str {
+        &self.program.name
+    }
+
+    /// Returns a configured process. A new one is started if the last one has crashed, was stopped, was refused by the gateway, or is
+    /// older than one of its granted files.
     pub(crate) async fn lease(self: &Arc<Self>) -> Result<ProcessHandle> {
         let prepare = async {
             let running = self.started().await?;
@@ -164,8 +185,13 @@ impl Session {
         self.schema.terraform.as_ref()?.provider_meta.as_ref()
     }
 
-    fn encoded_config(&self) -> Result<Option<proto::DynamicValue>> {
-        let (mut block, mut config) = (self.schema.provider.clone(), self.config.clone());
+    /// The configuration as a process gets it.
+    fn config_of<'a>(&'a self, running: &'a Running) -> &'a Value {
+        running.policy.gateway.as_ref().map_or(&self.config, |setup| &setup.redacted.config)
+    }
+
+    fn encoded_config(&self, running: &Running) -> Result<Option<proto::DynamicValue>> {
+        let (mut block, mut config) = (self.schema.provider.clone(), self.config_of(running).clone());
         if let Value::Map(entries) = &mut config
             && self.meta_type().is_some_and(has_attributes)
         {
@@ -177,7 +203,7 @@ impl Session {
 
     async fn validate_once<'a>(&self, running: &'a Running) -> Result<&'a Vec<proto::Diagnostic>> {
         let validate = || async {
-            let request = proto::ValidateProviderRequest { config: self.encoded_config()? };
+            let request = proto::ValidateProviderRequest { config: self.encoded_config(running)? };
             Ok(running.plugin.call(rpc::VALIDATE_PROVIDER, request).await?.diagnostics)
         };
         running.validated.get_or_try_init(validate).await
@@ -185,9 +211,12 @@ impl Session {
 
     async fn configure_once(&self, running: &Running) -> Result<Vec<proto::Diagnostic>> {
         let configure = || async {
+            if let Some(obstacle) = running.policy.gateway.as_ref().and_then(|setup| setup.obstacle.clone()) {
+                return Err(obstacle);
+            }
             // Providers may rely on this order, also after a restart.
             self.validate_once(running).await?;
-            let config = self.encoded_config()?;
+            let config = self.encoded_config(running)?;
             let request = proto::ConfigureRequest { terraform_version: TERRAFORM_VERSION.to_owned(), config, client_capabilities: rpc::CAPABILITIES };
             Ok(running.plugin.call(rpc::CONFIGURE, request).await?.diagnostics)
         };
@@ -198,16 +227,17 @@ impl Session {
         let mut slot = self.slot.lock().await;
         slot.was_used = true;
         if let Some(running) = slot.running.as_ref().filter(|running| !running.plugin.has_ended()) {
-            if running.plugin.is_reattached() || !running.policy.is_outdated() {
+            let was_refused = running.plugin.refusal().is_some();
+            if running.plugin.is_reattached() || !(was_refused || running.policy.is_outdated()) {
                 return Ok(Arc::clone(running));
             }
-            tracing::debug!(provider = self.program.name, "replacing a provider's process, since a granted file has appeared");
+            tracing::debug!(provider = self.program.name, was_refused, "replacing a provider's process");
             let outdated = Arc::downgrade(running);
             tokio::spawn(stop_when_released(outdated.clone(), Arc::clone(&running.plugin)));
             slot.retired.push(outdated);
             slot.running = None;
         }
-        let policy = Policy::new(&self.program, &self.allow, &self.config)?;
+        let policy = Policy::new(&self.program, &self.allow, &self.schema.provider, &self.config)?;
         let plugin = Plugin::start(&self.program, &policy).await?;
         if !self.schema.terraform.as_ref().is_some_and(|features| features.schema_optional) {
             while_starting(&self.program, plugin.call(rpc::SCHEMA_UNREAD, ())).await.map_err(|reason| self.program.cannot_start(&reason))??;

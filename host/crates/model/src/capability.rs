@@ -20,6 +20,7 @@ mod aws;
 mod aws_reads;
 mod credential;
 mod extended;
+mod gateway;
 mod host;
 mod names;
 mod oauth;
@@ -36,6 +37,8 @@ pub use aws::{AwsAccess, AwsScope};
 pub use credential::{Cluster, ClusterSelector, Credential, SecretSource};
 #[doc(hidden)]
 pub use extended::ExtendedCredential;
+#[doc(hidden)]
+pub use gateway::{InstanceAllow, ProviderLogin, Service};
 pub use host::Host;
 pub use names::{Access, CapabilityError, FileGrant, GrantPath, Variable};
 #[doc(hidden)]

@@ -39,6 +39,8 @@ pub mod download;
 pub mod egress;
 mod error;
 #[doc(hidden)]
+pub mod gateway;
+#[doc(hidden)]
 pub mod kubeconfig;
 #[doc(hidden)]
 pub mod scan;

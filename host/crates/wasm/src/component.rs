@@ -59,7 +59,7 @@ impl WasmHost {
 
     /// The network that all providers of this host share.
     #[doc(hidden)]
-    pub fn network(&self) -> &Network {
+    pub fn network(&self) -> &Arc<Network> {
         &self.run.network
     }
 

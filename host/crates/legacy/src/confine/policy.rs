@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use pravo_files::Environment;
 use pravo_model::Value;
 use pravo_model::capability::{Access, Allow};
+use pravo_model::schema::Block;
 
 use super::files::{Files, names_a_file, refused};
 use super::helpers::is_manager_variable;
@@ -16,6 +17,7 @@ use super::variables::{Variables, granted, matching, read_settings, select};
 use super::watch::Watch;
 use super::{Support, is_revoked, is_unconfined, ports, profile, restrict_thread, support};
 use crate::error::Result;
+use crate::gateway::Setup;
 use crate::program::Program;
 
 const DNS: u16 = 53;
@@ -35,13 +37,16 @@ pub(crate) struct Policy {
     watch: Watch,
     caches: Vec<PathBuf>,
     is_exempt: bool,
+    /// Set if the process runs behind the gateway.
+    pub(crate) gateway: Option<Setup>,
 }
 
 impl Policy {
     /// The policy of a process that is about to start. This creates the directories that it may write to, because the kernel attaches a
     /// rule to a directory, not to a name.
-    pub(crate) fn new(program: &Program, allow: &Allow, config: &Value) -> Result<Self> {
-        Self::unprepared(program, allow, config)?.prepared(allow)
+    pub(crate) fn new(program: &Program, allow: &Allow, schema: &Block, config: &Value) -> Result<Self> {
+        let gateway = program.gateway.as_ref().map(|options| Setup::new(program, options, allow, schema, config)).transpose()?;
+        Self { gateway, ..Self::unprepared(program, allow, config)? }.prepared(allow)
     }
 
     /// Computes a policy without changing anything on disk.
@@ -97,6 +102,7 @@ impl Policy {
             watch: Watch::default(),
             caches,
             is_exempt: false,
+            gateway: None,
         }
     }
 

@@ -34,6 +34,7 @@ impl Home {
             root: self.path("root"),
             inputs: BTreeSet::new(),
             environment: Environment::from_iter(variables.iter().copied()).with_variable("HOME", self.path("")),
+            gateway: None,
         };
         let allow = Allow::parse(allow).unwrap();
         Policy::unprepared(&program, &allow, config)?.prepared(&allow)

@@ -67,7 +67,8 @@ impl Proposals {
     /// Adds an instance of a binary, with the inputs that are approved already.
     pub fn add_binary(&mut self, inputs: Arc<Inputs>, approved: &BTreeSet<GrantPath>, instance: &Instance) {
         let (name, root, environment) = (inputs.package.clone(), inputs.root.clone(), inputs.environment.clone());
-        let program = Program { name, version: String::new(), executable: PathBuf::new(), root, inputs: approved.clone(), environment };
+        let program =
+            Program { name, version: String::new(), executable: PathBuf::new(), root, inputs: approved.clone(), environment, gateway: None };
         // The plan reports an `$allow` that cannot be granted.
         let allow = Allow::parse(&instance.binding.allow).ok().filter(|allow| !is_revoked(allow.fs.as_ref()));
         let policy = allow.and_then(|allow| Policy::unprepared(&program, &allow, &instance.config).ok());

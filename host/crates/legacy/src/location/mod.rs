@@ -11,7 +11,7 @@ mod grants;
 mod kubernetes;
 mod server;
 mod services;
-mod settings;
+pub(crate) mod settings;
 #[cfg(test)]
 mod tests;
 
@@ -24,7 +24,7 @@ use pravo_model::{Location, Value};
 
 pub(crate) use self::account::account;
 pub use self::grants::with_servers;
-use self::settings::Settings;
+pub(crate) use self::settings::Settings;
 use crate::confine::variables::matching;
 
 /// The location that an instance of a binary such as `hashicorp/aws` selects when it runs in the directory `root`.

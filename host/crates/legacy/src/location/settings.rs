@@ -14,8 +14,8 @@ use crate::plugin::is_reattached_in;
 const UNKNOWN: &str = "(unknown)";
 
 #[derive(Clone)]
-pub(super) struct Settings<'a> {
-    pub(super) config: &'a Value,
+pub(crate) struct Settings<'a> {
+    pub(crate) config: &'a Value,
     variables: Environment,
     /// The directory that relative paths are resolved against, or `None` if the provider reads no files.
     root: Option<&'a Path>,
@@ -24,68 +24,68 @@ pub(super) struct Settings<'a> {
 }
 
 impl<'a> Settings<'a> {
-    pub(super) fn of_binary(environment: &Environment, name: &str, allow: &Allow, root: &'a Path, config: &'a Value) -> Self {
+    pub(crate) fn of_binary(environment: &Environment, name: &str, allow: &Allow, root: &'a Path, config: &'a Value) -> Self {
         let is_free = is_unconfined(environment, name) || is_reattached_in(name, environment);
         let mut variables = if is_free { select(environment, |_| true) } else { granted(environment, name, allow) };
         variables.extend(matching(environment, "HOME"));
         Self { config, variables: Environment::from_iter(variables), root: Some(root), has_usual_files: is_free || !is_revoked(allow.fs.as_ref()) }
     }
 
-    pub(super) fn without_files(variables: Variables, config: &'a Value) -> Self {
+    pub(crate) fn without_files(variables: Variables, config: &'a Value) -> Self {
         Self { config, variables: Environment::from_iter(variables), root: None, has_usual_files: false }
     }
 
     /// The same settings, with a nested block as the configuration.
-    pub(super) fn within(&self, block: &str) -> Self {
+    pub(crate) fn within(&self, block: &str) -> Self {
         Self { config: blocks(self.config.attribute(block)).first().unwrap_or(&Value::Null), ..self.clone() }
     }
 
     /// An attribute, or else the first of these variables that is set.
-    pub(super) fn get(&self, attribute: &str, variables: &[&str]) -> Option<String> {
+    pub(crate) fn get(&self, attribute: &str, variables: &[&str]) -> Option<String> {
         text(self.config.attribute(attribute)).or_else(|| self.variable(variables))
     }
 
     /// The first of these variables that is set.
-    pub(super) fn variable(&self, names: &[&str]) -> Option<String> {
+    pub(crate) fn variable(&self, names: &[&str]) -> Option<String> {
         names.iter().find_map(|name| self.variables.text(name)).map(str::to_owned)
     }
 
     /// The names of its variables, in sorted order.
-    pub(super) fn variable_names(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn variable_names(&self) -> impl Iterator<Item = &str> {
         self.variables.variables().filter_map(|(name, _)| name.to_str())
     }
 
     /// Like [`Settings::get`], for a boolean in Go's syntax.
-    pub(super) fn flag(&self, attribute: &str, variables: &[&str]) -> Option<bool> {
+    pub(crate) fn flag(&self, attribute: &str, variables: &[&str]) -> Option<bool> {
         self.get(attribute, variables).map(|text| is_true(&text))
     }
 
     /// The elements of an attribute that is a list; `None` if it has none.
-    pub(super) fn list(&self, attribute: &str) -> Option<Vec<String>> {
+    pub(crate) fn list(&self, attribute: &str) -> Option<Vec<String>> {
         Some(blocks(self.config.attribute(attribute)).iter().filter_map(text).collect::<Vec<_>>()).filter(|list| !list.is_empty())
     }
 
     /// A path that the provider reads by default, unless `$allow` has removed its access.
-    pub(super) fn usual(&self, path: &str) -> Option<String> {
+    pub(crate) fn usual(&self, path: &str) -> Option<String> {
         self.has_usual_files.then(|| path.to_owned())
     }
 
-    pub(super) fn path(&self, path: &str) -> Option<PathBuf> {
+    pub(crate) fn path(&self, path: &str) -> Option<PathBuf> {
         Some(self.root?.join(expand_tilde(&self.variables, path)?))
     }
 
     /// The contents of a file, or an empty string if it cannot be read.
-    pub(super) fn read(&self, path: &str) -> String {
+    pub(crate) fn read(&self, path: &str) -> String {
         self.path(path).map(|path| read_settings(&path)).unwrap_or_default()
     }
 }
 
-pub(super) fn is_true(text: &str) -> bool {
+pub(crate) fn is_true(text: &str) -> bool {
     ["1", "t", "true"].iter().any(|word| word.eq_ignore_ascii_case(text))
 }
 
 /// A primitive value as a string, or `None` if it is not set or is empty.
-pub(super) fn text(value: &Value) -> Option<String> {
+pub(crate) fn text(value: &Value) -> Option<String> {
     match value {
         Value::String(text) if !text.is_empty() => Some(text.clone()),
         Value::Number(number) => Some(number.to_string()),
@@ -96,7 +96,7 @@ pub(super) fn text(value: &Value) -> Option<String> {
 }
 
 /// The elements of a list, or a single value as a list of one. Providers switch between blocks and nested attributes across versions.
-pub(super) fn blocks(value: &Value) -> &[Value] {
+pub(crate) fn blocks(value: &Value) -> &[Value] {
     match value {
         Value::Null => &[],
         Value::List(elements) => elements,

@@ -25,6 +25,11 @@ pub(crate) struct Events<'a, A> {
 
 impl<A> Events<'_, A> {
     pub(crate) async fn next(&mut self) -> Result<Option<A>> {
+        let plugin = self.plugin;
+        plugin.unless_refused(self.next_even_if_refused()).await
+    }
+
+    pub(crate) async fn next_even_if_refused(&mut self) -> Result<Option<A>> {
         match self.stream.message().await {
             Ok(event) => Ok(event),
             Err(status) => Err(self.plugin.failure(self.method, status).await),
@@ -33,17 +38,27 @@ impl<A> Events<'_, A> {
 }
 
 impl Plugin {
+    /// Makes a call that changes nothing. It fails as soon as the gateway refuses a request.
     pub(crate) async fn call<Q: Message + 'static, A: Message + Default + 'static>(&self, method: Method<Q, A>, request: Q) -> Result<A> {
-        let name = method.name;
-        self.call_optional(method, request).await?.ok_or_else(|| Error::invalid(format!("does not implement {name}")))
+        self.unless_refused(self.call_to_end(method, request)).await
     }
 
-    /// `None` if the plugin is older than the method.
+    /// Like [`Plugin::call`], but returns `None` if the plugin is older than the method.
     pub(crate) async fn call_optional<Q: Message + 'static, A: Message + Default + 'static>(
         &self,
         method: Method<Q, A>,
         request: Q,
     ) -> Result<Option<A>> {
+        self.unless_refused(self.exchange(method, request)).await
+    }
+
+    /// Makes a call that must not be abandoned. The caller has to look at [`Plugin::refusal`] afterwards.
+    pub(crate) async fn call_to_end<Q: Message + 'static, A: Message + Default + 'static>(&self, method: Method<Q, A>, request: Q) -> Result<A> {
+        let name = method.name;
+        self.exchange(method, request).await?.ok_or_else(|| Error::invalid(format!("does not implement {name}")))
+    }
+
+    async fn exchange<Q: Message + 'static, A: Message + Default + 'static>(&self, method: Method<Q, A>, request: Q) -> Result<Option<A>> {
         match self.client(method.name).await?.unary(Request::new(request), method.path(self.protocol), ProstCodec::default()).await {
             Ok(response) => Ok(Some(response.into_inner())),
             Err(status) if status.code() == Code::Unimplemented => Ok(None),

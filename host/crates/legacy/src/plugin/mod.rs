@@ -6,6 +6,7 @@ mod output;
 mod platform;
 mod process;
 mod reattach;
+mod refusals;
 mod transport;
 
 #[allow(missing_docs, reason = "generated")]
@@ -16,6 +17,7 @@ mod goplugin {
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
+use pravo_net::gateway::Gate;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 use tonic::transport::Channel;
@@ -49,14 +51,20 @@ pub(crate) struct Plugin {
     channel: Channel,
     /// `None` if the plugin is reattached.
     process: Option<Process>,
+    /// Set if the process runs behind the gateway.
+    gate: Option<Arc<Gate>>,
 }
 
 impl Plugin {
     pub(crate) async fn start(program: &Program, policy: &Policy) -> Result<Arc<Self>> {
         let not_reattached = |reason| Error::unavailable(format!("cannot be reached through {}: {reason}", reattach::VARIABLE));
         let plugin = Arc::new(match reattach::find(&program.name, &program.environment).map_err(not_reattached)? {
+            Some(_) if policy.gateway.is_some() => {
+                let reason = format!("cannot run behind the gateway, because {} names a process that pravo has not confined", reattach::VARIABLE);
+                return Err(Error::unavailable(reason));
+            }
             Some(Handshake { protocol, address, .. }) => {
-                Self { protocol, channel: transport::connect(address, None).await.map_err(not_reattached)?, process: None }
+                Self { protocol, channel: transport::connect(address, None).await.map_err(not_reattached)?, process: None, gate: None }
             }
             None => Self::launch(program, policy).await?,
         });
@@ -72,8 +80,9 @@ impl Plugin {
         let identity = wants_tls.then(Identity::generate).transpose().map_err(|reason| program.cannot_start(&reason))?;
         let (process, first_line) =
             Process::spawn(program, policy, identity.as_ref().map(Identity::pem)).map_err(|reason| program.cannot_start(&reason))?;
+        let gate = policy.gateway.as_ref().map(|setup| Arc::clone(setup.gateway.gate()));
         match while_starting(program, connect(&process, first_line, identity)).await.flatten() {
-            Ok((protocol, channel)) => Ok(Self { protocol, channel, process: Some(process) }),
+            Ok((protocol, channel)) => Ok(Self { protocol, channel, process: Some(process), gate }),
             Err(reason) => {
                 process.kill().await;
                 Err(program.cannot_start(&reason).with_detail(process.output.kept()))
@@ -91,7 +100,7 @@ impl Plugin {
 
     /// Asks the plugin to cancel the calls that are running.
     pub(crate) async fn stop(&self) {
-        let answer = timeout(GRACE, self.call(rpc::STOP, ())).await;
+        let answer = timeout(GRACE, self.call_to_end(rpc::STOP, ())).await;
         tracing::debug!(?answer, "asked a provider to stop");
     }
 

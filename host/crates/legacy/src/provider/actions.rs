@@ -38,13 +38,14 @@ async fn validate_and_plan(lease: &ProcessHandle, request: proto::BodyRequest) -
 pub(super) async fn invoke(session: &Arc<Session>, type_name: &str, config: &Value, progress: Progress) -> Result<Reply<()>> {
     let request = request(session, type_name, config)?;
     let lease = session.lease().await?;
+    let _permit = lease.plugin.allow_writes()?;
     let mut events = lease.plugin.stream(rpc::INVOKE_ACTION, request).await?;
-    while let Some(event) = events.next().await? {
+    while let Some(event) = events.next_even_if_refused().await? {
         if let Some(report) = event.progress {
             progress(&one_line(&report.message, MAX_SUMMARY));
         }
         if let Some(completed) = event.completed {
-            return Ok(reply::done(completed.diagnostics));
+            return lease.plugin.refusal().map_or_else(|| Ok(reply::done(completed.diagnostics)), Err);
         }
     }
     Err(Error::invalid(format!("ended the action {type_name} without saying whether it succeeded")))

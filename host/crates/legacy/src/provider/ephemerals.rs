@@ -17,6 +17,7 @@ pub(super) async fn open(session: &Arc<Session>, type_name: &str, config: &Value
     let lease = session.lease().await?;
     let response = lease.plugin.call(rpc::OPEN, body_request(type_name, schema, config)?).await?;
     reply::decoded(response.diagnostics, response.deferred, || {
+        session.check_result(response.result.as_ref())?;
         let value = wire::decode(response.result.as_ref(), &schema.block.value_type(), &[config])?;
         lock(&session.ephemerals).push((request(type_name, &response.private), lease));
         Ok(OpenedEphemeral { value, private: response.private, renew_after: response.renew_at.map(milliseconds_until) })
@@ -35,7 +36,8 @@ pub(super) async fn renew(session: &Arc<Session>, type_name: &str, private: &[u8
 
 pub(super) async fn close(session: &Arc<Session>, type_name: &str, private: &[u8]) -> Result<Reply<()>> {
     let lease = take_lease(session, type_name, private).await?;
-    Ok(reply::done(lease.plugin.call(rpc::CLOSE, request(type_name, private)).await?.diagnostics))
+    let response = lease.plugin.call_to_end(rpc::CLOSE, request(type_name, private)).await?;
+    lease.plugin.refusal().map_or_else(|| Ok(reply::done(response.diagnostics)), Err)
 }
 
 /// The process that opened an ephemeral, or the current one if that has ended.

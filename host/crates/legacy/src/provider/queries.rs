@@ -35,6 +35,7 @@ pub(super) async fn read_data(session: &Arc<Session>, type_name: &str, config: &
     };
     let response = session.lease().await?.plugin.call(rpc::READ_DATA, request).await?;
     reply::decoded(response.diagnostics, response.deferred, || {
+        session.check_result(response.value.as_ref())?;
         let mut value = wire::decode(response.value.as_ref(), &block.value_type(), &[config])?;
         fill_blocks(&mut value, block);
         Ok(value)

@@ -55,6 +55,7 @@ impl<'a> Resource<'a> {
         };
         let response = self.lease.plugin.call(rpc::READ, request).await?;
         reply::decoded(response.diagnostics, response.deferred, || {
+            self.session.check_result(response.new_state.as_ref())?;
             let value = self.decode(response.new_state.as_ref(), &[&object.value])?;
             Ok(CurrentObject { value, private: self.pack(response.private, response.new_identity.or(identity), self.types_in(response.new_state))? })
         })
@@ -79,6 +80,7 @@ impl<'a> Resource<'a> {
         let response = self.lease.plugin.call(rpc::PLAN, request).await?;
         self.note_sdk(response.legacy_type_system);
         reply::decoded(response.diagnostics, response.deferred, || {
+            self.session.check_result(response.planned_state.as_ref())?;
             let planned = self.decode(response.planned_state.as_ref(), &[&asked.prior, &asked.config])?;
             let paths = response.requires_replace.into_iter().map(|path| respell_path(reply::path(path), &[&planned, &asked.prior]));
             let mut requires_replace: Vec<Path> = paths.collect();
@@ -104,7 +106,18 @@ impl<'a> Resource<'a> {
             provider_meta: self.session.meta()?,
             planned_identity: identity.clone(),
         };
-        let response = self.lease.plugin.call(rpc::APPLY, request).await?;
+        let permit = self.lease.plugin.allow_writes()?;
+        let response = self.lease.plugin.call_to_end(rpc::APPLY, request).await?;
+        drop(permit);
+        let doubt = self.lease.plugin.refusal().or_else(|| self.session.check_result(response.new_state.as_ref()).err());
+        let reply = self.applied(asked, response, identity)?;
+        Ok(match doubt {
+            Some(doubt) => doubted(reply, doubt.of(self.session.provider_name())),
+            None => reply,
+        })
+    }
+
+    fn applied(&self, asked: &ApplyRequest, response: proto::ApplyResponse, identity: Option<proto::IdentityData>) -> Result<Reply<CurrentObject>> {
         self.note_sdk(response.legacy_type_system);
         let mut reply = reply::new(None, response.diagnostics);
         if reply.has_errors() && response.new_state.as_ref().is_none_or(|state| *state == DynamicValue::default()) {
@@ -144,4 +157,12 @@ impl<'a> Resource<'a> {
     pub(super) fn upgrade_request(&self, version: u64, json: Vec<u8>) -> proto::UpgradeRequest {
         proto::UpgradeRequest { type_name: self.name.to_owned(), version: version.cast_signed(), raw: Some(proto::RawState { json }) }
     }
+}
+
+/// Fails a change whose result pravo cannot believe. An object that the provider returns is still recorded, but its claim that the
+/// object is gone is dropped.
+fn doubted(mut reply: Reply<CurrentObject>, doubt: ProviderFailure) -> Reply<CurrentObject> {
+    reply.value = reply.value.filter(|object| !object.value.is_null());
+    reply.diagnostics.insert(0, ProviderDiagnostic { error: true, summary: doubt.message, detail: doubt.detail, path: Path::default() });
+    reply
 }

@@ -6,7 +6,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{AwsAccess, ClientCredentials, JwtBearer, SecretSource, TokenUrl};
+use super::{AwsAccess, ClientCredentials, JwtBearer, ProviderLogin, SecretSource, TokenUrl};
 
 /// The largest number of headers in one credential.
 const MAX_HEADERS: usize = 32;
@@ -24,6 +24,8 @@ pub enum ExtendedCredential {
     JwtBearer(JwtBearer),
     /// AWS Signature Version 4 for several services and regions.
     Aws(AwsAccess),
+    /// What a Terraform provider behind the gateway would have used. Only pravo writes this kind.
+    Provider(ProviderLogin),
 }
 
 impl ExtendedCredential {
@@ -38,7 +40,7 @@ impl ExtendedCredential {
         match kind {
             "aws" if fields.get("services").or(fields.get("regions")).is_none() => Ok(None),
             "bearer" | "basic" | "header" | "tls" => Ok(None),
-            "headers" | "oauth2" | "jwt_bearer" | "aws" => {
+            "headers" | "oauth2" | "jwt_bearer" | "aws" | "provider" => {
                 let credential = Self::deserialize(written).map_err(|error| error.to_string())?;
                 credential.check().map(|()| Some(credential))
             }
@@ -52,6 +54,7 @@ impl ExtendedCredential {
             Self::Oauth2(grant) => grant.check(),
             Self::JwtBearer(grant) => grant.check(),
             Self::Aws(access) => access.check(),
+            Self::Provider(_) => Ok(()),
         }
     }
 
@@ -62,6 +65,7 @@ impl ExtendedCredential {
             Self::Oauth2(grant) => grant.sources().collect(),
             Self::JwtBearer(grant) => grant.sources().collect(),
             Self::Aws(access) => access.keys.iter().collect(),
+            Self::Provider(_) => Vec::new(),
         }
     }
 
@@ -69,7 +73,7 @@ impl ExtendedCredential {
     pub fn token_url(&self) -> Option<&TokenUrl> {
         match self {
             Self::Oauth2(ClientCredentials { token_url, .. }) | Self::JwtBearer(JwtBearer { token_url, .. }) => Some(token_url),
-            Self::Headers(_) | Self::Aws(_) => None,
+            Self::Headers(_) | Self::Aws(_) | Self::Provider(_) => None,
         }
     }
 }
@@ -100,6 +104,7 @@ impl fmt::Display for ExtendedCredential {
             Self::Oauth2(grant) => grant.fmt(f),
             Self::JwtBearer(grant) => grant.fmt(f),
             Self::Aws(access) => access.fmt(f),
+            Self::Provider(login) => login.fmt(f),
         }
     }
 }

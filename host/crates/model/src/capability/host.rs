@@ -82,7 +82,10 @@ impl Host {
         Ok(host.with_terms(Terms { tcp: true, ..Terms::default() }))
     }
 
-    pub(super) fn with_terms(&self, terms: Terms) -> Self {
+    /// The same name and port, on other terms.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_terms(&self, terms: Terms) -> Self {
         Self { name: self.name.clone(), port: self.port, terms: Box::new(terms) }
     }
 
@@ -96,7 +99,8 @@ impl Host {
     }
 
     /// Checks that the terms fit the host and each other. What depends on the name of a template is checked for its pins.
-    pub(super) fn check_terms(&self) -> Result<(), String> {
+    #[doc(hidden)]
+    pub fn check_terms(&self) -> Result<(), String> {
         let terms = &self.terms;
         terms.setting.iter().try_for_each(HostSetting::check)?;
         let has_headers = terms.has_credential() && !matches!(terms.credential, Some(Credential::Tls { .. }));

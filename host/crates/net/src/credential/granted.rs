@@ -3,6 +3,7 @@
 use pravo_model::capability::{Credential, ExtendedCredential, Host, SecretSource};
 use pravo_model::limits::Limits;
 
+use super::login::Login;
 use super::oauth::{Exchange, TokenClient};
 use super::resolved::Resolved;
 use super::sigv4::Signer;
@@ -17,6 +18,8 @@ pub(crate) struct Context<'a> {
     pub(crate) sources: &'a Sources,
     pub(crate) limits: &'a Limits,
     pub(crate) tokens: &'a dyn TokenClient,
+    /// What the credential `provider` stands for.
+    pub(crate) login: Option<&'a Login>,
 }
 
 impl Context<'_> {
@@ -64,6 +67,10 @@ impl Context<'_> {
                 exchange.jwt_bearer(jwt, &url).await?.finish(url, grant, self.tokens, resolved).await
             }
             ExtendedCredential::Aws(access) => self.add_aws(access.keys.as_ref(), resolved).await,
+            ExtendedCredential::Provider(_) => match self.login {
+                Some(login) => login.add_to(resolved, self).await,
+                None => Err(ErrorCode::Credential.because("only a Terraform provider behind the gateway has a credential of the kind provider")),
+            },
         }
     }
 

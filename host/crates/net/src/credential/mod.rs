@@ -5,6 +5,7 @@
 mod files;
 mod granted;
 mod jwt;
+mod login;
 mod oauth;
 pub(crate) mod resolved;
 mod sigv4;
@@ -19,6 +20,7 @@ use tokio::sync::Mutex;
 
 pub use self::files::{CredentialFiles, expand_variables, paths_in};
 pub(crate) use self::granted::Context;
+pub use self::login::{Login, Secret};
 pub(crate) use self::oauth::TokenClient;
 use self::resolved::Resolved;
 use crate::error::Error;

@@ -35,7 +35,7 @@ use std::time::Duration;
 
 use pravo_files::{Environment, Scope};
 use pravo_model::Value;
-use pravo_model::capability::{ClusterSelector, Denial, Grants, Host, SettingError};
+use pravo_model::capability::{ClusterSelector, Denial, ExtendedCredential, Grants, Host, SettingError};
 use pravo_model::limits::Limits;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
@@ -52,6 +52,7 @@ use crate::connection::client::Clients;
 pub use crate::connection::proxy::Proxies;
 pub use crate::connection::tls::Identity;
 use crate::connection::tls::SystemRoots;
+use crate::credential::Login;
 use crate::credential::source::Sources;
 pub use crate::error::{Error, ErrorCode};
 use crate::kubeconfig::{KubeContext, KubeconfigError};
@@ -60,6 +61,9 @@ use crate::lock;
 /// How many bytes of a body are read at a time.
 const CHUNK: usize = 64 << 10;
 
+/// Routes by the grants whose credentials they send.
+type Routes = Mutex<HashMap<Vec<Host>, Arc<Route>>>;
+
 /// What all providers of a run share: connections, credentials and the rate limits of hosts.
 pub struct Network {
     sources: Sources,
@@ -67,7 +71,7 @@ pub struct Network {
     roots: Arc<SystemRoots>,
     clients: Clients,
     throttles: throttle::Throttles,
-    routes: Mutex<HashMap<Vec<Host>, Arc<Route>>>,
+    routes: Routes,
     clusters: Mutex<HashMap<ClusterSelector, Arc<Route>>>,
     cassette: OnceLock<Cassette>,
     scope: OnceLock<Scope>,
@@ -141,6 +145,9 @@ pub struct Egress {
     files: Arc<dyn BodyFiles>,
     interrupt: CancellationToken,
     cluster: Mutex<Option<Arc<Route>>>,
+    login: Option<Login>,
+    /// The routes that use the login, which other providers must not share.
+    login_routes: Routes,
 }
 
 impl fmt::Debug for Egress {
@@ -154,7 +161,25 @@ impl Egress {
     pub fn new(network: Arc<Network>, name: &str, grants: Grants, limits: Limits) -> Self {
         let (files, interrupt) = (Arc::new(files::NoFiles), CancellationToken::new());
         let (configured, connections) = (Mutex::new(Arc::new(grants.clone())), Arc::new(Semaphore::new(tcp::MAX_CONNECTIONS)));
-        Self { network, name: name.to_owned(), grants, configured, connections, limits, files, interrupt, cluster: Mutex::default() }
+        Self {
+            network,
+            name: name.to_owned(),
+            grants,
+            configured,
+            connections,
+            limits,
+            files,
+            interrupt,
+            cluster: Mutex::default(),
+            login: None,
+            login_routes: Routes::default(),
+        }
+    }
+
+    /// Sets what is sent to the hosts that are granted with the credential `provider`.
+    #[must_use]
+    pub fn with_login(self, login: Login) -> Self {
+        Self { login: Some(login), ..self }
     }
 
     /// Lets requests read their bodies from files, and save responses to files.
@@ -212,7 +237,9 @@ impl Egress {
             host.address().map_or(Ok(()), |address| host.check_address(address, true))?;
             return Ok(route.clone());
         }
-        let (grant, all) = (grants.grant_for(host)?, grants.grants_for(host)?.into_iter().cloned().collect());
-        Ok(lock(&self.network.routes).entry(all).or_insert_with_key(|all| Arc::new(Route::granted(grant, all))).clone())
+        let (grant, all): (_, Vec<_>) = (grants.grant_for(host)?, grants.grants_for(host)?.into_iter().cloned().collect());
+        let login = self.login.as_ref().filter(|_| all.iter().any(|grant| matches!(grant.terms().extended, Some(ExtendedCredential::Provider(_)))));
+        let routes = if login.is_some() { &self.login_routes } else { &self.network.routes };
+        Ok(lock(routes).entry(all).or_insert_with_key(|all| Arc::new(Route::granted(grant, all).with_login(login))).clone())
     }
 }

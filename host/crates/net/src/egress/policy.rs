@@ -109,7 +109,7 @@ impl CheckedTcp {
     }
 }
 
-fn own_trust(own: &TlsOptions) -> Trust {
+pub(super) fn own_trust(own: &TlsOptions) -> Trust {
     if own.insecure { Trust::Unverified } else { own.roots.as_deref().map_or(Trust::System, |pem| Trust::Only(pem.into())) }
 }
 

@@ -6,10 +6,11 @@ use pravo_model::capability::Host;
 use tokio::sync::OnceCell;
 use url::Url;
 
+use super::policy::own_trust;
 use crate::connection::address::Reach;
 use crate::connection::tls::Trust;
 use crate::credential::source::Sources;
-use crate::credential::{Authenticator, Origin};
+use crate::credential::{Authenticator, Login, Origin};
 use crate::error::Error;
 use crate::kubeconfig::KubeContext;
 use pravo_model::limits::Limits;
@@ -20,19 +21,25 @@ pub(super) struct Route {
     /// Set if the route comes from a kubeconfig.
     pub(super) cluster: Option<KubeContext>,
     authority: OnceCell<Arc<str>>,
+    /// The certificates that the provider would have accepted, if the route uses its login.
+    login_trust: Option<Trust>,
 }
 
 impl Route {
     /// The route of a grant. `all` are the grants whose credentials are sent, including that one.
     pub(super) fn granted(host: &Host, all: &[Host]) -> Self {
         let authenticator = all.iter().any(|grant| grant.terms().has_credential()).then(|| Authenticator::new(Origin::Granted(all.to_vec())));
-        Self { host: host.clone(), authenticator, cluster: None, authority: OnceCell::new() }
+        Self { host: host.clone(), authenticator, cluster: None, authority: OnceCell::new(), login_trust: None }
+    }
+
+    pub(super) fn with_login(self, login: Option<&Login>) -> Self {
+        Self { login_trust: login.map(|login| own_trust(&login.tls)), ..self }
     }
 
     pub(super) fn cluster(context: KubeContext) -> Self {
         // As with kubectl, a server without TLS (`kubectl proxy`) gets no credentials.
         let authenticator = (context.server.scheme() == "https").then(|| Authenticator::new(Origin::Cluster(Box::new(context.clone()))));
-        Self { host: context.host.clone(), authenticator, cluster: Some(context), authority: OnceCell::new() }
+        Self { host: context.host.clone(), authenticator, cluster: Some(context), authority: OnceCell::new(), login_trust: None }
     }
 
     pub(super) fn allows_private(&self) -> bool {
@@ -63,7 +70,7 @@ impl Route {
                 let read = || async { sources.read("certificate authority", source, limits).await.map(Arc::from) };
                 Ok(Trust::SystemAnd(self.authority.get_or_try_init(read).await?.clone()))
             }
-            (None, None) => Ok(Trust::System),
+            (None, None) => Ok(self.login_trust.clone().unwrap_or(Trust::System)),
         }
     }
 }

@@ -172,7 +172,8 @@ impl<'a> Sender<'a> {
     }
 
     pub(super) async fn credential(&self, route: &Route, refused: Option<&Resolved>) -> Result<Arc<Resolved>, Error> {
-        let context = Context { sources: &self.egress.network.sources, limits: &self.egress.limits, tokens: self.egress };
+        let context =
+            Context { sources: &self.egress.network.sources, limits: &self.egress.limits, tokens: self.egress, login: self.egress.login.as_ref() };
         match &route.authenticator {
             Some(authenticator) => authenticator.current(refused, context).await,
             None => Ok(Arc::default()),

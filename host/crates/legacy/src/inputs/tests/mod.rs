@@ -57,6 +57,7 @@ impl Home {
             root: self.path(""),
             inputs,
             environment: self.environment(),
+            gateway: None,
         };
         Policy::unprepared(&program, &Allow::parse(allow).unwrap(), &Value::Null).unwrap()
     }

@@ -1,0 +1,85 @@
+//! Runs a provider behind the gateway: with placeholders for its credentials, and with the gateway as its only way out.
+//!
+//! `services` knows each provider's hosts and credentials, and `grants` combines them with `$allow`. `pravo_net::gateway` serves the
+//! requests, and `confine` makes sure that they cannot go anywhere else.
+
+mod grants;
+pub(crate) mod placeholder;
+mod services;
+
+use std::sync::Arc;
+
+use pravo_model::Value;
+use pravo_model::capability::{Allow, Grants, Needs};
+use pravo_model::limits::Limits;
+use pravo_model::schema::{Block, Kind};
+use pravo_net::credential::Login;
+use pravo_net::egress::{Egress, Network};
+use pravo_net::gateway::Gateway;
+
+use self::services::Instance;
+pub(crate) use self::services::Redacted;
+use crate::confine::variables::granted;
+use crate::error::{Error, Result};
+use crate::location::Settings;
+use crate::program::Program;
+
+/// What the gateways of one provider may use in this run.
+#[doc(hidden)]
+#[derive(Clone)]
+pub struct GatewayOptions {
+    /// The network that all providers of the run share.
+    pub network: Arc<Network>,
+    /// The limits on requests.
+    pub limits: Limits,
+    /// What the lock file approves for this provider behind the gateway.
+    pub approved: Grants,
+    /// Whether the specification has been reviewed. If not, a process only starts if this machine can give every guarantee.
+    pub is_reviewed: bool,
+}
+
+/// What one process gets, and what stands in for its network.
+pub(crate) struct Setup {
+    pub(crate) redacted: Redacted,
+    pub(crate) gateway: Arc<Gateway>,
+    /// What the gateway lets through.
+    pub(crate) grants: Grants,
+    pub(crate) is_reviewed: bool,
+    /// Why the process must not be configured. It can still validate, and its gateway lets nothing through.
+    pub(crate) obstacle: Option<Error>,
+}
+
+impl Setup {
+    pub(crate) fn new(program: &Program, options: &GatewayOptions, allow: &Allow, schema: &Block, config: &Value) -> Result<Self> {
+        let (service, asked) = (services::of(&program.name), allow.asked());
+        let instance = instance(program, allow, &asked, schema, config);
+        let access = if config.is_null() || !config.is_wholly_known() { Ok(Default::default()) } else { access(program, options, allow, &instance) };
+        let obstacle = access.as_ref().err().map(|reason| Error::unavailable(format!("cannot run behind the gateway: {reason}")));
+        let (grants, login) = access.unwrap_or_default();
+        let egress = Egress::new(Arc::clone(&options.network), &program.name, grants.clone(), options.limits.clone()).with_login(login);
+        let gateway = Gateway::new(egress).map_err(|error| program.cannot_start(&error.message))?;
+        let redacted = service.redact(&instance, granted(&program.environment, &program.name, allow));
+        Ok(Self { redacted, gateway, grants, is_reviewed: options.is_reviewed, obstacle })
+    }
+}
+
+/// What an instance with this known configuration needs to have approved.
+pub(crate) fn needs(program: &Program, allow: &Allow, schema: &Block, config: &Value) -> Result<Needs, String> {
+    Ok(grants::combine(services::of(&program.name).needs(&instance(program, allow, &allow.asked(), schema, config))?, allow))
+}
+
+/// Why a type cannot work behind the gateway.
+pub(crate) fn unsupported(program: &Program, kind: Kind, type_name: &str) -> Option<&'static str> {
+    services::of(&program.name).unsupported(kind, type_name)
+}
+
+fn instance<'a>(program: &'a Program, allow: &Allow, asked: &'a Needs, schema: &'a Block, config: &'a Value) -> Instance<'a> {
+    Instance { settings: Settings::of_binary(&program.environment, &program.name, allow, &program.root, config), schema, asked }
+}
+
+/// No credential is read before the hosts that it goes to are known to be approved.
+fn access(program: &Program, options: &GatewayOptions, allow: &Allow, instance: &Instance<'_>) -> Result<(Grants, Login), String> {
+    let service = services::of(&program.name);
+    let grants = grants::approved(grants::combine(service.needs(instance)?, allow), allow, options)?;
+    Ok((grants, service.login(instance)?))
+}

@@ -1,0 +1,57 @@
+//! What pravo knows about well-known providers: their hosts, where they find their credentials, and which placeholders they accept.
+
+mod generic;
+
+use std::path::PathBuf;
+
+use pravo_model::Value;
+use pravo_model::capability::Needs;
+use pravo_model::schema::{Block, Kind};
+use pravo_net::credential::Login;
+
+use crate::confine::variables::Variables;
+use crate::location::Settings;
+
+/// One instance of a provider, as it would run without the gateway.
+pub(super) struct Instance<'a> {
+    /// Its configuration, variables and files.
+    pub(super) settings: Settings<'a>,
+    /// The schema of its configuration.
+    pub(super) schema: &'a Block,
+    /// What its `$allow` asks for.
+    pub(super) asked: &'a Needs,
+}
+
+/// What a process gets behind the gateway.
+pub(crate) struct Redacted {
+    /// The configuration, with placeholders instead of credentials.
+    pub(crate) config: Value,
+    /// The provider's variables, with placeholders instead of credentials.
+    pub(crate) variables: Variables,
+    /// The files that hold its credentials. No grant may cover them.
+    pub(crate) secret_files: Vec<PathBuf>,
+}
+
+/// How the gateway stands in for one provider. Errors are sentences that tell the user what to do.
+pub(super) trait Service: Sync {
+    /// The hosts, clusters and reads that a known configuration needs. This contacts nothing and needs no credential, and its result
+    /// is the same on every machine that uses the same service. The hosts that get the login have the credential `provider`.
+    fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String>;
+
+    /// Finds the credentials of a known configuration, in the provider's own order of precedence.
+    fn login(&self, instance: &Instance<'_>) -> Result<Login, String>;
+
+    /// Removes the credentials from a configuration, which may be null or partly unknown, and from the variables. It cannot fail,
+    /// because validation needs a process even if there is no login.
+    fn redact(&self, instance: &Instance<'_>, variables: Variables) -> Redacted;
+
+    /// Why a type cannot work without the real credentials.
+    fn unsupported(&self, _kind: Kind, _type_name: &str) -> Option<&'static str> {
+        None
+    }
+}
+
+/// The service of a package such as `hashicorp/aws`.
+pub(super) fn of(_package: &str) -> &'static dyn Service {
+    &generic::Generic
+}

@@ -1,0 +1,41 @@
+//! What the gateway means for the calls of a plugin.
+//!
+//! A provider may take a refused request to mean that an object is gone, so nothing that its process says afterwards is believed.
+
+use pravo_model::provider::FailureKind;
+use pravo_net::gateway::WritePermit;
+
+use super::Plugin;
+use crate::error::{Error, Result};
+
+impl Plugin {
+    /// The error for the requests of this process that the gateway has refused, if there are any.
+    pub(crate) fn refusal(&self) -> Option<Error> {
+        let refusals = self.gate.as_ref()?.refusals();
+        let (first, others) = refusals.split_first()?;
+        let detail: Vec<_> = others.iter().map(|other| format!("The gateway also refused {other}")).collect();
+        Some(Error::new(FailureKind::Denied, format!("was stopped by the gateway at {first}")).with_detail(detail.join("\n")))
+    }
+
+    /// Lets writes through the gateway until the result is dropped. Fails if the process has been refused before, so that no change
+    /// begins whose result would not be believed.
+    pub(crate) fn allow_writes(&self) -> Result<Option<WritePermit>> {
+        match self.refusal() {
+            Some(refusal) => Err(Error { kind: FailureKind::Unavailable, ..refusal }),
+            None => Ok(self.gate.as_ref().map(|gate| gate.allow_writes())),
+        }
+    }
+
+    pub(super) async fn unless_refused<T>(&self, call: impl Future<Output = Result<T>>) -> Result<T> {
+        let Some(gate) = &self.gate else { return call.await };
+        let answer = tokio::select! {
+            biased;
+            () = gate.refused() => None,
+            answer = call => Some(answer),
+        };
+        match (self.refusal(), answer) {
+            (None, Some(answer)) => answer,
+            (refusal, _) => Err(refusal.unwrap_or_else(|| Error::new(FailureKind::Denied, "was stopped by the gateway"))),
+        }
+    }
+}
