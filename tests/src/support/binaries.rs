@@ -18,17 +18,29 @@ use super::sandbox::{Ran, Sandbox, binary, repository};
 pub fn mirror() -> Option<&'static Path> {
     static MIRROR: OnceLock<PathBuf> = OnceLock::new();
     let go = program("go")?;
-    Some(MIRROR.get_or_init(|| {
-        let mirror = binary().with_file_name("mirror");
-        for name in ["framework", "sdk"] {
-            let mut build = Command::new(&go);
-            // Their libraries compile in half the time without optimisation.
-            build.args(["build", "-trimpath", "-buildvcs=false", "-gcflags=all=-N -l", "-ldflags=-s -w", "-o"]).arg(executable(&mirror, name));
-            build.arg(format!("./{name}")).env("CGO_ENABLED", "0").current_dir(repository().join("tests/binaries"));
-            assert!(build.status().expect("go runs").success(), "the provider {name} could not be built");
-        }
-        mirror
-    }))
+    Some(MIRROR.get_or_init(|| build_mirror(&go, "mirror", &["framework", "sdk"])))
+}
+
+/// A mirror with `test/hostile`, which tries to get around the gateway.
+///
+/// # Panics
+/// If it cannot be built.
+pub fn hostile_mirror() -> Option<&'static Path> {
+    static MIRROR: OnceLock<PathBuf> = OnceLock::new();
+    let go = program("go")?;
+    Some(MIRROR.get_or_init(|| build_mirror(&go, "hostile-mirror", &["hostile"])))
+}
+
+fn build_mirror(go: &Path, directory: &str, names: &[&str]) -> PathBuf {
+    let mirror = binary().with_file_name(directory);
+    for name in names {
+        let mut build = Command::new(go);
+        // Their libraries compile in half the time without optimisation.
+        build.args(["build", "-trimpath", "-buildvcs=false", "-gcflags=all=-N -l", "-ldflags=-s -w", "-o"]).arg(executable(&mirror, name));
+        build.arg(format!("./{name}")).env("CGO_ENABLED", "0").current_dir(repository().join("tests/binaries"));
+        assert!(build.status().expect("go runs").success(), "the provider {name} could not be built");
+    }
+    mirror
 }
 
 /// The component that `pravo provider build` makes of `test/NAME`. That also puts its compiled code into the tests' cache.

@@ -3,6 +3,7 @@
 pub mod binaries;
 pub mod cluster;
 pub mod conformance;
+pub mod gateway;
 pub mod guest;
 pub mod landlock;
 pub mod links;
@@ -14,3 +15,4 @@ pub mod sandbox;
 pub mod services;
 pub mod skip;
 pub mod sources;
+mod user;

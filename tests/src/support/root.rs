@@ -2,10 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::ops::Deref;
-use std::process::Command;
+use std::path::PathBuf;
+use std::process::{Command, Stdio};
 
+use super::gateway::Mode;
 use super::parts::{provider_directory, service_provider_directory};
-use super::sandbox::{Ran, Sandbox, environment};
+use super::sandbox::{Ran, Sandbox, binary, environment};
+use super::user;
 
 /// A [`Sandbox`] whose commands find the providers that `.ci/parts` installs.
 ///
@@ -16,18 +19,48 @@ pub struct Root {
     variables: BTreeMap<String, String>,
     /// The directory that `HOME` names.
     pub home: Sandbox,
+    program: PathBuf,
+    /// Set if commands run as `nobody`. It holds the programs that this user could not read otherwise.
+    public: Option<Sandbox>,
 }
 
 impl Root {
     /// An empty root.
     pub fn new() -> Option<Self> {
-        let mirrors = [service_provider_directory()?, provider_directory()?].map(|path| format!("  filesystem_mirror {{ path = {path:?} }}\n"));
+        Some(Self::with_mirrors(&[service_provider_directory()?, provider_directory()?]))
+    }
+
+    /// An empty root whose commands run as an ordinary user, and enforce the gateway in this mode.
+    pub fn behind_gateway(mode: Mode) -> Option<Self> {
+        mode.require()?;
+        let mut root = Self::of_ordinary_user(&[service_provider_directory()?, provider_directory()?]);
+        root.set("PRAVO_GATEWAY", mode.name());
+        Some(root)
+    }
+
+    /// An empty root whose commands run as an ordinary user, who owns it and the home directory, and find the providers in these mirrors.
+    pub fn of_ordinary_user(mirrors: &[PathBuf]) -> Self {
+        if !user::is_root() {
+            return Self::with_mirrors(mirrors);
+        }
+        let public = Sandbox::new();
+        let mirrors: Vec<_> = mirrors.iter().enumerate().map(|(index, path)| user::publish(path, &public, &format!("mirror{index}"))).collect();
+        let mut root = Self { program: user::publish(binary(), &public, "pravo"), public: Some(public), ..Self::with_mirrors(&mirrors) };
+        let cache = root.home.path().join(".cache/pravo").display().to_string();
+        root.set("PRAVO_CACHE_DIR", &cache);
+        root
+    }
+
+    /// An empty root whose commands find the providers in these mirrors.
+    pub fn with_mirrors(mirrors: &[PathBuf]) -> Self {
+        let mirrors: Vec<_> = mirrors.iter().map(|path| format!("  filesystem_mirror {{ path = {path:?} }}\n")).collect();
         let home = Sandbox::new();
         home.write(".terraformrc", format!("provider_installation {{\n{}}}\n", mirrors.concat()));
         let (directory, settings) = (home.path().display().to_string(), home.path().join(".terraformrc").display().to_string());
-        let mut root = Self { sandbox: Sandbox::new(), variables: environment().into_iter().collect(), home };
+        let mut root =
+            Self { sandbox: Sandbox::new(), variables: environment().into_iter().collect(), home, program: binary().to_owned(), public: None };
         root.set("HOME", &directory).set("TF_CLI_CONFIG_FILE", &settings).set("CHECKPOINT_DISABLE", "1").set("AWS_EC2_METADATA_DISABLED", "true");
-        Some(root)
+        root
     }
 
     /// A root with a `main.cue` as [`Root::declare`] writes it, after `pravo init`.
@@ -64,8 +97,18 @@ impl Root {
 
     /// A `pravo` command that runs in this directory; arguments are separated by spaces.
     pub fn command(&self, line: &str) -> Command {
-        let mut command = self.sandbox.command(line);
-        command.env_clear().envs(&self.variables);
+        self.command_through(&[], line)
+    }
+
+    /// Like [`Root::command`], with a program and its arguments in front that start `pravo`.
+    pub fn command_through(&self, wrapper: &[&str], line: &str) -> Command {
+        let mut words = wrapper.iter().map(PathBuf::from).chain([self.program.clone()]);
+        let mut command = Command::new(words.next().unwrap_or_default());
+        command.args(words).args(line.split_whitespace()).current_dir(self.path()).stdin(Stdio::null()).env_clear().envs(&self.variables);
+        if self.public.is_some() {
+            [self.path(), self.home.path()].into_iter().for_each(user::hand_over);
+            user::drop_privileges(&mut command);
+        }
         command
     }
 

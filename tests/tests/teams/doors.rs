@@ -151,6 +151,14 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
         ],
     ),
     (
+        "It puts a binary behind the gateway, and uses only fixed paths in `/proc` and `/dev`.",
+        &[
+            ("crates/legacy/src/confine/isolation/linux/mod.rs", 1),
+            ("crates/legacy/src/confine/isolation/linux/namespace.rs", 1),
+            ("crates/legacy/src/confine/isolation/linux/notify.rs", 1),
+        ],
+    ),
+    (
         "It belongs to a command that is refused.",
         &[
             ("crates/authoring/src/go/mod.rs", 1),

@@ -16,6 +16,8 @@
 //! | What is stored in an object's private bytes? | `provider/private.rs` |
 //! | Which variables, files and ports does a process get? | `confine/policy.rs`, with the defaults in `confine/profile.rs` |
 //! | How is that enforced? | `confine/landlock.rs`, `confine/seccomp.rs` |
+//! | What does a process behind the gateway get? | `confine/gateway.rs`, `confine/secrets.rs`, `confine/unreviewed.rs` |
+//! | What keeps it from going around the gateway? | `confine/isolation` |
 //! | Which strings in a configuration are local files? | `inputs` |
 //! | Which settings are credentials? | `credentials` |
 //! | Which settings outside the configuration go into fingerprints? | `selectors` |
@@ -47,6 +49,8 @@ mod words;
 
 pub use binary::Binary;
 pub use compat::{confinement, is_reattached, selectors};
+#[doc(hidden)]
+pub use confine::{Isolation, gateway_isolation};
 pub use confine::{confinement_in, default_grants};
 pub use credentials::credentials;
 #[doc(hidden)]

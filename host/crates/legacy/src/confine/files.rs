@@ -32,13 +32,19 @@ pub(super) struct Files<'a> {
 }
 
 impl<'a> Files<'a> {
-    /// What every binary gets: the system and its own package.
+    /// What every binary without the gateway gets.
     pub(super) fn new(program: &'a Program) -> Self {
+        let mut files = Self::of_system(program, SYSTEM_WRITE);
+        files.add_named_by(&matching(&program.environment, profile::CERTIFICATE_VARIABLES));
+        files
+    }
+
+    /// The system, of which the listed paths are writable, and the binary's own package.
+    pub(super) fn of_system(program: &'a Program, writable: &str) -> Self {
         let places = Places::new(&program.root, &program.environment);
         let mut files = Self { program, places, grants: Vec::new(), watched: Vec::new(), caches: Vec::new(), has_shims: false };
         files.add_listed(SYSTEM_READ, Access::Read);
-        files.add_listed(SYSTEM_WRITE, Access::Write);
-        files.add_named_by(&matching(&program.environment, profile::CERTIFICATE_VARIABLES));
+        files.add_listed(writable, Access::Write);
         if let Some(package) = program.executable.parent() {
             files.grants.push((program.executable.clone(), Access::Read));
             files.add_derived(package, Access::Read);
@@ -67,12 +73,30 @@ impl<'a> Files<'a> {
             }
         }
         helper_words(settings).for_each(|command| helpers.add(command));
-        self.has_shims = helpers.has_shims;
-        helpers.into_paths(&self.program.root).iter().for_each(|path| self.add_derived(path, Access::Read));
+        self.add_helpers(helpers);
         for file in credential_files(settings).filter_map(|path| self.places.resolve(path)).filter(|file| file.is_file()) {
             self.grants.push((file.clone(), Access::Read));
             self.watched.push(file);
         }
+    }
+
+    /// Adds the package's defaults that have nothing to do with credentials: the root directory, and the programs that scripts use.
+    pub(super) fn add_workspace(&mut self) {
+        let mut helpers = Helpers::new(&self.program.environment);
+        for profile in profile::profiles(&self.program.name) {
+            for (paths, access) in [(profile.read, Access::Read), (profile.write, Access::Write)] {
+                paths.split_whitespace().filter(|path| *path == ".").for_each(|root| self.add_listed(root, access));
+            }
+            if profile.runs_scripts {
+                helpers.add_search_path(&self.program.root);
+            }
+        }
+        self.add_helpers(helpers);
+    }
+
+    fn add_helpers(&mut self, helpers: Helpers<'_>) {
+        self.has_shims = helpers.has_shims;
+        helpers.into_paths(&self.program.root).iter().for_each(|path| self.add_derived(path, Access::Read));
     }
 
     /// The files, sockets and directories that variables name, such as `AWS_CONFIG_FILE`, `DOCKER_HOST` and `SSL_CERT_DIR`.
@@ -116,7 +140,8 @@ impl<'a> Files<'a> {
         }
     }
 
-    pub(super) fn add_allowed(&mut self, grant: &FileGrant) -> Result<()> {
+    /// Adds a grant of `$allow`, and returns its absolute path.
+    pub(super) fn add_allowed(&mut self, grant: &FileGrant) -> Result<PathBuf> {
         let written = Path::new(grant.path.as_str());
         let path = self.places.resolve(grant.path.as_str()).ok_or_else(|| refused(grant, "HOME is not set to an absolute path"))?;
         let real = real(&path);
@@ -124,8 +149,8 @@ impl<'a> Files<'a> {
             return Err(refused(grant, &format!("a link leads out of the root directory, to {}; name that path in $allow", real.display())));
         }
         self.grants.push((path.clone(), grant.access));
-        self.watched.push(path);
-        Ok(())
+        self.watched.push(path.clone());
+        Ok(path)
     }
 
     fn is_in_use(&self, profile: &Profile) -> bool {

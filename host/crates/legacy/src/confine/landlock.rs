@@ -1,5 +1,6 @@
 //! Enforcement on Linux.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::LazyLock;
 
@@ -33,19 +34,23 @@ fn probe() -> Support {
 }
 
 /// Permanently restricts the calling thread and the processes that it starts. Also sets `no_new_privs`, even without Landlock.
-pub(super) fn restrict_thread(policy: &Policy, private: &Path) -> Result<(), RulesetError> {
+/// `ports` is `None` to leave all ports open.
+pub(super) fn restrict_thread(policy: &Policy, ports: Option<&BTreeSet<u16>>, private: &Path) -> Result<(), RulesetError> {
     let mut ruleset = Ruleset::default().handle_access(AccessFs::from_all(KNOWN))?.scope(Scope::from_all(KNOWN))?;
-    if policy.ports.is_some() {
+    if ports.is_some() {
         ruleset = ruleset.handle_access(AccessNet::ConnectTcp)?;
     }
     let paths = |wanted| policy.files.iter().filter(move |(_, access)| **access == wanted).map(|(path, _)| path.as_path());
     // A device node would open the whole disk to root.
     let write = AccessFs::from_all(KNOWN) & !(AccessFs::MakeBlock | AccessFs::MakeChar);
+    // A socket in a granted directory would be a way around the gateway.
+    let granted_write = if policy.gateway.is_some() { write & !AccessFs::ResolveUnix } else { write };
     ruleset
         .create()?
         .add_rules(path_beneath_rules(paths(Access::Read), AccessFs::from_read(KNOWN)))?
-        .add_rules(path_beneath_rules(paths(Access::Write).chain([private]), write))?
-        .add_rules(policy.ports.iter().flatten().map(|port| Ok::<_, RulesetError>(NetPort::new(*port, AccessNet::ConnectTcp))))?
+        .add_rules(path_beneath_rules(paths(Access::Write), granted_write))?
+        .add_rules(path_beneath_rules([private], write))?
+        .add_rules(ports.into_iter().flatten().map(|port| Ok::<_, RulesetError>(NetPort::new(*port, AccessNet::ConnectTcp))))?
         .restrict_self()
         .map(drop)
 }

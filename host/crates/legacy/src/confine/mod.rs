@@ -3,7 +3,9 @@
 #![cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "only Linux enforces files and ports"))]
 
 mod files;
+mod gateway;
 mod helpers;
+mod isolation;
 #[cfg(target_os = "linux")]
 mod landlock;
 pub(crate) mod places;
@@ -12,8 +14,10 @@ mod ports;
 mod profile;
 #[cfg(target_os = "linux")]
 mod seccomp;
+mod secrets;
 #[cfg(test)]
 mod tests;
+mod unreviewed;
 pub(crate) mod variables;
 mod watch;
 
@@ -22,6 +26,8 @@ use std::path::Path;
 
 use pravo_files::Environment;
 
+pub(crate) use self::isolation::Link;
+pub use self::isolation::{Isolation, gateway_isolation};
 #[cfg(target_os = "linux")]
 use self::landlock::support;
 pub(crate) use self::policy::Policy;
@@ -32,7 +38,7 @@ pub(crate) use self::profile::{is_variable_of, variable_prefix};
 const UNCONFINED: &str = "PRAVO_UNCONFINED";
 
 /// What the system can confine. Each level includes the previous ones.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Support {
     None,
     Files,
@@ -53,7 +59,7 @@ fn restrict_thread(_: &Policy, _: &Path) -> Result<(), String> {
 /// Permanently restricts the calling thread and the processes that it starts.
 #[cfg(target_os = "linux")]
 fn restrict_thread(policy: &Policy, private: &Path) -> Result<(), String> {
-    landlock::restrict_thread(policy, private).map_err(|error| error.to_string())?;
+    landlock::restrict_thread(policy, policy.ports.as_ref(), private).map_err(|error| error.to_string())?;
     if policy.ports.is_some() && support() >= Support::Ports {
         seccomp::restrict_thread().map_err(|error| format!("the system refuses a seccomp filter ({error}); {UNCONFINED} runs it without"))?;
     }

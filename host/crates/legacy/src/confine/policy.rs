@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 use std::fs::DirBuilder;
+use std::io;
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 
@@ -9,15 +10,18 @@ use pravo_files::Environment;
 use pravo_model::Value;
 use pravo_model::capability::{Access, Allow};
 use pravo_model::schema::Block;
+use tokio::process::{Child, Command};
 
 use super::files::{Files, names_a_file, refused};
 use super::helpers::is_manager_variable;
+use super::isolation::{self, Isolation, Link};
 use super::places::{Places, real};
+use super::secrets::Secrets;
 use super::variables::{Variables, granted, matching, read_settings, select};
 use super::watch::Watch;
-use super::{Support, is_revoked, is_unconfined, ports, profile, restrict_thread, support};
-use crate::error::Result;
-use crate::gateway::Setup;
+use super::{Support, gateway, is_revoked, is_unconfined, ports, profile, restrict_thread, support};
+use crate::error::{Error, Result};
+use crate::gateway::{GatewayOptions, Setup};
 use crate::program::Program;
 
 const DNS: u16 = 53;
@@ -39,14 +43,31 @@ pub(crate) struct Policy {
     is_exempt: bool,
     /// Set if the process runs behind the gateway.
     pub(crate) gateway: Option<Setup>,
+    /// Set together with `gateway`.
+    pub(crate) isolation: Option<Isolation>,
+    secrets: Secrets,
 }
 
 impl Policy {
     /// The policy of a process that is about to start. This creates the directories that it may write to, because the kernel attaches a
     /// rule to a directory, not to a name.
     pub(crate) fn new(program: &Program, allow: &Allow, schema: &Block, config: &Value) -> Result<Self> {
-        let gateway = program.gateway.as_ref().map(|options| Setup::new(program, options, allow, schema, config)).transpose()?;
-        Self { gateway, ..Self::unprepared(program, allow, config)? }.prepared(allow)
+        match &program.gateway {
+            Some(options) => Self::behind_gateway(program, options, allow, Setup::new(program, options, allow, schema, config)?),
+            None => Self::unprepared(program, allow, config),
+        }?
+        .prepared(allow)
+    }
+
+    fn behind_gateway(program: &Program, options: &GatewayOptions, allow: &Allow, setup: Setup) -> Result<Self> {
+        let isolation = isolation::of_instance(&program.environment, &program.name, allow, &setup.grants, setup.is_reviewed)
+            .map_err(|reason| Error::unavailable(format!("cannot run behind the gateway: {reason}")))?;
+        let secrets = Secrets::of(program, options, &setup);
+        let files = gateway::files(program, options, allow, &secrets)?;
+        let variables = gateway::variables(program, &setup, &secrets, &files);
+        let named_by_variables = named_files(&variables, &files);
+        tracing::debug!(provider = program.name, variables = ?variables.keys(), ?isolation, files = ?files.grants, "confining a provider");
+        Ok(Self { named_by_variables, gateway: Some(setup), isolation: Some(isolation), secrets, ..Self::of(&program.environment, variables, files) })
     }
 
     /// Computes a policy without changing anything on disk.
@@ -64,7 +85,7 @@ impl Policy {
             files.add_named_by(&variables);
             files.add_inputs();
         }
-        allow.fs.iter().flatten().try_for_each(|grant| files.add_allowed(grant))?;
+        allow.fs.iter().flatten().try_for_each(|grant| files.add_allowed(grant).map(drop))?;
         let named_by_variables = named_files(&variables, &files);
 
         let mut ports: Option<BTreeSet<u16>> = match &allow.net {
@@ -103,6 +124,8 @@ impl Policy {
             caches,
             is_exempt: false,
             gateway: None,
+            isolation: None,
+            secrets: Secrets::default(),
         }
     }
 
@@ -111,7 +134,7 @@ impl Policy {
             self.watched.clear();
             self.caches.clear();
         }
-        for grant in allow.fs.iter().flatten().filter(|grant| grant.access == Access::Write && !self.is_exempt) {
+        for grant in allow.fs.iter().flatten().filter(|grant| grant.access == Access::Write && !self.is_exempt && self.is_reviewed()) {
             if let Some(path) = self.places.resolve(grant.path.as_str()).filter(|path| !path.exists()) {
                 std::fs::create_dir_all(path).map_err(|error| refused(grant, &pravo_diag::reason(&error)))?;
             }
@@ -138,6 +161,18 @@ impl Policy {
         self.is_exempt || real.ancestors().any(|above| self.files.get(above).is_some_and(|granted| *granted >= access))
     }
 
+    /// Why no grant can give this access to a real path, if that is so.
+    pub(crate) fn why_never_granted(&self, real: &Path, access: Access) -> Option<String> {
+        if let Some(secret) = self.secrets.exposed_by(real, access) {
+            return Some(format!("Behind the gateway it must not reach {}, which credentials come from.", self.places.spell(secret, "")));
+        }
+        (access == Access::Write && !self.is_reviewed()).then(|| "In the plan of a pull request, a provider cannot write files.".to_owned())
+    }
+
+    fn is_reviewed(&self) -> bool {
+        self.gateway.as_ref().is_none_or(|setup| setup.is_reviewed)
+    }
+
     /// Whether the system blocks the process's access to files that it was not granted.
     pub(crate) fn confines_files(&self) -> bool {
         !self.is_exempt && support() != Support::None
@@ -148,9 +183,23 @@ impl Policy {
         self.watch.has_changed()
     }
 
+    /// Starts a confined process that may write to `private`. The inner error is that of its program.
+    pub(crate) fn spawn(&self, mut command: Command, private: &Path) -> Result<io::Result<(Child, Option<Link>)>, String> {
+        if let Some((setup, isolation)) = self.gateway.as_ref().zip(self.isolation.as_ref()) {
+            let cannot_write = |error| format!("cannot write to {}: {}", private.display(), pravo_diag::reason(&error));
+            command.envs(gateway::trust(setup, private).map_err(cannot_write)?);
+            return Ok(isolation::spawn(self, setup, isolation.mode, private, command)?.map(|(child, link)| (child, Some(link))));
+        }
+        let runtime = tokio::runtime::Handle::current();
+        self.confined(private, || {
+            let _context = runtime.enter();
+            Ok((command.spawn()?, None))
+        })
+    }
+
     /// Runs `spawn` on a separate, confined thread that may write to `private`. A child process inherits the confinement, and the rest of
     /// pravo is unaffected.
-    pub(crate) fn confined<T: Send>(&self, private: &Path, spawn: impl FnOnce() -> T + Send) -> Result<T, String> {
+    pub(super) fn confined<T: Send>(&self, private: &Path, spawn: impl FnOnce() -> T + Send) -> Result<T, String> {
         if self.is_exempt {
             return Ok(spawn());
         }

@@ -97,6 +97,14 @@ pub(super) fn words(name: &str, list: fn(&Profile) -> &'static str) -> impl Iter
     profiles(name).iter().flat_map(move |profile| list(profile).split_whitespace())
 }
 
+/// Where the clients of a package usually keep their credentials.
+pub(super) fn credential_locations(name: &str) -> impl Iterator<Item = &'static str> + use<> {
+    words(name, |profile| profile.read)
+        .chain(words(name, |profile| profile.settings))
+        .chain(words(name, |profile| profile.write))
+        .filter(|path| *path != ".")
+}
+
 /// `GOOGLE_BETA` for `hashicorp/google-beta`.
 pub(crate) fn variable_prefix(name: &str) -> String {
     name.rsplit('/').next().unwrap_or(name).to_uppercase().replace('-', "_")

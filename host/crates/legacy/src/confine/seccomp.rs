@@ -6,9 +6,9 @@ use libc::{c_int, c_long};
 use seccompiler::{BackendError, BpfProgram, SeccompAction, SeccompCmpArgLen, SeccompCmpOp, SeccompCondition, SeccompFilter, SeccompRule};
 
 /// The bits of a socket's type that are not flags.
-const TYPE_MASK: u64 = 0xf;
+pub(super) const TYPE_MASK: u64 = 0xf;
 
-type Rules = Vec<(c_long, Vec<SeccompRule>)>;
+pub(super) type Rules = Vec<(c_long, Vec<SeccompRule>)>;
 
 /// Permanently restricts the calling thread and the processes that it starts. Blocked calls fail as they would on a kernel without the
 /// feature, so programs fall back to plain TCP.
@@ -18,7 +18,7 @@ pub(super) fn restrict_thread() -> Result<(), seccompiler::Error> {
 }
 
 /// All sockets but Unix, netlink, TCP and datagrams. MPTCP and SMC reach plain TCP servers, and raw sockets can imitate TCP.
-fn other_sockets() -> Result<Rules, BackendError> {
+pub(super) fn other_sockets() -> Result<Rules, BackendError> {
     let families = [libc::AF_UNIX, libc::AF_NETLINK, libc::AF_INET, libc::AF_INET6];
     let mut rules = vec![SeccompRule::new(families.into_iter().map(|family| argument(0, SeccompCmpOp::Ne, family)).collect::<Result<_, _>>()?)?];
     for family in [libc::AF_INET, libc::AF_INET6] {
@@ -33,7 +33,7 @@ fn other_sockets() -> Result<Rules, BackendError> {
 }
 
 /// TCP Fast Open connects without `connect`, and `io_uring` opens sockets without `socket`.
-fn implicit_connections() -> Result<Rules, BackendError> {
+pub(super) fn implicit_connections() -> Result<Rules, BackendError> {
     let is_set = SeccompCmpOp::MaskedEq(libc::MSG_FASTOPEN.unsigned_abs().into());
     let fast_open = |flags| Ok(vec![SeccompRule::new(vec![argument(flags, is_set.clone(), libc::MSG_FASTOPEN)?])?]);
     let mut rules = vec![
@@ -49,12 +49,12 @@ fn implicit_connections() -> Result<Rules, BackendError> {
     Ok(rules)
 }
 
-fn argument(index: u8, operator: SeccompCmpOp, value: c_int) -> Result<SeccompCondition, BackendError> {
+pub(super) fn argument(index: u8, operator: SeccompCmpOp, value: c_int) -> Result<SeccompCondition, BackendError> {
     SeccompCondition::new(index, SeccompCmpArgLen::Dword, operator, value.unsigned_abs().into())
 }
 
 /// A filter that fails the matching calls with `errno`, and kills a process that uses the system calls of another architecture.
-fn compile(rules: Rules, errno: c_int) -> Result<BpfProgram, BackendError> {
+pub(super) fn compile(rules: Rules, errno: c_int) -> Result<BpfProgram, BackendError> {
     // x32 shares its architecture with x86-64, and sets this bit in the number of a call.
     let interfaces: &[c_long] = if cfg!(target_arch = "x86_64") { &[0, 0x4000_0000] } else { &[0] };
     let rules: BTreeMap<_, _> = interfaces.iter().flat_map(|bit| rules.iter().map(move |(call, rules)| (call | bit, rules.clone()))).collect();

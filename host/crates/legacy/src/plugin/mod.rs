@@ -132,6 +132,7 @@ async fn connect(process: &Process, first_line: oneshot::Receiver<String>, ident
         return Err(format!("it ended without a handshake ({}): it is not a Terraform provider, or it cannot run here", process.ended().await));
     };
     let handshake = Handshake::parse(&line)?;
+    process.check_address(&handshake.address)?;
     let tls = match (identity, handshake.certificate) {
         (Some(identity), Some(certificate)) => Some(identity.connector(certificate).map_err(|error| error.to_string())?),
         (Some(_), None) => return Err("its handshake has no certificate; TF_DISABLE_PLUGIN_TLS=1 runs providers without TLS".to_owned()),

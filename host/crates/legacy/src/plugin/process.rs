@@ -1,7 +1,7 @@
 //! A plugin's process, from startup to cleanup.
 
 use std::os::unix::fs::PermissionsExt as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,9 +15,11 @@ use tokio::sync::{Notify, oneshot, watch};
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
+use super::handshake::Address;
 use super::output::{Output, read_line, wanted_level};
 use super::platform;
-use crate::confine::{Policy, variable_prefix};
+use crate::confine::places::real;
+use crate::confine::{Link, Policy, variable_prefix};
 use crate::program::Program;
 
 const MAGIC_COOKIE: &str = "d602bf8f470bc67ca7faa0386276bbdd4330efaf76d1a219cb4d6991ca9872b2";
@@ -34,6 +36,9 @@ pub(super) struct Process {
     kill: Arc<Notify>,
     /// The exit status. It is set once the output has been read and the directory has been removed.
     status: watch::Receiver<Option<String>>,
+    /// Set if the process runs behind the gateway.
+    link: Option<Arc<Link>>,
+    directory: PathBuf,
 }
 
 impl Process {
@@ -42,24 +47,31 @@ impl Process {
         let directory = private_directory(&program.environment)?;
         let mut command = command(program, policy, directory.path());
         command.envs(certificate.map(|pem| ("PLUGIN_CLIENT_CERT", pem)));
-        let runtime = tokio::runtime::Handle::current();
-        let spawned = policy.confined(directory.path(), || {
-            let _context = runtime.enter();
-            command.spawn()
-        })?;
-        let mut child = spawned.map_err(|error| platform::explain(&program.executable, &error))?;
+        let (mut child, link) = policy.spawn(command, directory.path())?.map_err(|error| platform::explain(&program.executable, &error))?;
+        let link = link.map(Arc::new);
         let group = child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)).ok_or("it has no process id")?;
         tracing::debug!(provider = program.name, pid = child.id(), "started a provider's process");
 
         let output = Arc::new(Output::new(&program.name));
         let (first_line, handshake) = oneshot::channel();
         let reading = read_pipes(&mut child, Arc::clone(&output), first_line).ok_or("it has no pipes")?;
-        let supervisor = Supervisor { watchdog: watchdog(group, directory.path()), child, group, reading, directory };
         let (ended, status) = watch::channel(None);
-        let process = Self { output, kill: Arc::default(), status };
+        let process = Self { output, kill: Arc::default(), status, link: link.clone(), directory: directory.path().to_owned() };
+        let supervisor = Supervisor { watchdog: watchdog(group, directory.path()), child, group, reading, directory, link };
         let kill = Arc::clone(&process.kill);
         tokio::spawn(async move { ended.send_replace(Some(supervisor.run(&kill).await)) });
         Ok((process, handshake))
+    }
+
+    /// Checks the address from the handshake. A process behind the gateway must not make pravo connect to anything but itself.
+    pub(super) fn check_address(&self, address: &Address) -> Result<(), String> {
+        let is_own = matches!(address, Address::Unix(path) if real(path).starts_with(real(&self.directory)));
+        if is_own || self.link.is_none() { Ok(()) } else { Err("behind the gateway, it has to listen in PLUGIN_UNIX_SOCKET_DIR".to_owned()) }
+    }
+
+    /// Makes sure that the gate knows of every refusal that the process can have noticed.
+    pub(super) fn flush_refusals(&self) {
+        self.link.iter().for_each(|link| link.flush());
     }
 
     pub(super) fn has_ended(&self) -> bool {
@@ -139,6 +151,7 @@ struct Supervisor {
     watchdog: Option<Child>,
     reading: JoinHandle<()>,
     directory: TempDir,
+    link: Option<Arc<Link>>,
 }
 
 impl Supervisor {
@@ -151,6 +164,7 @@ impl Supervisor {
         let _ = kill_process_group(self.group, Signal::KILL);
         let _ = self.child.start_kill();
         let status = self.child.wait().await;
+        self.link.iter().for_each(|link| link.close());
         drop(self.directory);
         if let Some(mut watchdog) = self.watchdog {
             let _ = watchdog.kill().await;

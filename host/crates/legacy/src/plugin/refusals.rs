@@ -11,6 +11,7 @@ use crate::error::{Error, Result};
 impl Plugin {
     /// The error for the requests of this process that the gateway has refused, if there are any.
     pub(crate) fn refusal(&self) -> Option<Error> {
+        self.process.as_ref()?.flush_refusals();
         let refusals = self.gate.as_ref()?.refusals();
         let (first, others) = refusals.split_first()?;
         let detail: Vec<_> = others.iter().map(|other| format!("The gateway also refused {other}")).collect();

@@ -1,0 +1,82 @@
+//! The variables and files of a process behind the gateway. It gets no credentials, and nothing that leads to one.
+
+use std::io;
+use std::os::unix::fs::FileTypeExt as _;
+use std::path::{Path, PathBuf};
+
+use pravo_model::capability::{Access, Allow, FileGrant};
+
+use super::files::{Files, refused};
+use super::helpers::is_manager_variable;
+use super::places::real;
+use super::secrets::Secrets;
+use super::variables::{Variables, matching, select};
+use super::{is_revoked, profile, unreviewed};
+use crate::error::{Error, Result};
+use crate::gateway::{GatewayOptions, Setup};
+use crate::program::Program;
+
+/// The variables that tell TLS libraries which file has the authorities to trust.
+const AUTHORITY_VARIABLES: &str =
+    "SSL_CERT_FILE AWS_CA_BUNDLE REQUESTS_CA_BUNDLE CURL_CA_BUNDLE GIT_SSL_CAINFO NODE_EXTRA_CA_CERTS GRPC_DEFAULT_SSL_ROOTS_FILE_PATH";
+
+pub(super) fn variables(program: &Program, setup: &Setup, secrets: &Secrets, files: &Files<'_>) -> Variables {
+    let mut variables = matching(&program.environment, profile::SYSTEM_VARIABLES);
+    if files.has_shims {
+        variables.extend(select(&program.environment, is_manager_variable));
+    }
+    variables.extend(setup.redacted.variables.clone());
+    // The operator's proxies and authorities are for the gateway's own connections.
+    let network = [profile::PROXY_VARIABLES, "NO_PROXY no_proxy", profile::CERTIFICATE_VARIABLES, AUTHORITY_VARIABLES];
+    variables.retain(|name, _| !network.iter().flat_map(|list| list.split_whitespace()).any(|listed| listed == name));
+    secrets.redact(&mut variables);
+    variables
+}
+
+/// Writes the gateway's certificate into the directory of a process, and returns the variables that make the process trust it.
+pub(super) fn trust(setup: &Setup, private: &Path) -> io::Result<Vec<(&'static str, PathBuf)>> {
+    let directory = private.join("authority");
+    let file = directory.join("gateway.pem");
+    std::fs::create_dir(&directory)?;
+    std::fs::write(&file, setup.gateway.authority())?;
+    // Over plain TCP, the process sees the server's own certificate, so it still needs the system's authorities.
+    let has_tcp = setup.grants.net.iter().any(|host| host.terms().tcp);
+    Ok(AUTHORITY_VARIABLES.split_whitespace().map(|name| (name, file.clone())).chain((!has_tcp).then_some(("SSL_CERT_DIR", directory))).collect())
+}
+
+pub(super) fn files<'a>(program: &'a Program, options: &GatewayOptions, allow: &Allow, secrets: &Secrets) -> Result<Files<'a>> {
+    let mut files = Files::of_system(program, "/dev/null");
+    if let Some((granted, secret)) = files.grants.iter().find_map(|(path, _)| Some((path, secrets.secret_within(&real(path))?))) {
+        let (secret, granted) = (secret.display(), granted.display());
+        return Err(Error::unavailable(format!(
+            "cannot run behind the gateway: it can read {granted}, so move the credentials in {secret} elsewhere"
+        )));
+    }
+    let system = std::mem::take(&mut files.grants);
+    let limited = |access| if options.is_reviewed { access } else { Access::Read };
+    if !is_revoked(allow.fs.as_ref()) {
+        files.add_workspace();
+        files.add_inputs();
+        files.grants.retain(|(path, access)| secrets.exposed_by(path, limited(*access)).is_none());
+    }
+    for grant in allow.fs.iter().flatten() {
+        let grant = FileGrant { path: grant.path.clone(), access: limited(grant.access) };
+        check(&grant, &files.add_allowed(&grant)?, secrets)?;
+    }
+    if !options.is_reviewed {
+        files.grants = unreviewed::readable(&files.grants, options.network.scope())?;
+    }
+    files.grants.extend(system);
+    Ok(files)
+}
+
+fn check(grant: &FileGrant, path: &Path, secrets: &Secrets) -> Result<()> {
+    if let Some(secret) = secrets.exposed_by(path, grant.access) {
+        let advice = "Grant a path that does not overlap with it, or move it";
+        return Err(refused(grant, &format!("behind the gateway it must not reach {}, which credentials come from. {advice}", secret.display())));
+    }
+    if path.metadata().is_ok_and(|metadata| metadata.file_type().is_socket()) {
+        return Err(refused(grant, "a Unix socket would be a way around the gateway"));
+    }
+    Ok(())
+}

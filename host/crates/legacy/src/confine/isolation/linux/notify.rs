@@ -1,0 +1,233 @@
+//! Carries out the `socket` and `connect` calls of a process, which a seccomp filter passes to pravo.
+//!
+//! The process only gets sockets that are already connected to pravo, and `connect` is never executed. It just tells pravo which address
+//! the process means. So nothing that the process changes after pravo has looked at it can make a socket lead anywhere else.
+
+use std::collections::HashMap;
+use std::fs::File;
+use std::io::{self, PipeReader};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener, TcpStream};
+use std::os::fd::OwnedFd;
+use std::os::unix::fs::FileExt as _;
+use std::sync::{Arc, Mutex, Weak};
+
+use libc::{c_int, c_long, seccomp_notif};
+use rustix::event::{PollFd, PollFlags, poll};
+use rustix::io::Errno;
+use rustix::net::{AddressFamily, SendFlags, SocketFlags, SocketType};
+use tokio::net::UnixDatagram;
+use tokio::sync::OwnedSemaphorePermit;
+
+use super::link::{DNS, Delivery, canonical};
+use super::sys::{Answer, MAX_QUERY, Notifications};
+use crate::confine::seccomp::TYPE_MASK;
+use crate::lock;
+
+type Inode = u64;
+
+/// The address that a UDP socket was last connected to.
+type Peer = Mutex<Option<SocketAddr>>;
+
+pub(super) struct Listener(Notifications);
+
+impl Listener {
+    /// Takes the listener that a waiting child has sent, and checks that the system offers all that serving it needs.
+    pub(super) fn prepare(process: u32, descriptors: Vec<OwnedFd>) -> io::Result<Self> {
+        let [listener] = <[OwnedFd; 1]>::try_from(descriptors).map_err(|_| io::ErrorKind::InvalidData)?;
+        let listener = Notifications(listener);
+        // No call has this ID, but an older kernel rejects the request before it looks.
+        if listener.answer_with(0, &listener.0, false).is_err_and(|error| error.kind() != io::ErrorKind::NotFound) {
+            return Err(io::Error::other("it needs Linux 5.14"));
+        }
+        open_memory(process).map_err(|error| io::Error::other(format!("pravo cannot read its children's memory: {}", pravo_diag::reason(&error))))?;
+        tcp_pair()?;
+        Ok(Self(listener))
+    }
+
+    pub(super) fn serve(self, delivery: &Delivery) -> io::Result<()> {
+        let (closed, open) = io::pipe()?;
+        delivery.spawn(async move {
+            let _open = open;
+            std::future::pending::<()>().await;
+        });
+        let supervisor = Supervisor { calls: self.0, delivery: delivery.clone(), streams: HashMap::new(), datagrams: HashMap::new() };
+        std::thread::Builder::new().name("gateway".to_owned()).spawn(move || supervisor.run(&closed)).map(drop)
+    }
+}
+
+struct Supervisor {
+    calls: Notifications,
+    delivery: Delivery,
+    /// pravo's ends of the TCP sockets that `connect` has not been called on, by the inode of the process's end.
+    streams: HashMap<Inode, (TcpStream, OwnedSemaphorePermit)>,
+    datagrams: HashMap<Inode, Weak<Peer>>,
+}
+
+impl Supervisor {
+    /// Serves calls until the link is closed or no process is left. Later calls fail.
+    fn run(mut self, closed: &PipeReader) {
+        while self.wait(closed) {
+            match self.calls.receive() {
+                Ok(call) => self.handle(&call),
+                Err(error) if is_abandoned(&error) => {}
+                Err(error) => return self.delivery.fail(&error),
+            }
+        }
+    }
+
+    /// Returns `true` if a call has arrived.
+    fn wait(&self, closed: &PipeReader) -> bool {
+        let mut watched = [PollFd::new(&self.calls.0, PollFlags::IN), PollFd::new(closed, PollFlags::IN)];
+        if let Err(error) = rustix::io::retry_on_intr(|| poll(&mut watched, None)) {
+            self.delivery.fail(&error.into());
+            return false;
+        }
+        let [calls, closed] = watched.map(|watched| watched.revents());
+        closed.is_empty() && !calls.contains(PollFlags::HUP)
+    }
+
+    fn handle(&mut self, call: &seccomp_notif) {
+        let result = match c_long::from(call.data.nr) {
+            libc::SYS_socket => self.socket(call),
+            libc::SYS_connect => self.connect(call).and_then(|answer| self.calls.answer(call.id, &answer)),
+            libc::SYS_getsockname => self.calls.answer(call.id, &self.local_address(call)),
+            _ => self.calls.answer(call.id, &Answer::Failure(Errno::NOSYS)),
+        };
+        if let Err(error) = result
+            && self.calls.is_pending(call.id)
+        {
+            self.delivery.fail(&error);
+            let _ = self.calls.answer(call.id, &Answer::Failure(Errno::NOBUFS));
+        }
+    }
+
+    fn socket(&mut self, call: &seccomp_notif) -> io::Result<()> {
+        self.forget_closed_sockets();
+        let [_, kind, ..] = call.data.args;
+        let has = |flag: c_int| kind & u64::from(flag.unsigned_abs()) != 0;
+        let counted = self.delivery.count_socket()?;
+        let theirs =
+            if kind & TYPE_MASK == u64::from(SocketType::STREAM.as_raw()) { self.new_stream(counted)? } else { self.new_datagrams(counted)? };
+        rustix::io::ioctl_fionbio(&theirs, has(libc::SOCK_NONBLOCK))?;
+        self.calls.answer_with(call.id, theirs, has(libc::SOCK_CLOEXEC))
+    }
+
+    fn new_stream(&mut self, counted: OwnedSemaphorePermit) -> io::Result<OwnedFd> {
+        let (ours, theirs) = tcp_pair()?;
+        ours.set_nonblocking(true)?;
+        self.streams.insert(rustix::fs::fstat(&theirs)?.st_ino, (ours, counted));
+        Ok(theirs.into())
+    }
+
+    /// This type of socket keeps messages apart like UDP, but ignores the address that one is sent to.
+    fn new_datagrams(&mut self, counted: OwnedSemaphorePermit) -> io::Result<OwnedFd> {
+        let (ours, theirs) = rustix::net::socketpair(AddressFamily::UNIX, SocketType::SEQPACKET, SocketFlags::CLOEXEC | SocketFlags::NONBLOCK, None)?;
+        let (peer, delivery) = (Arc::new(Peer::default()), self.delivery.clone());
+        self.datagrams.insert(rustix::fs::fstat(&theirs)?.st_ino, Arc::downgrade(&peer));
+        self.delivery.spawn(async move {
+            let _counted = counted;
+            answer_queries(ours, &peer, &delivery).await
+        });
+        Ok(theirs)
+    }
+
+    fn forget_closed_sockets(&mut self) {
+        self.streams.retain(|_, (ours, _)| ours.peek(&mut [0]).is_err_and(|error| error.kind() == io::ErrorKind::WouldBlock));
+        self.datagrams.retain(|_, peer| peer.strong_count() > 0);
+    }
+
+    fn connect(&mut self, call: &seccomp_notif) -> io::Result<Answer> {
+        let (inode, destination) = (socket_of(call), destination_of(call)?);
+        if !self.calls.is_pending(call.id) {
+            return Err(io::ErrorKind::NotFound.into());
+        }
+        if let Some(peer) = inode.and_then(|inode| self.datagrams.get(&inode)?.upgrade()) {
+            // Resolvers connect UDP sockets just to rank addresses, so only sending is refused.
+            *lock(&peer) = destination;
+            return Ok(Answer::Success);
+        }
+        let Some(destination) = destination else { return Ok(Answer::Failure(Errno::ACCESS)) };
+        if !self.delivery.ports.contains(&destination.port()) {
+            self.delivery.gateway.refuse_connection(destination);
+            return Ok(Answer::Failure(Errno::CONNREFUSED));
+        }
+        // A signal may have restarted a call that has succeeded.
+        let Some((ours, counted)) = inode.and_then(|inode| self.streams.remove(&inode)) else { return Ok(Answer::Failure(Errno::ISCONN)) };
+        let delivery = self.delivery.clone();
+        self.delivery.spawn(async move {
+            match tokio::net::TcpStream::from_std(ours) {
+                Ok(ours) => delivery.connect(ours, destination, counted),
+                Err(error) => delivery.fail(&error),
+            }
+        });
+        Ok(Answer::Success)
+    }
+
+    /// glibc aborts if a UDP socket has the address of a Unix socket, but it can do without one.
+    fn local_address(&self, call: &seccomp_notif) -> Answer {
+        if socket_of(call).is_some_and(|inode| self.datagrams.contains_key(&inode)) { Answer::Failure(Errno::NOBUFS) } else { Answer::Execute }
+    }
+}
+
+/// Whether the caller has been killed or interrupted.
+fn is_abandoned(error: &io::Error) -> bool {
+    error.kind() == io::ErrorKind::NotFound
+}
+
+/// Both ends of a new connection over the loopback interface. A connection that anybody else makes to the listener is dropped.
+fn tcp_pair() -> io::Result<(TcpStream, TcpStream)> {
+    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
+    let theirs = TcpStream::connect(listener.local_addr()?)?;
+    loop {
+        let (ours, peer) = listener.accept()?;
+        if peer == theirs.local_addr()? {
+            return Ok((ours, theirs));
+        }
+    }
+}
+
+async fn answer_queries(socket: OwnedFd, peer: &Peer, delivery: &Delivery) -> io::Result<()> {
+    let socket = UnixDatagram::from_std(socket.into())?;
+    let mut query = vec![0; MAX_QUERY];
+    loop {
+        let length = socket.recv(&mut query).await?;
+        let Some(query) = query.get(..length).filter(|query| !query.is_empty()) else { return Ok(()) };
+        let destination = *lock(peer);
+        let is_dns = destination.is_none_or(|destination| destination.port() == DNS);
+        let Some(answer) = is_dns.then(|| delivery.gateway.answer(query)).flatten() else {
+            delivery.refuse_datagram(destination);
+            return Ok(());
+        };
+        rustix::net::send(&socket, &answer, SendFlags::NOSIGNAL)?;
+    }
+}
+
+/// The socket that is the first argument of a call.
+fn socket_of(call: &seccomp_notif) -> Option<Inode> {
+    let [descriptor, ..] = call.data.args;
+    let target = std::fs::read_link(format!("/proc/{}/fd/{}", call.pid, descriptor as u32)).ok()?;
+    target.to_str()?.strip_prefix("socket:[")?.strip_suffix(']')?.parse().ok()
+}
+
+/// A copy of the address that a `connect` call points to, if it is an internet address.
+fn destination_of(call: &seccomp_notif) -> io::Result<Option<SocketAddr>> {
+    let [_, pointer, length, ..] = call.data.args;
+    let mut address = vec![0; size_of::<libc::sockaddr_in6>().min(length as u32 as usize)];
+    open_memory(call.pid)?.read_exact_at(&mut address, pointer)?;
+    Ok(parse_address(&address))
+}
+
+fn parse_address(bytes: &[u8]) -> Option<SocketAddr> {
+    let (family, rest) = bytes.split_first_chunk()?;
+    let (port, rest) = rest.split_first_chunk()?;
+    let address = match c_int::from(u16::from_ne_bytes(*family)) {
+        libc::AF_INET => IpAddr::from(*rest.first_chunk::<4>()?),
+        libc::AF_INET6 => IpAddr::from(*rest.get(4..)?.first_chunk::<16>()?),
+        _ => return None,
+    };
+    Some(canonical(SocketAddr::new(address, u16::from_be_bytes(*port))))
+}
+
+fn open_memory(thread: u32) -> io::Result<File> {
+    File::open(format!("/proc/{thread}/mem"))
+}

@@ -1,0 +1,28 @@
+//! Systems other than Linux have no mode.
+
+use std::io;
+use std::path::Path;
+
+use tokio::process::{Child, Command};
+
+use super::Mode;
+use crate::confine::Policy;
+use crate::gateway::Setup;
+
+const REASON: &str = "the gateway needs Linux";
+
+pub(crate) enum Link {}
+
+impl Link {
+    pub(crate) fn flush(&self) {}
+
+    pub(crate) fn close(&self) {}
+}
+
+pub(super) fn probe(_: Mode) -> Result<(), String> {
+    Err(REASON.to_owned())
+}
+
+pub(in crate::confine) fn spawn(_: &Policy, _: &Setup, _: Mode, _: &Path, _: Command) -> Result<io::Result<(Child, Link)>, String> {
+    Err(REASON.to_owned())
+}

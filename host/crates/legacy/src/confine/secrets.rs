@@ -1,0 +1,80 @@
+//! The files and variables that the gateway takes credentials from, and which its process must not get.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use pravo_model::capability::{Access, ExtendedCredential, Grants, SecretSource};
+use pravo_net::credential::{CredentialFiles, paths_in};
+
+use super::places::{Places, normal, real};
+use super::profile;
+use super::variables::Variables;
+use crate::gateway::placeholder::{self, MARK};
+use crate::gateway::{GatewayOptions, Setup};
+use crate::program::Program;
+
+/// Each path is listed as it is written and with its links resolved, because replacing a link is as good as replacing its target.
+#[derive(Default)]
+pub(super) struct Secrets {
+    /// Files and directories that hold credentials.
+    stores: BTreeSet<PathBuf>,
+    /// Programs that print credentials, and may contain them.
+    scripts: BTreeSet<PathBuf>,
+    /// Authorities, and directories from which those programs may load code. They only have to stay unchanged.
+    trusted: BTreeSet<PathBuf>,
+    variables: BTreeSet<String>,
+}
+
+impl Secrets {
+    /// The approvals count too, because they include the credentials of the provider's other instances, and because a process that is
+    /// not configured has no grants.
+    pub(super) fn of(program: &Program, options: &GatewayOptions, setup: &Setup) -> Self {
+        let (mut secrets, places) = (Self::default(), Places::new(&program.root, &program.environment));
+        let usual = profile::credential_locations(&program.name).filter_map(|path| places.resolve(path));
+        secrets.stores.extend(usual.chain(setup.redacted.secret_files.iter().map(|file| program.root.join(file))).flat_map(spellings));
+        for grants in [&setup.grants, &options.approved] {
+            secrets.add(grants, program);
+        }
+        secrets
+    }
+
+    fn add(&mut self, grants: &Grants, program: &Program) {
+        let files = CredentialFiles::of(grants, &program.root, &program.environment);
+        self.stores.extend(files.secrets.into_iter().flat_map(spellings));
+        self.scripts.extend(files.scripts.into_iter().flat_map(spellings));
+        self.trusted.extend(files.authorities.into_iter().chain(files.directories).flat_map(spellings));
+        for terms in grants.net.iter().map(|host| host.terms()) {
+            let variable = |source: &SecretSource| if let SecretSource::Env(name) = source { Some(name.as_str().to_owned()) } else { None };
+            self.variables.extend(terms.credential_sources().filter_map(variable));
+            if let Some(ExtendedCredential::Provider(login)) = &terms.extended {
+                let named = login.settings.values().flat_map(|setting| paths_in(setting, &program.root, &program.environment));
+                self.scripts.extend(named.filter(|path| path.is_file()).flat_map(spellings));
+            }
+        }
+    }
+
+    /// Replaces the values of the variables that hold credentials.
+    pub(super) fn redact(&self, variables: &mut Variables) {
+        let secret = variables.iter_mut().filter(|(name, value)| self.variables.contains(*name) && !placeholder::is_in(value.as_encoded_bytes()));
+        secret.for_each(|(_, value)| *value = MARK.into());
+    }
+
+    /// A store of credentials at or below a real path.
+    pub(super) fn secret_within(&self, real: &Path) -> Option<&Path> {
+        self.stores.iter().map(PathBuf::as_path).find(|store| store.starts_with(real))
+    }
+
+    /// A path that a grant must not reach, but would.
+    pub(super) fn exposed_by(&self, granted: &Path, access: Access) -> Option<&Path> {
+        let (granted, is_write) = (real(granted), access == Access::Write);
+        let overlaps = |path: &&PathBuf| path.starts_with(&granted) || granted.starts_with(path);
+        // A script that is looked up in `PATH` is listed for each directory there.
+        let scripts = self.scripts.iter().filter(|script| is_write || script.exists());
+        self.stores.iter().chain(scripts).chain(self.trusted.iter().filter(|_| is_write)).find(overlaps).map(PathBuf::as_path)
+    }
+}
+
+fn spellings(path: PathBuf) -> [PathBuf; 3] {
+    let link = path.parent().zip(path.file_name()).map(|(directory, name)| real(directory).join(name));
+    [real(&path), normal(&path), link.unwrap_or(path)]
+}

@@ -1,0 +1,56 @@
+//! Runs commands as an ordinary user, even if the tests run as root.
+
+use std::fs::{self, Permissions};
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, lchown};
+use std::os::unix::process::CommandExt as _;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use super::sandbox::Sandbox;
+
+const NOBODY: u32 = 65534;
+
+/// Whether the tests run as root.
+pub(super) fn is_root() -> bool {
+    Sandbox::new().path().metadata().expect("a new directory exists").uid() == 0
+}
+
+/// Makes a command run as `nobody` instead of root.
+pub(super) fn drop_privileges(command: &mut Command) {
+    if is_root() {
+        command.uid(NOBODY).gid(NOBODY);
+    }
+}
+
+/// Gives `nobody` a directory and what is in it, except for files that are also linked elsewhere.
+pub(super) fn hand_over(path: &Path) {
+    // A command that is still running may remove its files.
+    let Ok(metadata) = path.symlink_metadata() else { return };
+    if metadata.is_dir() {
+        fs::read_dir(path).into_iter().flatten().flatten().for_each(|entry| hand_over(&entry.path()));
+    }
+    if metadata.uid() != NOBODY && (metadata.is_dir() || metadata.nlink() == 1) {
+        lchown(path, Some(NOBODY), Some(NOBODY)).expect("root can give a file away");
+    }
+}
+
+/// A path at which every user can read a file or directory. If it is below a private directory, it is linked or copied into `public`.
+pub(super) fn publish(path: &Path, public: &Sandbox, name: &str) -> PathBuf {
+    let real = path.canonicalize().expect("the path exists");
+    if real.ancestors().all(|above| above.metadata().is_ok_and(|metadata| metadata.mode() & 0o001 != 0)) {
+        return path.to_owned();
+    }
+    fs::set_permissions(public.path(), Permissions::from_mode(0o755)).expect("a directory can be opened to others");
+    link_tree(&real, &public.path().join(name));
+    public.path().join(name)
+}
+
+fn link_tree(from: &Path, to: &Path) {
+    if from.is_dir() {
+        fs::create_dir(to).expect("a directory can be created");
+        fs::read_dir(from).expect("a directory can be read").flatten().for_each(|entry| link_tree(&entry.path(), &to.join(entry.file_name())));
+    } else {
+        let file = from.canonicalize().expect("the file exists");
+        fs::hard_link(&file, to).or_else(|_| fs::copy(&file, to).map(drop)).expect("a file can be copied");
+    }
+}
