@@ -52,7 +52,7 @@ impl HostProviders {
     /// # Errors
     /// If `pravo init` has to run first, or if what is installed does not match.
     pub fn load(root: &Path, found: &[ProviderRequirement]) -> Result<Self, Failure> {
-        Ok(Self(ProviderSet::load(&loader(root)?, found)?))
+        Ok(Self(ProviderSet::load(&loader(root)?, requirements(found))?))
     }
 
     /// Prevents components from changing these files.

@@ -133,7 +133,7 @@ impl Loaded {
         let imported = if root.requirements().is_empty() {
             root.packages(&mut sources, &|_| Ok(Arc::default()))
         } else {
-            let providers = ProviderSet::load(loader, root.requirements())?;
+            let providers = ProviderSet::of(loader, &root)?;
             root.packages(&mut sources, &|package| providers.schema(package))
         };
         let imported = imported.map_err(|diagnostics| Failure::new(diagnostics, sources.clone()))?;

@@ -192,7 +192,7 @@ impl PinnedComponent {
             return Err(wanted.source_changed(origin, &locked.source));
         }
         wanted.check_version(&locked.version)?;
-        Error::require_approval(&wanted.package, locked.needs.union(&wanted.allowed).beyond(&locked.approved))?;
+        Error::require_approval(&wanted.package, locked.needs.union(&wanted.of_component()).beyond(&locked.approved))?;
         inventory.check_signature(locked)?;
         let verify: Verify = if locked.source == Origin::Bundled {
             let component = bundled_component(locked)?;

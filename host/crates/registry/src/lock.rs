@@ -19,8 +19,10 @@ use crate::{ContentHash, Error, Kind, Origin, Package, Requirement, Signer, file
 
 /// The name of the file in the root.
 pub const FILE: &str = "pravo.lock";
-/// The newest format, which adds what comes from OCI registries. A file has the oldest format that can express it.
-const FORMAT: u64 = 3;
+/// The newest format, which adds the gateway. A file has the oldest format that can express it.
+const FORMAT: u64 = 4;
+/// The format that adds what comes from OCI registries.
+const REGISTRIES_FORMAT: u64 = 3;
 /// The format that adds binaries.
 const BINARIES_FORMAT: u64 = 2;
 /// The format that every release reads.
@@ -141,7 +143,7 @@ impl Entry {
         if let Self::Component(locked) = self { Some(locked) } else { None }
     }
 
-    fn as_binary(&self) -> Option<&LockedBinary> {
+    pub(crate) fn as_binary(&self) -> Option<&LockedBinary> {
         if let Self::Binary(locked) = self { Some(locked) } else { None }
     }
 }
@@ -325,8 +327,10 @@ impl LockFile {
     }
 
     fn format(&self) -> u64 {
-        if !self.modules.is_empty() || self.components().any(|entry| entry.source.repository().is_some()) {
+        if self.binaries().any(|entry| entry.gateway.is_some()) {
             FORMAT
+        } else if !self.modules.is_empty() || self.components().any(|entry| entry.source.repository().is_some()) {
+            REGISTRIES_FORMAT
         } else if self.binaries().next().is_some() {
             BINARIES_FORMAT
         } else {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Display;
 
-use pravo_model::capability::{Allow, Capabilities};
+use pravo_model::capability::{Capabilities, InstanceAllow};
 use semver::Version;
 
 use crate::binary::ProviderAddress;
@@ -33,13 +33,16 @@ pub(crate) struct Wanted {
     /// A `$source` that names a binary.
     pub address: Option<SourceAddress>,
     constraints: Vec<Constraint>,
-    pub allowed: Capabilities,
+    /// What `$allow` asks for without the gateway, or `None` if no instance is known to run without it.
+    pub allowed: Option<Capabilities>,
+    /// What `$allow` asks for behind the gateway, or `None` if no instance asks for the gateway.
+    pub behind_gateway: Option<Capabilities>,
 }
 
 impl Wanted {
     /// Accepts a package however it is locked.
     pub fn any(package: &Package) -> Self {
-        Self { package: package.clone(), origin: None, address: None, constraints: Vec::new(), allowed: Capabilities::default() }
+        Self { package: package.clone(), origin: None, address: None, constraints: Vec::new(), allowed: None, behind_gateway: None }
     }
 
     fn read(requirement: &Requirement) -> Result<Self, Error> {
@@ -53,12 +56,20 @@ impl Wanted {
         let address = source.and_then(|text| text.strip_prefix(ProviderAddress::SCHEME)).map(str::parse).transpose().map_err(name(About::Source))?;
         let origin = source.filter(|_| address.is_none()).map(|text| text.parse()).transpose().map_err(name(About::Source))?;
         let constraints = requirement.versions.iter().map(|text| text.parse()).collect::<Result<_, _>>().map_err(name(About::Version))?;
-        let mut allowed = Capabilities::default();
-        for text in &requirement.allows {
-            let allow = Allow::parse(text).map_err(|error| Error::Allow { package: requirement.package.clone(), error })?;
-            allowed = allowed.union(&allow.asked());
+        let (mut allowed, mut behind_gateway) = (None, None);
+        // An empty `$allow` may stand for a constraint in a module, and not for an instance. Only the evaluation can tell.
+        for text in requirement.allows.iter().filter(|text| !text.is_empty()) {
+            let allow = InstanceAllow::parse(text).map_err(|error| Error::Allow { package: requirement.package.clone(), error })?;
+            let asked: &mut Option<Capabilities> = if allow.gateway { &mut behind_gateway } else { &mut allowed };
+            *asked = Some(asked.take().unwrap_or_default().union(&allow.capabilities.asked()));
         }
-        Ok(Self { package, origin, address, constraints, allowed })
+        let allowed = allowed.or_else(|| behind_gateway.is_none().then(Capabilities::default));
+        Ok(Self { package, origin, address, constraints, allowed, behind_gateway })
+    }
+
+    /// What `$allow` asks of a component, for which `gateway` makes no difference.
+    pub fn of_component(&self) -> Capabilities {
+        self.allowed.iter().chain(&self.behind_gateway).flat_map(Capabilities::iter).collect()
     }
 
     /// The kind that `$source` implies.

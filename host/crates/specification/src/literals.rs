@@ -3,7 +3,7 @@
 use pravo_cue::syntax::ast::{Declaration, Expression, Label, LiteralKind};
 use pravo_cue::syntax::literal;
 use pravo_diag::{Diagnostic, Span};
-use pravo_model::capability::Allow;
+use pravo_model::capability::InstanceAllow;
 
 /// The position of an expression.
 pub(crate) fn span(expression: &Expression) -> Span {
@@ -75,10 +75,10 @@ pub(crate) fn text(expression: &Expression) -> Result<String, Diagnostic> {
 ///
 /// # Errors
 /// Fails if it is not a literal, or names an unknown capability.
-pub(crate) fn allow(expression: &Expression) -> Result<Allow, Diagnostic> {
+pub(crate) fn allow(expression: &Expression) -> Result<InstanceAllow, Diagnostic> {
     let json = json(expression)?;
-    Allow::parse(&json.to_string()).map_err(|error| {
-        let help = "$allow accepts fs: [{path: \"…\", access: \"read\" or \"write\"}], net: [\"host\"], reads: [\"POST /path\"], proxies: [\"host:port\"], env: [\"NAME\"], clock: true, random: true";
+    InstanceAllow::parse(&json.to_string()).map_err(|error| {
+        let help = "$allow accepts fs: [{path: \"…\", access: \"read\" or \"write\"}], net: [\"host\"], reads: [\"POST /path\"], proxies: [\"host:port\"], env: [\"NAME\"], clock: true, random: true, gateway: true";
         Diagnostic::error("specification.allow", error.to_string()).at(span(expression), "").with_help(help)
     })
 }

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 
 use pravo_cue::syntax::ast::{BinaryOperator, Comprehension, Declaration, Expression, Field, File, Label, SelectorName};
 use pravo_diag::{Diagnostic, Span};
-use pravo_model::capability::Allow;
+use pravo_model::capability::{Allow, InstanceAllow};
 
 use crate::literals;
 
@@ -40,12 +40,32 @@ pub struct ProviderRequirement {
     pub allows: Vec<Written<Allow>>,
 }
 
-/// The requirements of the files of CUE packages, sorted by provider package.
+/// A root's requirements for all provider packages.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Requirements {
+    /// Sorted by package.
+    pub(crate) packages: Vec<ProviderRequirement>,
+    /// What the instances of each package ask for, with `gateway`, which [`ProviderRequirement`] has no place for.
+    allows: BTreeMap<String, Vec<InstanceAllow>>,
+}
+
+impl Requirements {
+    pub(crate) fn of(&self, package: &str) -> Option<&ProviderRequirement> {
+        self.packages.iter().find(|requirement| requirement.package == package)
+    }
+
+    pub(crate) fn allows(&self, package: &str) -> &[InstanceAllow] {
+        self.allows.get(package).map_or(&[], Vec::as_slice)
+    }
+}
+
+/// The requirements of the files of CUE packages.
 ///
 /// # Errors
 /// Fails if a field is not a literal, an `$allow` is invalid, or instances of one package have different values for `$source`.
-pub(crate) fn requirements<'a>(packages: impl IntoIterator<Item = &'a [File]>) -> Result<Vec<ProviderRequirement>, Vec<Diagnostic>> {
+pub(crate) fn requirements<'a>(packages: impl IntoIterator<Item = &'a [File]>) -> Result<Requirements, Vec<Diagnostic>> {
     let mut found = BTreeMap::<String, ProviderRequirement>::new();
+    let mut allows = BTreeMap::new();
     let mut errors = Vec::new();
     for files in packages {
         let imports: Vec<_> = files.iter().map(provider_imports).collect();
@@ -59,10 +79,10 @@ pub(crate) fn requirements<'a>(packages: impl IntoIterator<Item = &'a [File]>) -
         }
         let mut by_path = BTreeMap::new();
         for (file, imports) in files.iter().zip(&imports) {
-            Scanner { imports, by_path: &mut by_path }.declarations(file.body(), &mut Vec::new());
+            Scanner { imports, by_path: &mut by_path, conditions: Vec::new() }.declarations(file.body(), &mut Vec::new());
         }
         for declared in by_path.into_values() {
-            declared.collect(&mut found, &mut errors);
+            declared.collect(&mut found, &mut allows, &mut errors);
         }
     }
     for requirement in found.values() {
@@ -74,7 +94,7 @@ pub(crate) fn requirements<'a>(packages: impl IntoIterator<Item = &'a [File]>) -
             errors.push(Diagnostic::error("specification.source", summary).at(other.span, "").at(one.span, "the other").with_help(help));
         }
     }
-    if errors.is_empty() { Ok(found.into_values().collect()) } else { Err(errors) }
+    if errors.is_empty() { Ok(Requirements { packages: found.into_values().collect(), allows }) } else { Err(errors) }
 }
 
 /// The provider packages that a file imports, by their local name.
@@ -93,16 +113,20 @@ fn provider_imports(file: &File) -> BTreeMap<String, (String, Span)> {
     imports
 }
 
+/// The bodies of comprehensions and the alternatives of disjunctions around a declaration, from the outside in.
+type Conditions = Vec<Span>;
+
 /// What is written under one path.
 #[derive(Default)]
 struct Declared<'a> {
-    packages: Vec<String>,
-    fields: Vec<&'a Field>,
+    packages: Vec<(String, Conditions)>,
+    fields: Vec<(&'a Field, Conditions)>,
 }
 
 struct Scanner<'a, 'i> {
     imports: &'i BTreeMap<String, (String, Span)>,
     by_path: &'i mut BTreeMap<Vec<String>, Declared<'a>>,
+    conditions: Conditions,
 }
 
 impl<'a> Scanner<'a, '_> {
@@ -123,16 +147,22 @@ impl<'a> Scanner<'a, '_> {
     }
 
     fn comprehension(&mut self, comprehension: &'a Comprehension, path: &mut Vec<String>) {
-        self.expression(&comprehension.value, path);
+        self.conditionally(comprehension.value.span(), |scanner| scanner.expression(&comprehension.value, path));
         if let Some(fallback) = &comprehension.fallback {
-            self.declarations(&fallback.body.declarations, path);
+            self.conditionally(fallback.body.span, |scanner| scanner.declarations(&fallback.body.declarations, path));
         }
+    }
+
+    fn conditionally(&mut self, condition: Span, scan: impl FnOnce(&mut Self)) {
+        self.conditions.push(condition);
+        scan(self);
+        self.conditions.pop();
     }
 
     fn field(&mut self, field: &'a Field, path: &mut Vec<String>) {
         let label = label_text(&field.label);
         if matches!(label.as_str(), "$version" | "$source" | "$allow") {
-            self.by_path.entry(path.clone()).or_default().fields.push(field);
+            self.by_path.entry(path.clone()).or_default().fields.push((field, self.conditions.clone()));
             return;
         }
         path.push(label);
@@ -146,9 +176,14 @@ impl<'a> Scanner<'a, '_> {
             Expression::Parenthesised(inner) => self.expression(&inner.inner, path),
             Expression::Alias(alias) => self.expression(&alias.value, path),
             Expression::Struct(inner) => self.declarations(&inner.declarations, path),
-            Expression::Binary(binary) if matches!(binary.operator, BinaryOperator::Unification | BinaryOperator::Disjunction) => {
+            Expression::Binary(binary) if binary.operator == BinaryOperator::Unification => {
                 for operand in binary.operands() {
                     self.expression(operand, path);
+                }
+            }
+            Expression::Binary(binary) if binary.operator == BinaryOperator::Disjunction => {
+                for operand in binary.operands() {
+                    self.conditionally(operand.span(), |scanner| scanner.expression(operand, path));
                 }
             }
             Expression::Unary(unary) => self.expression(&unary.operand, path),
@@ -165,7 +200,7 @@ impl<'a> Scanner<'a, '_> {
                     && name.name == "#Provider"
                     && let Some((package, _)) = self.imports.get(&package.name)
                 {
-                    self.by_path.entry(path.clone()).or_default().packages.push(package.clone());
+                    self.by_path.entry(path.clone()).or_default().packages.push((package.clone(), self.conditions.clone()));
                 }
             }
             _ => {}
@@ -185,27 +220,49 @@ fn label_text(label: &Label) -> String {
 }
 
 impl Declared<'_> {
-    fn collect(self, found: &mut BTreeMap<String, ProviderRequirement>, errors: &mut Vec<Diagnostic>) {
-        for package in &self.packages {
+    fn collect(
+        self,
+        found: &mut BTreeMap<String, ProviderRequirement>,
+        allows: &mut BTreeMap<String, Vec<InstanceAllow>>,
+        errors: &mut Vec<Diagnostic>,
+    ) {
+        for (package, conditions) in &self.packages {
             let Some(requirement) = found.get_mut(package) else { continue };
-            for field in &self.fields {
+            let mut written = Vec::new();
+            for (field, own_conditions) in &self.fields {
                 let span = literals::span(&field.value);
                 let result = match label_text(&field.label).as_str() {
                     "$version" => literals::text(&field.value).map(|value| requirement.versions.push(Written { value, span })),
                     "$source" => literals::text(&field.value).map(|value| requirement.sources.push(Written { value, span })),
-                    _ => literals::allow(&field.value)
-                        .and_then(|allow| unambiguous(allow, span))
-                        .map(|value| requirement.allows.push(Written { value, span })),
+                    _ => literals::allow(&field.value).and_then(|allow| unambiguous(allow, span)).map(|allow| {
+                        requirement.allows.push(Written { value: allow.capabilities.clone(), span });
+                        written.push((allow, conditions.starts_with(own_conditions)));
+                    }),
                 };
                 errors.extend(result.err());
             }
+            allows.entry(package.clone()).or_default().extend(of_instance(&written));
         }
     }
 }
 
+/// What one instance may ask for, given each of its `$allow` fields and whether that always applies. `gateway` in one of them holds for
+/// all. An instance that may run without the gateway also yields an empty `$allow`.
+fn of_instance(written: &[(InstanceAllow, bool)]) -> Vec<InstanceAllow> {
+    let all = || written.iter().map(|(allow, _)| allow);
+    let mut allows = Vec::new();
+    if all().any(|allow| allow.gateway) {
+        allows.extend(all().map(|allow| InstanceAllow { gateway: true, ..allow.clone() }));
+    }
+    if !written.iter().any(|(allow, always_applies)| allow.gateway && *always_applies) {
+        allows.extend(all().filter(|allow| !allow.gateway).cloned().chain([InstanceAllow::default()]));
+    }
+    allows
+}
+
 /// Refuses an `$allow` that grants a host twice, with credentials that cannot both be sent.
-fn unambiguous(allow: Allow, span: Span) -> Result<Allow, Diagnostic> {
-    let checked = allow.asked().check_repeated_hosts();
+fn unambiguous(allow: InstanceAllow, span: Span) -> Result<InstanceAllow, Diagnostic> {
+    let checked = allow.capabilities.asked().check_repeated_hosts();
     checked.map(|()| allow).map_err(|error| Diagnostic::error("specification.allow", error.to_string()).at(span, ""))
 }
 
@@ -216,6 +273,10 @@ mod tests {
     use pravo_diag::SourceMap;
 
     fn read(text: &str) -> Result<Vec<ProviderRequirement>, Vec<String>> {
+        read_all(text).map(|found| found.packages)
+    }
+
+    fn read_all(text: &str) -> Result<Requirements, Vec<String>> {
         let mut sources = SourceMap::new();
         let id = sources.add("main.cue", text);
         let parsed = parse_file(&sources, id, &Options::default());
@@ -230,8 +291,8 @@ mod tests {
             let id = sources.add("file.cue", text);
             parse_file(&sources, id, &Options::default()).file
         });
-        assert_eq!(requirements([&files[..]]).unwrap()[0].versions[0].value, "1.0");
-        assert_eq!(requirements(files.chunks(1)).unwrap()[0].versions, []);
+        assert_eq!(requirements([&files[..]]).unwrap().packages[0].versions[0].value, "1.0");
+        assert_eq!(requirements(files.chunks(1)).unwrap().packages[0].versions, []);
     }
 
     const IMPORTS: &str =
@@ -248,6 +309,23 @@ mod tests {
         versions.sort_unstable();
         assert_eq!(versions, ["<4", ">=3"]);
         assert_eq!(random.sources[0].value, "bundled");
+    }
+
+    #[test]
+    fn the_gateway_holds_for_every_allow_of_an_instance_unless_it_is_conditional() {
+        let (bare, plain, gateway, both) = ("", r#"{"env":["A"]}"#, r#"{"gateway":true}"#, r#"{"env":["A"],"gateway":true}"#);
+        for (text, expected) in [
+            ("$a: rnd.#Provider", &[bare][..]),
+            ("$a: rnd.#Provider & {$allow: gateway: true}\n$a: $allow: env: [\"A\"]", &[gateway, both]),
+            ("if x {$a: rnd.#Provider & {$allow: gateway: true}}", &[gateway]),
+            ("$a: rnd.#Provider & {$allow: env: [\"A\"], if x {$allow: gateway: true}}", &[both, gateway, plain, bare]),
+            ("$a: rnd.#Provider & ({$allow: gateway: true} | {})", &[gateway, bare]),
+            ("$a: rnd.#Provider & {$allow: gateway: true}\n$b: rnd.#Provider", &[gateway, bare]),
+        ] {
+            let found = read_all(&format!("{IMPORTS}{text}")).unwrap();
+            let allows: Vec<_> = found.allows("pravo.dev/providers/hashicorp/random").iter().map(InstanceAllow::canonical).collect();
+            assert_eq!(allows, expected, "{text}");
+        }
     }
 
     #[test]

@@ -63,6 +63,12 @@ impl WasmHost {
         &self.run.network
     }
 
+    /// The limits of this host's providers.
+    #[doc(hidden)]
+    pub fn limits(&self) -> &Limits {
+        &self.options.limits
+    }
+
     /// Prevents providers that are created from now on from changing these files.
     pub fn protect(&self, more: impl IntoIterator<Item = Protected>) {
         self.protected.lock().unwrap_or_else(PoisonError::into_inner).extend(more);

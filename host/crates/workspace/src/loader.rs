@@ -272,7 +272,7 @@ impl Loader {
     /// Evaluates `$settings`, with the providers' schemas if they are installed.
     pub(crate) fn settings(&self) -> Result<RootSettings, Error> {
         let root = self.parse()?;
-        Ok(match ProviderSet::load(self, root.requirements()) {
+        Ok(match ProviderSet::of(self, &root) {
             Ok(providers) => root.root_settings(&|package| providers.schema(package))?,
             Err(_) => root.root_settings(&|_| Ok(Arc::default()))?,
         })

@@ -8,7 +8,7 @@ mod set;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pravo_model::capability::{Allow, Grants};
+use pravo_model::capability::{Grants, InstanceAllow};
 use pravo_model::limits::{Limit, Limits};
 use pravo_model::provider::{FailureKind, ProviderBinding, ProviderFailure};
 use pravo_model::state::{StateError, StateView};
@@ -17,6 +17,7 @@ use pravo_registry::{About, Inventory, LockFile, Package, Requirement};
 use pravo_specification::{ProviderRequirement, Root};
 use pravo_wasm::{HostOptions, WasmHost};
 
+pub(crate) use self::binary::gateway_options;
 pub use self::set::ProviderSet;
 use crate::trust::Guard;
 use crate::{Environment, Error, Loader};
@@ -95,7 +96,16 @@ pub fn required_by_state(state: &dyn StateView, lock: &LockFile, imported: &[Req
     Ok(required.into_values().collect())
 }
 
-/// Converts the specification's requirements to the registry's.
+/// The requirements of a root, as the registry takes them.
+pub(crate) fn required_by(root: &Root) -> Vec<Requirement> {
+    let with_gateway = |requirement: Requirement| Requirement {
+        allows: root.allows(&requirement.package).iter().map(InstanceAllow::canonical).collect(),
+        ..requirement
+    };
+    requirements(root.requirements()).into_iter().map(with_gateway).collect()
+}
+
+/// Converts the specification's requirements to the registry's. They do not say which instances ask for the gateway.
 pub fn requirements(found: &[ProviderRequirement]) -> Vec<Requirement> {
     let requirement = |found: &ProviderRequirement| Requirement {
         package: found.package.clone(),
@@ -127,8 +137,8 @@ fn unavailable(message: String) -> ProviderFailure {
     ProviderFailure { kind: FailureKind::Unavailable, message, detail: String::new() }
 }
 
-fn parse_allow(name: &str, allow: &str) -> Result<Allow, ProviderFailure> {
-    Allow::parse(allow).map_err(|error| unavailable(format!("provider {name}: {error}")))
+fn parse_allow(name: &str, allow: &str) -> Result<InstanceAllow, ProviderFailure> {
+    InstanceAllow::parse(allow).map_err(|error| unavailable(format!("provider {name}: {error}")))
 }
 
 fn not_approved(name: &str, beyond: &Grants) -> ProviderFailure {

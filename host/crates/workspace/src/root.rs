@@ -42,7 +42,7 @@ impl Loader {
 impl UnlinkedRoot {
     pub(crate) fn read(loader: &Loader) -> Result<Self, Error> {
         let root = loader.parse()?;
-        let providers = ProviderSet::load(loader, root.requirements())?;
+        let providers = ProviderSet::of(loader, &root)?;
         let root_settings = root.root_settings(&|package| providers.schema(package))?;
         check_version(&root_settings, root.sources())?;
         loader.guarded(|guard| guard.check_settings(&root_settings, &loader.parameters))?;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use pravo_diag::Diagnostic;
 use pravo_model::capability::Grants;
-use pravo_registry::binary::{Binary, ProviderAddress};
+use pravo_registry::binary::{Binary, LockedBinary, ProviderAddress};
 use pravo_registry::{Artifact, Entry, LockFile, Package, ResolvedProvider, VerifiedComponent};
 use pravo_workspace::Environment;
 use pravo_workspace::init::Resolution;
@@ -31,7 +31,7 @@ fn paragraph(provider: &ResolvedProvider, before: &LockFile) -> String {
     let mut lines = vec![format!("{} {heading}", provider.package().short())];
     lines.extend(before.entry(provider.package()).zip(provider.entry()).and_then(|(before, now)| replaced(before, &now)));
     lines.extend_from_slice(&provider.notes);
-    let needs = needs(provider).into_iter().map(|(need, is_approved)| (format!("needs {need}"), is_approved));
+    let needs = needs(provider, before).into_iter().map(|(need, is_approved)| (format!("needs {need}"), is_approved));
     let line = |(text, is_approved): Need| format!("{text} ({})", if is_approved { "approved" } else { "not approved yet" });
     lines.extend(signer(provider, before).into_iter().chain(needs).map(line));
     lines.join("\n  ") + "\n"
@@ -64,19 +64,31 @@ fn signer(provider: &ResolvedProvider, before: &LockFile) -> Option<Need> {
     Some((text, *is_signer_approved))
 }
 
-fn needs(provider: &ResolvedProvider) -> Vec<Need> {
-    let binary = provider.artifact.as_binary();
-    let defaults = binary.map(|_| (pravo_legacy::default_grants(&provider.package().short()), provider.are_defaults_approved));
+fn needs(provider: &ResolvedProvider, before: &LockFile) -> Vec<Need> {
     let asked = provider.asked.iter().map(|capability| (capability.to_string(), provider.approves(&capability)));
-    let inputs = binary.into_iter().flat_map(|binary| &binary.locked.inputs).map(|path| (format!("fs read on the input {path}"), true));
-    defaults.into_iter().chain(asked).chain(inputs).collect()
+    let Some(Binary { locked, .. }) = provider.artifact.as_binary() else { return asked.collect() };
+    let defaults = provider.needs_defaults.then(|| {
+        let kind = if locked.gateway.is_some() { "to run without the gateway, with " } else { "" };
+        (format!("{kind}{}", pravo_legacy::default_grants(&locked.package.short())), provider.are_defaults_approved)
+    });
+    let inputs = locked.inputs.iter().map(|path| (format!("fs read on the input {path}"), true));
+    defaults.into_iter().chain(asked).chain(needs_behind_gateway(provider, locked, before)).chain(inputs).collect()
+}
+
+fn needs_behind_gateway(provider: &ResolvedProvider, locked: &LockedBinary, before: &LockFile) -> Vec<Need> {
+    let Some(asked) = &provider.behind_gateway else { return Vec::new() };
+    // Whoever has approved a binary without the gateway has approved more than this.
+    let may_run = provider.are_defaults_approved || before.binary(&locked.package).is_some_and(|before| before.source == locked.source);
+    let unapproved = provider.unapproved_behind_gateway();
+    let asked = asked.iter().map(|capability| (format!("{capability} behind the gateway"), unapproved.iter().all(|new| new != capability)));
+    [("to run behind the gateway".to_owned(), may_run)].into_iter().chain(asked).collect()
 }
 
 /// A line for each signer and need that is not approved.
 pub(super) fn unapproved(resolution: &Resolution, before: &LockFile) -> Vec<String> {
     let mut lines = Vec::new();
     for provider in &resolution.providers {
-        let unapproved = signer(provider, before).into_iter().chain(needs(provider)).filter(|(_, is_approved)| !is_approved);
+        let unapproved = signer(provider, before).into_iter().chain(needs(provider, before)).filter(|(_, is_approved)| !is_approved);
         lines.extend(unapproved.map(|(need, _)| format!("{}: {need}", provider.package().short())));
     }
     lines

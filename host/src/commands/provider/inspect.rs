@@ -5,8 +5,7 @@ use std::sync::Arc;
 use pravo_model::provider::Provider;
 use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::Kind;
-use pravo_registry::{ContentHash, LockFile, Manifest, Origin, Package, bundled};
-use pravo_specification::ProviderRequirement;
+use pravo_registry::{ContentHash, LockFile, Manifest, Origin, Package, Requirement, bundled};
 use pravo_specification::package::{Selection, provider_package};
 use pravo_workspace::providers::{ProviderSet, inventory, wasm_host};
 use serde_json::{Value as Json, json};
@@ -66,12 +65,14 @@ fn package(name: &str) -> Option<Package> {
 /// If the name refers to one of the root's binary providers, returns its package and the root's providers.
 pub(super) fn binary(context: &CommandContext, name: &str) -> Result<Option<(Package, ProviderSet)>, Failure> {
     let Some(package) = package(name).filter(|_| !context.directory().join(name).is_file()) else { return Ok(None) };
-    let wanted = [ProviderRequirement { package: package.to_string(), ..ProviderRequirement::default() }];
     let installed = inventory(&context.base)?.binary(&package).map_err(|error| registry_failure(&error))?;
     if installed.is_none() && !pravo_legacy::is_reattached_in(&package.short(), context.base.environment()) {
         return Ok(None);
     }
-    Ok(Some((package, ProviderSet::load(&context.base, &wanted)?)))
+    // An installed binary is loaded as it is locked, with or without the gateway.
+    let is_locked = installed.is_some_and(|binary| !binary.is_override());
+    let wanted = (!is_locked).then(|| Requirement { package: package.to_string(), ..Requirement::default() });
+    Ok(Some((package, ProviderSet::load(&context.base, wanted.into_iter().collect())?)))
 }
 
 /// Returns the bytes of a component, which may be a file, a package in the lock file or a bundled provider.

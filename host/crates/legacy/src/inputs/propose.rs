@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::path::{Path as FilePath, PathBuf};
 use std::sync::Arc;
 
-use pravo_model::capability::{Access, Allow, GrantPath};
+use pravo_model::capability::{Access, GrantPath, InstanceAllow};
 use pravo_model::specification::{Body, Instance, InstanceId};
 use pravo_model::text::one_line;
 use pravo_model::{Path, Value};
@@ -70,7 +70,7 @@ impl Proposals {
         let program =
             Program { name, version: String::new(), executable: PathBuf::new(), root, inputs: approved.clone(), environment, gateway: None };
         // The plan reports an `$allow` that cannot be granted.
-        let allow = Allow::parse(&instance.binding.allow).ok().filter(|allow| !is_revoked(allow.fs.as_ref()));
+        let allow = InstanceAllow::parse(&instance.binding.allow).ok().map(|allow| allow.capabilities).filter(|allow| !is_revoked(allow.fs.as_ref()));
         let policy = allow.and_then(|allow| Policy::unprepared(&program, &allow, &instance.config).ok());
         self.instances.insert(instance.id, Subject { inputs, policy });
         let hidden = [&instance.sensitive[..], &instance.ephemeral].concat();

@@ -95,7 +95,7 @@ impl Binary {
                 return Err(needs_init(&format!("{} is not the package that pravo.lock pins", directory.display())));
             }
         }
-        Error::require_approval(package, locked.unapproved(&wanted.allowed))?;
+        check_approvals(wanted, &locked)?;
         Ok(Self { locked, directory, hash, root: root.clone(), store })
     }
 
@@ -178,4 +178,20 @@ impl Binary {
     fn write(&self, path: &Path, encoded: std::io::Result<Vec<u8>>) -> Result<(), Error> {
         Cache::new(&self.root).store(path, &[&encoded.map_err(Error::system("encode", path))?])
     }
+}
+
+fn check_approvals(wanted: &Wanted, locked: &LockedBinary) -> Result<(), Error> {
+    let package = &wanted.package;
+    if let Some(asked) = &wanted.allowed {
+        if locked.requires_gateway() {
+            return Err(Error::not_initialised(
+                package,
+                "an instance lacks $allow: gateway: true, and pravo.lock only approves it behind the gateway",
+            ));
+        }
+        Error::require_approval(package, locked.unapproved(asked))?;
+    }
+    let Some(asked) = &wanted.behind_gateway else { return Ok(()) };
+    let gateway = locked.gateway.as_ref().ok_or_else(|| Error::not_initialised(package, "pravo.lock has no approvals for it behind the gateway"))?;
+    Error::require_approval(package, gateway.unapproved(asked))
 }

@@ -11,7 +11,7 @@ use crate::package::Package;
 
 pub(crate) type Hashes = BTreeSet<PackageHash>;
 
-/// A binary's entry in the lock file. The entry itself approves the default grants of binaries.
+/// A binary's entry in the lock file. Unless it has `gateway`, the entry itself approves the default grants of binaries.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
@@ -24,30 +24,75 @@ pub struct LockedBinary {
     pub version: Version,
     /// A package is accepted if it matches one of the hashes of its platform.
     pub hashes: BTreeMap<Platform, Hashes>,
-    /// What was approved beyond the defaults.
+    /// What was approved beyond the defaults, for instances without the gateway.
     #[serde(default, skip_serializing_if = "Grants::is_empty")]
     pub approved: Grants,
     /// Files and directories that the specification names, approved for every instance to read.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     #[doc(hidden)]
     pub inputs: BTreeSet<GrantPath>,
+    /// What was approved for instances behind the gateway.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
+    pub gateway: Option<LockedGateway>,
 }
 
-impl LockedBinary {
-    /// Whether a capability was approved. For a binary `~` is the home directory, which a grant for the root directory does not cover.
-    #[doc(hidden)]
-    pub fn approves(&self, capability: &Capability) -> bool {
-        let is_in_home = |grant: &FileGrant| grant.path.as_str().split('/').next() == Some("~");
-        match capability {
-            Capability::Fs(wanted) => self.approved.fs.iter().any(|grant| grant.covers(wanted) && is_in_home(grant) == is_in_home(wanted)),
-            other => self.approved.covers(other),
-        }
+/// The approvals of a binary behind the gateway. They are separate, because without it only the port of a host counts, and no credential.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct LockedGateway {
+    /// Whether the binary may also run without the gateway, with the default grants.
+    #[serde(default)]
+    pub optional: bool,
+    /// What `$allow` asks for. An approval lasts for as long as it is asked for.
+    #[serde(default, skip_serializing_if = "Grants::is_empty")]
+    pub approved: Grants,
+    /// What the instances' settings and the operator's environment lead to. Other tags and machines may need an approval, so it lasts
+    /// until it is deleted.
+    #[serde(default, skip_serializing_if = "Grants::is_empty")]
+    pub connections: Grants,
+}
+
+impl LockedGateway {
+    /// All that is approved.
+    pub fn grants(&self) -> Grants {
+        self.approved.union(&self.connections)
     }
 
     /// The part of `asked` that was not approved.
+    pub fn unapproved(&self, asked: &Capabilities) -> Capabilities {
+        asked.iter().filter(|capability| !covers(&self.approved, capability) && !covers(&self.connections, capability)).collect()
+    }
+}
+
+/// For a binary `~` is the home directory, which a grant for the root directory does not cover.
+fn covers(approved: &Grants, capability: &Capability) -> bool {
+    let is_in_home = |grant: &FileGrant| grant.path.as_str().split('/').next() == Some("~");
+    match capability {
+        Capability::Fs(wanted) => approved.fs.iter().any(|grant| grant.covers(wanted) && is_in_home(grant) == is_in_home(wanted)),
+        other => approved.covers(other),
+    }
+}
+
+impl LockedBinary {
+    /// Whether a capability was approved for instances without the gateway.
+    #[doc(hidden)]
+    pub fn approves(&self, capability: &Capability) -> bool {
+        covers(&self.approved, capability)
+    }
+
+    /// The part of `asked` that was not approved for instances without the gateway.
     #[doc(hidden)]
     pub fn unapproved(&self, asked: &Capabilities) -> Capabilities {
         asked.iter().filter(|capability| !self.approves(capability)).collect()
+    }
+
+    /// Whether it may only run behind the gateway.
+    #[doc(hidden)]
+    pub fn requires_gateway(&self) -> bool {
+        self.gateway.as_ref().is_some_and(|gateway| !gateway.optional)
     }
 
     pub(crate) fn hashes_of(&self, platform: &Platform) -> Hashes {

@@ -21,6 +21,8 @@ pub use error::BinaryError;
 pub use hash::PackageHash;
 pub use installed::Binary;
 pub use locked::LockedBinary;
+#[doc(hidden)]
+pub use locked::LockedGateway;
 pub(crate) use setup::TerraformSetup;
 
 pub use crate::compat::binary::{Binaries, InstallOptions, Installer, Machine, ResolvedBinary, load, load_on, partition};

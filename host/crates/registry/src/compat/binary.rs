@@ -79,6 +79,7 @@ impl ResolvedBinary {
     pub fn approve(&mut self) {
         self.is_approved = true;
         self.binary.locked.approved = self.asked.clone();
+        self.binary.locked.gateway.iter_mut().for_each(|gateway| gateway.optional = true);
     }
 }
 
@@ -111,7 +112,7 @@ impl Installer {
         let mut binaries = Vec::new();
         for wanted in wanted(requirements)? {
             let installer = BinaryInstaller::new(&context, &wanted, &self.terraform, &*self.progress)?;
-            let ResolvedProvider { artifact, asked, are_defaults_approved, notes } = resolve_one(&context, &wanted, &installer)?;
+            let ResolvedProvider { artifact, asked, are_defaults_approved, notes, .. } = resolve_one(&context, &wanted, &installer)?;
             if let Artifact::Binary(binary) = artifact {
                 binaries.push(ResolvedBinary { binary, notes, asked, is_approved: are_defaults_approved });
             }

@@ -3,6 +3,7 @@
 use pravo_model::capability::{Capabilities, CapabilityError, Grants};
 
 use super::{ResolvedProvider, VerifiedComponent};
+use crate::binary::{LockedBinary, LockedGateway};
 use crate::requirement::Wanted;
 use crate::{Artifact, Entry, Error, Origin};
 
@@ -22,8 +23,9 @@ pub(super) fn carry_over(
         |asked: &Capabilities| -> Grants { asked.iter().filter(|capability| previous.is_some_and(|entry| entry.approves(capability))).collect() };
     let (asked, are_defaults_approved) = match &mut artifact {
         Artifact::Component(VerifiedComponent { locked, .. }) => {
-            wanted.allowed.check_wildcards(&locked.needs).map_err(|error| Error::Allow { package: wanted.package.to_string(), error })?;
-            let asked = locked.needs.union(&wanted.allowed);
+            let allowed = wanted.of_component();
+            allowed.check_wildcards(&locked.needs).map_err(|error| Error::Allow { package: wanted.package.to_string(), error })?;
+            let asked = locked.needs.union(&allowed);
             locked.approved = still_approved(&asked);
             // These are asked for by the operator's environment and by the providers' configurations, which differ between machines.
             if let Some(previous) = previous {
@@ -38,14 +40,32 @@ pub(super) fn carry_over(
             (asked, true)
         }
         Artifact::Binary(binary) => {
-            if let Some(template) = wanted.allowed.net.iter().find(|host| host.is_template()) {
-                let reason = "only a component can take its host from a setting; list the host instead".to_owned();
+            let (asked, previous) = (wanted.allowed.clone().unwrap_or_default(), previous.and_then(Entry::as_binary));
+            if let Some(template) = asked.net.iter().find(|host| host.is_template()) {
+                let reason = "only a component can take its host from a setting; list the host instead, or add gateway: true".to_owned();
                 let error = CapabilityError { what: "grant for a Terraform provider", text: format!("net {template}"), reason };
                 return Err(Error::Allow { package: wanted.package.to_string(), error });
             }
-            binary.locked.approved = still_approved(&wanted.allowed);
-            (wanted.allowed.clone(), previous.is_some())
+            binary.locked.approved = still_approved(&asked);
+            binary.locked.gateway = gateway(wanted, previous);
+            (asked, previous.is_some_and(|previous| !previous.requires_gateway()))
         }
     };
-    Ok(ResolvedProvider { artifact, asked, are_defaults_approved, notes })
+    let is_binary = artifact.as_binary().is_some();
+    let behind_gateway = wanted.behind_gateway.clone().filter(|_| is_binary);
+    let needs_defaults = is_binary && wanted.allowed.is_some();
+    Ok(ResolvedProvider { artifact, asked, behind_gateway, needs_defaults, are_defaults_approved, notes })
+}
+
+/// The approvals of a binary behind the gateway. If the specification no longer asks for the gateway, they are kept, because a removed
+/// instance may still have objects to destroy. `init` withdraws them once it has seen the state.
+fn gateway(wanted: &Wanted, previous: Option<&LockedBinary>) -> Option<LockedGateway> {
+    let kept = previous.and_then(|previous| previous.gateway.clone());
+    let Some(asked) = &wanted.behind_gateway else { return kept };
+    let Some(kept) = kept else {
+        return Some(LockedGateway { optional: previous.is_some() && wanted.allowed.is_some(), ..LockedGateway::default() });
+    };
+    let unapproved = kept.unapproved(asked);
+    let approved = asked.iter().filter(|capability| unapproved.iter().all(|new| new != *capability)).collect();
+    Some(LockedGateway { approved, ..kept })
 }

@@ -54,6 +54,10 @@ pub struct ResolvedProvider {
     pub artifact: Artifact<VerifiedComponent>,
     /// What its manifest needs, and what its instances ask for in `$allow`.
     pub asked: Capabilities,
+    /// What the instances of a binary ask for behind the gateway, if there are any. It is not part of `asked`.
+    pub behind_gateway: Option<Capabilities>,
+    /// Whether it is a binary that is known to run without the gateway, and so with the default grants.
+    pub needs_defaults: bool,
     /// Whether the grants that every binary has were approved for this one. A component has none, so for it this is true.
     pub are_defaults_approved: bool,
     /// What the user should know about how it was found.
@@ -100,12 +104,18 @@ impl ResolvedProvider {
         }
     }
 
-    /// The part of [`asked`](Self::asked) that is not approved.
+    /// What it asks for that is not approved.
     pub fn unapproved(&self) -> Capabilities {
         match &self.artifact {
             Artifact::Component(verified) => self.asked.beyond(&verified.locked.approved),
-            Artifact::Binary(binary) => binary.locked.unapproved(&self.asked),
+            Artifact::Binary(binary) => binary.locked.unapproved(&self.asked).union(&self.unapproved_behind_gateway()),
         }
+    }
+
+    /// The part of [`behind_gateway`](Self::behind_gateway) that is not approved.
+    pub fn unapproved_behind_gateway(&self) -> Capabilities {
+        let gateway = self.artifact.as_binary().and_then(|binary| binary.locked.gateway.as_ref());
+        gateway.zip(self.behind_gateway.as_ref()).map(|(gateway, asked)| gateway.unapproved(asked)).unwrap_or_default()
     }
 
     /// Approves its signer and everything that it asks for.
@@ -116,7 +126,13 @@ impl ResolvedProvider {
                 locked.approved = locked.approved.union(&self.asked);
                 *is_signer_approved = true;
             }
-            Artifact::Binary(binary) => binary.locked.approved = self.asked.clone(),
+            Artifact::Binary(Binary { locked, .. }) => {
+                locked.approved = self.asked.clone();
+                if let Some(gateway) = &mut locked.gateway {
+                    gateway.optional |= self.needs_defaults;
+                    gateway.approved = self.behind_gateway.clone().unwrap_or_else(|| gateway.approved.clone());
+                }
+            }
         }
     }
 

@@ -4,7 +4,7 @@ use pravo_cue::Node;
 use pravo_cue::session::{Session, Want};
 use pravo_diag::Diagnostic;
 use pravo_model::Type;
-use pravo_model::capability::Allow;
+use pravo_model::capability::InstanceAllow;
 use pravo_model::front_end::Event;
 use pravo_model::provider::ProviderBinding;
 use pravo_model::schema::{AttributeKind, ProviderSchema};
@@ -16,7 +16,7 @@ use super::registry::{RegisteredInstance, Registry};
 use super::scan::{Scan, schema_paths};
 use crate::evaluator::{NO_SPAN, RootEvaluator};
 use crate::nodes::Readiness;
-use crate::requirements::{PROVIDERS, ProviderRequirement};
+use crate::requirements::{PROVIDERS, ProviderRequirement, Requirements};
 use crate::schema::typing;
 use crate::tree::{Data, Field, Tree, configured_fields};
 
@@ -30,7 +30,7 @@ pub(super) struct InstanceQueue {
 
 impl InstanceQueue {
     /// Emits the instances whose configuration has been evaluated. Returns whether any were emitted.
-    pub(super) fn emit(&mut self, cx: &mut Context, requirements: &[ProviderRequirement]) -> bool {
+    pub(super) fn emit(&mut self, cx: &mut Context, requirements: &Requirements) -> bool {
         let new = std::mem::replace(&mut self.seen, cx.registry.instance_count())..self.seen;
         let mut progressed = false;
         let mut woken = self.waiting.wake(&cx.evaluator.session);
@@ -85,7 +85,7 @@ pub(super) fn package(session: &Session, instance: Node) -> Option<String> {
     session.attributes(instance).iter().filter_map(argument).find(|package| package.starts_with(PROVIDERS))
 }
 
-fn read(cx: &mut Context, id: InstanceId, requirements: &[ProviderRequirement]) -> Option<Instance> {
+fn read(cx: &mut Context, id: InstanceId, requirements: &Requirements) -> Option<Instance> {
     let Context { evaluator, registry, edges, errors, .. } = cx;
     let instance = registry.instance(id);
     let (address, block) = (&instance.address, &instance.schema.provider);
@@ -96,13 +96,16 @@ fn read(cx: &mut Context, id: InstanceId, requirements: &[ProviderRequirement]) 
     stringify_switches(&instance.schema, &mut fields);
     let config = typing::config(block, fields).map_err(|all| errors.extend(all.iter().map(|one| one.diagnostic(evaluator, address)))).ok()?;
     let allow = allow(&evaluator.session, instance).map_err(|error| errors.push(error)).ok()?;
-    if let Some(requirement) = requirements.iter().find(|requirement| requirement.package == instance.package) {
+    if let Some(requirement) = requirements.of(&instance.package) {
         errors.extend(meta.iter().filter_map(|field| check_literal(evaluator, instance, requirement, field)));
+    }
+    if allow.gateway && !requirements.allows(&instance.package).iter().any(|literal| literal.gateway) {
+        errors.push(indirect_gateway(instance));
     }
     Some(Instance {
         id,
         address: address.clone(),
-        binding: ProviderBinding { package: instance.package.clone(), allow },
+        binding: ProviderBinding { package: instance.package.clone(), allow: allow.canonical() },
         config,
         ephemeral: schema_paths(block, &scan.ephemeral),
         sensitive: schema_paths(block, &scan.sensitive),
@@ -156,13 +159,21 @@ fn check_literal(
     })
 }
 
-/// An instance's `$allow` in canonical form; empty if it has none.
-pub(super) fn allow(session: &Session, instance: &RegisteredInstance) -> Result<String, Diagnostic> {
-    let Some(node) = session.member(instance.node, "$allow").filter(|node| !session.is_only_declared(*node)) else { return Ok(String::new()) };
-    match Allow::parse(&json(&Tree::configured(session, node)).to_string()) {
-        Ok(allow) => Ok(allow.canonical()),
-        Err(error) => Err(Diagnostic::error("specification.allow", error.to_string()).with_path(instance.address.to_string()).at(instance.span, "")),
-    }
+/// `pravo init` has to know about the gateway before it starts the provider for its schema, and so before anything is evaluated.
+fn indirect_gateway(instance: &RegisteredInstance) -> Diagnostic {
+    let summary = format!("{}.$allow.gateway is set indirectly; it must be a literal next to #Provider", instance.address);
+    Diagnostic::error("specification.literal", summary)
+        .at(instance.span, "")
+        .with_help("write $allow: gateway: true in the struct that unifies with #Provider")
+}
+
+/// An instance's `$allow`.
+pub(super) fn allow(session: &Session, instance: &RegisteredInstance) -> Result<InstanceAllow, Diagnostic> {
+    let Some(node) = session.member(instance.node, "$allow").filter(|node| !session.is_only_declared(*node)) else {
+        return Ok(InstanceAllow::default());
+    };
+    InstanceAllow::parse(&json(&Tree::configured(session, node)).to_string())
+        .map_err(|error| Diagnostic::error("specification.allow", error.to_string()).with_path(instance.address.to_string()).at(instance.span, ""))
 }
 
 fn json(tree: &Tree) -> serde_json::Value {

@@ -54,13 +54,13 @@ use self::walk::Walk;
 use crate::evaluator::RootEvaluator;
 use crate::kubernetes::{DecodedManifests, EmbeddedText};
 use crate::load::Package;
-use crate::requirements::ProviderRequirement;
+use crate::requirements::Requirements;
 
 /// What is known about a root before a conversation begins.
 pub(crate) struct RootInfo {
     pub(crate) inputs: Vec<Input>,
     pub(crate) settings: EngineSettings,
-    pub(crate) requirements: Vec<ProviderRequirement>,
+    pub(crate) requirements: Requirements,
     /// The syntax of the user's packages.
     pub(crate) packages: Arc<Vec<Package>>,
     pub(crate) embedded: Vec<EmbeddedText>,

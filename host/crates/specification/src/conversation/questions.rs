@@ -178,7 +178,7 @@ fn call(cx: &Context, node: Node, arguments: CueValue) -> Result<QuestionKind, D
     });
     let arguments = arguments.collect::<Result<_, _>>()?;
     let allow = cx.registry.instance_at(template.instance).map(|id| instances::allow(session, cx.registry.instance(id)));
-    let binding = ProviderBinding { package, allow: allow.transpose()?.unwrap_or_default() };
+    let binding = ProviderBinding { package, allow: allow.transpose()?.unwrap_or_default().canonical() };
     Ok(QuestionKind::Call { binding, function: template.name.to_string(), arguments, at: CallSite { path, span } })
 }
 

@@ -96,6 +96,8 @@ fn allow(writer: &mut Writer) {
     writer.line("env?: [...string]");
     writer.line("clock?: bool");
     writer.line("random?: bool");
+    writer.doc("Runs a Terraform provider behind the gateway. A component gets the same guarantees without it.");
+    writer.line("gateway?: bool");
     writer.close("}");
     writer.line("");
 }

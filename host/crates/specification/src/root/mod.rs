@@ -10,6 +10,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use pravo_cue::session::Limits;
 use pravo_cue::syntax::read_expression;
 use pravo_diag::{Diagnostic, SourceMap};
+use pravo_model::capability::InstanceAllow;
 use pravo_model::front_end::{Conversation, Purpose};
 use pravo_model::provider::ProviderFailure;
 use pravo_model::schema::ProviderSchema;
@@ -24,7 +25,7 @@ use crate::imports::{Imports, parse_generated, without_qualifier};
 use crate::literals;
 use crate::load::{Package, Reader, TagUsage, Tags};
 use crate::package::{POLICY, Selection, builtin, provider_package};
-use crate::requirements::{PROVIDERS, ProviderRequirement, requirements};
+use crate::requirements::{PROVIDERS, ProviderRequirement, Requirements, requirements};
 use crate::settings::settings;
 
 /// How a root is read and evaluated.
@@ -44,7 +45,7 @@ pub struct Root {
     reader: Reader,
     root: Package,
     imports: Imports,
-    requirements: Vec<ProviderRequirement>,
+    requirements: Requirements,
     limits: Limits,
     /// The root and its imports, without generated packages.
     own: Arc<Vec<Package>>,
@@ -104,7 +105,7 @@ impl Root {
         }
     }
 
-    fn read(reader: &mut Reader, root: &Package) -> Result<(Imports, Vec<ProviderRequirement>), Vec<Diagnostic>> {
+    fn read(reader: &mut Reader, root: &Package) -> Result<(Imports, Requirements), Vec<Diagnostic>> {
         let imports = Imports::read(reader, root)?;
         let requirements = requirements(std::iter::once(root).chain(imports.packages.values()).map(|package| package.files.as_slice()))?;
         Ok((imports, requirements))
@@ -137,7 +138,13 @@ impl Root {
 
     /// The provider packages that it needs, sorted.
     pub fn requirements(&self) -> &[ProviderRequirement] {
-        &self.requirements
+        &self.requirements.packages
+    }
+
+    /// Every `$allow` of a provider package, with `gateway`. There is an empty one for each `#Provider` that may lack the gateway.
+    #[doc(hidden)]
+    pub fn allows(&self, package: &str) -> &[InstanceAllow] {
+        self.requirements.allows(package)
     }
 
     /// The sources read so far.
@@ -244,7 +251,7 @@ impl Root {
     pub(crate) fn new_conversation(&self, schemas: Schemas<'_>, expression: Option<&str>) -> Result<(CueConversation, RootSettings), Rejected> {
         let started = self.started.lock().unwrap_or_else(PoisonError::into_inner).take().filter(|_| expression.is_none());
         let Started { evaluator, sources, settings } = started.map_or_else(|| self.evaluate(schemas, expression), Ok)?;
-        let found = self.requirements.iter().filter_map(|requirement| Some((requirement.package.clone(), schemas(&requirement.package).ok()?)));
+        let found = self.requirements().iter().filter_map(|requirement| Some((requirement.package.clone(), schemas(&requirement.package).ok()?)));
         let root = RootInfo {
             inputs: [self.reader.inputs(), &self.published.inputs].concat(),
             settings: settings.engine,

@@ -3,14 +3,15 @@
 //! `init` asks about them last, because it needs the providers' schemas to evaluate which cluster an instance selects. Other machines and other tags
 //! may select other clusters, so an approval is kept until its selector resolves to a different cluster.
 
-use pravo_model::capability::{Allow, Capabilities, Capability, ClusterSelector, Grants, Host, HostSetting, SettingError};
+use pravo_model::capability::{Capabilities, Capability, ClusterSelector, Grants, Host, HostSetting, InstanceAllow, SettingError};
 use pravo_model::schema::Block;
 use pravo_net::egress::Proxies;
 use pravo_net::kubeconfig::{KubeContext, KubeconfigError};
 use pravo_registry::{Entry, LockFile, LockedComponent};
 
+use super::gateway;
 use super::instances::{Instance, Instances, Origin};
-use crate::{Error, Loader};
+use crate::{Error, LoadedRoot, Loader};
 
 /// Clusters, proxies and configured hosts that a lock file does not approve yet.
 pub struct Connections {
@@ -52,7 +53,9 @@ pub async fn unapproved(loader: &Loader, lock: &LockFile) -> Vec<String> {
 async fn extended(loader: &Loader, lock: &LockFile) -> Result<(LockFile, Vec<String>), Error> {
     let mut entries: Vec<_> = lock.components().cloned().collect();
     let depends_on_settings = |entry: &LockedComponent| entry.needs.kubeconfig || entry.approved.net.iter().any(Host::is_template);
-    let instances = if entries.iter().any(depends_on_settings) { instances(loader, &entries).await? } else { Instances::default() };
+    let is_evaluated = entries.iter().any(depends_on_settings) || lock.binaries().any(|entry| entry.gateway.is_some());
+    let (root, instances) =
+        if is_evaluated { instances(loader, &entries).await.map(|(root, found)| (Some(root), found))? } else { Default::default() };
     let (mut lines, proxies) = (Vec::new(), Proxies::new(loader.environment()));
     for entry in &mut entries {
         let mut usage = Usage { is_partial: instances.is_partial, ..Usage::default() };
@@ -66,8 +69,13 @@ async fn extended(loader: &Loader, lock: &LockFile) -> Result<(LockFile, Vec<Str
         lines.extend(new.iter().map(|line| format!("{} {line}", entry.package.short())));
         usage.note_unused(loader, &entry.approved);
     }
+    let mut binaries: Vec<_> = lock.binaries().filter(|entry| entry.gateway.is_some()).cloned().collect();
+    for (entry, root) in binaries.iter_mut().zip(root.iter().cycle()) {
+        let new = gateway::extend(loader, root, &instances, entry)?;
+        lines.extend(new.iter().map(|line| format!("{} {line}", entry.package.short())));
+    }
     let mut lock = lock.clone();
-    lock.extend(entries.into_iter().map(Entry::Component));
+    lock.extend(entries.into_iter().map(Entry::Component).chain(binaries.into_iter().map(Entry::Binary)));
     Ok((lock, lines))
 }
 
@@ -83,20 +91,20 @@ impl Usage {
     fn note_unused(&self, loader: &Loader, approved: &Grants) {
         let hosts = approved.net.difference(&self.used.net).filter(|host| host.is_pin()).map(|host| format!("host {host}{}", host.terms()));
         let clusters = approved.clusters.difference(&self.used.clusters).map(ToString::to_string);
-        for unused in hosts.chain(clusters).filter(|_| !self.is_partial) {
-            loader
-                .reporter
-                .note(&format!("Note: pravo.lock also approves the {unused}, which this run does not use; delete its entry to withdraw that."));
-        }
+        hosts.chain(clusters).filter(|_| !self.is_partial).for_each(|unused| note_unused(loader, &unused));
     }
 }
 
-async fn instances(loader: &Loader, entries: &[LockedComponent]) -> Result<Instances, Error> {
+pub(super) fn note_unused(loader: &Loader, unused: &str) {
+    loader.reporter.note(&format!("Note: pravo.lock also approves the {unused}, which this run does not use; delete its entry to withdraw that."));
+}
+
+async fn instances(loader: &Loader, entries: &[LockedComponent]) -> Result<(LoadedRoot, Instances), Error> {
     let (root, instances) = Instances::find(loader).await?;
     for entry in entries.iter().filter(|entry| entry.approved.net.iter().any(Host::is_template)) {
         check_settings(entry, &root.providers.schema(&entry.package.to_string())?.provider)?;
     }
-    Ok(instances)
+    Ok((root, instances))
 }
 
 /// Checks that the provider has the settings that its grants take hosts from. A misspelt one would count as not set.
@@ -142,7 +150,7 @@ fn selected(
 /// Approves the hosts that an instance's settings name, and returns what is new. Earlier hosts stay approved, because other tags may select them.
 fn pin_hosts(entry: &mut LockedComponent, instance: &Instance, usage: &mut Usage, later: impl Fn(&str)) -> Result<Capabilities, Error> {
     // An invalid `$allow` was refused when the providers were resolved.
-    let allow = Allow::parse(&instance.binding.allow).unwrap_or_default();
+    let allow = InstanceAllow::parse(&instance.binding.allow).unwrap_or_default().capabilities;
     let mut new = Capabilities::default();
     if instance.origin == Origin::Removed {
         new = allow.asked().beyond(&entry.approved);
@@ -187,11 +195,15 @@ fn extend(approved: &mut Grants, contexts: &[KubeContext], configured: &Proxies)
             lines.extend(moved.map(|old| format!("no longer uses {old}")));
         }
     }
-    let over_http = approved.net.iter().filter(|host| !host.is_template() && !host.terms().tcp);
-    let token_servers: Vec<_> = over_http.clone().filter_map(Host::token_server).collect();
-    let hosts = over_http.chain(&token_servers).chain(contexts.iter().filter_map(KubeContext::direct_host));
-    let proxies = Capabilities { proxies: hosts.flat_map(|host| configured.before(host)).collect(), ..Capabilities::default() }.beyond(approved);
+    let proxies = proxies_for(approved.net.iter().chain(contexts.iter().filter_map(KubeContext::direct_host)), configured).beyond(approved);
     lines.extend(proxies.iter().map(|proxy| format!("needs {proxy}")));
     approved.proxies.extend(proxies.proxies);
     lines
+}
+
+/// The proxies that requests to these hosts and to their token endpoints would go through.
+pub(super) fn proxies_for<'h>(hosts: impl Iterator<Item = &'h Host>, configured: &Proxies) -> Capabilities {
+    let over_http = hosts.filter(|host| !host.is_template() && !host.terms().tcp);
+    let with_token_servers = over_http.flat_map(|host| host.token_server().into_iter().chain([host.clone()]));
+    with_token_servers.flat_map(|host| configured.before(&host)).map(Capability::Proxy).collect()
 }

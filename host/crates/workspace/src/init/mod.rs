@@ -1,6 +1,7 @@
 //! The non-interactive core of `pravo init`. Whatever needs approval is returned as data, and the caller decides.
 
 pub mod connections;
+mod gateway;
 pub mod inputs;
 mod instances;
 mod modules;
@@ -18,7 +19,7 @@ use pravo_registry::{Artifact, LockFile, VerifiedComponent};
 use pravo_wasm::WasmHost;
 
 use crate::blocking::blocking;
-use crate::providers::wasm_host;
+use crate::providers::{gateway_options, wasm_host};
 use crate::{Error, Loader};
 
 #[derive(Clone, Debug, Default)]
@@ -69,7 +70,7 @@ impl Installation {
             schemas.push(match &provider.artifact {
                 _ if provider.has_schema() => None,
                 Artifact::Component(component) => Some(Arc::unwrap_or_clone(component_schema(&host, component).await?)),
-                Artifact::Binary(binary) => Some(binary_schema(loader, binary).await?),
+                Artifact::Binary(binary) => Some(binary_schema(loader, &host, binary).await?),
             });
         }
         self.modules.store()?;
@@ -95,10 +96,13 @@ async fn component_schema(host: &WasmHost, one: &VerifiedComponent) -> Result<Ar
     Ok(loaded.provider_for_schema(&name).schema().await?)
 }
 
-/// Starts a binary provider with the default grants, and returns its schema.
-async fn binary_schema(loader: &Loader, binary: &Binary) -> Result<ProviderSchema, Error> {
+/// Starts a binary provider, behind the gateway unless the default grants are approved, and returns its schema.
+async fn binary_schema(loader: &Loader, host: &WasmHost, binary: &Binary) -> Result<ProviderSchema, Error> {
     let executable = blocking(|| binary.executable())?;
     let (name, version) = (binary.locked.package.short(), binary.locked.version.to_string());
-    let program = pravo_legacy::Binary::new_in(name, version, executable, loader.directory(), loader.environment());
+    let mut program = pravo_legacy::Binary::new_in(name, version, executable, loader.directory(), loader.environment());
+    if let Some(gateway) = binary.locked.gateway.as_ref().filter(|gateway| !gateway.optional) {
+        program = program.behind_gateway(gateway_options(loader, host, gateway));
+    }
     Ok(program.schema(&Allow::default()).await?)
 }

@@ -5,14 +5,14 @@ use pravo_registry::{LockFile, Resolution, ResolveOptions, Resolver, UserSetting
 use pravo_specification::Root;
 
 use super::InitOptions;
-use crate::providers::{import_error, inventory, reattached, required_by_state, requirements};
+use crate::providers::{import_error, inventory, reattached, required_by, required_by_state};
 use crate::trust::Guard;
 use crate::{Error, Loader};
 
 /// Resolves the providers that the specification imports, and the locked ones that the state still has records of.
 pub(super) async fn resolve(loader: &Loader, options: &InitOptions, root: &Root, lock: LockFile) -> Result<Resolution, Error> {
     let failed = |error| import_error(&error, root, loader.environment());
-    let mut required = requirements(root.requirements());
+    let mut required = required_by(root);
     let sources = required.iter().flat_map(|requirement| &requirement.sources).filter_map(|source| source.parse().ok());
     loader.guarded(|guard| guard.check_sources(sources.chain(lock.components().map(|entry| entry.source.clone()))))?;
     if lock.packages().any(|package| required.iter().all(|requirement| requirement.package != package.to_string())) {

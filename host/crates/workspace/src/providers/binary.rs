@@ -1,43 +1,54 @@
 //! A Terraform provider binary. Its package is verified when the provider is first started.
 
-use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
 use pravo_files::Environment;
-use pravo_legacy::{Binary, Inputs};
-use pravo_model::capability::Allow;
+use pravo_legacy::{Binary, GatewayOptions, Inputs};
+use pravo_model::capability::{Allow, InstanceAllow};
 use pravo_model::provider::{Provider, ProviderFailure};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::{Location, Value};
+use pravo_registry::binary::LockedGateway;
 use pravo_registry::{ContentHash, Package, binary};
+use pravo_wasm::WasmHost;
 
+use super::component::Sandbox;
 use super::schema::wait_for;
 use super::{not_approved, parse_allow, unavailable};
 use crate::Loader;
 
 pub(super) struct BinaryPackage {
     name: String,
-    root: PathBuf,
-    environment: Environment,
+    sandbox: Arc<Sandbox>,
     /// The installed binary, or `None` if the provider is reattached.
     installed: Option<binary::Binary>,
     schema: OnceLock<Result<Arc<ProviderSchema>, ProviderFailure>>,
-    runnable: OnceLock<Result<Binary, ProviderFailure>>,
+    /// Instances of one kind share processes, and those of different kinds never do.
+    behind_gateway: OnceLock<Result<Binary, ProviderFailure>>,
+    without_gateway: OnceLock<Result<Binary, ProviderFailure>>,
     /// Holds `None` if the schema is not available, in which case the plan fails anyway.
     inputs: OnceLock<Option<Inputs>>,
 }
 
 impl BinaryPackage {
-    pub(super) fn new(package: &Package, installed: Option<binary::Binary>, loader: &Loader) -> Self {
+    pub(super) fn new(package: &Package, installed: Option<binary::Binary>, sandbox: Arc<Sandbox>) -> Self {
         Self {
             name: package.short(),
-            root: loader.directory().to_owned(),
-            environment: loader.environment().clone(),
+            sandbox,
             installed,
             schema: OnceLock::new(),
-            runnable: OnceLock::new(),
+            behind_gateway: OnceLock::new(),
+            without_gateway: OnceLock::new(),
             inputs: OnceLock::new(),
         }
+    }
+
+    fn root(&self) -> &std::path::Path {
+        self.sandbox.loader.directory()
+    }
+
+    fn environment(&self) -> &Environment {
+        self.sandbox.loader.environment()
     }
 
     pub(super) fn schema(&self) -> Result<Arc<ProviderSchema>, ProviderFailure> {
@@ -47,59 +58,94 @@ impl BinaryPackage {
 
     pub(super) fn hash(&self) -> String {
         // A reattached provider has a new socket each time that it is started, and may have new code.
-        let reattached = || ContentHash::of(self.environment.text("TF_REATTACH_PROVIDERS").unwrap_or_default().as_bytes()).hex();
+        let reattached = || ContentHash::of(self.environment().text("TF_REATTACH_PROVIDERS").unwrap_or_default().as_bytes()).hex();
         self.installed.as_ref().map_or_else(reattached, binary::Binary::fingerprint)
     }
 
     pub(super) fn selectors(&self, allow: &str) -> Vec<(String, String)> {
-        pravo_legacy::selectors_in(&self.name, &Allow::parse(allow).unwrap_or_default(), &self.environment)
+        // An instance with an invalid `$allow` is never started.
+        pravo_legacy::selectors_in(&self.name, &InstanceAllow::parse(allow).unwrap_or_default().capabilities, self.environment())
     }
 
     pub(super) fn location(&self, allow: &Allow, config: &Value) -> Option<Location> {
-        pravo_legacy::location(&self.name, allow, &self.root, &self.schema().ok()?.provider, config, &self.environment)
+        pravo_legacy::location(&self.name, allow, self.root(), &self.schema().ok()?.provider, config, self.environment())
     }
 
     /// A development override or a reattached provider may have any code, whatever its address.
     pub(super) fn is_pure(&self, allow: &str, config: &Value, data_source: &str) -> bool {
         let Some(release) = self.installed.as_ref().filter(|installed| !installed.is_override()) else { return false };
-        pravo_legacy::is_pure(&release.locked.source.to_string(), data_source, || self.location(&Allow::parse(allow).ok()?, config))
+        pravo_legacy::is_pure(&release.locked.source.to_string(), data_source, || {
+            self.location(&InstanceAllow::parse(allow).ok()?.capabilities, config)
+        })
     }
 
     pub(super) fn input_digest(&self, type_name: &str, config: &Value) -> Option<[u8; 32]> {
-        let inputs = self.inputs.get_or_init(|| Some(Inputs::new(&self.name, &self.root, self.schema().ok()?, &self.environment)));
+        let inputs = self.inputs.get_or_init(|| Some(Inputs::new(&self.name, self.root(), self.schema().ok()?, self.environment())));
         inputs.as_ref()?.digest(type_name, config)
     }
 
     /// Creates a provider with the grants in `allow`. This blocks if the package has to be hashed.
     pub(super) fn provider(&self, allow: &str) -> Result<Arc<dyn Provider>, ProviderFailure> {
         let allow = parse_allow(&self.name, allow)?;
-        if let Some(beyond) = self.installed.as_ref().map(|installed| installed.locked.unapproved(&allow.asked())).filter(|beyond| !beyond.is_empty())
-        {
-            return Err(not_approved(&self.name, &beyond));
-        }
-        Ok(self.runnable()?.provider(self.schema()?, allow))
+        self.check_approvals(&allow)?;
+        Ok(self.runnable(allow.gateway)?.provider(self.schema()?, allow.capabilities))
     }
 
-    fn runnable(&self) -> Result<Binary, ProviderFailure> {
-        let verify = || {
-            let Some(installed) = &self.installed else { return Ok(Binary::new_in(&self.name, "0.0.0", "", &self.root, &self.environment)) };
-            let executable = installed
-                .executable()
-                .map_err(|error| ProviderFailure { detail: error.help_in(&self.environment), ..unavailable(error.to_string()) })?;
-            Ok(Binary::new_in(&self.name, installed.locked.version.to_string(), executable, &self.root, &self.environment)
-                .with_inputs(installed.locked.inputs.clone()))
+    /// Checks what `$allow` asks for. What the configuration needs behind the gateway is checked when the provider is configured.
+    fn check_approvals(&self, allow: &InstanceAllow) -> Result<(), ProviderFailure> {
+        let Some(binary::Binary { locked, .. }) = &self.installed else { return Ok(()) };
+        let asked = allow.capabilities.asked();
+        let beyond = match &locked.gateway {
+            Some(gateway) if allow.gateway => gateway.unapproved(&asked),
+            _ => locked.unapproved(&asked),
         };
-        self.runnable.get_or_init(verify).clone()
+        if beyond.is_empty() { Ok(()) } else { Err(not_approved(&self.name, &beyond)) }
+    }
+
+    fn runnable(&self, behind_gateway: bool) -> Result<Binary, ProviderFailure> {
+        let (name, Sandbox { loader, host, .. }) = (&self.name, &*self.sandbox);
+        let verify = || match &self.installed {
+            None if behind_gateway => Err(unavailable(format!("provider {name} is in TF_REATTACH_PROVIDERS, so it cannot run behind the gateway"))),
+            None => Ok(Binary::new_in(name, "0.0.0", "", loader.directory(), loader.environment())),
+            Some(installed) => match (&installed.locked.gateway, behind_gateway) {
+                (Some(gateway), true) => Ok(runnable(loader, installed)?.behind_gateway(gateway_options(loader, host, gateway))),
+                (None, true) => Err(unavailable(format!("provider {name}: pravo.lock has no approvals for it behind the gateway; run pravo init"))),
+                (_, false) if installed.locked.requires_gateway() => Err(unavailable(format!(
+                    "provider {name}: an instance lacks $allow: gateway: true, and pravo.lock only approves it behind the gateway; run pravo init"
+                ))),
+                (_, false) => runnable(loader, installed),
+            },
+        };
+        if behind_gateway { &self.behind_gateway } else { &self.without_gateway }.get_or_init(verify).clone()
     }
 
     /// Requests the schema from the provider itself, which is necessary if the provider is reattached or was rebuilt.
     fn ask_schema(&self) -> Result<ProviderSchema, ProviderFailure> {
-        let binary = self.runnable()?;
+        let binary = self.runnable(self.installed.as_ref().is_some_and(|installed| installed.locked.requires_gateway()))?;
         let schema = wait_for(binary.schema(&Allow::default()))?;
         if let Some(installed) = &self.installed {
             // If the schema cannot be cached, the next run requests it again.
             let _ = installed.store_schema(schema.clone());
         }
         Ok(schema)
+    }
+}
+
+/// Verifies an installed binary, and returns it ready to run. This blocks if the package has to be hashed.
+fn runnable(loader: &Loader, installed: &binary::Binary) -> Result<Binary, ProviderFailure> {
+    let (locked, environment) = (&installed.locked, loader.environment());
+    let executable =
+        installed.executable().map_err(|error| ProviderFailure { detail: error.help_in(environment), ..unavailable(error.to_string()) })?;
+    Ok(Binary::new_in(locked.package.short(), locked.version.to_string(), executable, loader.directory(), environment)
+        .with_inputs(locked.inputs.clone()))
+}
+
+/// Binaries share the network and the limits of the components in `host`.
+pub(crate) fn gateway_options(loader: &Loader, host: &WasmHost, locked: &LockedGateway) -> GatewayOptions {
+    GatewayOptions {
+        network: host.network().clone(),
+        limits: host.limits().clone(),
+        approved: locked.grants(),
+        is_reviewed: loader.trust().is_reviewed(),
     }
 }

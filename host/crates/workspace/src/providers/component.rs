@@ -18,7 +18,7 @@ use crate::{Error, Loader};
 /// The attributes that select a kubeconfig context and its default namespace. They are not part of the location; only the selected server is.
 const CLUSTER_SETTINGS: [&str; 3] = ["kubeconfig", "context", "namespace"];
 
-/// What all components of a root share.
+/// What all providers of a root share.
 pub(super) struct Sandbox {
     pub(super) loader: Loader,
     pub(super) host: WasmHost,
@@ -110,7 +110,8 @@ impl ComponentPackage {
     /// Creates a provider with the grants in `allow`. This blocks if the component has to be compiled.
     pub(super) fn provider(&self, allow: &str) -> Result<Arc<dyn Provider>, ProviderFailure> {
         let (name, locked, sandbox) = (&self.name, &self.pinned.locked, &self.sandbox);
-        let grants = parse_allow(name, allow)?.effective(&locked.needs, &locked.approved).map_err(|beyond| not_approved(name, &beyond))?;
+        let grants =
+            parse_allow(name, allow)?.capabilities.effective(&locked.needs, &locked.approved).map_err(|beyond| not_approved(name, &beyond))?;
         // A reviewed specification may create a kubeconfig with the bundled `local` provider, which only opens the files that it is asked to open.
         let may_manage_credentials = locked.source == Origin::Bundled && sandbox.loader.trust().is_reviewed();
         // For all other providers, `provider_beside` protects the scripts along with the credentials.

@@ -4,17 +4,17 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use pravo_model::capability::Allow;
+use pravo_model::capability::InstanceAllow;
 use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Providers};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::{Location, Path, Value};
-use pravo_registry::{Artifact, Kind, LoadedProvider, Package};
+use pravo_registry::{Artifact, Kind, LoadedProvider, Package, Requirement};
 use pravo_specification::ProviderRequirement;
 use pravo_wasm::Protected;
 
 use super::binary::BinaryPackage;
 use super::component::{ComponentPackage, Sandbox};
-use super::{inventory, reattached, requirements, unavailable, wasm_host};
+use super::{inventory, reattached, unavailable, wasm_host};
 use crate::blocking::blocking;
 use crate::{Error, Loader};
 
@@ -32,8 +32,7 @@ enum ProviderPackage {
 
 impl LockedProviders {
     /// Looks up the requirements in the lock file and the cache. A component is verified before its hash is returned or it is started.
-    pub(super) fn load(loader: &Loader, found: &[ProviderRequirement]) -> Result<Self, Error> {
-        let mut requirements = requirements(found);
+    pub(super) fn load(loader: &Loader, mut requirements: Vec<Requirement>) -> Result<Self, Error> {
         // Reattached providers are started by their developer, so they are not installed.
         let running = reattached(loader, requirements.iter().filter_map(|requirement| requirement.package.parse().ok()));
         requirements.retain(|requirement| !requirement.package.parse().is_ok_and(|package: Package| running.contains(&package)));
@@ -45,7 +44,7 @@ impl LockedProviders {
         let components = loaded.iter().filter_map(|provider| provider.artifact.as_ref().ok()?.as_component());
         let approvals = components.map(|pinned| pinned.locked.approved.clone()).chain(loader.target_approvals()?).collect();
         let sandbox = Arc::new(Sandbox { loader: loader.clone(), host, approvals });
-        let binary = |package: &Package, installed| ProviderPackage::Binary(Box::new(BinaryPackage::new(package, installed, loader)));
+        let binary = |package: &Package, installed| ProviderPackage::Binary(Box::new(BinaryPackage::new(package, installed, sandbox.clone())));
         let mut packages = BTreeMap::new();
         for LoadedProvider { package, artifact, .. } in loaded {
             let provider = artifact.map_err(|error| error.to_string()).map(|artifact| match artifact {
@@ -106,7 +105,7 @@ impl Providers for LockedProviders {
 
     /// Also returns `None` if the provider is unavailable, which is reported when it is started.
     fn location(&self, binding: &ProviderBinding, config: &Value) -> Option<Location> {
-        let allow = Allow::parse(&binding.allow).ok()?;
+        let allow = InstanceAllow::parse(&binding.allow).ok()?.capabilities;
         match self.package(&binding.package).ok()? {
             ProviderPackage::Component(component) => component.location(&allow, config),
             ProviderPackage::Binary(binary) => binary.location(&allow, config),

@@ -4,10 +4,12 @@ use std::sync::Arc;
 
 use pravo_model::provider::{ProviderFailure, Providers};
 use pravo_model::schema::ProviderSchema;
-use pravo_specification::ProviderRequirement;
+use pravo_registry::Requirement;
+use pravo_specification::{ProviderRequirement, Root};
 use pravo_wasm::Protected;
 
 use super::locked::LockedProviders;
+use super::required_by;
 use crate::{Error, Loader};
 
 /// The providers of a root. Clones are cheap.
@@ -19,7 +21,11 @@ pub struct ProviderSet {
 }
 
 impl ProviderSet {
-    pub fn load(loader: &Loader, required: &[ProviderRequirement]) -> Result<Self, Error> {
+    pub fn of(loader: &Loader, root: &Root) -> Result<Self, Error> {
+        Self::load(loader, required_by(root))
+    }
+
+    pub fn load(loader: &Loader, required: Vec<Requirement>) -> Result<Self, Error> {
         // This check also prevents the specification from embedding credential files, so it runs even if the caller supplies the providers.
         loader.check_lock_file()?;
         if let Some(providers) = &loader.custom_providers {

@@ -53,6 +53,7 @@ impl<'i> BinaryInstaller<'i> {
             hashes: BTreeMap::new(),
             approved: Grants::default(),
             inputs: self.previous.as_ref().map(|previous| previous.inputs.clone()).unwrap_or_default(),
+            gateway: None,
         }
     }
 
