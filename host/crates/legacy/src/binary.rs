@@ -63,13 +63,19 @@ impl Binary {
         Self { sessions: Arc::new(Sessions::new(Program { gateway: Some(options), ..Program::clone(&self.sessions.program) })) }
     }
 
-    /// What an instance with a known configuration needs to have approved behind the gateway. No process is started.
+    /// What an instance with this configuration needs to have approved behind the gateway. No process is started.
     ///
     /// # Errors
     /// If the configuration cannot work behind the gateway.
     #[doc(hidden)]
     pub fn gateway_needs(&self, schema: &ProviderSchema, allow: &Allow, config: &Value) -> Result<Needs, String> {
         gateway::needs(&self.sessions.program, allow, &schema.provider, config)
+    }
+
+    /// Whether pravo may read the variables and files that an instance names. For unreviewed code, they have to be approved.
+    #[doc(hidden)]
+    pub fn may_inspect(&self, schema: &ProviderSchema, allow: &Allow, config: &Value) -> bool {
+        gateway::unreviewed::check_settings(&self.sessions.program, allow, &schema.provider, config).is_ok()
     }
 
     /// Starts a process, asks it for its schema and ends it.

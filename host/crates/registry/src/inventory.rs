@@ -10,7 +10,9 @@ use std::sync::{Arc, LazyLock};
 use pravo_files::Environment;
 
 use crate::binary::Binary;
+use crate::binary::config::configuration_files;
 use crate::binary::installed::Receipt;
+use crate::binary::store::Store;
 use crate::manifest::MAX_COMPONENT;
 use crate::requirement::{Wanted, wanted};
 use crate::signature::Policy;
@@ -87,6 +89,10 @@ impl Inventory {
         Self { reviewed: lock.map(Arc::new), ..self }
     }
 
+    pub(crate) fn is_pull_request(&self) -> bool {
+        self.reviewed.is_some()
+    }
+
     /// Whether a pull request has chosen a component, or changed who is said to have signed it.
     pub(crate) fn is_unreviewed(&self, locked: &LockedComponent) -> bool {
         let is_same = |reviewed: &LockedComponent| {
@@ -118,6 +124,16 @@ impl Inventory {
     /// The root's cache.
     pub fn cache(&self) -> Cache {
         Cache::new(&self.root)
+    }
+
+    /// The cache of binaries. It also remembers their hashes, so whoever can write to it can pass off other code as a pinned package.
+    pub fn binary_cache(&self) -> PathBuf {
+        Store::new(self, None).directory().to_owned()
+    }
+
+    /// The files of Terraform's CLI configuration, which need not exist.
+    pub fn terraform_configuration(&self) -> Vec<PathBuf> {
+        configuration_files(&self.environment)
     }
 
     /// Loads the required providers, and the others in the lock file.

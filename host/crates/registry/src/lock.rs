@@ -12,7 +12,7 @@ use pravo_model::capability::{Capability, Grants, Needs};
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
-use crate::binary::{LockedBinary, ProviderAddress};
+use crate::binary::{LockedBinary, LockedGateway, ProviderAddress};
 use crate::bundled::{self, Bundled};
 pub use crate::compat::{Lock, Locked};
 use crate::{ContentHash, Error, Kind, Origin, Package, Requirement, Signer, files};
@@ -254,6 +254,12 @@ impl LockFile {
     /// The entry of a package that is a binary.
     pub fn binary(&self, package: &Package) -> Option<&LockedBinary> {
         self.entry(package)?.as_binary()
+    }
+
+    /// The grants for which pravo holds the credentials: those of each component, and of each binary behind the gateway.
+    pub fn grants(&self) -> impl Iterator<Item = Grants> {
+        let behind_gateway = self.binaries().filter_map(|entry| entry.gateway.as_ref()).map(LockedGateway::grants);
+        self.components().map(|entry| entry.approved.clone()).chain(behind_gateway)
     }
 
     /// Makes a requirement keep the kind that it is locked as, so that an upgrade does not replace a binary with a component of the same

@@ -17,7 +17,7 @@ use pravo_registry::{About, Inventory, LockFile, Package, Requirement};
 use pravo_specification::{ProviderRequirement, Root};
 use pravo_wasm::{HostOptions, WasmHost};
 
-pub(crate) use self::binary::gateway_options;
+pub(crate) use self::binary::{gateway_options, program};
 pub use self::set::ProviderSet;
 use crate::trust::Guard;
 use crate::{Environment, Error, Loader};

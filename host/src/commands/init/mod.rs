@@ -109,7 +109,10 @@ async fn approve_inputs(context: &CommandContext, loader: &Loader, arguments: &I
 pub(crate) async fn approve_connections(context: &CommandContext, loader: &Loader, lock: &LockFile, without_asking: bool) -> Result<bool, Failure> {
     let Some(connections) = Connections::propose(loader, lock).await? else { return Ok(false) };
     context.terminal.line(&format!("\n{}", connections.lines().join("\n")));
-    if !without_asking && !context.terminal.confirm("Do you approve these connections?", ONLY_YES, &context.interrupt).await {
+    if !without_asking
+        && connections.need_approval()
+        && !context.terminal.confirm("Do you approve these connections?", ONLY_YES, &context.interrupt).await
+    {
         return Err(Failure::message("init.not_approved", "the connections were not approved, and pravo.lock does not have them"));
     }
     Ok(connections.grant(loader)?)

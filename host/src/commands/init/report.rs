@@ -100,7 +100,10 @@ pub(super) fn outdated(file: Option<&LockFile>, wanted: &LockFile) -> Failure {
     let packages: BTreeSet<&Package> = before.packages().chain(wanted.packages()).collect();
     let changed = packages.into_iter().filter(|package| before.entry(package) != wanted.entry(package));
     let lines: Vec<String> = changed
-        .map(|package| format!("{} {}", package.short(), change(entry(&before, package), entry(wanted, package))))
+        .map(|package| {
+            let of_gateway = before.binary(package).zip(wanted.binary(package)).and_then(|(was, is)| gateway_change(was, is));
+            format!("{} {}", package.short(), of_gateway.unwrap_or_else(|| change(entry(&before, package), entry(wanted, package))))
+        })
         .chain(super::modules::changes(&before, wanted))
         .collect();
     needs_init(if file.is_some() { OUTDATED } else { "there is no pravo.lock" }, &lines)
@@ -125,4 +128,14 @@ fn change(before: Option<(String, &Grants)>, after: Option<(String, &Grants)>) -
         (Some((_, was)), Some((_, is))) if was != is => format!("needs less than was approved: {is}"),
         _ => "has hashes that are not locked".to_owned(),
     }
+}
+
+fn gateway_change(before: &LockedBinary, after: &LockedBinary) -> Option<String> {
+    let is = after.gateway.as_ref().filter(|_| before.gateway != after.gateway)?;
+    let Some(was) = &before.gateway else { return Some("is not approved behind the gateway".to_owned()) };
+    Some(match was.unapproved(&is.approved) {
+        _ if is.optional && !was.optional => "needs approval to run without the gateway".to_owned(),
+        new if new.is_empty() => format!("needs less behind the gateway than was approved: {}", is.approved),
+        new => format!("needs approval for {new} behind the gateway"),
+    })
 }

@@ -1,11 +1,34 @@
 //! Combines what a well-known provider needs with what its instance's `$allow` asks for.
 
+use pravo_model::Value;
 use pravo_model::capability::{Allow, Grants, Host, Needs};
 
 use super::GatewayOptions;
+use crate::location::settings::text;
+
+/// What an instance needs to have approved, given what its provider needs by itself.
+pub(super) fn needs(own: Needs, allow: &Allow, config: &Value) -> Result<Needs, String> {
+    check_wildcards(&own, allow)?;
+    let mut needs = combine(own, allow);
+    needs.net.extend(needs.pins_for(config).map_err(|error| error.to_string())?);
+    // Most settings do not matter here, and some, such as ephemeral tokens, are never known to `init`.
+    if !config.is_wholly_known() && text(&Value::Unknown).is_some_and(|unknown| needs.to_string().contains(&unknown)) {
+        return Err("a setting that selects its host or its login is not known".to_owned());
+    }
+    Ok(needs)
+}
+
+/// A well-known provider's own hosts count as its manifest. Any other provider has none, so its `$allow` may name any wildcard.
+fn check_wildcards(own: &Needs, allow: &Allow) -> Result<(), String> {
+    let is_foreign = |host: &&Host| host.is_wildcard() && !own.net.iter().any(|service| service.includes(host));
+    match allow.net.iter().flatten().find(is_foreign).filter(|_| !own.is_empty()) {
+        Some(host) => Err(format!("$allow has the wildcard {host}, which is wider than the provider's own hosts; list each host instead")),
+        None => Ok(()),
+    }
+}
 
 /// As for a component, `net` replaces the provider's own hosts. Reads add to its own, which it cannot work without.
-pub(super) fn combine(own: Needs, allow: &Allow) -> Needs {
+fn combine(own: Needs, allow: &Allow) -> Needs {
     let asked = allow.asked();
     let net = match &allow.net {
         Some(hosts) => hosts.iter().flat_map(|host| with_login(host, &own)).collect(),
@@ -16,7 +39,7 @@ pub(super) fn combine(own: Needs, allow: &Allow) -> Needs {
 
 /// The grants for a host in `$allow`. Where it overlaps with the provider's own hosts, and has no credential, it gets their terms.
 fn with_login(host: &Host, own: &Needs) -> Vec<Host> {
-    if host.terms().has_credential() || host.terms().tcp {
+    if host.terms().has_credential() || host.terms().tcp || host.is_template() {
         return vec![host.clone()];
     }
     let merged = |name: &Host, service: &Host| {
@@ -33,11 +56,50 @@ fn with_login(host: &Host, own: &Needs) -> Vec<Host> {
 }
 
 /// The grants of an instance, if the lock file approves all that it needs.
-pub(super) fn approved(needs: Needs, allow: &Allow, options: &GatewayOptions) -> Result<Grants, String> {
+pub(super) fn approved(needs: Needs, allow: &Allow, config: &Value, options: &GatewayOptions) -> Result<Grants, String> {
+    require_approval(&needs, options)?;
+    let grants = Grants { proxies: allow.proxies.clone().unwrap_or_else(|| options.approved.proxies.clone()), ..needs };
+    grants.configured(config).map_err(|error| error.to_string())
+}
+
+pub(super) fn require_approval(needs: &Needs, options: &GatewayOptions) -> Result<(), String> {
     let beyond = needs.beyond(&options.approved);
-    if !beyond.is_empty() {
-        let advice = if options.is_reviewed { "run pravo init" } else { "review and merge the change of pravo.lock first" };
-        return Err(format!("it needs what pravo.lock does not approve: {beyond}; {advice}"));
+    if beyond.is_empty() {
+        return Ok(());
     }
-    Ok(Grants { proxies: allow.proxies.clone().unwrap_or_else(|| options.approved.proxies.clone()), ..needs })
+    let advice = if options.is_reviewed { "run pravo init" } else { "review and merge the change of pravo.lock first" };
+    Err(format!("it needs what pravo.lock does not approve: {beyond}; {advice}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const OWN: &str = r#"{"net": [{"host": "*.cloud.example", "credential": {"provider": {"service": "aws"}}}]}"#;
+
+    fn needed(own: &str, allow: &str, config: &Value) -> String {
+        needs(serde_json::from_str(own).unwrap(), &Allow::parse(allow).unwrap(), config).map_or_else(|error| error, |needs| needs.to_string())
+    }
+
+    #[test]
+    fn only_the_providers_own_hosts_get_its_login() {
+        let with = |allow| needed(OWN, allow, &Value::Null);
+        assert_eq!(with(""), "net *.cloud.example with your AWS credentials");
+        assert_eq!(with(r#"{"net": ["a.cloud.example", "other.example"]}"#), "net a.cloud.example with your AWS credentials, net other.example");
+        assert_eq!(with(r#"{"net": []}"#), "nothing");
+    }
+
+    #[test]
+    fn only_an_unknown_provider_may_ask_for_any_wildcard() {
+        let wildcard = r#"{"net": ["*.other.example"]}"#;
+        assert!(needed(OWN, wildcard, &Value::Null).contains("list each host instead"));
+        assert_eq!(needed("{}", wildcard, &Value::Null), "net *.other.example");
+    }
+
+    #[test]
+    fn a_host_can_come_from_a_setting() {
+        let with = |url: Value| needed("{}", r#"{"net": [{"host": {"setting": "url"}}]}"#, &Value::object([("url", url), ("token", Value::Unknown)]));
+        assert!(with("https://git.example".into()).contains("net git.example:443 (from the setting url)"));
+        assert!(with(Value::Unknown).contains("the setting url is not known yet"));
+    }
 }

@@ -6,6 +6,7 @@
 mod grants;
 pub(crate) mod placeholder;
 mod services;
+pub(crate) mod unreviewed;
 
 use std::sync::Arc;
 
@@ -51,6 +52,8 @@ pub(crate) struct Setup {
 
 impl Setup {
     pub(crate) fn new(program: &Program, options: &GatewayOptions, allow: &Allow, schema: &Block, config: &Value) -> Result<Self> {
+        unreviewed::check_settings(program, allow, schema, config)
+            .map_err(|reason| Error::unavailable(format!("cannot run behind the gateway: {reason}")))?;
         let (service, asked) = (services::of(&program.name), allow.asked());
         let instance = instance(program, allow, &asked, schema, config);
         let access = if config.is_null() || !config.is_wholly_known() { Ok(Default::default()) } else { access(program, options, allow, &instance) };
@@ -63,9 +66,10 @@ impl Setup {
     }
 }
 
-/// What an instance with this known configuration needs to have approved.
+/// What an instance with this configuration needs to have approved.
 pub(crate) fn needs(program: &Program, allow: &Allow, schema: &Block, config: &Value) -> Result<Needs, String> {
-    Ok(grants::combine(services::of(&program.name).needs(&instance(program, allow, &allow.asked(), schema, config))?, allow))
+    unreviewed::check_settings(program, allow, schema, config)?;
+    grants::needs(services::of(&program.name).needs(&instance(program, allow, &allow.asked(), schema, config))?, allow, config)
 }
 
 /// Why a type cannot work behind the gateway.
@@ -80,6 +84,7 @@ fn instance<'a>(program: &'a Program, allow: &Allow, asked: &'a Needs, schema: &
 /// No credential is read before the hosts that it goes to are known to be approved.
 fn access(program: &Program, options: &GatewayOptions, allow: &Allow, instance: &Instance<'_>) -> Result<(Grants, Login), String> {
     let service = services::of(&program.name);
-    let grants = grants::approved(grants::combine(service.needs(instance)?, allow), allow, options)?;
+    let config = instance.settings.config;
+    let grants = grants::approved(grants::needs(service.needs(instance)?, allow, config)?, allow, config, options)?;
     Ok((grants, service.login(instance)?))
 }

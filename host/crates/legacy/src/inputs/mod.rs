@@ -15,20 +15,21 @@ mod script;
 mod tests;
 mod tree;
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
 use pravo_files::Environment;
 use pravo_model::Value;
+use pravo_model::capability::GrantPath;
 use pravo_model::schema::{Block, Kind, ProviderSchema};
 
 pub(crate) use self::check::{check, check_variables};
 use self::digest::Hashes;
-use self::named::{Named, Rule};
+use self::named::{Certainty, Named, Rule};
 pub(crate) use self::propose::is_safe_grant;
 pub use self::propose::{Proposal, Proposals};
-use crate::confine::places::Places;
+use crate::confine::places::{Places, real};
 use crate::lock;
 
 /// What a configuration belongs to.
@@ -70,6 +71,31 @@ impl Inputs {
     /// A hash of the contents of the files that a resource reads, the same in every clone. `None` if it names none.
     pub fn digest(&self, type_name: &str, config: &Value) -> Option<[u8; 32]> {
         self.hashes.digest(&self.find(Owner::Body(Kind::Resource, type_name), config))
+    }
+
+    /// Like [`Inputs::digest`], but `None` unless each file is below one of the `granted` paths or passes the test.
+    pub fn digest_within(
+        &self,
+        type_name: &str,
+        config: &Value,
+        granted: &BTreeSet<GrantPath>,
+        may_read: impl Fn(&Path) -> bool,
+    ) -> Option<[u8; 32]> {
+        let named = self.find(Owner::Body(Kind::Resource, type_name), config);
+        let is_read = |one: &&Named| !one.is_written() && one.certainty != Certainty::Missing;
+        let is_readable = named.iter().filter(is_read).all(|one| may_read(&one.real) || self.is_below(granted, &one.real));
+        is_readable.then(|| self.hashes.digest(&named)).flatten()
+    }
+
+    /// The attributes of a provider's configuration that name a file other than these, and not below a `granted` path.
+    pub(crate) fn naming_others(&self, config: &Value, files: &[PathBuf], granted: &BTreeSet<GrantPath>) -> Vec<pravo_model::Path> {
+        let is_other = |one: &Named| !self.is_below(granted, &one.real) && files.iter().all(|file| real(file) != one.real);
+        let named = self.find(Owner::Provider, config).into_iter();
+        named.filter(|one| one.certainty == Certainty::Sure && !one.is_written() && is_other(one)).map(|one| one.attribute).collect()
+    }
+
+    fn is_below(&self, granted: &BTreeSet<GrantPath>, path: &Path) -> bool {
+        granted.iter().filter_map(|grant| self.places.resolve(grant.as_str())).any(|grant| path.starts_with(real(&grant)))
     }
 
     fn find(&self, owner: Owner<'_>, config: &Value) -> Vec<Named> {

@@ -47,6 +47,8 @@ pub struct Proposals {
 struct Subject {
     inputs: Arc<Inputs>,
     policy: Option<Policy>,
+    /// Behind the gateway, pravo reads the files with credentials, and the provider must not.
+    is_behind_gateway: bool,
 }
 
 struct Wanted {
@@ -70,16 +72,18 @@ impl Proposals {
         let program =
             Program { name, version: String::new(), executable: PathBuf::new(), root, inputs: approved.clone(), environment, gateway: None };
         // The plan reports an `$allow` that cannot be granted.
-        let allow = InstanceAllow::parse(&instance.binding.allow).ok().map(|allow| allow.capabilities).filter(|allow| !is_revoked(allow.fs.as_ref()));
+        let allow = InstanceAllow::parse(&instance.binding.allow).ok();
+        let is_behind_gateway = allow.as_ref().is_some_and(|allow| allow.gateway);
+        let allow = allow.map(|allow| allow.capabilities).filter(|allow| !is_revoked(allow.fs.as_ref()));
         let policy = allow.and_then(|allow| Policy::unprepared(&program, &allow, &instance.config).ok());
-        self.instances.insert(instance.id, Subject { inputs, policy });
+        self.instances.insert(instance.id, Subject { inputs, policy, is_behind_gateway });
         let hidden = [&instance.sensitive[..], &instance.ephemeral].concat();
         self.add(instance.id, Owner::Provider, &instance.address.to_string(), &instance.config, &hidden);
     }
 
     /// Adds an instance of a component. It needs no grants, but may write what a binary reads.
     pub fn add_component(&mut self, inputs: Arc<Inputs>, instance: &Instance) {
-        self.instances.insert(instance.id, Subject { inputs, policy: None });
+        self.instances.insert(instance.id, Subject { inputs, policy: None, is_behind_gateway: false });
     }
 
     /// Adds a resource, data source or ephemeral.
@@ -95,10 +99,10 @@ impl Proposals {
     }
 
     fn add(&mut self, instance: InstanceId, owner: Owner<'_>, address: &str, config: &Value, hidden: &[Path]) {
-        let Some(Subject { inputs, policy }) = self.instances.get(&instance) else { return };
+        let Some(Subject { inputs, policy, is_behind_gateway }) = self.instances.get(&instance) else { return };
         // A sensitive value must not end up in the lock file.
         let is_shown = |named: &Named| !hidden.iter().any(|mark| mark.contains(&named.attribute));
-        for named in inputs.find(owner, config).into_iter().filter(is_shown) {
+        for named in inputs.find(owner, config).into_iter().filter(is_shown).filter(|named| !(*is_behind_gateway && named.role == Role::Credential)) {
             if named.role == Role::Output {
                 self.written.insert(named.real.clone());
             }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use pravo_files::Environment;
-use pravo_model::capability::{Grants, SecretSource};
+use pravo_model::capability::{ExtendedCredential, Grants, SecretSource};
 
 use super::source::locate;
 use crate::kubeconfig::KubeContext;
@@ -31,6 +31,9 @@ impl CredentialFiles {
         for terms in grants.net.iter().map(|host| host.terms()) {
             files.secrets.extend(terms.credential_sources().filter_map(file));
             files.authorities.extend(terms.authority.iter().filter_map(file));
+            if let Some(ExtendedCredential::Provider(login)) = &terms.extended {
+                login.settings.values().for_each(|value| files.add_setting(value, root, environment));
+            }
             for source in terms.sources() {
                 if let SecretSource::Command(words) = source {
                     files.add_command(words, root, root, environment);
@@ -44,6 +47,12 @@ impl CredentialFiles {
             }
         }
         files
+    }
+
+    /// Adds the files that a setting of a Terraform provider's login names.
+    fn add_setting(&mut self, value: &str, root: &Path, environment: &Environment) {
+        let named = [value.to_owned(), expand_variables(value, environment)].into_iter().flat_map(|text| paths_in(&text, root, environment));
+        self.secrets.extend(named.filter(|path| path.is_file()));
     }
 
     /// Adds the program, whose path is relative to `directory`, and the paths in its arguments, including those inside a shell command.

@@ -104,6 +104,12 @@ impl Binary {
         self.hash.is_none()
     }
 
+    /// The directory of its package.
+    #[doc(hidden)]
+    pub fn directory(&self) -> &Path {
+        &self.directory
+    }
+
     /// Identifies the provider's code. A release has the same fingerprint on every platform; an override has a new one after each build.
     pub fn fingerprint(&self) -> String {
         let build = match self.hash {

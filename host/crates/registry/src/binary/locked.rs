@@ -89,6 +89,13 @@ impl LockedBinary {
         asked.iter().filter(|capability| !self.approves(capability)).collect()
     }
 
+    /// The inputs, and the paths that are approved behind the gateway.
+    #[doc(hidden)]
+    pub fn readable_behind_gateway(&self) -> BTreeSet<GrantPath> {
+        let granted = self.gateway.iter().flat_map(|gateway| gateway.grants().fs).map(|grant| grant.path);
+        granted.chain(self.inputs.iter().cloned()).collect()
+    }
+
     /// Whether it may only run behind the gateway.
     #[doc(hidden)]
     pub fn requires_gateway(&self) -> bool {

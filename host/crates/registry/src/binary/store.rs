@@ -50,6 +50,10 @@ impl Store {
         Self { directory: cache.join("providers"), plugin_cache }
     }
 
+    pub fn directory(&self) -> &Path {
+        &self.directory
+    }
+
     /// The `h1:` hash of a directory. Its files are read only if they have changed since they were last hashed.
     pub fn hash(&self, directory: &Path) -> Result<PackageHash> {
         let now = SystemTime::now();

@@ -13,7 +13,7 @@ pub(super) fn carry_over(
     wanted: &Wanted,
     previous: Option<&Entry>,
     mut artifact: Artifact<VerifiedComponent>,
-    notes: Vec<String>,
+    mut notes: Vec<String>,
 ) -> Result<ResolvedProvider, Error> {
     let previous = previous.filter(|previous| match (previous, &artifact) {
         (Entry::Component(previous), Artifact::Component(new)) => new.locked.source.inherits_approvals_of(&previous.source),
@@ -46,6 +46,8 @@ pub(super) fn carry_over(
                 let error = CapabilityError { what: "grant for a Terraform provider", text: format!("net {template}"), reason };
                 return Err(Error::Allow { package: wanted.package.to_string(), error });
             }
+            let ignored = asked.net.iter().filter(|host| host.terms().has_credential());
+            notes.extend(ignored.map(|host| format!("the credential for {host} is ignored; it needs gateway: true in $allow")));
             binary.locked.approved = still_approved(&asked);
             binary.locked.gateway = gateway(wanted, previous);
             (asked, previous.is_some_and(|previous| !previous.requires_gateway()))

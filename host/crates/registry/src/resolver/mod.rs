@@ -93,6 +93,12 @@ impl Resolver {
         self.wanted.iter().filter(|(kind, _)| *kind == Kind::Binary).map(|(_, wanted)| &wanted.package)
     }
 
+    /// Whether a binary would come from the address that it is locked with.
+    pub fn keeps_source(&self, package: &Package) -> bool {
+        let mut addresses = self.wanted.iter().filter(|(_, wanted)| wanted.package == *package).filter_map(|(_, wanted)| wanted.address.as_ref());
+        self.context.lock.binary(package).is_some_and(|locked| addresses.all(|address| address.matches(&locked.source)))
+    }
+
     /// Resolves every provider, and calls `progress` before each download. This blocks, so it must not run on a thread of an async runtime.
     ///
     /// # Errors

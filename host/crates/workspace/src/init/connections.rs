@@ -7,7 +7,7 @@ use pravo_model::capability::{Capabilities, Capability, ClusterSelector, Grants,
 use pravo_model::schema::Block;
 use pravo_net::egress::Proxies;
 use pravo_net::kubeconfig::{KubeContext, KubeconfigError};
-use pravo_registry::{Entry, LockFile, LockedComponent};
+use pravo_registry::{Entry, LockFile, LockedComponent, Package};
 
 use super::gateway;
 use super::instances::{Instance, Instances, Origin};
@@ -17,24 +17,48 @@ use crate::{Error, LoadedRoot, Loader};
 pub struct Connections {
     /// The contents of the lock file once all of them are approved.
     lock: LockFile,
+    changes: Changes,
+}
+
+/// Changes to a lock file.
+#[derive(Default)]
+pub(super) struct Changes {
     lines: Vec<String>,
+    /// False if they only withdraw approvals.
+    need_approval: bool,
+}
+
+impl Changes {
+    pub(super) fn new(needed: Vec<String>, withdrawn: Vec<String>) -> Self {
+        Self { need_approval: !needed.is_empty(), lines: [needed, withdrawn].concat() }
+    }
+
+    fn add(&mut self, package: &Package, other: Self) {
+        self.lines.extend(other.lines.iter().map(|line| format!("{} {line}", package.short())));
+        self.need_approval |= other.need_approval;
+    }
 }
 
 impl Connections {
     /// Finds the clusters and proxies that need approval, or returns `None` if there are none. For a pull request, this fails unless the target
     /// branch approves them.
     pub async fn propose(loader: &Loader, lock: &LockFile) -> Result<Option<Self>, Error> {
-        let (lock, lines) = extended(loader, lock).await?;
-        if lines.is_empty() {
+        let (lock, changes) = extended(loader, lock).await?;
+        if changes.lines.is_empty() {
             return Ok(None);
         }
         loader.check_lock(&lock)?;
-        Ok(Some(Self { lock, lines }))
+        Ok(Some(Self { lock, changes }))
     }
 
     /// One line for each change to the lock file.
     pub fn lines(&self) -> &[String] {
-        &self.lines
+        &self.changes.lines
+    }
+
+    /// Whether the changes approve anything, and do not only withdraw approvals.
+    pub fn need_approval(&self) -> bool {
+        self.changes.need_approval
     }
 
     /// Writes the approvals to the lock file. Returns whether it has changed.
@@ -46,17 +70,17 @@ impl Connections {
 /// Returns a line for each cluster and proxy that a lock file lacks. Returns none if that cannot be determined, because a job that only installs
 /// providers may lack the files and credentials for that.
 pub async fn unapproved(loader: &Loader, lock: &LockFile) -> Vec<String> {
-    extended(loader, lock).await.map(|(_, lines)| lines).unwrap_or_default()
+    extended(loader, lock).await.map(|(_, changes)| changes.lines).unwrap_or_default()
 }
 
 /// Returns a copy of the lock file with this environment's clusters and proxies added, and a line that describes each change.
-async fn extended(loader: &Loader, lock: &LockFile) -> Result<(LockFile, Vec<String>), Error> {
+async fn extended(loader: &Loader, lock: &LockFile) -> Result<(LockFile, Changes), Error> {
     let mut entries: Vec<_> = lock.components().cloned().collect();
     let depends_on_settings = |entry: &LockedComponent| entry.needs.kubeconfig || entry.approved.net.iter().any(Host::is_template);
     let is_evaluated = entries.iter().any(depends_on_settings) || lock.binaries().any(|entry| entry.gateway.is_some());
     let (root, instances) =
         if is_evaluated { instances(loader, &entries).await.map(|(root, found)| (Some(root), found))? } else { Default::default() };
-    let (mut lines, proxies) = (Vec::new(), Proxies::new(loader.environment()));
+    let (mut changes, proxies) = (Changes::default(), Proxies::new(loader.environment()));
     for entry in &mut entries {
         let mut usage = Usage { is_partial: instances.is_partial, ..Usage::default() };
         let (mut new, mut contexts) = (Vec::new(), Vec::new());
@@ -66,17 +90,19 @@ async fn extended(loader: &Loader, lock: &LockFile) -> Result<(LockFile, Vec<Str
             new.extend(pin_hosts(entry, instance, &mut usage, later)?.iter().map(|capability| format!("needs {capability}")));
         }
         new.extend(extend(&mut entry.approved, &contexts, &proxies));
-        lines.extend(new.iter().map(|line| format!("{} {line}", entry.package.short())));
+        changes.add(&entry.package, Changes::new(new, Vec::new()));
         usage.note_unused(loader, &entry.approved);
     }
     let mut binaries: Vec<_> = lock.binaries().filter(|entry| entry.gateway.is_some()).cloned().collect();
-    for (entry, root) in binaries.iter_mut().zip(root.iter().cycle()) {
-        let new = gateway::extend(loader, root, &instances, entry)?;
-        lines.extend(new.iter().map(|line| format!("{} {line}", entry.package.short())));
+    if let Some(root) = &root {
+        for entry in &mut binaries {
+            let new = gateway::extend(loader, root, &instances, entry)?;
+            changes.add(&entry.package, new);
+        }
     }
     let mut lock = lock.clone();
     lock.extend(entries.into_iter().map(Entry::Component).chain(binaries.into_iter().map(Entry::Binary)));
-    Ok((lock, lines))
+    Ok((lock, changes))
 }
 
 /// The approvals that the instances of a provider use.

@@ -3,14 +3,16 @@
 //! The hosts and logins of a well-known provider follow from its settings, and only the evaluation shows whether a `#Provider` without
 //! `gateway: true` is an instance. So `init` asks about both along with the connections of components.
 
-use pravo_legacy::Binary;
+use std::path::PathBuf;
+
 use pravo_model::capability::{Capabilities, Capability, InstanceAllow, Needs};
 use pravo_model::schema::ProviderSchema;
 use pravo_net::egress::Proxies;
 use pravo_registry::binary::{LockedBinary, LockedGateway};
 
-use super::connections::{note_unused, proxies_for};
+use super::connections::{Changes, note_unused, proxies_for};
 use super::instances::{Instance, Instances, Origin};
+use crate::providers::{gateway_options, program, wasm_host};
 use crate::{Error, LoadedRoot, Loader};
 
 /// What the instances of one binary use.
@@ -24,13 +26,13 @@ struct Usage {
     is_partial: bool,
 }
 
-/// Approves what the instances of a binary need, and withdraws a way of running it that none uses. Returns a line for each change.
-pub(super) fn extend(loader: &Loader, root: &LoadedRoot, instances: &Instances, entry: &mut LockedBinary) -> Result<Vec<String>, Error> {
+/// Approves what the instances of a binary need, and withdraws a way of running it that none uses.
+pub(super) fn extend(loader: &Loader, root: &LoadedRoot, instances: &Instances, entry: &mut LockedBinary) -> Result<Changes, Error> {
     let package = entry.package.to_string();
-    let Some(mut gateway) = entry.gateway.clone() else { return Ok(Vec::new()) };
-    let usage = Usage::of(loader, instances, entry, &*root.providers.schema(&package)?)?;
+    let Some(mut gateway) = entry.gateway.clone() else { return Ok(Changes::default()) };
+    let usage = Usage::of(loader, instances, entry, &gateway, &*root.providers.schema(&package)?)?;
     let is_written = |behind_gateway| root.root.allows(&package).iter().any(|allow| allow.gateway == behind_gateway);
-    let mut lines = Vec::new();
+    let (mut lines, mut withdrawn) = (Vec::new(), Vec::new());
     if let Some(asked) = &usage.without_gateway {
         if !std::mem::replace(&mut gateway.optional, true) {
             lines.push(format!("needs to run without the gateway, with {}", pravo_legacy::default_grants(&entry.package.short())));
@@ -43,12 +45,12 @@ pub(super) fn extend(loader: &Loader, root: &LoadedRoot, instances: &Instances, 
         loader.reporter.note(&format!("Note: pravo.lock also approves running {} {note}.", entry.package.short()));
     } else if gateway.optional && !instances.is_partial {
         gateway.optional = false;
-        lines.push("no longer runs without the gateway".to_owned());
+        withdrawn.push("no longer runs without the gateway".to_owned());
     }
     if usage.behind_gateway.is_none() && gateway.optional && !instances.is_partial && !is_written(true) {
         entry.gateway = None;
-        lines.push("no longer runs behind the gateway".to_owned());
-        return Ok(lines);
+        withdrawn.push("no longer runs behind the gateway".to_owned());
+        return Ok(Changes::new(lines, withdrawn));
     }
     let needs = usage.behind_gateway.unwrap_or_default();
     lines.extend(connect(&mut gateway, &needs, &Proxies::new(loader.environment())));
@@ -56,13 +58,13 @@ pub(super) fn extend(loader: &Loader, root: &LoadedRoot, instances: &Instances, 
         unused(&gateway, &needs).for_each(|unused| note_unused(loader, &unused));
     }
     entry.gateway = Some(gateway);
-    Ok(lines)
+    Ok(Changes::new(lines, withdrawn))
 }
 
 impl Usage {
-    fn of(loader: &Loader, instances: &Instances, entry: &LockedBinary, schema: &ProviderSchema) -> Result<Self, Error> {
+    fn of(loader: &Loader, instances: &Instances, entry: &LockedBinary, gateway: &LockedGateway, schema: &ProviderSchema) -> Result<Self, Error> {
         // Nothing is started, so the executable is not needed.
-        let binary = Binary::new_in(entry.package.short(), entry.version.to_string(), "", loader.directory(), loader.environment());
+        let binary = program(loader, entry, PathBuf::new()).behind_gateway(gateway_options(loader, &wasm_host(loader)?, gateway));
         let mut usage = Self { is_partial: instances.is_partial, ..Self::default() };
         // The configuration at the last apply is not used for as long as the specification has the instance.
         for instance in instances.of(entry.package.to_string()).filter(|instance| instance.origin != Origin::Applied) {
@@ -75,13 +77,14 @@ impl Usage {
                 }
                 continue;
             }
+            let asked = allow.capabilities.asked();
             let needs = match binary.gateway_needs(schema, &allow.capabilities, &instance.config) {
                 Ok(needs) => needs,
                 Err(reason) if instance.origin == Origin::Specification && instance.config.is_wholly_known() => return Err(failed(reason)),
                 Err(reason) => {
                     loader.reporter.note(&later(instance, instances, &reason));
                     usage.is_partial = true;
-                    allow.capabilities.asked()
+                    asked
                 }
             };
             usage.behind_gateway = Some(usage.behind_gateway.unwrap_or_default().union(&needs));

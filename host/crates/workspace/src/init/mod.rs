@@ -19,7 +19,7 @@ use pravo_registry::{Artifact, LockFile, VerifiedComponent};
 use pravo_wasm::WasmHost;
 
 use crate::blocking::blocking;
-use crate::providers::{gateway_options, wasm_host};
+use crate::providers::{gateway_options, program, wasm_host};
 use crate::{Error, Loader};
 
 #[derive(Clone, Debug, Default)]
@@ -60,6 +60,7 @@ impl Installation {
         let mut approved = found.clone();
         approved.approve();
         loader.check_lock(&approved.lock())?;
+        loader.guarded(|guard| approved.binaries().try_for_each(|binary| guard.check_package(binary)))?;
         Ok(Self { previous, found, approved, has_imports: !root.requirements().is_empty(), modules })
     }
 
@@ -70,6 +71,8 @@ impl Installation {
             schemas.push(match &provider.artifact {
                 _ if provider.has_schema() => None,
                 Artifact::Component(component) => Some(Arc::unwrap_or_clone(component_schema(&host, component).await?)),
+                // A pull request could have committed a schema, so each command asks the binary.
+                Artifact::Binary(_) if !loader.trust().is_reviewed() => None,
                 Artifact::Binary(binary) => Some(binary_schema(loader, &host, binary).await?),
             });
         }
@@ -98,9 +101,7 @@ async fn component_schema(host: &WasmHost, one: &VerifiedComponent) -> Result<Ar
 
 /// Starts a binary provider, behind the gateway unless the default grants are approved, and returns its schema.
 async fn binary_schema(loader: &Loader, host: &WasmHost, binary: &Binary) -> Result<ProviderSchema, Error> {
-    let executable = blocking(|| binary.executable())?;
-    let (name, version) = (binary.locked.package.short(), binary.locked.version.to_string());
-    let mut program = pravo_legacy::Binary::new_in(name, version, executable, loader.directory(), loader.environment());
+    let mut program = program(loader, &binary.locked, blocking(|| binary.executable())?);
     if let Some(gateway) = binary.locked.gateway.as_ref().filter(|gateway| !gateway.optional) {
         program = program.behind_gateway(gateway_options(loader, host, gateway));
     }

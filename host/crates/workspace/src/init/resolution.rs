@@ -23,9 +23,8 @@ pub(super) async fn resolve(loader: &Loader, options: &InitOptions, root: &Root,
     loader.guarded(|guard| guard.check_signature_files(&options.signatures))?;
     let packages = required.iter().filter_map(|requirement| requirement.package.parse().ok()).chain(lock.packages().cloned());
     options.reattached = reattached(loader, packages);
-    let resolver = Resolver::new(inventory(loader)?, options, &required, lock).map_err(failed)?;
-    // This check runs before any registry is contacted, because the specification controls which host that would be.
-    resolver.binaries().try_for_each(|package| loader.trust().allow_binary(&package.to_string()))?;
+    let resolver = Resolver::new(inventory(loader)?, options, &required, lock.clone()).map_err(failed)?;
+    loader.guarded(|guard| guard.check_downloads(&resolver, &lock))?;
     let reporter = loader.reporter.clone();
     let task = tokio::task::spawn_blocking(move || resolver.resolve(&|line| reporter.note(line)));
     task.await.map_err(|error| Error::message("provider.registry", format!("installing the providers failed: {error}")))?.map_err(failed)

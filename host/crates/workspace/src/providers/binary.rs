@@ -1,5 +1,6 @@
 //! A Terraform provider binary. Its package is verified when the provider is first started.
 
+use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
 use pravo_files::Environment;
@@ -8,14 +9,15 @@ use pravo_model::capability::{Allow, InstanceAllow};
 use pravo_model::provider::{Provider, ProviderFailure};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::{Location, Value};
-use pravo_registry::binary::LockedGateway;
+use pravo_registry::binary::{LockedBinary, LockedGateway};
 use pravo_registry::{ContentHash, Package, binary};
 use pravo_wasm::WasmHost;
 
 use super::component::Sandbox;
 use super::schema::wait_for;
 use super::{not_approved, parse_allow, unavailable};
-use crate::Loader;
+use crate::trust::without_gateway;
+use crate::{Error, Loader};
 
 pub(super) struct BinaryPackage {
     name: String,
@@ -51,8 +53,13 @@ impl BinaryPackage {
         self.sandbox.loader.environment()
     }
 
+    fn is_reviewed(&self) -> bool {
+        self.sandbox.loader.trust().is_reviewed()
+    }
+
     pub(super) fn schema(&self) -> Result<Arc<ProviderSchema>, ProviderFailure> {
-        let cached = || self.installed.as_ref().and_then(binary::Binary::schema);
+        // The cache is not used for a pull request, which could have committed a schema that marks nothing as sensitive.
+        let cached = || self.installed.as_ref().filter(|_| self.is_reviewed()).and_then(binary::Binary::schema);
         self.schema.get_or_init(|| cached().map_or_else(|| self.ask_schema(), Ok).map(Arc::new)).clone()
     }
 
@@ -64,24 +71,34 @@ impl BinaryPackage {
 
     pub(super) fn selectors(&self, allow: &str) -> Vec<(String, String)> {
         // An instance with an invalid `$allow` is never started.
-        pravo_legacy::selectors_in(&self.name, &InstanceAllow::parse(allow).unwrap_or_default().capabilities, self.environment())
+        let allow = InstanceAllow::parse(allow).ok().filter(|allow| self.may_inspect(allow, &Value::Null));
+        allow.map(|allow| pravo_legacy::selectors_in(&self.name, &allow.capabilities, self.environment())).unwrap_or_default()
     }
 
-    pub(super) fn location(&self, allow: &Allow, config: &Value) -> Option<Location> {
-        pravo_legacy::location(&self.name, allow, self.root(), &self.schema().ok()?.provider, config, self.environment())
+    pub(super) fn location(&self, allow: &InstanceAllow, config: &Value) -> Option<Location> {
+        let schema = self.schema().ok().filter(|_| self.may_inspect(allow, config))?;
+        pravo_legacy::location(&self.name, &allow.capabilities, self.root(), &schema.provider, config, self.environment())
+    }
+
+    /// Whether pravo may read the variables and files that an instance names. A pull request could learn their contents from a plan, so they
+    /// have to be approved. If they are not, the provider refuses to start and says why.
+    fn may_inspect(&self, allow: &InstanceAllow, config: &Value) -> bool {
+        let is_approved = || Some(self.runnable(true).ok()?.may_inspect(&*self.schema().ok()?, &allow.capabilities, config));
+        self.is_reviewed() || (allow.gateway && is_approved() == Some(true))
     }
 
     /// A development override or a reattached provider may have any code, whatever its address.
     pub(super) fn is_pure(&self, allow: &str, config: &Value, data_source: &str) -> bool {
         let Some(release) = self.installed.as_ref().filter(|installed| !installed.is_override()) else { return false };
-        pravo_legacy::is_pure(&release.locked.source.to_string(), data_source, || {
-            self.location(&InstanceAllow::parse(allow).ok()?.capabilities, config)
-        })
+        pravo_legacy::is_pure(&release.locked.source.to_string(), data_source, || self.location(&InstanceAllow::parse(allow).ok()?, config))
     }
 
     pub(super) fn input_digest(&self, type_name: &str, config: &Value) -> Option<[u8; 32]> {
         let inputs = self.inputs.get_or_init(|| Some(Inputs::new(&self.name, self.root(), self.schema().ok()?, self.environment())));
-        inputs.as_ref()?.digest(type_name, config)
+        let Some(guard) = self.sandbox.loader.guard() else { return inputs.as_ref()?.digest(type_name, config) };
+        // A hash would let a pull request guess the contents of any file.
+        let granted = self.installed.as_ref()?.locked.readable_behind_gateway();
+        inputs.as_ref()?.digest_within(type_name, config, &granted, |path| guard.controls(path))
     }
 
     /// Creates a provider with the grants in `allow`. This blocks if the package has to be hashed.
@@ -94,6 +111,9 @@ impl BinaryPackage {
     /// Checks what `$allow` asks for. What the configuration needs behind the gateway is checked when the provider is configured.
     fn check_approvals(&self, allow: &InstanceAllow) -> Result<(), ProviderFailure> {
         let Some(binary::Binary { locked, .. }) = &self.installed else { return Ok(()) };
+        if !allow.gateway && !self.is_reviewed() {
+            return Err(failure(without_gateway(&self.name)));
+        }
         let asked = allow.capabilities.asked();
         let beyond = match &locked.gateway {
             Some(gateway) if allow.gateway => gateway.unapproved(&asked),
@@ -121,9 +141,9 @@ impl BinaryPackage {
 
     /// Requests the schema from the provider itself, which is necessary if the provider is reattached or was rebuilt.
     fn ask_schema(&self) -> Result<ProviderSchema, ProviderFailure> {
-        let binary = self.runnable(self.installed.as_ref().is_some_and(|installed| installed.locked.requires_gateway()))?;
-        let schema = wait_for(binary.schema(&Allow::default()))?;
-        if let Some(installed) = &self.installed {
+        let requires_gateway = self.installed.as_ref().is_some_and(|installed| installed.locked.requires_gateway());
+        let schema = wait_for(self.runnable(requires_gateway || !self.is_reviewed())?.schema(&Allow::default()))?;
+        if let Some(installed) = self.installed.as_ref().filter(|_| self.is_reviewed()) {
             // If the schema cannot be cached, the next run requests it again.
             let _ = installed.store_schema(schema.clone());
         }
@@ -133,19 +153,27 @@ impl BinaryPackage {
 
 /// Verifies an installed binary, and returns it ready to run. This blocks if the package has to be hashed.
 fn runnable(loader: &Loader, installed: &binary::Binary) -> Result<Binary, ProviderFailure> {
-    let (locked, environment) = (&installed.locked, loader.environment());
-    let executable =
-        installed.executable().map_err(|error| ProviderFailure { detail: error.help_in(environment), ..unavailable(error.to_string()) })?;
-    Ok(Binary::new_in(locked.package.short(), locked.version.to_string(), executable, loader.directory(), environment)
-        .with_inputs(locked.inputs.clone()))
+    let executable = installed.executable().map_err(|error| match loader.guard() {
+        None => ProviderFailure { detail: error.help_in(loader.environment()), ..unavailable(error.to_string()) },
+        // A pull request can name any directory in a receipt, and the error would show its hash.
+        Some(_) => unavailable(format!("provider {}: the installed package is not the pinned one; run pravo init", installed.locked.package.short())),
+    })?;
+    Ok(program(loader, &installed.locked, executable))
+}
+
+pub(crate) fn program(loader: &Loader, locked: &LockedBinary, executable: PathBuf) -> Binary {
+    Binary::new_in(locked.package.short(), locked.version.to_string(), executable, loader.directory(), loader.environment())
+        .with_inputs(locked.inputs.clone())
 }
 
 /// Binaries share the network and the limits of the components in `host`.
 pub(crate) fn gateway_options(loader: &Loader, host: &WasmHost, locked: &LockedGateway) -> GatewayOptions {
-    GatewayOptions {
-        network: host.network().clone(),
-        limits: host.limits().clone(),
-        approved: locked.grants(),
-        is_reviewed: loader.trust().is_reviewed(),
-    }
+    let (network, limits) = (host.network().clone(), host.limits().clone());
+    GatewayOptions { network, limits, approved: locked.grants(), is_reviewed: loader.trust().is_reviewed() }
+}
+
+/// The guard's refusal as the failure of a provider.
+fn failure(refusal: Error) -> ProviderFailure {
+    let Some(diagnostic) = refusal.diagnostics.into_iter().next() else { return unavailable(String::new()) };
+    ProviderFailure { detail: diagnostic.help, ..unavailable(diagnostic.summary) }
 }

@@ -22,7 +22,7 @@ const CLUSTER_SETTINGS: [&str; 3] = ["kubeconfig", "context", "namespace"];
 pub(super) struct Sandbox {
     pub(super) loader: Loader,
     pub(super) host: WasmHost,
-    /// The grants that are approved for each component, by the lock file or, for a pull request, by the target branch.
+    /// The grants that are approved for each provider, by the lock file or, for a pull request, by the target branch.
     pub(super) approvals: Vec<Grants>,
 }
 

@@ -8,7 +8,8 @@ use pravo_model::capability::InstanceAllow;
 use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Providers};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::{Location, Path, Value};
-use pravo_registry::{Artifact, Kind, LoadedProvider, Package, Requirement};
+use pravo_registry::binary::LockedGateway;
+use pravo_registry::{Artifact, LoadedProvider, Package, Requirement};
 use pravo_specification::ProviderRequirement;
 use pravo_wasm::Protected;
 
@@ -16,6 +17,7 @@ use super::binary::BinaryPackage;
 use super::component::{ComponentPackage, Sandbox};
 use super::{inventory, reattached, unavailable, wasm_host};
 use crate::blocking::blocking;
+use crate::trust::without_gateway;
 use crate::{Error, Loader};
 
 /// The providers that a root may start.
@@ -37,12 +39,14 @@ impl LockedProviders {
         let running = reattached(loader, requirements.iter().filter_map(|requirement| requirement.package.parse().ok()));
         requirements.retain(|requirement| !requirement.package.parse().is_ok_and(|package: Package| running.contains(&package)));
         let loaded = inventory(loader)?.load(&requirements)?;
-        let binaries = loaded.iter().filter(|provider| provider.kind == Kind::Binary).map(|provider| &provider.package);
-        binaries.chain(&running).try_for_each(|package| loader.trust().allow_binary(&package.to_string()))?;
+        let binaries = loaded.iter().filter_map(|provider| provider.artifact.as_ref().ok()?.as_binary());
+        loader.guarded(|guard| binaries.clone().try_for_each(|binary| guard.check_package(binary)))?;
+        loader.guarded(|_| running.first().map_or(Ok(()), |package| Err(without_gateway(&package.short()))))?;
 
         let host = wasm_host(loader)?;
         let components = loaded.iter().filter_map(|provider| provider.artifact.as_ref().ok()?.as_component());
-        let approvals = components.map(|pinned| pinned.locked.approved.clone()).chain(loader.target_approvals()?).collect();
+        let behind_gateway = binaries.filter_map(|binary| binary.locked.gateway.as_ref()).map(LockedGateway::grants);
+        let approvals = components.map(|pinned| pinned.locked.approved.clone()).chain(behind_gateway).chain(loader.target_approvals()?).collect();
         let sandbox = Arc::new(Sandbox { loader: loader.clone(), host, approvals });
         let binary = |package: &Package, installed| ProviderPackage::Binary(Box::new(BinaryPackage::new(package, installed, sandbox.clone())));
         let mut packages = BTreeMap::new();
@@ -105,9 +109,9 @@ impl Providers for LockedProviders {
 
     /// Also returns `None` if the provider is unavailable, which is reported when it is started.
     fn location(&self, binding: &ProviderBinding, config: &Value) -> Option<Location> {
-        let allow = InstanceAllow::parse(&binding.allow).ok()?.capabilities;
+        let allow = InstanceAllow::parse(&binding.allow).ok()?;
         match self.package(&binding.package).ok()? {
-            ProviderPackage::Component(component) => component.location(&allow, config),
+            ProviderPackage::Component(component) => component.location(&allow.capabilities, config),
             ProviderPackage::Binary(binary) => binary.location(&allow, config),
         }
     }

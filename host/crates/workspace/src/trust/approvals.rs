@@ -21,10 +21,6 @@ use super::guard::{Guard, MAX_FILE, VARIABLE, needs_review};
 use crate::state::is_same_place;
 use crate::{Error, Loader, Parameters, TagFile};
 
-pub(super) fn binary_refusal(package: &str) -> Error {
-    needs_review(&format!("run the binary provider {}, whose requests it cannot check", package.trim_start_matches("pravo.dev/providers/")))
-}
-
 pub(super) fn needs_merge(summary: String) -> Diagnostic {
     Diagnostic::error("approvals.beyond", summary).with_help("review and merge the change of pravo.lock first")
 }
@@ -43,10 +39,10 @@ impl Loader {
 }
 
 impl Loader {
-    /// What the target branch approves for each component, including those that the pull request has removed.
+    /// What the target branch approves for each provider, including those that the pull request has removed.
     pub(crate) fn target_approvals(&self) -> Result<Vec<Grants>, Error> {
         let trusted = self.guard().map(Guard::trusted_lock).transpose()?;
-        Ok(trusted.iter().flat_map(LockFile::components).map(|entry| entry.approved.clone()).collect())
+        Ok(trusted.iter().flat_map(LockFile::grants).collect())
     }
 
     /// Reads the kubeconfig context that the specification selects.
@@ -98,9 +94,7 @@ impl Guard {
 
     fn check_lock(&self, lock: &LockFile) -> Result<(), Error> {
         let trusted = self.trusted_lock()?;
-        if let Some(binary) = lock.binaries().next() {
-            return Err(binary_refusal(&binary.package.short()));
-        }
+        self.check_binaries(lock, &trusted)?;
         self.check_sources(lock.components().map(|entry| entry.source.clone()))?;
         self.check_signers(lock, &trusted)?;
         for entry in lock.components() {
@@ -113,7 +107,7 @@ impl Guard {
             }
             self.check_commands(&CredentialFiles::of(&entry.approved, &self.root, &self.environment))?;
         }
-        let files = trusted.components().map(|entry| CredentialFiles::of(&entry.approved, &self.root, &self.environment));
+        let files = trusted.grants().map(|grants| CredentialFiles::of(&grants, &self.root, &self.environment));
         files.flat_map(|files| files.secrets.into_iter().chain(files.authorities)).try_for_each(|file| self.check_unchanged(&file))
     }
 
@@ -131,7 +125,7 @@ impl Guard {
         Ok(())
     }
 
-    fn check_commands(&self, files: &CredentialFiles) -> Result<(), Error> {
+    pub(super) fn check_commands(&self, files: &CredentialFiles) -> Result<(), Error> {
         if let Some(directory) = files.directories.iter().find(|directory| self.checkout.contains(directory)) {
             return Err(needs_review(&format!("run a command with {directory:?} in its arguments or in PATH: the change may have put code there")));
         }

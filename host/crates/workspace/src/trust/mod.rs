@@ -1,6 +1,7 @@
 //! How far the code in a root is trusted, and the checks that apply to a pull request.
 
 mod approvals;
+mod binaries;
 mod checkout;
 mod guard;
 mod logins;
@@ -13,6 +14,7 @@ use std::sync::Arc;
 use pravo_files::Environment;
 use pravo_model::capability::{Access, FileGrant, Grants};
 
+pub(crate) use self::binaries::without_gateway;
 pub(crate) use self::guard::Guard;
 use self::guard::needs_review;
 pub(crate) use self::logins::Admission;
@@ -72,10 +74,6 @@ impl Trust {
 }
 
 impl Trust {
-    pub(crate) fn allow_binary(&self, package: &str) -> Result<(), Error> {
-        if self.is_reviewed() { Ok(()) } else { Err(approvals::binary_refusal(package)) }
-    }
-
     pub(crate) fn guard(&self, root: &Path, environment: &Environment) -> Option<Arc<Guard>> {
         match self {
             Self::Reviewed => None,

@@ -22,6 +22,14 @@ pub(super) fn default(environment: &Environment) -> Vec<PathBuf> {
     main(environment).into_iter().chain(more).collect()
 }
 
+/// Every file that is read, if it exists.
+pub(crate) fn all(environment: &Environment) -> Vec<PathBuf> {
+    match named(environment) {
+        Some((_, path)) => vec![environment.working_directory().join(path)],
+        None => default(environment).into_iter().chain(overruled(environment)).collect(),
+    }
+}
+
 fn main(environment: &Environment) -> Option<PathBuf> {
     let in_xdg = || Some(opentofu_directory(environment, "XDG_CONFIG_HOME")?.join("tofurc"));
     existing_in_home(environment, ".tofurc").or_else(|| existing_in_home(environment, ".terraformrc")).or_else(in_xdg)

@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 
 use pravo_files::Environment;
 
-pub(crate) use self::files::{implied_mirrors, name_for_messages};
+pub(crate) use self::files::{all as configuration_files, implied_mirrors, name_for_messages};
 use self::hcl::{Invalid, Item};
 use self::method::Method;
 pub(crate) use self::method::{Location, RepositoryTemplate, with_final_slash};

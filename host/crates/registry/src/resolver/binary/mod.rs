@@ -94,10 +94,11 @@ impl<'i> BinaryInstaller<'i> {
         Ok((offer.address, package))
     }
 
-    /// The package that the root has used so far, if it is still the locked one.
+    /// The package that the root has used so far, if it is still the locked one. A pull request may have written the receipt.
     fn installed(&self, entry: &LockedBinary) -> Option<Unpacked> {
         let root = &self.context.inventory.root;
-        let Receipt { directory, contents: Contents::Release(hash) } = Receipt::read(root, &entry.package)? else { return None };
+        let receipt = Receipt::read(root, &entry.package).filter(|_| !self.context.inventory.is_pull_request());
+        let Receipt { directory, contents: Contents::Release(hash) } = receipt? else { return None };
         let store = &self.terraform.store;
         Some(Unpacked { directory: root.join(directory), hash }).filter(|package| store.is_pinned(entry, hash) && store.is_intact(package))
     }

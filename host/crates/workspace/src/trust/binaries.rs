@@ -1,0 +1,125 @@
+//! The guard's checks for Terraform's binaries.
+//!
+//! A binary runs for a pull request only behind the gateway, with the bytes and the approvals of the target branch. The change can commit
+//! anything that pravo keeps in the root, so nothing in the checkout counts as evidence of what a package contains.
+
+use std::path::Path;
+
+use pravo_model::capability::Grants;
+use pravo_net::credential::CredentialFiles;
+use pravo_registry::binary::{Binary, LockedBinary, LockedGateway, Platform};
+use pravo_registry::{Inventory, LockFile, Package, Resolver};
+
+use super::approvals::needs_merge;
+use super::guard::{Guard, needs_review, refusal};
+use crate::Error;
+
+/// The error for a binary, or an instance of one, that would run without the gateway.
+pub(crate) fn without_gateway(package: &str) -> Error {
+    let help = "add $allow: gateway: true to each of its instances, run pravo init, and merge that first";
+    refusal(&format!("run the binary provider {package} without the gateway"), help)
+}
+
+impl Guard {
+    /// Checks the binaries of the change's lock file against the target branch's.
+    pub(super) fn check_binaries(&self, lock: &LockFile, trusted: &LockFile) -> Result<(), Error> {
+        for entry in lock.binaries() {
+            let name = entry.package.short();
+            let (reviewed, approved) = self.reviewed(&entry.package, trusted)?;
+            let gateway = entry.gateway.as_ref().filter(|gateway| approved.optional || !gateway.optional).ok_or_else(|| without_gateway(&name))?;
+            self.check_pin(entry, reviewed)?;
+            let grants = gateway.grants();
+            let inputs = entry.inputs.difference(&reviewed.inputs).map(|path| format!("fs read on the input {path}"));
+            let beyond: Vec<_> = approved.unapproved(&grants).iter().map(|capability| capability.to_string()).chain(inputs).collect();
+            if !beyond.is_empty() {
+                let summary = format!("provider {name} needs what {} does not approve: {}", self.lock_name().display(), beyond.join(", "));
+                return Err(Error::of(needs_merge(summary)));
+            }
+            check_read_only(&name, &grants)?;
+            self.check_commands(&CredentialFiles::of(&grants, &self.root, &self.environment))?;
+        }
+        if lock.binaries().next().is_some() { self.check_installation() } else { Ok(()) }
+    }
+
+    /// The target branch's entry of a binary, with its approvals behind the gateway.
+    fn reviewed<'l>(&self, package: &Package, trusted: &'l LockFile) -> Result<(&'l LockedBinary, &'l LockedGateway), Error> {
+        let name = package.short();
+        let unknown = || needs_review(&format!("run the binary provider {name}, which {} does not pin", self.lock_name().display()));
+        let reviewed = trusted.binary(package).ok_or_else(unknown)?;
+        Ok((reviewed, reviewed.gateway.as_ref().ok_or_else(|| without_gateway(&name))?))
+    }
+
+    fn check_pin(&self, entry: &LockedBinary, reviewed: &LockedBinary) -> Result<(), Error> {
+        let (name, target, platform) = (entry.package.short(), self.lock_name(), Platform::current());
+        let release = |entry: &LockedBinary| format!("{} {}", entry.source, entry.version);
+        let error = if release(entry) != release(reviewed) {
+            needs_merge(format!("provider {name}: the change pins {}, but {} pins {}", release(entry), target.display(), release(reviewed)))
+                .with_help("review and merge the change of pravo.lock first, or bring the change up to date with the target branch")
+        } else if let Some(pinned) = reviewed.hashes.get(&platform) {
+            if entry.hashes.get(&platform).is_none_or(|hashes| hashes.is_subset(pinned)) {
+                return Ok(());
+            }
+            needs_merge(format!("provider {name}: the change pins a package for {platform} that {} does not", target.display()))
+        } else {
+            needs_merge(format!("provider {name}: {} pins no package for {platform}", target.display()))
+                .with_help(format!("run pravo init --platform {platform}, and merge that first"))
+        };
+        Err(Error::of(error))
+    }
+
+    /// Checks that the change controls neither where packages come from nor the record of their hashes.
+    fn check_installation(&self) -> Result<(), Error> {
+        let inventory = Inventory::new(&self.root, &self.environment);
+        let cache = inventory.binary_cache();
+        if self.controls(&cache) {
+            let what = format!("run a binary provider while its cache {cache:?} is in the checkout: the change may have put code there");
+            return Err(refusal(&what, "set PRAVO_CACHE_DIR to a directory outside the checkout"));
+        }
+        match inventory.terraform_configuration().into_iter().find(|file| self.controls(file)) {
+            Some(file) => {
+                let what = format!("use Terraform's CLI configuration {file:?}, which is in the checkout");
+                Err(refusal(&what, "set TF_CLI_CONFIG_FILE to a file outside the checkout, such as the target branch's copy"))
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// Checks the binaries that `init` is about to install. The change chooses their registries, so this runs before any is contacted.
+    pub(crate) fn check_downloads(&self, resolver: &Resolver, lock: &LockFile) -> Result<(), Error> {
+        if resolver.binaries().next().is_none() {
+            return Ok(());
+        }
+        let trusted = self.trusted_lock()?;
+        for package in resolver.binaries() {
+            self.reviewed(package, &trusted)?;
+            if !resolver.keeps_source(package) {
+                return Err(needs_review(&format!("install the binary provider {} from a source that pravo.lock does not pin", package.short())));
+            }
+        }
+        self.check_binaries(lock, &trusted)
+    }
+
+    /// Checks where an installed binary is. Its hash does not cover links, or the files around its package that a loader may look for.
+    pub(crate) fn check_package(&self, binary: &Binary) -> Result<(), Error> {
+        let (name, directory) = (binary.locked.package.short(), binary.directory());
+        if binary.is_override() {
+            return Err(needs_review(&format!("run the binary provider {name} from dev_overrides, where it is not verified")));
+        }
+        if self.is_in_working_tree(directory) {
+            let what = format!("run the binary provider {name} from {directory:?}, which is in the checkout");
+            return Err(refusal(&what, "run pravo init in this job, with a mirror of zip archives or one outside the checkout"));
+        }
+        Ok(())
+    }
+
+    /// Whether the change controls a path, or any directory on the way to it.
+    fn is_in_working_tree(&self, path: &Path) -> bool {
+        path.ancestors().any(|above| self.controls(above))
+    }
+}
+
+fn check_read_only(name: &str, grants: &Grants) -> Result<(), Error> {
+    grants.net.iter().find(|host| host.terms().tcp).map_or(Ok(()), |host| {
+        Err(needs_review(&format!("run the binary provider {name} with a TCP connection to {host}, on which a plan cannot be held read-only")))
+    })
+}
