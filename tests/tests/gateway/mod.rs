@@ -1,1 +1,4 @@
 //! Terraform providers behind the gateway.
+
+mod approvals;
+mod pull_requests;

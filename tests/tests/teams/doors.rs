@@ -133,7 +133,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
         ],
     ),
     (
-        "It serves Terraform's binaries, which are refused.",
+        "It serves Terraform's binaries, whose packages `trust/binaries.rs` checks, and whose settings `legacy/src/gateway/unreviewed.rs` checks.",
         &[
             ("crates/legacy/src/confine/variables.rs", 1),
             ("crates/legacy/src/confine/helpers.rs", 1),

@@ -1,21 +1,32 @@
 //! Combines what a well-known provider needs with what its instance's `$allow` asks for.
 
 use pravo_model::Value;
-use pravo_model::capability::{Allow, Grants, Host, Needs};
+use pravo_model::capability::{Allow, ExtendedCredential, Grants, Host, Needs};
 
 use super::GatewayOptions;
+use crate::confine::is_revoked;
 use crate::location::settings::text;
 
 /// What an instance needs to have approved, given what its provider needs by itself.
 pub(super) fn needs(own: Needs, allow: &Allow, config: &Value) -> Result<Needs, String> {
     check_wildcards(&own, allow)?;
-    let mut needs = combine(own, allow);
+    let mut needs = combine(Needs { net: own.net.iter().map(|host| with_revocations(host, allow)).collect(), ..own }, allow);
     needs.net.extend(needs.pins_for(config).map_err(|error| error.to_string())?);
     // Most settings do not matter here, and some, such as ephemeral tokens, are never known to `init`.
     if !config.is_wholly_known() && text(&Value::Unknown).is_some_and(|unknown| needs.to_string().contains(&unknown)) {
         return Err("a setting that selects its host or its login is not known".to_owned());
     }
     Ok(needs)
+}
+
+/// Without its usual variables or files, a provider falls back to other credentials of the operator, so that is approved with the login.
+fn with_revocations(host: &Host, allow: &Allow) -> Host {
+    let mut terms = host.terms().clone();
+    if let Some(ExtendedCredential::Provider(login)) = &mut terms.extended {
+        let revoked = [("$allow.env", is_revoked(allow.env.as_ref())), ("$allow.fs", is_revoked(allow.fs.as_ref()))];
+        login.settings.extend(revoked.into_iter().filter(|(_, is_revoked)| *is_revoked).map(|(name, _)| (name.to_owned(), "[]".to_owned())));
+    }
+    host.with_terms(terms)
 }
 
 /// A well-known provider's own hosts count as its manifest. Any other provider has none, so its `$allow` may name any wildcard.
@@ -87,6 +98,7 @@ mod tests {
         assert_eq!(with(""), "net *.cloud.example with your AWS credentials");
         assert_eq!(with(r#"{"net": ["a.cloud.example", "other.example"]}"#), "net a.cloud.example with your AWS credentials, net other.example");
         assert_eq!(with(r#"{"net": []}"#), "nothing");
+        assert_eq!(with(r#"{"env": []}"#), r#"net *.cloud.example with your AWS credentials ($allow.env "[]")"#);
     }
 
     #[test]
