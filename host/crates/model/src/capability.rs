@@ -27,6 +27,7 @@ mod oauth;
 mod read;
 mod repeated;
 mod request;
+mod service_reads;
 mod set;
 mod setting;
 mod terms;

@@ -6,33 +6,51 @@ use pravo_net::kubeconfig::lenient::{self, Outline};
 use super::settings::Settings;
 use super::{digest, server};
 
-pub(super) fn kubernetes(settings: &Settings<'_>) -> Location {
-    let single = settings.get("config_path", &["KUBE_CONFIG_PATH"]).map(|path| vec![path]);
-    cluster(settings, &single.or_else(|| settings.list("config_paths")).or_else(|| paths_variable(settings)).unwrap_or_default())
+/// What the kubectl providers read if nothing names a kubeconfig.
+pub(crate) const DEFAULT_KUBECONFIG: &str = "~/.kube/config";
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Client {
+    Kubernetes,
+    Helm,
+    Kubectl,
 }
 
-pub(super) fn helm(outer: &Settings<'_>) -> Location {
-    let settings = outer.within("kubernetes");
-    // Before version 3 this is a list of blocks. Since then, the variable overrides the configuration and both attributes add up.
-    let mut location = if matches!(outer.config.attribute("kubernetes"), Value::List(_)) {
-        kubernetes(&settings)
-    } else {
-        let named = || settings.get("config_path", &["KUBE_CONFIG_PATH"]).into_iter().chain(settings.list("config_paths").unwrap_or_default());
-        cluster(&settings, &paths_variable(&settings).unwrap_or_else(|| named().collect()))
-    };
-    // Helm finds only the releases that were stored with the same driver.
-    let driver = outer.get("helm_driver", &["HELM_DRIVER"]).map(|driver| driver.to_lowercase().trim_end_matches('s').to_owned());
-    location.address.extend(driver.filter(|driver| driver != "secret").map(|driver| ("driver".to_owned(), driver)));
-    location
-}
-
-pub(super) fn kubectl(settings: &Settings<'_>) -> Location {
-    if settings.flag("load_config_file", &["KUBE_LOAD_CONFIG_FILE"]) == Some(false) {
-        return cluster(settings, &[]);
+impl Client {
+    /// The settings of the cluster, among those of the provider.
+    pub(crate) fn settings<'a>(self, outer: &Settings<'a>) -> Settings<'a> {
+        if self == Self::Helm { outer.within("kubernetes") } else { outer.clone() }
     }
-    let single = settings.get("config_path", &["KUBE_CONFIG", "KUBECONFIG", "KUBE_CONFIG_PATH"]).map(|path| vec![path]);
-    let paths = single.or_else(|| settings.list("config_paths")).or_else(|| paths_variable(settings));
-    cluster(settings, &paths.unwrap_or_else(|| Vec::from_iter(settings.usual("~/.kube/config"))))
+
+    /// The paths of the kubeconfigs, as they are written.
+    pub(crate) fn kubeconfigs(self, outer: &Settings<'_>) -> Vec<String> {
+        let settings = self.settings(outer);
+        let first_of = |variables: &[&str]| {
+            let single = settings.get("config_path", variables).map(|path| vec![path]);
+            single.or_else(|| settings.list("config_paths")).or_else(|| paths_variable(&settings))
+        };
+        match self {
+            // Before version 3 this is a list of blocks. Since then, the variable overrides the configuration and both attributes add up.
+            Self::Helm if !matches!(outer.config.attribute("kubernetes"), Value::List(_)) => paths_variable(&settings).unwrap_or_else(|| {
+                settings.get("config_path", &["KUBE_CONFIG_PATH"]).into_iter().chain(settings.list("config_paths").unwrap_or_default()).collect()
+            }),
+            Self::Kubernetes | Self::Helm => first_of(&["KUBE_CONFIG_PATH"]).unwrap_or_default(),
+            Self::Kubectl if settings.flag("load_config_file", &["KUBE_LOAD_CONFIG_FILE"]) == Some(false) => Vec::new(),
+            Self::Kubectl => {
+                first_of(&["KUBE_CONFIG", "KUBECONFIG", "KUBE_CONFIG_PATH"]).unwrap_or_else(|| Vec::from_iter(settings.usual(DEFAULT_KUBECONFIG)))
+            }
+        }
+    }
+
+    pub(super) fn location(self, outer: &Settings<'_>) -> Location {
+        let mut location = cluster(&self.settings(outer), &self.kubeconfigs(outer));
+        if self == Self::Helm {
+            // Helm finds only the releases that were stored with the same driver.
+            let driver = outer.get("helm_driver", &["HELM_DRIVER"]).map(|driver| driver.to_lowercase().trim_end_matches('s').to_owned());
+            location.address.extend(driver.filter(|driver| driver != "secret").map(|driver| ("driver".to_owned(), driver)));
+        }
+        location
+    }
 }
 
 fn paths_variable(settings: &Settings<'_>) -> Option<Vec<String>> {

@@ -8,9 +8,9 @@ mod aws;
 mod clouds;
 mod generic;
 mod grants;
-mod kubernetes;
+pub(crate) mod kubernetes;
 mod server;
-mod services;
+pub(crate) mod services;
 pub(crate) mod settings;
 #[cfg(test)]
 mod tests;
@@ -24,6 +24,7 @@ use pravo_model::{Location, Value};
 
 pub(crate) use self::account::account;
 pub use self::grants::with_servers;
+use self::kubernetes::Client;
 pub(crate) use self::settings::Settings;
 use crate::confine::variables::matching;
 
@@ -46,9 +47,9 @@ fn locate(name: &str, schema: &Block, settings: &Settings<'_>) -> Option<Locatio
         "hashicorp/google" | "hashicorp/google-beta" => clouds::google(settings),
         "hashicorp/azurerm" | "azure/azapi" => clouds::azure(settings),
         "hashicorp/azuread" => clouds::entra(settings),
-        "hashicorp/kubernetes" => kubernetes::kubernetes(settings),
-        "hashicorp/helm" => kubernetes::helm(settings),
-        "gavinbunney/kubectl" | "alekc/kubectl" | "hashicorp/kubectl" => kubernetes::kubectl(settings),
+        "hashicorp/kubernetes" => Client::Kubernetes.location(settings),
+        "hashicorp/helm" => Client::Helm.location(settings),
+        "gavinbunney/kubectl" | "alekc/kubectl" | "hashicorp/kubectl" => Client::Kubectl.location(settings),
         "hashicorp/vault" => services::vault(settings),
         "hashicorp/consul" => services::consul(settings),
         "hashicorp/nomad" => services::nomad(settings),

@@ -15,9 +15,13 @@ pub(super) fn vault(settings: &Settings<'_>) -> Location {
         namespace.filter(|_| settings.flag("set_namespace_from_token", &[]) != Some(false))
     };
     let namespace = settings.get("namespace", &["VAULT_NAMESPACE"]).or_else(of_login).map(|name| name.trim_matches('/').to_owned());
-    // Vault's client prefers an agent even to a configured address.
-    let address = settings.variable(&["VAULT_AGENT_ADDR"]).or_else(|| settings.get("address", &["VAULT_ADDR"]));
+    let address = vault_address(settings);
     served(at([("namespace", namespace.filter(|name| name != "root"))]), address.as_deref().unwrap_or("127.0.0.1:8200"), "https")
+}
+
+/// Vault's client prefers an agent even to a configured address.
+pub(crate) fn vault_address(settings: &Settings<'_>) -> Option<String> {
+    settings.variable(&["VAULT_AGENT_ADDR"]).or_else(|| settings.get("address", &["VAULT_ADDR"]))
 }
 
 pub(super) fn consul(settings: &Settings<'_>) -> Location {
@@ -39,18 +43,21 @@ pub(super) fn nomad(settings: &Settings<'_>) -> Location {
 
 /// The database counts because some objects, such as foreign servers, do not record theirs.
 pub(super) fn postgresql(settings: &Settings<'_>) -> Location {
-    let or = |value: Option<String>, default: &str| value.unwrap_or_else(|| default.to_owned());
-    let host = or(settings.get("host", &["PGHOST"]), "localhost");
-    let mut location = at([
-        ("port", Some(or(settings.get("port", &["PGPORT"]), "5432"))),
-        ("database", Some(or(settings.get("database", &["PGDATABASE"]), "postgres"))),
-    ]);
+    let (host, port) = postgresql_server(settings);
+    let database = settings.get("database", &["PGDATABASE"]).unwrap_or_else(|| "postgres".to_owned());
+    let mut location = at([("port", Some(port)), ("database", Some(database))]);
     if host.starts_with('/') || host.contains('@') || host.contains("://") {
         server::add(&mut location, "host", &host, "postgres");
     } else {
         location.address.insert("host".to_owned(), server::host(&host));
     }
     location
+}
+
+/// The host and the port.
+pub(crate) fn postgresql_server(settings: &Settings<'_>) -> (String, String) {
+    let or = |name, variable, default: &str| settings.get(name, &[variable]).unwrap_or_else(|| default.to_owned());
+    (or("host", "PGHOST", "localhost"), or("port", "PGPORT", "5432"))
 }
 
 pub(super) fn docker(settings: &Settings<'_>) -> Location {

@@ -88,7 +88,7 @@ pub(super) struct Oidc {
     pub(super) id_token: Option<String>,
 }
 
-#[derive(Clone, PartialEq, Deserialize)]
+#[derive(Clone, Default, PartialEq, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Exec {
     pub(super) api_version: String,

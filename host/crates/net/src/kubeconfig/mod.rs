@@ -3,6 +3,7 @@
 mod file;
 pub mod lenient;
 mod login;
+mod overrides;
 mod pod;
 
 use std::path::{Path, PathBuf};
@@ -18,6 +19,7 @@ use crate::connection::proxy::Proxy;
 use crate::connection::tls::{self, Trust};
 use crate::credential::source::locate;
 use file::{Exec, Kubeconfig, Located, Server, User, find, set};
+pub use overrides::{ExecPlugin, Overrides};
 pub(crate) use pod::Pod;
 
 /// Why a cluster cannot be used.
@@ -174,7 +176,7 @@ impl KubeContext {
     }
 
     /// The kubeconfig files, and the files that hold the user's secrets.
-    pub(crate) fn secret_files(&self) -> impl Iterator<Item = PathBuf> {
+    pub fn secret_files(&self) -> impl Iterator<Item = PathBuf> {
         let named = [&self.user.entry.token_file, &self.user.entry.client_key].into_iter().filter_map(set);
         named.map(|path| self.user.directory.join(path)).chain(self.files.iter().cloned()).filter_map(|path| std::path::absolute(path).ok())
     }

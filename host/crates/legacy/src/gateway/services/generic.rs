@@ -1,4 +1,4 @@
-//! A provider that pravo does not know. Its hosts and credentials come from `$allow` alone.
+//! The providers whose credentials pravo cannot find by itself. Their hosts and credentials come from `$allow` alone.
 
 use pravo_model::capability::Needs;
 use pravo_net::credential::Login;
@@ -6,18 +6,60 @@ use pravo_net::credential::Login;
 use super::{Instance, Redacted, Service};
 use crate::confine::variables::Variables;
 
-pub(super) struct Generic;
+pub(super) enum Generic {
+    Unknown,
+    /// It has no credentials, so a variable that looks like one belongs to another program.
+    Offline,
+    Google,
+    Azure,
+}
+
+const GOOGLE: &str = "pravo cannot take over Google's logins yet. Set access_token: \"placeholder\", and grant the hosts with a \
+    credential, as in $allow: net: [{host: \"*.googleapis.com\", credential: bearer: command: [\"gcloud\", \"auth\", \"print-access-token\"]}]";
+
+const AZURE: &str = "pravo cannot take over Azure's logins yet, because the provider always obtains its tokens itself; \
+    remove gateway: true from this instance";
 
 impl Service for Generic {
-    fn needs(&self, _: &Instance<'_>) -> Result<Needs, String> {
-        Ok(Needs::default())
+    fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String> {
+        match self {
+            Self::Azure => return Err(AZURE.to_owned()),
+            Self::Google if !instance.asked.net.iter().any(|host| host.terms().has_credential()) => return Err(GOOGLE.to_owned()),
+            _ => {}
+        }
+        match instance.secret_settings(instance.settings.config).first().filter(|_| !has_only_tcp(instance)) {
+            Some(path) => Err(format!(
+                "{path} holds a credential, which the provider must not see; set it to \"placeholder\", and let pravo add the real one, as in {}",
+                example(instance, "API_TOKEN")
+            )),
+            None => Ok(Needs::default()),
+        }
     }
 
-    fn login(&self, _: &Instance<'_>) -> Result<Login, String> {
-        Ok(Login::default())
+    fn login(&self, instance: &Instance<'_>) -> Result<Login, String> {
+        // Without the variable, the provider might act as somebody else.
+        match instance.stray_variable().filter(|_| !has_only_tcp(instance) && !matches!(self, Self::Offline)) {
+            Some(name) => Err(format!(
+                "the variable {name} holds a credential, which the provider must not see; let pravo add it to the requests, as in {}, \
+                 or unset it. If it is no secret, pass it on with $allow: env: [{name:?}]",
+                example(instance, name)
+            )),
+            None => Ok(Login::default()),
+        }
     }
 
     fn redact(&self, instance: &Instance<'_>, variables: Variables) -> Redacted {
-        Redacted { config: instance.settings.config.clone(), variables, secret_files: Vec::new() }
+        let redacted = instance.unredacted(variables);
+        if has_only_tcp(instance) { redacted } else { instance.without_secrets(redacted) }
     }
+}
+
+/// pravo cannot log in over plain TCP, so such a provider needs its credentials.
+fn has_only_tcp(instance: &Instance<'_>) -> bool {
+    !instance.asked.net.is_empty() && instance.asked.net.iter().all(|host| host.terms().tcp)
+}
+
+fn example(instance: &Instance<'_>, variable: &str) -> String {
+    let host = instance.asked.net.iter().find(|host| !host.terms().tcp).map_or_else(|| "api.example.com".to_owned(), ToString::to_string);
+    format!("$allow: net: [{{host: {host:?}, credential: bearer: env: {variable:?}}}]")
 }

@@ -1,0 +1,87 @@
+//! Cloudflare: an API token, a global key with its email address, or a user service key.
+
+use std::collections::BTreeMap;
+
+use pravo_model::capability::{self, Needs};
+use pravo_net::credential::{Login, Secret};
+
+use super::endpoint::Endpoint;
+use super::{Instance, Redacted, Service};
+use crate::confine::variables::Variables;
+
+pub(super) struct Cloudflare;
+
+struct Key {
+    setting: &'static str,
+    variable: &'static str,
+    header: &'static str,
+    scheme: &'static str,
+    /// The provider checks the length and the alphabet.
+    placeholder: &'static str,
+}
+
+const KEYS: [Key; 3] = [
+    Key {
+        setting: "api_token",
+        variable: "CLOUDFLARE_API_TOKEN",
+        header: "authorization",
+        scheme: "Bearer ",
+        placeholder: "PRAVOPLACEHOLDER000000000000000000000000",
+    },
+    Key { setting: "api_key", variable: "CLOUDFLARE_API_KEY", header: "x-auth-key", scheme: "", placeholder: "0000000000000000000000000000000000000" },
+    Key {
+        setting: "api_user_service_key",
+        variable: "CLOUDFLARE_API_USER_SERVICE_KEY",
+        header: "x-auth-user-service-key",
+        scheme: "",
+        placeholder: "v1.0-PRAVOPLACEHOLDER",
+    },
+];
+
+impl Key {
+    fn value(&self, instance: &Instance<'_>) -> Option<String> {
+        instance.setting(self.setting, &[self.variable])
+    }
+}
+
+impl Service for Cloudflare {
+    fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String> {
+        instance.refuse_other_secrets(&with_placeholders(instance, Variables::new()).config)?;
+        // Version 5 has the first setting, and earlier versions have the second.
+        let url = instance.setting("base_url", &["CLOUDFLARE_BASE_URL"]);
+        let url = url.or_else(|| instance.setting("api_hostname", &["CLOUDFLARE_API_HOSTNAME"]).map(|name| format!("https://{name}")));
+        let endpoint = Endpoint::parse("base_url or api_hostname", url.as_deref().unwrap_or("https://api.cloudflare.com"), &["cloudflare.com"])?;
+        Ok(endpoint.needs(capability::Service::Cloudflare, BTreeMap::new()))
+    }
+
+    fn login(&self, instance: &Instance<'_>) -> Result<Login, String> {
+        if instance.settings.variable(&["CLOUDFLARE_CUSTOM_HEADERS"]).is_some() {
+            return Err("pravo does not send the headers in CLOUDFLARE_CUSTOM_HEADERS, which may hold credentials; unset it".to_owned());
+        }
+        let found: Vec<_> = KEYS.iter().filter_map(|key| Some((key, key.value(instance)?))).collect();
+        // Versions of the provider differ in which one they use.
+        if let [(one, _), (other, _), ..] = found.as_slice() {
+            return Err(format!("both {} and {} are set, here or in variables, and may belong to different accounts; keep one", one.setting, other.setting));
+        }
+        let headers = found.into_iter().map(|(key, value)| (key.header.to_owned(), format!("{}{}", key.scheme, value.trim()))).collect();
+        Ok(Login { secret: Secret::Headers(headers), ..Login::default() })
+    }
+
+    fn redact(&self, instance: &Instance<'_>, variables: Variables) -> Redacted {
+        instance.without_secrets(with_placeholders(instance, variables))
+    }
+}
+
+/// Each placeholder stays where its key was, because the provider demands that a key and its address come from the same place.
+fn with_placeholders(instance: &Instance<'_>, variables: Variables) -> Redacted {
+    let mut redacted = instance.unredacted(variables);
+    redacted.remove_variables(&["CLOUDFLARE_CUSTOM_HEADERS"]);
+    for key in &KEYS {
+        let is_configured = instance.settings.get(key.setting, &[]).is_some();
+        redacted.replace_credential(key.setting, &[key.variable], is_configured.then_some(key.placeholder));
+        if !is_configured && key.value(instance).is_some() {
+            redacted.variables.insert(key.variable.to_owned(), key.placeholder.into());
+        }
+    }
+    redacted
+}

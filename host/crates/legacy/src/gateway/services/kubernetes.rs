@@ -1,0 +1,159 @@
+//! The providers that are built on Kubernetes' Go client. pravo reads their kubeconfigs and logs in, and they only learn the server.
+
+use pravo_model::Value;
+use pravo_model::capability::{self, Needs};
+use pravo_net::credential::{Login, Secret};
+use pravo_net::kubeconfig::{ExecPlugin, KubeContext, Overrides};
+
+use super::endpoint::{Endpoint, approved};
+use super::secrets::{setting, unset};
+use super::{Instance, Redacted, Service};
+use crate::confine::variables::Variables;
+use crate::location::Settings;
+use crate::location::kubernetes::{Client, DEFAULT_KUBECONFIG};
+use crate::location::settings::{blocks, is_true, text};
+
+pub(super) struct Kubernetes(pub(super) Client);
+
+/// The settings that select a cluster or log in to it, besides those that start with `config_`.
+const CONNECTION: &str =
+    "host username password insecure tls_server_name client_certificate client_key cluster_ca_certificate token proxy_url exec load_config_file";
+
+/// The variables that a process keeps. The others select a cluster, hold a cloud's credentials, or name Helm's shared directories.
+const HARMLESS: &str = "HELM_DEBUG HELM_DRIVER HELM_BURST_LIMIT HELM_QPS HELM_MAX_HISTORY HELM_NAMESPACE KUBECTL_PROVIDER_APPLY_RETRY_COUNT";
+
+impl Service for Kubernetes {
+    fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String> {
+        if self.0 == Client::Helm {
+            check_helm(&instance.settings)?;
+        }
+        instance.refuse_other_secrets(&self.without_connection(instance.settings.config))?;
+        let Some(context) = self.context(&instance.settings)? else { return Ok(Needs::default()) };
+        let (cluster, settings) = (context.cluster(), self.0.settings(&instance.settings));
+        let endpoint = Endpoint::parse("the cluster's server", &cluster.server, &[])?;
+        let paths: Vec<_> = settings.get("config_path", &[]).into_iter().chain(settings.list("config_paths").unwrap_or_default()).collect();
+        // As for the bundled provider, what a kubeconfig says about the server and the command is pinned.
+        let pinned = approved([
+            ("kubeconfig", Some(paths.join(":")).filter(|paths| !paths.is_empty())),
+            ("context", settings.get("config_context", &[])),
+            ("cluster", settings.get("config_context_cluster", &[])),
+            ("user", settings.get("config_context_auth_info", &[])),
+            ("path", Some(endpoint.url.path().to_owned()).filter(|path| path != "/")),
+            ("authority", Some(cluster.authority.clone())),
+            ("proxy", cluster.proxy.clone()),
+            ("exec", cluster.exec.clone()),
+        ]);
+        Ok(endpoint.needs(capability::Service::Kubernetes, pinned))
+    }
+
+    fn login(&self, instance: &Instance<'_>) -> Result<Login, String> {
+        let secret = self.context(&instance.settings)?.map_or(Secret::None, |context| Secret::Cluster(Box::new(context)));
+        Ok(Login { secret, ..Login::default() })
+    }
+
+    fn redact(&self, instance: &Instance<'_>, mut variables: Variables) -> Redacted {
+        let settings = &instance.settings;
+        let is_granted = |name: &str| !name.starts_with("KUBE") && instance.asked.env.iter().any(|granted| granted.as_str() == name);
+        variables.retain(|name, _| HARMLESS.split(' ').any(|harmless| harmless == name) || is_granted(name));
+        variables.insert("KUBE_LOAD_CONFIG_FILE".to_owned(), "false".into());
+        let mut redacted = Redacted { config: self.without_connection(settings.config), ..instance.unredacted(variables) };
+        let is_known = !settings.config.is_null() && settings.config.is_wholly_known();
+        if let Some(context) = is_known.then(|| self.context(settings).ok()?).flatten() {
+            // Helm's block may be missing, so the server goes into the variable.
+            redacted.variables.insert("KUBE_HOST".to_owned(), context.cluster().server.as_str().into());
+            redacted.secret_files.extend(context.secret_files());
+        }
+        instance.without_secrets(redacted)
+    }
+}
+
+impl Kubernetes {
+    fn context(&self, outer: &Settings<'_>) -> Result<Option<KubeContext>, String> {
+        let settings = self.0.settings(outer);
+        let get = |name, variable| {
+            let is_empty = settings.config.attribute(name).as_str() == Some("");
+            if is_empty && settings.variable(&[variable]).is_some() {
+                return Err(format!("{name} is empty, which makes the provider ignore {variable}; remove one of them"));
+            }
+            Ok(settings.get(name, &[variable]))
+        };
+        get("config_path", "KUBE_CONFIG_PATH")?;
+        let mut overrides = Overrides {
+            kubeconfigs: self.kubeconfigs(outer)?,
+            context: get("config_context", "KUBE_CTX")?,
+            cluster: get("config_context_cluster", "KUBE_CTX_CLUSTER")?,
+            user: get("config_context_auth_info", "KUBE_CTX_AUTH_INFO")?,
+            server: get("host", "KUBE_HOST")?,
+            tls_server_name: get("tls_server_name", "KUBE_TLS_SERVER_NAME")?,
+            insecure: get("insecure", "KUBE_INSECURE")?.is_some_and(|flag| is_true(&flag)),
+            authority: get("cluster_ca_certificate", "KUBE_CLUSTER_CA_CERT_DATA")?,
+            proxy_url: get("proxy_url", "KUBE_PROXY_URL")?,
+            token: get("token", "KUBE_TOKEN")?,
+            username: get("username", "KUBE_USER")?,
+            password: get("password", "KUBE_PASSWORD")?,
+            client_certificate: get("client_certificate", "KUBE_CLIENT_CERT_DATA")?,
+            client_key: get("client_key", "KUBE_CLIENT_KEY_DATA")?,
+            exec: exec(&settings.within("exec")),
+        };
+        // The providers default to plain HTTP without any of these, and then send no credentials.
+        let has_tls = overrides.authority.is_some() || overrides.client_certificate.is_some() || overrides.insecure;
+        if let Some(server) = overrides.server.as_mut().filter(|server| !has_tls && !server.contains("://")) {
+            server.insert_str(0, "http://");
+        }
+        overrides.resolve(settings.root(), settings.environment())
+    }
+
+    fn kubeconfigs(&self, settings: &Settings<'_>) -> Result<Vec<std::path::PathBuf>, String> {
+        let names = self.0.kubeconfigs(settings);
+        let mut paths = names.iter().filter(|name| !name.is_empty()).map(|name| settings.locate(name)).collect::<Result<Vec<_>, _>>()?;
+        if self.0 == Client::Kubectl && names == [DEFAULT_KUBECONFIG] {
+            paths.retain(|path| path.exists());
+        }
+        Ok(paths)
+    }
+
+    fn without_connection(&self, config: &Value) -> Value {
+        let (is_known, mut config) = (config.is_wholly_known(), config.clone());
+        let block = match self.0 {
+            Client::Helm => setting(&mut config, "kubernetes"),
+            Client::Kubernetes | Client::Kubectl => Some(&mut config),
+        };
+        let blocks = match block {
+            Some(Value::List(blocks)) => blocks.as_mut_slice(),
+            Some(block) => std::slice::from_mut(block),
+            None => &mut [],
+        };
+        for block in blocks {
+            unset(block, |name| name.starts_with("config_") || CONNECTION.split(' ').any(|known| known == name));
+            // The provider must still be able to tell that its cluster is not known yet.
+            if let Some(host) = setting(block, "host").filter(|_| !is_known) {
+                *host = Value::Unknown;
+            }
+        }
+        config
+    }
+}
+
+fn exec(block: &Settings<'_>) -> Option<ExecPlugin> {
+    let word = |value| text(value).unwrap_or_default();
+    let env = block.config.attribute("env").as_map().into_iter().flatten();
+    Some(ExecPlugin {
+        api_version: block.get("api_version", &[])?,
+        command: block.get("command", &[])?,
+        args: blocks(block.config.attribute("args")).iter().map(word).collect(),
+        env: env.map(|(name, value)| (name.to_string(), word(value))).collect(),
+    })
+}
+
+fn check_helm(settings: &Settings<'_>) -> Result<(), String> {
+    if settings.get("helm_driver", &["HELM_DRIVER"]).is_some_and(|driver| driver.eq_ignore_ascii_case("sql")) {
+        return Err("Helm's sql driver needs the password of its database, which the provider does not get; use another helm_driver".to_owned());
+    }
+    let has_password = |path: String| settings.read(&path).lines().any(|line| line.contains("password:") && !line.trim_end().ends_with("\"\""));
+    if settings.get("registry_config_path", &[]).is_some() || settings.get("repository_config_path", &[]).is_some_and(has_password) {
+        return Err("registry_config_path or repository_config_path names a file of logins, which the provider must not see; remove the \
+                    setting, and grant the repositories with their credentials in $allow: net"
+            .to_owned());
+    }
+    Ok(())
+}

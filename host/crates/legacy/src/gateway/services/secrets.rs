@@ -1,0 +1,161 @@
+//! Finds the credentials that pravo does not take over, and keeps them from the process.
+
+use pravo_model::capability::SecretSource;
+use pravo_model::{Path, PathStep, Value};
+use pravo_net::egress::is_placeholder;
+
+use super::{Instance, Redacted};
+use crate::confine::variables::Variables;
+use crate::credentials::{credentials_in, looks_like_credential};
+use crate::gateway::placeholder::MARK;
+
+/// The endings of the names of settings that point to a credential instead of holding it.
+const FILE_ENDINGS: [&str; 3] = ["_file", "_path", "_filename"];
+
+impl Instance<'_> {
+    /// Where pravo reads the credentials that `$allow` names.
+    fn sources(&self) -> impl Iterator<Item = &SecretSource> {
+        self.asked.net.iter().flat_map(|host| host.terms().credential_sources())
+    }
+
+    fn is_source(&self, variable: &str) -> bool {
+        self.sources().any(|source| matches!(source, SecretSource::Env(name) if name.as_str() == variable))
+    }
+
+    /// Whether a variable holds a real credential, and the operator has not approved by name that the provider sees it.
+    fn is_unapproved_secret(&self, name: &str, value: &str) -> bool {
+        !self.asked.env.iter().any(|granted| granted.as_str() == name) && is_secret(&name.to_lowercase(), value)
+    }
+
+    /// The first variable with a credential that no grant takes over.
+    pub(super) fn stray_variable(&self) -> Option<&str> {
+        let is_stray = |name: &&str| self.settings.variable(&[name]).is_some_and(|value| self.is_unapproved_secret(name, &value));
+        self.settings.variable_names().filter(|name| !self.is_source(name)).find(is_stray)
+    }
+
+    /// The settings of a configuration that hold a real credential, or name a file that does.
+    pub(super) fn secret_settings(&self, config: &Value) -> Vec<Path> {
+        let is_marked = |path: &Path| match path.steps() {
+            [PathStep::Attribute(name)] => self.schema.attributes.get(name).is_some_and(|attribute| attribute.sensitive),
+            _ => false,
+        };
+        let mut paths = credentials_in(self.schema, config);
+        paths.retain(|path| config.get(path).is_some_and(|value| if is_marked(path) { has_real_text(value) } else { has_secret(value) }));
+        let names_file = |name: &str, value: &Value| value.as_str().is_some_and(|text| without_file_ending(name).is_some() && is_secret(name, text));
+        let files = config.as_map().into_iter().flatten().filter(|(name, value)| names_file(name, value));
+        paths.extend(files.map(|(name, _)| Path::attribute(name.clone())));
+        paths
+    }
+
+    /// Refuses a configuration that still holds a credential after a well-known provider's own ones have been taken out of it.
+    pub(super) fn refuse_other_secrets(&self, config: &Value) -> Result<(), String> {
+        self.secret_settings(config).first().map_or(Ok(()), |path| {
+            Err(format!(
+                "{path} holds a credential that pravo cannot use on the provider's behalf; remove it, or set it to \"placeholder\" and \
+                 grant its host with a credential in $allow: net"
+            ))
+        })
+    }
+
+    /// What the process gets if nothing is known about its credentials.
+    pub(super) fn unredacted(&self, variables: Variables) -> Redacted {
+        Redacted { config: self.settings.config.clone(), variables, secret_files: Vec::new() }
+    }
+
+    /// Removes whatever else looks like a credential. A variable that a grant's credential comes from gets a placeholder.
+    pub(super) fn without_secrets(&self, mut redacted: Redacted) -> Redacted {
+        for path in self.secret_settings(&redacted.config) {
+            if let Some(value) = find(&mut redacted.config, path.steps()) {
+                conceal(value);
+            }
+        }
+        redacted.variables.retain(|name, value| {
+            if self.is_source(name) {
+                *value = MARK.into();
+            }
+            !self.is_unapproved_secret(name, &value.to_string_lossy())
+        });
+        let files = self.sources().filter_map(|source| if let SecretSource::File(path) = source { self.settings.path(path) } else { None });
+        redacted.secret_files.extend(files);
+        redacted
+    }
+}
+
+impl Redacted {
+    /// Replaces a setting, if this version of the provider has it.
+    pub(super) fn set(&mut self, name: &str, value: Value) {
+        if let Some(setting) = setting(&mut self.config, name) {
+            *setting = value;
+        }
+    }
+
+    pub(super) fn remove_variables(&mut self, names: &[&str]) {
+        self.variables.retain(|name, _| !names.contains(&name.as_str()));
+    }
+
+    /// Gives the provider a placeholder in the setting of a credential that it has, and takes away the variables of that setting.
+    pub(super) fn replace_credential(&mut self, name: &str, variables: &[&str], placeholder: Option<&str>) {
+        self.set(name, placeholder.map_or(Value::Null, Value::string));
+        self.remove_variables(variables);
+    }
+}
+
+pub(super) fn setting<'v>(block: &'v mut Value, name: &str) -> Option<&'v mut Value> {
+    if let Value::Map(entries) = block { entries.get_mut(name) } else { None }
+}
+
+/// Unsets the settings and removes the blocks whose names pass a test.
+pub(super) fn unset(block: &mut Value, is_selected: impl Fn(&str) -> bool) {
+    let Value::Map(entries) = block else { return };
+    for (_, value) in entries.iter_mut().filter(|(name, _)| is_selected(name)) {
+        *value = if matches!(value, Value::List(_)) { Value::List(Vec::new()) } else { Value::Null };
+    }
+}
+
+fn find<'v>(value: &'v mut Value, steps: &[PathStep]) -> Option<&'v mut Value> {
+    steps.iter().try_fold(value, |value, step| match (value, step) {
+        (block @ Value::Map(_), PathStep::Attribute(name)) => setting(block, name),
+        (Value::List(elements), PathStep::Index(index)) => elements.get_mut(usize::try_from(*index).ok()?),
+        _ => None,
+    })
+}
+
+fn conceal(value: &mut Value) {
+    match value {
+        Value::String(text) => MARK.clone_into(text),
+        Value::Number(_) => *value = Value::integer(0),
+        Value::List(elements) => elements.iter_mut().for_each(conceal),
+        Value::Map(entries) => entries.iter_mut().for_each(|(_, entry)| conceal(entry)),
+        Value::Null | Value::Unknown | Value::Bool(_) => {}
+    }
+}
+
+fn without_file_ending(name: &str) -> Option<&str> {
+    FILE_ENDINGS.iter().find_map(|ending| name.strip_suffix(ending))
+}
+
+fn is_real(text: &str) -> bool {
+    !is_placeholder(text) && !["true", "false"].contains(&text)
+}
+
+fn is_secret(name: &str, value: &str) -> bool {
+    is_real(value) && (looks_like_credential(without_file_ending(name).unwrap_or(name), value) || name.eq_ignore_ascii_case("cookie"))
+}
+
+fn has_real_text(value: &Value) -> bool {
+    match value {
+        Value::String(text) => is_real(text),
+        Value::Number(_) => true,
+        _ => value.parts().any(has_real_text),
+    }
+}
+
+/// Headers and variables are mostly harmless, so their entries are judged by their own names.
+fn has_secret(value: &Value) -> bool {
+    match (value, value.attribute("name").as_str().zip(value.attribute("value").as_str())) {
+        (_, Some((name, text))) => is_secret(name, text),
+        (Value::Map(entries), None) => entries.iter().any(|(name, entry)| entry.as_str().map_or_else(|| has_secret(entry), |text| is_secret(name, text))),
+        (Value::List(elements), None) => elements.iter().any(has_secret),
+        (other, None) => has_real_text(other),
+    }
+}

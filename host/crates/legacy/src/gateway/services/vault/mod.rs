@@ -1,0 +1,92 @@
+//! Vault. The provider gets a placeholder for its token, and reaches the server without any TLS settings of its own.
+
+mod tls;
+mod token;
+
+use std::collections::BTreeMap;
+
+use pravo_model::Value;
+use pravo_model::capability::{self, Needs};
+use pravo_net::credential::{Login, Secret, VaultLogin};
+
+use super::endpoint::{Endpoint, approved};
+use super::secrets::{setting, unset};
+use super::{Instance, Redacted, Service};
+use crate::confine::variables::Variables;
+use crate::gateway::placeholder::MARK;
+use crate::location::Settings;
+use crate::location::services::vault_address;
+use crate::location::settings::{blocks, text};
+
+pub(super) struct Vault;
+
+/// The variables of Vault's client that pravo cannot honour, each with what to do instead.
+const UNSUPPORTED: [(&str, &str); 4] = [
+    ("VAULT_PROXY_ADDR", "set HTTPS_PROXY instead"),
+    ("VAULT_HTTP_PROXY", "set HTTPS_PROXY instead"),
+    ("VAULT_SRV_LOOKUP", "unset it, and write the port in the address"),
+    ("VAULT_MFA", "unset it, and log in with vault login first"),
+];
+
+impl Service for Vault {
+    fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String> {
+        let settings = &instance.settings;
+        instance.refuse_other_secrets(&with_placeholders(instance, Variables::new()).config)?;
+        let names: Vec<_> = configured_headers(settings).map(|(name, _)| name).collect();
+        let mut chosen = approved([("headers", Some(names.join(" ")).filter(|names| !names.is_empty()))]);
+        chosen.extend(tls::approved_settings(settings)?.into_iter().chain(token::approved_settings(settings)?));
+        Ok(endpoint(settings)?.needs(capability::Service::Vault, chosen))
+    }
+
+    fn login(&self, instance: &Instance<'_>) -> Result<Login, String> {
+        let settings = &instance.settings;
+        if let Some((name, advice)) = UNSUPPORTED.iter().find(|(name, _)| settings.variable(&[name]).is_some()) {
+            return Err(format!("pravo does not support {name}; {advice}"));
+        }
+        let login = VaultLogin { token: token::find(settings, &endpoint(settings)?)?, headers: headers(settings)? };
+        Ok(Login { secret: Secret::Vault(Box::new(login)), tls: tls::options(settings)? })
+    }
+
+    fn redact(&self, instance: &Instance<'_>, variables: Variables) -> Redacted {
+        instance.without_secrets(with_placeholders(instance, variables))
+    }
+}
+
+fn endpoint(settings: &Settings<'_>) -> Result<Endpoint, String> {
+    Endpoint::parse("Vault's address", &vault_address(settings).ok_or("it has no address; set address or VAULT_ADDR")?, &[])
+}
+
+/// Headers such as `X-Vault-Wrap-TTL` change what a request does. The provider sends those itself, so that the gateway judges them.
+fn is_vaults_own(header: &Value) -> bool {
+    let name = header.attribute("name").as_str().unwrap_or_default().to_ascii_lowercase();
+    name.starts_with("x-vault-") && !["x-vault-token", "x-vault-mfa"].contains(&name.as_str())
+}
+
+fn configured_headers<'a>(settings: &Settings<'a>) -> impl Iterator<Item = (String, String)> + use<'a> {
+    let headers = blocks(settings.config.attribute("headers")).iter().filter(|header| !is_vaults_own(header));
+    headers.filter_map(|header| Some((text(header.attribute("name"))?, text(header.attribute("value")).unwrap_or_default())))
+}
+
+fn headers(settings: &Settings<'_>) -> Result<Vec<(String, String)>, String> {
+    let in_variable = settings.variable(&["VAULT_HEADERS"]).map(|json| serde_json::from_str::<BTreeMap<String, String>>(&json));
+    let in_variable = in_variable.transpose().map_err(|_| "VAULT_HEADERS is not a JSON object of strings")?;
+    let headers: Vec<_> = in_variable.into_iter().flatten().chain(configured_headers(settings)).collect();
+    if headers.iter().any(|(name, _)| name.eq_ignore_ascii_case("x-vault-token")) {
+        return Err("its headers include X-Vault-Token; set token instead".to_owned());
+    }
+    Ok(headers)
+}
+
+fn with_placeholders(instance: &Instance<'_>, variables: Variables) -> Redacted {
+    let (settings, mut redacted) = (&instance.settings, instance.unredacted(variables));
+    unset(&mut redacted.config, |name| name.starts_with(token::LOGIN) || tls::SETTINGS.contains(&name));
+    if let Some(Value::List(headers)) = setting(&mut redacted.config, "headers") {
+        headers.retain(is_vaults_own);
+    }
+    redacted.replace_credential("token", &["VAULT_TOKEN", "VAULT_CONFIG_PATH", "VAULT_HEADERS", "VAULT_MFA"], Some(MARK));
+    // Creating a child token is a write, and would give the provider a real credential.
+    redacted.set("skip_child_token", Value::Bool(true));
+    redacted.remove_variables(&tls::VARIABLES);
+    redacted.secret_files.extend(token::files(settings).chain(tls::key_file(settings)).filter_map(|path| settings.path(&path)));
+    redacted
+}

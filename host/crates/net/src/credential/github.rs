@@ -1,0 +1,52 @@
+//! Obtains a token for the installation of a GitHub App.
+
+use std::time::{Duration, SystemTime};
+
+use pravo_model::capability::Host;
+use pravo_model::text::one_line;
+use serde_json::{Map, Value};
+
+use super::granted::Context;
+use super::jwt::SigningKey;
+use super::resolved::Resolved;
+use crate::egress::Request;
+use crate::error::{Error, ErrorCode};
+
+/// GitHub rejects a JWT from the future, and recommends allowing this much for clock drift.
+const DRIFT: Duration = Duration::from_secs(60);
+
+/// One installation of a GitHub App.
+#[derive(Clone)]
+pub struct GithubApp {
+    /// The ID of the app.
+    pub id: String,
+    /// Its private key in PEM.
+    pub key: String,
+    /// The host of the API.
+    pub server: Host,
+    /// The URL that issues the installation's tokens.
+    pub token_url: String,
+}
+
+impl GithubApp {
+    pub(super) async fn add_to(&self, resolved: &mut Resolved, grant: &Host, context: Context<'_>) -> Result<(), Error> {
+        let failed = |reason: &str| ErrorCode::Credential.because(format!("cannot get a token for the GitHub App from {}: {reason}", self.token_url));
+        let claims = Map::from_iter([("iss".to_owned(), self.id.as_str().into())]);
+        let jwt = SigningKey::parse(&self.key).and_then(|key| key.sign(claims, SystemTime::now() - DRIFT));
+        let jwt = jwt.map_err(|reason| failed(&format!("pem_file: {reason}")))?;
+        let mut request = Request::new("POST", &self.token_url);
+        let headers = [("authorization", format!("Bearer {jwt}")), ("accept", "application/vnd.github+json".to_owned())];
+        (request.headers, request.retry) = (headers.map(|(name, value)| (name.to_owned(), value.into())).into(), true);
+        // The grant may be that of the host for uploads.
+        let server = self.server.with_terms(grant.terms().clone());
+        let response = context.tokens.post(&server, request).await.map_err(|error| failed(&error.message))?;
+        let answer: Value = serde_json::from_slice(&response.body).unwrap_or_default();
+        let text = |name| answer.get(name).and_then(Value::as_str);
+        let Some(token) = text("token").filter(|_| response.is_success()) else {
+            let reason = text("message").unwrap_or("it gave no reason").replace(&jwt, "***");
+            return Err(failed(&format!("it answered {} without a token: {}", response.status, one_line(&reason, 500))));
+        };
+        resolved.expire_at(text("expires_at"));
+        resolved.bearer(token)
+    }
+}

@@ -1,0 +1,90 @@
+//! Obtains a token for Vault, as its Terraform provider would.
+
+use std::time::{Duration, SystemTime};
+
+use pravo_model::capability::{Host, SecretSource};
+use pravo_model::text::one_line;
+use serde_json::{Map, Value};
+
+use super::granted::Context;
+use super::resolved::Resolved;
+use crate::egress::{Body, Request, TlsOptions};
+use crate::error::{Error, ErrorCode};
+
+/// A token for Vault, and the headers that accompany it.
+#[derive(Clone)]
+pub struct VaultLogin {
+    /// Where the token comes from.
+    pub token: VaultToken,
+    /// Further headers, such as those that a proxy in front of Vault demands.
+    pub headers: Vec<(String, String)>,
+}
+
+/// Where a token for Vault comes from.
+#[derive(Clone)]
+pub enum VaultToken {
+    /// A setting or a variable.
+    Given(String),
+    /// A file or a token helper.
+    Source(SecretSource),
+    /// An auth method.
+    Method(AuthMethod),
+}
+
+/// A request that Vault answers with a token.
+#[derive(Clone)]
+pub struct AuthMethod {
+    /// The URL of the login endpoint.
+    pub url: String,
+    /// The namespace that it is mounted in.
+    pub namespace: Option<String>,
+    /// The body of the request.
+    pub parameters: Map<String, Value>,
+}
+
+impl VaultLogin {
+    pub(super) async fn add_to(&self, resolved: &mut Resolved, grant: &Host, tls: &TlsOptions, context: Context<'_>) -> Result<(), Error> {
+        let token = match &self.token {
+            VaultToken::Given(token) => token.clone(),
+            VaultToken::Source(source) => {
+                // Vault rejects an old token with 403, like any request that a policy denies. So a file is read for each request.
+                resolved.renew_at = matches!(source, SecretSource::File(_)).then(SystemTime::now);
+                context.sources.read("token for Vault", source, context.limits).await?
+            }
+            VaultToken::Method(method) => self.log_in(method, resolved, grant, tls, context).await?,
+        };
+        // These are not masked, because Vault does not echo them and they may be ordinary words.
+        self.headers.iter().try_for_each(|(name, value)| resolved.header(name, value))?;
+        resolved.secret_header(TOKEN, token.trim())
+    }
+
+    async fn log_in(&self, method: &AuthMethod, resolved: &mut Resolved, grant: &Host, tls: &TlsOptions, context: Context<'_>) -> Result<String, Error> {
+        let failed = |reason: &str| ErrorCode::Credential.because(format!("cannot log in to Vault at {}: {reason}", method.url));
+        let mut request = Request::new("PUT", &method.url);
+        let namespace = method.namespace.clone().map(|name| ("x-vault-namespace".to_owned(), name));
+        let fixed = [("content-type", "application/json"), ("x-vault-request", "true")].map(|(name, value)| (name.to_owned(), value.to_owned()));
+        request.headers = self.headers.iter().cloned().chain(namespace).chain(fixed).map(|(name, value)| (name, value.into())).collect();
+        request.body = Body::Bytes(Value::Object(method.parameters.clone()).to_string().into());
+        (request.tls, request.retry) = (tls.clone(), true);
+        let asked_at = SystemTime::now();
+        let response = context.tokens.post(grant, request).await.map_err(|error| failed(&error.message))?;
+        let answer: Value = serde_json::from_slice(&response.body).unwrap_or_default();
+        let Some(token) = answer.pointer("/auth/client_token").and_then(Value::as_str).filter(|token| !token.is_empty()) else {
+            let reason = answer.pointer("/errors/0").and_then(Value::as_str).unwrap_or("it gave no reason");
+            return Err(failed(&format!("it answered {} without a token: {}", response.status, one_line(&method.masked(reason), 500))));
+        };
+        let lifetime = answer.pointer("/auth/lease_duration").and_then(Value::as_u64).filter(|seconds| *seconds > 0);
+        resolved.expire(lifetime.and_then(|seconds| asked_at.checked_add(Duration::from_secs(seconds))));
+        Ok(token.to_owned())
+    }
+}
+
+impl AuthMethod {
+    fn masked(&self, text: &str) -> String {
+        let values = self.parameters.values().filter_map(Value::as_str).filter(|value| !value.is_empty());
+        values.fold(text.to_owned(), |text, value| text.replace(value, "***"))
+    }
+}
+
+/// The header that carries the token.
+const TOKEN: &str = "x-vault-token";
