@@ -10,7 +10,7 @@ use pravo_model::capability::Allow;
 use super::profile;
 
 /// The size limit of a settings file, in bytes.
-const MAX_SETTINGS: u64 = 8 << 20;
+pub(crate) const MAX_SETTINGS: u64 = 8 << 20;
 
 /// A selection of the operator's variables.
 pub(crate) type Variables = BTreeMap<String, OsString>;
@@ -43,7 +43,7 @@ pub(super) fn search_path(environment: &Environment) -> impl Iterator<Item = Pat
 }
 
 /// The files that a command name may refer to, in the order of `PATH`.
-pub(super) fn find_programs(environment: &Environment, command: &str) -> Vec<PathBuf> {
+pub(crate) fn find_programs(environment: &Environment, command: &str) -> Vec<PathBuf> {
     let Some(command) = expand_tilde(environment, command) else { return Vec::new() };
     search_path(environment).map(|directory| directory.join(&command)).filter(|file| file.is_absolute() && file.is_file()).collect()
 }

@@ -6,7 +6,7 @@ use pravo_files::Environment;
 use pravo_model::Value;
 use pravo_model::capability::Allow;
 
-use crate::confine::variables::{Variables, expand_tilde, granted, matching, read_settings, select};
+use crate::confine::variables::{MAX_SETTINGS, Variables, expand_tilde, find_programs, granted, matching, read_settings, select};
 use crate::confine::{is_revoked, is_unconfined};
 use crate::plugin::is_reattached_in;
 
@@ -17,6 +17,8 @@ const UNKNOWN: &str = "(unknown)";
 pub(crate) struct Settings<'a> {
     pub(crate) config: &'a Value,
     variables: Environment,
+    /// All of the operator's variables, for what pravo looks up on the provider's behalf.
+    environment: Environment,
     /// The directory that relative paths are resolved against, or `None` if the provider reads no files.
     root: Option<&'a Path>,
     /// Whether the provider may read its default files in the home directory.
@@ -28,11 +30,12 @@ impl<'a> Settings<'a> {
         let is_free = is_unconfined(environment, name) || is_reattached_in(name, environment);
         let mut variables = if is_free { select(environment, |_| true) } else { granted(environment, name, allow) };
         variables.extend(matching(environment, "HOME"));
-        Self { config, variables: Environment::from_iter(variables), root: Some(root), has_usual_files: is_free || !is_revoked(allow.fs.as_ref()) }
+        let has_usual_files = is_free || !is_revoked(allow.fs.as_ref());
+        Self { config, variables: Environment::from_iter(variables), environment: environment.clone(), root: Some(root), has_usual_files }
     }
 
     pub(crate) fn without_files(variables: Variables, config: &'a Value) -> Self {
-        Self { config, variables: Environment::from_iter(variables), root: None, has_usual_files: false }
+        Self { config, variables: Environment::from_iter(variables), environment: Environment::default(), root: None, has_usual_files: false }
     }
 
     /// The same settings, with a nested block as the configuration.
@@ -77,6 +80,35 @@ impl<'a> Settings<'a> {
     /// The contents of a file, or an empty string if it cannot be read.
     pub(crate) fn read(&self, path: &str) -> String {
         self.path(path).map(|path| read_settings(&path)).unwrap_or_default()
+    }
+
+    /// Like [`Settings::path`], for a path that is needed.
+    pub(crate) fn locate(&self, path: &str) -> Result<PathBuf, String> {
+        self.path(path).ok_or_else(|| format!("cannot find {path:?}, because HOME is not set"))
+    }
+
+    /// The contents of a file that is needed.
+    pub(crate) fn read_file(&self, path: &str) -> Result<String, String> {
+        pravo_files::read_text(&self.locate(path)?, MAX_SETTINGS).map_err(|error| format!("cannot read {path:?}: {}", pravo_diag::reason(&error)))
+    }
+
+    pub(crate) fn has_program(&self, name: &str) -> bool {
+        !find_programs(&self.environment, name).is_empty()
+    }
+
+    pub(crate) fn root(&self) -> &Path {
+        self.root.unwrap_or(Path::new(""))
+    }
+
+    /// The variables that the provider is granted.
+    pub(crate) fn variables(&self) -> &Environment {
+        &self.variables
+    }
+
+    /// Fails if one of these attributes, or the block itself, is not known yet.
+    pub(crate) fn require_known<'n>(&self, attributes: impl IntoIterator<Item = &'n str>) -> Result<(), String> {
+        let unknown = attributes.into_iter().find(|name| self.config.is_unknown() || !self.config.attribute(name).is_wholly_known());
+        unknown.map_or(Ok(()), |name| Err(format!("{name} depends on a resource")))
     }
 }
 

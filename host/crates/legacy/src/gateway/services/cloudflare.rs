@@ -47,6 +47,7 @@ impl Key {
 impl Service for Cloudflare {
     fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String> {
         instance.refuse_other_secrets(&with_placeholders(instance, Variables::new()).config)?;
+        instance.settings.require_known(["base_url", "api_hostname"])?;
         // Version 5 has the first setting, and earlier versions have the second.
         let url = instance.setting("base_url", &["CLOUDFLARE_BASE_URL"]);
         let url = url.or_else(|| instance.setting("api_hostname", &["CLOUDFLARE_API_HOSTNAME"]).map(|name| format!("https://{name}")));

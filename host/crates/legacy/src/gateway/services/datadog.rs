@@ -29,6 +29,7 @@ impl Service for Datadog {
             return Err("pravo cannot log in to Datadog through a cloud; unset cloud_provider_type, and set api_key and app_key".to_owned());
         }
         instance.refuse_other_secrets(&with_placeholders(instance, Variables::new()).config)?;
+        instance.settings.require_known(["api_url"])?;
         let endpoint = Endpoint::parse("api_url", value(instance, URL)?.as_deref().unwrap_or("https://api.datadoghq.com"), &SITES)?;
         let mut needs = endpoint.needs(capability::Service::Datadog, BTreeMap::new());
         // The data source `datadog_ip_ranges` reads this host, which needs no key.

@@ -22,6 +22,7 @@ impl Service for Github {
     fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String> {
         instance.refuse_other_secrets(&with_placeholders(instance, Variables::new()).config)?;
         let (settings, app) = (&instance.settings, instance.settings.within("app_auth"));
+        settings.require_known(["base_url"]).and(app.require_known(["id", "installation_id"]))?;
         let chosen = approved([
             ("login", has_app(settings).then(|| "app_auth".to_owned())),
             ("app", app.get("id", &[])),

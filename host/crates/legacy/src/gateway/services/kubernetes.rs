@@ -1,5 +1,7 @@
 //! The providers that are built on Kubernetes' Go client. pravo reads their kubeconfigs and logs in, and they only learn the server.
 
+use std::path::PathBuf;
+
 use pravo_model::Value;
 use pravo_model::capability::{self, Needs};
 use pravo_net::credential::{Login, Secret};
@@ -12,12 +14,14 @@ use crate::confine::variables::Variables;
 use crate::location::Settings;
 use crate::location::kubernetes::{Client, DEFAULT_KUBECONFIG};
 use crate::location::settings::{blocks, is_true, text};
+use crate::words::is_among;
 
 pub(super) struct Kubernetes(pub(super) Client);
 
-/// The settings that select a cluster or log in to it, besides those that start with `config_`.
-const CONNECTION: &str =
-    "host username password insecure tls_server_name client_certificate client_key cluster_ca_certificate token proxy_url exec load_config_file";
+/// The settings that select a cluster and a way of logging in.
+const CLUSTER: &str = "host insecure tls_server_name cluster_ca_certificate proxy_url exec load_config_file \
+    config_path config_paths config_context config_context_cluster config_context_auth_info";
+const CREDENTIALS: &str = "username password client_certificate client_key token";
 
 /// The variables that a process keeps. The others select a cluster, hold a cloud's credentials, or name Helm's shared directories.
 const HARMLESS: &str = "HELM_DEBUG HELM_DRIVER HELM_BURST_LIMIT HELM_QPS HELM_MAX_HISTORY HELM_NAMESPACE KUBECTL_PROVIDER_APPLY_RETRY_COUNT";
@@ -28,8 +32,10 @@ impl Service for Kubernetes {
             check_helm(&instance.settings)?;
         }
         instance.refuse_other_secrets(&self.without_connection(instance.settings.config))?;
+        let settings = self.0.settings(&instance.settings);
+        settings.require_known(CLUSTER.split_whitespace())?;
         let Some(context) = self.context(&instance.settings)? else { return Ok(Needs::default()) };
-        let (cluster, settings) = (context.cluster(), self.0.settings(&instance.settings));
+        let cluster = context.cluster();
         let endpoint = Endpoint::parse("the cluster's server", &cluster.server, &[])?;
         let paths: Vec<_> = settings.get("config_path", &[]).into_iter().chain(settings.list("config_paths").unwrap_or_default()).collect();
         // As for the bundled provider, what a kubeconfig says about the server and the command is pinned.
@@ -54,7 +60,7 @@ impl Service for Kubernetes {
     fn redact(&self, instance: &Instance<'_>, mut variables: Variables) -> Redacted {
         let settings = &instance.settings;
         let is_granted = |name: &str| !name.starts_with("KUBE") && instance.asked.env.iter().any(|granted| granted.as_str() == name);
-        variables.retain(|name, _| HARMLESS.split(' ').any(|harmless| harmless == name) || is_granted(name));
+        variables.retain(|name, _| is_among(name, HARMLESS) || is_granted(name));
         variables.insert("KUBE_LOAD_CONFIG_FILE".to_owned(), "false".into());
         let mut redacted = Redacted { config: self.without_connection(settings.config), ..instance.unredacted(variables) };
         let is_known = !settings.config.is_null() && settings.config.is_wholly_known();
@@ -100,10 +106,10 @@ impl Kubernetes {
         if let Some(server) = overrides.server.as_mut().filter(|server| !has_tls && !server.contains("://")) {
             server.insert_str(0, "http://");
         }
-        overrides.resolve(settings.root(), settings.environment())
+        overrides.resolve(settings.root(), settings.variables())
     }
 
-    fn kubeconfigs(&self, settings: &Settings<'_>) -> Result<Vec<std::path::PathBuf>, String> {
+    fn kubeconfigs(&self, settings: &Settings<'_>) -> Result<Vec<PathBuf>, String> {
         let names = self.0.kubeconfigs(settings);
         let mut paths = names.iter().filter(|name| !name.is_empty()).map(|name| settings.locate(name)).collect::<Result<Vec<_>, _>>()?;
         if self.0 == Client::Kubectl && names == [DEFAULT_KUBECONFIG] {
@@ -124,7 +130,7 @@ impl Kubernetes {
             None => &mut [],
         };
         for block in blocks {
-            unset(block, |name| name.starts_with("config_") || CONNECTION.split(' ').any(|known| known == name));
+            unset(block, |name| is_among(name, CLUSTER) || is_among(name, CREDENTIALS));
             // The provider must still be able to tell that its cluster is not known yet.
             if let Some(host) = setting(block, "host").filter(|_| !is_known) {
                 *host = Value::Unknown;

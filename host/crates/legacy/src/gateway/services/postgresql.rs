@@ -21,6 +21,7 @@ impl Service for Postgresql {
         if settings.get("scheme", &[]).is_some_and(|scheme| scheme != "postgres") {
             return Err("only scheme: \"postgres\" works, because the others contact a cloud; name the server and its sslrootcert".to_owned());
         }
+        settings.require_known(["host", "port"])?;
         let (name, port) = postgresql_server(settings);
         if name.starts_with(['/', '@']) {
             return Err("host names a Unix socket, which the gateway does not reach; use \"localhost\"".to_owned());

@@ -13,6 +13,11 @@ use crate::gateway::placeholder::MARK;
 const FILE_ENDINGS: [&str; 3] = ["_file", "_path", "_filename"];
 
 impl Instance<'_> {
+    /// A setting or its variables, unless this version of the provider does not have the setting.
+    pub(super) fn setting(&self, name: &str, variables: &[&str]) -> Option<String> {
+        self.settings.get(name, variables).filter(|_| self.schema.attributes.contains_key(name))
+    }
+
     /// Where pravo reads the credentials that `$allow` names.
     fn sources(&self) -> impl Iterator<Item = &SecretSource> {
         self.asked.net.iter().flat_map(|host| host.terms().credential_sources())
@@ -146,7 +151,9 @@ fn has_real_text(value: &Value) -> bool {
     match value {
         Value::String(text) => is_real(text),
         Value::Number(_) => true,
-        _ => value.parts().any(has_real_text),
+        Value::List(elements) => elements.iter().any(has_real_text),
+        Value::Map(entries) => entries.values().any(has_real_text),
+        Value::Null | Value::Unknown | Value::Bool(_) => false,
     }
 }
 

@@ -32,6 +32,7 @@ impl Service for Vault {
     fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String> {
         let settings = &instance.settings;
         instance.refuse_other_secrets(&with_placeholders(instance, Variables::new()).config)?;
+        settings.require_known(tls::SETTINGS.into_iter().chain(["address"]))?;
         let names: Vec<_> = configured_headers(settings).map(|(name, _)| name).collect();
         let mut chosen = approved([("headers", Some(names.join(" ")).filter(|names| !names.is_empty()))]);
         chosen.extend(tls::approved_settings(settings)?.into_iter().chain(token::approved_settings(settings)?));

@@ -24,6 +24,7 @@ struct Block<'a> {
 
 pub(super) fn approved_settings(settings: &Settings<'_>) -> Result<BTreeMap<String, String>, String> {
     let Some(block) = Block::of(settings)? else { return Ok(BTreeMap::new()) };
+    block.settings.require_known(["path", "mount", "namespace", "role", "name", "username", "filename", "password_file"])?;
     let own = |name| block.settings.get(name, &[]);
     Ok(approved([
         ("login", Some(if block.name == TOKEN_FILE { "token file".to_owned() } else { block.path()? })),
