@@ -17,6 +17,9 @@ use std::fmt;
 mod address;
 mod allow;
 mod aws;
+mod aws_actions;
+mod aws_apis;
+mod aws_placeholder;
 mod aws_reads;
 mod credential;
 mod extended;
@@ -34,6 +37,8 @@ mod terms;
 pub use allow::Allow;
 #[doc(hidden)]
 pub use aws::{AwsAccess, AwsScope};
+#[doc(hidden)]
+pub use aws_placeholder::AWS_PLACEHOLDER_KEY;
 pub use credential::{Cluster, ClusterSelector, Credential, SecretSource};
 #[doc(hidden)]
 pub use extended::ExtendedCredential;
@@ -98,6 +103,9 @@ impl fmt::Display for Capability {
             Capability::Env(name) => write!(f, "env {name}"),
             Capability::Clock => f.write_str("clock"),
             Capability::Random => f.write_str("random"),
+            Capability::Read(rule) if rule.aws_action().is_some_and(aws_actions::Action::issues_credentials) => {
+                write!(f, "read by {rule} (hands out credentials)")
+            }
             Capability::Read(rule) => write!(f, "read by {rule}"),
             Capability::Proxy(host) => write!(f, "proxy {host} (addresses behind it are not checked)"),
             Capability::Kubeconfig => f.write_str("kubeconfig"),

@@ -9,11 +9,28 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use super::aws_apis::Api;
 use super::{Denial, Host, SecretSource};
 
 const ANY: &str = "*";
 
-const DOMAINS: [&str; 5] = [".amazonaws.com", ".amazonaws.com.cn", ".amazonaws.eu", ".api.aws", ".on.aws"];
+/// The domain of Lambda's function URLs.
+const CUSTOMERS_DOMAIN: &str = "on.aws";
+
+/// The domain and the dual-stack domain of each partition, by the prefix of its regions. The last one has all other regions.
+const PARTITIONS: [(&str, [&str; 2]); 7] = [
+    ("cn-", ["amazonaws.com.cn", "api.amazonwebservices.com.cn"]),
+    ("eusc-", ["amazonaws.eu", "api.amazonwebservices.eu"]),
+    ("us-iso-", ["c2s.ic.gov", "api.aws.ic.gov"]),
+    ("us-isob-", ["sc2s.sgov.gov", "api.aws.scloud"]),
+    ("us-isof-", ["csp.hci.ic.gov", "api.aws.hci.ic.gov"]),
+    ("eu-isoe-", ["cloud.adc-e.uk", "api.cloud-aws.adc-e.uk"]),
+    ("", ["amazonaws.com", "api.aws"]),
+];
+
+/// The signing names of the services that use S3's rules. All others use the general rules, including `s3tables`, `s3vectors` and
+/// `s3files`.
+const S3_SERVICES: [&str; 4] = ["s3", "s3-object-lambda", "s3-outposts", "s3express"];
 
 /// The region that the global endpoints of AWS's main partition are signed for.
 const GLOBAL_REGION: &str = "us-east-1";
@@ -68,10 +85,7 @@ impl AwsAccess {
     pub(super) fn scope(&self, host: &Host, authorization: Option<&str>) -> Result<AwsScope, Denial> {
         let (endpoint, asked) = (Endpoint::of(host.name()), authorization.and_then(AwsScope::of_placeholder));
         let scope = match (asked, endpoint) {
-            (Some(asked), Some(endpoint)) if !endpoint.accepts(&asked) => {
-                return Err(Denial::AwsScope(format!("{host} is not an endpoint of {asked}")));
-            }
-            (Some(asked), _) => asked,
+            (Some(asked), _) => asked.at(host)?,
             (None, Some(Endpoint { service, region, .. })) => AwsScope::new(service, region.unwrap_or(GLOBAL_REGION)),
             (None, None) => {
                 only(&self.services).zip(only(&self.regions)).map(|(service, region)| AwsScope::new(service, region)).ok_or_else(|| {
@@ -87,7 +101,7 @@ impl AwsAccess {
     }
 }
 
-fn is_name(name: &str) -> bool {
+pub(super) fn is_name(name: &str) -> bool {
     (1..=63).contains(&name.len()) && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte))
 }
 
@@ -101,37 +115,104 @@ impl AwsScope {
         Self { service: service.to_owned(), region: region.to_owned() }
     }
 
+    /// The domain of a region's partition, and its dual-stack domain.
+    pub fn domains(region: &str) -> [&'static str; 2] {
+        PARTITIONS.iter().find(|(start, _)| region.starts_with(start)).map(|(_, domains)| *domains).unwrap_or_default()
+    }
+
+    /// Whether the service follows S3's rules.
+    pub fn is_s3(&self) -> bool {
+        S3_SERVICES.contains(&self.service.as_str())
+    }
+
+    /// Checks a scope that a request has chosen against its host.
+    pub(super) fn at(self, host: &Host) -> Result<Self, Denial> {
+        if Endpoint::of(host.name()).is_none_or(|endpoint| endpoint.accepts(&self)) {
+            return Ok(self);
+        }
+        Err(Denial::AwsScope(format!("{host} is not an endpoint of {self}")))
+    }
+
     /// Reads `AWS4-HMAC-SHA256 Credential=KEY/DATE/REGION/SERVICE/aws4_request, …`.
-    fn of_placeholder(header: &str) -> Option<Self> {
+    pub(super) fn of_placeholder(header: &str) -> Option<Self> {
         let (credential, _) = header.strip_prefix("AWS4-HMAC-SHA256 ")?.split_once("/aws4_request")?;
         let mut parts = credential.rsplit('/').map(|part| Some(part).filter(|part| is_name(part)));
         Some(Self::new(parts.next()??, parts.next()??))
     }
 }
 
+/// What a request is signed for, and what its host says about the server.
+pub(super) struct Signed {
+    pub(super) scope: AwsScope,
+    pub(super) host: HostKind,
+    pub(super) has_bucket_in_host: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum HostKind {
+    /// An endpoint of AWS, which checks the scope.
+    Service,
+    /// A name that AWS has given to a customer's bucket, cluster or server.
+    Customer,
+    /// A name outside AWS's domains, which may serve many services.
+    Other,
+}
+
+impl Signed {
+    pub(super) fn new(scope: AwsScope, host: &Host, grant: &Host) -> Self {
+        let kind = match Endpoint::of(host.name()) {
+            Some(endpoint) if endpoint.is_shared || endpoint.is_listed_for(&scope) || endpoint.is_interface() => HostKind::Service,
+            Some(_) => HostKind::Customer,
+            None => HostKind::Other,
+        };
+        let is_bucket = if kind == HostKind::Other { grant.is_wildcard() } else { kind == HostKind::Customer };
+        Self { has_bucket_in_host: is_bucket && scope.is_s3() && !host.name().contains(".s3-control"), scope, host: kind }
+    }
+}
+
 /// What a name in one of AWS's domains says.
 struct Endpoint<'a> {
+    name: &'a str,
     service: &'a str,
     region: Option<&'a str>,
+    /// The labels from the service leftwards, as the table of APIs lists them.
+    prefix: String,
     /// Whether the name has no label that a customer could have chosen or been given.
     is_shared: bool,
 }
 
 impl<'a> Endpoint<'a> {
     fn of(name: &'a str) -> Option<Self> {
-        let labels = DOMAINS.iter().find_map(|domain| name.strip_suffix(domain))?.rsplit('.');
+        let mut domains = PARTITIONS.iter().flat_map(|(_, domains)| *domains).chain([CUSTOMERS_DOMAIN]);
+        let labels = domains.find_map(|domain| name.strip_suffix(domain)?.strip_suffix('.'))?.rsplit('.');
         let is_variant = |label: &&str| VARIANTS.contains(label);
         // The region comes just after the service or just before it. Anything further left may be the name of a bucket.
         let region = labels.clone().filter(|label| !is_variant(label)).take(2).find(|label| is_region(label));
-        let mut rest = labels.skip_while(|label| is_variant(label) || is_region(label));
-        let label = rest.next()?.trim_end_matches("-fips");
-        let service = ALIASES.iter().find(|(alias, _)| *alias == label).map_or(label, |(_, service)| service);
-        Some(Self { service, region, is_shared: rest.next().is_none() })
+        let mut rest: Vec<_> =
+            labels.skip_while(|label| is_variant(label) || is_region(label)).map(|label| label.trim_end_matches("-fips")).collect();
+        let service = match *rest.first()? {
+            zonal if zonal.starts_with("s3express-") => "s3express",
+            label => ALIASES.iter().find(|(alias, _)| *alias == label).map_or(label, |(_, service)| service),
+        };
+        rest.reverse();
+        Some(Self { name, service, region, prefix: rest.join("."), is_shared: rest.len() == 1 })
     }
 
-    /// The signing names of many services differ from their labels, so a shared endpoint is left to check the service itself.
+    /// A shared endpoint that is newer than the table is left to check the service itself, since signing names often differ from labels.
     fn accepts(&self, scope: &AwsScope) -> bool {
-        (self.is_shared || self.service == scope.service) && self.region.is_none_or(|region| region == scope.region)
+        let is_new = || self.is_shared && !Api::all().any(|api| api.is_at(&self.prefix));
+        (self.service == scope.service || self.is_listed_for(scope) || is_new()) && self.region.is_none_or(|region| region == scope.region)
+    }
+
+    fn is_listed_for(&self, scope: &AwsScope) -> bool {
+        let prefix = if self.is_interface() { self.prefix.split_once('.').map_or("", |(_, service)| service) } else { &self.prefix };
+        Api::signed_as(&scope.service).any(|api| api.is_at(prefix))
+    }
+
+    /// Whether it is a VPC endpoint of a service, as in `vpce-ID.api.ecr.REGION.vpce.amazonaws.com`.
+    fn is_interface(&self) -> bool {
+        let is_customers = self.service.starts_with("vpce-svc-");
+        self.prefix.trim_start_matches("bucket.").starts_with("vpce-") && self.name.contains(".vpce.amazonaws.") && !is_customers
     }
 }
 
@@ -195,13 +276,24 @@ mod tests {
 
     #[test]
     fn a_placeholder_must_fit_the_host_name() {
-        for (host, asked) in [("127.0.0.1:5000", "eu-west-1/sqs"), ("pinpoint.eu-west-1.amazonaws.com", "eu-west-1/mobiletargeting")] {
+        for (host, asked) in [
+            ("127.0.0.1:5000", "eu-west-1/sqs"),
+            ("pinpoint.eu-west-1.amazonaws.com", "eu-west-1/mobiletargeting"),
+            ("iam.us-gov.amazonaws.com", "us-gov-west-1/iam"),
+            ("catalog.marketplace.us-east-1.amazonaws.com", "us-east-1/aws-marketplace"),
+            ("vpce-1-a.email.eu-west-1.vpce.amazonaws.com", "eu-west-1/ses"),
+            ("b--usw2-az1--x-s3.s3express-usw2-az1.us-west-2.amazonaws.com", "us-west-2/s3express"),
+            ("brand-new.eu-west-1.api.aws", "eu-west-1/other-name"),
+        ] {
             assert_eq!(scope(ALL, host, asked).as_deref(), Ok(asked));
         }
         for (host, asked) in [
             ("abc.execute-api.us-east-1.amazonaws.com", "us-east-1/iam"),
             ("iam.s3.amazonaws.com", "us-east-1/iam"),
             ("global.s3.amazonaws.com", "us-east-1/iam"),
+            ("s3.amazonaws.com", "us-east-1/s3vectors"),
+            ("vpce-1.vpce-svc-2.us-east-1.vpce.amazonaws.com", "us-east-1/sts"),
+            ("sts.elb.cn-north-1.amazonaws.com.cn", "cn-north-1/sts"),
             ("ec2.us-east-1.amazonaws.com", "eu-west-1/ec2"),
         ] {
             assert!(scope(ALL, host, asked).unwrap_err().contains("is not an endpoint of"), "{host}");

@@ -1,116 +1,203 @@
-//! Decides which requests to AWS only read. Many of its APIs run any action on any method, so the name of the action decides.
+//! Finds out which action a request to AWS runs, and whether it only reads.
+//!
+//! The service decides the protocol, never the request: S3 ignores `X-Amz-Target`, so that header must not make a `DELETE` a read. The
+//! request does name its service, though, and a mock may serve all services on one host and route by anything. So a request is only
+//! understood if no server could find another action in it.
+
+use std::borrow::Cow;
 
 use percent_encoding::percent_decode;
 
-use super::{AwsScope, HttpRequest};
-
-/// The signing names of common services that take every action as `POST /`, and name it in a form or in a header. Other services ignore
-/// both, so the request itself cannot be trusted to tell which protocol applies. Services with a `Get` action that has an effect are left out.
-const ACTION_SERVICES: &str = "acm acm-pca application-autoscaling autoscaling cloudformation cloudtrail codebuild codedeploy config dynamodb ec2 \
-    ecr ecs elasticache elasticbeanstalk elasticloadbalancing events firehose glue iam kinesis kms logs monitoring organizations rds redshift \
-    secretsmanager servicediscovery sns sqs ssm sts tagging wafv2";
+use super::aws::{HostKind, Signed};
+use super::aws_actions::Action;
+use super::aws_apis::{Api, Resource};
+use super::{Denial, Grants, HttpRequest};
 
 const TARGET: &str = "x-amz-target";
+const FORM: &str = "application/x-www-form-urlencoded";
 
-impl HttpRequest<'_> {
-    /// The rule for a grant of one service.
-    pub(super) fn is_aws_read(&self) -> bool {
-        self.has_safe_method() && self.body == Some(&[]) && actions(self.query.as_bytes()).all(has_reading_verb)
+/// A request that is signed for AWS.
+pub(super) struct AwsRequest<'a> {
+    request: &'a HttpRequest<'a>,
+    signed: Signed,
+    /// The APIs with its signing name. There are none if the service is newer than the table.
+    apis: Vec<&'static Api>,
+}
+
+/// What a request does.
+struct Meaning {
+    /// The actions that it may run, the most likely first. A path that is newer than the table has none.
+    actions: Vec<Action>,
+    /// Whether it reads, unless one of the actions is a known exception.
+    looks_like_read: bool,
+}
+
+impl<'a> AwsRequest<'a> {
+    pub(super) fn new(request: &'a HttpRequest<'a>, signed: Signed) -> Self {
+        Self { request, apis: Api::signed_as(&signed.scope.service).collect(), signed }
     }
 
-    /// The rule for a grant of many services. Those easily include one that exchanges a signature for keys, as `GetSessionToken` does.
-    pub(super) fn is_aws_read_in(&self, scope: &AwsScope) -> bool {
-        if self.method == "POST" {
-            return ACTION_SERVICES.split(' ').any(|service| service == scope.service) && self.posted_action().is_some_and(is_plain_read);
+    pub(super) fn action(&self) -> Option<Action> {
+        self.meaning()?.actions.into_iter().next()
+    }
+
+    /// Checks that it is a read, or that its action is approved. The error holds the action that would have to be, if that is known.
+    pub(super) fn check_read(&self, grants: &Grants) -> Result<(), Option<Action>> {
+        let Meaning { actions, looks_like_read } = self.meaning().ok_or(None)?;
+        if actions.is_empty() && !looks_like_read {
+            return Err(None);
         }
-        self.is_aws_read() && self.raw_header(TARGET).next().is_none() && actions(self.query.as_bytes()).all(is_plain_read)
+        let is_read = |action: &Action| looks_like_read && !action.has_effects() && !self.may_write_elsewhere();
+        actions.into_iter().find(|action| !is_read(action) && !is_approved(action, grants)).map_or(Ok(()), |action| Err(Some(action)))
     }
 
-    /// The action of a `POST`, provided that no server could find another one in it.
-    fn posted_action(&self) -> Option<&[u8]> {
-        let body = self.body.filter(|_| self.path == "/" && self.query.is_empty() && self.raw_header("content-encoding").next().is_none())?;
-        let content_type = self.header("content-type").collect::<String>().replace(' ', "");
-        let (in_form, in_header): (Vec<_>, Vec<_>) = (actions(body).collect(), self.raw_header(TARGET).collect());
-        match (content_type.trim_end_matches(";charset=utf-8"), in_form.as_slice(), in_header.as_slice()) {
-            ("application/x-www-form-urlencoded", [action], []) => Some(*action),
-            // As in `DynamoDB_20120810.DescribeTable`.
-            ("application/x-amz-json-1.0" | "application/x-amz-json-1.1", [], [target]) if target.iter().all(is_in_target) => {
-                target.rsplit(|byte| *byte == b'.').next()
+    /// Checks that no server would answer it with credentials, unless that is approved. This also judges requests that are ambiguous.
+    pub(super) fn check_credentials(&self, grants: &Grants) -> Result<(), Denial> {
+        let service = &self.signed.scope.service;
+        if matches!(service.as_str(), "sts" | "redshift") && self.action().is_none() && self.request.body != Some(&[]) {
+            return Err(Denial::AwsScope(format!("{service} hands out credentials, and pravo cannot tell which action this request runs")));
+        }
+        match self.mentioned().into_iter().find(|action| action.issues_credentials() && !is_approved(action, grants)) {
+            Some(action) => Err(Denial::AwsCredentials(crate::text::one_line(&action.to_string(), 200))),
+            None => Ok(()),
+        }
+    }
+
+    /// Returns `None` if the request is ambiguous, or does not follow a protocol of its service.
+    fn meaning(&self) -> Option<Meaning> {
+        let HttpRequest { method, path, query, body, .. } = *self.request;
+        let (in_query, in_body) = (self.actions_in(query.as_bytes()), self.actions_in(self.parsed_body()));
+        let targets: Vec<_> = self.request.raw_header(TARGET).map(String::from_utf8_lossy).collect();
+        let has_no_input = self.request.has_safe_method() && body == Some(&[]);
+        let is_call = method == "POST" && query.is_empty() && body.is_some() && self.request.raw_header("content-encoding").next().is_none();
+        let (content_type, takes_forms) = (self.content_type(), self.apis.iter().any(|api| api.takes_forms));
+        match (in_query.as_slice(), in_body.as_slice(), targets.as_slice(), cbor_operation(path)) {
+            ([name], [], [], None) if has_no_input && (takes_forms || self.apis.is_empty()) => self.named(name, true),
+            ([], [name], [], None) if is_call && path == "/" && content_type == FORM => self.named_if(takes_forms, name),
+            ([], [], [target], None) if is_call && path == "/" && content_type.starts_with("application/x-amz-json-1.") => {
+                let (api, name) = target.rsplit_once('.').filter(|(api, _)| api.split(['.', '_']).all(is_word))?;
+                self.named_if(self.has_target(api), name)
             }
+            ([], [], [], Some((api, name))) if is_call && content_type == "application/cbor" => self.named_if(self.has_target(api), name),
+            ([], [], [], None) => Some(self.by_path(has_no_input, is_json_or_empty(&content_type) && method == "POST" && body.is_some())),
             _ => None,
         }
     }
+
+    /// The action of a service that is newer than the table can be approved, but its name is not trusted.
+    fn named_if(&self, has_protocol: bool, name: &str) -> Option<Meaning> {
+        self.named(name, has_protocol).filter(|_| has_protocol || self.apis.is_empty())
+    }
+
+    fn named(&self, name: &str, is_trusted: bool) -> Option<Meaning> {
+        let action = Some(Action::new(&self.signed.scope.service, name)).filter(Action::is_well_formed)?;
+        Some(Meaning { looks_like_read: is_trusted && action.has_reading_verb(), actions: vec![action] })
+    }
+
+    fn by_path(&self, has_no_input: bool, is_plain_post: bool) -> Meaning {
+        let resource = self.resource(self.request.path, self.signed.has_bucket_in_host);
+        let actions = routed(self.apis.iter().copied(), &resource);
+        let may_climb = resource.segments.iter().any(|segment| segment.split(['/', '\\']).any(|part| part == ".."));
+        let is_posted_read = is_plain_post && !may_climb && self.signed.host != HostKind::Customer && !actions.is_empty();
+        Meaning { looks_like_read: has_no_input || (is_posted_read && actions.iter().all(Action::has_reading_verb)), actions }
+    }
+
+    /// Whether a server that hosts several services could take this `POST` for another service's write.
+    fn may_write_elsewhere(&self) -> bool {
+        let is_write = |action: &Action| !action.has_reading_verb() || action.has_effects();
+        let anywhere = || routed(Api::all(), &self.resource(self.request.path, false));
+        let is_rest_post = self.request.method == "POST" && self.request.path != "/" && cbor_operation(self.request.path).is_none();
+        let in_bucket = || routed(Api::signed_as("s3"), &self.resource(self.request.path, true));
+        is_rest_post && self.signed.host == HostKind::Other && anywhere().iter().chain(&in_bucket()).any(is_write)
+    }
+
+    /// Every action that some server could find in the request.
+    fn mentioned(&self) -> Vec<Action> {
+        let HttpRequest { path, query, .. } = *self.request;
+        let service = &self.signed.scope.service;
+        let decoded = decode(path.as_bytes());
+        let named = [query.as_bytes(), self.parsed_body()].into_iter().flat_map(|form| self.actions_in(form));
+        let mut actions: Vec<_> = named.map(|name| Action::new(service, name.trim())).collect();
+        let targets: Vec<_> = self.request.raw_header(TARGET).map(String::from_utf8_lossy).collect();
+        let addressed = targets.iter().flat_map(|target| target.split(',')).map(|target| target.rsplit_once('.').unwrap_or(("", target)));
+        for (target, name) in addressed.chain(cbor_operation(&decoded)) {
+            let owner = self.apis.iter().copied().chain(Api::all()).find(|api| api.has_target(target.trim()));
+            actions.push(Action::new(owner.map_or(service.as_str(), |api| api.name()), name.trim()));
+        }
+        let apis: Vec<_> = if self.signed.host == HostKind::Other { Api::issuing().collect() } else { self.apis.clone() };
+        for (path, has_bucket) in [(path, false), (&decoded, false), (path, true)] {
+            actions.extend(routed(apis.iter().copied().filter(|api| !has_bucket || api.name() == "s3"), &self.resource(path, has_bucket)));
+        }
+        actions
+    }
+
+    fn resource<'r>(&'r self, path: &'r str, has_bucket_in_host: bool) -> Resource<'r> {
+        let segments = path.split('/').filter(|segment| !segment.is_empty()).map(|segment| decode(segment.as_bytes()));
+        Resource {
+            method: self.request.method,
+            segments: has_bucket_in_host.then_some(Cow::Borrowed("bucket")).into_iter().chain(segments).collect(),
+            parameters: parameters(self.request.query.as_bytes()).map(|(name, value)| (name, decode(value))).collect(),
+            headers: self.request.headers,
+        }
+    }
+
+    /// The body, unless it is an upload, which no server looks into.
+    fn parsed_body(&self) -> &[u8] {
+        self.request.body.filter(|_| !(self.request.method == "PUT" && self.signed.scope.is_s3())).unwrap_or_default()
+    }
+
+    /// The values of the parameters that name an action. REST APIs use other spellings of these names for their own purposes.
+    fn actions_in<'f>(&self, form: &'f [u8]) -> Vec<Cow<'f, str>> {
+        let may_take_forms = self.apis.is_empty() || self.apis.iter().any(|api| api.takes_forms);
+        let is_action = |name: &str| name == "Action" || (may_take_forms && ["action", "operation"].iter().any(|own| own.eq_ignore_ascii_case(name)));
+        parameters(form).filter(|(name, _)| is_action(name)).map(|(_, value)| decode(value)).collect()
+    }
+
+    fn has_target(&self, target: &str) -> bool {
+        self.apis.iter().any(|api| api.has_target(target))
+    }
+
+    fn content_type(&self) -> String {
+        self.request.header("content-type").collect::<Vec<_>>().join(",").replace(' ', "").trim_end_matches(";charset=utf-8").to_owned()
+    }
 }
 
-/// The values of the parameters that name an action, still encoded.
-fn actions(form: &[u8]) -> impl Iterator<Item = &[u8]> {
+/// The operations that these REST APIs would run, the most specific first.
+fn routed(apis: impl Iterator<Item = &'static Api>, resource: &Resource<'_>) -> Vec<Action> {
+    let mut routes: Vec<_> = apis.flat_map(|api| api.routes(resource).into_iter().map(move |route| (api, route))).collect();
+    routes.sort_by_cached_key(|(_, route)| std::cmp::Reverse(route.precedence()));
+    routes.into_iter().map(|(api, route)| Action::new(api.name(), route.operation)).collect()
+}
+
+fn is_approved(action: &Action, grants: &Grants) -> bool {
+    grants.reads.iter().any(|rule| rule.aws_action().is_some_and(|approved| approved.is(action)))
+}
+
+/// The API and the operation in `/service/API/operation/NAME`.
+fn cbor_operation(path: &str) -> Option<(&str, &str)> {
+    path.strip_prefix("/service/")?.split_once("/operation/").filter(|(api, _)| api.split(['.', '_']).all(is_word))
+}
+
+/// The decoded names and the encoded values of a form. Some servers split it at semicolons too.
+fn parameters(form: &[u8]) -> impl Iterator<Item = (Cow<'_, str>, &[u8])> {
     form.split(|byte| b"&;".contains(byte)).filter_map(|pair| {
         let mut parts = pair.splitn(2, |byte| *byte == b'=');
-        let name = percent_decode(parts.next()?).decode_utf8_lossy();
-        parts.next().filter(|_| ["Action", "Operation"].iter().any(|known| known.eq_ignore_ascii_case(&name)))
+        Some((decode(parts.next()?), parts.next().unwrap_or_default()))
     })
 }
 
-fn is_in_target(byte: &u8) -> bool {
-    byte.is_ascii_alphanumeric() || b"._".contains(byte)
+fn decode(encoded: &[u8]) -> Cow<'_, str> {
+    percent_decode(encoded).decode_utf8_lossy()
 }
 
-fn has_reading_verb(action: &[u8]) -> bool {
-    ["Describe", "Get", "List"].iter().any(|verb| action.starts_with(verb.as_bytes()))
+fn is_word(text: &str) -> bool {
+    text.bytes().all(|byte| byte.is_ascii_alphanumeric())
 }
 
-/// Whether an action reads, and issues no credentials.
-fn is_plain_read(action: &[u8]) -> bool {
-    let name = String::from_utf8_lossy(action).to_ascii_lowercase();
-    let issues_credentials = name.starts_with("get") && (name.contains("token") || name.contains("credentials"));
-    has_reading_verb(action) && action.iter().all(u8::is_ascii_alphanumeric) && !issues_credentials
+/// A form that is posted to S3 uploads an object.
+fn is_json_or_empty(content_type: &str) -> bool {
+    matches!(content_type, "" | "application/json" | "application/x-amz-json-1.1" | "application/xml")
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    const FORM: (&str, &str) = ("Content-Type", "application/x-www-form-urlencoded; charset=utf-8");
-    const JSON: (&str, &str) = ("Content-Type", "application/x-amz-json-1.0");
-
-    /// The host has a second credential, which must not hide the first.
-    fn is_read(service: &str, line: &str, headers: &[(&str, &str)], body: &str) -> bool {
-        let aws = format!(r#"{{"host": "a", "credential": {{"aws": {{"regions": ["r"], "services": ["{service}"]}}}}}}"#);
-        let other = r#"{"host": "a", "credential": {"header": {"name": "A", "value": {"env": "A"}}}}"#;
-        let grants = serde_json::from_str(&format!(r#"{{"net": [{aws}, {other}]}}"#)).unwrap();
-        let (method, target) = line.split_once(' ').unwrap();
-        let (path, query) = target.split_once('?').unwrap_or((target, ""));
-        let headers: Vec<_> = headers.iter().map(|(name, value)| ((*name).to_owned(), (*value).into())).collect();
-        HttpRequest { method, host: &"a".parse().unwrap(), path, query, headers: &headers, body: Some(body.as_bytes()) }.check_read(&grants).is_ok()
-    }
-
-    #[test]
-    fn an_action_is_judged_wherever_it_is_named() {
-        let issuing = ["GetSessionToken", "GetSession%54oken", "GetClusterCredentials"].map(|action| (action, false));
-        for (action, expected) in [("GetCallerIdentity", true), ("ListTables", true), ("AssumeRole", false)].into_iter().chain(issuing) {
-            assert_eq!(is_read("sts", &format!("GET /?Action={action}"), &[], ""), expected, "{action}");
-            assert_eq!(is_read("sts", "POST /", &[FORM], &format!("Version=1&Action={action}")), expected, "{action}");
-            assert_eq!(is_read("dynamodb", "POST /", &[JSON, ("X-Amz-Target", &format!("DynamoDB_20120810.{action}"))], "{}"), expected, "{action}");
-        }
-    }
-
-    #[test]
-    fn a_request_that_could_mean_something_else_is_not_a_read() {
-        let (list, delete) = (("X-Amz-Target", "A.ListQueues"), ("X-Amz-Target", "A.DeleteQueue"));
-        for (service, line, headers, body) in [
-            ("s3", "POST /", &[JSON, list][..], "{}"),
-            ("sqs", "DELETE /", &[JSON, list], "{}"),
-            ("sqs", "GET /", &[delete], ""),
-            ("sqs", "POST /queue", &[JSON, list], "{}"),
-            ("sqs", "POST /?Action=DeleteQueue", &[FORM], "Action=ListQueues"),
-            ("sqs", "POST /", &[FORM], "Action=ListQueues&%41ction=DeleteQueue"),
-            ("sqs", "POST /", &[FORM, delete], "Action=ListQueues"),
-            ("sqs", "POST /", &[JSON, list], "Action=DeleteQueue"),
-            ("sqs", "POST /", &[JSON, list, delete], "{}"),
-            ("sqs", "POST /", &[JSON, ("X-Amz-Target", "A.DeleteQueue, A.ListQueues")], "{}"),
-            ("sqs", "POST /", &[FORM, ("Content-Encoding", "gzip")], "Action=ListQueues"),
-        ] {
-            assert!(!is_read(service, line, headers, body), "{service} {line} {headers:?} {body}");
-        }
-    }
-}
+mod tests;

@@ -5,15 +5,25 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
+use super::aws_actions::Action;
 use super::{CapabilityError, Host};
 
-/// A request that may be sent before the apply: `METHOD [host]/path[?name=value&…]`.
+/// A request that may be sent before the apply: `METHOD [host]/path[?name=value&…]`, or an action of AWS as `service:Action`.
 ///
 /// In the path, `*` matches one segment and a final `**` matches any number. The query must match exactly: each parameter once, in any order,
 /// and no others. There, `*` matches any value.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
-pub struct ReadRule {
+pub struct ReadRule(Rule);
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+enum Rule {
+    Request(Pattern),
+    Aws(Action),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+struct Pattern {
     method: String,
     host: Option<Host>,
     path: String,
@@ -34,8 +44,21 @@ fn is_one_segment(segment: &str) -> bool {
 }
 
 impl ReadRule {
-    /// Whether it allows a request. Path and query are as sent on the wire.
+    /// Whether it allows a request. Path and query are as sent on the wire. They are not enough to match an action of AWS.
     pub fn matches(&self, method: &str, host: &Host, path: &str, query: &str) -> bool {
+        matches!(&self.0, Rule::Request(pattern) if pattern.matches(method, host, path, query))
+    }
+
+    pub(super) fn aws_action(&self) -> Option<&Action> {
+        match &self.0 {
+            Rule::Aws(action) => Some(action),
+            Rule::Request(_) => None,
+        }
+    }
+}
+
+impl Pattern {
+    fn matches(&self, method: &str, host: &Host, path: &str, query: &str) -> bool {
         self.method == method && self.host.as_ref().is_none_or(|own| own.includes(host)) && self.matches_path(path) && self.matches_query(query)
     }
 
@@ -65,7 +88,11 @@ impl FromStr for ReadRule {
     type Err = CapabilityError;
 
     fn from_str(text: &str) -> Result<Self, CapabilityError> {
-        let malformed = || CapabilityError::new("read", text, "write METHOD [host]/path[?query], such as \"POST /v1/*/search?dry=true\"");
+        if let Some(action) = Action::parse(text) {
+            return Ok(Self(Rule::Aws(action)));
+        }
+        let advice = "write METHOD [host]/path[?query], such as \"POST /v1/*/search?dry=true\", or one action of AWS, such as \"kms:Decrypt\"";
+        let malformed = || CapabilityError::new("read", text, advice);
         let (method, target) = text.split_once(' ').ok_or_else(malformed)?;
         let (host, rest) = target.split_at(target.find('/').ok_or_else(malformed)?);
         let (path, query) = rest.split_once('?').unwrap_or((rest, ""));
@@ -73,12 +100,12 @@ impl FromStr for ReadRule {
         if !is_method || text.len() > 2048 || !rest.bytes().all(|b| b.is_ascii_graphic()) || path.contains("**/") {
             return Err(malformed());
         }
-        Ok(Self {
+        Ok(Self(Rule::Request(Pattern {
             method: method.to_owned(),
             host: (!host.is_empty()).then(|| host.parse()).transpose()?,
             path: path.to_owned(),
             query: parameters(query).into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),
-        })
+        })))
     }
 }
 
@@ -97,6 +124,15 @@ impl From<ReadRule> for String {
 }
 
 impl fmt::Display for ReadRule {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.0 {
+            Rule::Request(pattern) => pattern.fmt(f),
+            Rule::Aws(action) => action.fmt(f),
+        }
+    }
+}
+
+impl fmt::Display for Pattern {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {}{}", self.method, self.host.as_ref().map(Host::to_string).unwrap_or_default(), self.path)?;
         self.query.iter().enumerate().try_for_each(|(i, (name, value))| write!(f, "{}{name}={value}", if i == 0 { '?' } else { '&' }))
@@ -133,7 +169,7 @@ mod tests {
 
     #[test]
     fn malformed_rules_are_refused() {
-        for text in ["", "POST", "post /a", "POST a", "POST /a b", "POST /**/a", "POST https://a/b"] {
+        for text in ["", "POST", "post /a", "POST a", "POST /a b", "POST /**/a", "POST https://a/b", "s3:", ":Get", "s3:Get*", "*:GetObject"] {
             assert!(text.parse::<ReadRule>().is_err(), "{text}");
         }
     }

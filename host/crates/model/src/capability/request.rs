@@ -6,7 +6,9 @@ use std::net::IpAddr;
 use percent_encoding::percent_decode;
 use serde::de::IgnoredAny;
 
-use super::{AwsScope, Credential, ExtendedCredential, Grants, Host, Terms};
+use super::aws::Signed;
+use super::aws_reads::AwsRequest;
+use super::{AwsScope, Credential, ExtendedCredential, Grants, Host, ProviderLogin, Service, Terms};
 
 /// `CONNECT` opens a tunnel. The others echo the request, including its credential.
 const FORBIDDEN_METHODS: [&str; 3] = ["CONNECT", "TRACE", "TRACK"];
@@ -49,6 +51,10 @@ pub enum Denial {
     #[doc(hidden)]
     #[error("{0}")]
     AwsScope(String),
+    /// AWS would answer this action with credentials. The action is also the rule that would allow it.
+    #[doc(hidden)]
+    #[error("{0} hands out credentials; if the provider may have them, allow it with $allow: reads: [\"{0}\"]")]
+    AwsCredentials(String),
 }
 
 fn tcp_term(host: &Host) -> &'static str {
@@ -118,8 +124,16 @@ impl HttpRequest<'_> {
             is_stated_for(self.host)
                 && self.header("host").all(|name| name.parse().is_ok_and(|host| is_stated_for(&host) || host.includes(self.host)))
         };
-        if !self.is_safe(grants) && !is_stated() {
-            return Err(Denial::Write(format!("{} {}{}", self.method, self.path, masked_query(self.query))));
+        let by_path = || format!("{} {}{}", self.method, self.path, masked_query(self.query));
+        let missing_rule = match self.as_aws(grants)? {
+            Some(request) => {
+                request.check_credentials(grants)?;
+                request.check_read(grants).err().map(|action| action.map_or_else(by_path, |action| action.to_string()))
+            }
+            None => (!self.has_safe_method()).then(by_path),
+        };
+        if let Some(rule) = missing_rule.filter(|_| !is_stated()) {
+            return Err(Denial::Write(rule));
         }
         let in_header = self.headers.iter().find_map(|(name, _)| find(&OVERRIDE_HEADERS, &name.replace('_', "-")));
         let found = in_header.or_else(|| override_in_form(self.query.as_bytes())).or_else(|| self.override_in_body());
@@ -129,26 +143,38 @@ impl HttpRequest<'_> {
     /// The AWS service and region that it is signed for, if its host has an `aws` credential.
     #[doc(hidden)]
     pub fn aws_scope(&self, grants: &Grants) -> Result<Option<AwsScope>, Denial> {
+        Ok(self.signed(grants)?.map(|signed| signed.scope))
+    }
+
+    /// The action that it runs, such as `ec2:DescribeVpcs`, if it is signed for AWS and the action is clear.
+    #[doc(hidden)]
+    pub fn aws_action(&self, grants: &Grants) -> Option<String> {
+        Some(self.as_aws(grants).ok()??.action()?.to_string())
+    }
+
+    /// Checks that AWS would not answer it with credentials, unless that is approved. [`HttpRequest::check_read`] includes this, and the
+    /// gateway also demands it during an apply.
+    #[doc(hidden)]
+    pub fn check_aws_credentials(&self, grants: &Grants) -> Result<(), Denial> {
+        self.as_aws(grants)?.map_or(Ok(()), |request| request.check_credentials(grants))
+    }
+
+    fn as_aws(&self, grants: &Grants) -> Result<Option<AwsRequest<'_>>, Denial> {
+        Ok(self.signed(grants)?.map(|signed| AwsRequest::new(self, signed)))
+    }
+
+    fn signed(&self, grants: &Grants) -> Result<Option<Signed>, Denial> {
         let authorization = self.raw_header("authorization").next().and_then(|value| str::from_utf8(value).ok());
-        let scope = |terms: &Terms| match (&terms.credential, &terms.extended) {
-            (Some(Credential::Aws { region, service, .. }), _) => Some(Ok(AwsScope::new(service, region))),
-            (_, Some(ExtendedCredential::Aws(access))) => Some(access.scope(self.host, authorization)),
-            _ => None,
+        let signed = |grant: &Host| {
+            let scope = match (&grant.terms().credential, &grant.terms().extended) {
+                (Some(Credential::Aws { region, service, .. }), _) => Ok(AwsScope::new(service, region)),
+                (_, Some(ExtendedCredential::Aws(access))) => access.scope(self.host, authorization),
+                (_, Some(ExtendedCredential::Provider(ProviderLogin { service: Service::Aws, .. }))) => self.placeholder_scope(grant),
+                _ => return None,
+            };
+            Some(scope.map(|scope| Signed::new(scope, self.host, grant)))
         };
-        self.terms(grants).find_map(scope).transpose()
-    }
-
-    fn terms<'g>(&self, grants: &'g Grants) -> impl Iterator<Item = &'g Terms> + use<'g> {
-        grants.grants_for(self.host).into_iter().flatten().map(Host::terms)
-    }
-
-    fn is_safe(&self, grants: &Grants) -> bool {
-        let by_aws_rules = |terms: &Terms| match (&terms.credential, &terms.extended) {
-            (Some(Credential::Aws { .. }), _) => Some(self.is_aws_read()),
-            (_, Some(ExtendedCredential::Aws(_))) => Some(matches!(self.aws_scope(grants), Ok(Some(scope)) if self.is_aws_read_in(&scope))),
-            _ => None,
-        };
-        self.terms(grants).find_map(by_aws_rules).unwrap_or_else(|| self.has_safe_method())
+        grants.grants_for(self.host).into_iter().flatten().find_map(signed).transpose()
     }
 
     pub(super) fn has_safe_method(&self) -> bool {
