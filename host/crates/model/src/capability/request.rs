@@ -8,6 +8,7 @@ use serde::de::IgnoredAny;
 
 use super::aws::Signed;
 use super::aws_reads::AwsRequest;
+use super::service_reads::Verdict;
 use super::{AwsScope, Credential, ExtendedCredential, Grants, Host, ProviderLogin, Service, Terms};
 
 /// `CONNECT` opens a tunnel. The others echo the request, including its credential.
@@ -55,6 +56,10 @@ pub enum Denial {
     #[doc(hidden)]
     #[error("{0} hands out credentials; if the provider may have them, allow it with $allow: reads: [\"{0}\"]")]
     AwsCredentials(String),
+    /// Another well-known service may answer this request with credentials. The rule in this field would allow it.
+    #[doc(hidden)]
+    #[error("it may hand out credentials; if the provider may have them before the apply, allow it with $allow: reads: [\"{0}\"]")]
+    Credentials(String),
 }
 
 fn tcp_term(host: &Host) -> &'static str {
@@ -125,19 +130,22 @@ impl HttpRequest<'_> {
                 && self.header("host").all(|name| name.parse().is_ok_and(|host| is_stated_for(&host) || host.includes(self.host)))
         };
         let by_path = || format!("{} {}{}", self.method, self.path, masked_query(self.query));
+        let verdict = self.verdict(grants);
         let missing_rule = match self.as_aws(grants)? {
             Some(request) => {
                 request.check_credentials(grants)?;
                 request.check_read(grants).err().map(|action| action.map_or_else(by_path, |action| action.to_string()))
             }
-            None => (!self.has_safe_method()).then(by_path),
+            None => (verdict == Verdict::Write).then(by_path),
         };
         if let Some(rule) = missing_rule.filter(|_| !is_stated()) {
             return Err(Denial::Write(rule));
         }
         let in_header = self.headers.iter().find_map(|(name, _)| find(&OVERRIDE_HEADERS, &name.replace('_', "-")));
         let found = in_header.or_else(|| override_in_form(self.query.as_bytes())).or_else(|| self.override_in_body());
-        found.map_or(Ok(()), |part| Err(Denial::Override(part)))
+        found.map_or(Ok(()), |part| Err(Denial::Override(part)))?;
+        // This comes last, so that it is the only objection to a request that gets it.
+        if verdict == Verdict::Credential && !is_stated() { Err(Denial::Credentials(by_path())) } else { Ok(()) }
     }
 
     /// The AWS service and region that it is signed for, if its host has an `aws` credential.

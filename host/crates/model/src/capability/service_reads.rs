@@ -4,7 +4,7 @@ use percent_encoding::percent_decode_str;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
-use super::{HttpRequest, Service};
+use super::{ExtendedCredential, Grants, HttpRequest, Service};
 
 /// In Vault's secrets engines, these segments are followed by the name of what is issued or revealed.
 const VAULT_CREDENTIALS: [&str; 10] = ["creds", "sts", "static-creds", "static-cred", "token", "user_token", "key", "code", "export", "backup"];
@@ -43,8 +43,22 @@ struct GraphqlRequest {
 }
 
 impl HttpRequest<'_> {
+    /// The well-known service whose login is sent with it.
+    #[doc(hidden)]
+    pub fn service(&self, grants: &Grants) -> Option<Service> {
+        grants.grants_for(self.host).into_iter().flatten().find_map(|grant| match &grant.terms().extended {
+            Some(ExtendedCredential::Provider(login)) => Some(login.service),
+            _ => None,
+        })
+    }
+
+    /// Judges it by the rules of its service, or else by its method.
+    pub(super) fn verdict(&self, grants: &Grants) -> Verdict {
+        self.service(grants).and_then(|service| self.verdict_of(service)).unwrap_or_else(|| Verdict::read_if(self.has_safe_method()))
+    }
+
     /// `None` for AWS, which has rules of its own.
-    pub(super) fn verdict_of(&self, service: Service) -> Option<Verdict> {
+    fn verdict_of(&self, service: Service) -> Option<Verdict> {
         let judge = match service {
             Service::Aws => return None,
             Service::Cloudflare => Self::cloudflare,
