@@ -89,8 +89,9 @@ impl Terms {
     pub(super) fn credential_parts(&self) -> BTreeSet<String> {
         let header = |name: &str| format!("the header {:?}", name.to_ascii_lowercase());
         match (&self.credential, &self.extended) {
-            // A provider's login yields to a credential in `$allow`.
-            (None, None | Some(ExtendedCredential::Provider(_))) => BTreeSet::new(),
+            (None, None) => BTreeSet::new(),
+            // Next to a credential from `$allow`, it only brings its service's rules and TLS settings.
+            (_, Some(ExtendedCredential::Provider(_))) => ["the provider's login".to_owned()].into(),
             (Some(Credential::Tls { .. }), _) => ["the client certificate".to_owned()].into(),
             (Some(Credential::Header { name, .. }), _) => [header(name)].into(),
             (_, Some(ExtendedCredential::Headers(headers))) => headers.keys().map(|name| header(name)).collect(),

@@ -2,20 +2,24 @@
 
 use std::time::{Duration, SystemTime};
 
+use percent_encoding::percent_decode_str;
 use pravo_model::capability::{Host, SecretSource};
 use pravo_model::text::one_line;
 use serde_json::{Map, Value};
 
 use super::granted::Context;
-use super::resolved::Resolved;
+use super::resolved::{MIN_HIDDEN, Resolved};
 use crate::egress::{Body, Request, TlsOptions};
 use crate::error::{Error, ErrorCode};
+
+/// The header that carries the token.
+const TOKEN: &str = "x-vault-token";
 
 /// A token for Vault, and the headers that accompany it.
 #[derive(Clone)]
 pub struct VaultLogin {
-    /// Where the token comes from.
-    pub token: VaultToken,
+    /// Where the token comes from, or `None` if another credential adds it.
+    pub token: Option<VaultToken>,
     /// Further headers, such as those that a proxy in front of Vault demands.
     pub headers: Vec<(String, String)>,
 }
@@ -44,7 +48,10 @@ pub struct AuthMethod {
 
 impl VaultLogin {
     pub(super) async fn add_to(&self, resolved: &mut Resolved, grant: &Host, tls: &TlsOptions, context: Context<'_>) -> Result<(), Error> {
-        let token = match &self.token {
+        // These are not masked, because Vault does not echo them and they may be ordinary words.
+        self.headers.iter().try_for_each(|(name, value)| resolved.header(name, value))?;
+        let Some(token) = &self.token else { return Ok(()) };
+        let token = match token {
             VaultToken::Given(token) => token.clone(),
             VaultToken::Source(source) => {
                 // Vault rejects an old token with 403, like any request that a policy denies. So a file is read for each request.
@@ -53,8 +60,6 @@ impl VaultLogin {
             }
             VaultToken::Method(method) => self.log_in(method, resolved, grant, tls, context).await?,
         };
-        // These are not masked, because Vault does not echo them and they may be ordinary words.
-        self.headers.iter().try_for_each(|(name, value)| resolved.header(name, value))?;
         resolved.secret_header(TOKEN, token.trim())
     }
 
@@ -86,5 +91,12 @@ impl AuthMethod {
     }
 }
 
-/// The header that carries the token.
-const TOKEN: &str = "x-vault-token";
+impl Resolved {
+    /// The token for Vault, if the response at this path contains it. There it is masked even if it is as short as `root`.
+    pub(crate) fn echoed_at(&self, path: &str) -> Option<String> {
+        let token = self.headers.get(TOKEN)?.to_str().ok().filter(|token| (1..MIN_HIDDEN).contains(&token.len()))?;
+        let path = percent_decode_str(path).decode_utf8_lossy().to_lowercase();
+        let echoes = ["lookup", "lookup-self", "renew", "renew-self"].iter().any(|name| path.trim_end_matches('/').ends_with(name));
+        (echoes && path.contains("token/")).then(|| token.to_owned())
+    }
+}

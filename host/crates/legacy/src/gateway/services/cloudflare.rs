@@ -47,17 +47,15 @@ impl Key {
 impl Service for Cloudflare {
     fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String> {
         instance.refuse_other_secrets(&with_placeholders(instance, Variables::new()).config)?;
-        instance.settings.require_known(["base_url", "api_hostname"])?;
-        // Version 5 has the first setting, and earlier versions have the second.
-        let url = instance.setting("base_url", &["CLOUDFLARE_BASE_URL"]);
-        let url = url.or_else(|| instance.setting("api_hostname", &["CLOUDFLARE_API_HOSTNAME"]).map(|name| format!("https://{name}")));
-        let endpoint = Endpoint::parse("base_url or api_hostname", url.as_deref().unwrap_or("https://api.cloudflare.com"), &["cloudflare.com"])?;
-        Ok(endpoint.needs(capability::Service::Cloudflare, BTreeMap::new()))
+        Ok(endpoint(instance)?.needs(capability::Service::Cloudflare, BTreeMap::new()))
     }
 
     fn login(&self, instance: &Instance<'_>) -> Result<Login, String> {
         if instance.settings.variable(&["CLOUDFLARE_CUSTOM_HEADERS"]).is_some() {
             return Err("pravo does not send the headers in CLOUDFLARE_CUSTOM_HEADERS, which may hold credentials; unset it".to_owned());
+        }
+        if instance.has_granted_credential(&endpoint(instance)?.host)? {
+            return Ok(Login::default());
         }
         let found: Vec<_> = KEYS.iter().filter_map(|key| Some((key, key.value(instance)?))).collect();
         // Versions of the provider differ in which one they use.
@@ -71,6 +69,14 @@ impl Service for Cloudflare {
     fn redact(&self, instance: &Instance<'_>, variables: Variables) -> Redacted {
         instance.without_secrets(with_placeholders(instance, variables))
     }
+}
+
+fn endpoint(instance: &Instance<'_>) -> Result<Endpoint, String> {
+        instance.settings.require_known(["base_url", "api_hostname"])?;
+        // Version 5 has the first setting, and earlier versions have the second.
+        let url = instance.setting("base_url", &["CLOUDFLARE_BASE_URL"]);
+        let url = url.or_else(|| instance.setting("api_hostname", &["CLOUDFLARE_API_HOSTNAME"]).map(|name| format!("https://{name}")));
+        Endpoint::parse("base_url or api_hostname", url.as_deref().unwrap_or("https://api.cloudflare.com"), &["cloudflare.com"])
 }
 
 /// Each placeholder stays where its key was, because the provider demands that a key and its address come from the same place.

@@ -29,8 +29,7 @@ impl Service for Datadog {
             return Err("pravo cannot log in to Datadog through a cloud; unset cloud_provider_type, and set api_key and app_key".to_owned());
         }
         instance.refuse_other_secrets(&with_placeholders(instance, Variables::new()).config)?;
-        instance.settings.require_known(["api_url"])?;
-        let endpoint = Endpoint::parse("api_url", value(instance, URL)?.as_deref().unwrap_or("https://api.datadoghq.com"), &SITES)?;
+        let endpoint = endpoint(instance)?;
         let mut needs = endpoint.needs(capability::Service::Datadog, BTreeMap::new());
         // The data source `datadog_ip_ranges` reads this host, which needs no key.
         let site = endpoint.host.name().strip_prefix("api.").filter(|_| !endpoint.is_self_hosted());
@@ -39,6 +38,9 @@ impl Service for Datadog {
     }
 
     fn login(&self, instance: &Instance<'_>) -> Result<Login, String> {
+        if instance.has_granted_credential(&endpoint(instance)?.host)? {
+            return Ok(Login::default());
+        }
         let headers = match value(instance, TOKEN)? {
             Some(token) => vec![("authorization", Some(format!("Bearer {token}")))],
             None => vec![("dd-api-key", value(instance, API_KEY)?), ("dd-application-key", value(instance, APP_KEY)?)],
@@ -50,6 +52,11 @@ impl Service for Datadog {
     fn redact(&self, instance: &Instance<'_>, variables: Variables) -> Redacted {
         instance.without_secrets(with_placeholders(instance, variables))
     }
+}
+
+fn endpoint(instance: &Instance<'_>) -> Result<Endpoint, String> {
+    instance.settings.require_known(["api_url"])?;
+    Endpoint::parse("api_url", value(instance, URL)?.as_deref().unwrap_or("https://api.datadoghq.com"), &SITES)
 }
 
 /// Versions of the provider differ in which of the two variables they prefer.

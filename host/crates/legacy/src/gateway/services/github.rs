@@ -39,7 +39,9 @@ impl Service for Github {
 
     fn login(&self, instance: &Instance<'_>) -> Result<Login, String> {
         let (settings, api) = (&instance.settings, api(&instance.settings)?);
-        let secret = if has_app(settings) {
+        let secret = if instance.has_granted_credential(&api.host)? {
+            Secret::None
+        } else if has_app(settings) {
             Secret::GithubApp(Box::new(app(settings, &api)?))
         } else if APP.iter().all(|(_, variable)| settings.variable(&[variable]).is_some()) {
             // Only some versions of the provider use them without the block.
@@ -99,7 +101,8 @@ fn app(settings: &Settings<'_>, api: &Endpoint) -> Result<GithubApp, String> {
 
 fn with_placeholders(instance: &Instance<'_>, variables: Variables) -> Redacted {
     let (settings, mut redacted) = (&instance.settings, instance.unredacted(variables));
-    let has_login = has_app(settings) || token(settings).is_some() || command_line(settings).is_some();
+    let is_granted = api(settings).is_ok_and(|api| instance.has_granted_credential(&api.host) == Ok(true));
+    let has_login = is_granted || has_app(settings) || token(settings).is_some() || command_line(settings).is_some();
     unset(&mut redacted.config, |name| name == "app_auth");
     redacted.replace_credential("token", &["GITHUB_TOKEN"], has_login.then_some(MARK));
     redacted.variables.retain(|name, _| !name.starts_with("GITHUB_APP_") && !name.starts_with("GH_"));

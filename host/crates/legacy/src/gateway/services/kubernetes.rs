@@ -37,6 +37,9 @@ impl Service for Kubernetes {
         let Some(context) = self.context(&instance.settings)? else { return Ok(Needs::default()) };
         let cluster = context.cluster();
         let endpoint = Endpoint::parse("the cluster's server", &cluster.server, &[])?;
+        if instance.asked.grant_for(&endpoint.host).is_ok_and(|grant| grant.terms().has_credential() || grant.terms().authority.is_some()) {
+            return Err("$allow has a credential or an authority for the cluster; use the provider's own settings, such as exec, instead".to_owned());
+        }
         let paths: Vec<_> = settings.get("config_path", &[]).into_iter().chain(settings.list("config_paths").unwrap_or_default()).collect();
         // As for the bundled provider, what a kubeconfig says about the server and the command is pinned.
         let pinned = approved([

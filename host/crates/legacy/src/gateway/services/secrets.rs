@@ -1,6 +1,6 @@
 //! Finds the credentials that pravo does not take over, and keeps them from the process.
 
-use pravo_model::capability::SecretSource;
+use pravo_model::capability::{Host, SecretSource};
 use pravo_model::{Path, PathStep, Value};
 use pravo_net::egress::is_placeholder;
 
@@ -60,6 +60,16 @@ impl Instance<'_> {
                  grant its host with a credential in $allow: net"
             ))
         })
+    }
+
+    /// Whether `$allow` has a credential for the provider's own server. It replaces the provider's login, which must then be a
+    /// placeholder, because the two may belong to different accounts.
+    pub(super) fn has_granted_credential(&self, server: &Host) -> Result<bool, String> {
+        if !self.asked.grant_for(server).is_ok_and(|grant| grant.terms().has_credential()) {
+            return Ok(false);
+        }
+        let own = self.secret_settings(self.settings.config).first().map(Path::to_string).or(self.stray_variable().map(str::to_owned));
+        own.map_or(Ok(true), |own| Err(format!("{own} holds a credential, and $allow has another one for {server}; keep one of them")))
     }
 
     /// What the process gets if nothing is known about its credentials.

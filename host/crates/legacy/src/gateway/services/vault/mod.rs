@@ -44,7 +44,9 @@ impl Service for Vault {
         if let Some((name, advice)) = UNSUPPORTED.iter().find(|(name, _)| settings.variable(&[name]).is_some()) {
             return Err(format!("pravo does not support {name}; {advice}"));
         }
-        let login = VaultLogin { token: token::find(settings, &endpoint(settings)?)?, headers: headers(settings)? };
+        let server = endpoint(settings)?;
+        let token = if instance.has_granted_credential(&server.host)? { None } else { Some(token::find(settings, &server)?) };
+        let login = VaultLogin { token, headers: headers(settings)? };
         Ok(Login { secret: Secret::Vault(Box::new(login)), tls: tls::options(settings)? })
     }
 
