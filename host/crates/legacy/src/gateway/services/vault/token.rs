@@ -27,7 +27,7 @@ pub(super) fn approved_settings(settings: &Settings<'_>) -> Result<BTreeMap<Stri
     block.settings.require_known(["path", "mount", "namespace", "role", "name", "username", "filename", "password_file"])?;
     let own = |name| block.settings.get(name, &[]);
     Ok(approved([
-        ("login", Some(if block.name == TOKEN_FILE { "token file".to_owned() } else { block.path()? })),
+        ("login", Some(if block.name == TOKEN_FILE { TOKEN_FILE.to_owned() } else { block.path()? })),
         ("namespace", block.namespace(settings.get("namespace", &[]))),
         ("role", own("role").or_else(|| own("name")).or_else(|| block.settings.within("parameters").get("role", &[]))),
         ("username", own("username")),
