@@ -114,7 +114,7 @@ fn command_with_absolute_paths(directory: &Path) -> Result<AnyCommand, Failure> 
 
 /// Whether a command stops gracefully when it receives a signal. All other commands exit immediately.
 fn stops_gracefully(command: &AnyCommand) -> bool {
-    let AnyCommand::Released(command) = command else { return false };
+    let AnyCommand::Released(command) = command else { return matches!(command, AnyCommand::Grants(_)) };
     // A recording has to destroy the real objects that it has created.
     let is_recording = matches!(**command, Command::Provider(commands::provider::Provider::Test { record: true, .. }));
     is_recording || matches!(**command, Command::Plan(_) | Command::Apply(_) | Command::Destroy(_) | Command::Undo(_) | Command::Drift(_))

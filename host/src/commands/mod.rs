@@ -6,6 +6,7 @@ pub(crate) mod console;
 pub(crate) mod drift;
 pub(crate) mod eval;
 pub(crate) mod fmt;
+pub(crate) mod grants;
 pub(crate) mod graph;
 pub(crate) mod init;
 pub(crate) mod manual;
@@ -32,6 +33,7 @@ use crate::invocation::{AnyCommand, Invocation};
 pub(crate) async fn dispatch_any(startup: &Startup, command: AnyCommand) -> Outcome {
     match command {
         AnyCommand::Released(command) => dispatch(startup, *command).await,
+        AnyCommand::Grants(arguments) => grants::run(&startup.enter()?, &arguments).await,
         AnyCommand::Mod(command) => {
             context::trust(&startup.environment).require_review("create, tidy or publish CUE modules")?;
             module::run(&startup.enter()?, &command)

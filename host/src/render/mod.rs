@@ -9,6 +9,7 @@
 pub mod diff;
 pub mod document;
 mod entry;
+pub(crate) mod grants;
 pub mod json;
 mod kubernetes;
 mod line;

@@ -43,6 +43,24 @@ fn a_stated_read_is_sent_once_it_is_approved() {
 }
 
 #[test]
+fn the_grants_that_a_plan_needs_are_enough_for_it() {
+    let server = Server::service("https");
+    let wide = grant(&server.host, BEARER).replace('[', r#"["unused.invalid", "#);
+    let project = project(&format!(r#"{wide}, reads: ["POST /search", "POST /unused"]"#));
+    fetch(&project, &format!("{}/search", server.url), r#"method: "POST""#);
+    let printed = run(&project, "grants", &[]).exits(0).stdout;
+    let host = format!(r#"{{host: "{}", private: true, authority: {{file: "ca.pem"}}, credential: {{bearer: {{env: "API_TOKEN"}}}}}}"#, server.host);
+    assert_eq!(printed, format!("// $http sent 1 request.\n$allow: {{\n\tnet: [\n\t\t{host},\n\t]\n\treads: [\n\t\t\"POST /search\",\n\t]\n}}\n"));
+    let document: serde_json::Value = serde_json::from_str(&run(&project, "grants --json", &[]).exits(0).stdout).unwrap();
+    assert_eq!(document["instances"][0]["allow"]["reads"], serde_json::json!(["POST /search"]));
+
+    declare(&project, "http", &printed);
+    run(&project, "plan", &[]).exits(0);
+    fetch(&project, &format!("{}/unused", server.url), r#"method: "POST""#);
+    assert_eq!(run(&project, "grants", &[]).exits(1).says(&[r#"reads: ["POST /unused"]"#]).stdout, "");
+}
+
+#[test]
 fn a_wildcard_that_the_manifest_does_not_state_is_not_approved() {
     let project = Sandbox::new();
     declare(&project, "http", r#"$allow: net: ["*.api.invalid"]"#);

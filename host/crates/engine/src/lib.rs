@@ -74,5 +74,6 @@ pub use self::{
     plan::{PUBLISH, PUBLISHED, Place, PlanRun, Provenance, Publication, PublishAction, PublishedChange},
     providers::consent::Consent,
     providers::instances::stored::EXPOSED as EXPOSED_ANNOTATION,
+    providers::pool::InstanceTraffic,
     run::engine::Engine,
 };

@@ -8,6 +8,7 @@ use pravo_model::capability::Allow;
 use pravo_model::provider::{FailureKind, ProviderDiagnostic, Reply};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::{Type, Value};
+use pravo_net::egress::Observed;
 use tokio::sync::{OnceCell, watch};
 
 use crate::confine::Policy;
@@ -60,6 +61,8 @@ pub(crate) struct Session {
     pub(crate) legacy_types: Mutex<HashSet<String>>,
     /// The object types of resources, derived once.
     pub(crate) types: Mutex<HashMap<String, Arc<Type>>>,
+    /// What its processes have sent through the gateway.
+    pub(crate) observed: Arc<Observed>,
     /// Never sends anything. Its receivers wake up when the session is dropped.
     alive: watch::Sender<()>,
 }
@@ -96,6 +99,7 @@ impl Session {
             ephemerals: Mutex::default(),
             legacy_types: Mutex::default(),
             types: Mutex::default(),
+            observed: Arc::default(),
             alive,
         }
     }

@@ -12,6 +12,9 @@ mod private;
 use serde::{Deserialize, Serialize};
 
 #[cfg(feature = "host")]
+#[doc(hidden)]
+pub use self::host::Traffic;
+#[cfg(feature = "host")]
 pub use self::host::{
     Called, FailureKind, ListRequest, ListedObject, MoveRequest, Progress, Provider, ProviderBinding, ProviderFailure, Providers, Subject,
 };

@@ -12,12 +12,12 @@ use pravo_model::json;
 use pravo_model::normal::{is_normal, respell, respell_path};
 use pravo_model::provider::{
     ApplyRequest, Called, CurrentObject, FailureKind, OpenedEphemeral, PlanRequest, PlannedObject, Progress, Provider, ProviderFailure, Reply,
-    StoredObject, Subject,
+    StoredObject, Subject, Traffic,
 };
 use pravo_model::schema::{Block, ProviderSchema, with_blocks};
 use pravo_model::specification::Kind;
 use pravo_model::{Type, Value};
-use pravo_net::egress::Effect;
+use pravo_net::egress::{Effect, Observed};
 
 use crate::bindings::types;
 use crate::convert::{decode, diagnostics, encode, outcome, path};
@@ -375,6 +375,10 @@ impl Provider for WasmProvider {
 
     async fn stop(&self) {
         self.pool.shared.stop();
+    }
+
+    fn traffic(&self) -> Option<Traffic> {
+        self.pool.shared.egress.observed().map(Observed::traffic)
     }
 
     fn applies_serially(&self) -> bool {

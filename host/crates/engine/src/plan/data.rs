@@ -17,6 +17,7 @@ use super::provenance::Provenance;
 use super::publication::{Publication, PublishedChange};
 use super::round::Remaining;
 use crate::plan::stored_value;
+use crate::providers::pool::InstanceTraffic;
 use crate::providers::subject::Subject;
 use crate::records::renewal::Observed;
 
@@ -43,9 +44,16 @@ pub struct Plan {
     /// The addresses from `--target`, with aliases resolved. Not saved in plan files.
     pub targets: Vec<Address>,
     pub(crate) content: Content,
+    pub(crate) traffic: BTreeMap<Address, InstanceTraffic>,
 }
 
 impl Plan {
+    /// What the providers have sent while planning, by instance. Not saved in plan files.
+    #[doc(hidden)]
+    pub fn traffic(&self) -> &BTreeMap<Address, InstanceTraffic> {
+        &self.traffic
+    }
+
     /// A plan that changes nothing but published values.
     #[doc(hidden)]
     pub fn of_publication(publication: Publication) -> Self {

@@ -163,6 +163,7 @@ impl<'a> PlanRun<'a> {
         let planned = planned(&self, &services).await;
         let warnings = services.ephemerals.close().await;
         let mut plan = planned?;
+        plan.traffic = services.pool.traffic();
         plan.document.warnings.extend(warnings);
         if self.round.remaining.is_none() {
             plan.document.warnings.extend(stored::exposure_warning(&stored::exposed(&*self.engine.providers, self.state)?));

@@ -190,6 +190,10 @@ impl Bulk {
 
 #[async_trait]
 impl Provider for Bulk {
+    fn traffic(&self) -> Option<Traffic> {
+        self.provider.traffic()
+    }
+
     async fn read(&self, type_name: &str, objects: &[CurrentObject]) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure> {
         match objects {
             [object] if self.is_bulk(type_name) => {

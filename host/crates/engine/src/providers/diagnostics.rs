@@ -121,6 +121,9 @@ impl Reporter {
 
     /// Converts a diagnostic from the provider.
     pub(crate) fn convert(&self, phase: Phase, reported: ProviderDiagnostic) -> Diagnostic {
+        if reported.is_doubt() {
+            return self.failed(&ProviderFailure { kind: FailureKind::Denied, message: reported.summary, detail: reported.detail });
+        }
         let summary = if reported.summary.is_empty() { "the provider gave no reason".to_owned() } else { self.redact(&reported.summary) };
         let diagnostic = if reported.error {
             Diagnostic::error(format!("{}.rejected", phase.name()), summary)
@@ -139,8 +142,9 @@ impl Reporter {
             FailureKind::Crashed => "provider.crashed",
             FailureKind::TimedOut => "provider.timed_out",
             FailureKind::Limit => "provider.limit",
+            FailureKind::Denied => "provider.denied",
             FailureKind::Invalid => "provider.invalid",
-            _ => "provider.cancelled",
+            FailureKind::Cancelled => "provider.cancelled",
         };
         let diagnostic =
             Diagnostic::error(code, format!("{}: {}", self.address, self.redact(&failure.message))).with_detail(self.redact(&failure.detail));

@@ -1,11 +1,11 @@
 //! Starts providers on first use, once for each combination of package, grants and configuration.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::Deref;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use pravo_diag::Diagnostic;
-use pravo_model::provider::{Provider, ProviderBinding, Providers, Subject};
+use pravo_model::provider::{Provider, ProviderBinding, Providers, Subject, Traffic};
 use pravo_model::schema::{Block, ProviderSchema};
 use pravo_model::specification::Kind;
 use pravo_model::state::{Record, StateError, StateView};
@@ -46,6 +46,8 @@ impl Deref for Running {
 pub(crate) struct Slot {
     pub(crate) reporter: Reporter,
     binding: ProviderBinding,
+    /// The instances that have this configuration.
+    instances: Mutex<BTreeSet<Address>>,
     /// The configured attributes. `None` for an unconfigured provider, as used for functions.
     config: Option<Value>,
     /// The sensitive and ephemeral parts of the configuration.
@@ -63,6 +65,16 @@ impl Slot {
     pub(crate) fn running(&self) -> Option<Arc<Running>> {
         self.started.get()?.as_ref().ok().cloned()
     }
+}
+
+/// What the provider of an instance has sent during a plan.
+#[doc(hidden)]
+#[derive(Clone, Debug)]
+pub struct InstanceTraffic {
+    /// The provider's package.
+    pub package: String,
+    /// `None` if pravo cannot see its requests.
+    pub traffic: Option<Traffic>,
 }
 
 /// All providers of a run.
@@ -159,8 +171,17 @@ impl Pool {
             if let (Some(config), Ok(schema)) = (&config, self.providers.schema(&binding.package)) {
                 reporter.hide(config, &[sensitive, &sensitive_paths((&schema.provider).into(), config)].concat());
             }
-            Arc::new(Slot { reporter, binding: binding.clone(), config, hidden: sensitive.to_vec(), site: OnceLock::new(), started: OnceCell::new() })
+            Arc::new(Slot {
+                reporter,
+                binding: binding.clone(),
+                instances: Mutex::default(),
+                config,
+                hidden: sensitive.to_vec(),
+                site: OnceLock::new(),
+                started: OnceCell::new(),
+            })
         });
+        slot.instances.lock().unwrap_or_else(PoisonError::into_inner).insert(address.clone());
         Arc::clone(slot)
     }
 
@@ -263,6 +284,17 @@ impl Pool {
         let account = reporter.optional(Phase::Configure, provider.account().await, &mut errors).map(Option::flatten);
         let reason = || errors.iter().find(|error| error.is_error()).map(|error| error.summary.clone()).unwrap_or_default();
         Ok(running(site.with_account(account.map_err(|Failed| reason()))))
+    }
+
+    /// The traffic of the instances whose providers have been configured.
+    pub(crate) fn traffic(&self) -> BTreeMap<Address, InstanceTraffic> {
+        let mut all = BTreeMap::new();
+        for slot in self.slots.lock().unwrap_or_else(PoisonError::into_inner).values().filter(|slot| slot.config.is_some()) {
+            let Some(running) = slot.running() else { continue };
+            let traffic = InstanceTraffic { package: slot.binding.package.clone(), traffic: running.traffic() };
+            all.extend(slot.instances.lock().unwrap_or_else(PoisonError::into_inner).iter().map(|address| (address.clone(), traffic.clone())));
+        }
+        all
     }
 
     /// Whether any provider has started.

@@ -51,6 +51,15 @@ async fn a_failed_create_that_left_something_is_replaced() {
 }
 
 #[tokio::test]
+async fn a_create_that_only_the_host_doubts_is_read_again_and_not_replaced() {
+    let mut bench = three();
+    bench.fault("create a", Fault::Doubted);
+    assert_eq!(fails(&mut bench).await.1, ["a: refused", "failed a", "skipped b"]);
+    bench.no_faults();
+    assert_eq!(bench.planned().await, ["+ b", "+1 ~0 -0 =0", "planned 2 of 3, 1 unchanged and skipped, 1 refreshed, 1 not read."]);
+}
+
+#[tokio::test]
 async fn a_result_that_contradicts_the_plan_is_recorded_and_tainted() {
     let mut bench = three();
     bench.fault("create a", Fault::Contradict);

@@ -17,6 +17,8 @@ pub(super) enum Fault {
     Reject,
     /// It returns an error after creating the object.
     Partial,
+    /// It succeeds, but the host doubts the result.
+    Doubted,
     /// The provider crashes after it did what it was asked to.
     Crash,
     /// It returns a different value than it planned.
@@ -281,6 +283,7 @@ impl Provider for Fakes {
         let object = CurrentObject { value, private: b"made".to_vec() };
         match fault {
             Some(Fault::Crash) => Err(crashed(operation)),
+            Some(Fault::Doubted) => Ok(Reply::of(object).doubted(ProviderFailure { message: "refused".into(), ..crashed(operation) })),
             Some(Fault::Partial) => Ok(Reply { value: Some(object), ..rejected(operation)? }),
             _ => Ok(Reply::of(object)),
         }

@@ -167,6 +167,10 @@ impl Provider for BinaryProvider {
         crate::location::account(self, &self.sessions.program, &self.allow, &self.session().config).await
     }
 
+    fn traffic(&self) -> Option<Traffic> {
+        self.sessions.program.gateway.as_ref().map(|_| self.session().observed.traffic())
+    }
+
     fn has_legacy_types(&self, type_name: &str) -> bool {
         lock(&self.session().legacy_types).contains(type_name)
     }

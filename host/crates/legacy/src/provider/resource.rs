@@ -112,7 +112,7 @@ impl<'a> Resource<'a> {
         let doubt = self.lease.plugin.refusal().or_else(|| self.session.check_result(response.new_state.as_ref()).err());
         let reply = self.applied(asked, response, identity)?;
         Ok(match doubt {
-            Some(doubt) => doubted(reply, doubt.of(self.session.provider_name())),
+            Some(doubt) => reply.doubted(doubt.of(self.session.provider_name())),
             None => reply,
         })
     }
@@ -157,12 +157,4 @@ impl<'a> Resource<'a> {
     pub(super) fn upgrade_request(&self, version: u64, json: Vec<u8>) -> proto::UpgradeRequest {
         proto::UpgradeRequest { type_name: self.name.to_owned(), version: version.cast_signed(), raw: Some(proto::RawState { json }) }
     }
-}
-
-/// Fails a change whose result pravo cannot believe. An object that the provider returns is still recorded, but its claim that the
-/// object is gone is dropped.
-fn doubted(mut reply: Reply<CurrentObject>, doubt: ProviderFailure) -> Reply<CurrentObject> {
-    reply.value = reply.value.filter(|object| !object.value.is_null());
-    reply.diagnostics.insert(0, ProviderDiagnostic { error: true, summary: doubt.message, detail: doubt.detail, path: Path::default() });
-    reply
 }

@@ -1,11 +1,13 @@
 //! How the host calls providers. Providers themselves do not need any of this.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
 
-use super::{ApplyRequest, CurrentObject, OpenedEphemeral, PlanRequest, PlannedObject, Reply, StoredObject};
+use super::{ApplyRequest, CurrentObject, OpenedEphemeral, PlanRequest, PlannedObject, ProviderDiagnostic, Reply, StoredObject};
+use crate::capability::{Host, ReadRule};
 use crate::schema::{Kind, ProviderSchema};
 use crate::{Location, Path, Value};
 
@@ -157,6 +159,12 @@ pub trait Provider: Send + Sync {
         false
     }
 
+    /// What the provider has sent since the host began to observe it. `None` if the host cannot see its requests.
+    #[doc(hidden)]
+    fn traffic(&self) -> Option<Traffic> {
+        None
+    }
+
     /// Whether `read`, `plan`, the imports, `read_data`, `open` and `plan_action` may return [`Reply::deferred`].
     fn may_defer(&self) -> bool {
         false
@@ -195,6 +203,48 @@ pub trait Provider: Send + Sync {
     /// Runs an action.
     async fn invoke_action(&self, type_name: &str, _config: &Value, _progress: Progress) -> Called<()> {
         Ok(Reply::error(format!("the provider has no action {type_name}")))
+    }
+}
+
+/// The narrowest network grants for the requests that a provider has sent.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Traffic {
+    /// The hosts that it has contacted, as `$allow` lists them.
+    pub net: BTreeSet<Host>,
+    /// The rules without which a request would not have counted as a read.
+    pub reads: BTreeSet<ReadRule>,
+    /// The actions that it has called on AWS, such as `ec2:DescribeVpcs`.
+    pub actions: BTreeSet<String>,
+    /// The number of requests and TCP connections.
+    pub requests: u64,
+}
+
+/// The attribute that marks an error as the host's doubt. No schema has a name with `$`.
+const DOUBT: &str = "$doubt";
+
+#[doc(hidden)]
+impl Reply<CurrentObject> {
+    /// Fails a change whose result the host cannot believe. An object that the provider returns is kept, so that it is recorded, but its
+    /// claim that the object is gone is dropped.
+    #[must_use]
+    pub fn doubted(mut self, doubt: ProviderFailure) -> Self {
+        self.value = self.value.filter(|object| !object.value.is_null());
+        self.diagnostics.insert(0, ProviderDiagnostic { error: true, summary: doubt.message, detail: doubt.detail, path: Path::attribute(DOUBT) });
+        self
+    }
+
+    /// Whether the provider itself has reported an error.
+    pub fn is_rejected(&self) -> bool {
+        self.diagnostics.iter().any(|diagnostic| diagnostic.error && !diagnostic.is_doubt())
+    }
+}
+
+#[doc(hidden)]
+impl ProviderDiagnostic {
+    /// Whether it comes from [`Reply::doubted`].
+    pub fn is_doubt(&self) -> bool {
+        self.error && self.path == Path::attribute(DOUBT)
     }
 }
 

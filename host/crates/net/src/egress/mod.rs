@@ -14,6 +14,7 @@
 mod cassette;
 mod files;
 mod message;
+mod observed;
 mod placeholder;
 mod policy;
 mod request;
@@ -43,6 +44,7 @@ use tokio_util::sync::CancellationToken;
 pub use self::cassette::Cassette;
 pub use self::files::{BodyFiles, PendingFile};
 pub use self::message::{Body, Headers, Request, Response, TlsOptions};
+pub use self::observed::Observed;
 pub use self::policy::Phase;
 pub use self::retry::Effect;
 use self::route::Route;
@@ -76,6 +78,7 @@ pub struct Network {
     cassette: OnceLock<Cassette>,
     scope: OnceLock<Scope>,
     refuses_tcp: AtomicBool,
+    is_observed: AtomicBool,
 }
 
 impl Network {
@@ -92,6 +95,7 @@ impl Network {
             cassette: OnceLock::new(),
             scope: OnceLock::new(),
             refuses_tcp: AtomicBool::new(false),
+            is_observed: AtomicBool::new(false),
         }
     }
 
@@ -108,6 +112,11 @@ impl Network {
     /// Refuses all TCP connections, even granted ones, because the specification has not been reviewed.
     pub fn refuse_tcp(&self) {
         self.refuses_tcp.store(true, Ordering::Relaxed);
+    }
+
+    /// From now on, every [`Egress`] keeps track of the grants that it needs.
+    pub fn observe(&self) {
+        self.is_observed.store(true, Ordering::Relaxed);
     }
 
     /// The scope that was set, or else one that includes all files.
@@ -144,6 +153,7 @@ pub struct Egress {
     limits: Limits,
     files: Arc<dyn BodyFiles>,
     interrupt: CancellationToken,
+    observed: Arc<Observed>,
     cluster: Mutex<Option<Arc<Route>>>,
     login: Option<Login>,
     /// The routes that use the login, which other providers must not share.
@@ -170,6 +180,7 @@ impl Egress {
             limits,
             files,
             interrupt,
+            observed: Arc::default(),
             cluster: Mutex::default(),
             login: None,
             login_routes: Routes::default(),
@@ -180,6 +191,17 @@ impl Egress {
     #[must_use]
     pub fn with_login(self, login: Login) -> Self {
         Self { login: Some(login), ..self }
+    }
+
+    /// Adds what is observed to the same record as that of earlier processes.
+    #[must_use]
+    pub fn with_observed(self, observed: Arc<Observed>) -> Self {
+        Self { observed, ..self }
+    }
+
+    /// The record of what has been sent, if the network is being observed.
+    pub fn observed(&self) -> Option<&Observed> {
+        self.network.is_observed.load(Ordering::Relaxed).then_some(&self.observed)
     }
 
     /// Lets requests read their bodies from files, and save responses to files.

@@ -63,6 +63,10 @@ impl LockedProviders {
         self.sandbox.host.protect(files);
     }
 
+    pub(super) fn observe_traffic(&self) {
+        self.sandbox.host.network().observe();
+    }
+
     /// Waits until the required components have been verified. A binary is verified only when it is about to run.
     pub(super) fn verify(&self, required: &[ProviderRequirement]) -> Result<(), Error> {
         required.iter().try_for_each(|requirement| match self.packages.get(&requirement.package) {

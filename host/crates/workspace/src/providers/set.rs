@@ -44,6 +44,13 @@ impl ProviderSet {
         }
     }
 
+    /// Makes the providers keep track of the network grants that they need.
+    pub fn observe_traffic(&self) {
+        if let Some(locked) = &self.locked {
+            locked.observe_traffic();
+        }
+    }
+
     /// Waits until the required components have been verified against the lock file.
     pub fn verify(&self, required: &[ProviderRequirement]) -> Result<(), Error> {
         self.locked.as_ref().map_or(Ok(()), |locked| locked.verify(required))

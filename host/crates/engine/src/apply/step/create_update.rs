@@ -116,13 +116,15 @@ impl RunningStep<'_> {
         let operation = if creates_first { Operation::CreateReplacement } else { Operation::Create };
         let request = ApplyRequest { prior: Value::Null, planned: plan.planned, config, private: admitted.private.clone() };
         let called = self.call(&provider, operation, None, &request, &admitted).await;
+        // The host's doubt may be about a request of another call, so it is no reason to replace this object. The next plan reads it.
+        let is_only_doubted = called.as_ref().is_ok_and(|reply| reply.has_errors() && !reply.is_rejected());
         let (object, failed) = self.answer(&provider, called, &request.planned)?;
         let Some(object) = object else {
             return self.create_failed(creates_first).await;
         };
         // A service that works on its objects in the background may still complete this one and fill it with data. So it is planned again
         // instead of being replaced.
-        let is_tainted = failed && job.subject.schema().volatile.is_empty();
+        let is_tainted = failed && !is_only_doubted && job.subject.schema().volatile.is_empty();
         base.head.status = if is_tainted { Status::Tainted } else { Status::Ready };
         self.record_applied(&provider, &request, base, object, failed, operation).await.map(|()| StepOutcome::Added)
     }

@@ -4,6 +4,7 @@ use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use serde::{Deserialize, Serialize};
 
+use super::outline;
 use crate::egress::{Error, ErrorCode, Response};
 
 #[derive(Serialize, Deserialize)]
@@ -13,13 +14,29 @@ pub(super) struct Exchange {
     pub(super) outcome: Outcome,
 }
 
-#[derive(Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct RecordedRequest {
     pub(super) method: String,
     pub(super) url: String,
     pub(super) body: Content,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) file: Option<String>,
+    /// The header `X-Amz-Target`. Many of AWS's actions differ in nothing else.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) target: Option<String>,
+}
+
+impl RecordedRequest {
+    /// Whether a request to AWS asks for the same as this one. Older recordings have no target.
+    pub(super) fn resembles(&self, sent: &Self) -> bool {
+        let has_same_body = || match (&self.body, &sent.body) {
+            (Content::Text(recorded), Content::Text(sent)) => outline::of(recorded) == outline::of(sent),
+            (recorded, sent) => recorded == sent,
+        };
+        (&self.method, &self.url, &self.file) == (&sent.method, &sent.url, &sent.file)
+            && (self.target.is_none() || self.target == sent.target)
+            && has_same_body()
+    }
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -1,6 +1,7 @@
 //! Records requests and plays them back.
 
 mod format;
+mod outline;
 
 use std::collections::{HashMap, VecDeque};
 use std::fs::File;
@@ -78,7 +79,9 @@ impl Cassette {
             Body::Bytes(bytes) => (Content::of(bytes), None),
             Body::File(path) => (Content::of(&[]), Some(path.clone())),
         };
-        let request = RecordedRequest { method: request.method.to_string(), url: request.url.to_string(), body, file };
+        let target = request.headers.get("x-amz-target").and_then(|target| target.to_str().ok()).map(str::to_owned);
+        let sent = RecordedRequest { method: request.method.to_string(), url: request.url.to_string(), body, file, target };
+        let request = self.as_recorded(sent, request.aws_scope.is_some());
         let result = match self.next(&request)? {
             Some(recorded) => recorded.into_response(),
             None => live.await,
@@ -94,12 +97,24 @@ impl Cassette {
         live: impl Future<Output = Result<Vec<Vec<u8>>, Error>>,
     ) -> Result<Vec<Vec<u8>>, Error> {
         let body = Content::of(if verify { b"verified" } else { b"unverified" });
-        let request = RecordedRequest { method: HANDSHAKE.to_owned(), url: request.url.to_string(), body, file: None };
+        let request = RecordedRequest { method: HANDSHAKE.to_owned(), url: request.url.to_string(), body, file: None, target: None };
         let result = match self.next(&request)? {
             Some(recorded) => recorded.into_certificates(),
             None => live.await,
         };
         self.append(request, result.as_ref().map(|chain| Outcome::Certificates(chain.iter().map(|der| Content::of(der)).collect()))).and(result)
+    }
+
+    /// The form in which the recording that is being played back has a request, if that differs.
+    fn as_recorded(&self, sent: RecordedRequest, is_for_aws: bool) -> RecordedRequest {
+        let exchanges = self.playing.as_ref().filter(|_| is_for_aws || sent.target.is_some()).map(lock);
+        let Some(exchanges) = exchanges.filter(|exchanges| !exchanges.contains_key(&sent)) else { return sent };
+        let mut similar = exchanges.keys().filter(|recorded| recorded.resembles(&sent));
+        // If several resemble it, the wrong one would describe another object.
+        match (similar.next(), similar.next()) {
+            (Some(only), None) => only.clone(),
+            _ => sent,
+        }
     }
 
     /// The next recorded outcome of a request, or `None` if nothing is being played back.

@@ -1,0 +1,56 @@
+//! `pravo grants`
+
+use std::sync::Arc;
+
+use clap::Parser;
+use pravo_model::Address;
+use pravo_workspace::{PlanOptions, Refresh};
+
+use crate::context::CommandContext;
+use crate::evaluation::Evaluation;
+use crate::exit::{Done, Outcome};
+use crate::observer::QuietObserver;
+use crate::render::grants;
+
+/// Run a plan and show the narrowest network grants that it needs
+#[derive(Clone, Debug, Parser)]
+#[command(name = "grants", after_help = "Examples:\n  pravo grants\n  pravo grants --json")]
+pub(crate) struct Grants {
+    #[command(flatten)]
+    evaluation: Evaluation,
+    /// Include only this address and its dependencies; repeatable
+    #[arg(long = "target", value_name = "ADDR")]
+    targets: Vec<Address>,
+    /// Print the result as JSON
+    #[arg(long)]
+    json: bool,
+}
+
+pub(super) async fn run(context: &CommandContext, arguments: &Grants) -> Outcome {
+    let terminal = &context.terminal;
+    let workspace = context.loader(&arguments.evaluation).with_observer(Arc::new(QuietObserver::new(terminal.clone()))).open()?;
+    workspace.loaded().providers().observe_traffic();
+    let mut options = PlanOptions::default();
+    // A plan skips the resources that have not changed, but any of them may change later.
+    options.refresh = Some(Refresh::All);
+    options.targets.clone_from(&arguments.targets);
+    let checked = workspace.plan(&options).await;
+    terminal.live("");
+    let checked = checked?;
+    let plan = checked.inner();
+    terminal.report(&plan.document.warnings, &plan.sources);
+    terminal.report(&plan.blocked, &plan.sources);
+    // Grants that leave out a part of the specification would break its next plan.
+    if !plan.blocked.is_empty() {
+        return Ok(Done::Failed);
+    }
+    if arguments.json {
+        terminal.line(&grants::to_json(plan.traffic()).to_string());
+    } else {
+        terminal.print(&grants::to_text(plan.traffic()));
+    }
+    if plan.document.has_changes() || !checked.held_back().is_empty() {
+        terminal.note("\nNote: the plan has changes or holds resources back. Those resources may need more than this, so apply them first.");
+    }
+    Ok(Done::Success)
+}
