@@ -10,6 +10,8 @@
 //! |---|---|
 //! | May a provider send this request? Does it count as a read? | `egress/policy.rs`, with the rules in `pravo_model::capability` |
 //! | What can a provider do with a TCP connection? | `egress/tcp.rs` |
+//! | How does a Terraform provider's traffic reach the policy? | `gateway` |
+//! | How are its requests and responses streamed? | `egress/relay` |
 //! | When is a request delayed or retried? | `egress/throttle.rs`, `egress/retry.rs` |
 //! | How are responses bounded, and credentials masked in them? | `egress/response.rs` |
 //! | How are requests recorded and played back? | `egress/cassette` |

@@ -9,13 +9,15 @@
 //! 3. `request` adds the credential, and a client of `connection` sends the result to a permitted address.
 //! 4. `response` enforces the size limits and masks the credential.
 //!
-//! A TCP connection also has to pass `policy`, and is then handled by `tcp`.
+//! A TCP connection also has to pass `policy`, and is then handled by `tcp`. The gateway's requests take the same steps in `relay`, with
+//! bodies that are streamed.
 
 mod cassette;
 mod files;
 mod message;
 mod placeholder;
 mod policy;
+mod relay;
 mod request;
 mod response;
 mod retry;
@@ -23,10 +25,10 @@ mod route;
 mod send;
 mod tcp;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 mod throttle;
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -44,6 +46,9 @@ pub use self::cassette::Cassette;
 pub use self::files::{BodyFiles, PendingFile};
 pub use self::message::{Body, Headers, Request, Response, TlsOptions};
 pub use self::policy::Phase;
+pub(crate) use self::policy::describe;
+pub use self::relay::PLACEHOLDER_MARK;
+pub(crate) use self::relay::{Buffers, Download, Relayed, Writers};
 pub use self::retry::Effect;
 use self::route::Route;
 pub use self::send::{Sender, Usage};
@@ -229,6 +234,30 @@ impl Egress {
     /// The kubeconfig context of the selected cluster.
     pub fn cluster(&self) -> Option<KubeContext> {
         lock(&self.cluster).as_ref()?.cluster.clone()
+    }
+
+    pub(crate) fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// The ports of the granted hosts and of the selected cluster.
+    pub(crate) fn ports(&self) -> BTreeSet<u16> {
+        let (grants, cluster) = (self.configured(), self.cluster().map(|cluster| cluster.host));
+        grants.net.iter().chain(&cluster).flat_map(|host| host.port().map_or(vec![80, 443], |port| vec![port])).collect()
+    }
+
+    /// Checks that a host is granted, without sending anything to it.
+    pub(crate) fn permits(&self, host: &Host) -> Result<(), Denial> {
+        self.route(&self.configured(), host).map(drop)
+    }
+
+    /// Whether a host is granted even if it has a private address.
+    pub(crate) fn permits_private(&self, host: &Host) -> bool {
+        self.route(&self.configured(), host).is_ok_and(|route| route.allows_private())
+    }
+
+    pub(crate) fn log_refusal(&self, shown: &str, reason: &str) {
+        tracing::info!(target: "http", provider = %self.name, refused = %reason, "{shown}");
     }
 
     /// The route to a host: that of the selected cluster, or else that of the host's grant.

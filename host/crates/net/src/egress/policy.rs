@@ -281,7 +281,7 @@ pub(super) fn describe_tcp(name: &str, port: u16) -> String {
 }
 
 /// Describes a request for logs and errors, without the password or the values of query parameters.
-pub(super) fn describe(method: &str, url: &str) -> String {
+pub(crate) fn describe(method: &str, url: &str) -> String {
     let shown = |url: Url| {
         format!("{}://{}{}", url.scheme(), &url[url::Position::BeforeHost..url::Position::AfterPath], masked_query(url.query().unwrap_or_default()))
     };

@@ -21,18 +21,30 @@ use crate::connection::client::RequestBody;
 use crate::credential::resolved::Resolved;
 use crate::error::{Error, ErrorCode};
 
+/// A body that is ready to be sent.
+pub(super) struct Payload {
+    pub(super) body: RequestBody,
+    pub(super) length: Option<u64>,
+    /// What a signature covers in its place, which is usually its hash.
+    pub(super) digest: Option<String>,
+}
+
 pub(super) async fn outgoing(request: &Checked, credential: &Resolved, files: &Arc<dyn BodyFiles>) -> Result<http::Request<RequestBody>, Error> {
+    assemble(request, credential, payload(&request.body, credential.signer.is_some(), files).await?)
+}
+
+pub(super) fn assemble(request: &Checked, credential: &Resolved, payload: Payload) -> Result<http::Request<RequestBody>, Error> {
     if request.replace_only_placeholders {
         placeholder::check(&request.headers, credential)?;
     }
-    let (body, length, digest) = payload(&request.body, credential.signer.is_some(), files).await?;
+    let Payload { body, length, digest } = payload;
     let (mut url, mut headers) = (request.url.clone(), request.headers.clone());
     headers.extend(credential.headers.clone());
-    if length > 0 || matches!(request.method.as_str(), "POST" | "PUT" | "PATCH") {
+    if let Some(length) = length.filter(|length| *length > 0 || matches!(request.method.as_str(), "POST" | "PUT" | "PATCH")) {
         headers.insert(CONTENT_LENGTH, length.into());
     }
     if let (Some(signer), Some(scope), Some(digest)) = (&credential.signer, &request.aws_scope, digest) {
-        let signed = signer.sign(scope, &request.method, &mut url, &mut headers, format!("{:x}", digest.finalize()), SystemTime::now());
+        let signed = signer.sign(scope, &request.method, &mut url, &mut headers, digest, SystemTime::now());
         signed.map_err(|error| ErrorCode::Credential.because(format!("it cannot be signed: {error}")))?;
     }
     // The client adds this header for HTTP/1. In HTTP/2, nginx would reject it as a duplicate.
@@ -44,7 +56,7 @@ pub(super) async fn outgoing(request: &Checked, credential: &Resolved, files: &A
     if request.decodes && request.method != Method::HEAD {
         headers.entry(ACCEPT_ENCODING).or_insert(HeaderValue::from_static("gzip"));
     }
-    let mut outgoing = http::Request::new(if length > 0 { body } else { RequestBody::default() });
+    let mut outgoing = http::Request::new(if length == Some(0) { RequestBody::default() } else { body });
     *outgoing.method_mut() = request.method.clone();
     *outgoing.uri_mut() = uri(&url)?;
     *outgoing.headers_mut() = headers;
@@ -55,12 +67,15 @@ pub(super) fn uri(url: &Url) -> Result<Uri, Error> {
     url.as_str().parse().map_err(|error| ErrorCode::Invalid.because(format!("the URL cannot be sent: {error}")))
 }
 
-/// Returns a body, its length, and its hash if it has to be signed.
-async fn payload(body: &Body, signed: bool, files: &Arc<dyn BodyFiles>) -> Result<(RequestBody, u64, Option<Sha256>), Error> {
+pub(super) fn hash(bytes: &[u8]) -> String {
+    format!("{:x}", Sha256::digest(bytes))
+}
+
+async fn payload(body: &Body, signed: bool, files: &Arc<dyn BodyFiles>) -> Result<Payload, Error> {
     let (path, files) = match body {
         Body::Bytes(bytes) => {
             let body = Full::new(bytes.clone()).map_err(|never| match never {}).boxed();
-            return Ok((body, bytes.len() as u64, signed.then(|| Sha256::new_with_prefix(bytes))));
+            return Ok(Payload { body, length: Some(bytes.len() as u64), digest: signed.then(|| hash(bytes)) });
         }
         Body::File(path) => (path.clone(), files.clone()),
     };
@@ -73,7 +88,8 @@ async fn payload(body: &Body, signed: bool, files: &Arc<dyn BodyFiles>) -> Resul
         }
         let length = file.metadata()?.len();
         let chunks = ReaderStream::with_capacity(tokio::fs::File::from_std(file), CHUNK);
-        Ok((StreamBody::new(chunks.map_ok(Frame::data)).boxed(), length, digest))
+        let digest = digest.map(|digest| format!("{:x}", digest.finalize()));
+        Ok(Payload { body: StreamBody::new(chunks.map_ok(Frame::data)).boxed(), length: Some(length), digest })
     })
     .await
 }

@@ -4,7 +4,7 @@ use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use async_compression::tokio::bufread::GzipDecoder;
-use http::header::{CONTENT_ENCODING, CONTENT_LENGTH};
+use http::header::{CONTENT_ENCODING, CONTENT_LENGTH, HeaderMap};
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use tokio::io::{AsyncBufRead, AsyncBufReadExt, AsyncWrite, AsyncWriteExt, BufReader};
@@ -73,13 +73,16 @@ fn mask(bytes: &mut [u8], hidden: &[String]) {
 
 pub(super) type Reader = Box<dyn AsyncBufRead + Unpin + Send>;
 
+pub(super) fn is_gzip(headers: &HeaderMap) -> bool {
+    let codings = headers.get_all(CONTENT_ENCODING).iter().flat_map(|value| value.as_bytes().split(|byte| *byte == b','));
+    codings.map(|name| name.trim_ascii().to_ascii_lowercase()).filter(|name| name != b"identity").eq([b"gzip"])
+}
+
 /// Returns a reader for the body. If the body is decoded, the headers that describe its encoded form are removed.
 pub(super) async fn open(response: http::Response<Incoming>, decodes: bool) -> Result<http::Response<Reader>, Error> {
     let (mut head, body) = response.into_parts();
     let mut body = StreamReader::new(body.map_err(io::Error::other).into_data_stream());
-    let codings = head.headers.get_all(CONTENT_ENCODING).iter().flat_map(|value| value.as_bytes().split(|byte| *byte == b','));
-    let is_gzip = codings.map(|name| name.trim_ascii().to_ascii_lowercase()).filter(|name| name != b"identity").eq([b"gzip"]);
-    if !decodes || !is_gzip || body.fill_buf().await.map_err(Error::receiving)?.is_empty() {
+    if !decodes || !is_gzip(&head.headers) || body.fill_buf().await.map_err(Error::receiving)?.is_empty() {
         return Ok(http::Response::from_parts(head, Box::new(body)));
     }
     head.headers.remove(CONTENT_ENCODING);

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use pravo_model::capability::Host;
+use tokio::sync::SemaphorePermit;
 
 use super::files::{blocking, file_error};
 use super::policy::{self, Checked};
@@ -13,8 +14,9 @@ use super::request::{outgoing, uri};
 use super::response::{self, Budget, Share};
 use super::retry::{self, Retries};
 use super::route::Route;
+use super::throttle::Throttle;
 use super::{Effect, Egress, PendingFile, Phase, Request, Response};
-use crate::connection::dial::Dialer;
+use crate::connection::dial::{Connector, Dialer};
 use crate::connection::tls::{Probe, Trust};
 use crate::credential::resolved::{MIN_HIDDEN, Resolved};
 use crate::credential::{Context, TokenClient};
@@ -103,8 +105,8 @@ impl<'a> Sender<'a> {
         outcome.await.map_err(|error: Error| error.about(&shown))
     }
 
-    fn check(&self, request: Request, proxy: Option<&str>, shown: &str) -> Result<Checked, Error> {
-        let log = |error: &Error| tracing::info!(target: "http", provider = %self.egress.name, refused = %error.message, "{shown}");
+    pub(super) fn check(&self, request: Request, proxy: Option<&str>, shown: &str) -> Result<Checked, Error> {
+        let log = |error: &Error| self.egress.log_refusal(shown, &error.message);
         policy::check(self.egress, self.phase, request, proxy).inspect_err(log)
     }
 
@@ -130,7 +132,7 @@ impl<'a> Sender<'a> {
         }
     }
 
-    fn log(&self, shown: &str, response: Option<&Response>, error: Option<&Error>, time: Duration) {
+    pub(super) fn log(&self, shown: &str, response: Option<&Response>, error: Option<&Error>, time: Duration) {
         let (status, error) = (response.map(|response| response.status), error.map(|error| &error.message));
         tracing::info!(target: "http", provider = %self.egress.name, status, error, time = %format_args!("{time:.1?}"), "{shown}");
     }
@@ -180,8 +182,18 @@ impl<'a> Sender<'a> {
         }
     }
 
-    fn throttle(&self, host: &Host) -> Arc<super::throttle::Throttle> {
+    pub(super) fn throttle(&self, host: &Host) -> Arc<Throttle> {
         self.egress.network.throttles.get(host, self.egress.limits.size(Limit::Requests))
+    }
+
+    /// Waits until the throttle lets a request pass. It counts as in flight until the result is dropped.
+    pub(super) async fn await_turn<'t>(&self, throttle: &'t Throttle, route: &Route) -> Result<Option<SemaphorePermit<'t>>, Error> {
+        let rate = u32::try_from(self.egress.limits.get(Limit::RequestRate)).unwrap_or(u32::MAX);
+        tokio::select! {
+            biased;
+            permit = tokio::task::coop::unconstrained(throttle.enter(route.host.terms().rate.map_or(rate, |own| own.get().min(rate)))) => Ok(permit),
+            () = self.egress.interrupt.cancelled() => Err(ErrorCode::Cancelled.because("interrupted before it was sent")),
+        }
     }
 
     /// Runs one attempt within its time limit, as soon as the host's throttle allows. Also returns how long it took.
@@ -193,12 +205,10 @@ impl<'a> Sender<'a> {
         attempt: impl Future<Output = Result<T, Error>>,
     ) -> (Result<T, Error>, Duration) {
         let limits = &self.egress.limits;
-        let rate = u32::try_from(limits.get(Limit::RequestRate)).unwrap_or(u32::MAX);
         let throttle = self.throttle(host);
-        let _in_flight = tokio::select! {
-            biased;
-            permit = tokio::task::coop::unconstrained(throttle.enter(route.host.terms().rate.map_or(rate, |own| own.get().min(rate)))) => permit,
-            () = self.egress.interrupt.cancelled() => return (Err(ErrorCode::Cancelled.because("interrupted before it was sent")), Duration::ZERO),
+        let _in_flight = match self.await_turn(&throttle, route).await {
+            Ok(permit) => permit,
+            Err(error) => return (Err(error), Duration::ZERO),
         };
         let most = limits.time(Limit::RequestTime);
         let own = timeout.filter(|own| *own < most);
@@ -215,9 +225,7 @@ impl<'a> Sender<'a> {
         let client = self.egress.network.clients.get(&connector, &self.egress.network.roots)?;
         let file = self.destination(request.save_to.clone()).await?;
         let incoming = client.send(|| outgoing(request, credential, &self.egress.files)).await?;
-        let mut hidden = credential.hidden.clone();
-        // A proxy's error page may echo the request.
-        hidden.extend(connector.proxy.iter().filter_map(|(proxy, _)| proxy.token()).filter(|token| token.len() >= MIN_HIDDEN));
+        let hidden = hidden(credential, &connector);
         let outcome = async { self.receive(response::open(incoming, request.decodes).await?, &hidden, file, memory).await }.await;
         // If anything fails now, the server has acted and the caller does not learn the result.
         outcome.inspect_err(|_| self.note(request, Effect::Unanswered))
@@ -248,6 +256,13 @@ impl<'a> Sender<'a> {
         let (Some(path), files) = (path, self.egress.files.clone()) else { return Ok(None) };
         blocking(move || files.replace(&path).map_err(file_error)).await.map(Some)
     }
+}
+
+/// The strings that are masked in a response.
+pub(super) fn hidden(credential: &Resolved, connector: &Connector) -> Vec<String> {
+    // A proxy's error page may echo the request.
+    let of_proxy = connector.proxy.iter().filter_map(|(proxy, _)| proxy.token()).filter(|token| token.len() >= MIN_HIDDEN);
+    credential.hidden.iter().cloned().chain(of_proxy).collect()
 }
 
 /// A token request bypasses the cassette, which would store its secrets.

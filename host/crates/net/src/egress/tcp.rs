@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use pravo_model::capability::Host;
 use pravo_model::limits::Limit;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::OwnedSemaphorePermit;
@@ -9,7 +10,7 @@ use tokio::sync::OwnedSemaphorePermit;
 use super::policy::{self, CheckedTcp};
 use super::{CHUNK, Cassette, Egress, Sender, TlsOptions};
 use crate::connection::dial;
-use crate::connection::stream::Stream;
+use crate::connection::stream::{Duplex, Stream};
 use crate::error::{Error, ErrorCode};
 
 /// How many connections all instances of one provider may have open.
@@ -46,6 +47,19 @@ impl Sender<'_> {
         let outcome = outcome.await;
         tracing::info!(target: "http", provider = %egress.name, error = outcome.as_ref().err().map(|error| &error.message), "{shown}");
         outcome.map_err(|error| error.about(&shown))
+    }
+
+    /// Connects `client` to a host that is granted for TCP, until both have closed their side.
+    pub(crate) async fn tunnel(&self, host: &Host, client: &mut impl Duplex) -> Result<(), Error> {
+        let mut connection = self.connect(host.name(), host.port().unwrap_or_default()).await?;
+        let route = &connection.target.route;
+        if route.authenticator.is_some() || route.host.terms().authority.is_some() {
+            let reason = "the provider sets up TLS on this connection itself, so pravo cannot use the grant's credential or authority; remove it";
+            return Err(connection.named(ErrorCode::Denied.because(reason)));
+        }
+        let mut server = connection.stream.take().ok_or_else(closed)?;
+        let outcome = tokio::io::copy_bidirectional(client, &mut server).await;
+        outcome.map(drop).map_err(|error| connection.named(Error::streaming(error)))
     }
 
     /// Performs a TLS handshake, after which all bytes are encrypted. Nothing is buffered, so no earlier byte can pass for an encrypted one.

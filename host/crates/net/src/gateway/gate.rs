@@ -4,11 +4,10 @@
 //! process, which may also have cached what it concluded from it.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
 
 use tokio::sync::watch;
 
-use crate::egress::Phase;
+use crate::egress::{Phase, Writers};
 
 /// How many different refusals of a process are kept.
 const MAX_REFUSALS: usize = 16;
@@ -16,20 +15,24 @@ const MAX_REFUSALS: usize = 16;
 /// Whether writes pass, and what has been refused.
 #[derive(Default)]
 pub struct Gate {
-    writers: AtomicUsize,
+    writers: watch::Sender<usize>,
     refusals: watch::Sender<Vec<String>>,
 }
 
 impl Gate {
     /// Lets writes pass until the permit is dropped.
     pub fn allow_writes(self: &Arc<Self>) -> WritePermit {
-        self.writers.fetch_add(1, Ordering::SeqCst);
+        self.writers.send_modify(|writers| *writers += 1);
         WritePermit(Arc::clone(self))
     }
 
     /// The rules that apply to a request that arrives now.
     pub fn phase(&self) -> Phase {
-        if self.writers.load(Ordering::SeqCst) > 0 { Phase::Apply } else { Phase::Plan }
+        self.writers().phase()
+    }
+
+    pub(super) fn writers(&self) -> Writers {
+        Writers(self.writers.subscribe())
     }
 
     /// Notes a refusal. This has to happen before the process learns of it. `message` names the request and what would allow it.
@@ -61,7 +64,7 @@ pub struct WritePermit(Arc<Gate>);
 
 impl Drop for WritePermit {
     fn drop(&mut self) {
-        self.0.writers.fetch_sub(1, Ordering::SeqCst);
+        self.0.writers.send_modify(|writers| *writers -= 1);
     }
 }
 

@@ -2,22 +2,60 @@
 //!
 //! It answers the process's DNS queries, ends its TLS connections with certificates of its own, and passes each request to an [`Egress`].
 //! So the policy, the dialer and the signer are the ones that components use. How the process's traffic gets here is up to the caller.
+//!
+//! | Question | Module |
+//! |---|---|
+//! | What does a DNS query get? | `dns` |
+//! | Which host does an address stand for? | `names` |
+//! | Is a connection a tunnel, TLS, HTTP or none of them? | `connection` |
+//! | Which certificate does the process see? | `authority` |
+//! | Which URL is a request for, and what does the process see if it fails? | `http` |
+//! | Who may use the gateway as a proxy? | `proxy` |
+//! | Do writes pass, and what has been refused? | `gate` |
 
+mod authority;
+mod connection;
+mod dns;
 mod gate;
+mod http;
+mod names;
+mod proxy;
+#[cfg(test)]
+mod tests;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashSet};
 use std::net::SocketAddr;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
+use pravo_model::capability::Host;
+use tokio::io::BufReader;
 use tokio::net::TcpStream;
+use tokio::sync::Semaphore;
+use tokio_util::sync::CancellationToken;
 
+use self::authority::Authority;
 pub use self::gate::{Gate, WritePermit};
-use crate::egress::{Egress, Error};
+use self::names::Names;
+use self::proxy::ProxyLogin;
+use crate::egress::{Buffers, Egress, Error};
+
+/// How many connections one process may have open.
+const MAX_CONNECTIONS: usize = 512;
+
+const DNS_PORT: u16 = 53;
 
 /// The gateway of one process.
 pub struct Gateway {
     egress: Egress,
     gate: Arc<Gate>,
+    authority: Authority,
+    names: Names,
+    proxy: ProxyLogin,
+    buffers: Buffers,
+    connections: Semaphore,
+    /// The hosts that the process has sent HTTP requests to.
+    http_hosts: Mutex<HashSet<Host>>,
+    closed: CancellationToken,
 }
 
 impl Gateway {
@@ -26,7 +64,21 @@ impl Gateway {
     /// # Errors
     /// If its certificate authority cannot be created.
     pub fn new(egress: Egress) -> Result<Arc<Self>, Error> {
-        Ok(Arc::new(Self { egress, gate: Arc::default() }))
+        Self::with_names(egress, Names::of_system())
+    }
+
+    fn with_names(egress: Egress, names: Names) -> Result<Arc<Self>, Error> {
+        Ok(Arc::new(Self {
+            egress,
+            gate: Arc::default(),
+            authority: Authority::new()?,
+            names,
+            proxy: ProxyLogin::new()?,
+            buffers: Buffers::default(),
+            connections: Semaphore::new(MAX_CONNECTIONS),
+            http_hosts: Mutex::default(),
+            closed: CancellationToken::new(),
+        }))
     }
 
     /// Whether writes pass, and what has been refused.
@@ -36,30 +88,50 @@ impl Gateway {
 
     /// The certificate that the process has to trust, in PEM.
     pub fn authority(&self) -> &str {
-        ""
+        self.authority.pem()
     }
 
     /// The TCP ports of all granted hosts.
     pub fn ports(&self) -> BTreeSet<u16> {
-        let _ = &self.egress;
-        BTreeSet::new()
+        self.egress.ports()
     }
 
     /// Answers a DNS query without asking any other server. Returns `None` if the message is malformed.
-    pub fn answer(&self, _query: &[u8]) -> Option<Vec<u8>> {
-        None
+    pub fn answer(&self, query: &[u8]) -> Option<Vec<u8>> {
+        dns::answer(query, |name| self.names.address(name).inspect_err(|error| self.refuse(&format!("DNS {name}"), &error.message)).ok())
     }
 
     /// Serves a connection that the process believes to have opened to `destination`.
-    pub async fn serve(self: Arc<Self>, _stream: TcpStream, destination: SocketAddr) {
-        self.refuse_connection(destination);
+    pub async fn serve(self: Arc<Self>, stream: TcpStream, destination: SocketAddr) {
+        let _ = stream.set_nodelay(true);
+        self.closed.run_until_cancelled(self.serve_destination(BufReader::new(stream), &self.names.destination(destination))).await;
     }
 
-    /// Serves a connection of a process that uses the gateway as its HTTP proxy.
-    pub async fn serve_proxy(self: Arc<Self>, _stream: TcpStream) {}
+    /// The URL that the process needs to use the gateway as its HTTP proxy at `address`. It contains a password, which keeps other users
+    /// of the machine out.
+    pub fn proxy_url(&self, address: SocketAddr) -> String {
+        self.proxy.url(address)
+    }
+
+    /// Serves a connection of a process that has been given [`Gateway::proxy_url`].
+    pub async fn serve_proxy(self: Arc<Self>, stream: TcpStream) {
+        let _ = stream.set_nodelay(true);
+        self.closed.run_until_cancelled(self.serve_proxy_client(BufReader::new(stream))).await;
+    }
 
     /// Notes an attempt to connect that never reached the gateway, because its port is not granted.
     pub fn refuse_connection(&self, destination: SocketAddr) {
-        self.gate.refuse(format!("TCP {destination}: it is not granted"));
+        self.refuse_ungranted(&self.names.destination(destination));
+    }
+
+    /// Ends all connections, and any that are served later. Call this when the process is gone.
+    pub fn close(&self) {
+        self.closed.cancel();
+    }
+
+    /// Logs and notes a refusal that the policy knows nothing about.
+    fn refuse(&self, what: &str, reason: &str) {
+        self.egress.log_refusal(what, reason);
+        self.gate.refuse(pravo_model::text::one_line(&format!("{what}: {reason}"), 4_000));
     }
 }

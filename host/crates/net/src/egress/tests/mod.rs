@@ -6,7 +6,7 @@ mod encodings;
 mod grants;
 mod kubeconfig;
 mod oauth;
-mod server;
+pub(crate) mod server;
 mod tcp;
 mod transfer;
 
@@ -78,7 +78,7 @@ fn assert_fails<T: std::fmt::Debug>(outcome: Result<T, Error>, code: ErrorCode, 
     assert!(error.code == code && error.message.contains(words), "{error:?}");
 }
 
-fn gzip(bytes: &[u8]) -> Vec<u8> {
+pub(crate) fn gzip(bytes: &[u8]) -> Vec<u8> {
     let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::default());
     std::io::Write::write_all(&mut encoder, bytes).unwrap();
     encoder.finish().unwrap()

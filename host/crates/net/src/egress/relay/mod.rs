@@ -1,0 +1,203 @@
+//! Passes on a request of a program that has its own HTTP client.
+//!
+//! The policy, the throttle, the credential and the connections are those of [`Sender::send`]. The rest is left to the program: nothing is
+//! retried or decoded, no time limit applies, and bodies of any size are streamed.
+
+mod download;
+mod mask;
+mod upload;
+
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+use http::header::{ACCEPT_ENCODING, AUTHORIZATION, HeaderValue, RANGE};
+use hyper::body::Incoming;
+use percent_encoding::percent_decode_str;
+use pravo_model::capability::Credential;
+use tokio::sync::watch;
+
+pub(crate) use self::download::Download;
+pub(crate) use self::upload::Buffers;
+use self::upload::Upload;
+use super::policy::{self, Checked};
+use super::request::{self, Payload};
+use super::{Body, Egress, Headers, Phase, Request, Sender, Usage};
+use crate::credential::resolved::Resolved;
+use crate::error::{Error, ErrorCode};
+use crate::lock;
+
+/// Every placeholder contains this, and so does a credential that has been masked.
+pub const PLACEHOLDER_MARK: &str = "PRAVOPLACEHOLDER";
+
+/// How long a request counts towards the limit `requests`. A long poll or a large upload would otherwise hold up all others.
+const MAX_TURN: Duration = Duration::from_secs(1);
+
+/// The number of apply calls that are running.
+#[derive(Clone)]
+pub(crate) struct Writers(pub(crate) watch::Receiver<usize>);
+
+impl Writers {
+    pub(crate) fn phase(&self) -> Phase {
+        if *self.0.borrow() > 0 { Phase::Apply } else { Phase::Plan }
+    }
+
+    async fn ended(mut self) {
+        // An error means that the gateway is gone, which ends all calls too.
+        let _ = self.0.wait_for(|writers| *writers == 0).await;
+    }
+}
+
+/// A request as a program has sent it, without the headers that belong to its connection.
+pub(crate) struct Relayed {
+    pub(crate) method: String,
+    /// The scheme, host and port.
+    pub(crate) origin: String,
+    /// The path and the query.
+    pub(crate) target: String,
+    pub(crate) headers: Headers,
+    pub(crate) body: Incoming,
+}
+
+impl Egress {
+    /// Sends a request if the policy allows it, and returns as soon as the response begins.
+    pub(crate) async fn relay(&self, request: Relayed, writers: &Writers, buffers: &Buffers) -> Result<Download, Error> {
+        let Relayed { method, origin, target, headers, body } = request;
+        let head = Request { headers, keep_encoding: true, replace_only_placeholders: true, ..Request::new(method, format!("{origin}{target}")) };
+        let shown = policy::describe(&head.method, &head.url);
+        let outcome = async {
+            let mut upload = Upload::begin(body, buffers).await?;
+            let sender = Sender::new(self, writers.phase(), Usage::default());
+            // The policy knows nothing about a body in a file, and the same goes for one that has not arrived yet.
+            let body = upload.whole().map_or(Body::File(String::new()), Body::Bytes);
+            let accepted = accepted_encodings(&head.headers);
+            let mut request = sender.check(Request { body, ..head }, None, &shown)?;
+            let log = |error: &Error| self.log_refusal(&shown, &error.message);
+            check_target(&request, &target).inspect_err(log)?;
+            adapt(&mut request, accepted);
+            if self.network.cassette().is_some() || (request.aws_scope.is_some() && declared_hash(&request).is_none()) {
+                request.body = Body::Bytes(upload.complete(buffers).await.inspect_err(log)?);
+            }
+            Relay { sender, shown: &shown, writers }.respond(request, upload).await
+        };
+        outcome.await.map_err(|error: Error| error.about(&shown))
+    }
+}
+
+/// Checks that parsing the URL has not changed what it refers to. For S3, `a/../b` and `b` are different objects.
+fn check_target(request: &Checked, target: &str) -> Result<(), Error> {
+    let (path, query) = target.split_once('?').unwrap_or((target, ""));
+    if !percent_decode_str(path).eq(percent_decode_str(request.url.path())) {
+        let reason =
+            format!("the path was written as {path}, and pravo cannot send a segment . or .. or a backslash unchanged; rename what it refers to");
+        return Err(ErrorCode::Invalid.because(reason));
+    }
+    if query.contains(PLACEHOLDER_MARK) {
+        return Err(ErrorCode::Invalid.because("the query contains a placeholder, as a presigned URL does, and pravo only replaces those in headers"));
+    }
+    Ok(())
+}
+
+/// The encodings that a request accepts, without those in which a credential could not be found.
+fn accepted_encodings(headers: &Headers) -> Option<HeaderValue> {
+    let (_, value) = headers.iter().find(|(name, _)| name == ACCEPT_ENCODING.as_str())?;
+    let is_searchable = |coding: &&str| coding.split(';').next().is_some_and(|name| matches!(name.trim(), "gzip" | "identity"));
+    let kept = String::from_utf8_lossy(value).split(',').filter(is_searchable).collect::<Vec<_>>().join(",");
+    HeaderValue::try_from(if kept.is_empty() { "identity" } else { kept.trim() }).ok()
+}
+
+/// Undoes what the policy arranges for components, which have no HTTP client and no signer of their own.
+fn adapt(request: &mut Checked, accepted: Option<HeaderValue>) {
+    if let Some(accepted) = accepted.filter(|_| request.decodes && !request.headers.contains_key(RANGE)) {
+        request.headers.insert(ACCEPT_ENCODING, accepted);
+    }
+    request.decodes = false;
+    // An anonymous request stays anonymous, unless the operator has asked for signatures for exactly this service.
+    if !request.headers.contains_key(AUTHORIZATION) && !matches!(request.route.host.terms().credential, Some(Credential::Aws { .. })) {
+        request.aws_scope = None;
+    }
+}
+
+/// What a request to S3 states in place of its body's hash. S3 signs this statement and checks the body against it.
+fn declared_hash(request: &Checked) -> Option<&str> {
+    request.aws_scope.as_ref().filter(|scope| scope.service.starts_with("s3"))?;
+    request.headers.get("x-amz-content-sha256")?.to_str().ok()
+}
+
+/// A checked request on its way.
+struct Relay<'a> {
+    sender: Sender<'a>,
+    shown: &'a str,
+    writers: &'a Writers,
+}
+
+impl Relay<'_> {
+    async fn respond(&self, request: Checked, upload: Upload) -> Result<Download, Error> {
+        let network = &self.sender.egress.network;
+        let Some(cassette) = network.cassette() else { return self.attempts(&request, upload).await };
+        if cassette.is_playing() {
+            let outcome = cassette.exchange(&request, std::future::pending()).await;
+            self.sender.log(self.shown, outcome.as_ref().ok(), outcome.as_ref().err(), Duration::ZERO);
+            return outcome.map(|response| Download::played(response, &request.method));
+        }
+        match self.attempts(&request, upload).await {
+            Ok(download) => Ok(download.recorded(network.clone(), request)),
+            Err(error) => cassette.exchange(&request, async { Err(error) }).await.map(|response| Download::played(response, &request.method)),
+        }
+    }
+
+    /// Sends the request, and once more if the server rejects a credential that can be renewed.
+    async fn attempts(&self, request: &Checked, upload: Upload) -> Result<Download, Error> {
+        let (is_repeatable, upload) = (upload.whole().is_some(), Mutex::new(upload));
+        let credential = self.credential(request, None).await?;
+        let download = self.attempt(request, &credential, &upload).await?;
+        if download.head.status != 401 {
+            return Ok(download);
+        }
+        let renewed = self.credential(request, Some(&credential)).await?;
+        if is_repeatable && *renewed != *credential { self.attempt(request, &renewed, &upload).await } else { Ok(download) }
+    }
+
+    async fn credential(&self, request: &Checked, refused: Option<&Resolved>) -> Result<Arc<Resolved>, Error> {
+        // If a token server is unreachable, it is still the credential that is missing.
+        let outcome = self.sender.credential(&request.route, refused).await.map_err(|error| ErrorCode::Credential.because(error.message));
+        outcome.inspect_err(|error| self.sender.log(self.shown, None, Some(error), Duration::ZERO))
+    }
+
+    async fn attempt(&self, request: &Checked, credential: &Resolved, upload: &Mutex<Upload>) -> Result<Download, Error> {
+        let throttle = self.sender.throttle(&request.host);
+        let turn = self.sender.await_turn(&throttle, &request.route).await?;
+        let start = Instant::now();
+        let mut exchange = Box::pin(self.exchange(request, credential, upload));
+        let early = tokio::time::timeout(MAX_TURN, &mut exchange).await;
+        drop(turn);
+        let outcome = match early {
+            Ok(outcome) => outcome,
+            Err(_) => exchange.await,
+        };
+        self.sender.log(self.shown, outcome.as_ref().ok().map(|download| &download.head), outcome.as_ref().err(), start.elapsed());
+        outcome
+    }
+
+    async fn exchange(&self, request: &Checked, credential: &Resolved, upload: &Mutex<Upload>) -> Result<Download, Error> {
+        let egress = self.sender.egress;
+        let connector = request.connector(egress, credential.identity.clone()).await?;
+        let client = egress.network.clients.get(&connector, &egress.network.roots)?;
+        let writers = (!request.is_read).then_some(self.writers);
+        let is_late = || writers.is_some_and(|writers| writers.phase() == Phase::Plan);
+        let late = || ErrorCode::Denied.because("the apply call ended before this write was complete, and only reads are sent outside of one");
+        let build = || async {
+            if is_late() {
+                return Err(late());
+            }
+            let (body, length) = lock(upload).body(writers)?;
+            let digest = match (declared_hash(request), &request.body) {
+                (Some(declared), _) => Some(declared.to_owned()),
+                (None, Body::Bytes(body)) if request.aws_scope.is_some() => Some(request::hash(body)),
+                (None, _) => None,
+            };
+            request::assemble(request, credential, Payload { body, length, digest })
+        };
+        let incoming = client.send(build).await.map_err(|error| if lock(upload).was_cut_off() { late() } else { error })?;
+        Download::open(incoming, &request.method, super::send::hidden(credential, &connector)).await
+    }
+}

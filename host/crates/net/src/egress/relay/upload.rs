@@ -1,0 +1,123 @@
+//! The body of a relayed request. A small one is held in memory, where the policy can inspect it. A large one is streamed, unless it has
+//! to be hashed or recorded.
+
+use std::io;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use bytes::Bytes;
+use futures::{StreamExt, TryStreamExt, stream};
+use http_body_util::{BodyExt, Full, StreamBody};
+use hyper::body::{Body, Frame, Incoming};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+
+use super::Writers;
+use crate::connection::client::RequestBody;
+use crate::error::{Error, ErrorCode};
+
+/// The largest body that the policy inspects. Kubernetes accepts 3 MiB.
+const MAX_INSPECTED: u32 = 4 << 20;
+
+/// The largest body that is hashed or recorded. The code of a Lambda function takes up to 67 MiB in Base64.
+pub(super) const MAX_HELD: u32 = 128 << 20;
+
+/// The memory for the request bodies of one process. Requests wait for their share. There are two pools, so that a request that has a share
+/// of the first can wait for the second without a deadlock.
+pub(crate) struct Buffers {
+    inspected: Arc<Semaphore>,
+    held: Arc<Semaphore>,
+}
+
+impl Default for Buffers {
+    fn default() -> Self {
+        Self { inspected: Arc::new(Semaphore::new(16 * MAX_INSPECTED as usize)), held: Arc::new(Semaphore::new(2 * MAX_HELD as usize)) }
+    }
+}
+
+pub(super) struct Upload {
+    /// What has been read so far.
+    start: Bytes,
+    rest: Rest,
+    length: Option<u64>,
+    shares: Vec<OwnedSemaphorePermit>,
+    is_cut_off: Arc<AtomicBool>,
+}
+
+enum Rest {
+    None,
+    Unread(Incoming),
+    Sent,
+}
+
+impl Upload {
+    /// Reads the body if it is small.
+    pub(super) async fn begin(body: Incoming, buffers: &Buffers) -> Result<Self, Error> {
+        let length = body.size_hint().exact();
+        let mut upload = Self { start: Bytes::new(), rest: Rest::Unread(body), length, shares: Vec::new(), is_cut_off: Arc::default() };
+        upload.read(MAX_INSPECTED, &buffers.inspected).await?;
+        Ok(upload)
+    }
+
+    /// Reads all of the body.
+    pub(super) async fn complete(&mut self, buffers: &Buffers) -> Result<Bytes, Error> {
+        self.read(MAX_HELD, &buffers.held).await?;
+        let too_large = || ErrorCode::TooLarge.because(format!("a body that has to be signed or recorded can have at most {} MiB", MAX_HELD >> 20));
+        self.whole().ok_or_else(too_large)
+    }
+
+    /// The body, if all of it has been read.
+    pub(super) fn whole(&self) -> Option<Bytes> {
+        matches!(self.rest, Rest::None).then(|| self.start.clone())
+    }
+
+    /// Reads until the body ends or turns out to be larger than `most`.
+    async fn read(&mut self, most: u32, pool: &Arc<Semaphore>) -> Result<(), Error> {
+        let expected = self.length.map_or(Some(most), |length| u32::try_from(length).ok().filter(|length| *length <= most));
+        let (Rest::Unread(body), Some(expected)) = (&mut self.rest, expected) else { return Ok(()) };
+        let mut share = pool.clone().acquire_many_owned(expected).await.map_err(|error| ErrorCode::Other.because(error.to_string()))?;
+        let mut bytes = Vec::from(std::mem::take(&mut self.start));
+        bytes.reserve_exact(self.length.map_or(0, |_| expected as usize));
+        while bytes.len() <= most as usize {
+            let Some(frame) = body.frame().await else {
+                self.rest = Rest::None;
+                break;
+            };
+            let frame = frame.map_err(|error| ErrorCode::Cancelled.because(format!("the provider did not finish the request: {error}")))?;
+            bytes.extend_from_slice(&frame.into_data().unwrap_or_default());
+        }
+        bytes.shrink_to_fit();
+        self.shares.extend(share.split(bytes.len().min(share.num_permits())));
+        self.start = bytes.into();
+        Ok(())
+    }
+
+    /// The body to send, and its length if that is known. A streamed body can be sent once, and breaks off when `writers` have ended.
+    pub(super) fn body(&mut self, writers: Option<&Writers>) -> Result<(RequestBody, Option<u64>), Error> {
+        if let Some(whole) = self.whole() {
+            return Ok((Full::new(whole).map_err(|never| match never {}).boxed(), Some(self.start.len() as u64)));
+        }
+        let Rest::Unread(rest) = std::mem::replace(&mut self.rest, Rest::Sent) else {
+            return Err(ErrorCode::Connect.because("the server did not accept the request; it may be overloaded or shutting down"));
+        };
+        let (writers, is_cut_off) = (writers.cloned(), self.is_cut_off.clone());
+        let ended = async move {
+            match writers {
+                Some(writers) => writers.ended().await,
+                None => std::future::pending().await,
+            }
+            is_cut_off.store(true, Ordering::SeqCst);
+        };
+        let chunks = stream::iter([Ok(std::mem::take(&mut self.start))]).chain(rest.into_data_stream().map_err(io::Error::other));
+        // The error keeps a body of unknown length from ending as if it were complete.
+        let is_cut_off = self.is_cut_off.clone();
+        let failure = stream::iter([()]).filter_map(move |()| {
+            std::future::ready(is_cut_off.load(Ordering::SeqCst).then(|| Err(io::Error::from(io::ErrorKind::PermissionDenied))))
+        });
+        Ok((BodyExt::boxed(StreamBody::new(chunks.take_until(ended).chain(failure).map_ok(Frame::data))), self.length))
+    }
+
+    /// Whether the body broke off because the last apply call ended.
+    pub(super) fn was_cut_off(&self) -> bool {
+        self.is_cut_off.load(Ordering::SeqCst)
+    }
+}

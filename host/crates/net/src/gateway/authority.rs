@@ -1,0 +1,81 @@
+//! The certificate authority of one gateway. Its key never leaves memory, and only that gateway's process trusts it.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex};
+
+use rcgen::{BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose};
+use rustls::ServerConfig;
+use rustls::pki_types::PrivatePkcs8KeyDer;
+use rustls::server::NoServerSessionStorage;
+
+use crate::connection::tls::{CRYPTO, HTTP1};
+use crate::error::{Error, ErrorCode};
+use crate::lock;
+
+/// If there are more certificates than this, all are forgotten.
+const MAX_CERTIFICATES: usize = 1_024;
+
+pub(super) struct Authority {
+    issuer: Issuer<'static, KeyPair>,
+    pem: String,
+    /// The key of all server certificates.
+    server_key: KeyPair,
+    servers: Mutex<HashMap<String, Arc<ServerConfig>>>,
+}
+
+impl Authority {
+    pub(super) fn new() -> Result<Self, Error> {
+        let mut parameters = CertificateParams::default();
+        parameters.distinguished_name = subject("pravo gateway authority");
+        parameters.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
+        parameters.key_usages = vec![KeyUsagePurpose::KeyCertSign];
+        let generate = || KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).map_err(failed);
+        let key = generate()?;
+        let pem = parameters.self_signed(&key).map_err(failed)?.pem();
+        Ok(Self { issuer: Issuer::new(parameters, key), pem, server_key: generate()?, servers: Mutex::default() })
+    }
+
+    pub(super) fn pem(&self) -> &str {
+        &self.pem
+    }
+
+    /// The TLS settings of a server with this name or address.
+    pub(super) fn server(&self, name: &str) -> Result<Arc<ServerConfig>, Error> {
+        if let Some(known) = lock(&self.servers).get(name) {
+            return Ok(known.clone());
+        }
+        let server = Arc::new(self.issue(name)?);
+        let mut servers = lock(&self.servers);
+        if servers.len() >= MAX_CERTIFICATES {
+            servers.clear();
+        }
+        servers.insert(name.to_owned(), server.clone());
+        Ok(server)
+    }
+
+    fn issue(&self, name: &str) -> Result<ServerConfig, Error> {
+        let mut parameters = CertificateParams::new([name.trim_matches(['[', ']']).to_owned()]).map_err(failed)?;
+        parameters.distinguished_name = subject("pravo gateway");
+        parameters.serial_number = Some(fastrand::u64(1..).into());
+        parameters.key_usages = vec![KeyUsagePurpose::DigitalSignature];
+        parameters.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
+        parameters.use_authority_key_identifier_extension = true;
+        let certificate = parameters.signed_by(&self.server_key, &self.issuer).map_err(failed)?;
+        let key = PrivatePkcs8KeyDer::from(self.server_key.serialize_der());
+        let builder = ServerConfig::builder_with_provider(CRYPTO.clone()).with_safe_default_protocol_versions().map_err(failed)?;
+        let mut config = builder.with_no_client_auth().with_single_cert(vec![certificate.into()], key.into()).map_err(failed)?;
+        config.alpn_protocols = vec![HTTP1.to_vec()];
+        (config.session_storage, config.send_tls13_tickets) = (Arc::new(NoServerSessionStorage {}), 0);
+        Ok(config)
+    }
+}
+
+fn subject(common_name: &str) -> DistinguishedName {
+    let mut name = DistinguishedName::new();
+    name.push(DnType::CommonName, common_name);
+    name
+}
+
+fn failed(error: impl std::fmt::Display) -> Error {
+    ErrorCode::Other.because(format!("the gateway cannot create a certificate: {error}"))
+}

@@ -1,0 +1,149 @@
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
+use simple_dns::RCODE;
+
+use super::*;
+use crate::gateway::MAX_CONNECTIONS;
+
+#[tokio::test]
+async fn every_name_has_its_own_address_and_no_other_records() {
+    let process = Process::new(json!([]));
+    assert_eq!(process.resolve("A.Example", 1), process.resolve("a.example.", 1));
+    assert_ne!(process.resolve("a.example", 1), process.resolve("b.example", 1));
+    for (name, kind, code) in
+        [("a.example", TYPE::AAAA, RCODE::NoError), ("a.example", TYPE::TXT, RCODE::NoError), ("a b", TYPE::A, RCODE::NameError)]
+    {
+        let reply = process.gateway.answer(&query(name, kind)).unwrap();
+        let reply = Packet::parse(&reply).unwrap();
+        assert_eq!((reply.id(), reply.rcode(), reply.answers.len()), (7, code, 0));
+    }
+    let question = query("a.example", TYPE::A);
+    assert!((0..question.len()).all(|length| process.gateway.answer(&question[..length]).is_none()));
+
+    let mut over_tcp = process.connect(local(53)).await;
+    over_tcp.write_u16(question.len() as u16).await.unwrap();
+    over_tcp.write_all(&question).await.unwrap();
+    let mut reply = vec![0; over_tcp.read_u16().await.unwrap().into()];
+    over_tcp.read_exact(&mut reply).await.unwrap();
+    assert_eq!(Some(reply), process.gateway.answer(&question));
+    process.assert_nothing_refused();
+}
+
+#[tokio::test]
+async fn a_tunnel_lets_the_server_speak_first_and_answer_after_the_client_has_finished() {
+    let (listener, port) = listen().await;
+    tokio::spawn(async move {
+        while let Ok((mut stream, _)) = listener.accept().await {
+            stream.write_all(b"hello ").await.unwrap();
+            let mut received = Vec::new();
+            stream.read_to_end(&mut received).await.unwrap();
+            stream.write_all(&received).await.unwrap();
+        }
+    });
+    let net = json!([{"host": format!("localhost:{port}"), "private": true, "tcp": true}]);
+    let process = Process::with(net, Limits::default(), Names::new("search ns.svc.cluster.local\noptions ndots:5", "", ""));
+    for destination in [local(port), format!("[::1]:{port}").parse().unwrap(), process.resolve("localhost.ns.svc.cluster.local", port)] {
+        let (mut stream, mut text) = (process.connect(destination).await, String::new());
+        stream.read_exact(&mut [0; 6]).await.unwrap();
+        stream.write_all(b"again").await.unwrap();
+        stream.shutdown().await.unwrap();
+        stream.read_to_string(&mut text).await.unwrap();
+        assert_eq!(text, "again");
+    }
+    process.assert_nothing_refused();
+
+    process.network.refuse_tcp();
+    assert_eq!(raw(process.connect(local(port)).await, "").await, "");
+    process.assert_refused("with PRAVO_APPROVALS set");
+}
+
+#[tokio::test]
+async fn a_tunnel_to_a_closed_port_is_reset() {
+    let port = listen().await.1;
+    let process = Process::granted(port, json!({"tcp": true}));
+    assert_eq!(process.connect(local(port)).await.read_u8().await.unwrap_err().kind(), io::ErrorKind::ConnectionReset);
+    process.assert_nothing_refused();
+}
+
+#[tokio::test]
+async fn what_is_not_http_1_is_refused_with_the_grant_for_a_tunnel() {
+    let server = Server::plain(&[Answer::status(200)]).await;
+    let upgrade = format!("GET / HTTP/1.1\r\nHost: {}\r\nConnection: upgrade, close\r\nUpgrade: websocket\r\n\r\n", server.host());
+    for (opening, reason) in [
+        ("\0\0\0\x08", "does not speak HTTP"),
+        ("PING\r\n", "does not speak HTTP"),
+        ("EHLO a.example\r\n", "malformed"),
+        ("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "as gRPC does"),
+        (&upgrade, "protocol upgrades"),
+        ("", "waits for the server to speak first"),
+    ] {
+        let process = Process::granted(server.port, json!({}));
+        raw(process.connect(local(server.port)).await, opening).await;
+        process.assert_refused(reason);
+        process.assert_refused(&format!("net: [{{host: \"{}\", private: true, tcp: true}}]", server.host()));
+    }
+    assert_eq!(server.connections(), 0);
+}
+
+#[tokio::test]
+async fn a_client_with_its_own_authority_or_only_http_2_is_refused() {
+    let process = Process::new(json!(["a.invalid"]));
+    let destination = process.resolve("a.invalid", 443);
+    assert!(handshake(process.connect(destination).await, "a.invalid", &certified("other").cert.pem(), &[]).await.is_err());
+    process.gateway.gate().refused().await;
+    process.assert_refused("TCP a.invalid:443: the provider rejects the gateway's certificate");
+    process.assert_refused(r#"[{host: "a.invalid:443", tcp: true}]"#);
+    assert!(handshake(process.connect(destination).await, "a.invalid", process.gateway.authority(), &[HTTP2]).await.is_err());
+    process.assert_refused("as gRPC does");
+}
+
+#[tokio::test]
+async fn a_spare_connection_is_no_refusal_but_a_probe_of_another_host_is() {
+    let process = Process::new(json!(["a.invalid"]));
+    for name in ["a.invalid", "b.invalid"] {
+        process.assert_nothing_refused();
+        let mut stream = process.connect(process.resolve(name, 443)).await;
+        stream.shutdown().await.unwrap();
+        stream.read_to_end(&mut Vec::new()).await.unwrap();
+    }
+    process.assert_refused(r#"TCP b.invalid:443: b.invalid:443 is not granted to this provider; allow it with $allow: net: ["b.invalid"]"#);
+    assert_eq!(process.gateway.ports(), [80, 443].into());
+}
+
+#[tokio::test]
+async fn connections_are_limited_and_end_with_the_gateway() {
+    let server = Server::plain(&[Answer::status(200)]).await;
+    let process = Process::granted(server.port, json!({}));
+    let _others = process.gateway.connections.try_acquire_many(MAX_CONNECTIONS as u32 - 1).unwrap();
+    let mut last = process.connect(local(server.port)).await;
+    assert_eq!(raw(process.connect(local(server.port)).await, "").await, "");
+    process.assert_refused("at most 512 open connections");
+    process.gateway.close();
+    assert_eq!(last.read(&mut [0]).await.unwrap(), 0);
+    assert_eq!(process.gateway.connections.available_permits(), 1);
+}
+
+#[tokio::test]
+async fn the_proxy_serves_only_those_who_have_its_password() {
+    let own = certified("127.0.0.1");
+    let (plain, secure) = (Server::plain(&[Answer::status(201)]).await, Server::tls(&own, None, &[Answer::status(202)]).await);
+    let process = Process::new(json!([plain.grant(), grant(secure.port, json!({"authority": {"file": "ca"}}))]));
+    process.write("ca", own.cert.pem());
+    let url: url::Url = process.gateway.proxy_url(local(1)).parse().unwrap();
+    let login = |password| format!("Proxy-Authorization: Basic {}\r\n", BASE64_STANDARD.encode(format!("{}:{password}", url.username())));
+    let absolute = |login: &str| format!("GET {} HTTP/1.1\r\nHost: {}\r\n{login}Connection: close\r\n\r\n", plain.url("/a"), plain.host());
+    let connect = |login: &str| format!("CONNECT {} HTTP/1.1\r\n{login}\r\n", secure.host());
+    for text in [absolute(""), absolute(&login("wrong")), connect(""), "\0\r\n\r\n".to_owned()] {
+        assert!(raw(process.connect_to_proxy().await, &text).await.starts_with("HTTP/1.1 407"), "{text}");
+    }
+    assert_eq!(plain.connections() + secure.connections(), 0);
+
+    let login = login(url.password().unwrap());
+    assert!(raw(process.connect_to_proxy().await, &absolute(&login)).await.starts_with("HTTP/1.1 201"));
+    assert!(plain.requests()[0].starts_with("GET /a ") && !plain.requests()[0].contains("proxy"));
+    let mut stream = process.connect_to_proxy().await;
+    stream.write_all(connect(&login).as_bytes()).await.unwrap();
+    stream.read_exact(&mut [0; "HTTP/1.1 200 Connection established\r\n\r\n".len()]).await.unwrap();
+    assert!(raw(process.tls(stream, "127.0.0.1").await, &get(secure.host(), "/")).await.starts_with("HTTP/1.1 202"));
+    process.assert_nothing_refused();
+}
