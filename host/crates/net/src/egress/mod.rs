@@ -9,13 +9,16 @@
 //! 3. `request` adds the credential, and a client of `connection` sends the result to a permitted address.
 //! 4. `response` enforces the size limits and masks the credential.
 //!
-//! A TCP connection also has to pass `policy`, and is then handled by `tcp`.
+//! A TCP connection also has to pass `policy`, and is then handled by `tcp`. The gateway's requests take the same steps in `relay`, with
+//! bodies that are streamed.
 
 mod cassette;
 mod files;
 mod message;
+mod observed;
 mod placeholder;
 mod policy;
+mod relay;
 mod request;
 mod response;
 mod retry;
@@ -23,10 +26,10 @@ mod route;
 mod send;
 mod tcp;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 mod throttle;
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -43,7 +46,11 @@ use tokio_util::sync::CancellationToken;
 pub use self::cassette::Cassette;
 pub use self::files::{BodyFiles, PendingFile};
 pub use self::message::{Body, Headers, Request, Response, TlsOptions};
+pub use self::observed::Observed;
 pub use self::policy::Phase;
+pub(crate) use self::policy::describe;
+pub use self::relay::PLACEHOLDER_MARK;
+pub(crate) use self::relay::{Buffers, Download, Relayed, Writers};
 pub use self::retry::Effect;
 use self::route::Route;
 pub use self::send::{Sender, Usage};
@@ -76,6 +83,7 @@ pub struct Network {
     cassette: OnceLock<Cassette>,
     scope: OnceLock<Scope>,
     refuses_tcp: AtomicBool,
+    is_observed: AtomicBool,
 }
 
 impl Network {
@@ -92,6 +100,7 @@ impl Network {
             cassette: OnceLock::new(),
             scope: OnceLock::new(),
             refuses_tcp: AtomicBool::new(false),
+            is_observed: AtomicBool::new(false),
         }
     }
 
@@ -108,6 +117,11 @@ impl Network {
     /// Refuses all TCP connections, even granted ones, because the specification has not been reviewed.
     pub fn refuse_tcp(&self) {
         self.refuses_tcp.store(true, Ordering::Relaxed);
+    }
+
+    /// From now on, every [`Egress`] keeps track of the grants that it needs.
+    pub fn observe(&self) {
+        self.is_observed.store(true, Ordering::Relaxed);
     }
 
     /// The scope that was set, or else one that includes all files.
@@ -144,6 +158,7 @@ pub struct Egress {
     limits: Limits,
     files: Arc<dyn BodyFiles>,
     interrupt: CancellationToken,
+    observed: Arc<Observed>,
     cluster: Mutex<Option<Arc<Route>>>,
     login: Option<Login>,
     /// The routes that use the login, which other providers must not share.
@@ -170,6 +185,7 @@ impl Egress {
             limits,
             files,
             interrupt,
+            observed: Arc::default(),
             cluster: Mutex::default(),
             login: None,
             login_routes: Routes::default(),
@@ -180,6 +196,17 @@ impl Egress {
     #[must_use]
     pub fn with_login(self, login: Login) -> Self {
         Self { login: Some(login), ..self }
+    }
+
+    /// Adds what is observed to the same record as that of earlier processes.
+    #[must_use]
+    pub fn with_observed(self, observed: Arc<Observed>) -> Self {
+        Self { observed, ..self }
+    }
+
+    /// The record of what has been sent, if the network is being observed.
+    pub fn observed(&self) -> Option<&Observed> {
+        self.network.is_observed.load(Ordering::Relaxed).then_some(&self.observed)
     }
 
     /// Lets requests read their bodies from files, and save responses to files.
@@ -229,6 +256,30 @@ impl Egress {
     /// The kubeconfig context of the selected cluster.
     pub fn cluster(&self) -> Option<KubeContext> {
         lock(&self.cluster).as_ref()?.cluster.clone()
+    }
+
+    pub(crate) fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// The ports of the granted hosts and of the selected cluster.
+    pub(crate) fn ports(&self) -> BTreeSet<u16> {
+        let (grants, cluster) = (self.configured(), self.cluster().map(|cluster| cluster.host));
+        grants.net.iter().chain(&cluster).flat_map(|host| host.port().map_or(vec![80, 443], |port| vec![port])).collect()
+    }
+
+    /// Checks that a host is granted, without sending anything to it.
+    pub(crate) fn permits(&self, host: &Host) -> Result<(), Denial> {
+        self.route(&self.configured(), host).map(drop)
+    }
+
+    /// Whether a host is granted even if it has a private address.
+    pub(crate) fn permits_private(&self, host: &Host) -> bool {
+        self.route(&self.configured(), host).is_ok_and(|route| route.allows_private())
+    }
+
+    pub(crate) fn log_refusal(&self, shown: &str, reason: &str) {
+        tracing::info!(target: "http", provider = %self.name, refused = %reason, "{shown}");
     }
 
     /// The route to a host: that of the selected cluster, or else that of the host's grant.

@@ -136,6 +136,9 @@ pub(super) fn check_tcp(egress: &Egress, name: &str, port: u16) -> Result<Checke
     if egress.network.refuses_tcp.load(Ordering::Relaxed) {
         return denied("with PRAVO_APPROVALS set, pravo does not open TCP connections, because it cannot hold a plan read-only on them");
     }
+    if let Some(observed) = egress.observed() {
+        observed.note_host(&egress.configured(), &host);
+    }
     Ok(CheckedTcp { route, host })
 }
 
@@ -169,6 +172,9 @@ fn check_within(
         Err(denial) if phase == Phase::Plan => return Err(denial.into()),
         verdict => verdict.is_ok(),
     };
+    if let Some(observed) = egress.observed() {
+        observed.note_request(&egress.configured(), &wire, None);
+    }
     let Request { body, timeout, retry, save_to, replace_only_placeholders, .. } = request;
     Ok(Checked {
         route,
@@ -281,7 +287,7 @@ pub(super) fn describe_tcp(name: &str, port: u16) -> String {
 }
 
 /// Describes a request for logs and errors, without the password or the values of query parameters.
-pub(super) fn describe(method: &str, url: &str) -> String {
+pub(crate) fn describe(method: &str, url: &str) -> String {
     let shown = |url: Url| {
         format!("{}://{}{}", url.scheme(), &url[url::Position::BeforeHost..url::Position::AfterPath], masked_query(url.query().unwrap_or_default()))
     };
