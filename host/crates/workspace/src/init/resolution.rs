@@ -5,14 +5,14 @@ use pravo_registry::{LockFile, Resolution, ResolveOptions, Resolver, UserSetting
 use pravo_specification::Root;
 
 use super::InitOptions;
-use crate::providers::{import_error, inventory, reattached, required_by_state, requirements};
+use crate::providers::{import_error, inventory, reattached, required_by, required_by_state};
 use crate::trust::Guard;
 use crate::{Error, Loader};
 
 /// Resolves the providers that the specification imports, and the locked ones that the state still has records of.
 pub(super) async fn resolve(loader: &Loader, options: &InitOptions, root: &Root, lock: LockFile) -> Result<Resolution, Error> {
     let failed = |error| import_error(&error, root, loader.environment());
-    let mut required = requirements(root.requirements());
+    let mut required = required_by(root);
     let sources = required.iter().flat_map(|requirement| &requirement.sources).filter_map(|source| source.parse().ok());
     loader.guarded(|guard| guard.check_sources(sources.chain(lock.components().map(|entry| entry.source.clone()))))?;
     if lock.packages().any(|package| required.iter().all(|requirement| requirement.package != package.to_string())) {
@@ -23,9 +23,8 @@ pub(super) async fn resolve(loader: &Loader, options: &InitOptions, root: &Root,
     loader.guarded(|guard| guard.check_signature_files(&options.signatures))?;
     let packages = required.iter().filter_map(|requirement| requirement.package.parse().ok()).chain(lock.packages().cloned());
     options.reattached = reattached(loader, packages);
-    let resolver = Resolver::new(inventory(loader)?, options, &required, lock).map_err(failed)?;
-    // This check runs before any registry is contacted, because the specification controls which host that would be.
-    resolver.binaries().try_for_each(|package| loader.trust().allow_binary(&package.to_string()))?;
+    let resolver = Resolver::new(inventory(loader)?, options, &required, lock.clone()).map_err(failed)?;
+    loader.guarded(|guard| guard.check_downloads(&resolver, &lock))?;
     let reporter = loader.reporter.clone();
     let task = tokio::task::spawn_blocking(move || resolver.resolve(&|line| reporter.note(line)));
     task.await.map_err(|error| Error::message("provider.registry", format!("installing the providers failed: {error}")))?.map_err(failed)
