@@ -61,8 +61,8 @@ pub(crate) struct Session {
     pub(crate) legacy_types: Mutex<HashSet<String>>,
     /// The object types of resources, derived once.
     pub(crate) types: Mutex<HashMap<String, Arc<Type>>>,
-    /// What its processes have sent through the gateway.
-    pub(crate) observed: Arc<Observed>,
+    /// What each of its processes has sent through the gateway.
+    pub(crate) observed: Mutex<Vec<Arc<Observed>>>,
     /// Never sends anything. Its receivers wake up when the session is dropped.
     alive: watch::Sender<()>,
 }
@@ -99,7 +99,7 @@ impl Session {
             ephemerals: Mutex::default(),
             legacy_types: Mutex::default(),
             types: Mutex::default(),
-            observed: Arc::default(),
+            observed: Mutex::default(),
             alive,
         }
     }
@@ -242,6 +242,9 @@ impl Session {
             slot.running = None;
         }
         let policy = Policy::new(&self.program, &self.allow, &self.schema.provider, &self.config)?;
+        if let Some(setup) = &policy.gateway {
+            lock(&self.observed).push(setup.gateway.observed());
+        }
         let plugin = Plugin::start(&self.program, &policy).await?;
         if !self.schema.terraform.as_ref().is_some_and(|features| features.schema_optional) {
             while_starting(&self.program, plugin.call(rpc::SCHEMA_UNREAD, ())).await.map_err(|reason| self.program.cannot_start(&reason))??;

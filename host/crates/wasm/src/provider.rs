@@ -378,7 +378,7 @@ impl Provider for WasmProvider {
     }
 
     fn traffic(&self) -> Option<Traffic> {
-        self.pool.shared.egress.observed().map(Observed::traffic)
+        Some(Observed::traffic([&**self.pool.shared.egress.observed()]))
     }
 
     fn applies_serially(&self) -> bool {

@@ -72,7 +72,7 @@ fn cassette(loader: &Loader) -> Result<Option<Cassette>, Error> {
     let play = |path| Cassette::play(&loader.resolve(path)).map_err(|error| Error::file("read the recording", path, &error));
     let playing = replay.map(play).transpose()?;
     if playing.is_some() {
-        loader.reporter.note(&format!("Warning: {REPLAY} is set, so components send no requests. An apply changes the state, but no real object."));
+        loader.reporter.note(&format!("Warning: {REPLAY} is set, so components and providers behind the gateway send no HTTP requests. Applying their changes alters the state, but no real object."));
     }
     let Some(path) = record.filter(|path| replay != Some(path)) else { return Ok(playing) };
     let file = loader.resolve(path);

@@ -15,7 +15,7 @@ use pravo_model::capability::{Allow, Grants, Needs};
 use pravo_model::limits::Limits;
 use pravo_model::schema::{Block, Kind};
 use pravo_net::credential::Login;
-use pravo_net::egress::{Egress, Network};
+use pravo_net::egress::{Cassette, Egress, Network};
 use pravo_net::gateway::Gateway;
 
 use self::services::Instance;
@@ -86,5 +86,7 @@ fn access(program: &Program, options: &GatewayOptions, allow: &Allow, instance: 
     let service = services::of(&program.name);
     let config = instance.settings.config;
     let grants = grants::approved(grants::needs(service.needs(instance)?, allow, config)?, allow, config, options)?;
-    Ok((grants, service.login(instance)?))
+    // A recording is played back without credentials.
+    let is_playing = options.network.cassette().is_some_and(Cassette::is_playing);
+    Ok((grants, if is_playing { Login::default() } else { service.login(instance)? }))
 }

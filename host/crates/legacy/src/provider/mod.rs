@@ -15,6 +15,7 @@ use pravo_model::Value;
 use pravo_model::capability::Allow;
 use pravo_model::provider::*;
 use pravo_model::schema::{ProviderSchema, ResourceSchema};
+use pravo_net::egress::Observed;
 
 use self::resource::Resource;
 use crate::error::{Error, Result};
@@ -168,7 +169,7 @@ impl Provider for BinaryProvider {
     }
 
     fn traffic(&self) -> Option<Traffic> {
-        self.sessions.program.gateway.as_ref().map(|_| self.session().observed.traffic())
+        self.sessions.program.gateway.as_ref().map(|_| Observed::traffic(lock(&self.session().observed).iter().map(Arc::as_ref)))
     }
 
     fn has_legacy_types(&self, type_name: &str) -> bool {

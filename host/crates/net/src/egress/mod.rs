@@ -198,14 +198,12 @@ impl Egress {
         Self { login: Some(login), ..self }
     }
 
-    /// Adds what is observed to the same record as that of earlier processes.
-    #[must_use]
-    pub fn with_observed(self, observed: Arc<Observed>) -> Self {
-        Self { observed, ..self }
+    /// What has been sent while the network was being observed.
+    pub fn observed(&self) -> &Arc<Observed> {
+        &self.observed
     }
 
-    /// The record of what has been sent, if the network is being observed.
-    pub fn observed(&self) -> Option<&Observed> {
+    fn observer(&self) -> Option<&Observed> {
         self.network.is_observed.load(Ordering::Relaxed).then_some(&self.observed)
     }
 

@@ -14,7 +14,7 @@ const MAX_HOSTS_PER_GRANT: usize = 64;
 /// How many different actions are kept.
 const MAX_ACTIONS: usize = 4096;
 
-/// What one provider has sent. It outlives the provider's processes.
+/// What has been sent through one [`Egress`](super::Egress).
 #[derive(Default)]
 pub struct Observed(Mutex<Seen>);
 
@@ -28,15 +28,20 @@ struct Seen {
 }
 
 impl Observed {
-    /// The narrowest grants that allow all of it.
-    pub fn traffic(&self) -> Traffic {
-        let seen = lock(&self.0);
-        let narrowed = |(grant, hosts): (&Host, &BTreeSet<Host>)| -> Vec<Host> {
-            let names: Vec<_> = if hosts.len() > MAX_HOSTS_PER_GRANT { vec![grant] } else { hosts.iter().collect() };
-            names.into_iter().map(|host| host.with_terms(as_written(grant.terms()))).collect()
-        };
-        let net = seen.hosts.iter().flat_map(narrowed).collect();
-        Traffic { net, reads: seen.reads.clone(), actions: seen.actions.clone(), requests: seen.requests }
+    /// The narrowest grants that allow all that these have seen.
+    pub fn traffic<'a>(all: impl IntoIterator<Item = &'a Self>) -> Traffic {
+        let (mut traffic, mut hosts) = (Traffic::default(), BTreeMap::<Host, BTreeSet<Host>>::new());
+        for seen in all.into_iter().map(|observed| lock(&observed.0)) {
+            seen.hosts.iter().for_each(|(grant, seen)| hosts.entry(grant.clone()).or_default().extend(seen.iter().cloned()));
+            traffic.reads.extend(seen.reads.iter().cloned());
+            traffic.actions.extend(seen.actions.iter().cloned());
+            traffic.requests += seen.requests;
+        }
+        for (grant, hosts) in &hosts {
+            let listed = if hosts.len() > MAX_HOSTS_PER_GRANT { vec![grant] } else { hosts.iter().collect() };
+            traffic.net.extend(listed.into_iter().map(|host| host.with_terms(as_written(grant.terms()))));
+        }
+        traffic
     }
 
     /// Notes a request or a TCP connection that has passed the policy.
@@ -52,7 +57,7 @@ impl Observed {
         }
     }
 
-    pub(super) fn note_request(&self, grants: &Grants, request: &HttpRequest<'_>, action: Option<String>) {
+    pub(super) fn note_request(&self, grants: &Grants, request: &HttpRequest<'_>) {
         self.note_host(grants, request.host);
         let passes_with =
             |rule: Option<&ReadRule>| request.check_read(&Grants { reads: rule.cloned().into_iter().collect(), ..grants.clone() }).is_ok();
@@ -60,7 +65,7 @@ impl Observed {
         let mut seen = lock(&self.0);
         seen.reads.extend(needed.cloned());
         if seen.actions.len() < MAX_ACTIONS {
-            seen.actions.extend(action);
+            seen.actions.extend(request.aws_action(grants));
         }
     }
 }
@@ -86,9 +91,9 @@ mod tests {
         for line in requests {
             let [method, host, path] = line.split(' ').collect::<Vec<_>>()[..] else { panic!("{line}") };
             let request = HttpRequest { method, host: &host.parse().unwrap(), path, query: "", headers: &[], body: Some(&[]) };
-            observed.note_request(&grants, &request, None);
+            observed.note_request(&grants, &request);
         }
-        let traffic = observed.traffic();
+        let traffic = Observed::traffic([&observed]);
         json!({"net": traffic.net, "reads": traffic.reads})
     }
 

@@ -136,7 +136,7 @@ pub(super) fn check_tcp(egress: &Egress, name: &str, port: u16) -> Result<Checke
     if egress.network.refuses_tcp.load(Ordering::Relaxed) {
         return denied("with PRAVO_APPROVALS set, pravo does not open TCP connections, because it cannot hold a plan read-only on them");
     }
-    if let Some(observed) = egress.observed() {
+    if let Some(observed) = egress.observer() {
         observed.note_host(&egress.configured(), &host);
     }
     Ok(CheckedTcp { route, host })
@@ -172,8 +172,8 @@ fn check_within(
         Err(denial) if phase == Phase::Plan => return Err(denial.into()),
         verdict => verdict.is_ok(),
     };
-    if let Some(observed) = egress.observed() {
-        observed.note_request(&egress.configured(), &wire, None);
+    if let Some(observed) = egress.observer() {
+        observed.note_request(&egress.configured(), &wire);
     }
     let Request { body, timeout, retry, save_to, replace_only_placeholders, .. } = request;
     Ok(Checked {

@@ -37,7 +37,7 @@ use self::authority::Authority;
 pub use self::gate::{Gate, WritePermit};
 use self::names::Names;
 use self::proxy::ProxyLogin;
-use crate::egress::{Buffers, Egress, Error};
+use crate::egress::{Buffers, Egress, Error, Observed};
 
 /// How many connections one process may have open.
 const MAX_CONNECTIONS: usize = 512;
@@ -84,6 +84,11 @@ impl Gateway {
     /// Whether writes pass, and what has been refused.
     pub fn gate(&self) -> &Arc<Gate> {
         &self.gate
+    }
+
+    /// What the process has sent while the network was being observed.
+    pub fn observed(&self) -> Arc<Observed> {
+        Arc::clone(self.egress.observed())
     }
 
     /// The certificate that the process has to trust, in PEM.
