@@ -1,4 +1,6 @@
 //! Terraform providers behind the gateway.
 
 mod approvals;
+#[cfg(target_os = "linux")]
+mod hostile;
 mod pull_requests;

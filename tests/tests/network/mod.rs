@@ -8,7 +8,7 @@ mod http;
 mod proxies;
 mod pull_requests;
 mod scenarios;
-mod servers;
+pub(crate) mod servers;
 mod settings;
 mod tcp;
 

@@ -29,7 +29,7 @@ pub(super) fn variables(program: &Program, setup: &Setup, secrets: &Secrets, fil
     // The operator's proxies and authorities are for the gateway's own connections.
     let network = [profile::PROXY_VARIABLES, "NO_PROXY no_proxy", profile::CERTIFICATE_VARIABLES, AUTHORITY_VARIABLES];
     variables.retain(|name, _| !network.iter().flat_map(|list| list.split_whitespace()).any(|listed| listed == name));
-    secrets.redact(&mut variables);
+    secrets.redact(&mut variables, &program.environment);
     variables
 }
 

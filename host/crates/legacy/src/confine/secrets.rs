@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use pravo_files::Environment;
 use pravo_model::capability::{Access, ExtendedCredential, Grants, SecretSource};
 use pravo_net::credential::{CredentialFiles, paths_in};
 
@@ -12,6 +13,9 @@ use super::variables::Variables;
 use crate::gateway::placeholder::{self, MARK};
 use crate::gateway::{GatewayOptions, Setup};
 use crate::program::Program;
+
+/// A shorter value may occur in another variable by chance.
+const MIN_COPIED: usize = 16;
 
 /// Each path is listed as it is written and with its links resolved, because replacing a link is as good as replacing its target.
 #[derive(Default)]
@@ -53,10 +57,15 @@ impl Secrets {
         }
     }
 
-    /// Replaces the values of the variables that hold credentials.
-    pub(super) fn redact(&self, variables: &mut Variables) {
-        let secret = variables.iter_mut().filter(|(name, value)| self.variables.contains(*name) && !placeholder::is_in(value.as_encoded_bytes()));
-        secret.for_each(|(_, value)| *value = MARK.into());
+    /// Replaces the values of the variables that hold credentials, or a copy of one.
+    pub(super) fn redact(&self, variables: &mut Variables, environment: &Environment) {
+        let values: Vec<_> = self.variables.iter().filter_map(|name| environment.text(name)).map(str::trim).collect();
+        for (name, value) in variables.iter_mut() {
+            let is_copy = values.iter().any(|secret| secret.len() >= MIN_COPIED && value.to_string_lossy().contains(secret));
+            if is_copy || (self.variables.contains(name) && !placeholder::is_in(value.as_encoded_bytes())) {
+                *value = MARK.into();
+            }
+        }
     }
 
     /// A store of credentials at or below a real path.

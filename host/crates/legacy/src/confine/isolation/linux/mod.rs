@@ -9,19 +9,19 @@ mod link;
 mod monitor;
 mod namespace;
 mod notify;
-mod proxy;
 mod sys;
 
 use std::collections::BTreeSet;
 use std::io::{self, IoSliceMut, Write as _};
 use std::mem::MaybeUninit;
-use std::net::Shutdown;
+use std::net::{Ipv4Addr, Shutdown, TcpListener};
 use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
 use std::path::Path;
 use std::sync::OnceLock;
 use std::time::Duration;
 
+use pravo_net::gateway::Gateway;
 use rustix::net::{RecvAncillaryBuffer, RecvAncillaryMessage, RecvFlags, recvmsg};
 use tokio::process::{Child, Command};
 
@@ -30,7 +30,6 @@ pub(crate) use self::link::Link;
 use self::link::{Delivery, served_ports};
 use self::namespace::Namespace;
 use self::notify::Listener;
-use self::proxy::Proxy;
 use super::Mode;
 use crate::confine::{Policy, landlock};
 use crate::gateway::Setup;
@@ -78,11 +77,7 @@ fn start(policy: &Policy, setup: &Setup, mode: Mode, private: &Path, mut command
     let open_ports = match mode {
         Mode::Namespace => None,
         Mode::Seccomp => Some(BTreeSet::new()),
-        Mode::Landlock => {
-            let proxy = Proxy::bind()?;
-            command.envs(proxy.variables());
-            Some(BTreeSet::from([proxy.serve(&delivery)?]))
-        }
+        Mode::Landlock => Some(BTreeSet::from([serve_as_proxy(&delivery, &mut command)?])),
     };
     let handshake = Handshake::new(command.as_std_mut(), mode, delivery.ports.clone(), setup.is_reviewed)?;
     let runtime = tokio::runtime::Handle::current();
@@ -93,6 +88,16 @@ fn start(policy: &Policy, setup: &Setup, mode: Mode, private: &Path, mut command
     })?;
     network.serve(&delivery, &mut link)?;
     Ok(spawned.map(|child| (child, link)))
+}
+
+/// Offers the gateway to a process as its HTTP proxy, and returns the port.
+fn serve_as_proxy(delivery: &Delivery, command: &mut Command) -> io::Result<u16> {
+    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
+    listener.set_nonblocking(true)?;
+    let address = listener.local_addr()?;
+    command.envs(["HTTPS_PROXY", "HTTP_PROXY", "https_proxy", "http_proxy"].map(|name| (name, delivery.gateway.proxy_url(address))));
+    delivery.accept(listener, Gateway::serve_proxy)?;
+    Ok(address.port())
 }
 
 impl Network {

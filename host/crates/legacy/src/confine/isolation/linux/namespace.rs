@@ -11,9 +11,9 @@ use std::sync::Arc;
 
 use rustix::net::{AddressFamily, RecvFlags, SendFlags, sockopt};
 use tokio::io::Interest;
-use tokio::net::{TcpListener, UdpSocket};
+use tokio::net::UdpSocket;
 
-use super::link::{DNS, Delivery, canonical};
+use super::link::{DNS, Delivery};
 use super::monitor::{self, Monitor};
 use super::sys;
 
@@ -49,12 +49,11 @@ impl Namespace {
 
     pub(super) fn serve(self, delivery: &Delivery) -> io::Result<Arc<Monitor>> {
         for listener in self.listeners {
-            delivery.accept(TcpListener::from_std(listener.into())?, |delivery, stream| {
-                match stream.local_addr().and_then(|destination| Ok((destination, delivery.count_socket()?))) {
-                    Ok((destination, counted)) => delivery.connect(stream, canonical(destination), counted),
-                    Err(error) => delivery.fail(&error),
+            delivery.accept(listener.into(), |gateway, stream| async move {
+                if let Ok(destination) = stream.local_addr() {
+                    gateway.serve(stream, destination).await;
                 }
-            });
+            })?;
         }
         delivery.spawn(answer_queries(UdpSocket::from_std(self.queries.into())?, delivery.clone()));
         Monitor::start(self.packets, delivery)

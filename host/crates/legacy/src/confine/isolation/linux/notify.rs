@@ -16,12 +16,14 @@ use rustix::event::{PollFd, PollFlags, poll};
 use rustix::io::Errno;
 use rustix::net::{AddressFamily, SendFlags, SocketFlags, SocketType};
 use tokio::net::UnixDatagram;
-use tokio::sync::OwnedSemaphorePermit;
 
-use super::link::{DNS, Delivery, canonical};
+use super::link::{DNS, Delivery};
 use super::sys::{Answer, MAX_QUERY, Notifications};
 use crate::confine::seccomp::TYPE_MASK;
 use crate::lock;
+
+/// How many sockets a process can make pravo hold, in addition to the connections that the gateway counts.
+const MAX_SOCKETS: usize = 512;
 
 type Inode = u64;
 
@@ -59,7 +61,7 @@ struct Supervisor {
     calls: Notifications,
     delivery: Delivery,
     /// pravo's ends of the TCP sockets that `connect` has not been called on, by the inode of the process's end.
-    streams: HashMap<Inode, (TcpStream, OwnedSemaphorePermit)>,
+    streams: HashMap<Inode, TcpStream>,
     datagrams: HashMap<Inode, Weak<Peer>>,
 }
 
@@ -105,34 +107,32 @@ impl Supervisor {
         self.forget_closed_sockets();
         let [_, kind, ..] = call.data.args;
         let has = |flag: c_int| kind & u64::from(flag.unsigned_abs()) != 0;
-        let counted = self.delivery.count_socket()?;
-        let theirs =
-            if kind & TYPE_MASK == u64::from(SocketType::STREAM.as_raw()) { self.new_stream(counted)? } else { self.new_datagrams(counted)? };
+        if self.streams.len() + self.datagrams.len() >= MAX_SOCKETS {
+            return Err(io::Error::other(format!("a provider can have at most {MAX_SOCKETS} sockets without a TCP connection")));
+        }
+        let theirs = if kind & TYPE_MASK == u64::from(SocketType::STREAM.as_raw()) { self.new_stream()? } else { self.new_datagrams()? };
         rustix::io::ioctl_fionbio(&theirs, has(libc::SOCK_NONBLOCK))?;
         self.calls.answer_with(call.id, theirs, has(libc::SOCK_CLOEXEC))
     }
 
-    fn new_stream(&mut self, counted: OwnedSemaphorePermit) -> io::Result<OwnedFd> {
+    fn new_stream(&mut self) -> io::Result<OwnedFd> {
         let (ours, theirs) = tcp_pair()?;
         ours.set_nonblocking(true)?;
-        self.streams.insert(rustix::fs::fstat(&theirs)?.st_ino, (ours, counted));
+        self.streams.insert(rustix::fs::fstat(&theirs)?.st_ino, ours);
         Ok(theirs.into())
     }
 
     /// This type of socket keeps messages apart like UDP, but ignores the address that one is sent to.
-    fn new_datagrams(&mut self, counted: OwnedSemaphorePermit) -> io::Result<OwnedFd> {
+    fn new_datagrams(&mut self) -> io::Result<OwnedFd> {
         let (ours, theirs) = rustix::net::socketpair(AddressFamily::UNIX, SocketType::SEQPACKET, SocketFlags::CLOEXEC | SocketFlags::NONBLOCK, None)?;
         let (peer, delivery) = (Arc::new(Peer::default()), self.delivery.clone());
         self.datagrams.insert(rustix::fs::fstat(&theirs)?.st_ino, Arc::downgrade(&peer));
-        self.delivery.spawn(async move {
-            let _counted = counted;
-            answer_queries(ours, &peer, &delivery).await
-        });
+        self.delivery.spawn(async move { answer_queries(ours, &peer, &delivery).await });
         Ok(theirs)
     }
 
     fn forget_closed_sockets(&mut self) {
-        self.streams.retain(|_, (ours, _)| ours.peek(&mut [0]).is_err_and(|error| error.kind() == io::ErrorKind::WouldBlock));
+        self.streams.retain(|_, ours| ours.peek(&mut [0]).is_err_and(|error| error.kind() == io::ErrorKind::WouldBlock));
         self.datagrams.retain(|_, peer| peer.strong_count() > 0);
     }
 
@@ -152,11 +152,11 @@ impl Supervisor {
             return Ok(Answer::Failure(Errno::CONNREFUSED));
         }
         // A signal may have restarted a call that has succeeded.
-        let Some((ours, counted)) = inode.and_then(|inode| self.streams.remove(&inode)) else { return Ok(Answer::Failure(Errno::ISCONN)) };
+        let Some(ours) = inode.and_then(|inode| self.streams.remove(&inode)) else { return Ok(Answer::Failure(Errno::ISCONN)) };
         let delivery = self.delivery.clone();
         self.delivery.spawn(async move {
             match tokio::net::TcpStream::from_std(ours) {
-                Ok(ours) => delivery.connect(ours, destination, counted),
+                Ok(ours) => delivery.gateway.serve(ours, destination).await,
                 Err(error) => delivery.fail(&error),
             }
         });
@@ -225,7 +225,7 @@ fn parse_address(bytes: &[u8]) -> Option<SocketAddr> {
         libc::AF_INET6 => IpAddr::from(*rest.get(4..)?.first_chunk::<16>()?),
         _ => return None,
     };
-    Some(canonical(SocketAddr::new(address, u16::from_be_bytes(*port))))
+    Some(SocketAddr::new(address, u16::from_be_bytes(*port)))
 }
 
 fn open_memory(thread: u32) -> io::Result<File> {
