@@ -26,7 +26,7 @@ use pravo_files::Environment;
 use self::landlock::support;
 pub(crate) use self::policy::Policy;
 pub use self::profile::default_grants;
-pub(crate) use self::profile::{is_variable_of, variable_prefix};
+pub(crate) use self::profile::{is_variable_of, public_name, variable_prefix};
 
 /// A comma-separated list of the packages that the operator runs without confinement.
 const UNCONFINED: &str = "PRAVO_UNCONFINED";

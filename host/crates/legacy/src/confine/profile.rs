@@ -63,10 +63,14 @@ const KUBERNETES: Profile = Profile {
     ports: None,
 };
 
+/// The name without a public registry. A namespace has the same owner in both.
+pub(crate) fn public_name(name: &str) -> &str {
+    ["registry.opentofu.org/", "registry.terraform.io/"].iter().find_map(|host| name.strip_prefix(host)).unwrap_or(name)
+}
+
 /// Profiles are matched by the full name, so that another publisher's provider cannot get a service's files by calling itself `aws`.
 pub(super) fn profiles(name: &str) -> &'static [Profile] {
-    // A namespace has the same owner in both public registries.
-    match ["registry.opentofu.org/", "registry.terraform.io/"].iter().find_map(|host| name.strip_prefix(host)).unwrap_or(name) {
+    match public_name(name) {
         "hashicorp/aws" | "hashicorp/awscc" => &[AWS],
         "hashicorp/google" | "hashicorp/google-beta" => &[GOOGLE],
         "hashicorp/azurerm" | "hashicorp/azuread" | "azure/azapi" | "microsoft/azuredevops" => &[AZURE],

@@ -1,7 +1,9 @@
 //! Combines what a well-known provider needs with what its instance's `$allow` asks for.
 
+use std::collections::BTreeSet;
+
 use pravo_model::Value;
-use pravo_model::capability::{Allow, Grants, Host, Needs};
+use pravo_model::capability::{Allow, ExtendedCredential, Grants, Host, Needs, Service};
 
 use super::GatewayOptions;
 use crate::location::settings::text;
@@ -31,10 +33,31 @@ fn check_wildcards(own: &Needs, allow: &Allow) -> Result<(), String> {
 fn combine(own: Needs, allow: &Allow) -> Needs {
     let asked = allow.asked();
     let net = match &allow.net {
-        Some(hosts) => hosts.iter().flat_map(|host| with_login(host, &own)).collect(),
+        // The hosts of Helm's charts are additions, because a cluster's address is rarely written in the specification.
+        Some(hosts) => hosts.iter().flat_map(|host| with_login(host, &own)).chain(unlisted_cluster(hosts, &own)).collect(),
         None => own.net.clone(),
     };
     Needs { net, reads: own.reads.into_iter().chain(asked.reads).collect(), clusters: own.clusters, ..asked }
+}
+
+fn service_of(host: &Host) -> Option<Service> {
+    if let Some(ExtendedCredential::Provider(login)) = &host.terms().extended { Some(login.service) } else { None }
+}
+
+fn unlisted_cluster(hosts: &BTreeSet<Host>, own: &Needs) -> Option<Host> {
+    let is_listed = |cluster: &Host| hosts.iter().any(|host| host.includes(cluster) && !host.terms().tcp);
+    own.net.iter().find(|host| service_of(host) == Some(Service::Kubernetes) && !is_listed(host)).cloned()
+}
+
+/// Where `$allow` has a credential of its own for a well-known service, that service's rules for reads and its TLS settings still apply.
+pub(super) fn with_services(mut grants: Grants, own: &Needs) -> Grants {
+    for server in own.net.iter().filter(|host| service_of(host).is_some_and(|service| service != Service::Aws)) {
+        let Some(grant) = grants.grant_for(server).ok().filter(|grant| grant.terms().has_credential()) else { continue };
+        let mut terms = grant.terms().clone();
+        (terms.credential, terms.extended) = (None, server.terms().extended.clone());
+        grants.net.insert(grant.with_terms(terms));
+    }
+    grants
 }
 
 /// The grants for a host in `$allow`. Where it overlaps with the provider's own hosts, and has no credential, it gets their terms.

@@ -84,7 +84,9 @@ fn instance<'a>(program: &'a Program, allow: &Allow, asked: &'a Needs, schema: &
 /// No credential is read before the hosts that it goes to are known to be approved.
 fn access(program: &Program, options: &GatewayOptions, allow: &Allow, instance: &Instance<'_>) -> Result<(Grants, Login), String> {
     let service = services::of(&program.name);
-    let config = instance.settings.config;
-    let grants = grants::approved(grants::needs(service.needs(instance)?, allow, config)?, allow, config, options)?;
-    Ok((grants, service.login(instance)?))
+    let (config, own) = (instance.settings.config, service.needs(instance)?);
+    let grants = grants::approved(grants::needs(own.clone(), allow, config)?, allow, config, options)?;
+    let login = service.login(instance)?;
+    unreviewed::check_login(program, options, &login)?;
+    Ok((grants::with_services(grants, &own), login))
 }

@@ -6,8 +6,9 @@ use std::sync::Arc;
 use pravo_model::Value;
 use pravo_model::capability::Allow;
 use pravo_model::schema::{Block, ProviderSchema};
-use pravo_net::credential::CredentialFiles;
+use pravo_net::credential::{CredentialFiles, Login};
 
+use super::GatewayOptions;
 use super::grants::require_approval;
 use crate::inputs::Inputs;
 use crate::program::Program;
@@ -25,4 +26,19 @@ pub(crate) fn check_settings(program: &Program, allow: &Allow, schema: &Block, c
         .naming_others(config, &of_logins, &granted)
         .first()
         .map_or(Ok(()), |attribute| Err(format!("{attribute} names a file that pravo.lock does not approve; review and merge that change first")))
+}
+
+/// Checks that the change controls no command that a login runs, and no file that it reads. The files in an approval are exempt, because
+/// they have been compared with the target branch's.
+pub(super) fn check_login(program: &Program, options: &GatewayOptions, login: &Login) -> Result<(), String> {
+    if options.is_reviewed {
+        return Ok(());
+    }
+    let (root, environment, checkout) = (&program.root, &program.environment, options.network.scope());
+    let (files, compared) = (CredentialFiles::of_login(login, root, environment), CredentialFiles::of(&options.approved, root, environment));
+    let secrets = files.secrets.iter().filter(|file| !compared.secrets.contains(file));
+    match secrets.chain(&files.scripts).chain(&files.directories).find(|path| path.exists() && checkout.check(path).is_ok()) {
+        Some(path) => Err(format!("its login uses {path:?}, which the change may have edited; keep that outside the checkout")),
+        None => Ok(()),
+    }
 }

@@ -5,7 +5,7 @@ use std::fmt;
 
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::{CapabilityError, Host, SecretSource, Terms};
+use super::{CapabilityError, ExtendedCredential, Host, SecretSource, Terms};
 
 const MAX_URL: usize = 2048;
 
@@ -224,7 +224,11 @@ impl Host {
     #[doc(hidden)]
     pub fn token_server(&self) -> Option<Host> {
         let own = self.terms();
-        let (host, plain_http) = own.extended.as_ref()?.token_url()?.server(self);
+        let (host, plain_http) = match own.extended.as_ref()? {
+            // Vault and GitHub issue their tokens themselves.
+            ExtendedCredential::Provider(_) => (self, own.plain_http),
+            credential => credential.token_url()?.server(self),
+        };
         Some(host.with_terms(Terms { private: own.private, authority: own.authority.clone(), plain_http, ..Terms::default() }))
     }
 }

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use pravo_files::Environment;
 use pravo_model::capability::{ExtendedCredential, Grants, SecretSource};
 
+use super::Login;
 use super::source::locate;
 use crate::kubeconfig::KubeContext;
 
@@ -41,12 +42,28 @@ impl CredentialFiles {
             }
         }
         for context in grants.clusters.iter().filter_map(|cluster| KubeContext::load(&cluster.selector, root, environment).ok()) {
-            files.secrets.extend(context.secret_files());
-            if let Some((words, directory)) = context.plugin() {
-                files.add_command(&words, directory, root, environment);
-            }
+            files.add_cluster(&context, root, environment);
         }
         files
+    }
+
+    /// Finds the files that are read or run for the login of a Terraform provider when it sends a request.
+    pub fn of_login(login: &Login, root: &Path, environment: &Environment) -> Self {
+        let mut files = Self::default();
+        match login.source() {
+            Some(SecretSource::File(path)) => files.secrets.push(locate(path, root, environment)),
+            Some(SecretSource::Command(words)) => files.add_command(words, root, root, environment),
+            Some(SecretSource::Env(_)) | None => {}
+        }
+        login.cluster().into_iter().for_each(|context| files.add_cluster(context, root, environment));
+        files
+    }
+
+    fn add_cluster(&mut self, context: &KubeContext, root: &Path, environment: &Environment) {
+        self.secrets.extend(context.secret_files());
+        if let Some((words, directory)) = context.plugin() {
+            self.add_command(&words, directory, root, environment);
+        }
     }
 
     /// Adds the files that a setting of a Terraform provider's login names.

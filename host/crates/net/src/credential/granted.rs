@@ -68,7 +68,7 @@ impl Context<'_> {
             }
             ExtendedCredential::Aws(access) => self.add_aws(access.keys.as_ref(), resolved).await,
             ExtendedCredential::Provider(_) => match self.login {
-                Some(login) => login.add_to(resolved, self).await,
+                Some(login) => login.add_to(resolved, grant, self).await,
                 None => Err(ErrorCode::Credential.because("only a Terraform provider behind the gateway has a credential of the kind provider")),
             },
         }

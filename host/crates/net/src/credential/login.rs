@@ -1,9 +1,14 @@
 //! The credentials that the gateway has taken over from a Terraform provider.
 
+use pravo_model::capability::{Host, SecretSource};
+
+use super::github::GithubApp;
 use super::granted::Context;
 use super::resolved::Resolved;
+use super::vault::{VaultLogin, VaultToken};
 use crate::egress::TlsOptions;
 use crate::error::Error;
+use crate::kubeconfig::KubeContext;
 
 /// How a provider would have connected to its service. It applies to the hosts whose grants have the credential `provider`.
 #[derive(Clone, Default)]
@@ -22,14 +27,47 @@ pub enum Secret {
     None,
     /// Headers, by name and value.
     Headers(Vec<(String, String)>),
+    /// A bearer token from a file or a command.
+    Bearer(SecretSource),
+    /// A token for the installation of a GitHub App.
+    GithubApp(Box<GithubApp>),
+    /// A token for Vault.
+    Vault(Box<VaultLogin>),
+    /// The user of a Kubernetes cluster. Its context replaces the TLS options.
+    Cluster(Box<KubeContext>),
 }
 
 impl Login {
-    pub(super) async fn add_to(&self, resolved: &mut Resolved, _context: Context<'_>) -> Result<(), Error> {
-        resolved.identity = self.tls.identity.clone();
+    pub(super) async fn add_to(&self, resolved: &mut Resolved, grant: &Host, context: Context<'_>) -> Result<(), Error> {
+        resolved.identity = resolved.identity.take().or_else(|| self.tls.identity.clone());
         match &self.secret {
             Secret::None => Ok(()),
             Secret::Headers(headers) => headers.iter().try_for_each(|(name, value)| resolved.secret_header(name, value)),
+            Secret::Bearer(source) => resolved.bearer(&context.sources.read("token", source, context.limits).await?),
+            Secret::GithubApp(app) => app.add_to(resolved, grant, context).await,
+            Secret::Vault(vault) => vault.add_to(resolved, grant, &self.tls, context).await,
+            // As with kubectl, a server without TLS gets no credentials.
+            Secret::Cluster(cluster) if cluster.server.scheme() != "https" => Ok(()),
+            Secret::Cluster(cluster) => cluster.login(context.sources, context.limits).await.map(|login| *resolved = login),
+        }
+    }
+
+    pub(crate) fn cluster(&self) -> Option<&KubeContext> {
+        if let Secret::Cluster(cluster) = &self.secret { Some(cluster) } else { None }
+    }
+
+    /// Where pravo reads a token, unless that is left to a kubeconfig.
+    pub(super) fn source(&self) -> Option<&SecretSource> {
+        match &self.secret {
+            Secret::Bearer(source) => Some(source),
+            Secret::Vault(vault) => {
+                if let Some(VaultToken::Source(source)) = &vault.token {
+                    Some(source)
+                } else {
+                    None
+                }
+            }
+            _ => None,
         }
     }
 }

@@ -3,6 +3,7 @@
 //! No type that holds a secret implements `Debug`.
 
 mod files;
+mod github;
 mod granted;
 mod jwt;
 mod login;
@@ -11,6 +12,7 @@ pub(crate) mod resolved;
 mod sigv4;
 pub(crate) mod source;
 pub(crate) mod stopwatch;
+mod vault;
 
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
@@ -19,10 +21,12 @@ use pravo_model::capability::Host;
 use tokio::sync::Mutex;
 
 pub use self::files::{CredentialFiles, expand_variables, paths_in};
+pub use self::github::GithubApp;
 pub(crate) use self::granted::Context;
 pub use self::login::{Login, Secret};
 pub(crate) use self::oauth::TokenClient;
 use self::resolved::Resolved;
+pub use self::vault::{AuthMethod, VaultLogin, VaultToken};
 use crate::error::Error;
 use crate::kubeconfig::KubeContext;
 

@@ -63,14 +63,24 @@ impl VaultLogin {
         resolved.secret_header(TOKEN, token.trim())
     }
 
-    async fn log_in(&self, method: &AuthMethod, resolved: &mut Resolved, grant: &Host, tls: &TlsOptions, context: Context<'_>) -> Result<String, Error> {
+    async fn log_in(
+        &self,
+        method: &AuthMethod,
+        resolved: &mut Resolved,
+        grant: &Host,
+        tls: &TlsOptions,
+        context: Context<'_>,
+    ) -> Result<String, Error> {
         let failed = |reason: &str| ErrorCode::Credential.because(format!("cannot log in to Vault at {}: {reason}", method.url));
         let mut request = Request::new("PUT", &method.url);
         let namespace = method.namespace.clone().map(|name| ("x-vault-namespace".to_owned(), name));
         let fixed = [("content-type", "application/json"), ("x-vault-request", "true")].map(|(name, value)| (name.to_owned(), value.to_owned()));
         request.headers = self.headers.iter().cloned().chain(namespace).chain(fixed).map(|(name, value)| (name, value.into())).collect();
         request.body = Body::Bytes(Value::Object(method.parameters.clone()).to_string().into());
-        (request.tls, request.retry) = (tls.clone(), true);
+        request.retry = true;
+        if grant.terms().authority.is_none() {
+            request.tls = tls.clone();
+        }
         let asked_at = SystemTime::now();
         let response = context.tokens.post(grant, request).await.map_err(|error| failed(&error.message))?;
         let answer: Value = serde_json::from_slice(&response.body).unwrap_or_default();

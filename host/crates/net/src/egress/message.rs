@@ -33,6 +33,8 @@ pub struct Request {
     pub keep_encoding: bool,
     /// Whether to refuse the request if the operator's credential would replace a header that is not a placeholder.
     pub replace_only_placeholders: bool,
+    /// Whether pravo has found out that the response is not a new credential, although the path suggests so.
+    pub(super) issues_nothing: bool,
 }
 
 impl Request {
@@ -49,6 +51,7 @@ impl Request {
             tls: TlsOptions::default(),
             keep_encoding: false,
             replace_only_placeholders: false,
+            issues_nothing: false,
         }
     }
 }
@@ -73,6 +76,8 @@ pub struct TlsOptions {
     pub insecure: bool,
     /// The client certificate.
     pub identity: Option<Identity>,
+    /// The name that the server's certificate must have, if it differs from the URL's.
+    pub server_name: Option<String>,
 }
 
 /// An HTTP response with any status.

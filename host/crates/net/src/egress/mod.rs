@@ -47,6 +47,7 @@ pub use self::cassette::Cassette;
 pub use self::files::{BodyFiles, PendingFile};
 pub use self::message::{Body, Headers, Request, Response, TlsOptions};
 pub use self::observed::Observed;
+pub use self::placeholder::is_placeholder;
 pub use self::policy::Phase;
 pub(crate) use self::policy::describe;
 pub use self::relay::PLACEHOLDER_MARK;

@@ -28,7 +28,8 @@ pub(super) fn check(headers: &HeaderMap, credential: &Resolved) -> Result<(), Er
     }
 }
 
-fn is_placeholder(value: &str) -> bool {
+/// Whether a secret, or the value of a header, is a placeholder or empty.
+pub fn is_placeholder(value: &str) -> bool {
     let decoded = value.strip_prefix("Basic ").and_then(|encoded| BASE64_STANDARD.decode(encoded.trim()).ok());
     let value = decoded.as_deref().map_or(value.into(), String::from_utf8_lossy).to_ascii_lowercase();
     EMPTY.contains(&value.trim()) || MARKS.iter().any(|mark| value.contains(mark))

@@ -73,6 +73,9 @@ impl Checked {
         if let Some(own) = &self.tls {
             (tls.trust, tls.identity) = (own_trust(own), own.identity.clone());
         }
+        if let Some(name) = self.tls.as_ref().map_or(&self.route.login_server_name, |own| &own.server_name) {
+            tls.server_name = Some(name.clone().try_into().map_err(|_| ErrorCode::Invalid.because("the TLS server name is not a host name"))?);
+        }
         Ok(Connector { host: self.host.clone(), reach: self.route.reach(self.url.scheme() == "http"), proxy, tls })
     }
 
@@ -169,6 +172,7 @@ fn check_within(
     wire.check_sendable()?;
     let aws_scope = if route.cluster.is_some() { None } else { wire.aws_scope(grants)? };
     let is_read = match wire.check_read(grants) {
+        Err(Denial::Credentials(_)) if request.issues_nothing => true,
         Err(denial) if phase == Phase::Plan => return Err(denial.into()),
         verdict => verdict.is_ok(),
     };

@@ -23,23 +23,33 @@ pub(super) struct Route {
     authority: OnceCell<Arc<str>>,
     /// The certificates that the provider would have accepted, if the route uses its login.
     login_trust: Option<Trust>,
+    /// The name that it would have demanded of them.
+    pub(super) login_server_name: Option<String>,
 }
 
 impl Route {
     /// The route of a grant. `all` are the grants whose credentials are sent, including that one.
     pub(super) fn granted(host: &Host, all: &[Host]) -> Self {
         let authenticator = all.iter().any(|grant| grant.terms().has_credential()).then(|| Authenticator::new(Origin::Granted(all.to_vec())));
-        Self { host: host.clone(), authenticator, cluster: None, authority: OnceCell::new(), login_trust: None }
+        Self { host: host.clone(), authenticator, cluster: None, authority: OnceCell::new(), login_trust: None, login_server_name: None }
     }
 
     pub(super) fn with_login(self, login: Option<&Login>) -> Self {
-        Self { login_trust: login.map(|login| own_trust(&login.tls)), ..self }
+        let Some(login) = login else { return self };
+        Self { cluster: login.cluster().cloned(), login_trust: Some(own_trust(&login.tls)), login_server_name: login.tls.server_name.clone(), ..self }
     }
 
     pub(super) fn cluster(context: KubeContext) -> Self {
         // As with kubectl, a server without TLS (`kubectl proxy`) gets no credentials.
         let authenticator = (context.server.scheme() == "https").then(|| Authenticator::new(Origin::Cluster(Box::new(context.clone()))));
-        Self { host: context.host.clone(), authenticator, cluster: Some(context), authority: OnceCell::new(), login_trust: None }
+        Self {
+            host: context.host.clone(),
+            authenticator,
+            cluster: Some(context),
+            authority: OnceCell::new(),
+            login_trust: None,
+            login_server_name: None,
+        }
     }
 
     pub(super) fn allows_private(&self) -> bool {

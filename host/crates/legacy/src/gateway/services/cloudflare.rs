@@ -28,7 +28,13 @@ const KEYS: [Key; 3] = [
         scheme: "Bearer ",
         placeholder: "PRAVOPLACEHOLDER000000000000000000000000",
     },
-    Key { setting: "api_key", variable: "CLOUDFLARE_API_KEY", header: "x-auth-key", scheme: "", placeholder: "0000000000000000000000000000000000000" },
+    Key {
+        setting: "api_key",
+        variable: "CLOUDFLARE_API_KEY",
+        header: "x-auth-key",
+        scheme: "",
+        placeholder: "0000000000000000000000000000000000000",
+    },
     Key {
         setting: "api_user_service_key",
         variable: "CLOUDFLARE_API_USER_SERVICE_KEY",
@@ -60,7 +66,10 @@ impl Service for Cloudflare {
         let found: Vec<_> = KEYS.iter().filter_map(|key| Some((key, key.value(instance)?))).collect();
         // Versions of the provider differ in which one they use.
         if let [(one, _), (other, _), ..] = found.as_slice() {
-            return Err(format!("both {} and {} are set, here or in variables, and may belong to different accounts; keep one", one.setting, other.setting));
+            return Err(format!(
+                "both {} and {} are set, here or in variables, and may belong to different accounts; keep one",
+                one.setting, other.setting
+            ));
         }
         let headers = found.into_iter().map(|(key, value)| (key.header.to_owned(), format!("{}{}", key.scheme, value.trim()))).collect();
         Ok(Login { secret: Secret::Headers(headers), ..Login::default() })
@@ -72,11 +81,11 @@ impl Service for Cloudflare {
 }
 
 fn endpoint(instance: &Instance<'_>) -> Result<Endpoint, String> {
-        instance.settings.require_known(["base_url", "api_hostname"])?;
-        // Version 5 has the first setting, and earlier versions have the second.
-        let url = instance.setting("base_url", &["CLOUDFLARE_BASE_URL"]);
-        let url = url.or_else(|| instance.setting("api_hostname", &["CLOUDFLARE_API_HOSTNAME"]).map(|name| format!("https://{name}")));
-        Endpoint::parse("base_url or api_hostname", url.as_deref().unwrap_or("https://api.cloudflare.com"), &["cloudflare.com"])
+    instance.settings.require_known(["base_url", "api_hostname"])?;
+    // Version 5 has the first setting, and earlier versions have the second.
+    let url = instance.setting("base_url", &["CLOUDFLARE_BASE_URL"]);
+    let url = url.or_else(|| instance.setting("api_hostname", &["CLOUDFLARE_API_HOSTNAME"]).map(|name| format!("https://{name}")));
+    Endpoint::parse("base_url or api_hostname", url.as_deref().unwrap_or("https://api.cloudflare.com"), &["cloudflare.com"])
 }
 
 /// Each placeholder stays where its key was, because the provider demands that a key and its address come from the same place.

@@ -1,6 +1,16 @@
 //! What pravo knows about well-known providers: their hosts, where they find their credentials, and which placeholders they accept.
 
+mod cloudflare;
+mod datadog;
+mod endpoint;
 mod generic;
+mod github;
+mod kubernetes;
+mod postgresql;
+mod secrets;
+#[cfg(test)]
+mod tests;
+mod vault;
 
 use std::path::PathBuf;
 
@@ -9,8 +19,12 @@ use pravo_model::capability::Needs;
 use pravo_model::schema::{Block, Kind};
 use pravo_net::credential::Login;
 
+use self::generic::Generic;
+use self::kubernetes::Kubernetes;
+use crate::confine::public_name;
 use crate::confine::variables::Variables;
 use crate::location::Settings;
+use crate::location::kubernetes::Client;
 
 /// One instance of a provider, as it would run without the gateway.
 pub(super) struct Instance<'a> {
@@ -52,6 +66,25 @@ pub(super) trait Service: Sync {
 }
 
 /// The service of a package such as `hashicorp/aws`.
-pub(super) fn of(_package: &str) -> &'static dyn Service {
-    &generic::Generic
+pub(super) fn of(package: &str) -> &'static dyn Service {
+    match public_name(package) {
+        "hashicorp/vault" => &vault::Vault,
+        "hashicorp/kubernetes" => &Kubernetes(Client::Kubernetes),
+        "hashicorp/helm" => &Kubernetes(Client::Helm),
+        "gavinbunney/kubectl" | "alekc/kubectl" | "hashicorp/kubectl" => &Kubernetes(Client::Kubectl),
+        "integrations/github" | "hashicorp/github" => &github::Github,
+        "cloudflare/cloudflare" => &cloudflare::Cloudflare,
+        "datadog/datadog" => &datadog::Datadog,
+        "cyrilgdn/postgresql" => &postgresql::Postgresql,
+        "hashicorp/google" | "hashicorp/google-beta" => &Generic::Google,
+        "hashicorp/azurerm" | "hashicorp/azuread" | "azure/azapi" => &Generic::Azure,
+        "hashicorp/archive"
+        | "hashicorp/cloudinit"
+        | "hashicorp/local"
+        | "hashicorp/null"
+        | "hashicorp/random"
+        | "hashicorp/time"
+        | "hashicorp/tls" => &Generic::Offline,
+        _ => &Generic::Unknown,
+    }
 }

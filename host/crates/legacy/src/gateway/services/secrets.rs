@@ -171,7 +171,9 @@ fn has_real_text(value: &Value) -> bool {
 fn has_secret(value: &Value) -> bool {
     match (value, value.attribute("name").as_str().zip(value.attribute("value").as_str())) {
         (_, Some((name, text))) => is_secret(name, text),
-        (Value::Map(entries), None) => entries.iter().any(|(name, entry)| entry.as_str().map_or_else(|| has_secret(entry), |text| is_secret(name, text))),
+        (Value::Map(entries), None) => {
+            entries.iter().any(|(name, entry)| entry.as_str().map_or_else(|| has_secret(entry), |text| is_secret(name, text)))
+        }
         (Value::List(elements), None) => elements.iter().any(has_secret),
         (other, None) => has_real_text(other),
     }

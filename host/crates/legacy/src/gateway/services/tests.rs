@@ -1,7 +1,7 @@
 use pravo_files::Environment;
+use pravo_model::Type;
 use pravo_model::capability::{Allow, SecretSource};
 use pravo_model::schema::{Attribute, AttributeKind};
-use pravo_model::Type;
 use pravo_net::credential::{Secret, VaultToken};
 use serde_json::{Value as Json, json};
 

@@ -6,6 +6,7 @@
 mod download;
 mod mask;
 mod upload;
+mod vault;
 
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -66,11 +67,12 @@ impl Egress {
         let shown = policy::describe(&head.method, &head.url);
         let outcome = async {
             let mut upload = Upload::begin(body, buffers).await?;
+            let issues_nothing = self.reads_stored_secret(&head).await;
             let sender = Sender::new(self, writers.phase(), Usage::default());
             // The policy knows nothing about a body in a file, and the same goes for one that has not arrived yet.
             let body = upload.whole().map_or(Body::File(String::new()), Body::Bytes);
             let accepted = accepted_encodings(&head.headers);
-            let mut request = sender.check(Request { body, ..head }, None, &shown)?;
+            let mut request = sender.check(Request { body, issues_nothing, ..head }, None, &shown)?;
             let log = |error: &Error| self.log_refusal(&shown, &error.message);
             check_target(&request, &target).inspect_err(log)?;
             adapt(&mut request, accepted);
@@ -198,6 +200,7 @@ impl Relay<'_> {
             request::assemble(request, credential, Payload { body, length, digest })
         };
         let incoming = client.send(build).await.map_err(|error| if lock(upload).was_cut_off() { late() } else { error })?;
-        Download::open(incoming, &request.method, super::send::hidden(credential, &connector)).await
+        let hidden = super::send::hidden(credential, &connector).into_iter().chain(credential.echoed_at(request.url.path())).collect();
+        Download::open(incoming, &request.method, hidden).await
     }
 }

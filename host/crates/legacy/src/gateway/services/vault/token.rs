@@ -103,7 +103,15 @@ impl<'a> Block<'a> {
                 vec![own("role"), ("jwt", Some(self.required("jwt", "TERRAFORM_VAULT_AUTH_JWT")?)), (claims, access)]
             }
             "auth_login_cert" => vec![own("name")],
-            _ => self.settings.config.attribute("parameters").as_map().into_iter().flatten().map(|(name, value)| (name.as_str(), text(value))).collect(),
+            _ => self
+                .settings
+                .config
+                .attribute("parameters")
+                .as_map()
+                .into_iter()
+                .flatten()
+                .map(|(name, value)| (name.as_str(), text(value)))
+                .collect(),
         };
         Ok(AuthMethod {
             url: format!("{}/v1/{path}", server.base()),
