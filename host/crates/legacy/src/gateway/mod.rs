@@ -84,9 +84,11 @@ fn instance<'a>(program: &'a Program, allow: &Allow, asked: &'a Needs, schema: &
 /// No credential is read before the hosts that it goes to are known to be approved.
 fn access(program: &Program, options: &GatewayOptions, allow: &Allow, instance: &Instance<'_>) -> Result<(Grants, Login), String> {
     let service = services::of(&program.name);
-    let config = instance.settings.config;
-    let grants = grants::approved(grants::needs(service.needs(instance)?, allow, config)?, allow, config, options)?;
+    let (config, own) = (instance.settings.config, service.needs(instance)?);
+    let grants = grants::approved(grants::needs(own.clone(), allow, config)?, allow, config, options)?;
     // A recording is played back without credentials.
     let is_playing = options.network.cassette().is_some_and(Cassette::is_playing);
-    Ok((grants, if is_playing { Login::default() } else { service.login(instance)? }))
+    let login = if is_playing { Login::default() } else { service.login(instance)? };
+    unreviewed::check_login(program, options, &login)?;
+    Ok((grants::with_services(grants, &own), login))
 }
