@@ -125,6 +125,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
         "The operator or the system names the file, and no link leads out of the checkout.",
         &[
             ("crates/net/src/egress/cassette/mod.rs", 2),
+            ("crates/net/src/gateway/names.rs", 1),
             ("src/commands/fmt.rs", 1),
             ("src/commands/provider/inspect.rs", 1),
             ("crates/workspace/src/saved.rs", 2),

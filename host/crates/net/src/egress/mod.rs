@@ -236,10 +236,6 @@ impl Egress {
         lock(&self.cluster).as_ref()?.cluster.clone()
     }
 
-    pub(crate) fn name(&self) -> &str {
-        &self.name
-    }
-
     /// The ports of the granted hosts and of the selected cluster.
     pub(crate) fn ports(&self) -> BTreeSet<u16> {
         let (grants, cluster) = (self.configured(), self.cluster().map(|cluster| cluster.host));
@@ -258,6 +254,11 @@ impl Egress {
 
     pub(crate) fn log_refusal(&self, shown: &str, reason: &str) {
         tracing::info!(target: "http", provider = %self.name, refused = %reason, "{shown}");
+    }
+
+    /// Logs why a response or a connection has broken off.
+    pub(crate) fn log_failure(&self, shown: &str, error: &Error) {
+        tracing::info!(target: "http", provider = %self.name, error = error.message, "{shown}");
     }
 
     /// The route to a host: that of the selected cluster, or else that of the host's grant.

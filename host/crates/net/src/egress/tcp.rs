@@ -51,15 +51,17 @@ impl Sender<'_> {
 
     /// Connects `client` to a host that is granted for TCP, until both have closed their side.
     pub(crate) async fn tunnel(&self, host: &Host, client: &mut impl Duplex) -> Result<(), Error> {
-        let mut connection = self.connect(host.name(), host.port().unwrap_or_default()).await?;
-        let route = &connection.target.route;
+        let (egress, port) = (self.egress, host.port().unwrap_or_default());
+        let (route, shown) = (egress.route(&egress.configured(), host)?, policy::describe_tcp(host.name(), port));
         if route.authenticator.is_some() || route.host.terms().authority.is_some() {
             let reason = "the provider sets up TLS on this connection itself, so pravo cannot use the grant's credential or authority; remove it";
-            return Err(connection.named(ErrorCode::Denied.because(reason)));
+            egress.log_refusal(&shown, reason);
+            return Err(ErrorCode::Denied.because(reason).about(&shown));
         }
+        let mut connection = self.connect(host.name(), port).await?;
         let mut server = connection.stream.take().ok_or_else(closed)?;
-        let outcome = tokio::io::copy_bidirectional(client, &mut server).await;
-        outcome.map(drop).map_err(|error| connection.named(Error::streaming(error)))
+        let outcome = tokio::io::copy_bidirectional(client, &mut server).await.map(drop).map_err(Error::streaming);
+        outcome.inspect_err(|error| egress.log_failure(&shown, error)).map_err(|error| error.about(&shown))
     }
 
     /// Performs a TLS handshake, after which all bytes are encrypted. Nothing is buffered, so no earlier byte can pass for an encrypted one.

@@ -17,9 +17,9 @@ use pravo_model::capability::Host;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 use url::Url;
 
-use super::Gateway;
 use super::connection::IDLE_TIME;
 use super::names::{Destination, MAX_NAMES};
+use super::{Gateway, MAX_CONNECTIONS, MAX_KEPT_ALIVE};
 use crate::connection::address::host_of;
 use crate::connection::client::{MAX_HEADER_BYTES, MAX_HEADERS};
 use crate::egress::{Download, Error, ErrorCode, Headers, Relayed, describe};
@@ -136,9 +136,9 @@ impl Gateway {
     }
 
     fn pass_on(&self, download: Download, shown: String) -> Response<Body> {
-        let (gate, provider) = (Arc::clone(&self.gate), self.egress.name().to_owned());
+        let (gate, egress) = (Arc::clone(&self.gate), Arc::clone(&self.egress));
         let chunks = download.body.inspect_err(move |error| {
-            tracing::info!(target: "http", provider = %provider, error = error.message, "{shown}");
+            egress.log_failure(&shown, error);
             if is_refusal(error) {
                 gate.refuse(error.clone().about(&shown).message);
             }
@@ -147,6 +147,9 @@ impl Gateway {
         *response.status_mut() = StatusCode::from_u16(download.head.status).unwrap_or(StatusCode::BAD_GATEWAY);
         let parsed = |(name, value): (String, Vec<u8>)| HeaderName::try_from(name).ok().zip(HeaderValue::try_from(value).ok());
         response.headers_mut().extend(end_to_end(download.head.headers).into_iter().filter_map(parsed));
+        if MAX_CONNECTIONS - self.connections.available_permits() > MAX_KEPT_ALIVE {
+            response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+        }
         response
     }
 }

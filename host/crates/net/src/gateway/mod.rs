@@ -39,14 +39,17 @@ use self::names::Names;
 use self::proxy::ProxyLogin;
 use crate::egress::{Buffers, Egress, Error};
 
-/// How many connections one process may have open.
-const MAX_CONNECTIONS: usize = 512;
+/// How many connections one process may have open. Each may take two of pravo's file descriptors, of which there are often 1,024.
+const MAX_CONNECTIONS: usize = 256;
+
+/// Beyond this many, connections are closed after their response, so that idle ones never reach the limit.
+const MAX_KEPT_ALIVE: usize = 128;
 
 const DNS_PORT: u16 = 53;
 
 /// The gateway of one process.
 pub struct Gateway {
-    egress: Egress,
+    egress: Arc<Egress>,
     gate: Arc<Gate>,
     authority: Authority,
     names: Names,
@@ -69,7 +72,7 @@ impl Gateway {
 
     fn with_names(egress: Egress, names: Names) -> Result<Arc<Self>, Error> {
         Ok(Arc::new(Self {
-            egress,
+            egress: Arc::new(egress),
             gate: Arc::default(),
             authority: Authority::new()?,
             names,

@@ -1,13 +1,11 @@
 //! The response to a relayed request. Its bytes arrive as the server has sent them, unless they contain a credential.
 
 use std::io;
-use std::sync::Arc;
 use std::time::Duration;
 
 use async_compression::tokio::bufread::GzipDecoder;
 use bytes::Bytes;
-use futures::stream::{self, BoxStream};
-use futures::{FutureExt, StreamExt, TryStreamExt};
+use futures::{StreamExt, TryStreamExt, stream};
 use http::Method;
 use http::header::{CONTENT_ENCODING, CONTENT_LENGTH, HeaderName, TRANSFER_ENCODING};
 use http_body_util::BodyExt;
@@ -15,18 +13,15 @@ use hyper::body::Incoming;
 use tokio::time::{Instant, timeout_at};
 use tokio_util::io::{ReaderStream, StreamReader};
 
+use super::filter::{Chunks, Filter};
 use super::mask::{GzipScanner, Masker};
-use super::upload::MAX_HELD;
-use crate::egress::policy::{self, Checked};
-use crate::egress::{CHUNK, Headers, Network, Response, response};
-use crate::error::{Error, ErrorCode};
+use crate::egress::{CHUNK, Headers, Response, policy, response};
+use crate::error::Error;
 
 /// How much of a compressed body is searched before the response begins, and how long that may take. If there is a credential in that
 /// part, the body can still be decoded and masked.
 const PREVIEW: usize = 256 << 10;
 const PREVIEW_TIME: Duration = Duration::from_secs(1);
-
-type Chunks = BoxStream<'static, Result<Bytes, Error>>;
 
 /// A response that has begun.
 pub(crate) struct Download {
@@ -73,7 +68,7 @@ impl Download {
         if !masker.keeps_length() {
             self.remove(&CONTENT_LENGTH);
         }
-        Self { body: filtered(self.body, masker, |masker, chunk| Ok(masker.push(chunk)), |masker| Ok(masker.finish())), ..self }
+        Self { body: masker.apply(self.body), ..self }
     }
 
     async fn searched(mut self, masker: Masker) -> Self {
@@ -84,13 +79,12 @@ impl Download {
         {
             read.push(chunk.clone());
             size += chunk.as_ref().map_or(PREVIEW, Bytes::len);
-            match chunk.map(|chunk| scanner.push(&chunk)) {
+            match chunk.map(|chunk| scanner.push(chunk)) {
                 Ok(Err(_)) => return Self { body: stream::iter(read).chain(self.body).boxed(), ..self }.decoded().masked(masker),
                 outcome => passed.push(outcome.flatten()),
             }
         }
-        let rest = filtered(self.body, scanner, |scanner, chunk| scanner.push(&chunk), |scanner| Ok(scanner.finish()));
-        Self { body: stream::iter(passed).chain(rest).boxed(), ..self }
+        Self { body: stream::iter(passed).chain(scanner.apply(self.body)).boxed(), ..self }
     }
 
     fn decoded(mut self) -> Self {
@@ -99,67 +93,5 @@ impl Download {
         let mut decoder = GzipDecoder::new(StreamReader::new(self.body.map_err(io::Error::other)));
         decoder.multiple_members(true);
         Self { body: ReaderStream::with_capacity(decoder, CHUNK).map_err(Error::receiving).boxed(), ..self }
-    }
-
-    /// Adds the exchange to the network's cassette when the body ends, or when the program stops reading it.
-    pub(super) fn recorded(self, network: Arc<Network>, request: Checked) -> Self {
-        let response = Response { status: self.head.status, headers: self.head.headers.clone(), body: Vec::new() };
-        let length = self.head.header(CONTENT_LENGTH.as_str()).and_then(|length| length.parse().ok());
-        let recorder = Recorder { network, request, length, response: Some(response) };
-        Self { body: filtered(self.body, recorder, Recorder::push, |recorder| recorder.finish().map(|()| Bytes::new())), ..self }
-    }
-}
-
-/// Passes each chunk through `push`, and ends with the result of `finish`.
-fn filtered<S: Send + 'static>(
-    body: Chunks,
-    state: S,
-    push: fn(&mut S, Bytes) -> Result<Bytes, Error>,
-    finish: fn(&mut S) -> Result<Bytes, Error>,
-) -> Chunks {
-    let next = move |left: Option<(Chunks, S)>| async move {
-        let Some((mut body, mut state)) = left else { return Ok(None) };
-        Ok(Some(match body.try_next().await? {
-            Some(chunk) => (push(&mut state, chunk)?, Some((body, state))),
-            None => (finish(&mut state)?, None),
-        }))
-    };
-    stream::try_unfold(Some((body, state)), next).boxed()
-}
-
-struct Recorder {
-    network: Arc<Network>,
-    request: Checked,
-    length: Option<usize>,
-    /// `None` once it has been recorded.
-    response: Option<Response>,
-}
-
-impl Recorder {
-    fn push(&mut self, chunk: Bytes) -> Result<Bytes, Error> {
-        let Some(response) = &mut self.response else { return Ok(chunk) };
-        if response.body.len() + chunk.len() > MAX_HELD as usize {
-            self.response = None;
-            return Err(ErrorCode::TooLarge.because(format!("a response that is recorded can have at most {} MiB", MAX_HELD >> 20)));
-        }
-        response.body.extend_from_slice(&chunk);
-        // Nobody asks for the end of a body whose length is known.
-        if self.length == Some(response.body.len()) {
-            self.finish()?;
-        }
-        Ok(chunk)
-    }
-
-    fn finish(&mut self) -> Result<(), Error> {
-        let (Some(response), Some(cassette)) = (self.response.take(), self.network.cassette()) else { return Ok(()) };
-        cassette.exchange(&self.request, async { Ok(response) }).now_or_never().transpose().map(drop)
-    }
-}
-
-impl Drop for Recorder {
-    fn drop(&mut self) {
-        if let Err(error) = self.finish() {
-            tracing::warn!("{error}");
-        }
     }
 }

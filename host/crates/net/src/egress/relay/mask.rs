@@ -1,5 +1,8 @@
-//! Keeps credentials out of a response that is streamed. Bytes are only held back while they could be the start of a credential, so an
-//! event of a watch is passed on as soon as it arrives.
+//! Keeps credentials out of a response that is streamed.
+//!
+//! The end of each chunk is held back, because a secret may continue in the next one. How much is held back must not depend on whether it
+//! resembles a secret, or a program that has its guesses echoed could learn one byte after another. So it is the last unfinished line, which
+//! also lets the events of a watch pass at once. Only when the server pauses is as little held back as possible.
 
 use std::io::{self, Write};
 
@@ -8,6 +11,7 @@ use flate2::write::MultiGzDecoder;
 use memchr::memmem;
 
 use super::PLACEHOLDER_MARK;
+use super::filter::Filter;
 use crate::error::{Error, ErrorCode};
 
 /// How many compressed bytes may be held back.
@@ -18,12 +22,11 @@ const MAX_UNDECIDED: usize = 1 << 20;
 pub(super) struct Masker {
     secrets: Vec<String>,
     held: Vec<u8>,
-    has_masked: bool,
 }
 
 impl Masker {
     pub(super) fn new(secrets: Vec<String>) -> Self {
-        Self { secrets, held: Vec::new(), has_masked: false }
+        Self { secrets, held: Vec::new() }
     }
 
     pub(super) fn has_secrets(&self) -> bool {
@@ -40,46 +43,72 @@ impl Masker {
         self.secrets.iter().fold(None, |masked: Option<Vec<u8>>, secret| replace(masked.as_deref().unwrap_or(bytes), secret).or(masked))
     }
 
-    /// Takes the next chunk, and returns what can be passed on.
-    pub(super) fn push(&mut self, chunk: Bytes) -> Bytes {
+    /// Takes the next chunk. Returns what can be passed on, and whether anything has been masked.
+    fn advance(&mut self, chunk: Bytes) -> (Bytes, bool) {
         let window = if self.held.is_empty() { chunk } else { [&*self.held, &*chunk].concat().into() };
-        let masked = self.mask(&window);
-        self.has_masked |= masked.is_some();
-        let mut window = masked.map_or(window, Bytes::from);
-        let undecided = self.secrets.iter().map(|secret| overlap(&window, secret.as_bytes())).max().unwrap_or(0);
-        self.held = window.split_off(window.len() - undecided).into();
+        let (window, has_masked) = self.mask(&window).map_or((window, false), |masked| (masked.into(), true));
+        let longest = self.secrets.iter().map(String::len).max().unwrap_or(0);
+        let last_line = window.iter().rev().take(longest).take_while(|byte| **byte != b'\n').count();
+        let undecided = last_line.max(self.overlap(&window));
+        (self.hold(window, undecided), has_masked)
+    }
+
+    /// Holds back the last `count` bytes, and returns the others.
+    fn hold(&mut self, mut window: Bytes, count: usize) -> Bytes {
+        self.held = window.split_off(window.len() - count).into();
         window
     }
 
-    pub(super) fn finish(&mut self) -> Bytes {
-        std::mem::take(&mut self.held).into()
+    /// The length of the longest end of `bytes` that a secret starts with.
+    fn overlap(&self, bytes: &[u8]) -> usize {
+        let of = |secret: &[u8]| {
+            let tail = bytes.get(bytes.len().saturating_sub(secret.len())..)?;
+            memchr::memchr_iter(*secret.first()?, tail).filter_map(|at| tail.get(at..)).find(|end| secret.starts_with(end)).map(<[u8]>::len)
+        };
+        self.secrets.iter().filter_map(|secret| of(secret.as_bytes())).max().unwrap_or(0)
+    }
+}
+
+impl Filter for Masker {
+    fn push(&mut self, chunk: Bytes) -> Result<Bytes, Error> {
+        Ok(self.advance(chunk).0)
+    }
+
+    fn pause(&mut self) -> Bytes {
+        let window = Bytes::from(std::mem::take(&mut self.held));
+        let undecided = self.overlap(&window);
+        self.hold(window, undecided)
+    }
+
+    fn finish(&mut self) -> Result<Bytes, Error> {
+        Ok(std::mem::take(&mut self.held).into())
     }
 }
 
 fn replace(bytes: &[u8], secret: &str) -> Option<Vec<u8>> {
     let mut places = memmem::find_iter(bytes, secret).peekable();
     places.peek()?;
-    let placeholder = format!("{PLACEHOLDER_MARK:*<width$}", width = secret.len().min(u16::MAX.into()));
     let (mut masked, mut copied) = (Vec::with_capacity(bytes.len()), 0);
     for place in places {
         masked.extend_from_slice(bytes.get(copied..place)?);
-        masked.extend(placeholder.bytes().chain(std::iter::repeat(b'*')).take(secret.len().max(placeholder.len())));
+        masked.extend(PLACEHOLDER_MARK.bytes().chain(std::iter::repeat_n(b'*', secret.len().saturating_sub(PLACEHOLDER_MARK.len()))));
         copied = place + secret.len();
     }
     masked.extend_from_slice(bytes.get(copied..)?);
     Some(masked)
 }
 
-/// The length of the longest end of `bytes` that `secret` starts with.
-fn overlap(bytes: &[u8], secret: &[u8]) -> usize {
-    let (Some(first), Some(tail)) = (secret.first(), bytes.get(bytes.len().saturating_sub(secret.len())..)) else { return 0 };
-    memchr::memchr_iter(*first, tail).filter_map(|at| tail.get(at..)).find(|end| secret.starts_with(end)).map_or(0, <[u8]>::len)
+/// Looks for secrets in what is written to it.
+struct Search {
+    masker: Masker,
+    searched: u64,
+    has_found: bool,
 }
 
-/// Only notes whether there is a secret in what is written.
-impl Write for Masker {
+impl Write for Search {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.push(Bytes::copy_from_slice(bytes));
+        self.has_found |= self.masker.advance(Bytes::copy_from_slice(bytes)).1;
+        self.searched += bytes.len() as u64;
         Ok(bytes.len())
     }
 
@@ -88,9 +117,9 @@ impl Write for Masker {
     }
 }
 
-/// Searches a body in gzip for secrets, and passes it on as it is.
+/// Passes on a body in gzip as it is, and fails if there is a secret in it.
 pub(super) struct GzipScanner {
-    decoder: MultiGzDecoder<Masker>,
+    decoder: MultiGzDecoder<Search>,
     /// Whether the body has turned out not to be gzip, as a range from the middle of an object does.
     is_opaque: bool,
     held: Vec<u8>,
@@ -98,23 +127,38 @@ pub(super) struct GzipScanner {
 
 impl GzipScanner {
     pub(super) fn new(masker: Masker) -> Self {
-        Self { decoder: MultiGzDecoder::new(masker), is_opaque: false, held: Vec::new() }
+        Self { decoder: MultiGzDecoder::new(Search { masker, searched: 0, has_found: false }), is_opaque: false, held: Vec::new() }
     }
 
-    /// Takes the next chunk, and returns what can be passed on.
-    pub(super) fn push(&mut self, chunk: &[u8]) -> Result<Bytes, Error> {
-        self.is_opaque = self.is_opaque || self.decoder.write_all(chunk).and_then(|()| self.decoder.flush()).is_err();
-        self.held.extend_from_slice(chunk);
-        let masker = self.decoder.get_ref();
-        if masker.has_masked {
+    fn release(&mut self) -> Bytes {
+        std::mem::take(&mut self.held).into()
+    }
+}
+
+impl Filter for GzipScanner {
+    fn push(&mut self, chunk: Bytes) -> Result<Bytes, Error> {
+        let before = self.decoder.get_ref().searched;
+        self.is_opaque = self.is_opaque || self.decoder.write_all(&chunk).and_then(|()| self.decoder.flush()).is_err();
+        let search = self.decoder.get_ref();
+        if search.has_found {
             return Err(ErrorCode::Denied.because("the response contains the credential in a compressed stream, where it cannot be masked"));
         }
-        let is_undecided = !self.is_opaque && !masker.held.is_empty() && self.held.len() < MAX_UNDECIDED;
-        Ok(if is_undecided { Bytes::new() } else { self.finish() })
+        let (undecided, added) = (search.masker.held.len() as u64, search.searched - before);
+        if self.is_opaque || undecided == 0 || self.held.len() >= MAX_UNDECIDED {
+            return Ok([self.release(), chunk].concat().into());
+        }
+        let decided = if undecided <= added { self.release() } else { Bytes::new() };
+        self.held.extend_from_slice(&chunk);
+        Ok(decided)
     }
 
-    pub(super) fn finish(&mut self) -> Bytes {
-        std::mem::take(&mut self.held).into()
+    fn pause(&mut self) -> Bytes {
+        let masker = &self.decoder.get_ref().masker;
+        if masker.overlap(&masker.held) == 0 { self.release() } else { Bytes::new() }
+    }
+
+    fn finish(&mut self) -> Result<Bytes, Error> {
+        Ok(self.release())
     }
 }
 
@@ -124,31 +168,41 @@ mod tests {
 
     const SECRET: &str = "s3cret-s3cret-s3cret";
 
+    fn masker() -> Masker {
+        Masker::new(vec![SECRET.to_owned(), "twelve\nbytes".to_owned()])
+    }
+
+    /// What is passed on until the filter fails or the bytes run out.
+    fn passed(filter: &mut impl Filter, bytes: &[u8], size: usize, pauses: bool) -> Vec<u8> {
+        let step = |chunk| Some([filter.push(Bytes::copy_from_slice(chunk)).ok()?, if pauses { filter.pause() } else { Bytes::new() }].concat());
+        bytes.chunks(size).map_while(step).flatten().collect()
+    }
+
     #[test]
     fn a_secret_is_masked_wherever_the_chunks_end() {
-        let text = format!("s3 {SECRET}{SECRET} twelve-bytes s3cret");
-        for size in 1..=text.len() {
-            let mut masker = Masker::new(vec![SECRET.to_owned(), "twelve-bytes".to_owned()]);
-            let mut masked: Vec<u8> = text.as_bytes().chunks(size).flat_map(|chunk| masker.push(Bytes::copy_from_slice(chunk))).collect();
-            masked.extend(masker.finish());
+        let text = format!("s3 {SECRET}{SECRET} twelve\nbytes s3cret");
+        for (size, pauses) in (1..=text.len()).flat_map(|size| [(size, false), (size, true)]) {
+            let mut masker = masker();
+            let masked = [passed(&mut masker, text.as_bytes(), size, pauses), masker.finish().unwrap().into()].concat();
             assert_eq!(String::from_utf8(masked).unwrap(), "s3 PRAVOPLACEHOLDER****PRAVOPLACEHOLDER**** PRAVOPLACEHOLDER s3cret", "{size}");
         }
     }
 
     #[test]
-    fn only_the_possible_start_of_a_secret_is_held_back() {
-        let mut masker = Masker::new(vec![SECRET.to_owned()]);
-        assert_eq!(masker.push("{\"event\": 1}\n".into()), "{\"event\": 1}\n");
-        assert_eq!(masker.push("a s3c".into()), "a ");
-        assert_eq!(masker.push("ond".into()), "s3cond");
+    fn a_right_guess_is_held_back_like_a_wrong_one() {
+        for guess in ["s3c", "s3x"] {
+            assert_eq!(masker().push(format!("an event\nechoed: {guess}").into()).unwrap(), "an event\n");
+        }
     }
 
     #[test]
     fn no_part_of_a_compressed_secret_is_passed_on() {
         let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::none());
-        encoder.write_all(format!("before {SECRET} after").as_bytes()).unwrap();
-        let mut scanner = GzipScanner::new(Masker::new(vec![SECRET.to_owned()]));
-        let passed: Vec<u8> = encoder.finish().unwrap().chunks(1).map_while(|chunk| scanner.push(chunk).ok()).flatten().collect();
-        assert!(passed.ends_with(b"before "), "{passed:?}");
+        encoder.write_all(format!("{} {SECRET} after", "x".repeat(100)).as_bytes()).unwrap();
+        let compressed = encoder.finish().unwrap();
+        for (size, pauses) in (1..40).flat_map(|size| [(size, false), (size, true)]) {
+            let passed = passed(&mut GzipScanner::new(masker()), &compressed, size, pauses);
+            assert!(compressed.starts_with(&passed) && !passed.contains(&b's') && !passed.is_empty(), "{size}: {passed:?}");
+        }
     }
 }

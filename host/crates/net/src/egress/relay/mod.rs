@@ -4,7 +4,9 @@
 //! retried or decoded, no time limit applies, and bodies of any size are streamed.
 
 mod download;
+mod filter;
 mod mask;
+mod record;
 mod upload;
 
 use std::sync::{Arc, Mutex};
@@ -77,7 +79,7 @@ impl Egress {
             if self.network.cassette().is_some() || (request.aws_scope.is_some() && declared_hash(&request).is_none()) {
                 request.body = Body::Bytes(upload.complete(buffers).await.inspect_err(log)?);
             }
-            Relay { sender, shown: &shown, writers }.respond(request, upload).await
+            Relay { sender, shown: &shown, writers }.respond(request, upload, buffers).await
         };
         outcome.await.map_err(|error: Error| error.about(&shown))
     }
@@ -131,7 +133,7 @@ struct Relay<'a> {
 }
 
 impl Relay<'_> {
-    async fn respond(&self, request: Checked, upload: Upload) -> Result<Download, Error> {
+    async fn respond(&self, request: Checked, upload: Upload, buffers: &Buffers) -> Result<Download, Error> {
         let network = &self.sender.egress.network;
         let Some(cassette) = network.cassette() else { return self.attempts(&request, upload).await };
         if cassette.is_playing() {
@@ -140,7 +142,7 @@ impl Relay<'_> {
             return outcome.map(|response| Download::played(response, &request.method));
         }
         match self.attempts(&request, upload).await {
-            Ok(download) => Ok(download.recorded(network.clone(), request)),
+            Ok(download) => Ok(record::recorded(download, network.clone(), request, buffers)),
             Err(error) => cassette.exchange(&request, async { Err(error) }).await.map(|response| Download::played(response, &request.method)),
         }
     }

@@ -21,16 +21,30 @@ const MAX_INSPECTED: u32 = 4 << 20;
 /// The largest body that is hashed or recorded. The code of a Lambda function takes up to 67 MiB in Base64.
 pub(super) const MAX_HELD: u32 = 128 << 20;
 
-/// The memory for the request bodies of one process. Requests wait for their share. There are two pools, so that a request that has a share
-/// of the first can wait for the second without a deadlock.
+/// The memory for the bodies of one process. Requests wait for their share, and one that has a share of the first pool can wait for the second
+/// without a deadlock.
 pub(crate) struct Buffers {
     inspected: Arc<Semaphore>,
     held: Arc<Semaphore>,
+    pub(super) recorded: Arc<Semaphore>,
 }
 
 impl Default for Buffers {
     fn default() -> Self {
-        Self { inspected: Arc::new(Semaphore::new(16 * MAX_INSPECTED as usize)), held: Arc::new(Semaphore::new(2 * MAX_HELD as usize)) }
+        let pool = |bytes: u32| Arc::new(Semaphore::new(bytes as usize));
+        Self { inspected: pool(16 * MAX_INSPECTED), held: pool(2 * MAX_HELD), recorded: pool(MAX_HELD) }
+    }
+}
+
+/// Bytes that count against a pool for as long as anything refers to them.
+struct Counted {
+    bytes: Vec<u8>,
+    _share: Option<OwnedSemaphorePermit>,
+}
+
+impl AsRef<[u8]> for Counted {
+    fn as_ref(&self) -> &[u8] {
+        &self.bytes
     }
 }
 
@@ -39,7 +53,6 @@ pub(super) struct Upload {
     start: Bytes,
     rest: Rest,
     length: Option<u64>,
-    shares: Vec<OwnedSemaphorePermit>,
     is_cut_off: Arc<AtomicBool>,
 }
 
@@ -53,7 +66,7 @@ impl Upload {
     /// Reads the body if it is small.
     pub(super) async fn begin(body: Incoming, buffers: &Buffers) -> Result<Self, Error> {
         let length = body.size_hint().exact();
-        let mut upload = Self { start: Bytes::new(), rest: Rest::Unread(body), length, shares: Vec::new(), is_cut_off: Arc::default() };
+        let mut upload = Self { start: Bytes::new(), rest: Rest::Unread(body), length, is_cut_off: Arc::default() };
         upload.read(MAX_INSPECTED, &buffers.inspected).await?;
         Ok(upload)
     }
@@ -86,8 +99,7 @@ impl Upload {
             bytes.extend_from_slice(&frame.into_data().unwrap_or_default());
         }
         bytes.shrink_to_fit();
-        self.shares.extend(share.split(bytes.len().min(share.num_permits())));
-        self.start = bytes.into();
+        self.start = Bytes::from_owner(Counted { _share: share.split(bytes.len().min(share.num_permits())), bytes });
         Ok(())
     }
 

@@ -66,6 +66,15 @@ async fn a_tunnel_to_a_closed_port_is_reset() {
 }
 
 #[tokio::test]
+async fn a_tunnel_does_not_ignore_the_authority_of_its_grant() {
+    let server = Server::plain(&[Answer::Silence]).await;
+    let process = Process::granted(server.port, json!({"tcp": true, "authority": {"file": "ca"}}));
+    raw(process.connect(local(server.port)).await, "").await;
+    process.assert_refused("pravo cannot use the grant's credential or authority");
+    assert_eq!(server.connections(), 0);
+}
+
+#[tokio::test]
 async fn what_is_not_http_1_is_refused_with_the_grant_for_a_tunnel() {
     let server = Server::plain(&[Answer::status(200)]).await;
     let upgrade = format!("GET / HTTP/1.1\r\nHost: {}\r\nConnection: upgrade, close\r\nUpgrade: websocket\r\n\r\n", server.host());
@@ -115,9 +124,11 @@ async fn connections_are_limited_and_end_with_the_gateway() {
     let server = Server::plain(&[Answer::status(200)]).await;
     let process = Process::granted(server.port, json!({}));
     let _others = process.gateway.connections.try_acquire_many(MAX_CONNECTIONS as u32 - 1).unwrap();
+    let answer = raw(process.connect(local(server.port)).await, &format!("GET / HTTP/1.1\r\nHost: {}\r\n\r\n", server.host())).await;
+    assert!(answer.contains("connection: close"), "{answer}");
     let mut last = process.connect(local(server.port)).await;
     assert_eq!(raw(process.connect(local(server.port)).await, "").await, "");
-    process.assert_refused("at most 512 open connections");
+    process.assert_refused("at most 256 open connections");
     process.gateway.close();
     assert_eq!(last.read(&mut [0]).await.unwrap(), 0);
     assert_eq!(process.gateway.connections.available_permits(), 1);

@@ -20,7 +20,7 @@ async fn watches_and_long_polls_outlast_the_limits_and_hold_up_nothing() {
         poll.send(Response::new(full("at last"))).unwrap();
     };
     assert_eq!(tokio::join!(process.send(port, request(port, "GET /poll", &[], empty())), others).0.body(), "at last");
-    for event in ["added\n", "deleted\n"] {
+    for event in ["added\n", "a binary frame"] {
         events.unbounded_send(event.into()).unwrap();
         assert_eq!(next_chunk(&mut watch).await, event);
     }

@@ -1,0 +1,40 @@
+//! Passes a streamed body through something that may hold bytes back.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures::stream::{self, BoxStream};
+use futures::{StreamExt, TryStreamExt};
+
+use crate::error::Error;
+
+/// After this much silence, the program is taken to wait for what is being held back.
+const PAUSE: Duration = Duration::from_millis(500);
+
+pub(super) type Chunks = BoxStream<'static, Result<Bytes, Error>>;
+
+/// Each method returns what can be passed on.
+pub(super) trait Filter: Sized + Send + 'static {
+    /// Takes the next chunk.
+    fn push(&mut self, chunk: Bytes) -> Result<Bytes, Error>;
+
+    /// The server has nothing more to say for now.
+    fn pause(&mut self) -> Bytes {
+        Bytes::new()
+    }
+
+    /// The body has ended.
+    fn finish(&mut self) -> Result<Bytes, Error>;
+
+    fn apply(self, body: Chunks) -> Chunks {
+        let next = |left: Option<(Chunks, Self, Duration)>| async move {
+            let Some((mut body, mut filter, patience)) = left else { return Ok(None) };
+            Ok(Some(match tokio::time::timeout(patience, body.try_next()).await.ok().transpose()? {
+                Some(Some(chunk)) => (filter.push(chunk)?, Some((body, filter, PAUSE))),
+                Some(None) => (filter.finish()?, None),
+                None => (filter.pause(), Some((body, filter, Duration::MAX))),
+            }))
+        };
+        stream::try_unfold(Some((body, self, PAUSE)), next).boxed()
+    }
+}

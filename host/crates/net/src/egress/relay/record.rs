@@ -1,0 +1,67 @@
+//! Adds a streamed exchange to the cassette when its body ends, or when the program stops reading it.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use futures::FutureExt;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+
+use super::filter::Filter;
+use super::upload::MAX_HELD;
+use super::{Buffers, Download};
+use crate::egress::policy::Checked;
+use crate::egress::{Network, Response};
+use crate::error::{Error, ErrorCode};
+
+pub(super) fn recorded(download: Download, network: Arc<Network>, request: Checked, buffers: &Buffers) -> Download {
+    let Download { head, body } = download;
+    let response = Some(Response { status: head.status, headers: head.headers.clone(), body: Vec::new() });
+    let length = head.header("content-length").and_then(|length| length.parse().ok());
+    let recorder = Recorder { network, request, length, response, pool: buffers.recorded.clone(), share: None };
+    Download { head, body: recorder.apply(body) }
+}
+
+struct Recorder {
+    network: Arc<Network>,
+    request: Checked,
+    length: Option<usize>,
+    /// `None` once it has been recorded.
+    response: Option<Response>,
+    pool: Arc<Semaphore>,
+    share: Option<OwnedSemaphorePermit>,
+}
+
+impl Filter for Recorder {
+    fn push(&mut self, chunk: Bytes) -> Result<Bytes, Error> {
+        let Some(response) = &mut self.response else { return Ok(chunk) };
+        let Ok(more) = self.pool.clone().try_acquire_many_owned(u32::try_from(chunk.len()).unwrap_or(u32::MAX)) else {
+            self.response = None;
+            return Err(ErrorCode::TooLarge.because(format!("the responses that are being recorded can have at most {} MiB", MAX_HELD >> 20)));
+        };
+        match &mut self.share {
+            Some(share) => share.merge(more),
+            None => self.share = Some(more),
+        }
+        response.body.extend_from_slice(&chunk);
+        // Nobody asks for the end of a body whose length is known.
+        if self.length == Some(response.body.len()) {
+            self.finish()?;
+        }
+        Ok(chunk)
+    }
+
+    fn finish(&mut self) -> Result<Bytes, Error> {
+        if let (Some(response), Some(cassette)) = (self.response.take(), self.network.cassette()) {
+            cassette.exchange(&self.request, async { Ok(response) }).now_or_never().transpose()?;
+        }
+        Ok(Bytes::new())
+    }
+}
+
+impl Drop for Recorder {
+    fn drop(&mut self) {
+        if let Err(error) = self.finish() {
+            tracing::warn!("{error}");
+        }
+    }
+}
