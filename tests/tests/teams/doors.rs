@@ -134,7 +134,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
         ],
     ),
     (
-        "It serves Terraform's binaries, which are refused.",
+        "It serves Terraform's binaries, whose packages `trust/binaries.rs` checks, and whose settings `legacy/src/gateway/unreviewed.rs` checks.",
         &[
             ("crates/legacy/src/confine/variables.rs", 1),
             ("crates/legacy/src/confine/helpers.rs", 1),
@@ -149,6 +149,14 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("crates/registry/src/binary/hash.rs", 1),
             ("crates/registry/src/resolver/binary/verify.rs", 1),
             ("crates/registry/src/binary/store.rs", 2),
+        ],
+    ),
+    (
+        "It puts a binary behind the gateway, and uses only fixed paths in `/proc` and `/dev`.",
+        &[
+            ("crates/legacy/src/confine/isolation/linux/mod.rs", 1),
+            ("crates/legacy/src/confine/isolation/linux/namespace.rs", 1),
+            ("crates/legacy/src/confine/isolation/linux/notify.rs", 1),
         ],
     ),
     (

@@ -12,15 +12,17 @@ use pravo_model::capability::{Capability, Grants, Needs};
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
-use crate::binary::{LockedBinary, ProviderAddress};
+use crate::binary::{LockedBinary, LockedGateway, ProviderAddress};
 use crate::bundled::{self, Bundled};
 pub use crate::compat::{Lock, Locked};
 use crate::{ContentHash, Error, Kind, Origin, Package, Requirement, Signer, files};
 
 /// The name of the file in the root.
 pub const FILE: &str = "pravo.lock";
-/// The newest format, which adds what comes from OCI registries. A file has the oldest format that can express it.
-const FORMAT: u64 = 3;
+/// The newest format, which adds the gateway. A file has the oldest format that can express it.
+const FORMAT: u64 = 4;
+/// The format that adds what comes from OCI registries.
+const REGISTRIES_FORMAT: u64 = 3;
 /// The format that adds binaries.
 const BINARIES_FORMAT: u64 = 2;
 /// The format that every release reads.
@@ -141,7 +143,7 @@ impl Entry {
         if let Self::Component(locked) = self { Some(locked) } else { None }
     }
 
-    fn as_binary(&self) -> Option<&LockedBinary> {
+    pub(crate) fn as_binary(&self) -> Option<&LockedBinary> {
         if let Self::Binary(locked) = self { Some(locked) } else { None }
     }
 }
@@ -254,6 +256,12 @@ impl LockFile {
         self.entry(package)?.as_binary()
     }
 
+    /// The grants for which pravo holds the credentials: those of each component, and of each binary behind the gateway.
+    pub fn grants(&self) -> impl Iterator<Item = Grants> {
+        let behind_gateway = self.binaries().filter_map(|entry| entry.gateway.as_ref()).map(LockedGateway::grants);
+        self.components().map(|entry| entry.approved.clone()).chain(behind_gateway)
+    }
+
     /// Makes a requirement keep the kind that it is locked as, so that an upgrade does not replace a binary with a component of the same
     /// name. The `$source` that it gets has no host, so the locked host stays and patterns for names without a host still apply.
     pub fn with_locked_kind(&self, mut requirement: Requirement) -> Requirement {
@@ -325,8 +333,10 @@ impl LockFile {
     }
 
     fn format(&self) -> u64 {
-        if !self.modules.is_empty() || self.components().any(|entry| entry.source.repository().is_some()) {
+        if self.binaries().any(|entry| entry.gateway.is_some()) {
             FORMAT
+        } else if !self.modules.is_empty() || self.components().any(|entry| entry.source.repository().is_some()) {
+            REGISTRIES_FORMAT
         } else if self.binaries().next().is_some() {
             BINARIES_FORMAT
         } else {

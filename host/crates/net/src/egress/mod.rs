@@ -15,6 +15,7 @@
 mod cassette;
 mod files;
 mod message;
+mod observed;
 mod placeholder;
 mod policy;
 mod relay;
@@ -45,6 +46,7 @@ use tokio_util::sync::CancellationToken;
 pub use self::cassette::Cassette;
 pub use self::files::{BodyFiles, PendingFile};
 pub use self::message::{Body, Headers, Request, Response, TlsOptions};
+pub use self::observed::Observed;
 pub use self::policy::Phase;
 pub(crate) use self::policy::describe;
 pub use self::relay::PLACEHOLDER_MARK;
@@ -81,6 +83,7 @@ pub struct Network {
     cassette: OnceLock<Cassette>,
     scope: OnceLock<Scope>,
     refuses_tcp: AtomicBool,
+    is_observed: AtomicBool,
 }
 
 impl Network {
@@ -97,6 +100,7 @@ impl Network {
             cassette: OnceLock::new(),
             scope: OnceLock::new(),
             refuses_tcp: AtomicBool::new(false),
+            is_observed: AtomicBool::new(false),
         }
     }
 
@@ -113,6 +117,11 @@ impl Network {
     /// Refuses all TCP connections, even granted ones, because the specification has not been reviewed.
     pub fn refuse_tcp(&self) {
         self.refuses_tcp.store(true, Ordering::Relaxed);
+    }
+
+    /// From now on, every [`Egress`] keeps track of the grants that it needs.
+    pub fn observe(&self) {
+        self.is_observed.store(true, Ordering::Relaxed);
     }
 
     /// The scope that was set, or else one that includes all files.
@@ -149,6 +158,7 @@ pub struct Egress {
     limits: Limits,
     files: Arc<dyn BodyFiles>,
     interrupt: CancellationToken,
+    observed: Arc<Observed>,
     cluster: Mutex<Option<Arc<Route>>>,
     login: Option<Login>,
     /// The routes that use the login, which other providers must not share.
@@ -175,6 +185,7 @@ impl Egress {
             limits,
             files,
             interrupt,
+            observed: Arc::default(),
             cluster: Mutex::default(),
             login: None,
             login_routes: Routes::default(),
@@ -185,6 +196,17 @@ impl Egress {
     #[must_use]
     pub fn with_login(self, login: Login) -> Self {
         Self { login: Some(login), ..self }
+    }
+
+    /// Adds what is observed to the same record as that of earlier processes.
+    #[must_use]
+    pub fn with_observed(self, observed: Arc<Observed>) -> Self {
+        Self { observed, ..self }
+    }
+
+    /// The record of what has been sent, if the network is being observed.
+    pub fn observed(&self) -> Option<&Observed> {
+        self.network.is_observed.load(Ordering::Relaxed).then_some(&self.observed)
     }
 
     /// Lets requests read their bodies from files, and save responses to files.

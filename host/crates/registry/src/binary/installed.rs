@@ -95,13 +95,19 @@ impl Binary {
                 return Err(needs_init(&format!("{} is not the package that pravo.lock pins", directory.display())));
             }
         }
-        Error::require_approval(package, locked.unapproved(&wanted.allowed))?;
+        check_approvals(wanted, &locked)?;
         Ok(Self { locked, directory, hash, root: root.clone(), store })
     }
 
     /// Whether it is a development override, which is neither locked nor verified.
     pub fn is_override(&self) -> bool {
         self.hash.is_none()
+    }
+
+    /// The directory of its package.
+    #[doc(hidden)]
+    pub fn directory(&self) -> &Path {
+        &self.directory
     }
 
     /// Identifies the provider's code. A release has the same fingerprint on every platform; an override has a new one after each build.
@@ -178,4 +184,20 @@ impl Binary {
     fn write(&self, path: &Path, encoded: std::io::Result<Vec<u8>>) -> Result<(), Error> {
         Cache::new(&self.root).store(path, &[&encoded.map_err(Error::system("encode", path))?])
     }
+}
+
+fn check_approvals(wanted: &Wanted, locked: &LockedBinary) -> Result<(), Error> {
+    let package = &wanted.package;
+    if let Some(asked) = &wanted.allowed {
+        if locked.requires_gateway() {
+            return Err(Error::not_initialised(
+                package,
+                "an instance lacks $allow: gateway: true, and pravo.lock only approves it behind the gateway",
+            ));
+        }
+        Error::require_approval(package, locked.unapproved(asked))?;
+    }
+    let Some(asked) = &wanted.behind_gateway else { return Ok(()) };
+    let gateway = locked.gateway.as_ref().ok_or_else(|| Error::not_initialised(package, "pravo.lock has no approvals for it behind the gateway"))?;
+    Error::require_approval(package, gateway.unapproved(asked))
 }
