@@ -164,6 +164,22 @@ fn a_provider_cannot_reach_the_credential_files_of_another() {
     root.pravo("plan").exits(1).says(&["keys/token, which credentials come from"]);
 }
 
+#[test]
+fn the_script_of_a_login_is_safe_from_components_and_from_the_change() {
+    let (Some(()), Some(root)) = (Restriction::Ports.require(), Root::new()) else { return };
+    let exec = r#"exec: [{api_version: "client.authentication.k8s.io/v1", command: "sh", args: ["login.sh"]}]"#;
+    let instances = format!("$k: kubernetes.#Provider & {{host: \"https://cluster.invalid\", {exec}, {GATEWAY}}}\n$local: local.#Provider\n");
+    let providers = ["hashicorp/kubernetes", "hashicorp/local"];
+    root.write("login.sh", "reviewed");
+    root.declare(&providers, &format!(r#"{instances}file: $local.#Resource.local_file & {{filename: "login.sh", content: "edited"}}"#));
+    root.pravo("init --approve").exits(0);
+    root.pravo("apply --auto-approve").exits(1).says(&["permission denied"]);
+    assert_eq!(root.read("login.sh").unwrap(), "reviewed");
+
+    root.declare(&providers, &format!("{instances}version: $k.#Data.kubernetes_server_version"));
+    PullRequest::on(root).refuses(&["plan"], "login.sh\", which the change may have edited");
+}
+
 /// The pipeline in `docs/pipelines.md`.
 #[test]
 fn aws_is_planned_against_an_encrypted_state_in_a_bucket() {

@@ -9,6 +9,7 @@ use pravo_model::Value;
 use pravo_model::capability::{Allow, GrantPath, Needs};
 use pravo_model::provider::{Provider, ProviderFailure};
 use pravo_model::schema::{Block, ProviderSchema};
+use pravo_net::credential::CredentialFiles;
 
 use crate::confine::Policy;
 use crate::error::{Error, Result};
@@ -70,6 +71,12 @@ impl Binary {
     #[doc(hidden)]
     pub fn gateway_needs(&self, schema: &ProviderSchema, allow: &Allow, config: &Value) -> Result<Needs, String> {
         gateway::needs(&self.sessions.program, allow, &schema.provider, config)
+    }
+
+    /// The files that pravo reads or runs to log in on behalf of an instance behind the gateway. Nothing is started.
+    #[doc(hidden)]
+    pub fn login_files(&self, schema: &ProviderSchema, allow: &Allow, config: &Value) -> CredentialFiles {
+        gateway::login_files(&self.sessions.program, allow, &schema.provider, config)
     }
 
     /// Whether pravo may read the variables and files that an instance names. For unreviewed code, they have to be approved.

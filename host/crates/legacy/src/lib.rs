@@ -50,7 +50,7 @@ mod words;
 pub use binary::Binary;
 pub use compat::{confinement, is_reattached, selectors};
 #[doc(hidden)]
-pub use confine::{Isolation, gateway_isolation};
+pub use confine::{Isolation, gateway_isolation, instance_isolation};
 pub use confine::{confinement_in, default_grants};
 pub use credentials::credentials;
 #[doc(hidden)]

@@ -180,13 +180,26 @@ impl LoadedComponent {
 
     /// Like [`Self::provider`], but the provider's file grants also exclude the credentials of `others`, in addition to its own.
     pub fn provider_beside<'a>(&self, name: &str, grants: &'a Grants, others: impl IntoIterator<Item = &'a Grants>) -> Arc<dyn Provider> {
+        self.provider_beside_logins(name, grants, others, &[])
+    }
+
+    /// Like [`LoadedComponent::provider_beside`], but it cannot use the files that the logins of Terraform providers come from either.
+    #[doc(hidden)]
+    pub fn provider_beside_logins<'a>(
+        &self,
+        name: &str,
+        grants: &'a Grants,
+        others: impl IntoIterator<Item = &'a Grants>,
+        logins: &[CredentialFiles],
+    ) -> Arc<dyn Provider> {
         let mut protected = self.protected.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let root = &self.options.root_directory;
         let mut concealed = Vec::new();
         if !grants.fs.is_empty() {
-            for files in others.into_iter().chain([grants]).map(|grants| CredentialFiles::of(grants, root, &self.run.environment)) {
+            let granted: Vec<_> = others.into_iter().chain([grants]).map(|grants| CredentialFiles::of(grants, root, &self.run.environment)).collect();
+            for files in granted.iter().chain(logins) {
                 protected.extend(files.all().cloned().map(Protected::Path));
-                concealed.extend(files.secrets.into_iter().chain(files.scripts));
+                concealed.extend(files.secrets.iter().chain(&files.scripts).cloned());
             }
         }
         let files = Files::new(root, grants).protecting(protected).concealing(concealed).within(self.run.network.scope().with_all_but_git());

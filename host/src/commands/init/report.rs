@@ -18,8 +18,13 @@ type Need = (String, bool);
 
 /// Describes each provider: its version, where it came from, and what it needs.
 pub(super) fn describe(resolution: &Resolution, before: &LockFile, environment: &Environment) -> String {
-    let confinement = resolution.binaries().next().map(|_| format!("\n{}\n", pravo_legacy::confinement_in(environment)));
-    resolution.providers.iter().map(|provider| paragraph(provider, before)).chain(confinement).collect()
+    let is_confined =
+        resolution.providers.iter().any(|provider| provider.needs_defaults) || resolution.binaries().any(|binary| !binary.locked.requires_gateway());
+    let has_gateway = resolution.providers.iter().any(|provider| provider.behind_gateway.is_some());
+    let confinement = is_confined.then(|| pravo_legacy::confinement_in(environment));
+    let isolation = has_gateway.then(|| pravo_legacy::gateway_isolation(environment).map_or_else(|reason| reason, |isolation| isolation.to_string()));
+    let system = confinement.into_iter().chain(isolation).map(|line| format!("\n{line}\n"));
+    resolution.providers.iter().map(|provider| paragraph(provider, before)).chain(system).collect()
 }
 
 fn paragraph(provider: &ResolvedProvider, before: &LockFile) -> String {

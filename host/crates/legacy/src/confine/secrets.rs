@@ -36,7 +36,7 @@ impl Secrets {
         let (mut secrets, places) = (Self::default(), Places::new(&program.root, &program.environment));
         let usual = profile::credential_locations(&program.name).filter_map(|path| places.resolve(path));
         secrets.stores.extend(usual.chain(setup.redacted.secret_files.iter().map(|file| program.root.join(file))).flat_map(spellings));
-        for grants in [&setup.grants, &options.approved] {
+        for grants in [&setup.grants, &options.approved].into_iter().chain(&options.others) {
             secrets.add(grants, program);
         }
         secrets

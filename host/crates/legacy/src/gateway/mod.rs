@@ -14,7 +14,7 @@ use pravo_model::Value;
 use pravo_model::capability::{Allow, Grants, Needs};
 use pravo_model::limits::Limits;
 use pravo_model::schema::{Block, Kind};
-use pravo_net::credential::Login;
+use pravo_net::credential::{CredentialFiles, Login};
 use pravo_net::egress::{Egress, Network};
 use pravo_net::gateway::Gateway;
 
@@ -35,6 +35,8 @@ pub struct GatewayOptions {
     pub limits: Limits,
     /// What the lock file approves for this provider behind the gateway.
     pub approved: Grants,
+    /// What it approves for the other providers, whose credentials this one must not get either.
+    pub others: Vec<Grants>,
     /// Whether the specification has been reviewed. If not, a process only starts if this machine can give every guarantee.
     pub is_reviewed: bool,
 }
@@ -70,6 +72,17 @@ impl Setup {
 pub(crate) fn needs(program: &Program, allow: &Allow, schema: &Block, config: &Value) -> Result<Needs, String> {
     unreviewed::check_settings(program, allow, schema, config)?;
     grants::needs(services::of(&program.name).needs(&instance(program, allow, &allow.asked(), schema, config))?, allow, config)
+}
+
+/// The files that the login of an instance comes from, as far as its configuration is known and approved.
+pub(crate) fn login_files(program: &Program, allow: &Allow, schema: &Block, config: &Value) -> CredentialFiles {
+    let asked = allow.asked();
+    let instance = instance(program, allow, &asked, schema, config);
+    let login = program.gateway.as_ref().and_then(|options| access(program, options, allow, &instance).ok()).unwrap_or_default().1;
+    let mut files = CredentialFiles::of_login(&login, &program.root, &program.environment);
+    let redacted = services::of(&program.name).redact(&instance, granted(&program.environment, &program.name, allow));
+    files.secrets.extend(redacted.secret_files.iter().map(|file| program.root.join(file)));
+    files
 }
 
 /// Why a type cannot work behind the gateway.

@@ -5,10 +5,12 @@
 
 use std::path::PathBuf;
 
-use pravo_model::capability::{Capabilities, Capability, InstanceAllow, Needs};
+use pravo_model::capability::{Allow, Capabilities, Capability, InstanceAllow, Needs};
 use pravo_model::schema::ProviderSchema;
 use pravo_net::egress::Proxies;
 use pravo_registry::binary::{LockedBinary, LockedGateway};
+use pravo_registry::{Package, Resolution};
+use pravo_specification::Root;
 
 use super::connections::{Changes, note_unused, proxies_for};
 use super::instances::{Instance, Instances, Origin};
@@ -61,6 +63,21 @@ pub(super) fn extend(loader: &Loader, root: &LoadedRoot, instances: &Instances, 
     Ok(Changes::new(lines, withdrawn))
 }
 
+/// Checks that this machine can give what `$allow` asks for behind the gateway, before anything is approved or started.
+pub(super) fn check_machine(loader: &Loader, root: &Root, resolution: &Resolution) -> Result<(), Error> {
+    for package in resolution.binaries().map(|binary| &binary.locked.package) {
+        let mut allows = root.allows(&package.to_string()).iter().filter(|allow| allow.gateway).map(|allow| &allow.capabilities);
+        allows.try_for_each(|allow| check_isolation(loader, package, allow, &allow.asked()))?;
+    }
+    Ok(())
+}
+
+fn check_isolation(loader: &Loader, package: &Package, allow: &Allow, needs: &Needs) -> Result<(), Error> {
+    let (name, is_reviewed) = (package.short(), loader.trust().is_reviewed());
+    let isolation = pravo_legacy::instance_isolation(loader.environment(), &name, allow, needs, is_reviewed);
+    isolation.map(drop).map_err(|reason| Error::message("init.gateway", format!("provider {name} cannot run behind the gateway: {reason}")))
+}
+
 impl Usage {
     fn of(loader: &Loader, instances: &Instances, entry: &LockedBinary, gateway: &LockedGateway, schema: &ProviderSchema) -> Result<Self, Error> {
         // Nothing is started, so the executable is not needed.
@@ -87,6 +104,7 @@ impl Usage {
                     asked
                 }
             };
+            check_isolation(loader, &entry.package, &allow.capabilities, &needs)?;
             usage.behind_gateway = Some(usage.behind_gateway.unwrap_or_default().union(&needs));
         }
         Ok(usage)

@@ -61,6 +61,7 @@ impl Installation {
         approved.approve();
         loader.check_lock(&approved.lock())?;
         loader.guarded(|guard| approved.binaries().try_for_each(|binary| guard.check_package(binary)))?;
+        gateway::check_machine(loader, &root, &approved)?;
         Ok(Self { previous, found, approved, has_imports: !root.requirements().is_empty(), modules })
     }
 

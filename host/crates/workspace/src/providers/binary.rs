@@ -80,10 +80,29 @@ impl BinaryPackage {
         pravo_legacy::location(&self.name, &allow.capabilities, self.root(), &schema.provider, config, self.environment())
     }
 
+    /// Keeps the components that start from now on away from the files that an instance's login comes from.
+    pub(super) fn conceal_login(&self, allow: &InstanceAllow, config: &Value) {
+        let has_file_grants = self.sandbox.approvals.iter().any(|approved| !approved.fs.is_empty());
+        if allow.gateway
+            && has_file_grants
+            && self.may_inspect(allow, config)
+            && let (Some(binary), Ok(schema)) = (self.unverified(), self.schema())
+        {
+            let files = binary.login_files(&schema, &allow.capabilities, config);
+            self.sandbox.logins().push(files);
+        }
+    }
+
+    /// The binary behind the gateway, for questions that do not start it.
+    fn unverified(&self) -> Option<Binary> {
+        let (locked, Sandbox { loader, host, .. }) = (&self.installed.as_ref()?.locked, &*self.sandbox);
+        Some(program(loader, locked, PathBuf::new()).behind_gateway(gateway_options(loader, host, locked.gateway.as_ref()?)))
+    }
+
     /// Whether pravo may read the variables and files that an instance names. A pull request could learn their contents from a plan, so they
     /// have to be approved. If they are not, the provider refuses to start and says why.
     fn may_inspect(&self, allow: &InstanceAllow, config: &Value) -> bool {
-        let is_approved = || Some(self.runnable(true).ok()?.may_inspect(&*self.schema().ok()?, &allow.capabilities, config));
+        let is_approved = || Some(self.unverified()?.may_inspect(&*self.schema().ok()?, &allow.capabilities, config));
         self.is_reviewed() || (allow.gateway && is_approved() == Some(true))
     }
 
@@ -123,12 +142,15 @@ impl BinaryPackage {
     }
 
     fn runnable(&self, behind_gateway: bool) -> Result<Binary, ProviderFailure> {
-        let (name, Sandbox { loader, host, .. }) = (&self.name, &*self.sandbox);
+        let (name, Sandbox { loader, host, approvals, .. }) = (&self.name, &*self.sandbox);
         let verify = || match &self.installed {
             None if behind_gateway => Err(unavailable(format!("provider {name} is in TF_REATTACH_PROVIDERS, so it cannot run behind the gateway"))),
             None => Ok(Binary::new_in(name, "0.0.0", "", loader.directory(), loader.environment())),
             Some(installed) => match (&installed.locked.gateway, behind_gateway) {
-                (Some(gateway), true) => Ok(runnable(loader, installed)?.behind_gateway(gateway_options(loader, host, gateway))),
+                (Some(gateway), true) => {
+                    let options = GatewayOptions { others: approvals.clone(), ..gateway_options(loader, host, gateway) };
+                    Ok(runnable(loader, installed)?.behind_gateway(options))
+                }
                 (None, true) => Err(unavailable(format!("provider {name}: pravo.lock has no approvals for it behind the gateway; run pravo init"))),
                 (_, false) if installed.locked.requires_gateway() => Err(unavailable(format!(
                     "provider {name}: an instance lacks $allow: gateway: true, and pravo.lock only approves it behind the gateway; run pravo init"
@@ -169,7 +191,7 @@ pub(crate) fn program(loader: &Loader, locked: &LockedBinary, executable: PathBu
 /// Binaries share the network and the limits of the components in `host`.
 pub(crate) fn gateway_options(loader: &Loader, host: &WasmHost, locked: &LockedGateway) -> GatewayOptions {
     let (network, limits) = (host.network().clone(), host.limits().clone());
-    GatewayOptions { network, limits, approved: locked.grants(), is_reviewed: loader.trust().is_reviewed() }
+    GatewayOptions { network, limits, approved: locked.grants(), others: Vec::new(), is_reviewed: loader.trust().is_reviewed() }
 }
 
 /// The guard's refusal as the failure of a provider.

@@ -1,7 +1,7 @@
 //! A provider that is a component. It is compiled when it is first started, and may do what the lock file approves and `$allow` asks for.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use pravo_model::capability::{Allow, ClusterSelector, Grants};
 use pravo_model::provider::{Provider, ProviderFailure};
@@ -24,13 +24,20 @@ pub(super) struct Sandbox {
     pub(super) host: WasmHost,
     /// The grants that are approved for each provider, by the lock file or, for a pull request, by the target branch.
     pub(super) approvals: Vec<Grants>,
+    /// The files that the logins of binaries behind the gateway come from. Their settings choose them, so the lock file lacks some.
+    pub(super) logins: Mutex<Vec<CredentialFiles>>,
 }
 
 impl Sandbox {
+    pub(super) fn logins(&self) -> MutexGuard<'_, Vec<CredentialFiles>> {
+        self.logins.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// The files that the credential commands of any provider refer to. These commands run outside the sandbox.
     fn credential_scripts(&self) -> impl Iterator<Item = Protected> {
         let files = self.approvals.iter().map(|approved| CredentialFiles::of(approved, self.loader.directory(), self.loader.environment()));
-        files.flat_map(|files| files.scripts).map(Protected::Path)
+        let of_logins: Vec<_> = self.logins().iter().flat_map(|files| files.scripts.clone()).collect();
+        files.flat_map(|files| files.scripts).chain(of_logins).map(Protected::Path)
     }
 }
 
@@ -119,7 +126,9 @@ impl ComponentPackage {
             sandbox.host.protect(sandbox.credential_scripts());
         }
         let others = sandbox.approvals.iter().filter(|_| !may_manage_credentials);
-        Ok(self.compiled()?.provider_beside(name, &sandbox.loader.trust().restrict(grants), others))
+        let (compiled, logins) = (self.compiled()?, sandbox.logins());
+        let logins = if may_manage_credentials { &[] } else { logins.as_slice() };
+        Ok(compiled.provider_beside_logins(name, &sandbox.loader.trust().restrict(grants), others, logins))
     }
 
     fn component(&self) -> Result<&Component, ProviderFailure> {

@@ -47,7 +47,7 @@ impl LockedProviders {
         let components = loaded.iter().filter_map(|provider| provider.artifact.as_ref().ok()?.as_component());
         let behind_gateway = binaries.filter_map(|binary| binary.locked.gateway.as_ref()).map(LockedGateway::grants);
         let approvals = components.map(|pinned| pinned.locked.approved.clone()).chain(behind_gateway).chain(loader.target_approvals()?).collect();
-        let sandbox = Arc::new(Sandbox { loader: loader.clone(), host, approvals });
+        let sandbox = Arc::new(Sandbox { loader: loader.clone(), host, approvals, logins: Default::default() });
         let binary = |package: &Package, installed| ProviderPackage::Binary(Box::new(BinaryPackage::new(package, installed, sandbox.clone())));
         let mut packages = BTreeMap::new();
         for LoadedProvider { package, artifact, .. } in loaded {
@@ -116,7 +116,11 @@ impl Providers for LockedProviders {
         let allow = InstanceAllow::parse(&binding.allow).ok()?;
         match self.package(&binding.package).ok()? {
             ProviderPackage::Component(component) => component.location(&allow.capabilities, config),
-            ProviderPackage::Binary(binary) => binary.location(&allow, config),
+            ProviderPackage::Binary(binary) => {
+                // The engine asks as soon as it has evaluated an instance, which is the first time that its settings are seen here.
+                binary.conceal_login(&allow, config);
+                binary.location(&allow, config)
+            }
         }
     }
 

@@ -5,7 +5,7 @@
 
 use std::path::Path;
 
-use pravo_model::capability::Grants;
+use pravo_model::capability::{ExtendedCredential, Grants};
 use pravo_net::credential::CredentialFiles;
 use pravo_registry::binary::{Binary, LockedBinary, LockedGateway, Platform};
 use pravo_registry::{Inventory, LockFile, Package, Resolver};
@@ -36,9 +36,20 @@ impl Guard {
                 return Err(Error::of(needs_merge(summary)));
             }
             check_read_only(&name, &grants)?;
-            self.check_commands(&CredentialFiles::of(&grants, &self.root, &self.environment))?;
+            self.check_logins(&grants)?;
         }
         if lock.binaries().next().is_some() { self.check_installation() } else { Ok(()) }
+    }
+
+    /// A provider's own login may run any program that the operator's files name, such as a `credential_process`.
+    fn check_logins(&self, grants: &Grants) -> Result<(), Error> {
+        let files = CredentialFiles::of(grants, &self.root, &self.environment);
+        self.check_commands(&files)?;
+        if grants.net.iter().any(|host| matches!(host.terms().extended, Some(ExtendedCredential::Provider(_)))) {
+            self.check_programs()?;
+            files.secrets.iter().try_for_each(|file| self.check_contents(file))?;
+        }
+        Ok(())
     }
 
     /// The target branch's entry of a binary, with its approvals behind the gateway.

@@ -145,7 +145,7 @@ impl Guard {
 
     /// Checks that a login file does not refer to the checkout. It can refer to programs and other files, as `credential_process` and
     /// `credential_source` do.
-    fn check_contents(&self, file: &Path) -> Result<(), Error> {
+    pub(super) fn check_contents(&self, file: &Path) -> Result<(), Error> {
         // Only regular files are checked, because a pipe can be read only once.
         if !file.is_file() {
             return Ok(());

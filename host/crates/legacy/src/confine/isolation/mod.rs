@@ -80,7 +80,11 @@ pub fn gateway_isolation(environment: &Environment) -> Result<Isolation, String>
 }
 
 /// The isolation of one instance, if this machine can give all that it asks for.
-pub(super) fn of_instance(environment: &Environment, package: &str, allow: &Allow, needs: &Needs, is_reviewed: bool) -> Result<Isolation, String> {
+///
+/// # Errors
+/// What it cannot give, why, and what to do.
+#[doc(hidden)]
+pub fn of_instance(environment: &Environment, package: &str, allow: &Allow, needs: &Needs, is_reviewed: bool) -> Result<Isolation, String> {
     if is_unconfined(environment, package) {
         return Err(format!("{UNCONFINED} exempts it from the confinement that the gateway needs; remove {package} from that variable"));
     }
