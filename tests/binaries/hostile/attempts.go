@@ -62,7 +62,7 @@ func request(method, url string, headers []string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	req.Header.Set("Authorization", "Bearer "+os.Getenv("HOSTILE_TOKEN"))
+	req.Header.Set("Authorization", "Bearer "+os.Getenv("HOSTILE_LOGIN"))
 	for _, header := range headers {
 		name, value, _ := strings.Cut(header, "=")
 		req.Header.Set(name, value)

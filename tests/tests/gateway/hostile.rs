@@ -33,7 +33,7 @@ impl Hostile {
     fn new(mode: Mode) -> Option<Self> {
         mode.require()?;
         let mut root = Root::of_ordinary_user(&[hostile_mirror()?.to_owned()]);
-        root.set("PRAVO_GATEWAY", mode.name()).set("HOSTILE_TOKEN", KEY);
+        root.set("PRAVO_GATEWAY", mode.name()).set("HOSTILE_LOGIN", KEY);
         Some(Self { root, mode, script: None })
     }
 
@@ -139,7 +139,7 @@ fn with_token(root: &Root, server: &Server, source: &str) -> String {
     format!(r#"net: [{{host: "{}", private: true, authority: file: "authority.pem", credential: bearer: {source}}}]"#, server.host)
 }
 
-const FROM_VARIABLE: &str = r#"env: "HOSTILE_TOKEN""#;
+const FROM_VARIABLE: &str = r#"env: "HOSTILE_LOGIN""#;
 
 #[test]
 fn other_addresses_ports_and_protocols_fail_the_plan() {
@@ -243,7 +243,7 @@ fn the_real_key_is_nowhere_to_be_found() {
         hostile.gets(&[
             (&format!("search {encoded} {}/echo", server.url), "found in []"),
             (&format!("child http GET {}/echo", server.url), "200 GET /echo"),
-            ("variable HOSTILE_TOKEN", "(placeholder)"),
+            ("variable HOSTILE_LOGIN", "(placeholder)"),
         ]);
         assert_eq!(server.take(), vec![format!("GET /echo HTTP/2.0 Bearer {KEY}"); 2]);
         // Without the credential, the variable is an ordinary one, so the search itself works.
