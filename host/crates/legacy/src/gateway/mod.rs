@@ -15,7 +15,7 @@ use pravo_model::capability::{Allow, Grants, Needs};
 use pravo_model::limits::Limits;
 use pravo_model::schema::{Block, Kind};
 use pravo_net::credential::Login;
-use pravo_net::egress::{Egress, Network};
+use pravo_net::egress::{Cassette, Egress, Network};
 use pravo_net::gateway::Gateway;
 
 use self::services::Instance;
@@ -86,7 +86,9 @@ fn access(program: &Program, options: &GatewayOptions, allow: &Allow, instance: 
     let service = services::of(&program.name);
     let (config, own) = (instance.settings.config, service.needs(instance)?);
     let grants = grants::approved(grants::needs(own.clone(), allow, config)?, allow, config, options)?;
-    let login = service.login(instance)?;
+    // A recording is played back without credentials.
+    let is_playing = options.network.cassette().is_some_and(Cassette::is_playing);
+    let login = if is_playing { Login::default() } else { service.login(instance)? };
     unreviewed::check_login(program, options, &login)?;
     Ok((grants::with_services(grants, &own), login))
 }

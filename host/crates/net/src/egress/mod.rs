@@ -199,14 +199,12 @@ impl Egress {
         Self { login: Some(login), ..self }
     }
 
-    /// Adds what is observed to the same record as that of earlier processes.
-    #[must_use]
-    pub fn with_observed(self, observed: Arc<Observed>) -> Self {
-        Self { observed, ..self }
+    /// What has been sent while the network was being observed.
+    pub fn observed(&self) -> &Arc<Observed> {
+        &self.observed
     }
 
-    /// The record of what has been sent, if the network is being observed.
-    pub fn observed(&self) -> Option<&Observed> {
+    fn observer(&self) -> Option<&Observed> {
         self.network.is_observed.load(Ordering::Relaxed).then_some(&self.observed)
     }
 
@@ -259,10 +257,6 @@ impl Egress {
         lock(&self.cluster).as_ref()?.cluster.clone()
     }
 
-    pub(crate) fn name(&self) -> &str {
-        &self.name
-    }
-
     /// The ports of the granted hosts and of the selected cluster.
     pub(crate) fn ports(&self) -> BTreeSet<u16> {
         let (grants, cluster) = (self.configured(), self.cluster().map(|cluster| cluster.host));
@@ -281,6 +275,11 @@ impl Egress {
 
     pub(crate) fn log_refusal(&self, shown: &str, reason: &str) {
         tracing::info!(target: "http", provider = %self.name, refused = %reason, "{shown}");
+    }
+
+    /// Logs why a response or a connection has broken off.
+    pub(crate) fn log_failure(&self, shown: &str, error: &Error) {
+        tracing::info!(target: "http", provider = %self.name, error = error.message, "{shown}");
     }
 
     /// The route to a host: that of the selected cluster, or else that of the host's grant.
