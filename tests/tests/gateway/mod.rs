@@ -4,3 +4,4 @@ mod approvals;
 #[cfg(target_os = "linux")]
 mod hostile;
 mod pull_requests;
+mod services;

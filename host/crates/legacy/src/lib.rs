@@ -56,7 +56,7 @@ pub use credentials::credentials;
 #[doc(hidden)]
 pub use credentials::{credentials_in, looks_like_credential};
 #[doc(hidden)]
-pub use gateway::GatewayOptions;
+pub use gateway::{GatewayOptions, describe_need};
 #[doc(hidden)]
 pub use inputs::{Inputs, Proposal, Proposals};
 #[doc(hidden)]

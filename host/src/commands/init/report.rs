@@ -80,7 +80,9 @@ fn needs_behind_gateway(provider: &ResolvedProvider, locked: &LockedBinary, befo
     // Whoever has approved a binary without the gateway has approved more than this.
     let may_run = provider.are_defaults_approved || before.binary(&locked.package).is_some_and(|before| before.source == locked.source);
     let unapproved = provider.unapproved_behind_gateway();
-    let asked = asked.iter().map(|capability| (format!("{capability} behind the gateway"), unapproved.iter().all(|new| new != capability)));
+    let asked = asked.iter().map(|capability| {
+        (format!("{} behind the gateway", pravo_legacy::describe_need(&capability)), unapproved.iter().all(|new| new != capability))
+    });
     [("to run behind the gateway".to_owned(), may_run)].into_iter().chain(asked).collect()
 }
 

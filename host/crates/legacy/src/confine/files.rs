@@ -94,6 +94,16 @@ impl<'a> Files<'a> {
         self.add_helpers(helpers);
     }
 
+    /// Adds the files with which a process behind the gateway logs in to a server by itself, and verifies it.
+    pub(super) fn add_own_logins(&mut self, variables: &Variables) {
+        let first = self.grants.len();
+        profile::profiles(&self.program.name).iter().for_each(|profile| self.add_listed(profile.read, Access::Read));
+        self.add_named_by(variables);
+        self.add_named_by(&matching(&self.program.environment, profile::CERTIFICATE_VARIABLES));
+        // A variable may also name a socket, which would be a way around the gateway.
+        self.grants.extract_if(first.., |(_, access)| *access == Access::Write).for_each(drop);
+    }
+
     fn add_helpers(&mut self, helpers: Helpers<'_>) {
         self.has_shims = helpers.has_shims;
         helpers.into_paths(&self.program.root).iter().for_each(|path| self.add_derived(path, Access::Read));

@@ -29,12 +29,19 @@ pub(super) fn variables(program: &Program, setup: &Setup, secrets: &Secrets, fil
     // The operator's proxies and authorities are for the gateway's own connections.
     let network = [profile::PROXY_VARIABLES, "NO_PROXY no_proxy", profile::CERTIFICATE_VARIABLES, AUTHORITY_VARIABLES];
     variables.retain(|name, _| !network.iter().flat_map(|list| list.split_whitespace()).any(|listed| listed == name));
+    if setup.keeps_credentials {
+        variables.extend(matching(&program.environment, profile::CERTIFICATE_VARIABLES));
+    }
     secrets.redact(&mut variables, &program.environment);
     variables
 }
 
 /// Writes the gateway's certificate into the directory of a process, and returns the variables that make the process trust it.
 pub(super) fn trust(setup: &Setup, private: &Path) -> io::Result<Vec<(&'static str, PathBuf)>> {
+    // Such a process only sees the certificates of its own servers.
+    if setup.keeps_credentials {
+        return Ok(Vec::new());
+    }
     let directory = private.join("authority");
     let file = directory.join("gateway.pem");
     std::fs::create_dir(&directory)?;
@@ -44,7 +51,13 @@ pub(super) fn trust(setup: &Setup, private: &Path) -> io::Result<Vec<(&'static s
     Ok(AUTHORITY_VARIABLES.split_whitespace().map(|name| (name, file.clone())).chain((!has_tcp).then_some(("SSL_CERT_DIR", directory))).collect())
 }
 
-pub(super) fn files<'a>(program: &'a Program, options: &GatewayOptions, allow: &Allow, secrets: &Secrets) -> Result<Files<'a>> {
+/// The variables that move the caches and logins of Helm, Docker and others into the directory of a process.
+pub(super) fn private_directories(private: &Path) -> [(&'static str, PathBuf); 4] {
+    [("XDG_CACHE_HOME", "cache"), ("XDG_CONFIG_HOME", "config"), ("XDG_DATA_HOME", "data"), ("DOCKER_CONFIG", "docker")]
+        .map(|(variable, name)| (variable, private.join(name)))
+}
+
+pub(super) fn files<'a>(program: &'a Program, options: &GatewayOptions, allow: &Allow, setup: &Setup, secrets: &Secrets) -> Result<Files<'a>> {
     let mut files = Files::of_system(program, "/dev/null");
     if let Some((granted, secret)) = files.grants.iter().find_map(|(path, _)| Some((path, secrets.secret_within(&real(path))?))) {
         let (secret, granted) = (secret.display(), granted.display());
@@ -57,6 +70,9 @@ pub(super) fn files<'a>(program: &'a Program, options: &GatewayOptions, allow: &
     if !is_revoked(allow.fs.as_ref()) {
         files.add_workspace();
         files.add_inputs();
+        if setup.keeps_credentials {
+            files.add_own_logins(&setup.redacted.variables);
+        }
         files.grants.retain(|(path, access)| secrets.exposed_by(path, limited(*access)).is_none());
     }
     for grant in allow.fs.iter().flatten() {

@@ -63,7 +63,7 @@ impl Policy {
         let isolation = isolation::of_instance(&program.environment, &program.name, allow, &setup.grants, setup.is_reviewed)
             .map_err(|reason| Error::unavailable(format!("cannot run behind the gateway: {reason}")))?;
         let secrets = Secrets::of(program, options, &setup);
-        let files = gateway::files(program, options, allow, &secrets)?;
+        let files = gateway::files(program, options, allow, &setup, &secrets)?;
         let variables = gateway::variables(program, &setup, &secrets, &files);
         let named_by_variables = named_files(&variables, &files);
         tracing::debug!(provider = program.name, variables = ?variables.keys(), ?isolation, files = ?files.grants, "confining a provider");
@@ -187,7 +187,7 @@ impl Policy {
     pub(crate) fn spawn(&self, mut command: Command, private: &Path) -> Result<io::Result<(Child, Option<Link>)>, String> {
         if let Some((setup, isolation)) = self.gateway.as_ref().zip(self.isolation.as_ref()) {
             let cannot_write = |error| format!("cannot write to {}: {}", private.display(), pravo_diag::reason(&error));
-            command.envs(gateway::trust(setup, private).map_err(cannot_write)?);
+            command.envs(gateway::trust(setup, private).map_err(cannot_write)?).envs(gateway::private_directories(private));
             return Ok(isolation::spawn(self, setup, isolation.mode, private, command)?.map(|(child, link)| (child, Some(link))));
         }
         let runtime = tokio::runtime::Handle::current();

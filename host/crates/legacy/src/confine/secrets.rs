@@ -34,7 +34,7 @@ impl Secrets {
     /// not configured has no grants.
     pub(super) fn of(program: &Program, options: &GatewayOptions, setup: &Setup) -> Self {
         let (mut secrets, places) = (Self::default(), Places::new(&program.root, &program.environment));
-        let usual = profile::credential_locations(&program.name).filter_map(|path| places.resolve(path));
+        let usual = profile::credential_locations(&program.name).filter(|_| !setup.keeps_credentials).filter_map(|path| places.resolve(path));
         secrets.stores.extend(usual.chain(setup.redacted.secret_files.iter().map(|file| program.root.join(file))).flat_map(spellings));
         for grants in [&setup.grants, &options.approved] {
             secrets.add(grants, program);

@@ -11,7 +11,7 @@ pub(crate) mod unreviewed;
 use std::sync::Arc;
 
 use pravo_model::Value;
-use pravo_model::capability::{Allow, Grants, Needs};
+use pravo_model::capability::{Allow, Capability, Grants, Needs};
 use pravo_model::limits::Limits;
 use pravo_model::schema::{Block, Kind};
 use pravo_net::credential::Login;
@@ -46,6 +46,8 @@ pub(crate) struct Setup {
     /// What the gateway lets through.
     pub(crate) grants: Grants,
     pub(crate) is_reviewed: bool,
+    /// See [`keeps_credentials`]. Never set for unreviewed code, which cannot use TCP.
+    pub(crate) keeps_credentials: bool,
     /// Why the process must not be configured. It can still validate, and its gateway lets nothing through.
     pub(crate) obstacle: Option<Error>,
 }
@@ -62,7 +64,8 @@ impl Setup {
         let egress = Egress::new(Arc::clone(&options.network), &program.name, grants.clone(), options.limits.clone()).with_login(login);
         let gateway = Gateway::new(egress).map_err(|error| program.cannot_start(&error.message))?;
         let redacted = service.redact(&instance, granted(&program.environment, &program.name, allow));
-        Ok(Self { redacted, gateway, grants, is_reviewed: options.is_reviewed, obstacle })
+        let keeps_credentials = options.is_reviewed && keeps_credentials(program, allow);
+        Ok(Self { redacted, gateway, grants, is_reviewed: options.is_reviewed, keeps_credentials, obstacle })
     }
 }
 
@@ -70,6 +73,18 @@ impl Setup {
 pub(crate) fn needs(program: &Program, allow: &Allow, schema: &Block, config: &Value) -> Result<Needs, String> {
     unreviewed::check_settings(program, allow, schema, config)?;
     grants::needs(services::of(&program.name).needs(&instance(program, allow, &allow.asked(), schema, config))?, allow, config)
+}
+
+/// A need behind the gateway, as its approval shows it.
+#[doc(hidden)]
+pub fn describe_need(capability: &Capability) -> String {
+    let is_tcp = matches!(capability, Capability::Net(host) if host.terms().tcp);
+    format!("{capability}{}", if is_tcp { " (the provider logs in by itself, and sees the password)" } else { "" })
+}
+
+/// Whether an instance has to log in by itself, and so keeps its credential files and its certificate authorities.
+pub(crate) fn keeps_credentials(program: &Program, allow: &Allow) -> bool {
+    services::of(&program.name).keeps_credentials(&allow.asked())
 }
 
 /// Why a type cannot work behind the gateway.

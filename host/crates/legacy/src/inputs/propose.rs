@@ -15,6 +15,7 @@ use super::{Inputs, Owner, tree};
 use crate::confine::places::{Places, normal, real};
 use crate::confine::{Policy, is_revoked};
 use crate::error::MAX_SUMMARY;
+use crate::gateway::keeps_credentials;
 use crate::program::Program;
 
 /// If more files than this are named in one directory, the directory is proposed instead.
@@ -73,7 +74,7 @@ impl Proposals {
             Program { name, version: String::new(), executable: PathBuf::new(), root, inputs: approved.clone(), environment, gateway: None };
         // The plan reports an `$allow` that cannot be granted.
         let allow = InstanceAllow::parse(&instance.binding.allow).ok();
-        let is_behind_gateway = allow.as_ref().is_some_and(|allow| allow.gateway);
+        let is_behind_gateway = allow.as_ref().is_some_and(|allow| allow.gateway && !keeps_credentials(&program, &allow.capabilities));
         let allow = allow.map(|allow| allow.capabilities).filter(|allow| !is_revoked(allow.fs.as_ref()));
         let policy = allow.and_then(|allow| Policy::unprepared(&program, &allow, &instance.config).ok());
         self.instances.insert(instance.id, Subject { inputs, policy, is_behind_gateway });

@@ -7,8 +7,9 @@ use pravo_model::capability::Allow;
 use pravo_model::provider::{Called, Provider, Reply};
 use pravo_model::schema::Kind;
 
+use super::kubernetes::Client;
 use super::settings::{Settings, blocks};
-use super::{aws, kubernetes, without_registry};
+use super::{aws, without_registry};
 use crate::program::Program;
 
 /// A time limit is needed because providers keep retrying an unresponsive server for many minutes.
@@ -55,7 +56,7 @@ fn probe(package: &str, settings: &Settings<'_>) -> Option<Probe> {
         "hashicorp/azuread" => Some(plain(&["azuread_client_config"], &["tenant_id"])),
         "azure/azapi" => Some(plain(&["azapi_client_config"], &["subscription_id"])),
         // Without a server the provider would try localhost.
-        "hashicorp/kubernetes" if kubernetes::kubernetes(settings) != pravo_model::Location::default() => Some(Probe {
+        "hashicorp/kubernetes" if Client::Kubernetes.location(settings) != pravo_model::Location::default() => Some(Probe {
             data_sources: &["kubernetes_namespace_v1", "kubernetes_namespace"],
             config: Value::object([("metadata", Value::List(vec![Value::object([("name", Value::string("kube-system"))])]))]),
             answer: &["metadata", "uid"],

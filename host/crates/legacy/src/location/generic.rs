@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use pravo_model::schema::{Attribute, AttributeKind, Block};
 use pravo_model::{Location, Name, Type, Value};
 
+use super::kubernetes::Client;
 use super::settings::{Settings, blocks, text};
-use super::{digest, kubernetes, server};
+use super::{digest, server};
 use crate::confine::variable_prefix;
 use crate::words::{has_word, is_among, is_connection_string, is_secret_or_transient};
 
@@ -61,9 +62,9 @@ fn cluster(schema: &Block, settings: &Settings<'_>) -> Option<Location> {
         _ => schema.blocks.get("kubernetes").map(|nested| &nested.block.attributes),
     };
     if is_kubernetes(&schema.attributes) {
-        return Some(kubernetes::kubernetes(settings));
+        return Some(Client::Kubernetes.location(settings));
     }
-    nested.is_some_and(is_kubernetes).then(|| kubernetes::kubernetes(&settings.within("kubernetes")))
+    nested.is_some_and(is_kubernetes).then(|| Client::Kubernetes.location(&settings.within("kubernetes")))
 }
 
 fn is_kubernetes(attributes: &BTreeMap<Name, Attribute>) -> bool {

@@ -104,7 +104,7 @@ fn later(instance: &Instance, instances: &Instances, reason: &str) -> String {
 /// Approves these needs, and the proxies for their hosts. Returns a line for each change.
 fn connect(gateway: &mut LockedGateway, needs: &Needs, configured: &Proxies) -> Vec<String> {
     let new = gateway.unapproved(&needs.union(&proxies_for(needs.net.iter(), configured)));
-    let mut lines: Vec<String> = new.iter().map(|capability| format!("needs {capability}")).collect();
+    let mut lines: Vec<String> = new.iter().map(|capability| format!("needs {}", pravo_legacy::describe_need(&capability))).collect();
     for cluster in &new.clusters {
         // People connect to the same cluster with different plugins and proxies, so those approvals coexist.
         let moved = gateway.connections.clusters.extract_if(.., |old| {

@@ -27,7 +27,7 @@ impl Service for Generic {
             Self::Google if !instance.asked.net.iter().any(|host| host.terms().has_credential()) => return Err(GOOGLE.to_owned()),
             _ => {}
         }
-        match instance.secret_settings(instance.settings.config).first().filter(|_| !has_only_tcp(instance)) {
+        match instance.secret_settings(instance.settings.config).first().filter(|_| !self.keeps_credentials(instance.asked)) {
             Some(path) => Err(format!(
                 "{path} holds a credential, which the provider must not see; set it to \"placeholder\", and let pravo add the real one, as in {}",
                 example(instance, "API_TOKEN")
@@ -38,7 +38,7 @@ impl Service for Generic {
 
     fn login(&self, instance: &Instance<'_>) -> Result<Login, String> {
         // Without the variable, the provider might act as somebody else.
-        match instance.stray_variable().filter(|_| !has_only_tcp(instance) && !matches!(self, Self::Offline)) {
+        match instance.stray_variable().filter(|_| !self.keeps_credentials(instance.asked) && !matches!(self, Self::Offline)) {
             Some(name) => Err(format!(
                 "the variable {name} holds a credential, which the provider must not see; let pravo add it to the requests, as in {}, \
                  or unset it. If it is no secret, pass it on with $allow: env: [{name:?}]",
@@ -50,13 +50,12 @@ impl Service for Generic {
 
     fn redact(&self, instance: &Instance<'_>, variables: Variables) -> Redacted {
         let redacted = instance.unredacted(variables);
-        if has_only_tcp(instance) { redacted } else { instance.without_secrets(redacted) }
+        if self.keeps_credentials(instance.asked) { redacted } else { instance.without_secrets(redacted) }
     }
-}
 
-/// pravo cannot log in over plain TCP, so such a provider needs its credentials.
-fn has_only_tcp(instance: &Instance<'_>) -> bool {
-    !instance.asked.net.is_empty() && instance.asked.net.iter().all(|host| host.terms().tcp)
+    fn keeps_credentials(&self, asked: &Needs) -> bool {
+        !asked.net.is_empty() && asked.net.iter().all(|host| host.terms().tcp)
+    }
 }
 
 fn example(instance: &Instance<'_>, variable: &str) -> String {

@@ -59,6 +59,11 @@ pub(super) trait Service: Sync {
     /// because validation needs a process even if there is no login.
     fn redact(&self, instance: &Instance<'_>, variables: Variables) -> Redacted;
 
+    /// Whether the process logs in by itself, given what its `$allow` asks for. pravo cannot do that over plain TCP.
+    fn keeps_credentials(&self, _asked: &Needs) -> bool {
+        false
+    }
+
     /// Why a type cannot work without the real credentials.
     fn unsupported(&self, _kind: Kind, _type_name: &str) -> Option<&'static str> {
         None

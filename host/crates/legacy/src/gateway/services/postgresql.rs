@@ -40,4 +40,8 @@ impl Service for Postgresql {
     fn redact(&self, instance: &Instance<'_>, variables: Variables) -> Redacted {
         instance.unredacted(variables)
     }
+
+    fn keeps_credentials(&self, _: &Needs) -> bool {
+        true
+    }
 }
