@@ -19,7 +19,8 @@
 //! | How is a command run that prints a secret? | `command` |
 //! | Which cluster does a kubeconfig select, and is it the approved one? | `kubeconfig` |
 //! | Which cluster will a Terraform provider contact? | `kubeconfig/lenient.rs` |
-//! | What is in an AWS profile? | `aws` |
+//! | What is in an AWS profile, and which keys does it lead to? | `aws` |
+//! | What do the logins to clouds share? | `login` |
 //! | Which files and programs do kubeconfigs and AWS profiles refer to? | `scan` |
 //! | Which login goes with a download, and what happens on a redirect? | `download` |
 //! | Which proxies and certificate authorities do other clients use? | `system` |
@@ -42,6 +43,8 @@ mod error;
 pub mod gateway;
 #[doc(hidden)]
 pub mod kubeconfig;
+#[doc(hidden)]
+pub mod login;
 #[doc(hidden)]
 pub mod scan;
 #[doc(hidden)]

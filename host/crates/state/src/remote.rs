@@ -8,14 +8,11 @@ mod file;
 mod google;
 mod http;
 mod login;
-mod names;
 mod network;
 mod postgres;
-mod process;
 mod refusal;
 mod terraform;
 mod transport;
-mod variables;
 mod verifier;
 
 use std::sync::Arc;
@@ -23,6 +20,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 pub(crate) use object_store::UpdateVersion as Version;
+use pravo_net::login::{causes, names, process, root_cause, variables};
 
 pub(crate) use aws::s3;
 pub(crate) use azure::azure;
@@ -136,14 +134,4 @@ fn too_large(name: &str) -> Fault {
 /// A version that consists only of an ETag.
 pub(crate) fn tagged(tag: String) -> Version {
     Version { e_tag: Some(tag), version: None }
-}
-
-/// An error and its causes, outermost first.
-fn causes<'e>(error: &'e (dyn std::error::Error + 'static)) -> impl Iterator<Item = &'e (dyn std::error::Error + 'static)> {
-    std::iter::successors(Some(error), |error| error.source())
-}
-
-/// The innermost cause. The outer errors repeat it and add URLs, which may contain a token.
-fn root_cause(error: &(dyn std::error::Error + 'static)) -> String {
-    causes(error).last().unwrap_or(error).to_string()
 }

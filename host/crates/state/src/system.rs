@@ -3,10 +3,8 @@
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+pub(crate) use pravo_net::login::MAX_SECRET;
 use rustix::time::{ClockId, clock_gettime};
-
-/// The largest key, credential or configuration file.
-pub(crate) const MAX_SECRET: u64 = 1 << 20;
 
 /// A monotonic clock that, unlike `Instant`, keeps running while the machine is suspended.
 pub(crate) fn uptime() -> Duration {

@@ -5,6 +5,7 @@
 
 use std::collections::HashMap;
 use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
 
 use pravo_files::Environment;
 
@@ -62,6 +63,8 @@ impl Profile {
 pub struct Files {
     config: File,
     credentials: File,
+    /// Whether a section may have its header in the style of the other file.
+    accepts_other_style: bool,
 }
 
 impl Files {
@@ -70,7 +73,21 @@ impl Files {
     /// # Errors
     /// Fails if a file is unreadable or malformed.
     pub fn read(environment: &Environment) -> Result<Self, String> {
-        Ok(Self { config: File::read(CONFIG_FILE, environment)?, credentials: File::read(CREDENTIALS_FILE, environment)? })
+        let read = |(variable, default)| {
+            let path = environment.expand_home(environment.text(variable).map(str::trim).filter(|path| !path.is_empty()).unwrap_or(default));
+            File::read(&environment.working_directory().join(&path), &path)
+        };
+        Ok(Self { config: read(CONFIG_FILE)?, credentials: read(CREDENTIALS_FILE)?, accepts_other_style: true })
+    }
+
+    /// Reads the files of a Terraform provider. Later ones take precedence, values may be quoted, and `[DEFAULT]` is not inherited.
+    ///
+    /// # Errors
+    /// The same as for [`Files::read`].
+    pub fn read_for_provider(config: &[PathBuf], credentials: &[PathBuf]) -> Result<Self, String> {
+        let read =
+            |paths: &[PathBuf]| paths.iter().try_fold(File::default(), |all, path| File::read(path, path).map(|file| all.overlaid_as_in_go(file)));
+        Ok(Self { config: read(config)?, credentials: read(credentials)?, accepts_other_style: false })
     }
 
     /// Looks up a profile.
@@ -85,7 +102,7 @@ impl Files {
             found.0 = Some(found.0.map_or(default.clone(), |prefixed| default.overlaid(&prefixed)));
         }
         // The CLI would find no such profile, so accepting a header in the other file's style cannot select a different identity.
-        if let (None, None) = found {
+        if self.accepts_other_style && matches!(found, (None, None)) {
             found = (self.config.section(name)?, self.credentials.section(&prefixed)?);
         }
         let exists = found.0.is_some() || found.1.is_some();
@@ -108,13 +125,22 @@ impl Files {
 struct File(HashMap<String, Section>);
 
 impl File {
-    fn read((variable, default): (&str, &str), environment: &Environment) -> Result<Self, String> {
-        let path = environment.expand_home(environment.text(variable).map(str::trim).filter(|path| !path.is_empty()).unwrap_or(default));
-        match pravo_files::read_text(&environment.working_directory().join(&path), MAX_FILE_SIZE) {
+    /// `path` is how errors name the file.
+    fn read(location: &Path, path: &Path) -> Result<Self, String> {
+        match pravo_files::read_text(location, MAX_FILE_SIZE) {
             Ok(text) => Self::parse(&text, &path.display().to_string()),
             Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory | ErrorKind::IsADirectory) => Ok(Self::default()),
             Err(error) => Err(format!("{}: {error}", path.display())),
         }
+    }
+
+    fn overlaid_as_in_go(mut self, later: Self) -> Self {
+        for (title, Section { settings, conflict }) in later.0.into_iter().filter(|(title, _)| title != "DEFAULT") {
+            let section = self.0.entry(title).or_default();
+            section.settings.extend(settings.into_iter().map(|(key, value)| (key, unquoted(&value).to_owned())));
+            section.conflict = conflict.or(section.conflict.take());
+        }
+        self
     }
 
     /// Errors give the line number but never quote the line, which may contain a secret.
@@ -161,6 +187,10 @@ impl File {
     }
 }
 
+fn unquoted(value: &str) -> &str {
+    ['"', '\''].into_iter().find_map(|quote| value.strip_prefix(quote)?.strip_suffix(quote)).unwrap_or(value)
+}
+
 /// The CLI would treat a trailing comment as part of the value and fail. AWS's SDKs drop it.
 fn without_comment(value: &str) -> &str {
     let start = [" #", " ;", "\t#", "\t;"].iter().filter_map(|mark| value.find(mark)).min();
@@ -172,7 +202,8 @@ mod tests {
     use super::*;
 
     fn profile(config: &str, credentials: &str, name: &str) -> Result<Option<String>, String> {
-        let files = Files { config: File::parse(config, "config")?, credentials: File::parse(credentials, "credentials")? };
+        let files =
+            Files { config: File::parse(config, "config")?, credentials: File::parse(credentials, "credentials")?, accepts_other_style: true };
         Ok(files.profile(name)?.map(|profile| {
             let mut settings: Vec<_> = profile.all.settings.iter().map(|(key, value)| format!("{key}={value}")).collect();
             settings.sort();

@@ -6,7 +6,7 @@ use serde::Deserialize;
 /// Access keys, as a `credential_process` prints them and the instance metadata service returns them.
 ///
 /// Deserializing checks only the structure. [`Keys::from_json`] also validates the values.
-#[derive(Deserialize)]
+#[derive(Clone, Deserialize)]
 #[serde(from = "Json")]
 #[non_exhaustive]
 pub struct Keys {
@@ -39,6 +39,11 @@ impl From<Json> for Keys {
 }
 
 impl Keys {
+    /// Keys without an expiry. They are not validated.
+    pub fn new(access_key_id: String, secret_access_key: String, session_token: Option<String>) -> Self {
+        Self { access_key_id, secret_access_key, session_token, expiration: None }
+    }
+
     /// Parses and validates keys for signing a request.
     ///
     /// # Errors
@@ -55,7 +60,7 @@ impl Keys {
     pub fn from_environment(environment: &Environment) -> Result<Self, String> {
         let names = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"];
         let [id, key, token] = names.map(|name| environment.get(name).unwrap_or_default().to_string_lossy().into_owned());
-        Self { access_key_id: id, secret_access_key: key, session_token: Some(token), expiration: None }.validated(names)
+        Self::new(id, key, Some(token)).validated(names)
     }
 
     /// Trims the whitespace that pasting leaves around a key, and rejects values that cannot be keys. The arguments name the three values.

@@ -17,10 +17,6 @@ use crate::aws::Keys;
 /// S3 verifies the signature against the path with these characters encoded, regardless of how the path was sent.
 const S3_PATH: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~').remove(b'/').remove(b'%');
 
-/// The signing names of the services that use S3's rules. All others use the general rules, including `s3tables`, `s3vectors` and
-/// `s3files`.
-const S3_SERVICES: [&str; 4] = ["s3", "s3-object-lambda", "s3-outposts", "s3express"];
-
 /// The header that holds the hash of the body, and the only other service that requires it.
 const CONTENT_HASH: &str = "x-amz-content-sha256";
 const GLACIER: &str = "glacier";
@@ -53,7 +49,7 @@ impl Signer {
             headers.remove(name);
         }
         let mut settings = SigningSettings::default();
-        let is_s3 = S3_SERVICES.contains(&scope.service.as_str());
+        let is_s3 = scope.is_s3();
         if is_s3 {
             let path = utf8_percent_encode(url.path(), S3_PATH).to_string();
             url.set_path(&path);

@@ -1,8 +1,7 @@
 //! Amazon S3 and compatible stores, configured in the same way as the AWS CLI.
 
-mod config;
-mod fetch;
-mod source;
+mod endpoint;
+mod login;
 
 use std::sync::Arc;
 
@@ -11,23 +10,24 @@ use object_store::ClientOptions;
 use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey};
 use pravo_files::Environment;
 use pravo_model::settings::Bucket;
+use pravo_net::aws::{AwsLogin, AwsSource, Config, Files, Selection};
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 
-use self::config::Config;
-use self::fetch::AwsLogin;
-use self::source::AwsSource;
+use self::endpoint::{s3_endpoint, s3_host};
+use self::login::BucketLogin;
 use super::bucket::{Prefix, no_retries};
 use super::http::Connector;
-use super::login::{self, LoginClient};
+use super::login::{LoginClient, provider};
 use super::names::{endpoint, label, without_credentials};
 use super::network::Network;
 use super::variables::{Variables as _, is_true};
 use super::{Objects, Store};
 
 pub(crate) fn s3(bucket: &Bucket, environment: &Environment) -> Store {
-    let config = Config::read(bucket, environment);
-    let endpoint = bucket.endpoint.clone().or_else(|| config.as_ref().ok()?.s3_endpoint(bucket).ok()?);
+    let selection = Selection { profile: bucket.profile.clone().map(|name| ("$settings.state", name)), region: bucket.region.clone() };
+    let config = Files::read(environment).and_then(|files| Config::new(files, selection, environment));
+    let endpoint = bucket.endpoint.clone().or_else(|| s3_endpoint(config.as_ref().ok()?, bucket).ok()?);
     Store { server: endpoint.as_deref().map(without_credentials), objects: config.and_then(|config| open(bucket, config)) }
 }
 
@@ -35,17 +35,17 @@ fn open(bucket: &Bucket, config: Config) -> Result<Arc<dyn Objects>, String> {
     let network = network(&config)?;
     let mut builder = encrypting(bucket, &config.environment)?.with_bucket_name(label("bucket", &bucket.name)?).with_region(&config.region);
     let is_set = |builder: &AmazonS3Builder, key| builder.get_config_value(&key).is_some_and(|value| is_true(&value));
-    let own_endpoint = config.s3_endpoint(bucket)?;
+    let own_endpoint = s3_endpoint(&config, bucket)?;
     if let Some(url) = &own_endpoint {
         builder = builder.with_endpoint(url);
     } else if !is_set(&builder, AmazonS3ConfigKey::S3Express) {
         // The FIPS endpoints accept the bucket name only as part of the host name.
         let is_in_host = config.flag("use_fips_endpoint") || is_set(&builder, AmazonS3ConfigKey::VirtualHostedStyleRequest);
-        let url = if is_in_host { format!("https://{}.{}", bucket.name, config.s3_host()) } else { format!("https://{}", config.s3_host()) };
+        let url = if is_in_host { format!("https://{}.{}", bucket.name, s3_host(&config)) } else { format!("https://{}", s3_host(&config)) };
         builder = builder.with_endpoint(endpoint(&url)?).with_virtual_hosted_style_request(is_in_host);
     }
     let source = AwsSource::choose(&config, bucket.profile.is_some())?;
-    let builder = builder.with_credentials(login::provider(AwsLogin { config, source, client: LoginClient::new(&network) }));
+    let builder = builder.with_credentials(provider(BucketLogin { login: AwsLogin { config, source }, client: LoginClient::new(&network) }));
     let builder = builder.with_disable_bulk_delete(true).with_retry(no_retries()).with_http_connector(Connector::new(&network));
     // With Object Lock, an upload needs a checksum. Some stores other than AWS reject those headers, so they are sent only once the store
     // asks for them.

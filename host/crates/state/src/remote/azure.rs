@@ -15,7 +15,7 @@ use serde::Deserialize;
 use self::entra::Federated;
 use super::bucket::{Prefix, no_retries};
 use super::http::Connector;
-use super::login::{self, Issued, Login, LoginClient, LoginConnector, LoginError};
+use super::login::{self, Explain as _, Issued, Login, LoginClient, LoginConnector, LoginError};
 use super::names::{endpoint, label, without_credentials};
 use super::network::Network;
 use super::variables::{Variables as _, check_credential, is_true};

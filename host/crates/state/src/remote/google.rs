@@ -19,7 +19,7 @@ use self::impersonation::Impersonation;
 use self::library::Library;
 use super::bucket::{Prefix, no_retries};
 use super::http::Connector;
-use super::login::{self, Issued, Login, LoginClient, LoginConnector, OAuthToken, without_quotes};
+use super::login::{self, Explain as _, Issued, Login, LoginClient, LoginConnector, OAuthToken, without_quotes};
 use super::names::{endpoint, without_credentials};
 use super::network::Network;
 use super::variables::Variables as _;

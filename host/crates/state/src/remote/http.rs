@@ -8,10 +8,11 @@ use http::Method;
 use http_body_util::{BodyExt as _, Limited};
 use object_store::ClientOptions;
 use object_store::client::{HttpClient, HttpConnector, HttpError, HttpRequest, HttpResponse, HttpService};
+use pravo_net::login::Refusal;
 
 use super::Fault;
 use super::network::Network;
-use super::refusal::Refusal;
+use super::refusal::fault;
 use super::transport::{Transport, failed};
 
 const MAX_ERROR_BODY: usize = 64 << 10;
@@ -54,7 +55,7 @@ impl HttpService for Service {
             return Ok(HttpResponse::from_parts(parts, body));
         }
         let body = Limited::new(body, MAX_ERROR_BODY).collect().await.map(|body| body.to_bytes()).unwrap_or_default();
-        match Refusal::new(parts.status, &parts.headers, &body).fault() {
+        match fault(&Refusal::new(parts.status, &parts.headers, &body)) {
             Some(denied @ Fault::Denied(_)) if is_s3_upload => Err(failed(Fault::explained(denied.to_string(), UPLOAD_DENIED))),
             Some(fault) => Err(failed(fault)),
             None => Ok(HttpResponse::from_parts(parts, body.into())),

@@ -3,68 +3,42 @@
 mod cache;
 
 use std::error::Error;
-use std::io::ErrorKind;
 use std::time::{Duration, SystemTime};
 
 use async_trait::async_trait;
-use aws_smithy_types::date_time::{DateTime, Format};
 use http_body_util::{BodyExt as _, Limited};
 use object_store::ClientOptions;
 use object_store::client::{HttpClient, HttpConnector, HttpError, HttpRequest, HttpResponse, HttpService};
 use pravo_files::Environment;
 use pravo_net::command::SecretCommand;
+pub(super) use pravo_net::login::{LoginError, Refusal, parse_time, without_quotes};
+use pravo_net::login::{metadata_client, parse};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
 pub(super) use cache::{Issued, Login, provider};
 
 use super::network::Network;
-use super::refusal::Refusal;
 use super::transport::{Transport, UNKNOWN_AUTHORITY, failed, is_certificate_error};
 use super::variables::check_credential;
-use super::{Fault, causes, root_cause};
+use super::{Fault, root_cause};
 use crate::system::MAX_SECRET;
 
 /// The timeout for one request. It is shorter than the default `$settings.state.timeout`, so that the error names the login service if it
 /// does not respond.
 pub(super) const TIME_LIMIT: Duration = Duration::from_secs(20);
-/// Most machines have no metadata service, so nothing responds at its address.
-const METADATA_CONNECT_LIMIT: Duration = Duration::from_secs(1);
-const METADATA_TIME_LIMIT: Duration = Duration::from_secs(5);
 
-/// A failed step of a login.
-#[derive(Clone, Debug, thiserror::Error)]
-pub(super) enum LoginError {
-    /// Trying again would not help.
-    #[error("{0}")]
-    Refused(String),
-    /// The service is reachable, and a retry may succeed.
-    #[error("{0}")]
-    Busy(String),
-    #[error("{0}")]
-    Unreachable(String),
-}
-
-impl From<String> for LoginError {
-    fn from(reason: String) -> Self {
-        Self::Refused(reason)
-    }
-}
-
-impl From<Refusal> for LoginError {
-    fn from(refusal: Refusal) -> Self {
-        if refusal.is_transient() { Self::Busy(refusal.to_string()) } else { Self::Refused(refusal.to_string()) }
-    }
-}
-
-impl LoginError {
-    /// Extracts the login error from a library's error.
-    pub(super) fn of(error: impl Error + 'static) -> Self {
-        causes(&error).find_map(|cause| cause.downcast_ref()).cloned().unwrap_or_else(|| Self::Refused(without_quotes(&root_cause(&error))))
-    }
-
+/// Turns a failed step of a login into the failure of a request to the store.
+pub(super) trait Explain {
     /// Describes what failed. `help` is used if the login was rejected.
-    pub(super) fn explain(self, what: impl AsRef<str>, help: impl Into<String>) -> Fault {
+    fn explain(self, what: impl AsRef<str>, help: impl Into<String>) -> Fault;
+
+    /// Describes a failure of the metadata service, which is tried if no login is configured. Usually the user has simply not logged in.
+    fn no_credentials(self, help: &str) -> Fault;
+}
+
+impl Explain for LoginError {
+    fn explain(self, what: impl AsRef<str>, help: impl Into<String>) -> Fault {
         let reason = format!("{}: {self}", what.as_ref());
         match self {
             Self::Refused(_) => Fault::explained(reason, help),
@@ -73,16 +47,10 @@ impl LoginError {
         }
     }
 
-    /// Describes a failure of the metadata service, which is tried if no login is configured. Usually the user has simply not logged in.
-    pub(super) fn no_credentials(self, help: &str) -> Fault {
+    fn no_credentials(self, help: &str) -> Fault {
         let reason = format!("no credentials were found, and no metadata service provided any ({self})");
         Fault::Explained { reason, help: help.to_owned(), is_transient: matches!(self, Self::Busy(_)) }
     }
-}
-
-/// Truncates a parser's message before it quotes its input, which may be a secret.
-pub(super) fn without_quotes(message: &str) -> String {
-    message.split('"').next().unwrap_or_default().trim_end().to_owned()
 }
 
 /// An HTTP client for login services. It limits the size of responses, and turns every unsuccessful one into a [`LoginError`].
@@ -96,13 +64,11 @@ impl LoginClient {
 
     /// A client for this machine's metadata service, which cannot be reached through a proxy.
     pub(super) fn for_metadata() -> Result<Self, LoginError> {
-        let builder = reqwest::Client::builder().no_proxy().tls_certs_only([]).redirect(reqwest::redirect::Policy::none());
-        let client = builder.connect_timeout(METADATA_CONNECT_LIMIT).timeout(METADATA_TIME_LIMIT).build().map_err(LoginError::of)?;
-        Ok(Self(HttpClient::new(client)))
+        Ok(Self(HttpClient::new(metadata_client()?)))
     }
 
-    pub(super) async fn send(&self, request: http::Request<Vec<u8>>) -> Result<http::Response<Vec<u8>>, LoginError> {
-        self.exchange(request.map(Into::into)).await
+    pub(super) async fn send(&self, request: http::Request<Vec<u8>>) -> Result<Vec<u8>, LoginError> {
+        Ok(self.exchange(request.map(Into::into)).await?.into_body())
     }
 
     /// Returns the trimmed response body.
@@ -157,19 +123,7 @@ impl HttpConnector for LoginConnector {
 
 /// Runs a program and parses the JSON that it prints.
 pub(super) async fn run<T: DeserializeOwned>(command: SecretCommand) -> Result<T, LoginError> {
-    let printed = command.output(MAX_SECRET).await;
-    parse(&printed.map_err(|error| if error.kind() == ErrorKind::NotFound { "the program is not installed".to_owned() } else { error.to_string() })?)
-}
-
-fn parse<T: DeserializeOwned>(answer: &[u8]) -> Result<T, LoginError> {
-    let answer = answer.strip_prefix("\u{feff}".as_bytes()).unwrap_or(answer);
-    Ok(serde_json::from_slice(answer).map_err(|error| format!("its response contains no credentials ({})", without_quotes(&error.to_string())))?)
-}
-
-/// Parses an expiry time in RFC 3339 format. If it is malformed, the credentials are fetched again after a few minutes.
-pub(super) fn parse_time(text: &str) -> SystemTime {
-    let parsed = DateTime::from_str(text, Format::DateTimeWithOffset).ok().and_then(|time| time.try_into().ok());
-    parsed.unwrap_or_else(|| SystemTime::now() + Duration::from_secs(360))
+    parse(&command.output(MAX_SECRET).await.map_err(|error| LoginError::of_program(&error))?)
 }
 
 /// The response of an OAuth token endpoint.

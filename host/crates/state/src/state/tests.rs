@@ -80,7 +80,7 @@ fn a_login_that_would_use_the_environment_of_the_process_is_refused() {
         (remote::azure, azure("AZURE_STORAGE_USE_EMULATOR=true AZURITE_BLOB_STORAGE_URL=http://other"), "AZURITE_BLOB_STORAGE_URL"),
     ] {
         let refusal = open(&bucket(), &environment(&variables, directory.path())).objects.err().unwrap();
-        assert_eq!(refusal, format!("this login can only take {what} from the running process, and the state was opened with a different value"));
+        assert_eq!(refusal, format!("this login can only take {what} from the running process, and pravo was given a different value"));
     }
 }
 

@@ -8,7 +8,7 @@ use url::Url;
 
 use super::SCOPE;
 use crate::remote::Fault;
-use crate::remote::login::{Issued, LoginClient, LoginError};
+use crate::remote::login::{Explain as _, Issued, LoginClient, LoginError};
 use crate::remote::variables::Variables as _;
 
 /// Where the OIDC token comes from. It is valid for only a few minutes, so each renewal fetches a new one.

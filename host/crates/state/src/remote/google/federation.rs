@@ -14,7 +14,7 @@ use serde_json::Value;
 
 use super::{SCOPE, bearer, text};
 use crate::remote::Fault;
-use crate::remote::login::{Issued, Login, LoginClient, LoginError};
+use crate::remote::login::{Explain as _, Issued, Login, LoginClient, LoginError};
 use crate::remote::variables::Variables as _;
 
 pub(super) const CHECK_POOL: &str = "Check the credentials, and that the provider of their identity pool accepts this job.";

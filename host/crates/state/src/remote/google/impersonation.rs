@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::{SCOPE, bearer};
 use crate::remote::Fault;
-use crate::remote::login::{Issued, Login, LoginClient, LoginError, parse_time};
+use crate::remote::login::{Explain as _, Issued, Login, LoginClient, LoginError, parse_time};
 use crate::remote::variables::check_credential;
 
 /// Returns `None` if `account` is not the email address of a service account.

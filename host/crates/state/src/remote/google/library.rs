@@ -12,8 +12,7 @@ use serde_json::Value;
 
 use super::federation::CHECK_POOL;
 use super::{LOG_IN, bearer, text};
-use crate::remote::login::{Issued, Login, LoginError, TIME_LIMIT, without_quotes};
-use crate::remote::refusal::Refusal;
+use crate::remote::login::{Explain as _, Issued, Login, LoginError, Refusal, TIME_LIMIT, without_quotes};
 use crate::remote::variables::check_credential;
 use crate::remote::{Fault, causes, process, root_cause};
 use crate::system::locked;

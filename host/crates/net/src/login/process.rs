@@ -8,20 +8,20 @@ use std::path::Path;
 use pravo_files::Environment;
 
 /// Checks that these variables have the same values in the process.
-pub(super) fn check_variables(environment: &Environment, names: &[&str]) -> Result<(), String> {
+pub fn check_variables(environment: &Environment, names: &[&str]) -> Result<(), String> {
     let process = Environment::of_process();
     names.iter().find(|name| environment.get(name) != process.get(name)).map_or(Ok(()), |name| Err(mismatch(name)))
 }
 
 /// Checks that a relative path refers to the same file for the process.
-pub(super) fn check_working_directory(environment: &Environment) -> Result<(), String> {
+pub fn check_working_directory(environment: &Environment) -> Result<(), String> {
     let directory = environment.working_directory();
     let is_same = directory == Path::new("") || directory.canonicalize().is_ok_and(|path| path == Environment::of_process().working_directory());
     if is_same { Ok(()) } else { Err(mismatch("the working directory")) }
 }
 
 /// Checks that a program that a library starts inherits the right variables and working directory.
-pub(super) fn check_inherited(environment: &Environment) -> Result<(), String> {
+pub fn check_inherited(environment: &Environment) -> Result<(), String> {
     if !environment.variables().eq(Environment::of_process().variables()) {
         return Err(mismatch("the environment of a login program"));
     }
@@ -29,7 +29,7 @@ pub(super) fn check_inherited(environment: &Environment) -> Result<(), String> {
 }
 
 fn mismatch(what: &str) -> String {
-    format!("this login can only take {what} from the running process, and the state was opened with a different value")
+    format!("this login can only take {what} from the running process, and pravo was given a different value")
 }
 
 #[cfg(test)]

@@ -1,38 +1,52 @@
 //! Chooses the source of credentials, in the same order as the AWS CLI. A misconfigured source is an error, because falling back to the
 //! next one would log in as a different identity.
 
-use aws_credential_types::Credentials;
+use std::collections::BTreeMap;
+
 use pravo_files::Environment;
-use pravo_net::aws::{Profile, Section};
 
 use super::config::Config;
-use crate::remote::names::{endpoint, label};
-use crate::remote::process;
-use crate::remote::variables::{Variables as _, check_credential};
+use super::{Keys, Profile, Section};
+use crate::login::names::{endpoint, label};
+use crate::login::process;
+use crate::login::variables::{Variables as _, check_credential};
 
 /// The longest chain of `source_profile`.
-const MAX_CHAIN: usize = 16;
+pub(super) const MAX_CHAIN: usize = 16;
 
-pub(super) enum AwsSource {
-    Keys(Credentials),
+/// Where keys come from.
+pub enum AwsSource {
+    /// They are given.
+    Keys(Keys),
+    /// A role that other keys assume.
     Role {
+        /// The role.
         role: Role,
+        /// The keys that assume it.
         source: Box<AwsSource>,
     },
-    /// `token_file` is the name and value of the setting that points to the token.
+    /// A role that a token from an identity provider assumes.
     WebIdentity {
+        /// The role.
         role: Role,
-        token_file: (&'static str, String),
+        /// The token.
+        token: WebToken,
     },
+    /// IAM Identity Center.
     SingleSignOn(SingleSignOn),
+    /// A `credential_process`.
     Process {
+        /// The profile that has it.
         profile: String,
+        /// The command, for a shell.
         command: String,
     },
     /// A login that needs the AWS CLI, which stores the session from `aws login` and prompts for MFA codes.
     Cli {
+        /// The profile to ask it for.
         profile: String,
     },
+    /// The agent of a container.
     Container,
     /// The metadata service at this endpoint.
     Instance(String),
@@ -40,14 +54,37 @@ pub(super) enum AwsSource {
     Missing,
 }
 
-pub(super) struct Role {
-    pub(super) arn: String,
-    pub(super) session_name: String,
-    pub(super) external_id: Option<String>,
-    pub(super) seconds: Option<i32>,
+/// A web identity token.
+pub enum WebToken {
+    /// The name and value of the setting that points to its file, which is read again for each login.
+    File(&'static str, String),
+    /// The token itself.
+    Given(String),
 }
 
-pub(super) struct SingleSignOn {
+impl From<(&'static str, String)> for WebToken {
+    fn from((setting, path): (&'static str, String)) -> Self {
+        Self::File(setting, path)
+    }
+}
+
+/// The parameters of STS's `AssumeRole`.
+#[derive(Default)]
+#[expect(missing_docs, reason = "the fields have STS's names")]
+pub struct Role {
+    pub arn: String,
+    pub session_name: String,
+    pub external_id: Option<String>,
+    pub seconds: Option<i32>,
+    pub policy: Option<String>,
+    pub policy_arns: Vec<String>,
+    pub source_identity: Option<String>,
+    pub tags: BTreeMap<String, String>,
+    pub transitive_tag_keys: Vec<String>,
+}
+
+/// A role in IAM Identity Center.
+pub struct SingleSignOn {
     pub(super) profile: String,
     /// The cache key of the token: the session's name, or the start URL if there is no session.
     pub(super) session: String,
@@ -59,7 +96,7 @@ pub(super) struct SingleSignOn {
 
 impl AwsSource {
     /// A profile in `$settings.state` works like the CLI's `--profile`: credentials in variables are ignored.
-    pub(super) fn choose(config: &Config, is_profile_in_settings: bool) -> Result<Self, String> {
+    pub fn choose(config: &Config, is_profile_in_settings: bool) -> Result<Self, String> {
         let (profile, environment) = (&config.profile, &config.environment);
         if !is_profile_in_settings && let Some(keys) = keys_in_variables(environment)? {
             return Ok(keys);
@@ -81,13 +118,14 @@ impl AwsSource {
 }
 
 impl Role {
-    fn new(arn: String, profile: &Section) -> Self {
-        Self {
-            arn,
-            session_name: profile.get("role_session_name").unwrap_or_else(|| "pravo".to_owned()),
-            external_id: profile.get("external_id"),
-            seconds: profile.get("duration_seconds").and_then(|seconds| seconds.parse().ok()),
-        }
+    /// A role without further parameters.
+    pub fn named(arn: String, session_name: Option<String>) -> Self {
+        Self { arn, session_name: session_name.unwrap_or_else(|| "pravo".to_owned()), ..Self::default() }
+    }
+
+    pub(super) fn new(arn: String, profile: &Section) -> Self {
+        let seconds = profile.get("duration_seconds").and_then(|seconds| seconds.parse().ok());
+        Self { external_id: profile.get("external_id"), seconds, ..Self::named(arn, profile.get("role_session_name")) }
     }
 }
 
@@ -99,17 +137,17 @@ fn keys_in_variables(environment: &Environment) -> Result<Option<AwsSource>, Str
     let Some(id) = environment.credential(&["AWS_ACCESS_KEY_ID"])? else { return Ok(None) };
     let secret = environment.credential(&["AWS_SECRET_ACCESS_KEY"])?.ok_or("AWS_ACCESS_KEY_ID is set, but AWS_SECRET_ACCESS_KEY is not")?;
     let token = environment.credential(&["AWS_SESSION_TOKEN", "AWS_SECURITY_TOKEN", "AWS_TOKEN"])?;
-    Ok(Some(AwsSource::Keys(Credentials::new(id, secret, token, None, "variables"))))
+    Ok(Some(AwsSource::Keys(Keys::new(id, secret, token))))
 }
 
-fn keys_in(profile: &Profile, section: &Section) -> Result<AwsSource, String> {
+pub(super) fn keys_in(profile: &Profile, section: &Section) -> Result<AwsSource, String> {
     for key in ["aws_access_key_id", "aws_secret_access_key", "aws_session_token", "aws_security_token"] {
         check_credential(&format!("{key} of the profile {:?}", profile.name), &section.get(key).unwrap_or_default())
             .map_err(|why| format!("{why}: an indented line continues the one above"))?;
     }
     let (id, secret) = (required(profile, section, "aws_access_key_id")?, required(profile, section, "aws_secret_access_key")?);
     let token = section.get("aws_session_token").or_else(|| section.get("aws_security_token"));
-    Ok(AwsSource::Keys(Credentials::new(id, secret, token, None, "profile")))
+    Ok(AwsSource::Keys(Keys::new(id, secret, token)))
 }
 
 /// Settings that are missing from the variables come from the profile.
@@ -119,7 +157,7 @@ fn web_identity_in_variables(profile: &Profile, environment: &Environment) -> Re
     let arn = environment.value(&["AWS_ROLE_ARN"]).or_else(|| profile.all.get("role_arn"));
     let mut role = Role::new(arn.ok_or_else(|| format!("{} is set, but AWS_ROLE_ARN is not", token_file.0))?, &profile.all);
     role.session_name = environment.value(&["AWS_ROLE_SESSION_NAME"]).unwrap_or(role.session_name);
-    Ok(Some(AwsSource::WebIdentity { role, token_file }))
+    Ok(Some(AwsSource::WebIdentity { role, token: token_file.into() }))
 }
 
 fn assumes_role(profile: &Profile) -> bool {
@@ -162,8 +200,8 @@ fn role_of(config: &Config, profile: &Profile, depth: usize) -> Result<AwsSource
 /// The profile's own credentials, as opposed to those from a source profile.
 fn own_credentials(config: &Config, profile: &Profile) -> Result<Option<AwsSource>, String> {
     let (all, name) = (&profile.all, profile.name.clone());
-    Ok(Some(if let Some(path) = all.get("web_identity_token_file") {
-        AwsSource::WebIdentity { role: Role::new(required(profile, all, "role_arn")?, all), token_file: ("web_identity_token_file", path) }
+    Ok(Some(if all.get("web_identity_token_file").is_some() {
+        web_identity(profile)?
     } else if all.has("sso_account_id") || all.has("sso_role_name") {
         AwsSource::SingleSignOn(single_sign_on(config, profile)?)
     } else if profile.credentials.has("aws_access_key_id") {
@@ -179,7 +217,13 @@ fn own_credentials(config: &Config, profile: &Profile) -> Result<Option<AwsSourc
     }))
 }
 
-fn single_sign_on(config: &Config, profile: &Profile) -> Result<SingleSignOn, String> {
+pub(super) fn web_identity(profile: &Profile) -> Result<AwsSource, String> {
+    let (all, setting) = (&profile.all, "web_identity_token_file");
+    let token = WebToken::File(setting, required(profile, all, setting)?);
+    Ok(AwsSource::WebIdentity { role: Role::new(required(profile, all, "role_arn")?, all), token })
+}
+
+pub(super) fn single_sign_on(config: &Config, profile: &Profile) -> Result<SingleSignOn, String> {
     // The SDK looks for its token cache in the process's home directory.
     process::check_variables(&config.environment, &["HOME"])?;
     let session = config.files.referenced(profile, "sso_session", "sso-session")?.unwrap_or_default();
@@ -200,7 +244,7 @@ fn single_sign_on(config: &Config, profile: &Profile) -> Result<SingleSignOn, St
 }
 
 /// The SDK reads these variables from the process, and panics if the address is malformed.
-fn container(environment: &Environment) -> Result<Option<AwsSource>, String> {
+pub(super) fn container(environment: &Environment) -> Result<Option<AwsSource>, String> {
     let [relative, full] = ["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "AWS_CONTAINER_CREDENTIALS_FULL_URI"];
     let token_file = "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE";
     let Some((name, address)) = environment.first(&[relative, full]) else { return Ok(None) };
@@ -212,7 +256,7 @@ fn container(environment: &Environment) -> Result<Option<AwsSource>, String> {
     if is_valid { Ok(Some(AwsSource::Container)) } else { Err(format!("{name} is not a valid address")) }
 }
 
-fn instance(config: &Config) -> Result<AwsSource, String> {
+pub(super) fn instance(config: &Config) -> Result<AwsSource, String> {
     let environment = &config.environment;
     if environment.flag("AWS_EC2_METADATA_DISABLED") == Some(true) {
         return Ok(AwsSource::Missing);

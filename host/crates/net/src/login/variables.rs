@@ -1,16 +1,16 @@
-//! The environment variables that configure a bucket and its login.
+//! The environment variables that configure a login or a bucket.
 
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
 use pravo_files::Environment;
 
-use crate::system::MAX_SECRET;
+use super::MAX_SECRET;
 
 /// Reads variables the way logins need them.
 ///
 /// CI systems leave unset secrets empty and add line endings to pasted ones, so values are trimmed and an empty value counts as unset.
-pub(super) trait Variables {
+pub trait Variables {
     /// The name and value of the first of these variables that is set.
     fn first<'n>(&self, names: &[&'n str]) -> Option<(&'n str, String)>;
 
@@ -74,16 +74,18 @@ impl Variables for Environment {
     }
 }
 
-pub(super) fn is_true(text: &str) -> bool {
+/// Whether a setting is switched on.
+pub fn is_true(text: &str) -> bool {
     ["true", "1", "yes", "y", "on"].iter().any(|word| word.eq_ignore_ascii_case(text))
 }
 
-pub(super) fn is_false(text: &str) -> bool {
+/// Whether a setting is switched off.
+pub fn is_false(text: &str) -> bool {
     ["false", "0", "no", "n", "off"].iter().any(|word| word.eq_ignore_ascii_case(text))
 }
 
 /// Checks that a credential can be sent in a header. `object_store` panics if it cannot.
-pub(super) fn check_credential(what: &str, text: &str) -> Result<(), String> {
+pub fn check_credential(what: &str, text: &str) -> Result<(), String> {
     match text.chars().find(|c| c.is_control()) {
         Some('\n' | '\r') => Err(format!("{what} contains a line break")),
         Some(_) => Err(format!("{what} contains a control character")),
