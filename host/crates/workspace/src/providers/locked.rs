@@ -4,18 +4,20 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use pravo_model::capability::Allow;
+use pravo_model::capability::InstanceAllow;
 use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Providers};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::{Location, Path, Value};
-use pravo_registry::{Artifact, Kind, LoadedProvider, Package};
+use pravo_registry::binary::LockedGateway;
+use pravo_registry::{Artifact, LoadedProvider, Package, Requirement};
 use pravo_specification::ProviderRequirement;
 use pravo_wasm::Protected;
 
 use super::binary::BinaryPackage;
 use super::component::{ComponentPackage, Sandbox};
-use super::{inventory, reattached, requirements, unavailable, wasm_host};
+use super::{inventory, reattached, unavailable, wasm_host};
 use crate::blocking::blocking;
+use crate::trust::without_gateway;
 use crate::{Error, Loader};
 
 /// The providers that a root may start.
@@ -32,20 +34,21 @@ enum ProviderPackage {
 
 impl LockedProviders {
     /// Looks up the requirements in the lock file and the cache. A component is verified before its hash is returned or it is started.
-    pub(super) fn load(loader: &Loader, found: &[ProviderRequirement]) -> Result<Self, Error> {
-        let mut requirements = requirements(found);
+    pub(super) fn load(loader: &Loader, mut requirements: Vec<Requirement>) -> Result<Self, Error> {
         // Reattached providers are started by their developer, so they are not installed.
         let running = reattached(loader, requirements.iter().filter_map(|requirement| requirement.package.parse().ok()));
         requirements.retain(|requirement| !requirement.package.parse().is_ok_and(|package: Package| running.contains(&package)));
         let loaded = inventory(loader)?.load(&requirements)?;
-        let binaries = loaded.iter().filter(|provider| provider.kind == Kind::Binary).map(|provider| &provider.package);
-        binaries.chain(&running).try_for_each(|package| loader.trust().allow_binary(&package.to_string()))?;
+        let binaries = loaded.iter().filter_map(|provider| provider.artifact.as_ref().ok()?.as_binary());
+        loader.guarded(|guard| binaries.clone().try_for_each(|binary| guard.check_package(binary)))?;
+        loader.guarded(|_| running.first().map_or(Ok(()), |package| Err(without_gateway(&package.short()))))?;
 
         let host = wasm_host(loader)?;
         let components = loaded.iter().filter_map(|provider| provider.artifact.as_ref().ok()?.as_component());
-        let approvals = components.map(|pinned| pinned.locked.approved.clone()).chain(loader.target_approvals()?).collect();
+        let behind_gateway = binaries.filter_map(|binary| binary.locked.gateway.as_ref()).map(LockedGateway::grants);
+        let approvals = components.map(|pinned| pinned.locked.approved.clone()).chain(behind_gateway).chain(loader.target_approvals()?).collect();
         let sandbox = Arc::new(Sandbox { loader: loader.clone(), host, approvals });
-        let binary = |package: &Package, installed| ProviderPackage::Binary(Box::new(BinaryPackage::new(package, installed, loader)));
+        let binary = |package: &Package, installed| ProviderPackage::Binary(Box::new(BinaryPackage::new(package, installed, sandbox.clone())));
         let mut packages = BTreeMap::new();
         for LoadedProvider { package, artifact, .. } in loaded {
             let provider = artifact.map_err(|error| error.to_string()).map(|artifact| match artifact {
@@ -61,6 +64,10 @@ impl LockedProviders {
     /// Prevents components from changing these files.
     pub(super) fn protect(&self, files: impl IntoIterator<Item = Protected>) {
         self.sandbox.host.protect(files);
+    }
+
+    pub(super) fn observe_traffic(&self) {
+        self.sandbox.host.network().observe();
     }
 
     /// Waits until the required components have been verified. A binary is verified only when it is about to run.
@@ -106,9 +113,9 @@ impl Providers for LockedProviders {
 
     /// Also returns `None` if the provider is unavailable, which is reported when it is started.
     fn location(&self, binding: &ProviderBinding, config: &Value) -> Option<Location> {
-        let allow = Allow::parse(&binding.allow).ok()?;
+        let allow = InstanceAllow::parse(&binding.allow).ok()?;
         match self.package(&binding.package).ok()? {
-            ProviderPackage::Component(component) => component.location(&allow, config),
+            ProviderPackage::Component(component) => component.location(&allow.capabilities, config),
             ProviderPackage::Binary(binary) => binary.location(&allow, config),
         }
     }
