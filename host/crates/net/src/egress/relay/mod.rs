@@ -16,8 +16,10 @@ use std::time::{Duration, Instant};
 use http::header::{ACCEPT_ENCODING, AUTHORIZATION, HeaderValue, RANGE};
 use hyper::body::Incoming;
 use percent_encoding::percent_decode_str;
-use pravo_model::capability::Credential;
+use pravo_model::capability::{Credential, HttpRequest};
+use pravo_model::text::one_line;
 use tokio::sync::watch;
+use url::Url;
 
 pub(crate) use self::download::Download;
 pub(crate) use self::upload::Buffers;
@@ -25,6 +27,7 @@ use self::upload::Upload;
 use super::policy::{self, Checked};
 use super::request::{self, Payload};
 use super::{Body, Egress, Headers, Phase, Request, Sender, Usage};
+use crate::connection::address::host_of;
 use crate::credential::resolved::Resolved;
 use crate::error::{Error, ErrorCode};
 use crate::lock;
@@ -67,23 +70,21 @@ impl Egress {
         let Relayed { method, origin, target, headers, body } = request;
         let head = Request { headers, keep_encoding: true, replace_only_placeholders: true, ..Request::new(method, format!("{origin}{target}")) };
         let shown = policy::describe(&head.method, &head.url);
-        let outcome = async {
-            let mut upload = Upload::begin(body, buffers).await?;
-            let issues_nothing = self.reads_stored_secret(&head).await;
-            let sender = Sender::new(self, writers.phase(), Usage::default());
-            // The policy knows nothing about a body in a file, and the same goes for one that has not arrived yet.
-            let body = upload.whole().map_or(Body::File(String::new()), Body::Bytes);
-            let accepted = accepted_encodings(&head.headers);
-            let mut request = sender.check(Request { body, issues_nothing, ..head }, None, &shown)?;
-            let log = |error: &Error| self.log_refusal(&shown, &error.message);
-            check_target(&request, &target).inspect_err(log)?;
-            adapt(&mut request, accepted);
-            if self.network.cassette().is_some() || (request.aws_scope.is_some() && declared_hash(&request).is_none()) {
-                request.body = Body::Bytes(upload.complete(buffers).await.inspect_err(log)?);
-            }
-            Relay { sender, shown: &shown, writers }.respond(request, upload, buffers).await
-        };
-        outcome.await.map_err(|error: Error| error.about(&shown))
+        let upload = Upload::begin(body, buffers).await.map_err(|error| error.about(&shown))?;
+        // The policy knows nothing about a body in a file, and the same goes for one that has not arrived yet.
+        let request = Request { body: upload.whole().map_or(Body::File(String::new()), Body::Bytes), ..head };
+        let shown = self.aws_action(&request).map(|action| format!("{shown} ({})", one_line(&action, 200))).unwrap_or(shown);
+        let issues_nothing = self.reads_stored_secret(&request).await;
+        let relay = Relay { sender: Sender::new(self, writers.phase(), Usage::default()), shown: &shown, writers, buffers };
+        relay.run(Request { issues_nothing, ..request }, &target, upload).await.map_err(|error| error.about(&shown))
+    }
+
+    /// Most requests to a service of AWS have the same method and URL, and differ only in this.
+    fn aws_action(&self, request: &Request) -> Option<String> {
+        let url = Url::parse(&request.url).ok()?;
+        let (method, headers, query) = (&request.method, &request.headers, url.query().unwrap_or_default());
+        let body = if let Body::Bytes(bytes) = &request.body { Some(&**bytes) } else { None };
+        HttpRequest { method, host: &host_of(&url)?, path: url.path(), query, headers, body }.aws_action(&self.configured())
     }
 }
 
@@ -123,19 +124,32 @@ fn adapt(request: &mut Checked, accepted: Option<HeaderValue>) {
 
 /// What a request to S3 states in place of its body's hash. S3 signs this statement and checks the body against it.
 fn declared_hash(request: &Checked) -> Option<&str> {
-    request.aws_scope.as_ref().filter(|scope| scope.service.starts_with("s3"))?;
+    request.aws_scope.as_ref().filter(|scope| scope.is_s3())?;
     request.headers.get("x-amz-content-sha256")?.to_str().ok()
 }
 
-/// A checked request on its way.
+/// One request on its way.
 struct Relay<'a> {
     sender: Sender<'a>,
     shown: &'a str,
     writers: &'a Writers,
+    buffers: &'a Buffers,
 }
 
 impl Relay<'_> {
-    async fn respond(&self, request: Checked, upload: Upload, buffers: &Buffers) -> Result<Download, Error> {
+    async fn run(&self, request: Request, target: &str, mut upload: Upload) -> Result<Download, Error> {
+        let (egress, accepted) = (self.sender.egress, accepted_encodings(&request.headers));
+        let mut request = self.sender.check(request, None, self.shown)?;
+        let log = |error: &Error| egress.log_refusal(self.shown, &error.message);
+        check_target(&request, target).inspect_err(log)?;
+        adapt(&mut request, accepted);
+        if egress.network.cassette().is_some() || (request.aws_scope.is_some() && declared_hash(&request).is_none()) {
+            request.body = Body::Bytes(upload.complete(self.buffers).await.inspect_err(log)?);
+        }
+        self.respond(request, upload).await
+    }
+
+    async fn respond(&self, request: Checked, upload: Upload) -> Result<Download, Error> {
         let network = &self.sender.egress.network;
         let Some(cassette) = network.cassette() else { return self.attempts(&request, upload).await };
         if cassette.is_playing() {
@@ -144,7 +158,7 @@ impl Relay<'_> {
             return outcome.map(|response| Download::played(response, &request.method));
         }
         match self.attempts(&request, upload).await {
-            Ok(download) => Ok(record::recorded(download, network.clone(), request, buffers)),
+            Ok(download) => Ok(record::recorded(download, network.clone(), request, self.buffers)),
             Err(error) => cassette.exchange(&request, async { Err(error) }).await.map(|response| Download::played(response, &request.method)),
         }
     }

@@ -92,6 +92,15 @@ async fn only_a_signed_request_is_signed_again() {
 }
 
 #[tokio::test]
+async fn a_refusal_names_the_action_of_aws() {
+    let server = Server::plain(&[Answer::status(200)]).await;
+    let process = Process::granted(server.port, json!({"plain_http": true, "credential": {"aws": {"service": "ec2", "region": "us-east-1"}}}));
+    let form = [("content-type", "application/x-www-form-urlencoded")];
+    process.send(server.port, request(server.port, "POST /", &form, full("Action=DeleteVpc"))).await;
+    process.assert_refused(&format!("POST {} (ec2:DeleteVpc): only reads", server.url("/")));
+}
+
+#[tokio::test]
 async fn an_upload_to_s3_is_streamed_under_its_declared_hash() {
     let mut server = Manual::start().await;
     let (port, process) = (server.port, with_aws_keys(server.port));
