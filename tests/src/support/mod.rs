@@ -7,6 +7,7 @@ pub mod gateway;
 pub mod guest;
 pub mod landlock;
 pub mod links;
+pub mod moto;
 pub mod page;
 pub mod parts;
 pub mod registry;

@@ -2,5 +2,7 @@
 
 mod approvals;
 #[cfg(target_os = "linux")]
+mod aws;
+#[cfg(target_os = "linux")]
 mod hostile;
 mod pull_requests;

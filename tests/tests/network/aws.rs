@@ -1,32 +1,9 @@
 //! One grant for several AWS services and regions, against moto with its checks of signatures turned on.
 
+use pravo_tests::support::moto::{FORM, call, placeholder, require_signatures};
 use pravo_tests::support::parts;
 
 use super::*;
-
-const FORM: &str = "application/x-www-form-urlencoded";
-
-/// What an AWS SDK with dummy keys sends.
-fn placeholder(scope: &str) -> String {
-    format!("AWS4-HMAC-SHA256 Credential=dummy/20260101/{scope}/aws4_request, SignedHeaders=host, Signature=0")
-}
-
-fn call(moto: &parts::Server, scope: &str, form: &str) -> String {
-    let headers = format!("Authorization: {}\r\nContent-Type: {FORM}", placeholder(scope));
-    let (status, body) = moto.request("POST", "/", &headers, form);
-    assert_eq!(status, 200, "{body}");
-    body
-}
-
-/// Creates a user who may do everything, and returns its access key. From then on, moto verifies signatures.
-fn require_signatures(moto: &parts::Server) -> [String; 2] {
-    let policy = r#"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"*","Resource":"*"}]}"#;
-    call(moto, "us-east-1/iam", "Action=CreateUser&UserName=me");
-    call(moto, "us-east-1/iam", &format!("Action=PutUserPolicy&UserName=me&PolicyName=all&PolicyDocument={policy}"));
-    let key = call(moto, "us-east-1/iam", "Action=CreateAccessKey&UserName=me");
-    assert_eq!(moto.request("POST", "/moto-api/reset-auth", "Content-Type: text/plain", "0").0, 200);
-    ["<AccessKeyId>", "<SecretAccessKey>"].map(|tag| key.split_once(tag).unwrap().1.split_once('<').unwrap().0.to_owned())
-}
 
 #[test]
 fn moto_verifies_signatures_for_each_service_and_region() {
@@ -54,7 +31,6 @@ fn moto_verifies_signatures_for_each_service_and_region() {
     }
     plan("eu-west-1/sqs", "ListQueues", &secret).exits(1).says(&[r#"the AWS service "sqs" in "eu-west-1" is not granted"#]);
     plan("eu-west-2/sns", "ListTopics", &secret).exits(1).says(&[r#"the AWS service "sns" in "eu-west-2" is not granted"#]);
-    for (scope, action) in [("us-east-1/sts", "GetSessionToken"), ("us-east-1/sns", "CreateTopic&Name=new")] {
-        plan(scope, action, &secret).exits(1).says(&["only reads are sent before the apply"]);
-    }
+    plan("us-east-1/sts", "GetSessionToken", &secret).exits(1).says(&["sts:GetSessionToken hands out credentials"]);
+    plan("us-east-1/sns", "CreateTopic&Name=new", &secret).exits(1).says(&["only reads are sent before the apply", r#"["sns:CreateTopic"]"#]);
 }

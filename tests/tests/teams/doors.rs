@@ -80,15 +80,16 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
     (
         "It is a login or the operator's configuration, which `trust/logins.rs` checks before.",
         &[
+            ("crates/net/src/aws/fetch.rs", 4),
             ("crates/net/src/aws/files.rs", 1),
+            ("crates/net/src/login/variables.rs", 1),
             ("crates/net/src/system.rs", 3),
             ("crates/registry/src/oci/docker.rs", 2),
             ("crates/registry/src/signature/settings.rs", 1),
             ("crates/registry/src/user.rs", 1),
-            ("crates/state/src/remote/aws/fetch.rs", 5),
+            ("crates/state/src/remote/aws/login.rs", 1),
             ("crates/state/src/remote/azure.rs", 1),
             ("crates/state/src/remote/google/library.rs", 2),
-            ("crates/state/src/remote/variables.rs", 1),
             ("crates/state/src/remote/postgres/files.rs", 2),
             ("crates/state/src/remote/postgres/tls.rs", 1),
         ],

@@ -9,73 +9,82 @@ use super::settings::{Settings, blocks, is_true, text};
 use super::{at, server};
 
 /// The key for all services that have no endpoint of their own.
-const ANY_SERVICE: &str = "";
+pub(crate) const ANY_SERVICE: &str = "";
 
 pub(super) fn location(settings: &Settings<'_>) -> Location {
     let files = SharedFiles::read(settings);
-    let region = settings.get("region", &["AWS_REGION", "AWS_DEFAULT_REGION"]).or_else(|| files.profile.get("region").cloned());
     // It does not matter which service uses which server, so adding another override for the same server does not change the location.
-    let servers = server::origins(endpoints(settings, &files).into_values());
-    let mut location = at([("region", region), ("endpoints", Some(servers))]);
+    let servers = server::origins(files.endpoints(settings).into_values());
+    let mut location = at([("region", files.region(settings)), ("endpoints", Some(servers))]);
     location.login.extend(login(settings, &files).map(|(name, value)| (name.to_owned(), value)));
     location
 }
 
 /// Whether a request for the caller's identity would only go to hosts that the provider contacts anyway.
 pub(super) fn reaches_sts(settings: &Settings<'_>) -> bool {
-    let endpoints = endpoints(settings, &SharedFiles::read(settings));
+    let endpoints = SharedFiles::read(settings).endpoints(settings);
     settings.flag("skip_credentials_validation", &[]) != Some(true) || endpoints.contains_key("sts") || endpoints.contains_key(ANY_SERVICE)
 }
 
 /// The shared configuration and credentials files.
-struct SharedFiles {
+pub(crate) struct SharedFiles {
     config: String,
     /// The settings of the selected profile.
-    profile: go_sdk::Settings,
+    pub(crate) profile: go_sdk::Settings,
 }
 
 impl SharedFiles {
-    fn read(settings: &Settings<'_>) -> Self {
-        let read = |attribute, (variable, usual)| -> String {
-            let paths = settings.list(attribute).unwrap_or_else(|| Vec::from_iter(settings.variable(&[variable]).or_else(|| settings.usual(usual))));
-            paths.iter().map(|path| settings.read(path) + "\n").collect()
-        };
+    pub(crate) fn read(settings: &Settings<'_>) -> Self {
+        let read = |attribute, file| -> String { Self::paths(settings, attribute, file).iter().map(|path| settings.read(path) + "\n").collect() };
         let config = read("shared_config_files", CONFIG_FILE);
         let credentials = read("shared_credentials_files", CREDENTIALS_FILE);
         let name = profile_name(settings).unwrap_or_else(|| "default".to_owned());
         let profile = go_sdk::profile(&config, &credentials, &name);
         Self { config, profile }
     }
+
+    /// The paths in an attribute, or else the one in the variable, or else the usual one.
+    pub(crate) fn paths(settings: &Settings<'_>, attribute: &str, (variable, usual): (&str, &str)) -> Vec<String> {
+        settings.list(attribute).unwrap_or_else(|| Vec::from_iter(settings.variable(&[variable]).or_else(|| settings.usual(usual))))
+    }
+
+    pub(crate) fn region(&self, settings: &Settings<'_>) -> Option<String> {
+        settings.get("region", &["AWS_REGION", "AWS_DEFAULT_REGION"]).or_else(|| self.profile.get("region").cloned())
+    }
+
+    /// The endpoints in the profile's section `services`, unless the variable for all services overrides them.
+    pub(crate) fn services(&self, settings: &Settings<'_>) -> impl Iterator<Item = (String, String)> + use<> {
+        let name = self.profile.get("services").filter(|_| settings.variable(&["AWS_ENDPOINT_URL"]).is_none());
+        let section = name.map(|name| go_sdk::section(&self.config, &format!("services {name}"))).unwrap_or_default();
+        section.into_iter().filter_map(|(key, url)| Some((key.strip_suffix(".endpoint_url")?.to_owned(), url)))
+    }
+
+    /// The overridden endpoints by service. Later sources take precedence over earlier ones.
+    pub(crate) fn endpoints(&self, settings: &Settings<'_>) -> BTreeMap<String, String> {
+        let service = |name: &str| name.replace('_', "").to_lowercase();
+        let mut found = BTreeMap::new();
+        let ignored =
+            settings.variable(&["AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"]).or_else(|| self.profile.get("ignore_configured_endpoint_urls").cloned());
+        if !ignored.is_some_and(|flag| is_true(&flag)) {
+            let from_variable = settings.variable(&["AWS_ENDPOINT_URL"]);
+            found.extend(self.services(settings).map(|(name, url)| (service(&name), url)));
+            found.extend(from_variable.or_else(|| self.profile.get("endpoint_url").cloned()).map(|url| (ANY_SERVICE.to_owned(), url)));
+            let own = |name: &str| Some((service(name.strip_prefix("AWS_ENDPOINT_URL_")?), settings.variable(&[name])?));
+            found.extend(settings.variable_names().filter_map(own));
+        }
+        for name in ["DYNAMODB", "IAM", "S3", "STS"] {
+            let older = [format!("AWS_ENDPOINT_URL_{name}"), format!("TF_AWS_{name}_ENDPOINT"), format!("AWS_{name}_ENDPOINT")];
+            let [current, older @ ..] = older.each_ref().map(String::as_str);
+            found.extend(settings.variable(&older).filter(|_| settings.variable(&[current]).is_none()).map(|url| (service(name), url)));
+        }
+        let configured = blocks(settings.config.attribute("endpoints")).iter().filter_map(|block| block.as_map()).flat_map(|entries| entries.iter());
+        found.extend(configured.filter_map(|(name, url)| Some((service(name), text(url)?))));
+        found
+    }
 }
 
 fn profile_name(settings: &Settings<'_>) -> Option<String> {
     settings.get("profile", &PROFILE_VARIABLES)
-}
-
-/// The overridden endpoints by service. Later sources take precedence over earlier ones.
-fn endpoints(settings: &Settings<'_>, files: &SharedFiles) -> BTreeMap<String, String> {
-    let service = |name: &str| name.replace('_', "").to_lowercase();
-    let mut found = BTreeMap::new();
-    let ignored =
-        settings.variable(&["AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"]).or_else(|| files.profile.get("ignore_configured_endpoint_urls").cloned());
-    if !ignored.is_some_and(|flag| is_true(&flag)) {
-        let from_variable = settings.variable(&["AWS_ENDPOINT_URL"]);
-        if let Some(name) = files.profile.get("services").filter(|_| from_variable.is_none()) {
-            let services = go_sdk::section(&files.config, &format!("services {name}"));
-            found.extend(services.into_iter().filter_map(|(key, url)| Some((service(key.strip_suffix(".endpoint_url")?), url))));
-        }
-        found.extend(from_variable.or_else(|| files.profile.get("endpoint_url").cloned()).map(|url| (ANY_SERVICE.to_owned(), url)));
-        let own = |name: &str| Some((service(name.strip_prefix("AWS_ENDPOINT_URL_")?), settings.variable(&[name])?));
-        found.extend(settings.variable_names().filter_map(own));
-    }
-    for name in ["DYNAMODB", "IAM", "S3", "STS"] {
-        let older = [format!("AWS_ENDPOINT_URL_{name}"), format!("TF_AWS_{name}_ENDPOINT"), format!("AWS_{name}_ENDPOINT")];
-        let [current, older @ ..] = older.each_ref().map(String::as_str);
-        found.extend(settings.variable(&older).filter(|_| settings.variable(&[current]).is_none()).map(|url| (service(name), url)));
-    }
-    let configured = blocks(settings.config.attribute("endpoints")).iter().filter_map(|block| block.as_map()).flat_map(|entries| entries.iter());
-    found.extend(configured.filter_map(|(name, url)| Some((service(name), text(url)?))));
-    found
 }
 
 /// The account if the settings name one, or else the profile that has the credentials. Access keys do not reveal the account.

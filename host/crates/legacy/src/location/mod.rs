@@ -4,7 +4,7 @@
 //! that reaches the same service. `docs/concepts/terraform-providers.md` lists what counts for each provider.
 
 mod account;
-mod aws;
+pub(crate) mod aws;
 mod clouds;
 mod generic;
 mod grants;

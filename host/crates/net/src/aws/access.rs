@@ -23,7 +23,7 @@ pub trait Access: Sync {
     fn send_to_metadata(&self, request: Message) -> BoxFuture<'_, Result<Vec<u8>, LoginError>>;
 
     /// Runs a program on the `PATH`.
-    fn run<'a>(&'a self, program: &'a str, arguments: &'a [&'a str]) -> BoxFuture<'a, Result<Vec<u8>, LoginError>>;
+    fn run<'a>(&'a self, program: &'a str, arguments: &'a [String]) -> BoxFuture<'a, Result<Vec<u8>, LoginError>>;
 }
 
 /// Lends `access` to the SDK, whose clients cannot borrow. Their requests are passed through a channel.

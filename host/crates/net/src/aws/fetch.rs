@@ -1,5 +1,6 @@
 //! Fetches credentials from their source, using the clients of the AWS SDK.
 
+use std::path::PathBuf;
 use std::time::SystemTime;
 
 use aws_config::ecs::EcsCredentialsProvider;
@@ -15,6 +16,7 @@ use aws_smithy_async::time::SystemTimeSource;
 use aws_smithy_runtime_api::client::http::SharedHttpClient;
 use aws_smithy_types::DateTime;
 use aws_smithy_types::retry::RetryConfig;
+use futures::future::BoxFuture;
 use http::Request;
 
 use super::Keys;
@@ -72,11 +74,20 @@ fn step(what: impl Into<String>, help: impl Into<String>) -> impl FnOnce(LoginEr
 }
 
 impl AwsLogin {
+    /// The file of the web identity token, if it uses one.
+    pub(crate) fn token_file(&self) -> Option<PathBuf> {
+        let AwsSource::WebIdentity { token: WebToken::File(_, path), .. } = self.source.origin() else { return None };
+        Some(self.config.environment.resolve(path))
+    }
+
     /// Gets new keys. Nothing is cached.
-    pub async fn fetch(&self, access: &dyn Access) -> Result<Issued, Failure> {
-        let keys = with_sdk_client(access, |client| async { Fetch { config: &self.config, access, client }.credentials(&self.source).await }).await?;
-        let (id, secret) = (keys.access_key_id().to_owned(), keys.secret_access_key().to_owned());
-        Ok(Issued { keys: Keys::new(id, secret, keys.session_token().map(str::to_owned)), expiry: keys.expiry() })
+    pub fn fetch<'a>(&'a self, access: &'a dyn Access) -> BoxFuture<'a, Result<Issued, Failure>> {
+        // The SDK's futures are nested too deeply to become a part of the caller's type.
+        Box::pin(with_sdk_client(access, move |client| async move {
+            let keys = Fetch { config: &self.config, access, client }.credentials(&self.source).await?;
+            let (id, secret) = (keys.access_key_id().to_owned(), keys.secret_access_key().to_owned());
+            Ok(Issued { keys: Keys::new(id, secret, keys.session_token().map(str::to_owned)), expiry: keys.expiry() })
+        }))
     }
 }
 
@@ -104,17 +115,15 @@ impl Fetch<'_> {
                 let what = format!("the profile {:?} has no credentials from single sign-on", sso.profile);
                 self.single_sign_on(sso).await.map_err(step(what, format!("Log in: aws sso login --profile {}", sso.profile)))?
             }
-            AwsSource::Process { profile, command } => {
+            AwsSource::Process { profile, .. } => {
                 let help = "Check that it prints credentials. You may have to log in.";
                 let what = format!("the credential_process of the profile {profile:?} failed");
-                self.run_program("sh", &["-c", command]).await.map_err(step(what, help))?
+                self.run_program(source).await.map_err(step(what, help))?
             }
             AwsSource::Cli { profile } => {
                 let help = "Profiles with login_session or mfa_serial get their credentials from version 2 of the AWS CLI. Install it, and log in.";
                 let what = format!("aws configure export-credentials failed for the profile {profile:?}");
-                self.run_program("aws", &["configure", "export-credentials", "--format", "process", "--profile", profile])
-                    .await
-                    .map_err(step(what, help))?
+                self.run_program(source).await.map_err(step(what, help))?
             }
             AwsSource::Container => {
                 let help = "Check the variables AWS_CONTAINER_CREDENTIALS_* and AWS_CONTAINER_AUTHORIZATION_*.";
@@ -129,7 +138,9 @@ impl Fetch<'_> {
         Ok(keys)
     }
 
-    async fn run_program(&self, program: &str, arguments: &[&str]) -> Result<Credentials, LoginError> {
+    async fn run_program(&self, source: &AwsSource) -> Result<Credentials, LoginError> {
+        let words = source.command().unwrap_or_default();
+        let (program, arguments) = words.split_first().ok_or_else(no_keys)?;
         parse(&zeroize::Zeroizing::new(self.access.run(program, arguments).await?)).map(from_keys)
     }
 

@@ -64,7 +64,10 @@ impl Keys {
     }
 
     /// Trims the whitespace that pasting leaves around a key, and rejects values that cannot be keys. The arguments name the three values.
-    fn validated(self, [id, key, token]: [&str; 3]) -> Result<Self, String> {
+    ///
+    /// # Errors
+    /// The same as for [`Keys::from_json`].
+    pub fn validated(self, [id, key, token]: [&str; 3]) -> Result<Self, String> {
         let error = |name: &str, why: &str| format!("cannot sign the request: {name} {why}");
         let optional = |name, value: &str| match value.trim() {
             "" => Ok(None),

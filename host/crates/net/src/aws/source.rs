@@ -115,6 +115,21 @@ impl AwsSource {
         }
         container(environment)?.map_or_else(|| instance(config), Ok)
     }
+
+    /// The source at the start of a chain of roles.
+    pub(super) fn origin(&self) -> &Self {
+        if let Self::Role { source, .. } = self { source.origin() } else { self }
+    }
+
+    /// The program that it runs, with its arguments.
+    pub(crate) fn command(&self) -> Option<Vec<String>> {
+        let words: &[&str] = match self.origin() {
+            Self::Process { command, .. } => &["sh", "-c", command],
+            Self::Cli { profile } => &["aws", "configure", "export-credentials", "--format", "process", "--profile", profile],
+            _ => return None,
+        };
+        Some(words.iter().map(|word| (*word).to_owned()).collect())
+    }
 }
 
 impl Role {

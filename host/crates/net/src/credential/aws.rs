@@ -6,7 +6,7 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use http::{HeaderMap, StatusCode};
 use http_body_util::{BodyExt, Limited};
-use pravo_model::capability::{Host, Terms};
+use pravo_model::capability::Host;
 use url::Url;
 
 use super::granted::Context;
@@ -69,7 +69,7 @@ impl Access for Gateway<'_> {
         .boxed()
     }
 
-    fn run<'a>(&'a self, program: &'a str, arguments: &'a [&'a str]) -> BoxFuture<'a, Result<Vec<u8>, LoginError>> {
+    fn run<'a>(&'a self, program: &'a str, arguments: &'a [String]) -> BoxFuture<'a, Result<Vec<u8>, LoginError>> {
         let Context { sources, limits, .. } = self.context;
         async move { Ok(sources.output(sources.command(program, &sources.root).args(arguments), limits).await?.into()) }.boxed()
     }
@@ -86,8 +86,8 @@ impl Gateway<'_> {
         request.headers = head.headers.iter().map(|(name, value)| (name.to_string(), value.as_bytes().to_vec())).collect();
         (request.body, request.retry) = (Body::Bytes(body.into()), true);
         // The operator's variables or an approved setting have chosen the server, and a VPC endpoint has a private address.
-        let mut terms = Terms::default();
-        (terms.private, terms.plain_http, terms.authority) = (true, is_plain, self.grant.terms().authority.clone());
+        let mut terms = self.grant.terms().clone();
+        (terms.private, terms.plain_http) = (true, is_plain);
         if terms.authority.is_none() {
             request.tls = self.tls.clone();
         }

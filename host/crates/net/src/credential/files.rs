@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use pravo_files::Environment;
 use pravo_model::capability::{ExtendedCredential, Grants, SecretSource};
 
-use super::Login;
 use super::source::locate;
+use super::{Login, Secret};
 use crate::kubeconfig::KubeContext;
 
 /// The files that pravo reads or runs to obtain the credentials of some grants. Paths are absolute.
@@ -54,6 +54,10 @@ impl CredentialFiles {
             Some(SecretSource::File(path)) => files.secrets.push(locate(path, root, environment)),
             Some(SecretSource::Command(words)) => files.add_command(words, root, root, environment),
             Some(SecretSource::Env(_)) | None => {}
+        }
+        if let Secret::Aws(login) = &login.secret {
+            files.secrets.extend(login.token_file());
+            login.source.command().into_iter().for_each(|words| files.add_command(&words, root, root, environment));
         }
         login.cluster().into_iter().for_each(|context| files.add_cluster(context, root, environment));
         files

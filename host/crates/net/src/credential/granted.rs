@@ -6,7 +6,6 @@ use pravo_model::limits::Limits;
 use super::login::Login;
 use super::oauth::{Exchange, TokenClient};
 use super::resolved::Resolved;
-use super::sigv4::Signer;
 use super::source::Sources;
 use crate::aws::Keys;
 use crate::connection::tls::Identity;
@@ -81,8 +80,7 @@ impl Context<'_> {
         };
         let keys = keys.map_err(|reason| ErrorCode::Credential.because(reason))?;
         resolved.expire_at(keys.expiration.as_deref());
-        resolved.hide(keys.session_token.as_deref().unwrap_or_default());
-        resolved.signer = Some(Signer::new(keys));
+        resolved.sign_with(keys);
         Ok(())
     }
 

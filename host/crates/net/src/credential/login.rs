@@ -1,11 +1,14 @@
 //! The credentials that the gateway has taken over from a Terraform provider.
 
+use std::sync::Arc;
+
 use pravo_model::capability::{Host, SecretSource};
 
 use super::github::GithubApp;
 use super::granted::Context;
 use super::resolved::Resolved;
 use super::vault::{VaultLogin, VaultToken};
+use crate::aws::AwsLogin;
 use crate::egress::TlsOptions;
 use crate::error::Error;
 use crate::kubeconfig::KubeContext;
@@ -29,6 +32,8 @@ pub enum Secret {
     Headers(Vec<(String, String)>),
     /// A bearer token from a file or a command.
     Bearer(SecretSource),
+    /// Signatures for AWS.
+    Aws(Arc<AwsLogin>),
     /// A token for the installation of a GitHub App.
     GithubApp(Box<GithubApp>),
     /// A token for Vault.
@@ -44,6 +49,7 @@ impl Login {
             Secret::None => Ok(()),
             Secret::Headers(headers) => headers.iter().try_for_each(|(name, value)| resolved.secret_header(name, value)),
             Secret::Bearer(source) => resolved.bearer(&context.sources.read("token", source, context.limits).await?),
+            Secret::Aws(login) => super::aws::add_to(login, resolved, grant, &self.tls, context).await,
             Secret::GithubApp(app) => app.add_to(resolved, grant, context).await,
             Secret::Vault(vault) => vault.add_to(resolved, grant, &self.tls, context).await,
             // As with kubectl, a server without TLS gets no credentials.

@@ -2,6 +2,7 @@
 //!
 //! No type that holds a secret implements `Debug`.
 
+mod aws;
 mod files;
 mod github;
 mod granted;

@@ -7,6 +7,7 @@ use base64::prelude::BASE64_STANDARD;
 use http::header::{HeaderMap, HeaderName, HeaderValue};
 
 use super::sigv4::Signer;
+use crate::aws::Keys;
 use crate::connection::client::MAX_HEADERS;
 use crate::connection::tls::Identity;
 use crate::error::{Error, ErrorCode};
@@ -28,6 +29,8 @@ pub(crate) struct Resolved {
     pub(crate) signer: Option<Signer>,
     /// The strings that are masked if a response contains them.
     pub(crate) hidden: Vec<String>,
+    /// The strings that are masked only in an error, because other responses may have to contain them.
+    pub(crate) hidden_in_errors: Vec<String>,
     pub(crate) renew_at: Option<SystemTime>,
 }
 
@@ -78,6 +81,15 @@ impl Resolved {
     pub(crate) fn basic(&mut self, user: &str, password: &str) -> Result<(), Error> {
         self.hide(password);
         self.secret_header("authorization", &format!("Basic {}", basic_token(user, password)))
+    }
+
+    /// The ID of an access key is masked in a signature and in errors, but not in IAM's own listings.
+    pub(crate) fn sign_with(&mut self, keys: Keys) {
+        self.hide(&keys.secret_access_key);
+        self.hide(keys.session_token.as_deref().unwrap_or_default());
+        self.hide(&format!("{}/", keys.access_key_id));
+        self.hidden_in_errors.extend(Some(keys.access_key_id.clone()).filter(|id| id.len() >= MIN_HIDDEN));
+        self.signer = Some(Signer::new(keys));
     }
 
     /// Sets the expiry from an RFC 3339 time. Without one, the credential is used until the server rejects it.

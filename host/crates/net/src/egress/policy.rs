@@ -171,13 +171,16 @@ fn check_within(
     let wire = HttpRequest { method: method.as_str(), host: &host, path, query, headers: &request.headers, body: bytes };
     wire.check_sendable()?;
     let aws_scope = if route.cluster.is_some() { None } else { wire.aws_scope(grants)? };
+    if egress.login.is_some() {
+        wire.check_aws_credentials(grants)?;
+    }
     let is_read = match wire.check_read(grants) {
         Err(Denial::Credentials(_)) if request.issues_nothing => true,
         Err(denial) if phase == Phase::Plan => return Err(denial.into()),
         verdict => verdict.is_ok(),
     };
     if let Some(observed) = egress.observed() {
-        observed.note_request(&egress.configured(), &wire, None);
+        observed.note_request(&egress.configured(), &wire, wire.aws_action(grants));
     }
     let Request { body, timeout, retry, save_to, replace_only_placeholders, .. } = request;
     Ok(Checked {

@@ -225,7 +225,7 @@ impl<'a> Sender<'a> {
         let client = self.egress.network.clients.get(&connector, &self.egress.network.roots)?;
         let file = self.destination(request.save_to.clone()).await?;
         let incoming = client.send(|| outgoing(request, credential, &self.egress.files)).await?;
-        let hidden = hidden(credential, &connector);
+        let hidden = hidden(credential, &connector, incoming.status());
         let outcome = async { self.receive(response::open(incoming, request.decodes).await?, &hidden, file, memory).await }.await;
         // If anything fails now, the server has acted and the caller does not learn the result.
         outcome.inspect_err(|_| self.note(request, Effect::Unanswered))
@@ -259,10 +259,11 @@ impl<'a> Sender<'a> {
 }
 
 /// The strings that are masked in a response.
-pub(super) fn hidden(credential: &Resolved, connector: &Connector) -> Vec<String> {
+pub(super) fn hidden(credential: &Resolved, connector: &Connector, status: http::StatusCode) -> Vec<String> {
     // A proxy's error page may echo the request.
     let of_proxy = connector.proxy.iter().filter_map(|(proxy, _)| proxy.token()).filter(|token| token.len() >= MIN_HIDDEN);
-    credential.hidden.iter().cloned().chain(of_proxy).collect()
+    let in_errors = credential.hidden_in_errors.iter().filter(|_| !status.is_success());
+    credential.hidden.iter().chain(in_errors).cloned().chain(of_proxy).collect()
 }
 
 /// A token request bypasses the cassette, which would store its secrets.

@@ -1,5 +1,6 @@
 //! What pravo knows about well-known providers: their hosts, where they find their credentials, and which placeholders they accept.
 
+mod aws;
 mod cloudflare;
 mod datadog;
 mod endpoint;
@@ -68,6 +69,7 @@ pub(super) trait Service: Sync {
 /// The service of a package such as `hashicorp/aws`.
 pub(super) fn of(package: &str) -> &'static dyn Service {
     match public_name(package) {
+        "hashicorp/aws" | "hashicorp/awscc" => &aws::Aws,
         "hashicorp/vault" => &vault::Vault,
         "hashicorp/kubernetes" => &Kubernetes(Client::Kubernetes),
         "hashicorp/helm" => &Kubernetes(Client::Helm),

@@ -1,3 +1,5 @@
+mod aws;
+
 use pravo_files::Environment;
 use pravo_model::Type;
 use pravo_model::capability::{Allow, SecretSource};

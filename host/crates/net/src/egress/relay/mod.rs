@@ -202,7 +202,8 @@ impl Relay<'_> {
             request::assemble(request, credential, Payload { body, length, digest })
         };
         let incoming = client.send(build).await.map_err(|error| if lock(upload).was_cut_off() { late() } else { error })?;
-        let hidden = super::send::hidden(credential, &connector).into_iter().chain(credential.echoed_at(request.url.path())).collect();
+        let hidden =
+            super::send::hidden(credential, &connector, incoming.status()).into_iter().chain(credential.echoed_at(request.url.path())).collect();
         Download::open(incoming, &request.method, hidden).await
     }
 }

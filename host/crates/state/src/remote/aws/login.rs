@@ -39,7 +39,7 @@ impl Access for BucketLogin {
         async { LoginClient::for_metadata()?.send(request).await }.boxed()
     }
 
-    fn run<'a>(&'a self, program: &'a str, arguments: &'a [&'a str]) -> BoxFuture<'a, Result<Vec<u8>, LoginError>> {
+    fn run<'a>(&'a self, program: &'a str, arguments: &'a [String]) -> BoxFuture<'a, Result<Vec<u8>, LoginError>> {
         let command = SecretCommand::new(program, &self.login.config.environment).args(arguments);
         async { Ok(std::mem::take(&mut *command.output(MAX_SECRET).await.map_err(|error| LoginError::of_program(&error))?)) }.boxed()
     }

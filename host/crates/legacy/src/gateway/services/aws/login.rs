@@ -1,0 +1,90 @@
+//! Finds the login that the provider would have used.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use pravo_net::aws::{AwsLogin, AwsSource, CONFIG_FILE, CREDENTIALS_FILE, Config, Files, Keys, Selection};
+use pravo_net::credential::{Login, Secret, expand_variables};
+use pravo_net::egress::TlsOptions;
+
+use super::{LOGIN_SERVICES, roles};
+use crate::location::Settings;
+use crate::location::aws::{ANY_SERVICE, SharedFiles};
+
+/// The settings of the configuration that override the keys of the same name in a profile.
+const OVERRIDES: [&str; 4] = ["use_fips_endpoint", "use_dualstack_endpoint", "ec2_metadata_service_endpoint", "ec2_metadata_service_endpoint_mode"];
+
+pub(super) fn find(settings: &Settings<'_>) -> Result<Login, String> {
+    let config = config(settings)?;
+    let source = match (configured_keys(settings)?, roles::web_identity(settings)?) {
+        (Some(keys), _) => AwsSource::Keys(keys),
+        (None, Some(identity)) => identity,
+        (None, None) => AwsSource::choose_for_provider(&config, settings.get("profile", &[]).is_some())?,
+    };
+    let source = roles::assumed(source, settings.config)?;
+    if matches!(source, AwsSource::Role { .. } | AwsSource::WebIdentity { .. }) && config.endpoint("sts")?.is_none() {
+        check_region(&config.region)?;
+    }
+    Ok(Login { tls: tls(settings, &config)?, secret: Secret::Aws(Arc::new(AwsLogin { config, source })) })
+}
+
+/// The config files and the credentials files. The provider expands variables in the paths of its configuration.
+pub(super) fn shared_files(settings: &Settings<'_>) -> [Vec<PathBuf>; 2] {
+    [("shared_config_files", CONFIG_FILE), ("shared_credentials_files", CREDENTIALS_FILE)].map(|(attribute, file)| {
+        SharedFiles::paths(settings, attribute, file).iter().filter_map(|path| settings.path(&expanded(path, settings))).collect()
+    })
+}
+
+fn expanded(path: &str, settings: &Settings<'_>) -> String {
+    expand_variables(path, settings.variables())
+}
+
+fn config(settings: &Settings<'_>) -> Result<Config, String> {
+    let (lenient, [config_files, credentials_files]) = (SharedFiles::read(settings), shared_files(settings));
+    let mut environment = settings.variables().clone().with_working_directory(settings.root());
+    if settings.flag("skip_metadata_api_check", &[]) == Some(true) {
+        environment = environment.with_variable("AWS_EC2_METADATA_DISABLED", "true");
+    }
+    let selection = Selection { profile: settings.get("profile", &[]).map(|name| ("the provider's configuration", name)), region: None };
+    let mut config = Config::new(Files::read_for_provider(&config_files, &credentials_files)?, selection, &environment)?;
+    let region = lenient.region(settings).or_else(|| config.profile.all.get("region"));
+    let region = region.ok_or("no region is set, and the provider cannot ask the metadata service; set region or AWS_REGION")?;
+    config.region = settings.get("sts_region", &[]).unwrap_or(region);
+    // The provider treats `false` as not set.
+    config.overrides.extend(OVERRIDES.into_iter().filter_map(|key| Some((key.to_owned(), settings.get(key, &[]).filter(|value| value != "false")?))));
+    if let Some(older) = settings.variable(&["AWS_METADATA_URL"]) {
+        let endpoint = settings.get("ec2_metadata_service_endpoint", &["AWS_EC2_METADATA_SERVICE_ENDPOINT"]).unwrap_or(older);
+        config.overrides.insert("ec2_metadata_service_endpoint".to_owned(), endpoint);
+    }
+    let endpoints = lenient.endpoints(settings);
+    for (name, key) in LOGIN_SERVICES {
+        config.overrides.extend(endpoints.get(name).or(endpoints.get(ANY_SERVICE)).map(|url| (format!("{key}.endpoint_url"), url.clone())));
+    }
+    Ok(config)
+}
+
+fn configured_keys(settings: &Settings<'_>) -> Result<Option<Keys>, String> {
+    match ["access_key", "secret_key", "token"].map(|name| settings.get(name, &[])) {
+        [None, None, None] => Ok(None),
+        [Some(id), Some(secret), token] => Keys::new(id, secret, token).validated(["access_key", "secret_key", "token"]).map(Some),
+        _ => Err("the configuration has only a part of an access key; set both access_key and secret_key, or none of them".to_owned()),
+    }
+}
+
+/// The region becomes a part of STS's host name, and `sts.s3.amazonaws.com` would be somebody's bucket.
+fn check_region(region: &str) -> Result<(), String> {
+    let is_word = |word: &str| !word.is_empty() && word.bytes().all(|byte| byte.is_ascii_lowercase());
+    let has_shape = |(words, number): (&str, &str)| words.contains('-') && words.split('-').all(is_word) && number.parse::<u8>().is_ok();
+    if region == "aws-global" || region.rsplit_once('-').is_some_and(has_shape) {
+        return Ok(());
+    }
+    Err(format!("{region:?} is not a region in which pravo can assume a role; set sts_region, or the endpoint of sts"))
+}
+
+fn tls(settings: &Settings<'_>, config: &Config) -> Result<TlsOptions, String> {
+    let bundle = settings.get("custom_ca_bundle", &[]).map(|path| expanded(&path, settings)).or_else(|| config.get("ca_bundle"));
+    let mut options = TlsOptions::default();
+    options.roots = bundle.map(|path| settings.read_file(&path)).transpose()?;
+    options.insecure = settings.flag("insecure", &[]) == Some(true);
+    Ok(options)
+}

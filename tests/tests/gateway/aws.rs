@@ -1,0 +1,139 @@
+//! The real AWS provider behind the gateway, against moto with its checks of signatures turned on.
+
+use std::net::Ipv4Addr;
+use std::sync::Arc;
+
+use pravo_tests::support::gateway::Mode;
+use pravo_tests::support::moto;
+use pravo_tests::support::parts::Server;
+use pravo_tests::support::root::Root;
+use rustls::ServerConfig;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::runtime::Runtime;
+use tokio_rustls::TlsAcceptor;
+
+const ROLES: &str = "arn:aws:iam::123456789012:role";
+
+/// An object that is uploaded in parts, and keys that need care in a signature.
+const OBJECTS: &str = r#"
+large: $aws.#Resource.aws_s3_object & {bucket: assets.id, key: "large", source: "large.bin"}
+odd: $aws.#Resource.aws_s3_object & {bucket: assets.id, key: "a b/ü+&=%2F?#*:(1)~.txt", content: "odd"}
+copy: $aws.#Data.aws_s3_object & {bucket: assets.id, key: large.id}
+size: copy.content_length
+"#;
+
+/// A root, a mock with the roles `deploy` and `audit`, and the key of its user `me`.
+fn start(mode: Mode) -> Option<(Root, Server, [String; 2])> {
+    let (root, moto) = (Root::behind_gateway(mode)?, Server::moto()?);
+    moto::create_role(&moto, "deploy");
+    moto::create_role(&moto, "audit");
+    let key = moto::require_signatures(&moto);
+    Some((root, moto, key))
+}
+
+/// Puts TLS in front of a port, for as long as the runtime lives. Returns the URL and the certificate.
+fn with_tls(runtime: &Runtime, port: u16) -> (String, String) {
+    let certified = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
+    let builder = ServerConfig::builder_with_provider(rustls::crypto::aws_lc_rs::default_provider().into()).with_safe_default_protocol_versions();
+    let config = builder.unwrap().with_no_client_auth().with_single_cert(vec![certified.cert.der().clone()], certified.signing_key.into());
+    let (acceptor, listener) = (TlsAcceptor::from(Arc::new(config.unwrap())), runtime.block_on(TcpListener::bind((Ipv4Addr::LOCALHOST, 0))).unwrap());
+    let url = format!("https://localhost:{}", listener.local_addr().unwrap().port());
+    runtime.spawn(async move {
+        while let Ok((client, _)) = listener.accept().await {
+            let client = acceptor.accept(client);
+            tokio::spawn(async move {
+                tokio::io::copy_bidirectional(&mut client.await?, &mut TcpStream::connect((Ipv4Addr::LOCALHOST, port)).await?).await
+            });
+        }
+    });
+    (url, certified.cert.pem())
+}
+
+/// The project assumes a role. Over TLS, the provider sends its uploads as `aws-chunked`.
+fn lives_from_init_to_destroy(mode: Mode, uses_tls: bool) {
+    let Some((mut root, moto, [id, secret])) = start(mode) else { return };
+    let runtime = Runtime::new().unwrap();
+    let (url, certificate) = with_tls(&runtime, moto.port);
+    root.home.write("authority.pem", certificate);
+    root.set("AWS_CA_BUNDLE", "~/authority.pem");
+    root.write("main.cue", format!("{}{OBJECTS}", include_str!("../../projects/aws/main.cue")));
+    root.write("gateway.cue", format!("package shop\n_endpoint: {:?}\n$aws: $allow: gateway: true\n", if uses_tls { url } else { moto.url() }));
+    root.write("large.bin", (0..5_000_000u32).flat_map(u32::to_le_bytes).collect::<Vec<_>>());
+    root.edit("access_key:                  \"test\"", &format!("access_key: {id:?}"));
+    root.edit("secret_key:                  \"test\"", &format!("secret_key: {secret:?}"));
+
+    root.pravo("init --approve").exits(0).says(&["with your AWS credentials", &format!("{ROLES}/deploy")]);
+    root.apply().says(&["12 added"]);
+    assert_eq!(root.pravo("output size").exits(0).stdout.trim(), "20000000");
+    root.pravo("plan --detailed-exitcode --refresh=all").exits(0);
+    root.pravo("destroy --auto-approve").exits(0).says(&["12 destroyed"]);
+}
+
+#[test]
+fn a_project_lives_in_a_namespace() {
+    lives_from_init_to_destroy(Mode::Namespace, true);
+}
+
+#[test]
+fn a_project_lives_under_seccomp() {
+    lives_from_init_to_destroy(Mode::Seccomp, false);
+}
+
+fn declare(root: &Root, settings: &str, body: &str) {
+    root.declare(&["hashicorp/aws"], &format!("$aws: aws.#Provider & {{$allow: gateway: true\n{settings}}}\n{body}"));
+}
+
+#[test]
+fn pravo_logs_in_as_the_provider_would() {
+    let Some((mut root, moto, [id, secret])) = start(Mode::Namespace) else { return };
+    let profile = |name: &str, lines: &str| format!("[profile {name}]\nregion = eu-west-1\nendpoint_url = {}\n{lines}\n", moto.url());
+    let profiles = [
+        profile("me", "credential_process = cat ~/keys.json"),
+        profile("deploy", &format!("source_profile = me\nrole_arn = {ROLES}/deploy")),
+        profile("wrong", &format!("aws_access_key_id = {id}\naws_secret_access_key = wrong")),
+    ];
+    root.home.write(".aws/config", profiles.concat());
+    root.home.write("keys.json", format!(r#"{{"Version": 1, "AccessKeyId": "{id}", "SecretAccessKey": "{secret}"}}"#));
+    root.home.write("token", "a-token-from-a-pipeline");
+    let body = "me: $aws.#Data.aws_caller_identity\nhere: $aws.#Data.aws_region\nwho: $aws.#Resource.aws_vpc & {cidr_block: \"10.0.0.0/16\", tags: Name: \"\\(me.arn) in \\(here.name)\"}";
+    root.set("AWS_PROFILE", "deploy");
+    declare(&root, "allowed_account_ids: [\"123456789012\"]", body);
+    root.pravo("init --approve").exits(0);
+    root.pravo("plan").exits(0).says(&["assumed-role/deploy/pravo in eu-west-1"]);
+
+    // The specification cannot choose another role without approval.
+    declare(&root, &format!("assume_role: {{role_arn: \"{ROLES}/audit\", session_name: \"review\", duration: \"20m\", tags: team: \"a\"}}"), body);
+    root.pravo("plan").exits(1).says(&["role/audit", "pravo init"]);
+    root.pravo("init --approve").exits(0);
+    root.pravo("plan").exits(0).says(&["assumed-role/audit/review"]);
+
+    root.set("AWS_PROFILE", "wrong");
+    let failed = root.pravo("plan").exits(1).says(&["cannot assume the role", "SignatureDoesNotMatch"]);
+    assert!(!failed.stderr.contains(&id), "{}", failed.stderr);
+
+    declare(&root, &format!("assume_role_with_web_identity: {{role_arn: \"{ROLES}/deploy\", web_identity_token_file: \"~/token\"}}"), body);
+    root.pravo("init --approve").exits(0);
+    // moto would demand a signature for this request, which has none.
+    moto::check_signatures_after(&moto, 1);
+    root.pravo("plan").exits(0).says(&["assumed-role/deploy/pravo"]);
+}
+
+#[test]
+fn a_plan_neither_writes_nor_gets_credentials_without_approval() {
+    let Some((mut root, moto, [id, secret])) = start(Mode::Seccomp) else { return };
+    root.set("AWS_ACCESS_KEY_ID", &id).set("AWS_SECRET_ACCESS_KEY", &secret).set("AWS_ENDPOINT_URL", &moto.url()).set("AWS_REGION", "eu-west-1");
+    declare(&root, "", "run: $aws.#Data.aws_lambda_invocation & {function_name: \"f\", input: \"{}\"}\nout: run.result");
+    root.pravo("init --approve").exits(0);
+    root.pravo("plan").exits(1).says(&["only reads are sent", r#"reads: ["lambda:Invoke"]"#]);
+
+    declare(&root, "", "cluster: $aws.#Data.aws_eks_cluster_auth & {name: \"c\"}\nout: cluster.name");
+    root.pravo("plan").exits(1).says(&["presigned URL", "aws eks get-token"]);
+
+    let token = "registry: $aws.#Data.aws_ecr_authorization_token\nout: registry.user_name";
+    declare(&root, "", token);
+    root.pravo("plan").exits(1).says(&["hands out credentials", r#"reads: ["ecr:GetAuthorizationToken"]"#]);
+    declare(&root, "$allow: reads: [\"ecr:GetAuthorizationToken\"]", token);
+    root.pravo("init --approve").exits(0).says(&["ecr:GetAuthorizationToken (hands out credentials)"]);
+    root.apply();
+    assert_eq!(root.pravo("output --raw out").exits(0).stdout.trim(), "AWS");
+}
