@@ -6,3 +6,4 @@ mod aws;
 #[cfg(target_os = "linux")]
 mod hostile;
 mod pull_requests;
+mod services;
