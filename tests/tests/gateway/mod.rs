@@ -2,6 +2,8 @@
 
 mod approvals;
 #[cfg(target_os = "linux")]
+mod aws;
+#[cfg(target_os = "linux")]
 mod hostile;
 mod pull_requests;
 mod services;
