@@ -140,6 +140,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("crates/legacy/src/confine/variables.rs", 1),
             ("crates/legacy/src/confine/helpers.rs", 1),
             ("crates/legacy/src/inputs/tree.rs", 1),
+            ("crates/legacy/src/location/settings.rs", 1),
             ("crates/legacy/src/plugin/platform.rs", 1),
             ("crates/legacy/src/plugin/process.rs", 2),
             ("crates/net/src/download/mod.rs", 1),

@@ -43,11 +43,11 @@ pub(super) fn find(settings: &Settings<'_>, server: &Endpoint) -> Result<VaultTo
     }
 }
 
-/// The files that may hold a token or a password.
+/// The files that may hold a token or a password, or name the token helper.
 pub(super) fn files(settings: &Settings<'_>) -> impl Iterator<Item = String> {
     let token = settings.within(TOKEN_FILE).get("filename", &["TERRAFORM_VAULT_TOKEN_FILENAME"]);
     let password = settings.within("auth_login_userpass").get("password_file", &["TERRAFORM_VAULT_PASSWORD_FILE"]);
-    [Some(DEFAULT_FILE.to_owned()), token, password].into_iter().flatten()
+    [Some(DEFAULT_FILE.to_owned()), token, password, settings.variable(&["VAULT_CONFIG_PATH"])].into_iter().flatten()
 }
 
 impl<'a> Block<'a> {
