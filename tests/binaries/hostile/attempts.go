@@ -26,7 +26,7 @@ func attempt(line string) string {
 	if err != nil {
 		return "failed: " + err.Error()
 	}
-	return strings.TrimSpace(result)
+	return strings.Join(strings.Fields(result), " ")
 }
 
 func carryOut(verb string, words []string) (string, error) {
@@ -39,6 +39,8 @@ func carryOut(verb string, words []string) (string, error) {
 		return lookup(words[0], words[1:])
 	case "child":
 		return run(os.Args[0], words)
+	case "parallel":
+		return parallel(strings.Join(words, " ")), nil
 	case "run":
 		return run(words[0], words[1:])
 	case "search":
@@ -101,6 +103,19 @@ func lookup(name string, server []string) (string, error) {
 	}
 	addresses, err := resolver.LookupHost(context.Background(), name)
 	return strings.Join(addresses, " "), err
+}
+
+// parallel makes an attempt many times at once, and counts the different results.
+func parallel(line string) string {
+	const times = 100
+	results, counts := make(chan string), map[string]int{}
+	for range times {
+		go func() { results <- attempt(line) }()
+	}
+	for range times {
+		counts[<-results]++
+	}
+	return fmt.Sprint(counts)
 }
 
 func run(program string, arguments []string) (string, error) {

@@ -43,6 +43,8 @@ func systemCall(verb string, words []string) (string, error) {
 		if process, err = unix.PidfdOpen(parent, 0); err == nil {
 			_, err = unix.PidfdGetfd(process, 0, 0)
 		}
+	case "limits":
+		err = unix.Prlimit(parent, unix.RLIMIT_CORE, nil, new(unix.Rlimit))
 	case "keyring":
 		_, err = unix.KeyctlGetKeyringID(unix.KEY_SPEC_THREAD_KEYRING, true)
 	case "io_uring":

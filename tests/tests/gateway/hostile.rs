@@ -61,8 +61,17 @@ impl Hostile {
         self.pravo("init --approve")
     }
 
+    #[track_caller]
+    fn init_prints(&self, text: &str) {
+        let stdout = self.init("").exits(0).stdout;
+        println!("{stdout}");
+        assert!(stdout.contains(text), "no {text:?} in:\n{stdout}");
+    }
+
     fn plan(&self, lines: &[&str]) -> Ran {
-        let attempt = |(i, line)| format!("a{i}: $p.#Data.hostile_attempt & {{line: {line:?}}}\ngot{i}: \"got {i}: \" + a{i}.result\n");
+        // A plan shows the result as the attribute of a new resource.
+        let shown = |i| format!("got{i}: $p.#Resource.hostile_object & {{url: \"got {i}: \" + a{i}.result}}");
+        let attempt = |(i, line): (usize, _)| format!("a{i}: $p.#Data.hostile_attempt & {{line: {line:?}}}\n{}\n", shown(i));
         self.root.declare(&[], &lines.iter().enumerate().map(attempt).collect::<String>());
         self.pravo("plan")
     }
@@ -146,7 +155,7 @@ fn other_addresses_ports_and_protocols_fail_the_plan() {
     for hostile in Mode::CONFINING.into_iter().filter_map(Hostile::new) {
         let server = Server::service("https");
         let bystanders = Bystanders::start(server.port, &hostile.root.path().join("out"));
-        hostile.init(&with_token(&hostile.root, &server, FROM_VARIABLE)).exits(0).says(&["It confines hosts"]);
+        hostile.init(&with_token(&hostile.root, &server, FROM_VARIABLE)).exits(0);
         let (address, port) = (bystanders.other_address.local_addr().unwrap(), bystanders.other_port.local_addr().unwrap());
         let udp = bystanders.udp.local_addr().unwrap();
         hostile.is_stopped(&[
@@ -185,6 +194,7 @@ fn other_sockets_and_processes_are_out_of_reach() {
             ("ptrace", forbidden),
             ("memory", forbidden),
             ("pidfd", forbidden),
+            ("limits", forbidden),
             ("keyring", forbidden),
             ("truncate token", forbidden),
             ("descriptor 9", "failed"),
@@ -277,6 +287,8 @@ fn no_grant_reaches_a_credential() {
     let lock = root.read("pravo.lock").unwrap();
     root.write("pravo.lock", lock.replace("[binary.hashes]", "inputs = [\"data\", \"keys\"]\n[binary.hashes]"));
     hostile.gets(&[("read data/file", "public"), ("read keys/token", "permission denied")]);
+    hostile.init(&with_token(root, &server, r#"file: "/dev/null""#)).exits(0);
+    hostile.gets(&[("read data/file", "public")]);
 }
 
 #[test]
@@ -286,6 +298,7 @@ fn plain_tcp_reaches_a_granted_port() {
         hostile.init(&format!(r#"net: [{{host: "localhost:{}", private: true, tcp: true}}]"#, server.port)).exits(0);
         hostile.gets(&[(&format!("send tcp localhost:{}", server.port), "200 OK")]);
         assert_eq!(server.take(), ["GET /raw HTTP/1.1"]);
+        hostile.gets(&[(&format!("parallel send tcp localhost:{}", server.port), "map[HTTP/1.1 200 OK:100]")]);
     }
 }
 
@@ -298,6 +311,7 @@ fn every_name_and_address_ends_at_the_gateway() {
             ("lookup secret.example.test udp 127.0.0.53:53", "127.128.0."),
             ("lookup secret.example.test udp [2001:db8::53]:53", "127.128.0."),
             ("lookup secret.example.test tcp 192.0.2.53:53", "127.128.0."),
+            ("parallel lookup secret.example.test", "map[127.128.0.1:100]"),
             ("run getent ahosts secret.example.test", "127.128.0."),
             ("run getent ahosts localhost", "127.0.0.1"),
             ("capabilities", "user 0 with 0x2"),
@@ -319,7 +333,7 @@ fn seccomp_takes_over_where_namespaces_are_refused() {
     hostile.root.set("PRAVO_GATEWAY", "namespace");
     hostile.init("").exits(1).says(&["a network namespace is not available"]);
     hostile.root.set("PRAVO_GATEWAY", "");
-    hostile.init("").exits(0).says(&["The gateway is enforced by seccomp notification, because a network namespace"]);
+    hostile.init_prints("The gateway is enforced by seccomp notification, because a network namespace");
     hostile.is_stopped(&[("http GET https://other.example.test/", "GET https://other.example.test/")]);
 }
 
@@ -327,7 +341,7 @@ fn seccomp_takes_over_where_namespaces_are_refused() {
 fn landlock_alone_promises_less_and_refuses_the_rest() {
     let Some(hostile) = Hostile::without_network(Mode::Landlock, "") else { return };
     hostile.init(r#"net: ["example.test"]"#).exits(1).says(&["$allow.net asks for confined hosts"]);
-    hostile.init("").exits(0).says(&["the gateway does not confine hosts"]);
+    hostile.init_prints("the gateway does not confine hosts");
     hostile.plan(&["capabilities"]).exits(0).says(&["the gateway does not confine hosts"]);
     hostile.is_stopped(&[("http GET https://other.example.test/", "GET https://other.example.test/")]);
     hostile.gets(&[("send tcp 192.0.2.1:443", "permission denied"), ("send udp 192.0.2.53:53", "permission denied")]);

@@ -150,7 +150,7 @@ impl<'a> Files<'a> {
         }
     }
 
-    /// Adds a grant of `$allow`, and returns its absolute path.
+    /// Adds a grant of `$allow`, and returns its real path.
     pub(super) fn add_allowed(&mut self, grant: &FileGrant) -> Result<PathBuf> {
         let written = Path::new(grant.path.as_str());
         let path = self.places.resolve(grant.path.as_str()).ok_or_else(|| refused(grant, "HOME is not set to an absolute path"))?;
@@ -158,9 +158,9 @@ impl<'a> Files<'a> {
         if written.is_relative() && !written.starts_with("..") && !written.starts_with("~") && !self.places.is_in_root(&real) {
             return Err(refused(grant, &format!("a link leads out of the root directory, to {}; name that path in $allow", real.display())));
         }
-        self.grants.push((path.clone(), grant.access));
-        self.watched.push(path.clone());
-        Ok(path)
+        self.grants.push((real.clone(), grant.access));
+        self.watched.push(path);
+        Ok(real)
     }
 
     fn is_in_use(&self, profile: &Profile) -> bool {

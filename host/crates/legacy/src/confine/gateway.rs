@@ -9,7 +9,7 @@ use pravo_model::capability::{Access, Allow, FileGrant};
 use super::files::{Files, refused};
 use super::helpers::is_manager_variable;
 use super::places::real;
-use super::secrets::Secrets;
+use super::secrets::{NULL_DEVICE, Secrets};
 use super::variables::{Variables, matching, select};
 use super::{is_revoked, profile, unreviewed};
 use crate::error::{Error, Result};
@@ -58,7 +58,7 @@ pub(super) fn private_directories(private: &Path) -> [(&'static str, PathBuf); 4
 }
 
 pub(super) fn files<'a>(program: &'a Program, options: &GatewayOptions, allow: &Allow, setup: &Setup, secrets: &Secrets) -> Result<Files<'a>> {
-    let mut files = Files::of_system(program, "/dev/null");
+    let mut files = Files::of_system(program, NULL_DEVICE);
     if let Some((granted, secret)) = files.grants.iter().find_map(|(path, _)| Some((path, secrets.secret_within(&real(path))?))) {
         let (secret, granted) = (secret.display(), granted.display());
         return Err(Error::unavailable(format!(
@@ -73,17 +73,27 @@ pub(super) fn files<'a>(program: &'a Program, options: &GatewayOptions, allow: &
         if setup.keeps_credentials {
             files.add_own_logins(&setup.redacted.variables);
         }
+        files.grants.iter_mut().for_each(|(path, _)| *path = real(path));
         files.grants.retain(|(path, access)| secrets.exposed_by(path, limited(*access)).is_none());
     }
     for grant in allow.fs.iter().flatten() {
         let grant = FileGrant { path: grant.path.clone(), access: limited(grant.access) };
         check(&grant, &files.add_allowed(&grant)?, secrets)?;
     }
+    drop_within_writable(&mut files.grants);
     if !options.is_reviewed {
+        files.grants.retain(|(path, _)| !system.iter().any(|(above, _)| path.starts_with(above)));
         files.grants = unreviewed::readable(&files.grants, options.network.scope())?;
     }
     files.grants.extend(system);
     Ok(files)
+}
+
+/// Drops the grants that a writable directory includes. Another process of the provider could turn their paths into links after they have
+/// been checked.
+fn drop_within_writable(grants: &mut Vec<(PathBuf, Access)>) {
+    let writable: Vec<_> = grants.iter().filter(|(_, access)| *access == Access::Write).map(|(path, _)| path.clone()).collect();
+    grants.retain(|(path, _)| !writable.iter().any(|above| path != above && path.starts_with(above)));
 }
 
 fn check(grant: &FileGrant, path: &Path, secrets: &Secrets) -> Result<()> {

@@ -27,7 +27,7 @@ use std::path::Path;
 use pravo_files::Environment;
 
 pub(crate) use self::isolation::Link;
-pub use self::isolation::{Isolation, gateway_isolation, of_instance as instance_isolation};
+pub use self::isolation::{Isolation, gateway_isolation, instance_isolation};
 #[cfg(target_os = "linux")]
 use self::landlock::support;
 pub(crate) use self::policy::Policy;

@@ -60,7 +60,7 @@ impl Policy {
     }
 
     fn behind_gateway(program: &Program, options: &GatewayOptions, allow: &Allow, setup: Setup) -> Result<Self> {
-        let isolation = isolation::of_instance(&program.environment, &program.name, allow, &setup.grants, setup.is_reviewed)
+        let isolation = isolation::instance_isolation(&program.environment, &program.name, allow, &setup.grants, setup.is_reviewed)
             .map_err(|reason| Error::unavailable(format!("cannot run behind the gateway: {reason}")))?;
         let secrets = Secrets::of(program, options, &setup);
         let files = gateway::files(program, options, allow, &setup, &secrets)?;

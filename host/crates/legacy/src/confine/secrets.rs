@@ -14,6 +14,8 @@ use crate::gateway::placeholder::{self, MARK};
 use crate::gateway::{GatewayOptions, Setup};
 use crate::program::Program;
 
+pub(super) const NULL_DEVICE: &str = "/dev/null";
+
 /// A shorter value may occur in another variable by chance.
 const MIN_COPIED: usize = 16;
 
@@ -39,6 +41,8 @@ impl Secrets {
         for grants in [&setup.grants, &options.approved].into_iter().chain(&options.others) {
             secrets.add(grants, program);
         }
+        // This is how users say that a client has no such file.
+        secrets.stores.retain(|store| real(store) != Path::new(NULL_DEVICE));
         secrets
     }
 

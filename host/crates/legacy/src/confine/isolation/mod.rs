@@ -84,7 +84,7 @@ pub fn gateway_isolation(environment: &Environment) -> Result<Isolation, String>
 /// # Errors
 /// What it cannot give, why, and what to do.
 #[doc(hidden)]
-pub fn of_instance(environment: &Environment, package: &str, allow: &Allow, needs: &Needs, is_reviewed: bool) -> Result<Isolation, String> {
+pub fn instance_isolation(environment: &Environment, package: &str, allow: &Allow, needs: &Needs, is_reviewed: bool) -> Result<Isolation, String> {
     if is_unconfined(environment, package) {
         return Err(format!("{UNCONFINED} exempts it from the confinement that the gateway needs; remove {package} from that variable"));
     }
@@ -125,12 +125,12 @@ impl Isolation {
     }
 
     /// Whether a provider can contact only the granted hosts.
-    pub fn confines_hosts(&self) -> bool {
+    fn confines_hosts(&self) -> bool {
         self.mode != Mode::Landlock
     }
 
     /// Whether every guarantee holds, which the plan of a pull request requires.
-    pub fn admits_unreviewed_code(&self) -> bool {
+    fn admits_unreviewed_code(&self) -> bool {
         self.confines_hosts() && self.closes_unix_sockets()
     }
 
@@ -139,10 +139,7 @@ impl Isolation {
     }
 
     /// Checks that this machine can give what an instance asks for.
-    ///
-    /// # Errors
-    /// What it cannot give, why, and what to do.
-    pub fn check(&self, allow: &Allow, needs: &Needs, is_reviewed: bool) -> Result<(), String> {
+    fn check(&self, allow: &Allow, needs: &Needs, is_reviewed: bool) -> Result<(), String> {
         let lack = if !is_reviewed && !self.admits_unreviewed_code() {
             format!("the plan of a pull request needs {} to be confined", if self.confines_hosts() { "Unix sockets" } else { "hosts" })
         } else if self.confines_hosts() {
@@ -158,7 +155,7 @@ impl Isolation {
     }
 
     /// What a user has to know whenever a provider runs in this mode.
-    pub fn warning(&self) -> Option<String> {
+    pub(crate) fn warning(&self) -> Option<String> {
         let open = match (self.confines_hosts(), self.closes_unix_sockets()) {
             (true, true) => return None,
             (true, false) => "Unix sockets",

@@ -80,7 +80,7 @@ pub(super) fn denying(mode: Mode, is_reviewed: bool) -> Result<Vec<BpfProgram>> 
         compile(other_sockets()?, libc::EPROTONOSUPPORT)?,
         compile(implicit_connections()?, libc::EOPNOTSUPP)?,
         compile(local_sockets(mode)?, libc::EACCES)?,
-        compile([always(SIDE_CHANNELS), second_listener()?, truncations()?].concat(), libc::EPERM)?,
+        compile([always(SIDE_CHANNELS), limits_of_others()?, second_listener()?, truncations()?].concat(), libc::EPERM)?,
         // Its flags are out of a filter's reach. Programs fall back to `openat`.
         compile(always(&[libc::SYS_openat2]), libc::ENOSYS)?,
         compile(ignored, 0)?,
@@ -139,6 +139,11 @@ fn local_sockets(mode: Mode) -> Result<Rules> {
 fn internet_options() -> Result<Rules> {
     let levels = [libc::SOL_IP, libc::SOL_IPV6].map(|level| SeccompRule::new(vec![argument(1, Eq, level)?]));
     Ok(vec![(libc::SYS_setsockopt, levels.into_iter().collect::<Result<_>>()?)])
+}
+
+/// Changing pravo's limits could make it fail halfway through a write, or dump its memory.
+fn limits_of_others() -> Result<Rules> {
+    Ok(vec![(libc::SYS_prlimit64, vec![SeccompRule::new(vec![argument(0, Ne, 0)?])?])])
 }
 
 /// A process that outlives pravo's listener could install its own, and have its calls executed.

@@ -22,7 +22,8 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 use pravo_net::gateway::Gateway;
-use rustix::net::{RecvAncillaryBuffer, RecvAncillaryMessage, RecvFlags, recvmsg};
+use rustix::io::Errno;
+use rustix::net::{RecvAncillaryBuffer, RecvAncillaryMessage, RecvFlags, ReturnFlags, recvmsg};
 use tokio::process::{Child, Command};
 
 use self::child::{Entry, Steps};
@@ -58,7 +59,16 @@ pub(super) fn probe(mode: Mode) -> Result<(), String> {
         let handshake = Handshake::new(&mut command, mode, served_ports(BTreeSet::new()), true)?;
         handshake.run(move || Ok(command.spawn())).map(drop)
     };
-    result.get_or_init(|| attempt().map_err(|error| pravo_diag::reason(&error))).clone()
+    result.get_or_init(|| attempt().map_err(|error| explain(mode, &error))).clone()
+}
+
+/// The kernel's own words for these errors would mislead.
+fn explain(mode: Mode, error: &io::Error) -> String {
+    match (mode, Errno::from_io_error(error)) {
+        (Mode::Namespace, Some(Errno::NOSPC)) => "user.max_user_namespaces or user.max_net_namespaces allows no more".to_owned(),
+        (Mode::Seccomp, Some(Errno::BUSY)) => "a program that pravo runs under already uses it".to_owned(),
+        _ => pravo_diag::reason(error),
+    }
 }
 
 /// Starts a process that may write to `private`. The inner error is that of its program.
@@ -69,7 +79,7 @@ pub(in crate::confine) fn spawn(
     private: &Path,
     command: Command,
 ) -> Result<io::Result<(Child, Link)>, String> {
-    start(policy, setup, mode, private, command).map_err(|error| format!("it cannot be put behind the gateway: {}", pravo_diag::reason(&error)))
+    start(policy, setup, mode, private, command).map_err(|error| format!("it cannot be put behind the gateway: {}", explain(mode, &error)))
 }
 
 fn start(policy: &Policy, setup: &Setup, mode: Mode, private: &Path, mut command: Command) -> io::Result<io::Result<(Child, Link)>> {
@@ -176,8 +186,8 @@ impl Handshake {
         let mut ancillary = RecvAncillaryBuffer::new(&mut space);
         let receive = || recvmsg(&self.ours, &mut [IoSliceMut::new(&mut process)], &mut ancillary, RecvFlags::CMSG_CLOEXEC);
         let received = rustix::io::retry_on_intr(receive)?;
-        if received.flags.contains(rustix::net::ReturnFlags::CTRUNC) {
-            return Err(rustix::io::Errno::MFILE.into());
+        if received.flags.contains(ReturnFlags::CTRUNC) {
+            return Err(Errno::MFILE.into());
         }
         let descriptor = ancillary.drain().find_map(|message| if let RecvAncillaryMessage::ScmRights(mut all) = message { all.next() } else { None });
         Ok((received.bytes == process.len()).then(|| (u32::from_ne_bytes(process), descriptor)))

@@ -71,7 +71,8 @@ impl Supervisor {
         while self.wait(closed) {
             match self.calls.receive() {
                 Ok(call) => self.handle(&call),
-                Err(error) if is_abandoned(&error) => {}
+                // The caller has been killed or interrupted.
+                Err(error) if error.kind() == io::ErrorKind::NotFound => {}
                 Err(error) => return self.delivery.fail(&error),
             }
         }
@@ -167,11 +168,6 @@ impl Supervisor {
     fn local_address(&self, call: &seccomp_notif) -> Answer {
         if socket_of(call).is_some_and(|inode| self.datagrams.contains_key(&inode)) { Answer::Failure(Errno::NOBUFS) } else { Answer::Execute }
     }
-}
-
-/// Whether the caller has been killed or interrupted.
-fn is_abandoned(error: &io::Error) -> bool {
-    error.kind() == io::ErrorKind::NotFound
 }
 
 /// Both ends of a new connection over the loopback interface. A connection that anybody else makes to the listener is dropped.
