@@ -171,6 +171,9 @@ fn check_within(
     let wire = HttpRequest { method: method.as_str(), host: &host, path, query, headers: &request.headers, body: bytes };
     wire.check_sendable()?;
     let aws_scope = if route.cluster.is_some() { None } else { wire.aws_scope(grants)? };
+    if egress.login.is_some() {
+        wire.check_aws_credentials(grants)?;
+    }
     let is_read = match wire.check_read(grants) {
         Err(Denial::Credentials(_)) if request.issues_nothing => true,
         Err(denial) if phase == Phase::Plan => return Err(denial.into()),
