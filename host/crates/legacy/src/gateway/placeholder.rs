@@ -7,7 +7,7 @@ use base64::prelude::BASE64_STANDARD_NO_PAD;
 use memchr::memmem::Finder;
 
 /// Every placeholder contains this, unless its provider demands another alphabet.
-pub(crate) const MARK: &str = "PRAVOPLACEHOLDER";
+pub(crate) const MARK: &str = pravo_net::egress::PLACEHOLDER_MARK;
 
 /// Whether these bytes contain the mark, as it is or in Base64.
 pub(crate) fn is_in(bytes: &[u8]) -> bool {

@@ -32,6 +32,9 @@ const MAX_IDLE: usize = 16;
 /// An HTTP/2 connection is pinged after this much silence, because a dead one would block all requests to its host.
 const PING_AFTER: Duration = Duration::from_secs(30);
 
+/// Each HTTP/2 response buffers up to 2 MiB. A few that their provider does not read must not block all others on the connection.
+const CONNECTION_WINDOW: u32 = 64 << 20;
+
 /// How long requests wait for a host's first connection, which they can all share if it uses HTTP/2, before they open their own.
 const FIRST_CONNECTION: Duration = Duration::from_secs(2);
 
@@ -60,6 +63,7 @@ impl Client {
             .pool_timer(TokioTimer::new())
             .pool_max_idle_per_host(MAX_IDLE)
             .http2_keep_alive_interval(PING_AFTER)
+            .http2_initial_connection_window_size(CONNECTION_WINDOW)
             .http1_allow_obsolete_multiline_headers_in_responses(true)
             .http1_allow_spaces_after_header_name_in_responses(true)
             .http1_max_headers(MAX_HEADERS)

@@ -13,7 +13,7 @@ const PAUSE: Duration = Duration::from_millis(500);
 
 pub(super) type Chunks = BoxStream<'static, Result<Bytes, Error>>;
 
-/// Each method returns what can be passed on.
+/// The bytes that a method returns are passed on.
 pub(super) trait Filter: Sized + Send + 'static {
     /// Takes the next chunk.
     fn push(&mut self, chunk: Bytes) -> Result<Bytes, Error>;
@@ -26,10 +26,14 @@ pub(super) trait Filter: Sized + Send + 'static {
     /// The body has ended.
     fn finish(&mut self) -> Result<Bytes, Error>;
 
+    /// The body has broken off.
+    fn fail(&mut self, _error: &Error) {}
+
     fn apply(self, body: Chunks) -> Chunks {
         let next = |left: Option<(Chunks, Self, Duration)>| async move {
             let Some((mut body, mut filter, patience)) = left else { return Ok(None) };
-            Ok(Some(match tokio::time::timeout(patience, body.try_next()).await.ok().transpose()? {
+            let next = tokio::time::timeout(patience, body.try_next()).await.ok().transpose();
+            Ok(Some(match next.inspect_err(|error| filter.fail(error))? {
                 Some(Some(chunk)) => (filter.push(chunk)?, Some((body, filter, PAUSE))),
                 Some(None) => (filter.finish()?, None),
                 None => (filter.pause(), Some((body, filter, Duration::MAX))),

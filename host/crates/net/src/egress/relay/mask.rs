@@ -4,6 +4,7 @@
 //! resembles a secret, or a program that has its guesses echoed could learn one byte after another. So it is the last unfinished line, which
 //! also lets the events of a watch pass at once. Only when the server pauses is as little held back as possible.
 
+use std::collections::VecDeque;
 use std::io::{self, Write};
 
 use bytes::Bytes;
@@ -123,42 +124,45 @@ pub(super) struct GzipScanner {
     /// Whether the body has turned out not to be gzip, as a range from the middle of an object does.
     is_opaque: bool,
     held: Vec<u8>,
+    /// The length of each chunk that is held, and how much had been decoded at its end.
+    chunks: VecDeque<(usize, u64)>,
 }
 
 impl GzipScanner {
     pub(super) fn new(masker: Masker) -> Self {
-        Self { decoder: MultiGzDecoder::new(Search { masker, searched: 0, has_found: false }), is_opaque: false, held: Vec::new() }
+        let decoder = MultiGzDecoder::new(Search { masker, searched: 0, has_found: false });
+        Self { decoder, is_opaque: false, held: Vec::new(), chunks: VecDeque::new() }
     }
 
-    fn release(&mut self) -> Bytes {
-        std::mem::take(&mut self.held).into()
+    /// Returns the chunks that have no part in the last `undecided` bytes that were decoded.
+    fn release(&mut self, undecided: usize) -> Bytes {
+        let decided = self.decoder.get_ref().searched.saturating_sub(undecided as u64);
+        let count = self.chunks.partition_point(|(_, end)| *end <= decided);
+        let rest = self.held.split_off(self.chunks.drain(..count).map(|(length, _)| length).sum());
+        std::mem::replace(&mut self.held, rest).into()
     }
 }
 
 impl Filter for GzipScanner {
     fn push(&mut self, chunk: Bytes) -> Result<Bytes, Error> {
-        let before = self.decoder.get_ref().searched;
         self.is_opaque = self.is_opaque || self.decoder.write_all(&chunk).and_then(|()| self.decoder.flush()).is_err();
         let search = self.decoder.get_ref();
         if search.has_found {
             return Err(ErrorCode::Denied.because("the response contains the credential in a compressed stream, where it cannot be masked"));
         }
-        let (undecided, added) = (search.masker.held.len() as u64, search.searched - before);
-        if self.is_opaque || undecided == 0 || self.held.len() >= MAX_UNDECIDED {
-            return Ok([self.release(), chunk].concat().into());
-        }
-        let decided = if undecided <= added { self.release() } else { Bytes::new() };
+        let undecided = if self.is_opaque || self.held.len() >= MAX_UNDECIDED { 0 } else { search.masker.held.len() };
+        self.chunks.push_back((chunk.len(), search.searched));
         self.held.extend_from_slice(&chunk);
-        Ok(decided)
+        Ok(self.release(undecided))
     }
 
     fn pause(&mut self) -> Bytes {
         let masker = &self.decoder.get_ref().masker;
-        if masker.overlap(&masker.held) == 0 { self.release() } else { Bytes::new() }
+        self.release(masker.overlap(&masker.held))
     }
 
     fn finish(&mut self) -> Result<Bytes, Error> {
-        Ok(self.release())
+        Ok(self.release(0))
     }
 }
 

@@ -51,10 +51,19 @@ impl Filter for Recorder {
     }
 
     fn finish(&mut self) -> Result<Bytes, Error> {
-        if let (Some(response), Some(cassette)) = (self.response.take(), self.network.cassette()) {
-            cassette.exchange(&self.request, async { Ok(response) }).now_or_never().transpose()?;
-        }
-        Ok(Bytes::new())
+        self.record(Ok).map(|()| Bytes::new())
+    }
+
+    /// The part that has arrived would be played back as if it were complete.
+    fn fail(&mut self, error: &Error) {
+        let _ = self.record(|_| Err(error.clone()));
+    }
+}
+
+impl Recorder {
+    fn record(&mut self, outcome: impl FnOnce(Response) -> Result<Response, Error>) -> Result<(), Error> {
+        let (Some(response), Some(cassette)) = (self.response.take(), self.network.cassette()) else { return Ok(()) };
+        cassette.exchange(&self.request, async { outcome(response) }).now_or_never().transpose().map(drop)
     }
 }
 

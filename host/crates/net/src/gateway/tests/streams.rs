@@ -102,3 +102,15 @@ async fn streams_are_recorded_and_played_back() {
     replay.send(port, request(port, "GET /other", &[], empty())).await;
     replay.assert_refused("the recording has no request");
 }
+
+#[tokio::test]
+async fn a_response_that_broke_off_is_not_played_back_as_complete() {
+    let server = Server::plain(&[Answer::Cut("HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\na")]).await;
+    let [process, replay] = [(); 2].map(|()| Process::granted(server.port, json!({})));
+    let path = process.root.path().join("recording");
+    process.network.set_cassette(Cassette::record(&path).unwrap());
+    raw(process.connect(local(server.port)).await, &get(server.host(), "/")).await;
+    replay.network.set_cassette(Cassette::play(&path).unwrap());
+    assert_eq!(raw(replay.connect(local(server.port)).await, &get(server.host(), "/")).await, "");
+    replay.assert_nothing_refused();
+}
