@@ -145,7 +145,7 @@ fn the_hosts_of_settings_are_approved_and_a_removed_instance_is_destroyed_behind
     root.apply();
 
     let other = "-t address=https://vault.invalid";
-    root.pravo(&format!("init --check {other}")).exits(1).says(&["hashicorp/vault needs net vault.invalid:443 with your Vault credentials"]);
+    root.pravo(&format!("init --check {other}")).exits(1).says(&["hashicorp/vault needs net vault.invalid:443"]);
     root.pravo(&format!("init --approve {other}")).exits(0).says(&["Note: pravo.lock also approves the host 127.0.0.1"]);
     root.pravo("init --check").exits(0);
 

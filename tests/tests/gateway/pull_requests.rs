@@ -172,7 +172,10 @@ fn the_script_of_a_login_is_safe_from_components_and_from_the_change() {
     let providers = ["hashicorp/kubernetes", "hashicorp/local"];
     root.write("login.sh", "reviewed");
     root.declare(&providers, &format!(r#"{instances}file: $local.#Resource.local_file & {{filename: "login.sh", content: "edited"}}"#));
-    root.pravo("init --approve").exits(0);
+    // A kubeconfig that an apply has yet to write does not hold up the other approvals.
+    root.edit("$local: ", &format!("$later: kubernetes.#Provider & {{config_path: \"later\", {GATEWAY}}}\n$local: "));
+    let init = root.pravo("init --approve").exits(0).says(&["$later: its hosts are not known yet"]);
+    assert!(init.stdout.contains(r#"hashicorp/kubernetes needs pravo to run ["sh", "login.sh"]"#), "{}", init.stdout);
     root.pravo("apply --auto-approve").exits(1).says(&["permission denied"]);
     assert_eq!(root.read("login.sh").unwrap(), "reviewed");
 

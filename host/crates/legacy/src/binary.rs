@@ -73,6 +73,12 @@ impl Binary {
         gateway::needs(&self.sessions.program, allow, &schema.provider, config)
     }
 
+    /// The command that pravo would run to log in on behalf of an instance, if [`Binary::gateway_needs`] only has its hash.
+    #[doc(hidden)]
+    pub fn login_command(&self, schema: &ProviderSchema, allow: &Allow, config: &Value) -> Option<Vec<String>> {
+        gateway::command_line(&self.sessions.program, allow, &schema.provider, config)
+    }
+
     /// The files that pravo reads or runs to log in on behalf of an instance behind the gateway. Nothing is started.
     #[doc(hidden)]
     pub fn login_files(&self, schema: &ProviderSchema, allow: &Allow, config: &Value) -> CredentialFiles {

@@ -27,7 +27,7 @@
 //! |---|---|
 //! | How is a root read, and which state is opened? | `loader`, `root`, `workspace` |
 //! | Where do tags come from, and which source wins? | `parameters`, `tags` |
-//! | What may the code of a pull request read, start or approve? | `trust` |
+//! | What may the code of a pull request read, start or approve? | `trust`, with `trust::binaries` for Terraform's providers |
 //! | Which providers may run, and with which grants? | `providers` |
 //! | Which files are components not allowed to change? | `protected` |
 //! | Is an empty state really a new one? | `missing` |

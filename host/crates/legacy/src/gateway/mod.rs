@@ -77,6 +77,12 @@ pub(crate) fn needs(program: &Program, allow: &Allow, schema: &Block, config: &V
     grants::needs(services::of(&program.name).needs(&instance(program, allow, &allow.asked(), schema, config))?, allow, config)
 }
 
+/// The command that the login of an instance runs, if its approval does not show that.
+pub(crate) fn command_line(program: &Program, allow: &Allow, schema: &Block, config: &Value) -> Option<Vec<String>> {
+    unreviewed::check_settings(program, allow, schema, config).ok()?;
+    services::of(&program.name).command_line(&instance(program, allow, &allow.asked(), schema, config))
+}
+
 /// The files that the login of an instance comes from, as far as its configuration is known and approved.
 pub(crate) fn login_files(program: &Program, allow: &Allow, schema: &Block, config: &Value) -> CredentialFiles {
     let asked = allow.asked();

@@ -87,6 +87,11 @@ impl Inputs {
         is_readable.then(|| self.hashes.digest(&named)).flatten()
     }
 
+    /// Whether a provider's configuration names a file to read that does not exist. An apply may have to create it first.
+    pub fn names_missing_file(&self, config: &Value) -> bool {
+        self.find(Owner::Provider, config).iter().any(|one| one.certainty == Certainty::Sure && !one.is_written() && !one.path.exists())
+    }
+
     /// The attributes of a provider's configuration that name a file other than these, and not below a `granted` path.
     pub(crate) fn naming_others(&self, config: &Value, files: &[PathBuf], granted: &BTreeSet<GrantPath>) -> Vec<pravo_model::Path> {
         let is_other = |one: &Named| !self.is_below(granted, &one.real) && files.iter().all(|file| real(file) != one.real);

@@ -3,8 +3,12 @@
 //! The hosts and logins of a well-known provider follow from its settings, and only the evaluation shows whether a `#Provider` without
 //! `gateway: true` is an instance. So `init` asks about both along with the connections of components.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
+use std::sync::Arc;
 
+use pravo_legacy::Inputs;
+use pravo_model::Value;
 use pravo_model::capability::{Allow, Capabilities, Capability, InstanceAllow, Needs};
 use pravo_model::schema::ProviderSchema;
 use pravo_net::egress::Proxies;
@@ -24,6 +28,8 @@ struct Usage {
     behind_gateway: Option<Needs>,
     /// What the removed instances without the gateway ask for, or `None` if no instance runs without it.
     without_gateway: Option<Capabilities>,
+    /// The commands that the logins would run which are not approved yet.
+    commands: BTreeSet<Vec<String>>,
     /// Whether they may need more.
     is_partial: bool,
 }
@@ -32,35 +38,45 @@ struct Usage {
 pub(super) fn extend(loader: &Loader, root: &LoadedRoot, instances: &Instances, entry: &mut LockedBinary) -> Result<Changes, Error> {
     let package = entry.package.to_string();
     let Some(mut gateway) = entry.gateway.clone() else { return Ok(Changes::default()) };
-    let usage = Usage::of(loader, instances, entry, &gateway, &*root.providers.schema(&package)?)?;
+    let usage = Usage::of(loader, instances, entry, &gateway, &root.providers.schema(&package)?)?;
     let is_written = |behind_gateway| root.root.allows(&package).iter().any(|allow| allow.gateway == behind_gateway);
-    let (mut lines, mut withdrawn) = (Vec::new(), Vec::new());
-    if let Some(asked) = &usage.without_gateway {
-        if !std::mem::replace(&mut gateway.optional, true) {
-            lines.push(format!("needs to run without the gateway, with {}", pravo_legacy::default_grants(&entry.package.short())));
+    let mut lines = usage.without_gateway.as_ref().map(|asked| approve_without(entry, &mut gateway, asked)).unwrap_or_default();
+    let mut withdrawn = Vec::new();
+    if gateway.optional && !instances.is_partial {
+        match (&usage.without_gateway, &usage.behind_gateway) {
+            // Other tags may turn that `#Provider` into an instance.
+            (None, _) if is_written(false) => {
+                let note = "without the gateway, which this run does not use; set optional = false in its entry to withdraw that";
+                loader.reporter.note(&format!("Note: pravo.lock also approves running {} {note}.", entry.package.short()));
+            }
+            (None, _) => {
+                gateway.optional = false;
+                withdrawn.push("no longer runs without the gateway".to_owned());
+            }
+            (Some(_), None) if !is_written(true) => {
+                entry.gateway = None;
+                return Ok(Changes::new(lines, vec!["no longer runs behind the gateway".to_owned()]));
+            }
+            (Some(_), _) => {}
         }
-        let new = entry.unapproved(asked);
-        lines.extend(new.iter().map(|capability| format!("needs {capability}")));
-        entry.approved = entry.approved.union(&new);
-    } else if gateway.optional && !instances.is_partial && is_written(false) {
-        let note = "without the gateway, which this run does not use; set optional = false in its entry to withdraw that";
-        loader.reporter.note(&format!("Note: pravo.lock also approves running {} {note}.", entry.package.short()));
-    } else if gateway.optional && !instances.is_partial {
-        gateway.optional = false;
-        withdrawn.push("no longer runs without the gateway".to_owned());
-    }
-    if usage.behind_gateway.is_none() && gateway.optional && !instances.is_partial && !is_written(true) {
-        entry.gateway = None;
-        withdrawn.push("no longer runs behind the gateway".to_owned());
-        return Ok(Changes::new(lines, withdrawn));
     }
     let needs = usage.behind_gateway.unwrap_or_default();
     lines.extend(connect(&mut gateway, &needs, &Proxies::new(loader.environment())));
+    lines.extend(usage.commands.iter().map(|words| format!("needs pravo to run {words:?}")));
     if !usage.is_partial {
         unused(&gateway, &needs).for_each(|unused| note_unused(loader, &unused));
     }
     entry.gateway = Some(gateway);
     Ok(Changes::new(lines, withdrawn))
+}
+
+/// Approves running a binary without the gateway. Returns a line for each change.
+fn approve_without(entry: &mut LockedBinary, gateway: &mut LockedGateway, asked: &Capabilities) -> Vec<String> {
+    let is_new = !std::mem::replace(&mut gateway.optional, true);
+    let defaults = is_new.then(|| format!("needs to run without the gateway, with {}", pravo_legacy::default_grants(&entry.package.short())));
+    let new = entry.unapproved(asked);
+    entry.approved = entry.approved.union(&new);
+    defaults.into_iter().chain(new.iter().map(|capability| format!("needs {capability}"))).collect()
 }
 
 /// Checks that this machine can give what `$allow` asks for behind the gateway, before anything is approved or started.
@@ -79,9 +95,17 @@ fn check_isolation(loader: &Loader, package: &Package, allow: &Allow, needs: &Ne
 }
 
 impl Usage {
-    fn of(loader: &Loader, instances: &Instances, entry: &LockedBinary, gateway: &LockedGateway, schema: &ProviderSchema) -> Result<Self, Error> {
+    fn of(
+        loader: &Loader,
+        instances: &Instances,
+        entry: &LockedBinary,
+        gateway: &LockedGateway,
+        schema: &Arc<ProviderSchema>,
+    ) -> Result<Self, Error> {
         // Nothing is started, so the executable is not needed.
         let binary = program(loader, entry, PathBuf::new()).behind_gateway(gateway_options(loader, &wasm_host(loader)?, gateway));
+        let inputs = Inputs::new(&entry.package.short(), loader.directory(), Arc::clone(schema), loader.environment());
+        let is_settled = |config| Value::is_wholly_known(config) && !(loader.trust().is_reviewed() && inputs.names_missing_file(config));
         let mut usage = Self { is_partial: instances.is_partial, ..Self::default() };
         // The configuration at the last apply is not used for as long as the specification has the instance.
         for instance in instances.of(entry.package.to_string()).filter(|instance| instance.origin != Origin::Applied) {
@@ -97,7 +121,7 @@ impl Usage {
             let asked = allow.capabilities.asked();
             let needs = match binary.gateway_needs(schema, &allow.capabilities, &instance.config) {
                 Ok(needs) => needs,
-                Err(reason) if instance.origin == Origin::Specification && instance.config.is_wholly_known() => return Err(failed(reason)),
+                Err(reason) if instance.origin == Origin::Specification && is_settled(&instance.config) => return Err(failed(reason)),
                 Err(reason) => {
                     loader.reporter.note(&later(instance, instances, &reason));
                     usage.is_partial = true;
@@ -105,6 +129,9 @@ impl Usage {
                 }
             };
             check_isolation(loader, &entry.package, &allow.capabilities, &needs)?;
+            if !gateway.unapproved(&needs).net.is_empty() {
+                usage.commands.extend(binary.login_command(schema, &allow.capabilities, &instance.config));
+            }
             usage.behind_gateway = Some(usage.behind_gateway.unwrap_or_default().union(&needs));
         }
         Ok(usage)
@@ -122,18 +149,8 @@ fn later(instance: &Instance, instances: &Instances, reason: &str) -> String {
 /// Approves these needs, and the proxies for their hosts. Returns a line for each change.
 fn connect(gateway: &mut LockedGateway, needs: &Needs, configured: &Proxies) -> Vec<String> {
     let new = gateway.unapproved(&needs.union(&proxies_for(needs.net.iter(), configured)));
-    let mut lines: Vec<String> = new.iter().map(|capability| format!("needs {}", pravo_legacy::describe_need(&capability))).collect();
-    for cluster in &new.clusters {
-        // People connect to the same cluster with different plugins and proxies, so those approvals coexist.
-        let moved = gateway.connections.clusters.extract_if(.., |old| {
-            old.selector == cluster.selector
-                && (&old.server, &old.authority) != (&cluster.server, &cluster.authority)
-                && !needs.clusters.contains(old)
-        });
-        lines.extend(moved.map(|old| format!("no longer uses {old}")));
-    }
     gateway.connections = gateway.connections.union(&new);
-    lines
+    new.iter().map(|capability| format!("needs {}", pravo_legacy::describe_need(&capability))).collect()
 }
 
 /// The approved connections that cover none of these needs. Proxies are left out, because other machines use other ones.

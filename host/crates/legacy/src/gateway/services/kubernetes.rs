@@ -60,6 +60,10 @@ impl Service for Kubernetes {
         Ok(Login { secret, ..Login::default() })
     }
 
+    fn command_line(&self, instance: &Instance<'_>) -> Option<Vec<String>> {
+        self.context(&instance.settings).ok()??.command_line()
+    }
+
     fn redact(&self, instance: &Instance<'_>, mut variables: Variables) -> Redacted {
         let settings = &instance.settings;
         let is_granted = |name: &str| !name.starts_with("KUBE") && instance.asked.env.iter().any(|granted| granted.as_str() == name);

@@ -60,6 +60,11 @@ pub(super) trait Service: Sync {
     /// because validation needs a process even if there is no login.
     fn redact(&self, instance: &Instance<'_>, variables: Variables) -> Redacted;
 
+    /// The command that the login runs, for display, if the approval only has its hash.
+    fn command_line(&self, _instance: &Instance<'_>) -> Option<Vec<String>> {
+        None
+    }
+
     /// Whether the process logs in by itself, given what its `$allow` asks for. pravo cannot do that over plain TCP.
     fn keeps_credentials(&self, _asked: &Needs) -> bool {
         false
