@@ -1,16 +1,14 @@
 //! The real AWS provider behind the gateway, against moto with its checks of signatures turned on.
 
-use std::net::Ipv4Addr;
-use std::sync::Arc;
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::net::{Ipv4Addr, TcpListener};
 
 use pravo_tests::support::gateway::Mode;
 use pravo_tests::support::moto;
 use pravo_tests::support::parts::Server;
 use pravo_tests::support::root::Root;
-use rustls::ServerConfig;
-use tokio::net::{TcpListener, TcpStream};
-use tokio::runtime::Runtime;
-use tokio_rustls::TlsAcceptor;
+
+use crate::network::servers::{self, CERTIFICATE};
 
 const ROLES: &str = "arn:aws:iam::123456789012:role";
 
@@ -31,42 +29,33 @@ fn start(mode: Mode) -> Option<(Root, Server, [String; 2])> {
     Some((root, moto, key))
 }
 
-/// Puts TLS in front of a port, for as long as the runtime lives. Returns the URL and the certificate.
-fn with_tls(runtime: &Runtime, port: u16) -> (String, String) {
-    let certified = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
-    let builder = ServerConfig::builder_with_provider(rustls::crypto::aws_lc_rs::default_provider().into()).with_safe_default_protocol_versions();
-    let config = builder.unwrap().with_no_client_auth().with_single_cert(vec![certified.cert.der().clone()], certified.signing_key.into());
-    let (acceptor, listener) = (TlsAcceptor::from(Arc::new(config.unwrap())), runtime.block_on(TcpListener::bind((Ipv4Addr::LOCALHOST, 0))).unwrap());
-    let url = format!("https://localhost:{}", listener.local_addr().unwrap().port());
-    runtime.spawn(async move {
-        while let Ok((client, _)) = listener.accept().await {
-            let client = acceptor.accept(client);
-            tokio::spawn(async move {
-                tokio::io::copy_bidirectional(&mut client.await?, &mut TcpStream::connect((Ipv4Addr::LOCALHOST, port)).await?).await
-            });
-        }
-    });
-    (url, certified.cert.pem())
+/// Runs a command that has to succeed and print these texts.
+#[track_caller]
+fn prints(root: &Root, line: &str, texts: &[&str]) {
+    let ran = root.pravo(line).exits(0);
+    assert!(texts.iter().all(|text| ran.stdout.contains(text)), "{texts:?} are not all in:\n{}", ran.stdout);
 }
 
 /// The project assumes a role. Over TLS, the provider sends its uploads as `aws-chunked`.
 fn lives_from_init_to_destroy(mode: Mode, uses_tls: bool) {
     let Some((mut root, moto, [id, secret])) = start(mode) else { return };
-    let runtime = Runtime::new().unwrap();
-    let (url, certificate) = with_tls(&runtime, moto.port);
-    root.home.write("authority.pem", certificate);
+    let tls = servers::Server::tls_before(moto.port);
+    root.home.write("authority.pem", CERTIFICATE.cert.pem());
     root.set("AWS_CA_BUNDLE", "~/authority.pem");
     root.write("main.cue", format!("{}{OBJECTS}", include_str!("../../projects/aws/main.cue")));
-    root.write("gateway.cue", format!("package shop\n_endpoint: {:?}\n$aws: $allow: gateway: true\n", if uses_tls { url } else { moto.url() }));
+    root.write(
+        "gateway.cue",
+        format!("package shop\n_endpoint: {:?}\n$aws: $allow: gateway: true\n", if uses_tls { tls.url.clone() } else { moto.url() }),
+    );
     root.write("large.bin", (0..5_000_000u32).flat_map(u32::to_le_bytes).collect::<Vec<_>>());
     root.edit("access_key:                  \"test\"", &format!("access_key: {id:?}"));
     root.edit("secret_key:                  \"test\"", &format!("secret_key: {secret:?}"));
 
-    root.pravo("init --approve").exits(0).says(&["with your AWS credentials", &format!("{ROLES}/deploy")]);
-    root.apply().says(&["12 added"]);
+    prints(&root, "init --approve", &["with your AWS credentials", &format!("{ROLES}/deploy")]);
+    prints(&root, "apply --auto-approve", &["12 added"]);
     assert_eq!(root.pravo("output size").exits(0).stdout.trim(), "20000000");
     root.pravo("plan --detailed-exitcode --refresh=all").exits(0);
-    root.pravo("destroy --auto-approve").exits(0).says(&["12 destroyed"]);
+    prints(&root, "destroy --auto-approve", &["12 destroyed"]);
 }
 
 #[test]
@@ -77,6 +66,20 @@ fn a_project_lives_in_a_namespace() {
 #[test]
 fn a_project_lives_under_seccomp() {
     lives_from_init_to_destroy(Mode::Seccomp, false);
+}
+
+/// Starts a metadata service whose role has this key, and returns its URL.
+fn metadata_service([id, secret]: &[String; 2]) -> String {
+    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
+    let (url, keys) = (format!("http://{}", listener.local_addr().unwrap()), format!(r#"{{"AccessKeyId": "{id}", "SecretAccessKey": "{secret}"}}"#));
+    std::thread::spawn(move || {
+        for mut stream in listener.incoming().flatten() {
+            let head: Vec<_> = BufReader::new(&stream).lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
+            let body = if head.concat().contains("/security-credentials/role ") { keys.as_str() } else { "role" };
+            write!(stream, "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: {}\r\n\r\n{body}", body.len()).unwrap();
+        }
+    });
+    url
 }
 
 fn declare(root: &Root, settings: &str, body: &str) {
@@ -99,13 +102,13 @@ fn pravo_logs_in_as_the_provider_would() {
     root.set("AWS_PROFILE", "deploy");
     declare(&root, "allowed_account_ids: [\"123456789012\"]", body);
     root.pravo("init --approve").exits(0);
-    root.pravo("plan").exits(0).says(&["assumed-role/deploy/pravo in eu-west-1"]);
+    prints(&root, "plan", &["assumed-role/deploy/pravo in eu-west-1"]);
 
     // The specification cannot choose another role without approval.
     declare(&root, &format!("assume_role: {{role_arn: \"{ROLES}/audit\", session_name: \"review\", duration: \"20m\", tags: team: \"a\"}}"), body);
     root.pravo("plan").exits(1).says(&["role/audit", "pravo init"]);
     root.pravo("init --approve").exits(0);
-    root.pravo("plan").exits(0).says(&["assumed-role/audit/review"]);
+    prints(&root, "plan", &["assumed-role/audit/review"]);
 
     root.set("AWS_PROFILE", "wrong");
     let failed = root.pravo("plan").exits(1).says(&["cannot assume the role", "SignatureDoesNotMatch"]);
@@ -115,13 +118,15 @@ fn pravo_logs_in_as_the_provider_would() {
     root.pravo("init --approve").exits(0);
     // moto would demand a signature for this request, which has none.
     moto::check_signatures_after(&moto, 1);
-    root.pravo("plan").exits(0).says(&["assumed-role/deploy/pravo"]);
+    prints(&root, "plan", &["assumed-role/deploy/pravo"]);
 }
 
+/// The keys are those of an instance's role.
 #[test]
 fn a_plan_neither_writes_nor_gets_credentials_without_approval() {
-    let Some((mut root, moto, [id, secret])) = start(Mode::Seccomp) else { return };
-    root.set("AWS_ACCESS_KEY_ID", &id).set("AWS_SECRET_ACCESS_KEY", &secret).set("AWS_ENDPOINT_URL", &moto.url()).set("AWS_REGION", "eu-west-1");
+    let Some((mut root, moto, key)) = start(Mode::Seccomp) else { return };
+    root.set("AWS_EC2_METADATA_SERVICE_ENDPOINT", &metadata_service(&key)).set("AWS_EC2_METADATA_DISABLED", "false");
+    root.set("AWS_ENDPOINT_URL", &moto.url()).set("AWS_REGION", "eu-west-1");
     declare(&root, "", "run: $aws.#Data.aws_lambda_invocation & {function_name: \"f\", input: \"{}\"}\nout: run.result");
     root.pravo("init --approve").exits(0);
     root.pravo("plan").exits(1).says(&["only reads are sent", r#"reads: ["lambda:Invoke"]"#]);
@@ -133,7 +138,7 @@ fn a_plan_neither_writes_nor_gets_credentials_without_approval() {
     declare(&root, "", token);
     root.pravo("plan").exits(1).says(&["hands out credentials", r#"reads: ["ecr:GetAuthorizationToken"]"#]);
     declare(&root, "$allow: reads: [\"ecr:GetAuthorizationToken\"]", token);
-    root.pravo("init --approve").exits(0).says(&["ecr:GetAuthorizationToken (hands out credentials)"]);
+    prints(&root, "init --approve", &["ecr:GetAuthorizationToken (hands out credentials)"]);
     root.apply();
     assert_eq!(root.pravo("output --raw out").exits(0).stdout.trim(), "AWS");
 }

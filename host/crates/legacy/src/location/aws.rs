@@ -34,18 +34,23 @@ pub(crate) struct SharedFiles {
 }
 
 impl SharedFiles {
-    pub(crate) fn read(settings: &Settings<'_>) -> Self {
-        let read = |attribute, file| -> String { Self::paths(settings, attribute, file).iter().map(|path| settings.read(path) + "\n").collect() };
-        let config = read("shared_config_files", CONFIG_FILE);
-        let credentials = read("shared_credentials_files", CREDENTIALS_FILE);
+    fn read(settings: &Settings<'_>) -> Self {
+        Self::at(&Self::paths(settings), settings)
+    }
+
+    /// Reads these config files and credentials files.
+    pub(crate) fn at(paths: &[Vec<String>; 2], settings: &Settings<'_>) -> Self {
+        let [config, credentials] = paths.each_ref().map(|paths| paths.iter().map(|path| settings.read(path) + "\n").collect::<String>());
         let name = profile_name(settings).unwrap_or_else(|| "default".to_owned());
         let profile = go_sdk::profile(&config, &credentials, &name);
         Self { config, profile }
     }
 
-    /// The paths in an attribute, or else the one in the variable, or else the usual one.
-    pub(crate) fn paths(settings: &Settings<'_>, attribute: &str, (variable, usual): (&str, &str)) -> Vec<String> {
-        settings.list(attribute).unwrap_or_else(|| Vec::from_iter(settings.variable(&[variable]).or_else(|| settings.usual(usual))))
+    /// The paths of the config files and of the credentials files, as they are written.
+    pub(crate) fn paths(settings: &Settings<'_>) -> [Vec<String>; 2] {
+        [("shared_config_files", CONFIG_FILE), ("shared_credentials_files", CREDENTIALS_FILE)].map(|(attribute, (variable, usual))| {
+            settings.list(attribute).unwrap_or_else(|| Vec::from_iter(settings.variable(&[variable]).or_else(|| settings.usual(usual))))
+        })
     }
 
     pub(crate) fn region(&self, settings: &Settings<'_>) -> Option<String> {

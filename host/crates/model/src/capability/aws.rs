@@ -161,7 +161,7 @@ pub(super) enum HostKind {
 impl Signed {
     pub(super) fn new(scope: AwsScope, host: &Host, grant: &Host) -> Self {
         let kind = match Endpoint::of(host.name()) {
-            Some(endpoint) if endpoint.is_shared || endpoint.is_listed_for(&scope) || endpoint.is_interface() => HostKind::Service,
+            Some(endpoint) if endpoint.is_shared || endpoint.is_listed_for(&scope) => HostKind::Service,
             Some(_) => HostKind::Customer,
             None => HostKind::Other,
         };
@@ -172,19 +172,21 @@ impl Signed {
 
 /// What a name in one of AWS's domains says.
 struct Endpoint<'a> {
-    name: &'a str,
     service: &'a str,
     region: Option<&'a str>,
     /// The labels from the service leftwards, as the table of APIs lists them.
     prefix: String,
     /// Whether the name has no label that a customer could have chosen or been given.
     is_shared: bool,
+    /// Whether it is a VPC endpoint, as in `vpce-ID.api.ecr.REGION.vpce.amazonaws.com`.
+    is_interface: bool,
 }
 
 impl<'a> Endpoint<'a> {
     fn of(name: &'a str) -> Option<Self> {
         let mut domains = PARTITIONS.iter().flat_map(|(_, domains)| *domains).chain([CUSTOMERS_DOMAIN]);
         let labels = domains.find_map(|domain| name.strip_suffix(domain)?.strip_suffix('.'))?.rsplit('.');
+        let is_interface = labels.clone().next() == Some("vpce");
         let is_variant = |label: &&str| VARIANTS.contains(label);
         // The region comes just after the service or just before it. Anything further left may be the name of a bucket.
         let region = labels.clone().filter(|label| !is_variant(label)).take(2).find(|label| is_region(label));
@@ -195,7 +197,7 @@ impl<'a> Endpoint<'a> {
             label => ALIASES.iter().find(|(alias, _)| *alias == label).map_or(label, |(_, service)| service),
         };
         rest.reverse();
-        Some(Self { name, service, region, prefix: rest.join("."), is_shared: rest.len() == 1 })
+        Some(Self { service, region, prefix: rest.join("."), is_shared: rest.len() == 1 && !is_interface, is_interface })
     }
 
     /// A shared endpoint that is newer than the table is left to check the service itself, since signing names often differ from labels.
@@ -205,14 +207,9 @@ impl<'a> Endpoint<'a> {
     }
 
     fn is_listed_for(&self, scope: &AwsScope) -> bool {
-        let prefix = if self.is_interface() { self.prefix.split_once('.').map_or("", |(_, service)| service) } else { &self.prefix };
+        let behind_id = || self.prefix.trim_start_matches("bucket.").split_once('.').map_or("", |(_, service)| service);
+        let prefix = if self.is_interface { behind_id() } else { &self.prefix };
         Api::signed_as(&scope.service).any(|api| api.is_at(prefix))
-    }
-
-    /// Whether it is a VPC endpoint of a service, as in `vpce-ID.api.ecr.REGION.vpce.amazonaws.com`.
-    fn is_interface(&self) -> bool {
-        let is_customers = self.service.starts_with("vpce-svc-");
-        self.prefix.trim_start_matches("bucket.").starts_with("vpce-") && self.name.contains(".vpce.amazonaws.") && !is_customers
     }
 }
 

@@ -54,6 +54,7 @@ impl<'a> AwsRequest<'a> {
     /// Checks that no server would answer it with credentials, unless that is approved. This also judges requests that are ambiguous.
     pub(super) fn check_credentials(&self, grants: &Grants) -> Result<(), Denial> {
         let service = &self.signed.scope.service;
+        // These two take their actions from a form, which could be compressed or encoded in another way.
         if matches!(service.as_str(), "sts" | "redshift") && self.action().is_none() && self.request.body != Some(&[]) {
             return Err(Denial::AwsScope(format!("{service} hands out credentials, and pravo cannot tell which action this request runs")));
         }

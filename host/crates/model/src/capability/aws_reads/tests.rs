@@ -145,6 +145,7 @@ fn only_what_a_provider_signed_with_the_placeholder_is_signed_again() {
         (Call("ec2 POST mock/", &[FORM], &presigned), "presigned"),
         (Call("sqs POST b.mock.test/", &[FORM], "Action=ListQueues"), "not an endpoint"),
         (Call("execute-api GET a.execute-api.us-east-1.amazonaws.com/", &[], ""), "not an endpoint"),
+        (Call("execute-api GET vpce-1.execute-api.us-east-1.vpce.amazonaws.com/", &[], ""), "not an endpoint"),
         (Call("compute-1 GET ec2-1-2-3-4.compute-1.amazonaws.com/", &[], ""), "not an endpoint"),
     ] {
         let denial = call.with(PROVIDER, &[], |request, grants| request.aws_scope(grants)).unwrap_err().to_string();

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use pravo_net::aws::{AwsLogin, AwsSource, CONFIG_FILE, CREDENTIALS_FILE, Config, Files, Keys, Selection};
+use pravo_net::aws::{AwsLogin, AwsSource, Config, Files, Keys, Selection};
 use pravo_net::credential::{Login, Secret, expand_variables};
 use pravo_net::egress::TlsOptions;
 
@@ -28,19 +28,27 @@ pub(super) fn find(settings: &Settings<'_>) -> Result<Login, String> {
     Ok(Login { tls: tls(settings, &config)?, secret: Secret::Aws(Arc::new(AwsLogin { config, source })) })
 }
 
-/// The config files and the credentials files. The provider expands variables in the paths of its configuration.
-pub(super) fn shared_files(settings: &Settings<'_>) -> [Vec<PathBuf>; 2] {
-    [("shared_config_files", CONFIG_FILE), ("shared_credentials_files", CREDENTIALS_FILE)].map(|(attribute, file)| {
-        SharedFiles::paths(settings, attribute, file).iter().filter_map(|path| settings.path(&expanded(path, settings))).collect()
-    })
+/// The config files and the credentials files.
+pub(super) fn shared_paths(settings: &Settings<'_>) -> [Vec<PathBuf>; 2] {
+    expanded_paths(settings).map(|paths| paths.iter().filter_map(|path| settings.path(path)).collect())
 }
 
+/// The settings in the shared files that are no credentials.
+pub(super) fn shared_settings(settings: &Settings<'_>) -> SharedFiles {
+    SharedFiles::at(&expanded_paths(settings), settings)
+}
+
+fn expanded_paths(settings: &Settings<'_>) -> [Vec<String>; 2] {
+    SharedFiles::paths(settings).map(|paths| paths.iter().map(|path| expanded(path, settings)).collect())
+}
+
+/// The provider expands variables in paths.
 fn expanded(path: &str, settings: &Settings<'_>) -> String {
     expand_variables(path, settings.variables())
 }
 
 fn config(settings: &Settings<'_>) -> Result<Config, String> {
-    let (lenient, [config_files, credentials_files]) = (SharedFiles::read(settings), shared_files(settings));
+    let (lenient, [config_files, credentials_files]) = (shared_settings(settings), shared_paths(settings));
     let mut environment = settings.variables().clone().with_working_directory(settings.root());
     if settings.flag("skip_metadata_api_check", &[]) == Some(true) {
         environment = environment.with_variable("AWS_EC2_METADATA_DISABLED", "true");

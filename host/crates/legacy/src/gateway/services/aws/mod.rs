@@ -14,7 +14,7 @@ use super::endpoint::{Endpoint, approved};
 use super::{Instance, Redacted, Service};
 use crate::confine::variables::Variables;
 use crate::location::Settings;
-use crate::location::aws::{ANY_SERVICE, SharedFiles};
+use crate::location::aws::ANY_SERVICE;
 use crate::location::settings::{blocks, text};
 
 /// The public list that the data source `aws_ip_ranges` downloads without a signature.
@@ -37,7 +37,7 @@ impl Service for Aws {
         }
         settings.require_known(CHOICES.into_iter().chain(FILE_LISTS).chain(["endpoints", "insecure"]))?;
         roles::require_known(settings.config)?;
-        let (files, choices) = (SharedFiles::read(settings), choices(settings));
+        let (files, choices) = (login::shared_settings(settings), choices(settings));
         let mut terms = Terms::default();
         terms.extended = Some(ExtendedCredential::Provider(ProviderLogin { service: capability::Service::Aws, settings: choices.clone() }));
         let domains = AwsScope::domains(&files.region(settings).unwrap_or_default()).into_iter().filter_map(subdomains);

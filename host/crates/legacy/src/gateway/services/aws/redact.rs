@@ -63,7 +63,7 @@ const TOKEN_FILES: [&str; 2] = ["AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_CONTAINER_AU
 
 pub(super) fn without_login(instance: &Instance<'_>, mut variables: Variables) -> Redacted {
     let settings = &instance.settings;
-    let files = SharedFiles::read(settings);
+    let files = login::shared_settings(settings);
     variables.retain(|name, value| !value.is_empty() && is_kept(name));
     for (name, value) in from_profile(settings, &files) {
         variables.entry(name).or_insert(value.into());
@@ -98,5 +98,5 @@ fn secret_files(settings: &Settings<'_>, files: &SharedFiles) -> Vec<PathBuf> {
     let key = "web_identity_token_file";
     let named = [settings.within(roles::WEB_IDENTITY).get(key, &[]), files.profile.get(key).cloned()];
     let tokens = TOKEN_FILES.map(|name| settings.variable(&[name])).into_iter().chain(named).filter_map(|path| settings.path(&path?));
-    login::shared_files(settings).into_iter().flatten().chain(tokens).filter(|path| path.is_file()).collect()
+    login::shared_paths(settings).into_iter().flatten().chain(tokens).filter(|path| path.is_file()).collect()
 }
