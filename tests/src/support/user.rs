@@ -5,10 +5,13 @@ use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, lchown};
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::{Mutex, PoisonError};
 
 use super::sandbox::Sandbox;
 
 const NOBODY: u32 = 65534;
+
+static LINKING: Mutex<()> = Mutex::new(());
 
 /// Whether the tests run as root.
 pub(super) fn is_root() -> bool {
@@ -34,22 +37,31 @@ pub(super) fn hand_over(path: &Path) {
     }
 }
 
-/// A path at which every user can read a file or directory. If it is below a private directory, it is linked or copied into `public`.
+/// A path at which every user can read a file or directory. If it is below a private directory, it is linked or copied: a file into
+/// `public`, and a mirror of providers to a place that all tests share. Each new link changes a file's status, and pravo refuses a
+/// package that changes while it is hashed.
 pub(super) fn publish(path: &Path, public: &Sandbox, name: &str) -> PathBuf {
     let real = path.canonicalize().expect("the path exists");
     if real.ancestors().all(|above| above.metadata().is_ok_and(|metadata| metadata.mode() & 0o001 != 0)) {
         return path.to_owned();
     }
     fs::set_permissions(public.path(), Permissions::from_mode(0o755)).expect("a directory can be opened to others");
-    link_tree(&real, &public.path().join(name));
-    public.path().join(name)
+    let identity = real.metadata().map(|metadata| (metadata.dev(), metadata.ino(), metadata.ctime())).expect("the path exists");
+    let shared = std::env::temp_dir().join(format!("pravo-test-mirror-{}-{}-{}", identity.0, identity.1, identity.2));
+    let published = if real.is_dir() { shared } else { public.path().join(name) };
+    let _turn = LINKING.lock().unwrap_or_else(PoisonError::into_inner);
+    link_tree(&real, &published);
+    published
 }
 
 fn link_tree(from: &Path, to: &Path) {
+    let modified = |path: &Path| path.metadata().and_then(|metadata| metadata.modified()).ok();
     if from.is_dir() {
-        fs::create_dir(to).expect("a directory can be created");
+        fs::create_dir_all(to).expect("a directory can be created");
         fs::read_dir(from).expect("a directory can be read").flatten().for_each(|entry| link_tree(&entry.path(), &to.join(entry.file_name())));
-    } else {
+    } else if modified(to) < modified(from) {
+        // A fixture may have been rebuilt since an earlier run.
+        let _ = fs::remove_file(to);
         let file = from.canonicalize().expect("the file exists");
         fs::hard_link(&file, to).or_else(|_| fs::copy(&file, to).map(drop)).expect("a file can be copied");
     }
