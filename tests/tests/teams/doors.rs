@@ -51,6 +51,10 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
         "It implements reading and writing for the others.",
         &[("crates/files/src/read.rs", 4), ("crates/files/src/scope.rs", 4), ("crates/files/src/write.rs", 3)],
     ),
+    (
+        "It opens nothing: `pem_file` is the setting of GitHub's provider that holds a key.",
+        &[("crates/legacy/src/gateway/services/github.rs", 1), ("crates/net/src/credential/github.rs", 1)],
+    ),
     ("It starts a program for its callers, which are counted.", &[("crates/files/src/environment.rs", 1), ("crates/net/src/command.rs", 1)]),
     (
         "The change names the file, which is read within a scope. `package_name` and `Root::load` give no contents to a guarded run.",

@@ -62,7 +62,7 @@ fn manage_objects(cluster: &ApiServer, root: &Root) {
     let token = cluster.token("admin");
     root.home.write("token", &token);
     root.home.write("plugin.sh", PLUGIN);
-    let exec = format!(r#"api_version: "client.authentication.k8s.io/v1", command: "sh", args: [{:?}]"#, root.home.path().join("plugin.sh"));
+    let exec = format!(r#"api_version: "client.authentication.k8s.io/v1", command: "/bin/sh", args: [{:?}]"#, root.home.path().join("plugin.sh"));
     let instance = format!("host: {:?}, cluster_ca_certificate: {:?}, exec: {{{exec}}}", cluster.url(), authority(cluster));
     let declarations = format!(
         r#"$cluster: kubernetes.#Provider & {{{instance}, $allow: gateway: true}}
@@ -74,7 +74,7 @@ fn manage_objects(cluster: &ApiServer, root: &Root) {
     let providers = ["hashicorp/kubernetes", "hashicorp/external"];
     root.declare(&providers, &declarations);
     let shown = root.pravo("init --approve").exits(0).stdout;
-    assert!(shown.contains(r#"with your Kubernetes credentials (authority "sha256:"#) && shown.contains(r#"exec "sh sha256:"#), "{shown}");
+    assert!(shown.contains(r#"with your Kubernetes credentials (authority "sha256:"#) && shown.contains(r#"exec "/bin/sh sha256:"#), "{shown}");
     assert!(root.home.read("renewed").is_none(), "the plugin ran before its approval");
 
     let search = |pravo| assert_eq!(in_memory(pravo, "kubernetes", [&cluster.url(), &token]), [true, false]);
@@ -85,6 +85,11 @@ fn manage_objects(cluster: &ApiServer, root: &Root) {
         user: $cluster.#Resource.kubernetes_secret_v1 & {metadata: name: "user", data_wo: a: token.token, data_wo_revision: 1}"#;
     root.declare(&providers, &format!("{declarations}\n{request}"));
     root.pravo("plan").exits(1).says(&["only reads are sent before the apply", "POST /api/v1/namespaces/default/serviceaccounts/default/token"]);
+
+    let editor = format!(r#"$allow: fs: [{{path: {:?}, access: "write"}}], exec: "#, root.home.path().join("plugin.sh"));
+    root.declare(&providers, &declarations.replace("exec: ", &editor));
+    root.pravo("init --approve").exits(0);
+    root.pravo("plan").exits(1).says(&["plugin.sh, which credentials come from"]);
 
     root.declare(&providers, &declarations);
     root.pravo("destroy --auto-approve").exits(0);

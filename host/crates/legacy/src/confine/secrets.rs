@@ -36,17 +36,21 @@ impl Secrets {
         let (mut secrets, places) = (Self::default(), Places::new(&program.root, &program.environment));
         let usual = profile::credential_locations(&program.name).filter(|_| !setup.keeps_credentials).filter_map(|path| places.resolve(path));
         secrets.stores.extend(usual.chain(setup.redacted.secret_files.iter().map(|file| program.root.join(file))).flat_map(spellings));
+        secrets.add_files(&setup.login_files);
         for grants in [&setup.grants, &options.approved].into_iter().chain(&options.others) {
             secrets.add(grants, program);
         }
         secrets
     }
 
+    fn add_files(&mut self, files: &CredentialFiles) {
+        self.stores.extend(files.secrets.iter().cloned().flat_map(spellings));
+        self.scripts.extend(files.scripts.iter().cloned().flat_map(spellings));
+        self.trusted.extend(files.authorities.iter().chain(&files.directories).cloned().flat_map(spellings));
+    }
+
     fn add(&mut self, grants: &Grants, program: &Program) {
-        let files = CredentialFiles::of(grants, &program.root, &program.environment);
-        self.stores.extend(files.secrets.into_iter().flat_map(spellings));
-        self.scripts.extend(files.scripts.into_iter().flat_map(spellings));
-        self.trusted.extend(files.authorities.into_iter().chain(files.directories).flat_map(spellings));
+        self.add_files(&CredentialFiles::of(grants, &program.root, &program.environment));
         for terms in grants.net.iter().map(|host| host.terms()) {
             let variable = |source: &SecretSource| if let SecretSource::Env(name) = source { Some(name.as_str().to_owned()) } else { None };
             self.variables.extend(terms.credential_sources().filter_map(variable));

@@ -45,6 +45,8 @@ pub struct GatewayOptions {
 pub(crate) struct Setup {
     pub(crate) redacted: Redacted,
     pub(crate) gateway: Arc<Gateway>,
+    /// What pravo reads and runs for the provider's login.
+    pub(crate) login_files: CredentialFiles,
     /// What the gateway lets through.
     pub(crate) grants: Grants,
     pub(crate) is_reviewed: bool,
@@ -63,11 +65,12 @@ impl Setup {
         let access = if config.is_null() || !config.is_wholly_known() { Ok(Default::default()) } else { access(program, options, allow, &instance) };
         let obstacle = access.as_ref().err().map(|reason| Error::unavailable(format!("cannot run behind the gateway: {reason}")));
         let (grants, login) = access.unwrap_or_default();
+        let login_files = CredentialFiles::of_login(&login, &program.root, &program.environment);
         let egress = Egress::new(Arc::clone(&options.network), &program.name, grants.clone(), options.limits.clone()).with_login(login);
         let gateway = Gateway::new(egress).map_err(|error| program.cannot_start(&error.message))?;
         let redacted = service.redact(&instance, granted(&program.environment, &program.name, allow));
         let keeps_credentials = options.is_reviewed && keeps_credentials(program, allow);
-        Ok(Self { redacted, gateway, grants, is_reviewed: options.is_reviewed, keeps_credentials, obstacle })
+        Ok(Self { redacted, gateway, login_files, grants, is_reviewed: options.is_reviewed, keeps_credentials, obstacle })
     }
 }
 

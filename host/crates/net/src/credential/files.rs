@@ -33,7 +33,7 @@ impl CredentialFiles {
             files.secrets.extend(terms.credential_sources().filter_map(file));
             files.authorities.extend(terms.authority.iter().filter_map(file));
             if let Some(ExtendedCredential::Provider(login)) = &terms.extended {
-                login.settings.values().for_each(|value| files.add_setting(value, root, environment));
+                login.settings.iter().for_each(|(name, value)| files.add_setting(name, value, root, environment));
             }
             for source in terms.sources() {
                 if let SecretSource::Command(words) = source {
@@ -70,10 +70,16 @@ impl CredentialFiles {
         }
     }
 
-    /// Adds the files that a setting of a Terraform provider's login names.
-    fn add_setting(&mut self, value: &str, root: &Path, environment: &Environment) {
+    /// Adds the files that a setting of a Terraform provider's login names. Certificates and programs are no secrets, and often are
+    /// in the system's directories, which every provider can read.
+    fn add_setting(&mut self, name: &str, value: &str, root: &Path, environment: &Environment) {
         let named = [value.to_owned(), expand_variables(value, environment)].into_iter().flat_map(|text| paths_in(&text, root, environment));
-        self.secrets.extend(named.filter(|path| path.is_file()));
+        let kind = match name {
+            "ca_cert_file" | "cert_file" | "custom_ca_bundle" => &mut self.authorities,
+            "exec" => &mut self.scripts,
+            _ => &mut self.secrets,
+        };
+        kind.extend(named.filter(|path| path.is_file()));
     }
 
     /// Adds the program, whose path is relative to `directory`, and the paths in its arguments, including those inside a shell command.

@@ -154,7 +154,8 @@ fn is_real(text: &str) -> bool {
 }
 
 fn is_secret(name: &str, value: &str) -> bool {
-    is_real(value) && (looks_like_credential(without_file_ending(name).unwrap_or(name), value) || name.eq_ignore_ascii_case("cookie"))
+    let is_login_header = name.eq_ignore_ascii_case("cookie") || value.starts_with("Bearer ");
+    is_real(value) && (is_login_header || looks_like_credential(without_file_ending(name).unwrap_or(name), value))
 }
 
 fn has_real_text(value: &Value) -> bool {
