@@ -59,13 +59,8 @@ pub(super) fn private_directories(private: &Path) -> [(&'static str, PathBuf); 4
 
 pub(super) fn files<'a>(program: &'a Program, options: &GatewayOptions, allow: &Allow, setup: &Setup, secrets: &Secrets) -> Result<Files<'a>> {
     let mut files = Files::of_system(program, NULL_DEVICE);
-    if let Some((granted, secret)) = files.grants.iter().find_map(|(path, _)| Some((path, secrets.secret_within(&real(path))?))) {
-        let (secret, granted) = (secret.display(), granted.display());
-        return Err(Error::unavailable(format!(
-            "cannot run behind the gateway: it can read {granted}, so move the credentials in {secret} elsewhere"
-        )));
-    }
     let system = std::mem::take(&mut files.grants);
+    system.iter().try_for_each(|(path, _)| check_system(&real(path), program, options, secrets))?;
     let limited = |access| if options.is_reviewed { access } else { Access::Read };
     if !is_revoked(allow.fs.as_ref()) {
         files.add_workspace();
@@ -87,6 +82,16 @@ pub(super) fn files<'a>(program: &'a Program, options: &GatewayOptions, allow: &
     }
     files.grants.extend(system);
     Ok(files)
+}
+
+/// Checks a real path that no provider can do without.
+fn check_system(granted: &Path, program: &Program, options: &GatewayOptions, secrets: &Secrets) -> Result<()> {
+    let exposed = match secrets.secret_within(granted) {
+        Some(secret) => format!("the credentials in {}", secret.display()),
+        None if !options.is_reviewed && real(&program.root).starts_with(granted) => "the checkout with its .git".to_owned(),
+        None => return Ok(()),
+    };
+    Err(Error::unavailable(format!("cannot run behind the gateway: it can read {}, so move {exposed} elsewhere", granted.display())))
 }
 
 /// Drops the grants that a writable directory includes. Another process of the provider could turn their paths into links after they have
