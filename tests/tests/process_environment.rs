@@ -9,7 +9,7 @@ const EXEMPT: &[&str] = &[
     // It takes the snapshot.
     "crates/files/src/environment.rs",
     // Some third-party libraries read the process's environment. This file refuses their logins if the caller's is different.
-    "crates/state/src/remote/process.rs",
+    "crates/net/src/login/process.rs",
 ];
 
 /// The items of `std::env` that do not depend on variables or the working directory.

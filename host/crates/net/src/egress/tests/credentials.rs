@@ -201,3 +201,17 @@ async fn a_credential_follows_the_configuration_only_to_a_pinned_host() {
     }
     assert!(pinned.requests()[0].contains(SECRET) && other.connections() == 0);
 }
+
+#[tokio::test]
+async fn the_id_of_an_aws_key_is_masked_except_in_a_listing() {
+    const ID: &str = "AKIAIOSFODNN7EXAMPLE";
+    let (own, body) = (certified("127.0.0.1"), format!("<Id>{ID}</Id><Key>{SECRET}</Key>"));
+    let answers = [Answer::new(200, "", body.as_bytes()), Answer::new(403, "", body.as_bytes()), Answer::Echo];
+    let server = Server::tls(&own, None, &answers).await;
+    let keys = json!({"AccessKeyId": ID, "SecretAccessKey": SECRET}).to_string();
+    let client = client(&server, &own, json!({"aws": {"region": "r", "service": "iam", "keys": {"command": ["echo", keys]}}}));
+    for shows_id in [true, false, false] {
+        let body = String::from_utf8(client.plan(server.get()).await.unwrap().body).unwrap();
+        assert_eq!((body.contains(ID), body.contains(SECRET)), (shows_id, false), "{body}");
+    }
+}
