@@ -89,7 +89,7 @@ fn manage_objects(cluster: &ApiServer, root: &Root) {
     let editor = format!(r#"$allow: fs: [{{path: {:?}, access: "write"}}], exec: "#, root.home.path().join("plugin.sh"));
     root.declare(&providers, &declarations.replace("exec: ", &editor));
     root.pravo("init --approve").exits(0);
-    root.pravo("plan").exits(1).says(&["plugin.sh, which credentials come from"]);
+    root.pravo("plan --refresh=all").exits(1).says(&["plugin.sh, which credentials come from"]);
 
     root.declare(&providers, &declarations);
     root.pravo("destroy --auto-approve").exits(0);
