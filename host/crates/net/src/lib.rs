@@ -3,6 +3,9 @@
 //! This crate is internal to pravo, and has no stable API. It takes variables and the home directory from an
 //! [`Environment`](pravo_files::Environment), and knows nothing about WebAssembly, states or registries.
 //!
+//! The exception is the AWS SDK, which reads the variables of a container's login, and `HOME` for single sign-on, from the process.
+//! `login/process.rs` refuses those logins if the two environments differ.
+//!
 //! There are two clients. `egress` sends requests on behalf of code that is not trusted, and enforces its grants. `download` fetches
 //! packages on behalf of the operator.
 //!

@@ -24,7 +24,7 @@
 //! | How is a long history read with few requests? | `log::segments`, `log::walk` |
 //! | How is history pruned, purged, backed up or salvaged? | `history`, `state::prune`, `log::rewrite`, `state::backup` |
 //! | What must a store support, and what if a response is lost? | `remote`, `remote::client` |
-//! | Which login opens a bucket, and when is it renewed? | `remote::aws::source`, `remote::google`, `remote::azure`, `remote::login::cache` |
+//! | Which login opens a bucket, and when is it renewed? | `remote::aws::login`, `remote::google`, `remote::azure`, `remote::login::cache` |
 //! | Which proxies, authorities and redirects apply? | `remote::network`, `remote::transport`, `remote::verifier` |
 //! | How are states and plan files encrypted? | `crypto`, `log::rekey` |
 //! | What happens to results that the store did not accept? | `log::unrecorded`, `state::recover` |
@@ -37,7 +37,7 @@
 //! crate starts get exactly those variables. [`State::new`] and [`RedbStore::new`] use a snapshot of the process's environment.
 //!
 //! Some libraries read the process's environment and cannot be given another one. If that could change the identity or the server, the
-//! login is refused unless both environments agree (`remote::process`):
+//! login is refused unless both environments agree (`pravo_net::login::process`):
 //!
 //! | Login | Library | What must agree |
 //! |---|---|---|
