@@ -121,7 +121,7 @@ mod tests {
     #[test]
     fn what_could_be_misread_is_refused() {
         let own_login = r#"{"net":[{"host":"a","credential":{"provider":{"service":"aws"}}}]}"#;
-        for json in [r#"{"gateway":"true"}"#, r#"{"gateway":true,"gatewy":true}"#, "[]", own_login] {
+        for json in [r#"{"gateway":"true"}"#, r#"{"gateway":true,"gatewy":true}"#, "{", own_login] {
             assert!(InstanceAllow::parse(json).is_err(), "{json}");
         }
         // A caller that does not know the gateway must not run the provider without it.

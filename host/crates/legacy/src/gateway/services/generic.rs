@@ -1,6 +1,7 @@
 //! The providers whose credentials pravo cannot find by itself. Their hosts and credentials come from `$allow` alone.
 
 use pravo_model::capability::Needs;
+use pravo_model::schema::Kind;
 use pravo_net::credential::Login;
 
 use super::{Instance, Redacted, Service};
@@ -10,6 +11,8 @@ pub(super) enum Generic {
     Unknown,
     /// It has no credentials, so a variable that looks like one belongs to another program.
     Offline,
+    /// It reports the answers to DNS queries, which the gateway makes up.
+    Dns,
     Google,
     Azure,
 }
@@ -51,6 +54,14 @@ impl Service for Generic {
     fn redact(&self, instance: &Instance<'_>, variables: Variables) -> Redacted {
         let redacted = instance.unredacted(variables);
         if self.keeps_credentials(instance.asked) { redacted } else { instance.without_secrets(redacted) }
+    }
+
+    fn unsupported(&self, kind: Kind, type_name: &str) -> Option<&'static str> {
+        match kind {
+            Kind::Data if type_name == "tls_certificate" => Some("it would report the gateway's certificate; use the bundled tls provider"),
+            _ if matches!(self, Self::Dns) => Some("it would get the gateway's addresses instead of real records; use an instance without the gateway"),
+            _ => None,
+        }
     }
 
     fn keeps_credentials(&self, asked: &Needs) -> bool {

@@ -88,6 +88,7 @@ pub(super) fn of(package: &str) -> &'static dyn Service {
         "cloudflare/cloudflare" => &cloudflare::Cloudflare,
         "datadog/datadog" => &datadog::Datadog,
         "cyrilgdn/postgresql" => &postgresql::Postgresql,
+        "hashicorp/dns" => &Generic::Dns,
         "hashicorp/google" | "hashicorp/google-beta" => &Generic::Google,
         "hashicorp/azurerm" | "hashicorp/azuread" | "azure/azapi" => &Generic::Azure,
         "hashicorp/archive"
