@@ -88,6 +88,10 @@ impl Action {
         text.split_once(':').map(|(service, name)| Self::new(service, name)).filter(Self::is_well_formed)
     }
 
+    pub(super) fn name(&self) -> &str {
+        &self.name
+    }
+
     pub(super) fn is_well_formed(&self) -> bool {
         super::aws::is_name(&self.service) && (1..=128).contains(&self.name.len()) && self.name.bytes().all(|byte| byte.is_ascii_alphanumeric())
     }

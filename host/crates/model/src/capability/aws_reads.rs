@@ -48,7 +48,7 @@ impl<'a> AwsRequest<'a> {
             return Err(None);
         }
         let is_read = |action: &Action| looks_like_read && !action.has_effects() && !self.may_write_elsewhere();
-        actions.into_iter().find(|action| !is_read(action) && !is_approved(action, grants)).map_or(Ok(()), |action| Err(Some(action)))
+        actions.into_iter().find(|action| !is_read(action) && !self.is_approved(action, grants)).map_or(Ok(()), |action| Err(Some(action)))
     }
 
     /// Checks that no server would answer it with credentials, unless that is approved. This also judges requests that are ambiguous.
@@ -58,10 +58,14 @@ impl<'a> AwsRequest<'a> {
         if matches!(service.as_str(), "sts" | "redshift") && self.action().is_none() && self.request.body != Some(&[]) {
             return Err(Denial::AwsScope(format!("{service} hands out credentials, and pravo cannot tell which action this request runs")));
         }
-        match self.mentioned().into_iter().find(|action| action.issues_credentials() && !is_approved(action, grants)) {
+        match self.mentioned().into_iter().find(|action| action.issues_credentials() && !self.is_approved(action, grants)) {
             Some(action) => Err(Denial::AwsCredentials(crate::text::one_line(&action.to_string(), 200))),
             None => Ok(()),
         }
+    }
+
+    fn is_approved(&self, action: &Action, grants: &Grants) -> bool {
+        grants.reads.iter().any(|rule| rule.approves(action, self.request))
     }
 
     /// Returns `None` if the request is ambiguous, or does not follow a protocol of its service.
@@ -168,10 +172,6 @@ fn routed(apis: impl Iterator<Item = &'static Api>, resource: &Resource<'_>) -> 
     let mut routes: Vec<_> = apis.flat_map(|api| api.routes(resource).into_iter().map(move |route| (api, route))).collect();
     routes.sort_by_cached_key(|(_, route)| std::cmp::Reverse(route.precedence()));
     routes.into_iter().map(|(api, route)| Action::new(api.name(), route.operation)).collect()
-}
-
-fn is_approved(action: &Action, grants: &Grants) -> bool {
-    grants.reads.iter().any(|rule| rule.aws_action().is_some_and(|approved| approved.is(action)))
 }
 
 /// The API and the operation in `/service/API/operation/NAME`.

@@ -6,7 +6,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 use super::aws_actions::Action;
-use super::{CapabilityError, Host};
+use super::{CapabilityError, Host, HttpRequest};
 
 /// A request that may be sent before the apply: `METHOD [host]/path[?name=value&…]`, or an action of AWS as `service:Action`.
 ///
@@ -50,9 +50,17 @@ impl ReadRule {
     }
 
     pub(super) fn aws_action(&self) -> Option<&Action> {
+        if let Rule::Aws(action) = &self.0 { Some(action) } else { None }
+    }
+
+    /// Whether it approves an action of AWS by name. A rule for a request does so if it matches, and spells the action out in its query.
+    pub(super) fn approves(&self, action: &Action, request: &HttpRequest<'_>) -> bool {
         match &self.0 {
-            Rule::Aws(action) => Some(action),
-            Rule::Request(_) => None,
+            Rule::Aws(approved) => approved.is(action),
+            Rule::Request(pattern) => {
+                pattern.query.iter().any(|(name, value)| name == "Action" && value == action.name())
+                    && pattern.matches(request.method, request.host, request.path, request.query)
+            }
         }
     }
 }

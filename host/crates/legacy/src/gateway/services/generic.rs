@@ -59,7 +59,9 @@ impl Service for Generic {
     fn unsupported(&self, kind: Kind, type_name: &str) -> Option<&'static str> {
         match kind {
             Kind::Data if type_name == "tls_certificate" => Some("it would report the gateway's certificate; use the bundled tls provider"),
-            _ if matches!(self, Self::Dns) => Some("it would get the gateway's addresses instead of real records; use an instance without the gateway"),
+            _ if matches!(self, Self::Dns) => {
+                Some("it would get the gateway's addresses instead of real records; use an instance without the gateway")
+            }
             _ => None,
         }
     }

@@ -133,6 +133,15 @@ fn credentials_cannot_be_had_by_an_ambiguous_request_or_a_rule_for_paths() {
 }
 
 #[test]
+fn a_rule_that_spells_out_an_action_approves_its_credentials() {
+    let call = Call("sts GET mock/?Action=GetSessionToken", &[], "");
+    assert_eq!(call.verdict(&["GET /?Action=GetSessionToken"]), Ok(()));
+    for rule in ["GET /?Action=*", "GET other/?Action=GetSessionToken"] {
+        assert!(call.verdict(&[rule]).unwrap_err().contains(ISSUES), "{rule}");
+    }
+}
+
+#[test]
 fn only_what_a_provider_signed_with_the_placeholder_is_signed_again() {
     let own_key = ("Authorization", "AWS4-HMAC-SHA256 Credential=AKIAOTHER/20260101/us-east-1/s3/aws4_request");
     let presigned = format!("Action=CopySnapshot&PresignedUrl=X-Amz-Credential%3D{AWS_PLACEHOLDER_KEY}");
