@@ -142,3 +142,25 @@ fn a_plan_neither_writes_nor_gets_credentials_without_approval() {
     root.apply();
     assert_eq!(root.pravo("output --raw out").exits(0).stdout.trim(), "AWS");
 }
+
+#[test]
+fn requests_are_logged_listed_and_replayed() {
+    let Some((mut root, moto, [id, secret])) = start(Mode::Namespace) else { return };
+    root.set("AWS_ENDPOINT_URL", &moto.url()).set("AWS_ACCESS_KEY_ID", &id).set("AWS_SECRET_ACCESS_KEY", &secret);
+    // Creating it takes a random idempotency token, and two of its reads differ only in a header.
+    let body = r#"kept: $aws.#Resource.aws_secretsmanager_secret & {name: "kept", tags: {a: "1", b: "2", c: "3"}}"#;
+    declare(&root, r#"region: "eu-west-1""#, body);
+    root.pravo("init --approve").exits(0);
+    root.set("PRAVO_HTTP_RECORD", "recording");
+    root.pravo("apply --auto-approve --log http").exits(0).says(&["(secretsmanager:CreateSecret) provider=hashicorp/aws status=200"]);
+    root.set("PRAVO_HTTP_RECORD", "");
+    let arn = root.pravo("output --raw kept.arn").exits(0).stdout;
+    let host = format!(r#"{{host: "127.0.0.1:{}", private: true}}"#, moto.port);
+    prints(&root, "grants", &["//   secretsmanager:DescribeSecret\n", &format!("\tnet: [\n\t\t{host},\n\t]\n")]);
+
+    drop(moto);
+    root.pravo("state rm kept").exits(0);
+    declare(&root, &format!("region: \"eu-west-1\"\n$allow: net: [{host}]"), body);
+    root.set("PRAVO_HTTP_REPLAY", "recording").set("AWS_ACCESS_KEY_ID", "").set("AWS_SECRET_ACCESS_KEY", "");
+    prints(&root, "apply --auto-approve", &["1 added", arn.trim()]);
+}
