@@ -147,8 +147,13 @@ fn a_plan_neither_writes_nor_gets_credentials_without_approval() {
 fn requests_are_logged_listed_and_replayed() {
     let Some((mut root, moto, [id, secret])) = start(Mode::Namespace) else { return };
     root.set("AWS_ENDPOINT_URL", &moto.url()).set("AWS_ACCESS_KEY_ID", &id).set("AWS_SECRET_ACCESS_KEY", &secret);
-    // Creating it takes a random idempotency token, and two of its reads differ only in a header.
-    let body = r#"kept: $aws.#Resource.aws_secretsmanager_secret & {name: "kept", tags: {a: "1", b: "2", c: "3"}}"#;
+    // Creating the secret takes a random idempotency token, and two of its reads differ only in a header. So do the two identities.
+    let body = &format!(
+        r#"kept: $aws.#Resource.aws_secretsmanager_secret & {{name: "kept", tags: {{a: "1", b: me.arn, c: auditor.arn}}}}
+        $audit: aws.#Provider & {{region: "eu-west-1", assume_role: role_arn: "{ROLES}/audit", $allow: gateway: true}}
+        me: $aws.#Data.aws_caller_identity
+        auditor: $audit.#Data.aws_caller_identity"#
+    );
     declare(&root, r#"region: "eu-west-1""#, body);
     root.pravo("init --approve").exits(0);
     root.set("PRAVO_HTTP_RECORD", "recording");

@@ -14,7 +14,7 @@ use crate::providers::diagnostics::Failed;
 use crate::providers::instances::slot_of;
 use crate::providers::pool::{Pool, Slot};
 use crate::providers::services::Services;
-use crate::records::location::{DISPLACED, Mismatch};
+use crate::records::location::{DISPLACED, Mismatch, unknown_account};
 use crate::run::failure::Failure;
 
 /// Checks the instances whose configurations read nothing, before anything is changed. The others are checked before each of their steps.
@@ -39,8 +39,15 @@ pub(super) async fn check_constant(request: &ApplyRun<'_>, services: &Services) 
 }
 
 pub(super) async fn check(pool: &Pool, slot: &Slot, instance: &Address, planned: &Location, diagnostics: &mut Vec<Diagnostic>) -> Result<(), Failed> {
-    let Some(Mismatch(detail)) = pool.mismatch(slot, planned, diagnostics).await? else { return Ok(()) };
-    let error = Diagnostic::error(DISPLACED, format!("{instance} points to a different location than it did when the plan was created"));
-    diagnostics.push(error.with_detail(detail).with_help("run the apply with credentials for the same account and server, or create a new plan"));
+    let error = match pool.mismatch(slot, planned, diagnostics).await? {
+        None => return Ok(()),
+        Some(Mismatch::UnknownAccount(reason)) => unknown_account(instance.as_str(), reason),
+        Some(Mismatch::Different(lines)) => {
+            Diagnostic::error(DISPLACED, format!("{instance} points to a different location than it did when the plan was created"))
+                .with_detail(lines)
+                .with_help("run the apply with credentials for the same account and server, or create a new plan")
+        }
+    };
+    diagnostics.push(error);
     Err(Failed)
 }

@@ -34,7 +34,7 @@ use crate::providers::instances::{self, Instances, ProviderInstance, unavailable
 use crate::providers::services::Services;
 use crate::providers::subject::Subject;
 use crate::records::fingerprint::plan_key;
-use crate::records::location::{DISPLACED, Mismatch};
+use crate::records::location::Mismatch;
 use crate::records::renewal::{self, Observed};
 use crate::run::failure::Failure;
 use crate::run::options::Refresh;
@@ -319,9 +319,10 @@ impl<'a> Planner<'a> {
                     deferral.severity = Severity::Warning;
                     NodeOutcome::Blocked(Hold::Deferred)
                 }
-                None => match diagnostics.pop_if(|last| last.code == DISPLACED) {
-                    Some(displaced) => {
-                        report.displaced.push((id, Mismatch(displaced.detail)));
+                None => match diagnostics.last().and_then(Mismatch::of_error) {
+                    Some(mismatch) => {
+                        diagnostics.pop();
+                        report.displaced.push((id, mismatch));
                         NodeOutcome::Blocked(Hold::Indefinitely)
                     }
                     None => NodeOutcome::Failed,

@@ -12,6 +12,9 @@ use crate::validity::Problem;
 /// The code of the error for a deferred reply. A plan holds the address back instead of failing.
 pub(crate) const DEFERRED: &str = "provider.deferred";
 
+/// The code of the error for a call that lacked a grant.
+pub(crate) const DENIED: &str = "provider.denied";
+
 /// Builds the diagnostics for one address, with its secrets removed. They have a path, which [`locate`] later turns into a position.
 #[derive(Clone)]
 pub(crate) struct Reporter {
@@ -142,7 +145,7 @@ impl Reporter {
             FailureKind::Crashed => "provider.crashed",
             FailureKind::TimedOut => "provider.timed_out",
             FailureKind::Limit => "provider.limit",
-            FailureKind::Denied => "provider.denied",
+            FailureKind::Denied => DENIED,
             FailureKind::Invalid => "provider.invalid",
             FailureKind::Cancelled => "provider.cancelled",
         };

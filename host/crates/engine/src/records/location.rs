@@ -18,6 +18,9 @@ use crate::shape::clear;
 /// The code of the error for an object in another location. A plan holds the resource back instead of failing.
 pub(crate) const DISPLACED: &str = "plan.location";
 
+/// The code of the error for an object whose provider cannot tell its account. A plan holds the resource back, and the command fails.
+const UNKNOWN_ACCOUNT: &str = "plan.account";
+
 /// Marks private bytes that have a location. It is followed by one line of JSON, and then by the provider's own bytes.
 const MARK: &[u8] = b"\0pravo location 1\0";
 
@@ -48,9 +51,14 @@ pub(crate) struct Admitted {
     location: Option<Location>,
 }
 
-/// How a recorded location differs from the current one, a line for each setting.
+/// Why a recorded location is not known to be the current one.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Mismatch(pub(crate) String);
+pub(crate) enum Mismatch {
+    /// They differ. There is a line for each setting.
+    Different(String),
+    /// The addresses are the same, but asking for the account has failed for this reason.
+    UnknownAccount(String),
+}
 
 impl Site {
     /// Determines as much as possible without starting the provider. Settings that depend on the `hidden` parts of the configuration are
@@ -99,11 +107,11 @@ impl Site {
         }
         match (&recorded.account, &current.account, &self.probe) {
             (Some(then), Some(now), _) => lines.extend((then != now).then(|| format!("account: {then:?} -> {now:?}"))),
-            (Some(then), None, Probe::Failed(reason)) => lines.push(format!("account: {then:?} -> cannot be determined ({reason})")),
-            (Some(_), None, Probe::NotYet) => {}
+            (Some(_), None, Probe::Failed(reason)) if lines.is_empty() => return Err(Mismatch::UnknownAccount(reason.clone())),
+            (Some(_), None, Probe::Failed(_) | Probe::NotYet) => {}
             _ => lines.extend(differences(&recorded.login, &current.login)),
         }
-        if lines.is_empty() { Ok(()) } else { Err(Mismatch(lines.join("\n"))) }
+        if lines.is_empty() { Ok(()) } else { Err(Mismatch::Different(lines.join("\n"))) }
     }
 
     /// Checks that an object with these stored private bytes lives here. One without a location is admitted anywhere.
@@ -129,16 +137,37 @@ impl Admitted {
 impl Mismatch {
     /// The mismatch for a record without a location, if its object and all others of its instance are missing or different.
     pub(crate) fn not_found() -> Self {
-        Self("The state has no location for these objects, and none of them was found here as recorded.".to_owned())
+        Self::Different("The state has no location for these objects, and none of them was found here as recorded.".to_owned())
     }
 
     /// The error for one resource.
     pub(crate) fn about(self, address: &Address) -> Diagnostic {
-        Diagnostic::error(DISPLACED, format!("{address} is in a different location from the one that its provider points to now"))
-            .with_detail(self.0)
-            .with_path(address.to_string())
-            .with_help("point the provider to the original location, or run pravo plan to see how to confirm the new one")
+        let error = match self {
+            Self::Different(lines) => {
+                Diagnostic::error(DISPLACED, format!("{address} is in a different location from the one that its provider points to now"))
+                    .with_detail(lines)
+                    .with_help("point the provider to the original location, or run pravo plan to see how to confirm the new one")
+            }
+            Self::UnknownAccount(reason) => unknown_account(&format!("the provider of {address}"), reason),
+        };
+        error.with_path(address.to_string())
     }
+
+    /// The reverse of [`Mismatch::about`].
+    pub(crate) fn of_error(error: &Diagnostic) -> Option<Self> {
+        match &*error.code {
+            DISPLACED => Some(Self::Different(error.detail.clone())),
+            UNKNOWN_ACCOUNT => Some(Self::UnknownAccount(error.detail.clone())),
+            _ => None,
+        }
+    }
+}
+
+/// The error for a provider that could not be asked for its account. Nothing suggests that it has moved, so `--relocate` is not offered.
+pub(crate) fn unknown_account(provider: &str, reason: String) -> Diagnostic {
+    Diagnostic::error(UNKNOWN_ACCOUNT, format!("pravo cannot tell which account {provider} points to"))
+        .with_detail(reason)
+        .with_help("make the service reachable with these credentials; until then, its objects are neither read nor changed")
 }
 
 fn join(location: Option<&Location>, private: Vec<u8>) -> Vec<u8> {
@@ -235,7 +264,11 @@ mod tests {
     }
 
     fn verdict(then: &Site, now: &Site) -> String {
-        now.admit(&stored(then)).map_or_else(|mismatch| mismatch.0, |admitted| String::from_utf8(admitted.private).unwrap())
+        match now.admit(&stored(then)) {
+            Ok(admitted) => String::from_utf8(admitted.private).unwrap(),
+            Err(Mismatch::Different(lines)) => lines,
+            Err(Mismatch::UnknownAccount(reason)) => format!("unknown: {reason}"),
+        }
     }
 
     #[test]
@@ -247,7 +280,7 @@ mod tests {
         assert_eq!(verdict(&at("me", Some("1")), &at("you", None)), r#"profile: "me" -> "you""#);
         assert_eq!(verdict(&at("me", Some("1")), &site("b", "me")), r#"region: "a" -> "b""#);
         let failed = site("a", "me").with_account(Err("timeout".into()));
-        assert_eq!(verdict(&at("me", Some("1")), &failed), r#"account: "1" -> cannot be determined (timeout)"#);
+        assert_eq!(verdict(&at("me", Some("1")), &failed), "unknown: timeout");
     }
 
     #[test]

@@ -1,7 +1,13 @@
 //! The error for a run that fails as a whole.
 
+use std::collections::HashMap;
+use std::collections::hash_map::Entry;
+
 use pravo_diag::{Diagnostic, SourceMap};
+use pravo_model::Address;
 use pravo_model::state::{StateError, StateErrorKind};
+
+use crate::providers::diagnostics::{DENIED, some_of};
 
 /// A run that was rejected or cannot continue. A plan has changed nothing. Whatever an apply has already done is reported in its own result.
 #[derive(Clone, Debug, Default)]
@@ -37,6 +43,24 @@ impl Failure {
 pub(crate) fn drop_repetitions(diagnostics: &mut Vec<Diagnostic>) {
     let mut seen = std::collections::HashSet::new();
     diagnostics.retain(|diagnostic| seen.insert(format!("{diagnostic:?}")));
+    merge_denials(diagnostics);
+}
+
+/// A request that the gateway refuses fails all calls in its process. They share one error.
+fn merge_denials(diagnostics: &mut Vec<Diagnostic>) {
+    let reason = |error: &Diagnostic| Some(error.summary.strip_prefix(&error.path).filter(|_| error.code == DENIED)?.to_owned());
+    let mut others = HashMap::<String, Vec<Address>>::new();
+    diagnostics.retain(|error| match reason(error).map(|reason| others.entry(reason)) {
+        Some(Entry::Occupied(mut first)) => error.path.parse().map(|address| first.get_mut().push(address)).is_err(),
+        Some(Entry::Vacant(first)) => first.insert(Vec::new()).is_empty(),
+        None => true,
+    });
+    for error in diagnostics {
+        if let Some(others) = reason(error).and_then(|reason| others.remove(&reason)).filter(|others| !others.is_empty()) {
+            let line = format!("This also stopped {}, and any of them may have caused it.", some_of(&others));
+            error.detail = format!("{line}\n{}", error.detail).trim_end().to_owned();
+        }
+    }
 }
 
 /// Converts an error from the state store into a diagnostic.
@@ -53,5 +77,19 @@ pub fn state_diagnostic(error: &StateError) -> Diagnostic {
 impl From<StateError> for Failure {
     fn from(error: StateError) -> Self {
         Self::of(state_diagnostic(&error))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn calls_that_one_refusal_has_stopped_share_an_error() {
+        let denied =
+            |address: &str, request: &str| Diagnostic::error(DENIED, format!("{address}: stopped at {request}")).with_path(address.to_owned());
+        let failure = Failure::new(vec![denied("a", "PUT"), denied("b", "POST"), denied("c", "PUT"), denied("d", "PUT")], SourceMap::new());
+        let shown: Vec<_> = failure.diagnostics.iter().map(|error| (error.summary.as_str(), error.detail.as_str())).collect();
+        assert_eq!(shown, [("a: stopped at PUT", "This also stopped c, d, and any of them may have caused it."), ("b: stopped at POST", "")]);
     }
 }

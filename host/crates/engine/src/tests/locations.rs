@@ -64,6 +64,17 @@ async fn another_account_is_noticed_whenever_the_provider_starts() {
 }
 
 #[tokio::test]
+async fn a_service_that_does_not_tell_its_account_fails_the_plan_and_is_not_taken_for_another() {
+    let mut bench = located(true).await;
+    bench.fault("account", Fault::Reject);
+    bench.options.refresh = Refresh::All;
+    let plan = bench.plan().await.unwrap();
+    assert_eq!((plan.document.held_back, plan.document.warnings), (["a", "b"].map(address).to_vec(), Vec::new()));
+    let [error] = plan.blocked.as_slice() else { panic!("{:?}", plan.blocked) };
+    assert_eq!((error.summary.as_str(), error.detail.as_str()), ("pravo cannot tell which account $fake points to", "account rejected"));
+}
+
+#[tokio::test]
 async fn a_saved_plan_does_nothing_in_another_account() {
     let mut bench = located(true).await;
     bench.script.remove("b");

@@ -331,7 +331,8 @@ impl Provider for Fakes {
     }
 
     async fn account(&self) -> Called<Option<String>> {
-        Ok(Reply::of(self.0.lock().unwrap().account.clone()))
+        let world = self.0.lock().unwrap();
+        if world.faults.contains_key("account") { rejected("account") } else { Ok(Reply::of(world.account.clone())) }
     }
 
     fn has_legacy_types(&self, _: &str) -> bool {

@@ -44,7 +44,12 @@ pub(super) fn check(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resul
 
     for (instance, (addresses, mismatch)) in &mut by_instance {
         addresses.sort();
-        draft.report.warnings.push(warning(instance, addresses, mismatch));
+        match &*mismatch {
+            Mismatch::Different(lines) => draft.report.warnings.push(warning(instance, addresses, lines, *mismatch == Mismatch::not_found())),
+            Mismatch::UnknownAccount(reason) => {
+                draft.report.blocked.push(location::unknown_account(instance.as_str(), reason.clone()).with_path(instance.to_string()));
+            }
+        }
     }
     Ok(by_instance.into_keys().collect())
 }
@@ -133,14 +138,14 @@ fn doubt_missing_objects(draft: &mut Draft<'_>, mut confirmed: HashSet<Address>)
     draft.report.displaced.extend(doubted.map(|(id, _)| (id, Mismatch::not_found())));
 }
 
-fn warning(instance: &Address, addresses: &[Address], mismatch: &Mismatch) -> Diagnostic {
-    let verb = if *mismatch == Mismatch::not_found() { "may point" } else { "points" };
+fn warning(instance: &Address, addresses: &[Address], differences: &str, is_guess: bool) -> Diagnostic {
+    let verb = if is_guess { "may point" } else { "points" };
     let help = format!(
         "point it to the original location, or confirm with pravo apply --relocate '{instance}' that only the address has changed; \
          objects that are not found there then count as deleted"
     );
     Diagnostic::warning(DISPLACED, format!("{instance} {verb} to a different location than the records of {}", some_of(addresses)))
-        .with_detail(format!("{}\nThe records are kept, and their objects are not changed.", mismatch.0))
+        .with_detail(format!("{differences}\nThe records are kept, and their objects are not changed."))
         .with_path(instance.to_string())
         .with_help(help)
 }

@@ -1,5 +1,7 @@
 //! The format of recordings: one JSON object per line. Request headers and cookies are omitted. Bodies are stored as the provider saw them.
 
+use std::collections::BTreeMap;
+
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use serde::{Deserialize, Serialize};
@@ -24,6 +26,9 @@ pub(super) struct RecordedRequest {
     /// The header `X-Amz-Target`. Many of AWS's actions differ in nothing else.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) target: Option<String>,
+    /// The settings of a Terraform provider's login, such as its role. The same request has another answer in another account.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) login: BTreeMap<String, String>,
 }
 
 impl RecordedRequest {
@@ -33,7 +38,7 @@ impl RecordedRequest {
             (Content::Text(recorded), Content::Text(sent)) => outline::of(recorded) == outline::of(sent),
             (recorded, sent) => recorded == sent,
         };
-        (&self.method, &self.url, &self.file) == (&sent.method, &sent.url, &sent.file)
+        (&self.method, &self.url, &self.file, &self.login) == (&sent.method, &sent.url, &sent.file, &sent.login)
             && (self.target.is_none() || self.target == sent.target)
             && has_same_body()
     }

@@ -3,12 +3,14 @@
 mod format;
 mod outline;
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::fs::File;
 use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 use std::sync::Mutex;
+
+use pravo_model::capability::ExtendedCredential;
 
 use super::policy::{self, Checked};
 use super::{Body, Response};
@@ -80,7 +82,11 @@ impl Cassette {
             Body::File(path) => (Content::of(&[]), Some(path.clone())),
         };
         let target = request.headers.get("x-amz-target").and_then(|target| target.to_str().ok()).map(str::to_owned);
-        let sent = RecordedRequest { method: request.method.to_string(), url: request.url.to_string(), body, file, target };
+        let login = match &request.route.host.terms().extended {
+            Some(ExtendedCredential::Provider(login)) => login.settings.clone(),
+            _ => BTreeMap::new(),
+        };
+        let sent = RecordedRequest { method: request.method.to_string(), url: request.url.to_string(), body, file, target, login };
         let request = self.as_recorded(sent, request.aws_scope.is_some());
         let result = match self.next(&request)? {
             Some(recorded) => recorded.into_response(),
@@ -97,7 +103,8 @@ impl Cassette {
         live: impl Future<Output = Result<Vec<Vec<u8>>, Error>>,
     ) -> Result<Vec<Vec<u8>>, Error> {
         let body = Content::of(if verify { b"verified" } else { b"unverified" });
-        let request = RecordedRequest { method: HANDSHAKE.to_owned(), url: request.url.to_string(), body, file: None, target: None };
+        let request =
+            RecordedRequest { method: HANDSHAKE.to_owned(), url: request.url.to_string(), body, file: None, target: None, login: BTreeMap::new() };
         let result = match self.next(&request)? {
             Some(recorded) => recorded.into_certificates(),
             None => live.await,
