@@ -46,9 +46,9 @@ const FUNCTIONS: &[Function] = &[
     function("SplitAfterN", &[STRING, STRING, INT], L, |a, _| strings(split(args::text(a, 0)?, args::text(a, 1)?, args::integer(a, 2)?, true))),
     function("SplitN", &[STRING, STRING, INT], L, |a, _| strings(split(args::text(a, 0)?, args::text(a, 1)?, args::integer(a, 2)?, false))),
     function("ToCamel", &[STRING], S, |a, _| string(map_word_initials(args::text(a, 0)?, |c| simple_case(c, c.to_lowercase())))),
-    function("ToLower", &[STRING], S, |a, _| string(args::text(a, 0)?.chars().map(|c| simple_case(c, c.to_lowercase())).collect::<String>())),
+    function("ToLower", &[STRING], S, |a, _| string(args::text(a, 0)?.chars().map(lower_case).collect::<String>())),
     function("ToTitle", &[STRING], S, |a, _| string(map_word_initials(args::text(a, 0)?, title_case))),
-    function("ToUpper", &[STRING], S, |a, _| string(args::text(a, 0)?.chars().map(|c| simple_case(c, c.to_uppercase())).collect::<String>())),
+    function("ToUpper", &[STRING], S, |a, _| string(args::text(a, 0)?.chars().map(upper_case).collect::<String>())),
     function("Trim", &[STRING, STRING], S, |a, _| string(args::text(a, 0)?.trim_matches(any_of(args::text(a, 1)?)))),
     function("TrimLeft", &[STRING, STRING], S, |a, _| string(args::text(a, 0)?.trim_start_matches(any_of(args::text(a, 1)?)))),
     function("TrimPrefix", &[STRING, STRING], S, |a, _| {
@@ -69,15 +69,25 @@ fn any_of(set: &str) -> impl Fn(char) -> bool + Copy + '_ {
     move |c| set.contains(c)
 }
 
+/// Unicode's simple lower case, which is always one character.
+pub fn lower_case(c: char) -> char {
+    simple_case(c, c.to_lowercase())
+}
+
+/// Unicode's simple upper case, which is always one character.
+pub fn upper_case(c: char) -> char {
+    simple_case(c, c.to_uppercase())
+}
+
 /// Unicode title case. It differs from upper case for digraphs such as `ǅ`, and for Georgian, which is unchanged.
-fn title_case(c: char) -> char {
+pub fn title_case(c: char) -> char {
     match c {
         '\u{1c4}'..='\u{1c6}' => '\u{1c5}',
         '\u{1c7}'..='\u{1c9}' => '\u{1c8}',
         '\u{1ca}'..='\u{1cc}' => '\u{1cb}',
         '\u{1f1}'..='\u{1f3}' => '\u{1f2}',
         '\u{10d0}'..='\u{10ff}' => c,
-        c => simple_case(c, c.to_uppercase()),
+        c => upper_case(c),
     }
 }
 

@@ -45,6 +45,21 @@ const FUNCTIONS: &[Function] = &[
 
 pub(super) static PATH: Package = Package { path: "path", functions: FUNCTIONS, source: "Unix: \"unix\"\nWindows: \"windows\"\nPlan9: \"plan9\"\n" };
 
+/// The shortest Unix path that is lexically equivalent.
+pub fn clean_path(path: &str) -> String {
+    Paths(System::Unix).clean(path)
+}
+
+/// The last element of a Unix path.
+pub fn base_name(path: &str) -> String {
+    Paths(System::Unix).base(path)
+}
+
+/// All but the last element of a Unix path.
+pub fn directory_name(path: &str) -> String {
+    Paths(System::Unix).directory(path)
+}
+
 fn system(a: &[crate::Value], index: usize) -> Result<Paths> {
     if a.len() <= index { Ok(Paths(System::Unix)) } else { System::named(args::text(a, index)?).map(Paths) }
 }

@@ -18,7 +18,7 @@ const UNITS: &[(&str, u64)] = &[
 const LIMIT: u64 = 1 << 63;
 
 /// Parses a duration into nanoseconds.
-pub(super) fn parse(text: &str) -> Result<i64> {
+pub fn parse(text: &str) -> Result<i64> {
     let invalid = || Failure::eval(format!("time: invalid duration {text:?}"));
     let negative = text.starts_with('-');
     let mut rest = text.strip_prefix(['-', '+']).unwrap_or(text);

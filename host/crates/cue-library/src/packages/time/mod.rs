@@ -15,6 +15,7 @@ use crate::time::calendar::DateTime;
 use crate::time::format;
 use crate::time::parse::{self, is_time};
 use crate::{Kinds, Value};
+pub use duration::parse as parse_duration;
 
 const S: Kinds = Kinds::STRING;
 
