@@ -14,6 +14,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("pravo-cue-syntax", &["pravo-diag"]),
     ("pravo-cue-library", &["pravo-diag", "pravo-cue-syntax"]),
     ("pravo-cue", &["pravo-diag", "pravo-cue-syntax", "pravo-cue-library"]),
+    ("pravo-hcl", &["pravo-diag", "pravo-cue-library"]),
     ("pravo-specification", &["pravo-diag", "pravo-files", "pravo-model", "pravo-cue"]),
     ("pravo-engine", &["pravo-diag", "pravo-model"]),
     ("pravo-net", &["pravo-diag", "pravo-files", "pravo-model"]),

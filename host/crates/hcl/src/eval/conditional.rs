@@ -1,0 +1,62 @@
+//! `condition ? a : b`. Both branches are evaluated, because the result has the type that they have in common, and the marks of both.
+
+use pravo_diag::Diagnostic;
+
+use super::Run;
+use crate::syntax::Conditional;
+use crate::types::{Type, convert, unify};
+use crate::value::Value;
+
+impl Run<'_> {
+    pub(super) fn conditional(&mut self, choice: &Conditional) -> Value {
+        let condition = match self.value(&choice.condition) {
+            unknown if !unknown.is_known() => unknown,
+            known => self.require(&known, Type::Bool, "the condition", choice.condition.span),
+        };
+        let taken = condition.as_bool();
+        let [then, otherwise] = [(true, &choice.then), (false, &choice.otherwise)]
+            .map(|(when, branch)| if taken == Some(when) { self.value(branch) } else { self.attempt(branch).0 });
+        let Some(ty) = self.common_type(&then, &otherwise) else {
+            return self.report(|| {
+                Diagnostic::error("hcl.type", "the two results of the conditional have no type in common")
+                    .at(choice.then.span, then.describe())
+                    .at(choice.otherwise.span, otherwise.describe())
+            });
+        };
+        let marks = condition.marks() | then.marks() | otherwise.marks();
+        let (result, span) = match taken {
+            Some(true) => (then, choice.then.span),
+            Some(false) => (otherwise, choice.otherwise.span),
+            None => return either(&then, &otherwise, ty).marked(marks),
+        };
+        let converted = convert(&result, &ty, self.budget()).unwrap_or_else(|failure| {
+            self.fail_with("hcl.type", "this does not fit the other result of the conditional", failure, result.all_marks(), span);
+            Value::unknown(ty)
+        });
+        converted.marked(marks)
+    }
+
+    fn common_type(&self, a: &Value, b: &Value) -> Option<Type> {
+        match (a.ty(), b.ty()) {
+            (Type::Dynamic, other) if a.is_null() => Some(other.clone()),
+            (other, Type::Dynamic) if b.is_null() => Some(other.clone()),
+            (Type::Dynamic, _) | (_, Type::Dynamic) => Some(Type::Dynamic),
+            (first, second) => self.budget().scan(a).ok().and_then(|()| unify(&[first, second], self.budget())),
+        }
+    }
+}
+
+/// What is known of a value that is one of two.
+fn either(a: &Value, b: &Value, ty: Type) -> Value {
+    if a.is_null() && b.is_null() {
+        return Value::null(ty);
+    }
+    let known = a.bounds().either(b.bounds());
+    if a.ty() == b.ty() {
+        Value::refined(ty, known)
+    } else if known.not_null {
+        Value::unknown_not_null(ty)
+    } else {
+        Value::unknown(ty)
+    }
+}

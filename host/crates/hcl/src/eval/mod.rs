@@ -1,0 +1,240 @@
+//! The evaluator.
+//!
+//! An error does not end an evaluation. The expression that failed gives an unknown value, because the type of a conditional depends even
+//! on a branch that is not taken and fails. Only the first error is reported. No message quotes a marked value.
+
+mod access;
+mod call;
+mod comprehension;
+mod conditional;
+mod operators;
+mod scope;
+mod structures;
+mod template;
+
+use pravo_diag::{Diagnostic, Span};
+
+use crate::failure::Failure;
+use crate::functions::Caches;
+use crate::host::Host;
+use crate::limits::{Budget, Limits, with_stack};
+use crate::syntax::{Expression, ExpressionKind, Uses};
+use crate::types::{Constraint, Type, convert, unify};
+use crate::value::{Entries, Marks, Name, Value};
+pub use scope::Scope;
+
+/// Evaluates any number of expressions within one budget.
+pub struct Evaluator<'h> {
+    pub(crate) host: &'h dyn Host,
+    pub(crate) budget: Budget,
+    pub(crate) caches: Caches,
+}
+
+/// Where an expression stands, which decides what it may call.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Place {
+    Module,
+    TemplateFile,
+    TemplateString,
+    Constant,
+}
+
+impl<'h> Evaluator<'h> {
+    pub fn new(host: &'h dyn Host, limits: Limits) -> Self {
+        Self { host, budget: Budget::new(limits), caches: Caches::default() }
+    }
+
+    pub fn evaluate(&self, expression: &Expression, scope: &dyn Scope) -> Result<Value, Diagnostic> {
+        self.conclude(self.run(expression, scope, Place::Module), expression.span)
+    }
+
+    /// Evaluates without references and functions, as for a default or a `.tfvars` file. Strings in JSON are not templates here.
+    pub fn constant(&self, expression: &Expression) -> Result<Value, Diagnostic> {
+        self.conclude(self.run(expression, &Entries::new(), Place::Constant), expression.span)
+    }
+
+    /// Converts a value to a type. An error points to `span`.
+    pub fn convert(&self, value: &Value, ty: &Type, span: Span) -> Result<Value, Diagnostic> {
+        self.constrain(value, &ty.clone().into(), span)
+    }
+
+    /// Adds the defaults of a constraint to a value, and converts it. An error points to `span`.
+    pub fn constrain(&self, value: &Value, constraint: &Constraint, span: Span) -> Result<Value, Diagnostic> {
+        let result = with_stack(|| constraint.apply(value, &self.budget)).and_then(|value| self.budget.admit(&value).map(|()| value));
+        let subject = "this value does not have the right type";
+        self.conclude(result.map_err(|failure| diagnose("hcl.type", subject, failure, value.all_marks(), span)), span)
+    }
+
+    /// The type to which values of all the types can be converted, if there is one.
+    pub fn unify(&self, types: &[&Type], span: Span) -> Result<Option<Type>, Diagnostic> {
+        self.conclude(Ok(with_stack(|| unify(types, &self.budget))), span)
+    }
+
+    /// The work that has been done, in the units of [`Limits`].
+    pub fn work(&self) -> usize {
+        self.budget.spent()
+    }
+
+    pub(crate) fn run(&self, expression: &Expression, scope: &dyn Scope, place: Place) -> Result<Value, Diagnostic> {
+        if place != Place::Constant {
+            let uses = Uses::of(expression);
+            // If this is too much, the first step of the evaluation stops it.
+            if self.budget.spend(uses.size).is_ok() {
+                uses.references.iter().try_for_each(|reference| scope.resolve(reference).map(drop))?;
+            }
+        }
+        let mut run = Run {
+            evaluator: self,
+            scope,
+            place,
+            locals: Vec::new(),
+            around: Marks::NONE,
+            quiet: false,
+            failed: false,
+            error: None,
+            stopped_at: None,
+        };
+        let value = run.value(expression);
+        match (run.stopped_at, run.error) {
+            (Some(span), _) => Err(self.budget.explain_stop(span)),
+            (None, Some(error)) => Err(error),
+            (None, None) => Ok(value),
+        }
+    }
+
+    /// Reports a stop in place of the result, and lets the next evaluation start afresh.
+    fn conclude<T>(&self, result: Result<T, Diagnostic>, span: Span) -> Result<T, Diagnostic> {
+        if !self.budget.is_stopped() {
+            return result;
+        }
+        let place = result.err().and_then(|error| error.labels.first().map(|label| label.span));
+        let error = self.budget.explain_stop(place.unwrap_or(span));
+        self.budget.resume();
+        Err(error)
+    }
+}
+
+/// `marks` are those of the values that the failure is about.
+fn diagnose(code: &str, subject: &str, failure: Failure, marks: Marks, span: Span) -> Diagnostic {
+    match failure.cause {
+        _ if marks.any() => Diagnostic::error(code, subject).at(span, "").with_detail("The reason is not shown, because it could reveal a secret."),
+        Some(cause) if cause.labels.iter().any(|label| label.span != span) => cause.at(span, "in this template"),
+        Some(cause) => *cause,
+        None => Diagnostic::error(code, format!("{subject}: {}", failure.message)).at(span, ""),
+    }
+}
+
+/// The evaluation of one expression.
+struct Run<'r> {
+    evaluator: &'r Evaluator<'r>,
+    scope: &'r dyn Scope,
+    place: Place,
+    /// The variables of `for`, with the innermost last.
+    locals: Vec<(Name, Value)>,
+    /// The marks of the collections that those come from. The variables do not carry them.
+    around: Marks,
+    /// Whether an error would be dropped, so that nobody has to describe it.
+    quiet: bool,
+    failed: bool,
+    error: Option<Diagnostic>,
+    stopped_at: Option<Span>,
+}
+
+impl<'r> Run<'r> {
+    fn budget(&self) -> &'r Budget {
+        &self.evaluator.budget
+    }
+
+    fn value(&mut self, expression: &Expression) -> Value {
+        let budget = self.budget();
+        if budget.spend(1).is_ok() && !budget.is_stopped() {
+            let value = with_stack(|| self.dispatch(expression));
+            // Making a null or an unknown walks over its type.
+            let is_paid = (value.is_known() && !value.is_null()) || budget.scan(&value).is_ok();
+            if is_paid && budget.admit(&value).is_ok() && !budget.is_stopped() {
+                return value;
+            }
+        }
+        self.failed = true;
+        self.stopped_at.get_or_insert(expression.span);
+        Value::untyped()
+    }
+
+    fn dispatch(&mut self, expression: &Expression) -> Value {
+        match &expression.kind {
+            ExpressionKind::Literal(value) => value.clone(),
+            ExpressionKind::Variable(_) => self.traversal(expression, &[]),
+            ExpressionKind::Traversal(root, steps) => self.traversal(root, steps),
+            ExpressionKind::Tuple(elements) => Value::tuple(self.values(elements)),
+            ExpressionKind::Object(items) => self.object(items, true),
+            ExpressionKind::JsonObject(items) => self.object(items, false),
+            ExpressionKind::Template(parts) => self.template(parts),
+            ExpressionKind::Repetition(each) => self.repetition(each),
+            ExpressionKind::Interpolation(inner) | ExpressionKind::Parentheses(inner) => self.value(inner),
+            ExpressionKind::Call(call) => self.call(call, expression.span),
+            ExpressionKind::Negate(operand) => self.negate(operand),
+            ExpressionKind::Not(operand) => self.not(operand),
+            ExpressionKind::Operation(first, rest) => self.operation(first, rest),
+            ExpressionKind::Conditional(choice) => self.conditional(choice),
+            ExpressionKind::For(each) => self.comprehension(each),
+            ExpressionKind::JsonString(string) if self.place == Place::Constant => Value::string(string.text()),
+            ExpressionKind::JsonString(string) => match string.template() {
+                Ok(template) => self.value(template),
+                Err(error) => self.report(|| error),
+            },
+        }
+    }
+
+    /// Evaluates without reporting an error, and says whether there was one.
+    fn attempt(&mut self, expression: &Expression) -> (Value, bool) {
+        let outer = (self.quiet, self.failed);
+        (self.quiet, self.failed) = (true, false);
+        let result = (self.value(expression), self.failed);
+        (self.quiet, self.failed) = outer;
+        result
+    }
+
+    /// Notes an error, and returns the value to go on with.
+    fn report(&mut self, error: impl FnOnce() -> Diagnostic) -> Value {
+        self.failed = true;
+        if !self.quiet && self.error.is_none() {
+            self.error = Some(error());
+        }
+        Value::untyped()
+    }
+
+    /// Reports an error whose message quotes no value.
+    fn fail(&mut self, code: &str, message: impl Into<String>, span: Span) -> Value {
+        self.report(|| Diagnostic::error(code, message).at(span, ""))
+    }
+
+    /// Reports a failure of an operation on values that have `marks`.
+    fn fail_with(&mut self, code: &str, subject: &str, failure: Failure, marks: Marks, span: Span) -> Value {
+        let marks = marks | self.around;
+        self.report(|| diagnose(code, subject, failure, marks, span))
+    }
+
+    /// Converts a value that must not be null. After an error, the result is an unknown of the type.
+    fn require(&mut self, value: &Value, ty: Type, role: &str, span: Span) -> Value {
+        if value.is_null() {
+            self.fail("hcl.null", format!("{role} must not be null"), span);
+        } else {
+            match convert(value, &ty, self.budget()) {
+                Ok(converted) => return converted,
+                Err(failure) => drop(self.fail_with("hcl.type", &format!("{role} is not valid"), failure, value.marks(), span)),
+            }
+        }
+        Value::unknown(ty).marked(value.marks())
+    }
+
+    fn required(&mut self, expression: &Expression, ty: Type, role: &str) -> Value {
+        let value = self.value(expression);
+        self.require(&value, ty, role, expression.span)
+    }
+
+    /// Adds a part to the size of a value that is being built, and says whether to go on.
+    fn grow(&self, size: &mut usize, part: &Value) -> bool {
+        *size += part.size();
+        self.budget().fit(*size).is_ok() && !self.budget().is_stopped()
+    }
+}

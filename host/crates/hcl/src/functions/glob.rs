@@ -1,0 +1,104 @@
+//! `fileset`, which lists only the directories that its pattern leads into.
+
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+use pravo_cue_library::packages::{Pattern, clean_path};
+
+use super::arguments::{Arguments, invalid};
+use super::signature::{Function, Kind, Reach, STRING, function};
+use super::{files, patterns};
+use crate::failure::Result;
+use crate::host::FileKind;
+use crate::limits::UNIT_BYTES;
+use crate::types::Type;
+use crate::value::Value;
+
+/// Links can make a tree endless.
+const DEEPEST: usize = 64;
+
+pub(super) const FUNCTIONS: &[Function] = &[function("fileset", &[STRING, STRING], Kind::Set(&Kind::String), file_set).reaching(Reach::Files)];
+
+/// What stands between two slashes.
+enum Segment {
+    Name(String),
+    Pattern(Rc<Pattern>),
+    /// `**`
+    Descendants,
+}
+
+impl Segment {
+    fn parse(a: &Arguments<'_>, text: &str) -> Result<Self> {
+        match text {
+            "**" => Ok(Self::Descendants),
+            _ if !text.contains(['*', '?', '[', '{', '\\']) => Ok(Self::Name(text.to_owned())),
+            _ => {
+                patterns::compile(a, &translate(text).ok_or_else(|| invalid(1, "a bracket, brace or escape is not complete"))?, 1).map(Self::Pattern)
+            }
+        }
+    }
+}
+
+/// The regular expression for a segment.
+fn translate(segment: &str) -> Option<String> {
+    let literal = |c: char| format!("\\x{{{:x}}}", u32::from(c));
+    let (mut out, mut braces, mut in_class) = (String::from("(?s)^"), 0_usize, false);
+    let mut characters = segment.chars().peekable();
+    while let Some(c) = characters.next() {
+        out += &match (c, in_class) {
+            ('\\', _) => literal(characters.next()?),
+            ('[', false) if characters.next_if_eq(&'^').is_some() => "[^".to_owned(),
+            ('[', false) | (']' | '-', true) => c.to_string(),
+            ('*', false) => ".*".to_owned(),
+            ('?', false) => ".".to_owned(),
+            ('{', false) => "(?:".to_owned(),
+            (',', false) if braces > 0 => "|".to_owned(),
+            ('}', false) if braces > 0 => ")".to_owned(),
+            _ => literal(c),
+        };
+        match (c, in_class) {
+            ('[', false) | (']', true) => in_class = !in_class,
+            ('{', false) => braces += 1,
+            ('}', false) => braces = braces.saturating_sub(1),
+            _ => {}
+        }
+    }
+    (braces == 0 && !in_class).then(|| out + "$")
+}
+
+fn file_set(a: &Arguments<'_>) -> Result<Value> {
+    let (base, pattern) = (clean_path(a.text(0)?), clean_path(a.text(1)?.trim_start_matches('/')));
+    let segments: Vec<Segment> = pattern.split('/').map(|segment| Segment::parse(a, segment)).collect::<Result<_>>()?;
+    let whole = |path: &str| clean_path(&format!("{base}/{path}"));
+    let (mut found, mut seen) = (Vec::new(), BTreeSet::new());
+    // A path below the base, what is there, and how many segments it has matched.
+    let mut pending = vec![(".".to_owned(), files::kind(a, &base)?, 0)];
+    while let Some((path, kind, matched)) = pending.pop() {
+        if path.matches('/').count() > DEEPEST {
+            return a.budget().exceed(format!("directories are nested deeper than {DEEPEST} levels"));
+        }
+        let below = |name: &str| clean_path(&format!("{path}/{name}"));
+        let children = || {
+            let children = files::answer(a, a.host().list(&whole(&path)))?;
+            a.budget().spend(children.len() * (UNIT_BYTES + path.len() / UNIT_BYTES)).map(|()| children)
+        };
+        match (segments.get(matched), kind) {
+            (None, Some(FileKind::File)) => found.push(Value::string(&path)),
+            (Some(segment), Some(FileKind::Directory)) if seen.insert((path.clone(), matched)) => match segment {
+                Segment::Name(name) => pending.push((below(name), files::kind(a, &whole(&below(name)))?, matched + 1)),
+                Segment::Pattern(pattern) => {
+                    let matching = children()?.into_iter().filter(|(name, _)| pattern.regex.is_match(name));
+                    pending.extend(matching.map(|(name, kind)| (below(&name), Some(kind), matched + 1)));
+                }
+                Segment::Descendants => {
+                    pending.push((path.clone(), kind, matched + 1));
+                    pending.extend(
+                        children()?.into_iter().map(|(name, kind)| (below(&name), Some(kind), matched + usize::from(kind != FileKind::Directory))),
+                    );
+                }
+            },
+            _ => {}
+        }
+    }
+    Ok(Value::set(Type::String, found))
+}

@@ -1,0 +1,115 @@
+//! `jsonencode` and `jsondecode`.
+
+use std::fmt::Write;
+
+use super::arguments::{Arguments, invalid};
+use super::signature::{ANY, Extent, Function, Kind, STRING, function};
+use crate::failure::{Result, fail};
+use crate::limits::Budget;
+use crate::syntax::Origin;
+use crate::syntax::json::{self, Node, NodeKind};
+use crate::types::Type;
+use crate::value::{Data, Value, normalized};
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    function("jsondecode", &[STRING.known(Extent::Nothing)], Kind::Any, decode).nullable(),
+    function("jsonencode", &[ANY.nullable().known(Extent::Nothing)], Kind::String, encode_or_predict),
+];
+
+fn encode_or_predict(a: &Arguments<'_>) -> Result<Value> {
+    let value = a.value(0)?;
+    if value.is_wholly_known() {
+        return encode(value, a.budget()).map(Value::string);
+    }
+    Ok(Value::starting_with(match value.ty() {
+        _ if !value.bounds().not_null => "",
+        Type::String => "\"",
+        ty if ty.is_sequence() => "[",
+        ty if ty.is_mapping() => "{",
+        _ => "",
+    }))
+}
+
+pub(super) fn encode(value: &Value, budget: &Budget) -> Result<String> {
+    let mut out = String::new();
+    write_value(&mut out, value, budget).map(|()| out)
+}
+
+fn write_value(out: &mut String, value: &Value, budget: &Budget) -> Result<()> {
+    match value.data() {
+        Data::Null | Data::Unknown(_) => out.push_str("null"),
+        Data::Bool(value) => out.push_str(&value.to_string()),
+        Data::Number(number) if number.is_infinite() => return fail("JSON has no infinity"),
+        Data::Number(number) => out.push_str(&number.to_string()),
+        Data::String(text) => write_string(out, text),
+        Data::Sequence(elements) => {
+            out.push('[');
+            for (index, element) in elements.iter().enumerate() {
+                out.extend((index > 0).then_some(','));
+                write_value(out, element, budget)?;
+            }
+            out.push(']');
+        }
+        Data::Mapping(entries) => {
+            out.push('{');
+            for (index, (key, value)) in entries.iter().enumerate() {
+                out.extend((index > 0).then_some(','));
+                write_string(out, key);
+                out.push(':');
+                write_value(out, value, budget)?;
+            }
+            out.push('}');
+        }
+    }
+    budget.fit_text(out.len())
+}
+
+/// Also escapes what is special in HTML and JavaScript.
+fn write_string(out: &mut String, text: &str) {
+    out.push('"');
+    for c in text.chars() {
+        match c {
+            '"' | '\\' | '\n' | '\r' | '\t' => out.extend(c.escape_default()),
+            '\u{8}' => out.push_str("\\b"),
+            '\u{c}' => out.push_str("\\f"),
+            ..' ' | '<' | '>' | '&' | '\u{2028}' | '\u{2029}' => drop(write!(out, "\\u{:04x}", u32::from(c))),
+            _ => out.push(c),
+        }
+    }
+    out.push('"');
+}
+
+fn decode(a: &Arguments<'_>) -> Result<Value> {
+    let Some(text) = a.value(0)?.as_str() else { return predict(&a.value(0)?.bounds().prefix) };
+    // The tree is built before its size is known, and an element can take as little as two bytes.
+    a.budget().spend(text.len() / 2)?;
+    match json::parse(text, Origin::File(a.span.file)) {
+        Ok(node) => decoded(&node, 0, a.budget()),
+        Err(error) if error.code == "hcl.limit" => a.budget().exceed(error.summary),
+        Err(error) => Err(invalid(0, format!("{} at byte {}", error.summary, error.labels.first().map_or(0, |label| label.span.start)))),
+    }
+}
+
+/// The first character can tell the type.
+fn predict(prefix: &str) -> Result<Value> {
+    Ok(Value::unknown(match prefix.trim_start().chars().next() {
+        None | Some('{' | '[' | 'n') => Type::Dynamic,
+        Some('"') => Type::String,
+        Some('t' | 'f') => Type::Bool,
+        Some('-' | '.' | '0'..='9') => Type::Number,
+        Some(_) => return Err(invalid(0, "no JSON value starts like this")),
+    }))
+}
+
+fn decoded(node: &Node, depth: usize, budget: &Budget) -> Result<Value> {
+    budget.fit_depth(depth)?;
+    Ok(match &node.kind {
+        NodeKind::Scalar(value) => value.clone(),
+        NodeKind::String(text) => Value::string(text),
+        NodeKind::Array(elements) => Value::tuple(elements.iter().map(|element| decoded(element, depth + 1, budget)).collect::<Result<_>>()?),
+        NodeKind::Object(properties) => {
+            let entries = properties.iter().map(|property| Ok((normalized(&property.key), decoded(&property.value, depth + 1, budget)?)));
+            Value::object(entries.collect::<Result<_>>()?)
+        }
+    })
+}

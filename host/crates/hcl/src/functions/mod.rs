@@ -1,0 +1,74 @@
+//! The built-in functions, except `try` and `can`, which are in `eval/call.rs`. Each file has a table of its own.
+
+mod arguments;
+mod conversions;
+mod crypto;
+mod encodings;
+mod files;
+mod format;
+mod glob;
+mod json;
+mod mappings;
+mod network;
+mod numbers;
+mod patterns;
+mod searches;
+mod sequences;
+mod sets;
+mod signature;
+mod strings;
+mod templates;
+mod time;
+mod yaml_decode;
+mod yaml_encode;
+
+use std::cell::RefCell;
+use std::collections::HashMap;
+use std::rc::Rc;
+use std::sync::LazyLock;
+
+use pravo_cue_library::packages::Pattern;
+
+use crate::syntax::Expression;
+pub(crate) use signature::{Function, Reach};
+
+const TABLES: &[&[Function]] = &[
+    conversions::FUNCTIONS,
+    crypto::FUNCTIONS,
+    encodings::FUNCTIONS,
+    files::FUNCTIONS,
+    format::FUNCTIONS,
+    glob::FUNCTIONS,
+    json::FUNCTIONS,
+    mappings::FUNCTIONS,
+    network::FUNCTIONS,
+    numbers::FUNCTIONS,
+    patterns::FUNCTIONS,
+    searches::FUNCTIONS,
+    sequences::FUNCTIONS,
+    sets::FUNCTIONS,
+    strings::FUNCTIONS,
+    templates::FUNCTIONS,
+    time::FUNCTIONS,
+    yaml_decode::FUNCTIONS,
+    yaml_encode::FUNCTIONS,
+];
+
+static BY_NAME: LazyLock<HashMap<&str, &Function>> =
+    LazyLock::new(|| TABLES.iter().copied().flatten().map(|function| (function.name, function)).collect());
+
+pub(crate) fn named(name: &str) -> Option<&'static Function> {
+    BY_NAME.get(name).copied()
+}
+
+pub(crate) fn names<'n>() -> impl Iterator<Item = &'n str> {
+    BY_NAME.keys().map(|name| &**name)
+}
+
+/// What an evaluator has compiled, for the next call.
+#[derive(Default)]
+pub(crate) struct Caches {
+    patterns: RefCell<HashMap<String, Rc<Pattern>>>,
+    /// By path.
+    templates: RefCell<HashMap<String, Rc<Expression>>>,
+}

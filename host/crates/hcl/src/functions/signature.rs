@@ -1,0 +1,206 @@
+//! What is done for every function, so that its code sees only plain values.
+//!
+//! Unless a parameter says otherwise, its argument is converted to its type and must not be null, all its marks move to the result, and
+//! the result is unknown if the argument is. An unknown result is not null, unless the function says that it may be.
+
+use pravo_diag::Span;
+
+use super::arguments::Arguments;
+use crate::eval::Evaluator;
+use crate::failure::{Result, fail};
+use crate::limits::Budget;
+use crate::types::{Type, convert};
+use crate::value::{Marks, Refinement, Value};
+
+/// A type that can be written in a constant.
+#[derive(Clone, Copy)]
+pub(super) enum Kind {
+    Any,
+    Bool,
+    Number,
+    String,
+    List(&'static Kind),
+    Set(&'static Kind),
+    Map(&'static Kind),
+}
+
+impl Kind {
+    pub(super) fn ty(self) -> Type {
+        match self {
+            Self::Any => Type::Dynamic,
+            Self::Bool => Type::Bool,
+            Self::Number => Type::Number,
+            Self::String => Type::String,
+            Self::List(element) => Type::list(element.ty()),
+            Self::Set(element) => Type::set(element.ty()),
+            Self::Map(element) => Type::map(element.ty()),
+        }
+    }
+}
+
+/// How much of an argument a rule applies to.
+#[derive(Clone, Copy)]
+pub(super) enum Extent {
+    Nothing,
+    /// The value itself, but not its parts.
+    Top,
+    All,
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Parameter {
+    kind: Kind,
+    nullable: bool,
+    known: Extent,
+    unmarked: Extent,
+}
+
+pub(super) const ANY: Parameter = Parameter::of(Kind::Any);
+pub(super) const NUMBER: Parameter = Parameter::of(Kind::Number);
+pub(super) const STRING: Parameter = Parameter::of(Kind::String);
+pub(super) const LIST: Parameter = Parameter::of(Kind::List(&Kind::Any));
+pub(super) const STRINGS: Parameter = Parameter::of(Kind::List(&Kind::String));
+/// A collection whose elements keep their marks.
+pub(super) const CONTAINER: Parameter = ANY.unmarked(Extent::Top);
+/// Any value, as it is.
+pub(super) const RAW: Parameter = ANY.nullable().known(Extent::Nothing).unmarked(Extent::Nothing);
+
+impl Parameter {
+    pub(super) const fn of(kind: Kind) -> Self {
+        Self { kind, nullable: false, known: Extent::Top, unmarked: Extent::All }
+    }
+
+    pub(super) const fn nullable(self) -> Self {
+        Self { nullable: true, ..self }
+    }
+
+    /// What must be known for the code to run.
+    pub(super) const fn known(self, known: Extent) -> Self {
+        Self { known, ..self }
+    }
+
+    /// Which marks move to the result.
+    pub(super) const fn unmarked(self, unmarked: Extent) -> Self {
+        Self { unmarked, ..self }
+    }
+
+    fn prepare(self, argument: &Value, marks: &mut Marks, budget: &Budget) -> Result<Value> {
+        if argument.is_null() && !self.nullable {
+            return fail("it must not be null");
+        }
+        let argument = convert(argument, &self.kind.ty(), budget)?;
+        let (moved, rest) = match self.unmarked {
+            Extent::Nothing => (Marks::NONE, argument),
+            Extent::Top => (argument.marks(), argument.unmarked()),
+            Extent::All => (argument.all_marks(), argument.wholly_unmarked()),
+        };
+        *marks |= moved;
+        Ok(rest)
+    }
+
+    fn waits_for(self, argument: &Value) -> bool {
+        match self.known {
+            Extent::Nothing => false,
+            Extent::Top => !argument.is_known(),
+            Extent::All => !argument.is_wholly_known(),
+        }
+    }
+}
+
+/// What a function uses that a template may not.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Reach {
+    Values,
+    Files,
+    Templates,
+}
+
+type Code<T> = fn(&Arguments<'_>) -> Result<T>;
+
+/// The type of a result that is unknown.
+#[derive(Clone, Copy)]
+enum Returns {
+    Fixed(Kind),
+    Computed(Code<Type>),
+}
+
+#[derive(Clone, Copy)]
+pub(crate) struct Function {
+    pub(super) name: &'static str,
+    parameters: &'static [Parameter],
+    rest: Option<Parameter>,
+    returns: Returns,
+    code: Code<Value>,
+    nullable: bool,
+    pays_itself: bool,
+    reach: Reach,
+}
+
+pub(super) const fn function(name: &'static str, parameters: &'static [Parameter], returns: Kind, code: Code<Value>) -> Function {
+    Function { name, parameters, rest: None, returns: Returns::Fixed(returns), code, nullable: false, pays_itself: false, reach: Reach::Values }
+}
+
+/// A function whose type depends on its arguments.
+pub(super) const fn generic(name: &'static str, parameters: &'static [Parameter], returns: Code<Type>, code: Code<Value>) -> Function {
+    Function { returns: Returns::Computed(returns), ..function(name, parameters, Kind::Any, code) }
+}
+
+impl Function {
+    /// It takes any number of further arguments.
+    pub(super) const fn rest(self, rest: Parameter) -> Self {
+        Self { rest: Some(rest), ..self }
+    }
+
+    /// An unknown result is not known not to be null.
+    pub(super) const fn nullable(self) -> Self {
+        Self { nullable: true, ..self }
+    }
+
+    /// It does not walk over its arguments, so it is not charged for their size.
+    pub(super) const fn pays_itself(self) -> Self {
+        Self { pays_itself: true, ..self }
+    }
+
+    pub(super) const fn reaching(self, reach: Reach) -> Self {
+        Self { reach, ..self }
+    }
+
+    pub(crate) fn reach(&self) -> Reach {
+        self.reach
+    }
+
+    pub(crate) fn call(&self, given: Vec<Value>, evaluator: &Evaluator<'_>, span: Span) -> Result<Value> {
+        self.check_count(given.len())?;
+        let pay = |value: &Value| evaluator.budget.spend(if self.pays_itself && !value.ty().is_primitive() { 1 } else { value.size() });
+        let (mut values, mut marks, mut waits, mut is_untyped) = (Vec::new(), Marks::NONE, false, false);
+        for (index, (argument, parameter)) in given.iter().zip(self.parameters.iter().chain(self.rest.iter().cycle())).enumerate() {
+            pay(argument)?;
+            let argument = parameter.prepare(argument, &mut marks, &evaluator.budget).map_err(|failure| failure.in_argument(index))?;
+            if parameter.waits_for(&argument) {
+                (waits, is_untyped) = (true, is_untyped || argument.is_untyped());
+            }
+            values.push(argument);
+        }
+        let arguments = Arguments { values, evaluator, span };
+        let result = match self.returns {
+            _ if !waits => (self.code)(&arguments)?,
+            _ if is_untyped => Value::untyped(),
+            Returns::Fixed(kind) => Value::unknown(kind.ty()),
+            Returns::Computed(returns) => Value::unknown(returns(&arguments)?),
+        };
+        pay(&result)?;
+        if result.is_known() || self.nullable {
+            return Ok(result.marked(marks));
+        }
+        Ok(Value::refined(result.ty().clone(), Refinement { not_null: true, ..result.bounds() }).marked(marks | result.marks()))
+    }
+
+    fn check_count(&self, given: usize) -> Result<()> {
+        let needed = self.parameters.len();
+        if given == needed || (given > needed && self.rest.is_some()) {
+            return Ok(());
+        }
+        let (at_least, plural) = (if self.rest.is_some() { "at least " } else { "" }, if needed == 1 { "" } else { "s" });
+        fail(format!("it takes {at_least}{needed} argument{plural}, not {given}"))
+    }
+}

@@ -1,0 +1,111 @@
+//! Functions on times, which are strings in the form of RFC 3339.
+
+use std::time::SystemTime;
+
+use chrono::{DateTime, Datelike, FixedOffset, TimeDelta, Timelike, Utc};
+use pravo_cue_library::packages::parse_duration;
+
+use super::arguments::{Arguments, invalid};
+use super::signature::{Function, Kind, STRING, function};
+use crate::failure::{Result, quoted};
+use crate::number::Number;
+use crate::types::Type;
+use crate::value::Value;
+
+type Time = DateTime<FixedOffset>;
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    function("formatdate", &[STRING, STRING], Kind::String, format_date),
+    function("plantimestamp", &[], Kind::String, |a| Ok(stamp(a.host().plan_time()))),
+    function("timeadd", &[STRING, STRING], Kind::String, add),
+    function("timecmp", &[STRING, STRING], Kind::Number, |a| Ok(Number::from(time(a, 0)?.cmp(&time(a, 1)?) as i64).into())),
+    function("timestamp", &[], Kind::String, |a| Ok(stamp(a.host().now()))),
+];
+
+fn stamp(time: Option<SystemTime>) -> Value {
+    time.map_or_else(|| Value::unknown(Type::String), |time| rfc3339(&DateTime::<Utc>::from(time).fixed_offset()))
+}
+
+pub(super) fn rfc3339(time: &Time) -> Value {
+    Value::string(format!("{:04}{}{}", time.year(), time.format("-%m-%dT%H:%M:%S"), zone(time, "Z", "%:z")))
+}
+
+/// Small letters, a space for the `T` and leap seconds are not accepted.
+fn time(a: &Arguments<'_>, index: usize) -> Result<Time> {
+    let text = a.text(index)?;
+    let time = DateTime::parse_from_rfc3339(text)
+        .ok()
+        .filter(|time| text.is_ascii() && !text.contains(['t', 'z', ' ']) && time.nanosecond() < 1_000_000_000);
+    time.ok_or_else(|| invalid(index, format!("{} is not a time like \"2006-01-02T15:04:05Z\"", quoted(text))))
+}
+
+fn add(a: &Arguments<'_>) -> Result<Value> {
+    let (start, text) = (time(a, 0)?, a.text(1)?);
+    let end = parse_duration(text).ok().and_then(|nanoseconds| start.checked_add_signed(TimeDelta::nanoseconds(nanoseconds)));
+    end.map(|end| rfc3339(&end)).ok_or_else(|| invalid(1, format!("{} is not a duration like \"1h30m\"", quoted(text))))
+}
+
+fn zone(time: &Time, utc: &str, layout: &str) -> String {
+    if time.offset().local_minus_utc() == 0 { utc.to_owned() } else { time.format(layout).to_string() }
+}
+
+fn format_date(a: &Arguments<'_>) -> Result<Value> {
+    let (mut rest, time, mut out) = (a.text(0)?, time(a, 1)?, String::new());
+    a.budget().spend(rest.len())?;
+    while let Some(first) = rest.chars().next() {
+        if let Some(after) = rest.strip_prefix('\'') {
+            rest = literal(after, &mut out)?;
+            continue;
+        }
+        let run;
+        (run, rest) = rest.split_at(rest.find(|c| c != first).unwrap_or(rest.len()));
+        out += &if first.is_ascii_alphabetic() { field(run, &time)? } else { run.to_owned() };
+    }
+    Ok(Value::string(out))
+}
+
+/// Copies what follows a quote, and returns what follows the closing one. Two quotes stand for one, inside and outside.
+fn literal<'t>(mut rest: &'t str, out: &mut String) -> Result<&'t str> {
+    if let Some(after) = rest.strip_prefix('\'') {
+        out.push('\'');
+        return Ok(after);
+    }
+    loop {
+        let (text, after) = rest.split_once('\'').ok_or_else(|| invalid(0, "a quote is not closed"))?;
+        out.push_str(text);
+        let Some(after) = after.strip_prefix('\'') else { return Ok(after) };
+        out.push('\'');
+        rest = after;
+    }
+}
+
+fn field(letters: &str, time: &Time) -> Result<String> {
+    let layout = match letters {
+        "YYYY" => "%Y",
+        "YY" => "%y",
+        "MMMM" => "%B",
+        "MMM" => "%b",
+        "MM" => "%m",
+        "M" => "%-m",
+        "DD" => "%d",
+        "D" => "%-d",
+        "EEEE" => "%A",
+        "EEE" => "%a",
+        "hh" => "%H",
+        "h" => "%-H",
+        "HH" => "%I",
+        "H" => "%-I",
+        "AA" => "%p",
+        "aa" => "%P",
+        "mm" => "%M",
+        "m" => "%-M",
+        "ss" => "%S",
+        "s" => "%-S",
+        "ZZZZZ" => "%:z",
+        "ZZZZ" => "%z",
+        "ZZZ" => return Ok(zone(time, "UTC", "%z")),
+        "Z" => return Ok(zone(time, "Z", "%:z")),
+        _ => return Err(invalid(0, format!("{} is not a field of a date; other letters must be in single quotes", quoted(letters)))),
+    };
+    Ok(time.format(layout).to_string())
+}

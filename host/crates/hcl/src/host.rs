@@ -1,0 +1,54 @@
+//! What functions need from outside: files, time and randomness.
+
+use std::sync::Arc;
+use std::time::SystemTime;
+
+use pravo_diag::FileId;
+
+/// Why a file cannot be used.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum FileError {
+    Missing,
+    /// Any other error of the system.
+    Failed(String),
+    /// The module may not use the path, or the file is too large. `try` does not catch this, because Terraform would have read the file.
+    /// The reason is always shown, so it must not quote the path, which may be secret.
+    Refused(String),
+}
+
+/// What is at a path, after following links.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FileKind {
+    File,
+    Directory,
+    Other,
+}
+
+/// The world outside the evaluator. Paths have `/` as their separator, no `.` or `~`, and `..` only at the start. Relative paths start at
+/// the working directory. They come from foreign code, so the host decides which of them may be used.
+pub trait Host {
+    /// The contents of a file. One with more than `limit` bytes is refused.
+    fn read(&self, path: &str, limit: usize) -> Result<Vec<u8>, FileError>;
+
+    fn kind(&self, path: &str) -> Result<FileKind, FileError>;
+
+    /// The names in a directory.
+    fn list(&self, path: &str) -> Result<Vec<(String, FileKind)>, FileError>;
+
+    /// The absolute path of the working directory.
+    fn working_directory(&self) -> Result<String, FileError>;
+
+    fn home_directory(&self) -> Result<String, FileError>;
+
+    /// Makes a template file known, so that diagnostics can quote it. The same file may be added again.
+    fn add_source(&self, path: &str, text: Arc<str>) -> FileId;
+
+    /// When the plan was started, if there is one.
+    fn plan_time(&self) -> Option<SystemTime>;
+
+    /// The present time. It is `None` during a plan, which makes `timestamp` unknown.
+    fn now(&self) -> Option<SystemTime>;
+
+    /// Bytes that cannot be guessed. They are `None` during a plan, which makes `uuid` and `bcrypt` unknown.
+    fn random(&self) -> Option<[u8; 16]>;
+}

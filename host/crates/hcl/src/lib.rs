@@ -1,0 +1,41 @@
+//! Terraform's language: syntax, values, expressions and functions.
+//!
+//! This crate is internal to pravo, and has no stable API. It knows nothing about resources or modules, and does no input or output: names
+//! come from an [`eval::Scope`], and files, time and randomness from a [`host::Host`]. Its input is not trusted, so [`limits`] bounds the
+//! depth, size and work of everything. It behaves like Terraform 1.11, except as listed in `tests/conformance/differences.txt`.
+//!
+//! | Question | Module |
+//! |---|---|
+//! | How is a `.tf` file, an expression or a template parsed? | `syntax/body.rs`, `syntax/expression.rs`, `syntax/template.rs` |
+//! | Which properties of a `.tf.json` file are blocks? | `syntax/json_body.rs` |
+//! | What does an expression refer to? What does it say without being evaluated? | `syntax/analysis.rs` |
+//! | How are numbers rounded and printed? | `number` |
+//! | What is known about an unknown value? | `value/unknown.rs` |
+//! | When are two values equal? In which order is a set? | `value/equality.rs`, `value/set.rs` |
+//! | Which conversions are there? | `types/convert.rs` |
+//! | Which type do the elements of a list, or the results of a conditional, have in common? | `types/unify.rs` |
+//! | What does `object({ a = optional(string, "d") })` do to a value? | `types/constraint.rs` |
+//! | What is the value of an expression, and which errors does `try` catch? | `eval` |
+//! | What happens to null, unknown and sensitive arguments? | `functions/signature.rs` |
+//! | What does a function do? | the other files of `functions` |
+//! | What does the caller have to provide? | `host.rs`, `eval/scope.rs` |
+//! | When is an evaluation stopped? | `limits.rs` |
+
+#![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
+
+#[doc(hidden)]
+pub mod eval;
+mod failure;
+mod functions;
+#[doc(hidden)]
+pub mod host;
+#[doc(hidden)]
+pub mod limits;
+#[doc(hidden)]
+pub mod number;
+#[doc(hidden)]
+pub mod syntax;
+#[doc(hidden)]
+pub mod types;
+#[doc(hidden)]
+pub mod value;

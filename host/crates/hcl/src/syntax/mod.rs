@@ -1,0 +1,43 @@
+//! The native and the JSON syntax.
+//!
+//! A parser reads each byte a fixed number of times, and stops at the first error. A byte order mark is skipped in the native syntax and
+//! refused in JSON. CRLF ends a line as LF does, and is kept in heredocs and templates.
+
+mod analysis;
+mod body;
+mod expression;
+pub(crate) mod json;
+mod json_body;
+mod parser;
+mod template;
+mod tree;
+
+use pravo_diag::{Diagnostic, FileId};
+
+pub use analysis::Reference;
+pub(crate) use analysis::Uses;
+pub use body::{Attribute, Block, Body, Content, Label};
+pub use json_body::JsonString;
+pub use parser::is_identifier;
+pub(crate) use parser::{Origin, Parser};
+pub use tree::{Call, Conditional, Expression, ExpressionKind, For, Item, Operator, Step, StepKind};
+
+/// Parses a `.tf` or `.tfvars` file.
+pub fn parse(file: FileId, text: &str) -> Result<Body, Diagnostic> {
+    Parser::new(text, Origin::File(file))?.file()
+}
+
+/// Parses a `.tf.json` or `.tfvars.json` file.
+pub fn parse_json(file: FileId, text: &str) -> Result<Body, Diagnostic> {
+    json_body::file(file, text)
+}
+
+/// Parses a text that is one expression, such as the value of a variable on the command line.
+pub fn parse_expression(file: FileId, text: &str) -> Result<Expression, Diagnostic> {
+    Parser::new(text, Origin::File(file))?.whole_expression()
+}
+
+/// Parses a text that is one template.
+pub fn parse_template(file: FileId, text: &str) -> Result<Expression, Diagnostic> {
+    Parser::new(text, Origin::File(file))?.whole_template()
+}

@@ -1,0 +1,154 @@
+//! Conversion of a value to a type. Marks stay where they are, and where the target says `any`, the value keeps its type.
+
+use super::{Type, unify};
+use crate::failure::{Failure, Result, fail, quoted};
+use crate::limits::Budget;
+use crate::number::Number;
+use crate::value::{Data, Entries, Refinement, Value};
+
+pub(crate) fn convert(value: &Value, target: &Type, budget: &Budget) -> Result<Value> {
+    if *target == Type::Dynamic || value.ty() == target {
+        return Ok(value.clone());
+    }
+    budget.spend(1)?;
+    let converted = match (value.data(), target) {
+        (Data::Null, _) => Value::null(type_alone(value, target, budget)?),
+        (Data::Unknown(_), _) => unknown(value, target, budget)?,
+        (Data::Bool(value), Type::String) => Value::string(value.to_string()),
+        (Data::Number(number), Type::String) => {
+            budget.spend(number.digits())?;
+            Value::string(number.to_string())
+        }
+        (Data::String(text), Type::Number) => {
+            let number = Number::parse(text).ok_or_else(|| Failure::new(format!("{} is not a number", quoted(text))))?;
+            budget.spend(number.digits())?;
+            number.into()
+        }
+        (Data::String(text), Type::Bool) => match &**text {
+            "true" | "1" => true.into(),
+            "false" | "0" => false.into(),
+            _ => return fail(format!("{} is neither \"true\" nor \"false\"", quoted(text))),
+        },
+        (Data::Sequence(_), Type::List(_)) if !value.has_known_length() => Value::unknown(type_alone(value, target, budget)?),
+        (Data::Sequence(elements), Type::List(element) | Type::Set(element)) => {
+            let (element, elements) = to_elements(value, elements.iter(), element, target, budget)?;
+            Value::sequence(&target.with_element(element), elements)
+        }
+        (Data::Mapping(entries), Type::Map(element)) => {
+            let (element, values) = to_elements(value, entries.values(), element, target, budget)?;
+            Value::map(element, entries.keys().cloned().zip(values).collect())
+        }
+        (Data::Sequence(elements), Type::Tuple(types)) if matches!(value.ty(), Type::Tuple(_)) => {
+            if elements.len() != types.len() {
+                return fail(format!("expected a tuple of {} elements, found {}", types.len(), elements.len()));
+            }
+            Value::tuple(convert_parts(value, elements.iter().zip(types.iter()), budget)?)
+        }
+        (Data::Mapping(entries), Type::Object(types)) => {
+            let attributes = types.iter().map(|(name, ty)| {
+                let value = entries.get(name).ok_or_else(|| Failure::new(format!("the attribute {} is required", quoted(name))))?;
+                Ok((name.clone(), convert(value, ty, budget).map_err(|failure| failure.within(format!("attribute {}", quoted(name))))?))
+            });
+            Value::object(attributes.collect::<Result<Entries>>()?)
+        }
+        _ => return Err(mismatch(value.ty(), target)),
+    };
+    Ok(converted.marked(value.marks()))
+}
+
+fn mismatch(found: &Type, target: &Type) -> Failure {
+    if (found.is_sequence() && target.is_sequence()) || (found.is_mapping() && target.is_mapping()) {
+        return Failure::new(format!("{} with these elements cannot be converted to {}", found.describe(), target.describe()));
+    }
+    Failure::new(format!("expected {}, found {}", target.describe(), found.describe()))
+}
+
+/// The type of the result for a value that has no parts to convert.
+fn type_alone(value: &Value, target: &Type, budget: &Budget) -> Result<Type> {
+    let ty = converted_type(value.ty(), target, budget).ok_or_else(|| mismatch(value.ty(), target))?;
+    budget.spend(ty.size_and_depth().0)?;
+    Ok(ty)
+}
+
+fn unknown(value: &Value, target: &Type, budget: &Budget) -> Result<Value> {
+    let known = value.bounds();
+    let (min_length, max_length) = match value.ty() {
+        _ if target.element().is_none() => (0, None),
+        structure @ (Type::Tuple(_) | Type::Object(_)) => (structure.parts().count(), Some(structure.parts().count())),
+        _ => (known.min_length, known.max_length),
+    };
+    let min_length = if matches!(target, Type::Set(_)) { min_length.min(1) } else { min_length };
+    Ok(Value::refined(type_alone(value, target, budget)?, Refinement { not_null: known.not_null, min_length, max_length, ..Refinement::default() }))
+}
+
+/// Converts the parts of `whole`, in their order.
+fn convert_parts<'v>(whole: &Value, parts: impl Iterator<Item = (&'v Value, &'v Type)>, budget: &Budget) -> Result<Vec<Value>> {
+    let key = |index: usize| whole.as_mapping().and_then(|entries| entries.keys().nth(index)).map_or(index.to_string(), |key| quoted(key));
+    let each =
+        parts.enumerate().map(|(index, (part, ty))| convert(part, ty, budget).map_err(|failure| failure.within(format!("element {}", key(index)))));
+    each.collect()
+}
+
+/// Converts the parts of `whole` to one type, which fits `element`.
+fn to_elements<'v>(
+    whole: &Value,
+    parts: impl ExactSizeIterator<Item = &'v Value>,
+    element: &'v Type,
+    target: &Type,
+    budget: &Budget,
+) -> Result<(Type, Vec<Value>)> {
+    if parts.len() == 0 {
+        return Ok((type_alone(whole, target, budget)?.element().unwrap_or(element).clone(), Vec::new()));
+    }
+    budget.spend(parts.len())?;
+    let parts = convert_parts(whole, parts.map(|part| (part, element)), budget)?;
+    if !element.has_dynamic() {
+        return Ok((element.clone(), parts));
+    }
+    let differing = || Failure::new(format!("the elements of {} must all have the same type", target.describe()));
+    let unified = unify(&parts.iter().map(Value::ty).collect::<Vec<_>>(), budget).ok_or_else(differing)?;
+    let parts = convert_parts(whole, parts.iter().map(|part| (part, &unified)), budget)?;
+    // Only in a map does an untyped null or unknown take on the type of the collections beside it.
+    let types = parts.iter().map(Value::ty).filter(|ty| !target.is_mapping() || **ty != Type::Dynamic).collect::<Vec<_>>();
+    let element = types.first().copied().unwrap_or(&unified);
+    if types.iter().any(|ty| *ty != element) {
+        return Err(differing());
+    }
+    Ok((element.clone(), convert_parts(whole, parts.iter().map(|part| (part, element)), budget)?))
+}
+
+/// The type that values of type `from` have after a conversion, or `None` if none of them can be converted.
+pub(crate) fn converted_type(from: &Type, target: &Type, budget: &Budget) -> Option<Type> {
+    budget.spend(1).ok()?;
+    match (from, target) {
+        (_, Type::Dynamic) => Some(from.clone()),
+        (Type::Dynamic, _) | (Type::Bool | Type::Number, Type::String) | (Type::String, Type::Bool | Type::Number) => Some(target.clone()),
+        _ if from == target => Some(target.clone()),
+        (_, Type::List(element) | Type::Set(element)) if from.is_sequence() => element_type(from, element, budget).map(|ty| target.with_element(ty)),
+        (_, Type::Map(element)) if from.is_mapping() => element_type(from, element, budget).map(Type::map),
+        (Type::Tuple(from), Type::Tuple(types)) if from.len() == types.len() => {
+            from.iter().zip(types.iter()).map(|(from, ty)| converted_type(from, ty, budget)).collect::<Option<_>>().map(Type::Tuple)
+        }
+        (_, Type::Object(types)) if from.is_mapping() => {
+            let attributes = types.iter().map(|(name, ty)| {
+                let part = if let Type::Object(attributes) = from { attributes.get(name) } else { from.element() };
+                Some((name.clone(), converted_type(part?, ty, budget)?))
+            });
+            attributes.collect::<Option<Vec<_>>>().map(Type::object)
+        }
+        _ => None,
+    }
+}
+
+fn element_type(from: &Type, element: &Type, budget: &Budget) -> Option<Type> {
+    let parts: Vec<Type> = from.parts().map(|part| converted_type(part, element, budget)).collect::<Option<_>>()?;
+    if parts.is_empty() || !element.has_dynamic() {
+        return Some(element.clone());
+    }
+    match unify(&parts.iter().collect::<Vec<_>>(), budget) {
+        Some(Type::Dynamic) if from.is_sequence() && parts.iter().any(|part| *part != Type::Dynamic) => None,
+        // Parts that do not fit together only show when they are converted.
+        None if *element != Type::Dynamic => Some(element.clone()),
+        unified => unified,
+    }
+}

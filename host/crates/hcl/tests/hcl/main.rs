@@ -1,0 +1,8 @@
+//! The tests of the language, in one binary so that it is linked once.
+
+mod conformance;
+mod evaluation;
+mod fuzz;
+mod limits;
+mod support;
+mod syntax;
