@@ -175,7 +175,13 @@ impl Translator<'_> {
         };
         match kind {
             'Q' if !self.in_class => quoted(&mut self.characters, &mut self.out),
-            'd' | 'D' | 's' | 'S' | 'w' | 'W' => self.out.push_str(ascii_class(kind, self.in_class)),
+            'd' | 'D' | 's' | 'S' | 'w' | 'W' => {
+                self.out.push_str(ascii_class(kind, self.in_class));
+                // In `[\w-.]`, the dash does not make a range with the last character of the expansion.
+                if self.in_class && self.characters.next_if_eq(&'-').is_some() {
+                    self.out.push_str("\\-");
+                }
+            }
             'b' if !self.in_class => self.out.push_str("(?-u:\\b)"),
             'B' if !self.in_class => self.out.push_str("(?-u:\\B)"),
             'C' => return Err(self.error("\\C is not supported")),
