@@ -65,6 +65,11 @@ impl Budget {
         self.spend(1 + value.size() / 4)
     }
 
+    /// Pays for comparing or copying a text.
+    pub(crate) fn scan_text(&self, text: &str) -> Result<()> {
+        self.spend(1 + text.len() / UNIT_BYTES)
+    }
+
     /// The length of the longest string.
     pub(crate) fn text_bytes(&self) -> usize {
         self.limits.size.saturating_mul(UNIT_BYTES)

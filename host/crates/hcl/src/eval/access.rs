@@ -12,19 +12,29 @@ use crate::value::{Marks, Refinement, Value};
 impl Run<'_> {
     pub(super) fn traversal(&mut self, root: &Expression, steps: &[Step]) -> Value {
         let (value, taken) = match &root.kind {
-            ExpressionKind::Variable(name) => match self.locals.iter().rfind(|(local, _)| local == name) {
-                Some((_, value)) => (value.clone(), 0),
-                None => self.scope.resolve(&Reference::new(name, root.span, steps)).unwrap_or_else(|error| (self.report(|| error), 0)),
-            },
+            ExpressionKind::Variable(name) => self.variable(&Reference::new(name, root.span, steps)),
             _ => (self.value(root), 0),
         };
         self.follow(value, steps.get(taken..).unwrap_or_default())
     }
 
+    /// The value, and how many steps it stands for.
+    fn variable(&mut self, reference: &Reference<'_>) -> (Value, usize) {
+        // The search only counts if names are very long, or very many.
+        if self.budget().spend(reference.root.len() * (1 + self.locals.len()) / 256).is_err() {
+            return (Value::untyped(), 0);
+        }
+        match self.locals.iter().rfind(|(local, _)| **local == *reference.root) {
+            Some((_, value)) => (value.clone(), 0),
+            None => self.scope.resolve(reference).unwrap_or_else(|error| (self.report(|| error), 0)),
+        }
+    }
+
     fn follow(&mut self, mut value: Value, steps: &[Step]) -> Value {
         for step in steps {
-            let is_paid = if value.is_known() { self.budget().spend(1) } else { self.budget().scan(&value) };
-            if is_paid.and_then(|()| self.budget().admit(&value)).is_err() {
+            let budget = self.budget();
+            let is_paid = if value.is_known() { Ok(()) } else { budget.scan(&value) };
+            if is_paid.and(budget.scan_text(step.name().unwrap_or_default())).and(budget.admit(&value)).is_err() {
                 return Value::untyped();
             }
             let part = match &step.kind {
@@ -76,12 +86,13 @@ impl Run<'_> {
         match value.ty() {
             _ if value.is_null() => self.fail("hcl.null", "null cannot be indexed", span),
             _ if key.is_null() => self.fail("hcl.null", "an index must not be null", span),
-            _ if value.is_untyped() || key.is_untyped() => Value::untyped(),
+            _ if value.is_untyped() || key.is_untyped() || self.budget().scan(key).is_err() => Value::untyped(),
             Type::List(_) | Type::Tuple(_) => match self.require(key, Type::Number, "the index", span) {
                 index if index.is_known() && (value.is_known() || value.ty().element().is_none()) => self.element(value, &index, span),
                 _ => any_element(),
             },
             Type::Map(_) | Type::Object(_) => match self.require(key, Type::String, "the key", span).as_str() {
+                // Unlike an attribute, an index into an unknown object has no type.
                 Some(name) => Some(self.entry(value, name, key.marks(), span)).filter(|_| value.is_known()).unwrap_or_else(any_element),
                 None => any_element(),
             },

@@ -11,6 +11,9 @@ use crate::value::{Marks, Value};
 
 impl Run<'_> {
     pub(super) fn call(&mut self, call: &Call, span: Span) -> Value {
+        if self.budget().scan_text(&call.name).is_err() {
+            return Value::untyped();
+        }
         let name = call.name.strip_prefix("core::").unwrap_or(&call.name);
         let function = functions::named(name);
         if let Some(reason) = self.prohibition(name, function, call) {
@@ -21,14 +24,11 @@ impl Run<'_> {
             "can" => return self.succeeds(call, span),
             _ => {}
         }
-        // Nothing is read or computed from the stand-in for a failed argument, and the call has no type either.
-        let outer = std::mem::take(&mut self.failed);
-        let arguments = self.arguments(&call.arguments, call.expands).filter(|_| !self.failed && !self.budget().is_stopped());
-        self.failed |= outer;
-        let Some(arguments) = arguments else { return Value::untyped() };
+        let Some(arguments) = self.arguments(&call.arguments, call.expands) else { return Value::untyped() };
         let marks: Marks = arguments.iter().map(Value::all_marks).collect();
         let result = match function {
             Some(function) => function.call(arguments, self.evaluator, span),
+            None if arguments.iter().any(|argument| self.budget().spend(argument.size()).is_err()) => return Value::untyped(),
             None => match self.scope.call(&call.name, &arguments.iter().map(Value::wholly_unmarked).collect::<Vec<_>>()) {
                 Some(result) => result.map(|value| value.marked(marks)).map_err(Failure::new),
                 None => return self.report(|| no_such_function(call)),
@@ -52,9 +52,12 @@ impl Run<'_> {
         }
     }
 
-    /// `None` if it is not known how many there are.
+    /// `None` if one of them fails, or if it is not known how many there are. The function is not called then.
     fn arguments(&mut self, expressions: &[Expression], expands: bool) -> Option<Vec<Value>> {
-        let mut arguments = self.values(expressions);
+        let outer = std::mem::take(&mut self.failed);
+        let arguments = Some(self.values(expressions)).filter(|_| !self.failed && !self.budget().is_stopped());
+        self.failed |= outer;
+        let mut arguments = arguments?;
         let Some(last) = arguments.pop_if(|_| expands) else { return Some(arguments) };
         if last.is_null() || !(last.ty().is_sequence() || last.is_untyped()) {
             self.fail("hcl.call", format!("`...` needs a list, a set or a tuple, not {}", last.describe()), expressions.last()?.span);
@@ -74,13 +77,10 @@ impl Run<'_> {
     }
 
     fn last_resort(&mut self, last: &Expression, expands: bool) -> Value {
-        let outer = std::mem::take(&mut self.failed);
-        let value = match self.arguments(std::slice::from_ref(last), expands).map(|values| values.into_iter().next()) {
+        match self.arguments(std::slice::from_ref(last), expands).map(|values| values.into_iter().next()) {
             Some(None) => self.fail("hcl.call", "`try` has no argument that succeeds", last.span),
-            first => first.flatten().filter(|_| !self.failed).unwrap_or_else(Value::untyped),
-        };
-        self.failed |= outer;
-        value
+            first => first.flatten().unwrap_or_else(Value::untyped),
+        }
     }
 
     fn succeeds(&mut self, call: &Call, span: Span) -> Value {

@@ -41,7 +41,7 @@ impl Run<'_> {
             (Type::Dynamic, other) if a.is_null() => Some(other.clone()),
             (other, Type::Dynamic) if b.is_null() => Some(other.clone()),
             (Type::Dynamic, _) | (_, Type::Dynamic) => Some(Type::Dynamic),
-            (first, second) => self.budget().scan(a).ok().and_then(|()| unify(&[first, second], self.budget())),
+            (first, second) => self.budget().scan(a).and(self.budget().scan(b)).ok().and_then(|()| unify(&[first, second], self.budget())),
         }
     }
 }

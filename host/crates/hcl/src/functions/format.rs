@@ -7,7 +7,7 @@ use super::arguments::{Arguments, invalid};
 use super::json;
 use super::signature::{ANY, Extent, Function, Kind, Parameter, STRING, function};
 use crate::failure::{Failure, Result, fail};
-use crate::limits::Budget;
+use crate::limits::{Budget, UNIT_BYTES};
 use crate::number::{Notation, Number};
 use crate::types::{Type, convert};
 use crate::value::{Data, Value};
@@ -74,8 +74,9 @@ fn render(layout: &str, operands: &[&Value], budget: &Budget) -> Result<Value> {
         let verb = Verb::read(&mut rest).ok_or_else(|| invalid(0, "what follows a `%` is not a verb"))?;
         let index = verb.operand.unwrap_or(next);
         let operand = operands.get(index).ok_or_else(|| Failure::new(format!("the format needs value number {}", index + 1)))?;
-        budget.spend(operand.size())?;
-        budget.fit_text(out.len().saturating_add(verb.width).saturating_add(verb.precision.unwrap_or(0)))?;
+        let padding = verb.width.saturating_add(verb.precision.unwrap_or(0));
+        budget.fit_text(out.len().saturating_add(padding))?;
+        budget.spend(operand.size() + padding / UNIT_BYTES)?;
         out.push_str(&verb.apply(operand, budget).map_err(|failure| failure.within(format!("%{}", verb.letter)).in_argument(index + 1))?);
         (next, used) = (index + 1, used.max(index + 1));
     }

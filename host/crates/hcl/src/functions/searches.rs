@@ -24,7 +24,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
     generic("element", &[CONTAINER, NUMBER], element_type, |a| wrapped(a, a.ordered(0)?).cloned()).nullable().pays_itself(),
     function("index", &[ANY, ANY], Kind::Number, index),
     function("length", &[CONTAINER.known(Extent::Nothing)], Kind::Number, length).pays_itself(),
-    generic("matchkeys", &[KNOWN_LIST, KNOWN_LIST, KNOWN_LIST], first_type, match_keys),
+    generic("matchkeys", &[KNOWN_LIST, KNOWN_LIST, KNOWN_LIST], |a| a.unified([a.ty(1)?, a.ty(2)?]).and(first_type(a)), match_keys),
     generic("one", &[ANY], only_type, only).nullable(),
 ];
 

@@ -68,6 +68,7 @@ impl Number {
 
     /// Reads a number as a conversion from a string does.
     pub fn parse(text: &str) -> Option<Self> {
+        let text = Some(text).filter(|text| text.len() <= LONGEST_TEXT)?;
         let negative = text.starts_with('-');
         let unsigned = text.strip_prefix(['-', '+']).unwrap_or(text);
         if matches!(unsigned, "Inf" | "inf") {
@@ -75,11 +76,15 @@ impl Number {
         }
         let (digits, power) = unsigned.split_once(['e', 'E', 'p', 'P']).unwrap_or((unsigned, "0"));
         let (whole, fraction) = digits.split_once('.').unwrap_or((digits, ""));
-        if text.len() > LONGEST_TEXT || !whole.bytes().chain(fraction.bytes()).all(|byte| byte.is_ascii_digit()) {
+        if !whole.bytes().chain(fraction.bytes()).all(|byte| byte.is_ascii_digit()) {
             return None;
         }
         let mantissa: BigUint = [whole, fraction].concat().parse().ok()?;
-        let power = i64::from(power.parse::<i16>().ok()?);
+        // A power that is far out of range is refused before it is computed.
+        let power = i64::from(power.parse::<i32>().ok()?);
+        if power.abs() > RANGE / 3 + digits.len() as i64 {
+            return None;
+        }
         let twos = power - fraction.len() as i64;
         let fives = if unsigned.contains(['p', 'P']) { twos - power } else { twos };
         let scale = BigUint::from(5_u8).pow(u32::try_from(fives.abs()).ok()?);
@@ -217,7 +222,7 @@ impl Number {
         }
     }
 
-    /// It has the sign of `self`, and is `self` if `other` is zero.
+    /// It has the sign and the precision of `self`, and is `self` if `other` is zero.
     pub(crate) fn remainder(&self, other: &Self) -> Result<Self> {
         if self.infinite || other.infinite {
             return fail("there is no remainder of a division with infinity");
@@ -225,7 +230,9 @@ impl Number {
         if other.is_zero() {
             return Ok(self.clone());
         }
-        self.subtract(&other.multiply(&self.divide(other)?.whole(false))?)
+        let as_precise = |number: Self| Self::rounded(number.negative, number.mantissa, number.exponent, self.precision);
+        let times = as_precise(self.divide(other)?.whole(false));
+        self.subtract(&as_precise(other.multiply(&times)?))
     }
 
     pub fn compare(&self, other: &Self) -> Ordering {

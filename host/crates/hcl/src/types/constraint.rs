@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use pravo_diag::{Diagnostic, nearest};
 
-use super::{Type, convert};
+use super::{Type, convert, converted_type};
 use crate::eval::Evaluator;
 use crate::failure::Result;
 use crate::limits::{Budget, with_stack};
@@ -144,12 +144,13 @@ impl Constraint {
                 }
             }
             (Data::Mapping(entries), Parts::Object(fields)) => {
+                budget.spend(fields.len())?;
                 let attributes =
                     fields.iter().filter_map(|(name, field)| Some(field.complete(entries.get(name), budget)?.map(|value| (name.clone(), value))));
                 Value::object(attributes.collect::<Result<Entries>>()?)
             }
-            (Data::Mapping(entries), _) if self.ty.is_mapping() => match self.complete_type(value.ty(), budget)? {
-                Type::Map(element) if entries.is_empty() => Value::map(Type::clone(&element), Entries::new()),
+            (Data::Mapping(entries), Parts::Element(constraint)) if self.ty.is_mapping() => match value.ty().element() {
+                Some(element) if entries.is_empty() => Value::map(constraint.complete_type(element, budget)?, Entries::new()),
                 _ => Value::object(entries.iter().map(|(key, value)| Ok((key.clone(), part(0, value)?))).collect::<Result<_>>()?),
             },
             _ => return Ok(value.clone()),
@@ -165,7 +166,9 @@ impl Constraint {
             (_, Parts::Object(fields)) if ty.is_mapping() => {
                 let mut attributes = Vec::new();
                 for (name, field) in fields {
-                    match if let Type::Object(given) = ty { given.get(name) } else { ty.element().filter(|_| field.default.is_none()) } {
+                    // A map may lack an optional key, so its elements need not fit that attribute.
+                    let fits = |element: &&Type| field.default.is_none() || converted_type(element, &field.constraint.ty, budget).is_some();
+                    match if let Type::Object(given) = ty { given.get(name) } else { ty.element().filter(fits) } {
                         Some(given) => attributes.push((name.clone(), field.constraint.complete_type(given, budget)?)),
                         None if field.default.is_some() => attributes.push((name.clone(), field.constraint.ty.clone())),
                         None => {}

@@ -84,9 +84,8 @@ fn unknown(value: &Value, target: &Type, budget: &Budget) -> Result<Value> {
 /// Converts the parts of `whole`, in their order.
 fn convert_parts<'v>(whole: &Value, parts: impl Iterator<Item = (&'v Value, &'v Type)>, budget: &Budget) -> Result<Vec<Value>> {
     let key = |index: usize| whole.as_mapping().and_then(|entries| entries.keys().nth(index)).map_or(index.to_string(), |key| quoted(key));
-    let each =
-        parts.enumerate().map(|(index, (part, ty))| convert(part, ty, budget).map_err(|failure| failure.within(format!("element {}", key(index)))));
-    each.collect()
+    let locate = |failure: Failure, index| failure.within(format!("element {}", key(index)));
+    parts.enumerate().map(|(index, (part, ty))| convert(part, ty, budget).map_err(|failure| locate(failure, index))).collect()
 }
 
 /// Converts the parts of `whole` to one type, which fits `element`.
@@ -107,14 +106,15 @@ fn to_elements<'v>(
     }
     let differing = || Failure::new(format!("the elements of {} must all have the same type", target.describe()));
     let unified = unify(&parts.iter().map(Value::ty).collect::<Vec<_>>(), budget).ok_or_else(differing)?;
-    let parts = convert_parts(whole, parts.iter().map(|part| (part, &unified)), budget)?;
-    // Only in a map does an untyped null or unknown take on the type of the collections beside it.
-    let types = parts.iter().map(Value::ty).filter(|ty| !target.is_mapping() || **ty != Type::Dynamic).collect::<Vec<_>>();
-    let element = types.first().copied().unwrap_or(&unified);
-    if types.iter().any(|ty| *ty != element) {
-        return Err(differing());
+    let mut parts = convert_parts(whole, parts.iter().map(|part| (part, &unified)), budget)?;
+    // Only a map gets a second round, in which an untyped null or unknown takes on the type of the collections beside it.
+    if target.is_mapping() {
+        let typed: Vec<&Type> = parts.iter().map(Value::ty).filter(|ty| **ty != Type::Dynamic).collect();
+        let unified = unify(&typed, budget).ok_or_else(differing)?;
+        parts = convert_parts(whole, parts.iter().map(|part| (part, &unified)), budget)?;
     }
-    Ok((element.clone(), convert_parts(whole, parts.iter().map(|part| (part, element)), budget)?))
+    let element = parts.first().map_or(&unified, Value::ty).clone();
+    if parts.iter().all(|part| *part.ty() == element) { Ok((element, parts)) } else { Err(differing()) }
 }
 
 /// The type that values of type `from` have after a conversion, or `None` if none of them can be converted.

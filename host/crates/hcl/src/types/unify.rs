@@ -46,7 +46,9 @@ fn of_one_kind(first: &Type, types: &[&Type], budget: &Budget) -> Option<Type> {
 
 /// Unifies types of one kind to a collection of all their parts. Tuples become a list, and objects a map.
 fn as_collection(types: &[&Type], budget: &Budget) -> Option<Type> {
-    let element = unify(&types.iter().flat_map(|ty| ty.parts()).collect::<Vec<_>>(), budget)?;
+    let parts: Vec<&Type> = types.iter().flat_map(|ty| ty.parts()).collect();
+    // `[]` and `{}` do not stand for collections of `any`, which would make the other side lose its type.
+    let element = unify(&parts, budget).filter(|_| !parts.is_empty())?;
     let unified = match types.first()? {
         Type::Object(_) => Type::map(element),
         first => first.with_element(element),

@@ -102,11 +102,11 @@ fn a_constant_has_no_references_and_no_calls() {
     assert_eq!([constant("path.module"), constant("upper(1)")].map(|result| result.unwrap_err().code), ["hcl.reference", "hcl.call"]);
 }
 
-/// The groups of the recorded cases that are not topics are the names of Terraform's functions.
+/// Each of Terraform's functions has a group of recorded cases, except the three that share the topic `marks`.
 #[test]
 fn all_functions_are_there() {
     let cases = std::fs::read_to_string(data().join("expressions.jsonl")).unwrap();
     let groups: BTreeSet<&str> = cases.lines().filter_map(|line| line.split('"').nth(3)?.rsplit_once('-')).map(|(group, _)| group).collect();
     let exists = |name: &&&str| World::default().evaluate(&format!("{name}()")).map_or_else(|error| error.code == "hcl.call", |_| true);
-    assert_eq!(groups.iter().filter(exists).count(), 118);
+    assert_eq!(groups.iter().chain(&["issensitive", "nonsensitive", "sensitive"]).filter(exists).count(), 118);
 }

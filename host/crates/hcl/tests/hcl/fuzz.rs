@@ -14,8 +14,8 @@ use crate::support::{World, data};
 
 const LIMITS: Limits = Limits { work: 20_000, size: 5_000 };
 
-const FRAGMENTS: &str = "( ) [ ] { } \" ${ %{ ~} $${ \\ \\u <<E\n <<-E\n \nE\n \n \r\n \r # /* */ , . ... * [*] ? : :: = => - ! && for in if é e\u{301} \u{feff} \0 \
-                         0 -1 0.5 1e300 9223372036854775807 -9223372036854775808 null % / ' & < | local.u_any";
+const FRAGMENTS: &str = "( ) [ ] { } \" ${ %{ ~} $${ \\ \\u <<E\n <<-E\n \nE\n \n \r\n \r # /* */ , . ... * [*] ? : :: = => - ! && \
+    for in if é e\u{301} \u{feff} \0 0 -1 0.5 1e300 9223372036854775807 -9223372036854775808 null % / ' & < | local.u_any";
 
 fn seeds() -> impl Iterator<Item = Rng> {
     (0..std::env::var("PRAVO_TEST_HCL_SEEDS").map_or(4000, |count| count.parse().unwrap())).map(Rng::with_seed)

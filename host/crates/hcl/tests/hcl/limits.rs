@@ -97,6 +97,15 @@ fn long_computations_are_stopped() {
 }
 
 #[test]
+fn an_evaluator_goes_on_after_a_value_that_is_too_large() {
+    let world = World::default();
+    let evaluator = Evaluator::new(&world, SMALL);
+    let evaluate = |text| evaluator.evaluate(&parse_expression(FileId(0), text).unwrap(), &world);
+    assert!(evaluate("indent(1e15, \"\\n\")").is_err());
+    assert!(evaluate("1").is_ok());
+}
+
+#[test]
 fn numbers_out_of_range_are_refused() {
     for text in ["1e999999999", "1e-30000", "tonumber(\"1e9999\")", &repeated("[3]", "x * x", 60), &"9".repeat(100_000)] {
         assert!(World::default().evaluate(text).is_err(), "{text:.50}");

@@ -4,5 +4,6 @@ mod conformance;
 mod evaluation;
 mod fuzz;
 mod limits;
+mod modules;
 mod support;
 mod syntax;

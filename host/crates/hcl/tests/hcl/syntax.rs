@@ -107,7 +107,8 @@ fn a_string_in_json_means_what_its_place_says() {
 
 #[test]
 fn references_are_those_to_the_scope() {
-    let text = r#"[a.b[0]["k"].c[i].d, e[*].f[j], { name = 1, (key) = 2 }, [for k, v in v.all : [k, v.x, w] if u], k, "%{ for x in y }${x}%{ endfor }", f(g(z))]"#;
+    let text = r#"[a.b[0]["k"].c[i].d, e[*].f[j], { name = 1, (key) = 2 }, [for k, v in v.all : [k, v.x, w] if u], k,
+        "%{ for x in y }${x}%{ endfor }", f(g(z))]"#;
     let expression = parse_expression(FILE, text).unwrap();
     let found: Vec<&str> = expression.references().iter().map(|reference| at(text, reference.span)).collect();
     assert_eq!(found, [r#"a.b[0]["k"].c"#, "i", "e", "j", "key", "v.all", "w", "u", "k", "y", "z"]);
@@ -120,20 +121,4 @@ fn a_traversal_may_have_computed_indexes() {
     let (reference, rest) = expression.as_traversal().unwrap();
     assert_eq!((reference.root, reference.name(0), rest.len()), ("a", Some("b"), 2));
     assert!(expression.as_reference().is_none());
-}
-
-/// For a check against real modules: `PRAVO_TEST_HCL_MODULES=DIRECTORY cargo test -p pravo-hcl -- --ignored --nocapture`.
-#[test]
-#[ignore = "needs a directory of modules"]
-fn every_file_of_a_directory_parses() {
-    let (mut pending, mut count) = (vec![std::path::PathBuf::from(std::env::var_os("PRAVO_TEST_HCL_MODULES").unwrap())], 0);
-    while let Some(path) = pending.pop() {
-        if path.is_dir() {
-            pending.extend(path.read_dir().unwrap().map(|entry| entry.unwrap().path()));
-        } else if path.extension().is_some_and(|extension| extension == "tf" || extension == "tfvars") {
-            parse(FILE, &std::fs::read_to_string(&path).unwrap()).unwrap_or_else(|error| panic!("{}: {error:?}", path.display()));
-            count += 1;
-        }
-    }
-    println!("{count} files");
 }
