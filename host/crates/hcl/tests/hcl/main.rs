@@ -1,0 +1,9 @@
+//! The tests of the language, in one binary so that it is linked once.
+
+mod conformance;
+mod evaluation;
+mod fuzz;
+mod limits;
+mod modules;
+mod support;
+mod syntax;
