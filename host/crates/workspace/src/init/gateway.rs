@@ -64,6 +64,7 @@ pub(super) fn extend(loader: &Loader, root: &LoadedRoot, instances: &Instances, 
     lines.extend(connect(&mut gateway, &needs, &Proxies::new(loader.environment())));
     lines.extend(usage.commands.iter().map(|words| format!("needs pravo to run {words:?}")));
     if !usage.is_partial {
+        withdrawn.extend(record_narrower(&mut gateway, &needs));
         unused(&gateway, &needs).for_each(|unused| note_unused(loader, &unused));
     }
     entry.gateway = Some(gateway);
@@ -153,15 +154,57 @@ fn connect(gateway: &mut LockedGateway, needs: &Needs, configured: &Proxies) -> 
     new.iter().map(|capability| format!("needs {}", pravo_legacy::describe_need(&capability))).collect()
 }
 
-/// The approved connections that cover none of these needs. Proxies are left out, because other machines use other ones.
+/// Records the needs that only a wider, unused connection covers, so that this one can be deleted. Returns a line for each.
+fn record_narrower(gateway: &mut LockedGateway, needs: &Needs) -> Vec<String> {
+    let mut used = gateway.clone();
+    used.connections = gateway.connections.iter().filter(|approved| is_needed(approved, needs)).collect();
+    let narrower = used.unapproved(needs);
+    gateway.connections = gateway.connections.union(&narrower);
+    narrower.iter().map(|capability| format!("now only needs {}", pravo_legacy::describe_need(&capability))).collect()
+}
+
+/// It is not enough that an approval covers a need: a wildcard covers a narrower host, and a host with a login covers one without.
+fn is_needed(approved: &Capability, needs: &Needs) -> bool {
+    needs.iter().any(|need| need == *approved)
+}
+
+/// The approved connections that are none of these needs. Proxies are left out, because other machines use other ones.
 fn unused(gateway: &LockedGateway, needs: &Needs) -> impl Iterator<Item = String> {
-    let is_used = |approved: &Capability| {
-        let approved = Capabilities::from_iter([approved.clone()]);
-        needs.iter().any(|need| approved.covers(&need))
-    };
-    gateway.connections.iter().filter(move |approved| !is_used(approved)).filter_map(|approved| match approved {
+    gateway.connections.iter().filter(|approved| !is_needed(approved, needs)).filter_map(|approved| match approved {
         Capability::Proxy(_) => None,
         Capability::Net(host) => Some(format!("host {host}{}", host.terms())),
         other => Some(other.to_string()),
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn aws(host: &str, role: &str) -> String {
+        format!(r#"{{"host": "{host}", "credential": {{"provider": {{"service": "aws", "settings": {{"role": "{role}"}}}}}}}}"#)
+    }
+
+    /// Approves each of these lists of hosts in turn, and returns what the last one leaves unused.
+    fn unused_after(runs: [String; 2]) -> Vec<String> {
+        let (mut gateway, mut needs) = (LockedGateway::default(), Needs::default());
+        for hosts in runs {
+            needs = serde_json::from_str(&format!(r#"{{"net": [{hosts}]}}"#)).unwrap();
+            connect(&mut gateway, &needs, &Proxies::new(&crate::Environment::default()));
+            record_narrower(&mut gateway, &needs);
+        }
+        let unused = unused(&gateway, &needs).collect();
+        gateway.connections = gateway.connections.iter().filter(|approved| is_needed(approved, &needs)).collect();
+        assert!(gateway.unapproved(&needs).is_empty(), "deleting {unused:?} withdraws too much");
+        unused
+    }
+
+    #[test]
+    fn an_earlier_role_and_an_earlier_wildcard_are_named_and_can_be_deleted() {
+        let wide = |role| format!(r#"{}, "ranges.a.example""#, aws("*.a.example", role));
+        let stale = [r#"host *.a.example with your AWS credentials (role "admin")"#];
+        assert_eq!(unused_after([wide("admin"), wide("reader")]), stale);
+        assert_eq!(unused_after([wide("admin"), aws("sts.a.example:443", "admin")]), [stale[0], "host ranges.a.example"]);
+        assert_eq!(unused_after([wide("admin"), wide("admin")]), [""; 0]);
+    }
 }
