@@ -13,7 +13,7 @@ use tokio::sync::{OnceCell, watch};
 
 use crate::confine::Policy;
 use crate::error::{Error, Result};
-use crate::gateway::{self, placeholder};
+use crate::gateway::{self, Disclosure, placeholder};
 use crate::inputs::{self, Inputs, Owner};
 use crate::plugin::{Plugin, while_starting};
 use crate::program::Program;
@@ -63,6 +63,7 @@ pub(crate) struct Session {
     pub(crate) types: Mutex<HashMap<String, Arc<Type>>>,
     /// What each of its processes has sent through the gateway.
     pub(crate) observed: Mutex<Vec<Arc<Observed>>>,
+    disclosure: Disclosure,
     /// Never sends anything. Its receivers wake up when the session is dropped.
     alive: watch::Sender<()>,
 }
@@ -100,6 +101,7 @@ impl Session {
             legacy_types: Mutex::default(),
             types: Mutex::default(),
             observed: Mutex::default(),
+            disclosure: Disclosure::default(),
             alive,
         }
     }
@@ -136,14 +138,33 @@ impl Session {
         diagnostics
     }
 
-    /// Fails if a provider behind the gateway has derived a value from a placeholder.
-    pub(crate) fn check_result(&self, result: Option<&proto::DynamicValue>) -> Result<()> {
-        let is_derived = |result: &proto::DynamicValue| placeholder::is_in(&result.msgpack) || placeholder::is_in(&result.json);
-        if self.program.gateway.is_none() || !result.is_some_and(is_derived) {
-            return Ok(());
+    /// Notes the configuration or the record that a call is about to give to a process behind the gateway.
+    pub(crate) fn give(&self, running: &Running, value: &Value) {
+        if let Some(setup) = &running.policy.gateway {
+            self.disclosure.give(value, setup.gateway.gate());
         }
-        let advice = "Behind the gateway, a provider cannot presign URLs or pass on its own token. Use another instance, without the gateway.";
-        Err(Error::invalid("returned a value that is derived from the placeholder for its credentials").with_detail(advice))
+    }
+
+    /// Notes a value that a provider behind the gateway has returned.
+    pub(crate) fn receive(&self, value: &Value) {
+        if self.is_behind_gateway() {
+            self.disclosure.receive(value);
+        }
+    }
+
+    /// Adds a warning to the first reply after a process has turned out to have been given a credential.
+    pub(crate) fn warned<T>(&self, running: &Running, mut reply: Reply<T>) -> Reply<T> {
+        reply.diagnostics.extend(running.policy.gateway.as_ref().and_then(|setup| self.disclosure.warning(&self.program.name, setup.gateway.gate())));
+        reply
+    }
+
+    /// Fails if the result of a provider behind the gateway contains a placeholder or a masked credential.
+    pub(crate) fn check_result(&self, result: &Value) -> Result<()> {
+        self.is_behind_gateway().then(|| placeholder::error_in(result)).flatten().map_or(Ok(()), Err)
+    }
+
+    pub(crate) fn is_behind_gateway(&self) -> bool {
+        self.program.gateway.is_some()
     }
 
     pub(crate) fn provider_name(&self) -> &str {
@@ -220,6 +241,7 @@ impl Session {
             }
             // Providers may rely on this order, also after a restart.
             self.validate_once(running).await?;
+            self.give(running, self.config_of(running));
             let config = self.encoded_config(running)?;
             let request = proto::ConfigureRequest { terraform_version: TERRAFORM_VERSION.to_owned(), config, client_capabilities: rpc::CAPABILITIES };
             Ok(running.plugin.call(rpc::CONFIGURE, request).await?.diagnostics)

@@ -1,6 +1,7 @@
 //! The real providers for Vault, Kubernetes, Helm and PostgreSQL behind the gateway, against their real servers.
 
 mod kubernetes;
+mod masks;
 mod postgresql;
 mod vault;
 

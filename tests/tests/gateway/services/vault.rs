@@ -68,7 +68,7 @@ fn a_plan_gets_no_write_and_no_credential_without_approval() {
     plan("", code).exits(1).says(&["it may hand out credentials", r#"reads: ["GET /v1/team/data/code/app"]"#]);
     plan(r#"$allow: reads: ["GET /v1/team/data/code/app"]"#, code).exits(0);
 
-    plan("", r#"vault_generic_secret & {path: "auth/token/lookup-self"}"#).exits(1).says(&["derived from the placeholder"]);
+    plan("", r#"vault_generic_secret & {path: "auth/token/lookup-self"}"#).exits(1).says(&["returned a masked credential in data"]);
 }
 
 #[test]

@@ -3,6 +3,8 @@
 //! `services` knows each provider's hosts and credentials, and `grants` combines them with `$allow`. `pravo_net::gateway` serves the
 //! requests, and `confine` makes sure that they cannot go anywhere else.
 
+mod copies;
+mod disclosure;
 mod grants;
 pub(crate) mod placeholder;
 mod services;
@@ -18,6 +20,8 @@ use pravo_net::credential::{CredentialFiles, Login};
 use pravo_net::egress::{Cassette, Egress, Network};
 use pravo_net::gateway::Gateway;
 
+use self::copies::Credentials;
+pub(crate) use self::disclosure::Disclosure;
 use self::services::Instance;
 pub(crate) use self::services::Redacted;
 use crate::confine::variables::granted;
@@ -63,12 +67,17 @@ impl Setup {
         let (service, asked) = (services::of(&program.name), allow.asked());
         let instance = instance(program, allow, &asked, schema, config);
         let access = if config.is_null() || !config.is_wholly_known() { Ok(Default::default()) } else { access(program, options, allow, &instance) };
+        let mut redacted = service.redact(&instance, granted(&program.environment, &program.name, allow));
+        // Unreviewed code does not choose which files are read.
+        let (trusted, anonymous) = (if options.is_reviewed { &asked } else { &options.approved }, Login::default());
+        let credentials = Credentials::of(trusted, access.as_ref().map_or(&anonymous, |(_, login)| login), &instance.settings, &program.environment);
+        let copy = credentials.remove_from(&mut redacted.config);
+        let access = access.and_then(|access| copy.map_or(Ok(access), Err));
         let obstacle = access.as_ref().err().map(|reason| Error::unavailable(format!("cannot run behind the gateway: {reason}")));
         let (grants, login) = access.unwrap_or_default();
         let login_files = CredentialFiles::of_login(&login, &program.root, &program.environment);
         let egress = Egress::new(Arc::clone(&options.network), &program.name, grants.clone(), options.limits.clone()).with_login(login);
         let gateway = Gateway::new(egress).map_err(|error| program.cannot_start(&error.message))?;
-        let redacted = service.redact(&instance, granted(&program.environment, &program.name, allow));
         let keeps_credentials = options.is_reviewed && keeps_credentials(program, allow);
         Ok(Self { redacted, gateway, login_files, grants, is_reviewed: options.is_reviewed, keeps_credentials, obstacle })
     }

@@ -1,37 +1,87 @@
-//! Finds results that a provider has derived from a placeholder, such as a presigned URL. They look valid, but no service accepts them.
+//! Keeps placeholders and masked credentials out of results. A presigned URL, for example, looks valid, but no service accepts it.
 
-use std::sync::LazyLock;
+use pravo_model::Value;
+use pravo_net::egress::Mark;
 
-use base64::Engine as _;
-use base64::prelude::BASE64_STANDARD_NO_PAD;
-use memchr::memmem::Finder;
+use crate::error::Error;
 
 /// Every placeholder contains this, unless its provider demands another alphabet.
 pub(crate) const MARK: &str = pravo_net::egress::PLACEHOLDER_MARK;
 
 /// Whether these bytes contain the mark, as it is or in Base64.
 pub(crate) fn is_in(bytes: &[u8]) -> bool {
-    static SPELLINGS: LazyLock<Vec<Finder<'static>>> = LazyLock::new(|| {
-        // Base64 encodes groups of three bytes, and the mark can start anywhere in one.
-        let groups = (0..3).filter_map(|skipped| MARK.as_bytes().get(skipped..skipped + 12));
-        groups.map(|group| BASE64_STANDARD_NO_PAD.encode(group)).chain([MARK.to_owned()]).map(|text| Finder::new(&text).into_owned()).collect()
-    });
-    SPELLINGS.iter().any(|spelling| spelling.find(bytes).is_some())
+    Mark::find(bytes).is_some()
+}
+
+/// Calls `visit` with each string and each key in a value.
+pub(super) fn each_text(value: &Value, visit: &mut impl FnMut(&str)) {
+    match value {
+        Value::String(text) => visit(text),
+        Value::List(elements) => elements.iter().for_each(|element| each_text(element, visit)),
+        Value::Map(entries) => entries.iter().for_each(|(key, entry)| {
+            visit(key.as_str());
+            each_text(entry, visit);
+        }),
+        Value::Null | Value::Unknown | Value::Bool(_) | Value::Number(_) => {}
+    }
+}
+
+fn mark_in(value: &Value) -> Option<Mark> {
+    let mut found = None;
+    each_text(value, &mut |text| found = found.max(Mark::find(text.as_bytes())));
+    found
+}
+
+/// The error for an object that has a mark in its attributes.
+pub(crate) fn error_in(object: &Value) -> Option<Error> {
+    let marks: Vec<_> = object.as_map()?.iter().filter_map(|(name, value)| Some((name.as_str(), mark_in(value)?))).collect();
+    let mark = marks.iter().map(|(_, mark)| *mark).max()?;
+    let names = marks.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(", ");
+    Some(match mark {
+        Mark::Mask => Error::invalid(format!("returned a masked credential in {names}")).with_detail(
+            "A response contained the credential that pravo logs in with, and the gateway hid it from the provider. \
+             Log in with a credential that this object does not contain, or use another instance, without the gateway.",
+        ),
+        Mark::Placeholder => Error::invalid(format!("returned a value for {names} that is derived from the placeholder for its credentials"))
+            .with_detail("Behind the gateway, a provider cannot presign URLs or pass on its own token. Use another instance, without the gateway."),
+    })
+}
+
+/// A value in which each part that has a mark is replaced by that part of the first fallback that has one to offer, or by null.
+pub(crate) fn without_marks(value: &Value, fallbacks: &[&Value]) -> Value {
+    if mark_in(value).is_none() {
+        return value.clone();
+    }
+    let is_usable = |fallback: &&Value| !fallback.is_null() && fallback.is_wholly_known() && mark_in(fallback).is_none();
+    match (value, fallbacks.iter().copied().find(is_usable)) {
+        (Value::Map(entries), _) if !entries.keys().any(|key| is_in(key.as_str().as_bytes())) => Value::object(entries.iter().map(|(key, entry)| {
+            let fallbacks: Vec<_> = fallbacks.iter().map(|fallback| fallback.attribute(key)).collect();
+            (key.clone(), without_marks(entry, &fallbacks))
+        })),
+        (_, Some(fallback)) => fallback.clone(),
+        // The elements of a set cannot be matched with those of a fallback.
+        (Value::List(elements), None) => {
+            Value::List(elements.iter().map(|element| without_marks(element, &[])).filter(|element| !element.is_null()).collect())
+        }
+        (_, None) => Value::Null,
+    }
 }
 
 #[cfg(test)]
 mod tests {
-    use base64::prelude::BASE64_URL_SAFE_NO_PAD;
-
     use super::*;
 
     #[test]
-    fn the_mark_is_found_at_every_offset_of_base64() {
-        for prefix in ["", "a", "ab", "abc"] {
-            let url = format!("{prefix}X-Amz-Credential=AKIA{MARK}%2F20260101");
-            assert!(is_in(url.as_bytes()), "{url}");
-            assert!(is_in(format!("k8s-aws-v1.{}", BASE64_URL_SAFE_NO_PAD.encode(&url)).as_bytes()), "{url}");
-        }
-        assert!(!is_in(b"a placeholder of pravo"));
+    fn a_marked_attribute_is_named_and_gets_its_planned_or_prior_value() {
+        let (masked, list) = (|| Value::string(format!("{MARK}***-vh")), |element| Value::List(vec![element]));
+        let block = |name| list(Value::object([("id", "7".into()), ("name", name)]));
+        let object = Value::object([("a", masked()), ("b", masked()), ("c", masked()), ("d", block(masked())), ("e", "new".into())]);
+        let planned = Value::object([("a", "planned".into()), ("b", Value::Unknown), ("c", Value::Unknown), ("d", list(Value::Unknown))]);
+        let prior = Value::object([("a", "prior".into()), ("b", "prior".into()), ("e", "prior".into())]);
+        let kept = [("a", "planned".into()), ("b", "prior".into()), ("c", Value::Null), ("d", block(Value::Null)), ("e", "new".into())];
+        assert_eq!(without_marks(&object, &[&planned, &prior]), Value::object(kept));
+        assert_eq!(error_in(&object).unwrap().message, "returned a masked credential in a, b, c, d");
+        assert!(error_in(&Value::object([("url", MARK.into())])).unwrap().message.contains("for url that is derived from the placeholder"));
+        assert!(error_in(&prior).is_none());
     }
 }

@@ -38,6 +38,7 @@ async fn validate_and_plan(lease: &ProcessHandle, request: proto::BodyRequest) -
 pub(super) async fn invoke(session: &Arc<Session>, type_name: &str, config: &Value, progress: Progress) -> Result<Reply<()>> {
     let request = request(session, type_name, config)?;
     let lease = session.lease().await?;
+    session.give(&lease, config);
     let _permit = lease.plugin.allow_writes()?;
     let mut events = lease.plugin.stream(rpc::INVOKE_ACTION, request).await?;
     while let Some(event) = events.next_even_if_refused().await? {

@@ -13,6 +13,7 @@ use crate::{reply, rpc, wire};
 impl Resource<'_> {
     pub(super) async fn import(&self, id: &str, identity: Option<IdentityData>) -> Result<Reply<CurrentObject>> {
         let request = proto::ImportRequest { type_name: self.name.to_owned(), id: id.to_owned(), client_capabilities: rpc::CAPABILITIES, identity };
+        self.give(&id.into());
         let mut response = self.lease.plugin.call(rpc::IMPORT, request).await?;
         // Some importers add related objects of other types. Those need an `$import` of their own.
         response.resources.retain(|found| found.type_name == self.name);
@@ -24,7 +25,7 @@ impl Resource<'_> {
         }
         reply::decoded(response.diagnostics, response.deferred, || match response.resources.pop() {
             Some(found) => Ok(CurrentObject {
-                value: self.decode(found.state.as_ref(), &[])?,
+                value: self.decode_checked(found.state.as_ref(), &[])?,
                 private: self.pack(found.private, found.identity, self.types_in(found.state))?,
             }),
             None => Ok(CurrentObject { value: Value::Null, private: Vec::new() }),
@@ -38,6 +39,7 @@ impl Resource<'_> {
         if let Some((name, _)) = schema.block.attributes.iter().find(|(name, attribute)| attribute.required && identity.attribute(name).is_null()) {
             return Ok(Reply::error(format!("the identity of {} needs {name}", self.name)));
         }
+        self.give(identity);
         self.import("", Some(IdentityData { data: wire::encode_body(identity, &schema.block)? })).await
     }
 
@@ -59,7 +61,7 @@ impl Resource<'_> {
         let response = self.lease.plugin.call(rpc::MOVE, request).await?;
         reply::decoded(response.diagnostics, None, || {
             Ok(CurrentObject {
-                value: self.decode(response.target_state.as_ref(), &[])?,
+                value: self.decode_checked(response.target_state.as_ref(), &[])?,
                 private: self.pack(response.target_private, response.target_identity, self.types_in(response.target_state))?,
             })
         })
@@ -94,7 +96,7 @@ impl Resource<'_> {
                 objects.push(ListedObject {
                     name: one_line(&event.display_name, MAX_SUMMARY),
                     identity: wire::decode(event.identity.and_then(|identity| identity.data).as_ref(), &identity_type, &[])?,
-                    value: event.resource_object.map_or(Ok(Value::Null), |object| self.decode(Some(&object), &[]))?,
+                    value: event.resource_object.map_or(Ok(Value::Null), |object| self.decode_checked(Some(&object), &[]))?,
                 });
             }
         }

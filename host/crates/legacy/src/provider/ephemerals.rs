@@ -15,10 +15,12 @@ use crate::{lock, proto, reply, rpc, wire};
 pub(super) async fn open(session: &Arc<Session>, type_name: &str, config: &Value) -> Result<Reply<OpenedEphemeral>> {
     let schema = offered(session.schema.get(Kind::Ephemeral, type_name), "ephemeral resource", type_name)?;
     let lease = session.lease().await?;
+    session.give(&lease, config);
     let response = lease.plugin.call(rpc::OPEN, body_request(type_name, schema, config)?).await?;
     reply::decoded(response.diagnostics, response.deferred, || {
-        session.check_result(response.result.as_ref())?;
         let value = wire::decode(response.result.as_ref(), &schema.block.value_type(), &[config])?;
+        session.receive(&value);
+        session.check_result(&value)?;
         lock(&session.ephemerals).push((request(type_name, &response.private), lease));
         Ok(OpenedEphemeral { value, private: response.private, renew_after: response.renew_at.map(milliseconds_until) })
     })

@@ -33,13 +33,17 @@ pub(super) async fn read_data(session: &Arc<Session>, type_name: &str, config: &
         provider_meta: session.meta()?,
         client_capabilities: rpc::CAPABILITIES,
     };
-    let response = session.lease().await?.plugin.call(rpc::READ_DATA, request).await?;
-    reply::decoded(response.diagnostics, response.deferred, || {
-        session.check_result(response.value.as_ref())?;
+    let lease = session.lease().await?;
+    session.give(&lease, config);
+    let response = lease.plugin.call(rpc::READ_DATA, request).await?;
+    let reply = reply::decoded(response.diagnostics, response.deferred, || {
         let mut value = wire::decode(response.value.as_ref(), &block.value_type(), &[config])?;
+        session.receive(&value);
+        session.check_result(&value)?;
         fill_blocks(&mut value, block);
         Ok(value)
-    })
+    })?;
+    Ok(session.warned(&lease, reply))
 }
 
 pub(super) async fn call_function(session: &Arc<Session>, name: &str, arguments: &[Value]) -> Result<Reply<Value>> {
@@ -56,7 +60,7 @@ pub(super) async fn call_function(session: &Arc<Session>, name: &str, arguments:
     let arguments = typed.into_iter().filter_map(|(argument, kind)| wire::encode(argument, kind).transpose()).collect::<Result<_>>()?;
     let response = session.lease().await?.plugin.call(rpc::CALL_FUNCTION, proto::FunctionRequest { name: name.to_owned(), arguments }).await?;
     let Some(error) = response.error else {
-        return wire::decode(response.result.as_ref(), &function.result, &[]).map(Reply::of);
+        return wire::decode(response.result.as_ref(), &function.result, &[]).inspect(|result| session.receive(result)).map(Reply::of);
     };
     let blamed = error.function_argument.and_then(|index| parameters.get(usize::try_from(index).ok()?).or(parameters.last()));
     let mut reply = reply::new(None, vec![proto::Diagnostic { summary: error.text, ..proto::Diagnostic::default() }]);

@@ -11,9 +11,13 @@ use pravo_model::{Path, Type, Value, json};
 use super::offered;
 use crate::dynamic;
 use crate::error::{Error, Result};
+use crate::gateway::placeholder;
 use crate::proto::{self, DynamicValue};
 use crate::session::{ProcessHandle, Session};
 use crate::{lock, reply, rpc, wire};
+
+/// The private bytes and the identity that accompany an object.
+type Attachments = (Vec<u8>, Option<proto::IdentityData>);
 
 /// A resource type, with a process that serves it.
 pub(super) struct Resource<'a> {
@@ -38,6 +42,7 @@ impl<'a> Resource<'a> {
             wire::prune(&mut raw, &self.kind);
         }
         let spelled = json::decode(&raw, &self.kind).unwrap_or_default();
+        self.give(&spelled);
         let request = self.upgrade_request(stored.version, wire::normalize_json(raw).to_string().into_bytes());
         let response = self.lease.plugin.call(rpc::UPGRADE, request).await?;
         reply::decoded(response.diagnostics, None, || self.decode(response.value.as_ref(), &[&spelled]))
@@ -48,17 +53,28 @@ impl<'a> Resource<'a> {
         let request = proto::ReadRequest {
             type_name: self.name.to_owned(),
             current_state: dynamic::encode(&object.value, &self.kind, &types)?,
-            private,
+            private: private.clone(),
             provider_meta: self.session.meta()?,
             client_capabilities: rpc::CAPABILITIES,
             current_identity: identity.clone(),
         };
+        self.give(&object.value);
         let response = self.lease.plugin.call(rpc::READ, request).await?;
-        reply::decoded(response.diagnostics, response.deferred, || {
-            self.session.check_result(response.new_state.as_ref())?;
-            let value = self.decode(response.new_state.as_ref(), &[&object.value])?;
-            Ok(CurrentObject { value, private: self.pack(response.private, response.new_identity.or(identity), self.types_in(response.new_state))? })
-        })
+        let mut marked = None;
+        let mut reply = reply::decoded(response.diagnostics, response.deferred, || {
+            let mut value = self.decode(response.new_state.as_ref(), &[&object.value])?;
+            marked = self.remove_marks(&mut value, &[&object.value]);
+            let (bytes, identity) = self.unmarked((response.private, response.new_identity), (private, identity));
+            Ok(CurrentObject { value, private: self.pack(bytes, identity, self.types_in(response.new_state))? })
+        })?;
+        // An error would also keep the object from being destroyed.
+        reply.diagnostics.extend(marked.map(|error| error.of(self.session.provider_name())).map(|failure| ProviderDiagnostic {
+            error: false,
+            summary: failure.message,
+            detail: format!("pravo keeps the recorded value, if there is one, and cannot tell whether it has changed. {}", failure.detail),
+            path: Path::root(),
+        }));
+        Ok(self.session.warned(&self.lease, reply))
     }
 
     pub(super) async fn plan(&self, asked: &PlanRequest) -> Result<Reply<PlannedObject>> {
@@ -77,11 +93,12 @@ impl<'a> Resource<'a> {
             client_capabilities: rpc::CAPABILITIES,
             prior_identity: identity.clone(),
         };
+        self.give(&asked.config);
+        self.give(&asked.prior);
         let response = self.lease.plugin.call(rpc::PLAN, request).await?;
         self.note_sdk(response.legacy_type_system);
-        reply::decoded(response.diagnostics, response.deferred, || {
-            self.session.check_result(response.planned_state.as_ref())?;
-            let planned = self.decode(response.planned_state.as_ref(), &[&asked.prior, &asked.config])?;
+        let reply = reply::decoded(response.diagnostics, response.deferred, || {
+            let planned = self.decode_checked(response.planned_state.as_ref(), &[&asked.prior, &asked.config])?;
             let paths = response.requires_replace.into_iter().map(|path| respell_path(reply::path(path), &[&planned, &asked.prior]));
             let mut requires_replace: Vec<Path> = paths.collect();
             requires_replace.sort();
@@ -92,7 +109,8 @@ impl<'a> Resource<'a> {
                 requires_replace,
                 private: self.pack(response.planned_private, response.planned_identity.or(identity), types)?,
             })
-        })
+        })?;
+        Ok(self.session.warned(&self.lease, reply))
     }
 
     pub(super) async fn apply(&self, asked: &ApplyRequest) -> Result<Reply<CurrentObject>> {
@@ -102,22 +120,25 @@ impl<'a> Resource<'a> {
             prior_state: dynamic::encode(&asked.prior, &self.kind, &types)?,
             planned_state: dynamic::encode(&asked.planned, &self.kind, &types)?,
             config: self.encode(&asked.config)?,
-            planned_private,
+            planned_private: planned_private.clone(),
             provider_meta: self.session.meta()?,
             planned_identity: identity.clone(),
         };
+        self.give(&asked.config);
+        self.give(&asked.prior);
         let permit = self.lease.plugin.allow_writes()?;
-        let response = self.lease.plugin.call_to_end(rpc::APPLY, request).await?;
+        let mut response = self.lease.plugin.call_to_end(rpc::APPLY, request).await?;
         drop(permit);
-        let doubt = self.lease.plugin.refusal().or_else(|| self.session.check_result(response.new_state.as_ref()).err());
-        let reply = self.applied(asked, response, identity)?;
-        Ok(match doubt {
+        (response.private, response.new_identity) = self.unmarked((response.private, response.new_identity), (planned_private, identity));
+        let mut reply = self.session.warned(&self.lease, self.applied(asked, response)?);
+        let marked = reply.value.as_mut().and_then(|object| self.remove_marks(&mut object.value, &[&asked.planned, &asked.prior]));
+        Ok(match self.lease.plugin.refusal().or(marked) {
             Some(doubt) => reply.doubted(doubt.of(self.session.provider_name())),
             None => reply,
         })
     }
 
-    fn applied(&self, asked: &ApplyRequest, response: proto::ApplyResponse, identity: Option<proto::IdentityData>) -> Result<Reply<CurrentObject>> {
+    fn applied(&self, asked: &ApplyRequest, response: proto::ApplyResponse) -> Result<Reply<CurrentObject>> {
         self.note_sdk(response.legacy_type_system);
         let mut reply = reply::new(None, response.diagnostics);
         if reply.has_errors() && response.new_state.as_ref().is_none_or(|state| *state == DynamicValue::default()) {
@@ -126,7 +147,7 @@ impl<'a> Resource<'a> {
         let said = || reply.diagnostics.iter().map(|diagnostic| diagnostic.summary.as_str()).collect::<Vec<_>>().join("\n");
         let value = self.decode(response.new_state.as_ref(), &[&asked.planned, &asked.prior]).map_err(|error| error.with_detail(said()))?;
         // The object exists, so it is recorded even if its identity is broken.
-        let identity = self.stored_identity(response.new_identity.or(identity)).unwrap_or_else(|error| {
+        let identity = self.stored_identity(response.new_identity).unwrap_or_else(|error| {
             reply.diagnostics.extend(Reply::<()>::error(format!("for the identity, the provider {}", error.message)).diagnostics);
             None
         });
@@ -135,6 +156,28 @@ impl<'a> Resource<'a> {
             private: Private { bytes: response.private, identity, dynamic_types: self.types_in(response.new_state) }.encode(),
         });
         Ok(reply)
+    }
+
+    /// Replaces the placeholders and masked credentials in an object that has to be recorded. Returns the error that names them.
+    fn remove_marks(&self, object: &mut Value, fallbacks: &[&Value]) -> Option<Error> {
+        let error = self.session.check_result(object).err()?;
+        *object = placeholder::without_marks(object, fallbacks);
+        // This puts sets back in order.
+        if let Ok(normal) = self.encode(object).and_then(|encoded| self.decode(encoded.as_ref(), fallbacks)) {
+            *object = normal;
+        }
+        Some(error)
+    }
+
+    /// The private bytes and the identity of a response, or those of its request in place of any that have a mark or are missing.
+    fn unmarked(&self, (bytes, identity): Attachments, sent: Attachments) -> Attachments {
+        let is_marked = |bytes: &[u8]| self.session.is_behind_gateway() && placeholder::is_in(bytes);
+        let identity = identity.filter(|identity| !identity.data.as_ref().is_some_and(|data| is_marked(&data.msgpack) || is_marked(&data.json)));
+        (if is_marked(&bytes) { sent.0 } else { bytes }, identity.or(sent.1))
+    }
+
+    pub(super) fn give(&self, value: &Value) {
+        self.session.give(&self.lease, value);
     }
 
     /// The old SDK omits the flag from some responses, such as failed ones, so it is never cleared.
@@ -151,7 +194,14 @@ impl<'a> Resource<'a> {
     pub(super) fn decode(&self, encoded: Option<&DynamicValue>, sent: &[&Value]) -> Result<Value> {
         let mut object = wire::decode(encoded, &self.kind, sent)?;
         fill_blocks(&mut object, &self.schema.block);
+        self.session.receive(&object);
         Ok(object)
+    }
+
+    /// Decodes a result that must not contain a placeholder or a masked credential.
+    pub(super) fn decode_checked(&self, encoded: Option<&DynamicValue>, sent: &[&Value]) -> Result<Value> {
+        let object = self.decode(encoded, sent)?;
+        self.session.check_result(&object).map(|()| object)
     }
 
     pub(super) fn upgrade_request(&self, version: u64, json: Vec<u8>) -> proto::UpgradeRequest {

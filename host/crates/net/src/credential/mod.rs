@@ -27,6 +27,7 @@ pub(crate) use self::granted::Context;
 pub use self::login::{Login, Secret};
 pub(crate) use self::oauth::TokenClient;
 use self::resolved::Resolved;
+pub use self::resolved::{MIN_HIDDEN, spellings};
 pub use self::vault::{AuthMethod, VaultLogin, VaultToken};
 use crate::error::Error;
 use crate::kubeconfig::KubeContext;

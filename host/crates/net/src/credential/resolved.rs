@@ -13,7 +13,8 @@ use crate::connection::tls::Identity;
 use crate::error::{Error, ErrorCode};
 
 /// Shorter secrets are not masked in responses, because they would match ordinary data.
-pub(crate) const MIN_HIDDEN: usize = 12;
+#[doc(hidden)]
+pub const MIN_HIDDEN: usize = 12;
 
 /// How many strings of earlier credentials stay masked.
 const MAX_EARLIER: usize = 32;
@@ -48,10 +49,9 @@ impl Resolved {
         Ok(())
     }
 
-    /// Masks a secret, both as it is and as it would be escaped in JSON or in a URL.
+    /// Masks a secret in all its spellings.
     pub(crate) fn hide(&mut self, secret: &str) {
-        let in_json = secret.replace('\\', "\\\\").replace('"', "\\\"");
-        for spelling in [secret.to_owned(), in_json.replace('/', "\\/"), in_json, url::form_urlencoded::byte_serialize(secret.as_bytes()).collect()] {
+        for spelling in spellings(secret) {
             if secret.len() >= MIN_HIDDEN && !self.hidden.contains(&spelling) {
                 self.hidden.push(spelling);
             }
@@ -107,6 +107,13 @@ impl PartialEq for Resolved {
     fn eq(&self, other: &Self) -> bool {
         (&self.headers, &self.identity, &self.signer) == (&other.headers, &other.identity, &other.signer)
     }
+}
+
+/// A secret as it is, and as it would be escaped in JSON or in a URL.
+#[doc(hidden)]
+pub fn spellings(secret: &str) -> [String; 4] {
+    let in_json = secret.replace('\\', "\\\\").replace('"', "\\\"");
+    [secret.to_owned(), in_json.replace('/', "\\/"), in_json, url::form_urlencoded::byte_serialize(secret.as_bytes()).collect()]
 }
 
 pub(crate) fn basic_token(user: &str, password: &str) -> String {

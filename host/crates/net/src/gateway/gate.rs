@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use tokio::sync::watch;
 
-use crate::egress::{Phase, Writers};
+use crate::egress::{Disclosed, Phase, Writers};
 
 /// How many different refusals of a process are kept.
 const MAX_REFUSALS: usize = 16;
@@ -17,6 +17,7 @@ const MAX_REFUSALS: usize = 16;
 pub struct Gate {
     writers: watch::Sender<usize>,
     refusals: watch::Sender<Vec<String>>,
+    pub(super) disclosed: Disclosed,
 }
 
 impl Gate {
@@ -33,6 +34,16 @@ impl Gate {
 
     pub(super) fn writers(&self) -> Writers {
         Writers(self.writers.subscribe())
+    }
+
+    /// Notes a text that pravo is about to give to the process. A credential in it is no longer masked, so it must not come from the process.
+    pub fn disclose(&self, text: &str) {
+        self.disclosed.add(text);
+    }
+
+    /// Whether such a text has turned out to contain a credential.
+    pub fn has_disclosed_credential(&self) -> bool {
+        self.disclosed.has_secret()
     }
 
     /// Notes a refusal. This has to happen before the process learns of it. `message` names the request and what would allow it.

@@ -97,7 +97,7 @@ impl Gateway {
         }
         let headers = end_to_end(head.headers.iter().map(|(name, value)| (name.to_string(), value.as_bytes().to_vec())).collect());
         let request = Relayed { method: head.method.to_string(), origin: base, target, headers, body };
-        match self.egress.relay(request, &self.gate.writers(), &self.buffers).await {
+        match self.egress.relay(request, &self.gate.writers(), &self.gate.disclosed, &self.buffers).await {
             Ok(download) => Ok(self.pass_on(download, shown)),
             Err(error) if is_refusal(&error) => {
                 self.gate.refuse(error.message.clone());

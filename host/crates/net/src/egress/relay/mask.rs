@@ -11,14 +11,14 @@ use bytes::Bytes;
 use flate2::write::MultiGzDecoder;
 use memchr::memmem;
 
-use super::PLACEHOLDER_MARK;
 use super::filter::Filter;
+use super::mark::MASK;
 use crate::error::{Error, ErrorCode};
 
 /// How many compressed bytes may be held back.
 const MAX_UNDECIDED: usize = 1 << 20;
 
-/// Replaces each secret with a placeholder. A result that contains one is rejected, so the change cannot go unnoticed.
+/// Replaces each secret with a mask. That can be neither written back nor stored, so the change cannot go unnoticed.
 #[derive(Clone)]
 pub(super) struct Masker {
     secrets: Vec<String>,
@@ -36,7 +36,7 @@ impl Masker {
 
     /// Whether masking leaves the length of a body as it is.
     pub(super) fn keeps_length(&self) -> bool {
-        self.secrets.iter().all(|secret| secret.len() >= PLACEHOLDER_MARK.len())
+        self.secrets.iter().all(|secret| secret.len() >= MASK.len())
     }
 
     /// Masks a complete value.
@@ -92,7 +92,7 @@ fn replace(bytes: &[u8], secret: &str) -> Option<Vec<u8>> {
     let (mut masked, mut copied) = (Vec::with_capacity(bytes.len()), 0);
     for place in places {
         masked.extend_from_slice(bytes.get(copied..place)?);
-        masked.extend(PLACEHOLDER_MARK.bytes().chain(std::iter::repeat_n(b'*', secret.len().saturating_sub(PLACEHOLDER_MARK.len()))));
+        masked.extend(MASK.bytes().chain(std::iter::repeat_n(b'*', secret.len().saturating_sub(MASK.len()))));
         copied = place + secret.len();
     }
     masked.extend_from_slice(bytes.get(copied..)?);
@@ -188,7 +188,7 @@ mod tests {
         for (size, pauses) in (1..=text.len()).flat_map(|size| [(size, false), (size, true)]) {
             let mut masker = masker();
             let masked = [passed(&mut masker, text.as_bytes(), size, pauses), masker.finish().unwrap().into()].concat();
-            assert_eq!(String::from_utf8(masked).unwrap(), "s3 PRAVOPLACEHOLDER****PRAVOPLACEHOLDER**** PRAVOPLACEHOLDER s3cret", "{size}");
+            assert_eq!(String::from_utf8(masked).unwrap(), "s3 PRAVOPLACEHOLDER****PRAVOPLACEHOLDER**** PRAVOPLACEHOLDER*** s3cret", "{size}");
         }
     }
 

@@ -3,8 +3,10 @@
 //! The policy, the throttle, the credential and the connections are those of [`Sender::send`]. The rest is left to the program: nothing is
 //! retried or decoded, no time limit applies, and bodies of any size are streamed.
 
+mod disclosed;
 mod download;
 mod filter;
+mod mark;
 mod mask;
 mod record;
 mod upload;
@@ -21,7 +23,9 @@ use pravo_model::text::one_line;
 use tokio::sync::watch;
 use url::Url;
 
+pub(crate) use self::disclosed::Disclosed;
 pub(crate) use self::download::Download;
+pub use self::mark::{Mark, PLACEHOLDER_MARK};
 pub(crate) use self::upload::Buffers;
 use self::upload::Upload;
 use super::policy::{self, Checked};
@@ -31,9 +35,6 @@ use crate::connection::address::host_of;
 use crate::credential::resolved::Resolved;
 use crate::error::{Error, ErrorCode};
 use crate::lock;
-
-/// Every placeholder contains this, and so does a credential that has been masked.
-pub const PLACEHOLDER_MARK: &str = "PRAVOPLACEHOLDER";
 
 /// How long a request counts towards the limit `requests`. A long poll or a large upload would otherwise hold up all others.
 const MAX_TURN: Duration = Duration::from_secs(1);
@@ -66,7 +67,7 @@ pub(crate) struct Relayed {
 
 impl Egress {
     /// Sends a request if the policy allows it, and returns as soon as the response begins.
-    pub(crate) async fn relay(&self, request: Relayed, writers: &Writers, buffers: &Buffers) -> Result<Download, Error> {
+    pub(crate) async fn relay(&self, request: Relayed, writers: &Writers, disclosed: &Disclosed, buffers: &Buffers) -> Result<Download, Error> {
         let Relayed { method, origin, target, headers, body } = request;
         let head = Request { headers, keep_encoding: true, replace_only_placeholders: true, ..Request::new(method, format!("{origin}{target}")) };
         let shown = policy::describe(&head.method, &head.url);
@@ -75,7 +76,7 @@ impl Egress {
         let request = Request { body: upload.whole().map_or(Body::File(String::new()), Body::Bytes), ..head };
         let shown = self.aws_action(&request).map(|action| format!("{shown} ({})", one_line(&action, 200))).unwrap_or(shown);
         let issues_nothing = self.reads_stored_secret(&request).await;
-        let relay = Relay { sender: Sender::new(self, writers.phase(), Usage::default()), shown: &shown, writers, buffers };
+        let relay = Relay { sender: Sender::new(self, writers.phase(), Usage::default()), shown: &shown, writers, disclosed, buffers };
         relay.run(Request { issues_nothing, ..request }, &target, upload).await.map_err(|error| error.about(&shown))
     }
 
@@ -90,16 +91,25 @@ impl Egress {
 
 /// Checks that parsing the URL has not changed what it refers to. For S3, `a/../b` and `b` are different objects.
 fn check_target(request: &Checked, target: &str) -> Result<(), Error> {
-    let (path, query) = target.split_once('?').unwrap_or((target, ""));
+    let path = target.split_once('?').map_or(target, |(path, _)| path);
     if !percent_decode_str(path).eq(percent_decode_str(request.url.path())) {
         let reason =
             format!("the path was written as {path}, and pravo cannot send a segment . or .. or a backslash unchanged; rename what it refers to");
         return Err(ErrorCode::Invalid.because(reason));
     }
-    if query.contains(PLACEHOLDER_MARK) {
-        return Err(ErrorCode::Invalid.because("the query contains a placeholder, as a presigned URL does, and pravo only replaces those in headers"));
+    // This goes for a read too, because the server would answer that there is no such object.
+    Mark::find(&percent_decode_str(target).collect::<Vec<_>>()).map_or(Ok(()), |mark| Err(mark.refusal("the URL")))
+}
+
+/// Checks that a write has no mask in its headers, and no mark in the part of its body that has been read.
+fn check_write(request: &Checked, upload: &Upload) -> Result<(), Error> {
+    if request.is_read {
+        return Ok(());
     }
-    Ok(())
+    match request.headers.iter().find(|(_, value)| Mark::find(value.as_bytes()) == Some(Mark::Mask)) {
+        Some((name, _)) => Err(Mark::Mask.refusal(&format!("the header {name}"))),
+        None => upload.mark().map_or(Ok(()), |mark| Err(mark.refusal("the body"))),
+    }
 }
 
 /// The encodings that a request accepts, without those in which a credential could not be found.
@@ -133,6 +143,7 @@ struct Relay<'a> {
     sender: Sender<'a>,
     shown: &'a str,
     writers: &'a Writers,
+    disclosed: &'a Disclosed,
     buffers: &'a Buffers,
 }
 
@@ -146,6 +157,7 @@ impl Relay<'_> {
         if egress.network.cassette().is_some() || (request.aws_scope.is_some() && declared_hash(&request).is_none()) {
             request.body = Body::Bytes(upload.complete(self.buffers).await.inspect_err(log)?);
         }
+        check_write(&request, &upload).inspect_err(log)?;
         self.respond(request, upload).await
     }
 
@@ -215,9 +227,18 @@ impl Relay<'_> {
             };
             request::assemble(request, credential, Payload { body, length, digest })
         };
-        let incoming = client.send(build).await.map_err(|error| if lock(upload).was_cut_off() { late() } else { error })?;
-        let hidden =
-            super::send::hidden(credential, &connector, incoming.status()).into_iter().chain(credential.echoed_at(request.url.path())).collect();
+        let incoming = client.send(build).await;
+        if let Some(mark) = lock(upload).streamed_mark() {
+            return Err(mark.refusal("the body"));
+        }
+        let incoming = incoming.map_err(|error| if lock(upload).was_cut_off() { late() } else { error })?;
+        let mut hidden = super::send::hidden(credential, &connector, incoming.status());
+        // A recording must not contain a credential, whoever knows it.
+        if egress.network.cassette().is_none() {
+            let disclosed = self.disclosed.among(&credential.hidden);
+            hidden.retain(|secret| !disclosed.contains(secret));
+        }
+        hidden.extend(credential.echoed_at(request.url.path()));
         Download::open(incoming, &request.method, hidden).await
     }
 }

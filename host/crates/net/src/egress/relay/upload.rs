@@ -2,8 +2,8 @@
 //! to be hashed or recorded.
 
 use std::io;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
@@ -12,6 +12,7 @@ use hyper::body::{Body, Frame, Incoming};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::Writers;
+use super::mark::{Mark, Scanner};
 use crate::connection::client::RequestBody;
 use crate::error::{Error, ErrorCode};
 
@@ -54,6 +55,7 @@ pub(super) struct Upload {
     rest: Rest,
     length: Option<u64>,
     is_cut_off: Arc<AtomicBool>,
+    streamed_mark: Arc<OnceLock<Mark>>,
 }
 
 enum Rest {
@@ -66,7 +68,7 @@ impl Upload {
     /// Reads the body if it is small.
     pub(super) async fn begin(body: Incoming, buffers: &Buffers) -> Result<Self, Error> {
         let length = body.size_hint().exact();
-        let mut upload = Self { start: Bytes::new(), rest: Rest::Unread(body), length, is_cut_off: Arc::default() };
+        let mut upload = Self { start: Bytes::new(), rest: Rest::Unread(body), length, is_cut_off: Arc::default(), streamed_mark: Arc::default() };
         upload.read(MAX_INSPECTED, &buffers.inspected).await?;
         Ok(upload)
     }
@@ -103,13 +105,19 @@ impl Upload {
         Ok(())
     }
 
-    /// The body to send, and its length if that is known. A streamed body can be sent once, and breaks off when `writers` have ended.
+    /// The body to send, and its length if that is known. A streamed body can be sent once. That of a write breaks off when `writers` have
+    /// ended, or before a mark is complete.
     pub(super) fn body(&mut self, writers: Option<&Writers>) -> Result<(RequestBody, Option<u64>), Error> {
         if let Some(whole) = self.whole() {
             return Ok((Full::new(whole).map_err(|never| match never {}).boxed(), Some(self.start.len() as u64)));
         }
         let Rest::Unread(rest) = std::mem::replace(&mut self.rest, Rest::Sent) else {
             return Err(ErrorCode::Connect.because("the server did not accept the request; it may be overloaded or shutting down"));
+        };
+        let (mut scanner, streamed_mark) = (writers.map(|_| Scanner::default()), self.streamed_mark.clone());
+        let unless_marked = move |chunk: Bytes| {
+            let mark = scanner.as_mut().and_then(|scanner| scanner.push(&chunk)).map(|mark| streamed_mark.get_or_init(|| mark));
+            std::future::ready(if mark.is_some() { Err(io::Error::from(io::ErrorKind::InvalidData)) } else { Ok(chunk) })
         };
         let (writers, is_cut_off) = (writers.cloned(), self.is_cut_off.clone());
         let ended = async move {
@@ -125,7 +133,17 @@ impl Upload {
         let failure = stream::iter([()]).filter_map(move |()| {
             std::future::ready(is_cut_off.load(Ordering::SeqCst).then(|| Err(io::Error::from(io::ErrorKind::PermissionDenied))))
         });
-        Ok((BodyExt::boxed(StreamBody::new(chunks.take_until(ended).chain(failure).map_ok(Frame::data))), self.length))
+        Ok((BodyExt::boxed(StreamBody::new(chunks.and_then(unless_marked).take_until(ended).chain(failure).map_ok(Frame::data))), self.length))
+    }
+
+    /// The mark in what has been read so far.
+    pub(super) fn mark(&self) -> Option<Mark> {
+        Mark::find(&self.start)
+    }
+
+    /// The mark at which the body broke off.
+    pub(super) fn streamed_mark(&self) -> Option<Mark> {
+        self.streamed_mark.get().copied()
     }
 
     /// Whether the body broke off because the last apply call ended.

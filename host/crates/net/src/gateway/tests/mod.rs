@@ -2,6 +2,7 @@
 
 mod connections;
 mod credentials;
+mod masks;
 mod requests;
 mod streams;
 

@@ -1,0 +1,78 @@
+//! Tells the gateway which values pravo gives to a provider, so that it does not mask a credential that the provider has anyway.
+//!
+//! What the provider has come up with itself does not count when it gets it back. Otherwise it could lift a mask with a list of guesses.
+
+use std::collections::HashMap;
+use std::hash::{BuildHasher, RandomState};
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use pravo_model::Value;
+use pravo_model::provider::ProviderDiagnostic;
+use pravo_net::credential::MIN_HIDDEN;
+use pravo_net::gateway::Gate;
+
+use super::placeholder::each_text;
+use crate::lock;
+
+#[derive(Clone, Copy, PartialEq)]
+enum Origin {
+    Pravo,
+    Provider,
+}
+
+/// What has passed between pravo and the processes of one session.
+#[derive(Default)]
+pub(crate) struct Disclosure {
+    hasher: RandomState,
+    /// Who was the first to send each text, by its hash.
+    origins: Mutex<HashMap<u64, Origin>>,
+    has_warned: AtomicBool,
+}
+
+impl Disclosure {
+    pub(crate) fn give(&self, value: &Value, gate: &Gate) {
+        each_text(value, &mut |text| {
+            if self.origin(text, Origin::Pravo) == Some(Origin::Pravo) {
+                gate.disclose(text);
+            }
+        });
+    }
+
+    pub(crate) fn receive(&self, value: &Value) {
+        each_text(value, &mut |text| {
+            self.origin(text, Origin::Provider);
+        });
+    }
+
+    /// `None` if the text is too short to matter.
+    fn origin(&self, text: &str, sender: Origin) -> Option<Origin> {
+        (text.len() >= MIN_HIDDEN).then(|| *lock(&self.origins).entry(self.hasher.hash_one(text)).or_insert(sender))
+    }
+
+    /// The warning that the provider has been given a credential, the first time that this is known.
+    pub(crate) fn warning(&self, provider: &str, gate: &Gate) -> Option<ProviderDiagnostic> {
+        (gate.has_disclosed_credential() && !self.has_warned.swap(true, Ordering::Relaxed)).then(|| ProviderDiagnostic {
+            error: false,
+            summary: format!("the specification passes the credential that pravo logs in with to provider {provider}"),
+            detail: "The configuration or the record of one of this instance's objects contains it, so the gateway cannot hide it from the \
+                     provider. To keep it hidden, log in with another credential."
+                .to_owned(),
+            path: pravo_model::Path::root(),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_text_belongs_to_whoever_sent_it_first() {
+        let (disclosure, configured, guessed) = (Disclosure::default(), "from the specification", "a guess of the provider");
+        disclosure.give(&configured.into(), &Gate::default());
+        disclosure.receive(&Value::List(vec![configured.into(), guessed.into()]));
+        assert!(disclosure.origin(configured, Origin::Pravo) == Some(Origin::Pravo));
+        assert!(disclosure.origin(guessed, Origin::Pravo) == Some(Origin::Provider));
+    }
+}
