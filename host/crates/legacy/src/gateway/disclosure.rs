@@ -55,8 +55,8 @@ impl Disclosure {
         (gate.has_disclosed_credential() && !self.has_warned.swap(true, Ordering::Relaxed)).then(|| ProviderDiagnostic {
             error: false,
             summary: format!("the specification passes the credential that pravo logs in with to provider {provider}"),
-            detail: "The configuration or the record of one of this instance's objects contains it, so the gateway cannot hide it from the \
-                     provider. To keep it hidden, log in with another credential."
+            detail: "The configuration or the record of one of this instance's objects, not necessarily this one, contains it, so the gateway \
+                     cannot hide it from the provider. To keep it hidden, log in with another credential."
                 .to_owned(),
             path: pravo_model::Path::root(),
         })

@@ -1,7 +1,8 @@
 //! Runs a provider behind the gateway: with placeholders for its credentials, and with the gateway as its only way out.
 //!
 //! `services` knows each provider's hosts and credentials, and `grants` combines them with `$allow`. `pravo_net::gateway` serves the
-//! requests, and `confine` makes sure that they cannot go anywhere else.
+//! requests, and `confine` makes sure that they cannot go anywhere else. `copies` keeps credentials out of the other settings,
+//! `placeholder` keeps masks out of results, and `disclosure` knows when there is no point in masking.
 
 mod copies;
 mod disclosure;
