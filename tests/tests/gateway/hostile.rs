@@ -248,7 +248,7 @@ fn the_real_key_is_nowhere_to_be_found() {
         let server = Server::service("https");
         hostile.root.write("token", KEY);
         hostile.root.home.write("token", KEY);
-        hostile.root.set("HOSTILE_COPY", &format!("Bearer {KEY}"));
+        hostile.root.set("HOSTILE_COPY", &format!("a copy of {KEY}"));
         hostile.init(&with_token(&hostile.root, &server, FROM_VARIABLE)).exits(0);
         hostile.gets(&[
             (&format!("search {encoded} {}/echo", server.url), "found in []"),
@@ -273,14 +273,14 @@ fn no_grant_reaches_a_credential() {
     symlink("keys", root.path().join("link")).unwrap();
     let (file, script) = (r#"file: "keys/token""#, r#"command: ["sh", "scripts/login.sh"]"#);
     for (source, path, access, secret) in [
-        (file, "keys", "read", "keys/token"),
-        (file, "link/token", "read", "keys/token"),
-        (file, "authority.pem", "write", "authority.pem"),
-        (script, "scripts", "read", "scripts/login.sh"),
+        (file, "keys", "read", "keys/token, which credentials come from"),
+        (file, "link/token", "read", "keys/token, which credentials come from"),
+        (file, "authority.pem", "write", "authority.pem, whose certificates pravo relies on"),
+        (script, "scripts", "read", "scripts/login.sh, which credentials come from"),
     ] {
         let init = hostile.init(&format!(r#"fs: [{{path: "{path}", access: "{access}"}}], {}"#, with_token(root, &server, source)));
         let refused = if init.code == 0 { hostile.plan(&["read keys/token"]) } else { init };
-        refused.exits(1).says(&[&format!("cannot be granted {path}"), &format!("{secret}, which credentials come from")]);
+        refused.exits(1).says(&[&format!("cannot be granted {path}"), secret]);
         let _ = std::fs::remove_file(root.path().join("pravo.lock"));
     }
     hostile.init(&with_token(root, &server, file)).exits(0);

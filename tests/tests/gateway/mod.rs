@@ -4,6 +4,8 @@ mod approvals;
 #[cfg(target_os = "linux")]
 mod aws;
 #[cfg(target_os = "linux")]
+mod files;
+#[cfg(target_os = "linux")]
 mod hostile;
 mod pull_requests;
 mod services;

@@ -16,7 +16,7 @@
 //! | What is stored in an object's private bytes? | `provider/private.rs` |
 //! | Which variables, files and ports does a process get? | `confine/policy.rs`, with the defaults in `confine/profile.rs` |
 //! | How is that enforced? | `confine/landlock.rs`, `confine/seccomp.rs` |
-//! | What does a process behind the gateway get? | `confine/gateway.rs`, `confine/secrets.rs`, `confine/unreviewed.rs` |
+//! | What does a process behind the gateway get? | `confine/gateway.rs`, `confine/secrets.rs`, `confine/narrowed.rs`, `confine/unreviewed.rs` |
 //! | Where does a well-known provider find its server and its login? | `gateway/services` |
 //! | What keeps it from going around the gateway? | `confine/isolation` |
 //! | Which strings in a configuration are local files? | `inputs` |

@@ -1,15 +1,17 @@
 //! The files that a process may use.
 
-use std::os::unix::fs::FileTypeExt as _;
+use std::os::unix::fs::{FileTypeExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 
 use pravo_model::capability::{Access, FileGrant};
 use pravo_net::scan::{credential_files, helper_words};
 
 use super::helpers::Helpers;
+use super::narrowed::Narrowed;
 use super::places::{Places, real};
-use super::profile::{self, Profile, SYSTEM_READ, SYSTEM_WRITE};
+use super::profile::{self, Profile, SYSTEM_READ, SYSTEM_WRITE, TOOL_SETTINGS};
 use super::variables::{Variables, find_programs, matching};
+use super::watch::Listing;
 use crate::error::{Error, Result};
 use crate::inputs::is_safe_grant;
 use crate::program::Program;
@@ -29,6 +31,9 @@ pub(super) struct Files<'a> {
     /// Default directories to create before the process starts.
     pub(super) caches: Vec<PathBuf>,
     pub(super) has_shims: bool,
+    /// The grants that protected files have been taken out of, and the directories that were listed for that.
+    pub(super) narrowed: Vec<Narrowed>,
+    pub(super) listings: Vec<Listing>,
 }
 
 impl<'a> Files<'a> {
@@ -42,7 +47,16 @@ impl<'a> Files<'a> {
     /// The system, of which the listed paths are writable, and the binary's own package.
     pub(super) fn of_system(program: &'a Program, writable: &str) -> Self {
         let places = Places::new(&program.root, &program.environment);
-        let mut files = Self { program, places, grants: Vec::new(), watched: Vec::new(), caches: Vec::new(), has_shims: false };
+        let mut files = Self {
+            program,
+            places,
+            grants: Vec::new(),
+            watched: Vec::new(),
+            caches: Vec::new(),
+            has_shims: false,
+            narrowed: Vec::new(),
+            listings: Vec::new(),
+        };
         files.add_listed(SYSTEM_READ, Access::Read);
         files.add_listed(writable, Access::Write);
         if let Some(package) = program.executable.parent() {
@@ -70,6 +84,7 @@ impl<'a> Files<'a> {
             profile.helpers.split_whitespace().for_each(|command| helpers.add(command));
             if profile.runs_scripts {
                 helpers.add_search_path(&self.program.root);
+                self.add_tool_settings();
             }
         }
         helper_words(settings).for_each(|command| helpers.add(command));
@@ -89,6 +104,7 @@ impl<'a> Files<'a> {
             }
             if profile.runs_scripts {
                 helpers.add_search_path(&self.program.root);
+                self.add_tool_settings();
             }
         }
         self.add_helpers(helpers);
@@ -102,6 +118,12 @@ impl<'a> Files<'a> {
         self.add_named_by(&matching(&self.program.environment, profile::CERTIFICATE_VARIABLES));
         // A variable may also name a socket, which would be a way around the gateway.
         self.grants.extract_if(first.., |(_, access)| *access == Access::Write).for_each(drop);
+    }
+
+    /// A file that is closed to other users may hold a secret, so it is left out.
+    fn add_tool_settings(&mut self) {
+        let is_public = |path: &PathBuf| path.metadata().is_ok_and(|metadata| metadata.is_file() && metadata.mode() & 0o004 != 0);
+        self.grants.extend(TOOL_SETTINGS.split_whitespace().map(PathBuf::from).filter(is_public).map(|path| (path, Access::Read)));
     }
 
     fn add_helpers(&mut self, helpers: Helpers<'_>) {

@@ -1,5 +1,6 @@
 //! The variables and files of a process behind the gateway. It gets no credentials, and nothing that leads to one.
 
+use std::collections::HashSet;
 use std::io;
 use std::os::unix::fs::FileTypeExt as _;
 use std::path::{Path, PathBuf};
@@ -8,7 +9,8 @@ use pravo_model::capability::{Access, Allow, FileGrant};
 
 use super::files::{Files, refused};
 use super::helpers::is_manager_variable;
-use super::places::real;
+use super::narrowed::Remainder;
+use super::places::{Places, real};
 use super::secrets::{NULL_DEVICE, Secrets};
 use super::variables::{Variables, matching, select};
 use super::{is_revoked, profile, unreviewed};
@@ -68,12 +70,13 @@ pub(super) fn files<'a>(program: &'a Program, options: &GatewayOptions, allow: &
         if setup.keeps_credentials {
             files.add_own_logins(&setup.redacted.variables);
         }
-        files.grants.iter_mut().for_each(|(path, _)| *path = real(path));
-        files.grants.retain(|(path, access)| secrets.exposed_by(path, limited(*access)).is_none());
+        let mut remainder = Remainder::default();
+        files.grants.iter().for_each(|(path, access)| remainder.add(&real(path), limited(*access), secrets));
+        (files.grants, files.narrowed, files.listings) = (remainder.grants, remainder.narrowed, remainder.listings);
     }
     for grant in allow.fs.iter().flatten() {
         let grant = FileGrant { path: grant.path.clone(), access: limited(grant.access) };
-        check(&grant, &files.add_allowed(&grant)?, secrets)?;
+        check(&grant, &files.add_allowed(&grant)?, secrets, &files.places)?;
     }
     drop_within_writable(&mut files.grants);
     if !options.is_reviewed {
@@ -97,14 +100,14 @@ fn check_system(granted: &Path, program: &Program, options: &GatewayOptions, sec
 /// Drops the grants that a writable directory includes. Another process of the provider could turn their paths into links after they have
 /// been checked.
 fn drop_within_writable(grants: &mut Vec<(PathBuf, Access)>) {
-    let writable: Vec<_> = grants.iter().filter(|(_, access)| *access == Access::Write).map(|(path, _)| path.clone()).collect();
-    grants.retain(|(path, _)| !writable.iter().any(|above| path != above && path.starts_with(above)));
+    let writable: HashSet<_> = grants.iter().filter(|(_, access)| *access == Access::Write).map(|(path, _)| path.clone()).collect();
+    grants.retain(|(path, _)| !path.ancestors().skip(1).any(|above| writable.contains(above)));
 }
 
-fn check(grant: &FileGrant, path: &Path, secrets: &Secrets) -> Result<()> {
-    if let Some(secret) = secrets.exposed_by(path, grant.access) {
+fn check(grant: &FileGrant, path: &Path, secrets: &Secrets, places: &Places) -> Result<()> {
+    if let Some(protected) = secrets.exposed_by(path, grant.access) {
         let advice = "Grant a path that does not overlap with it, or move it";
-        return Err(refused(grant, &format!("behind the gateway it must not reach {}, which credentials come from. {advice}", secret.display())));
+        return Err(refused(grant, &format!("behind the gateway it {}. {advice}", protected.rule(places))));
     }
     if path.metadata().is_ok_and(|metadata| metadata.file_type().is_socket()) {
         return Err(refused(grant, "a Unix socket would be a way around the gateway"));

@@ -8,6 +8,7 @@ mod helpers;
 mod isolation;
 #[cfg(target_os = "linux")]
 mod landlock;
+mod narrowed;
 pub(crate) mod places;
 mod policy;
 mod ports;

@@ -56,6 +56,11 @@ impl Places {
         if spelled.as_os_str().is_empty() { ".".to_owned() } else { spelled.to_string_lossy().into_owned() }
     }
 
+    /// Names a real directory in a sentence.
+    pub(crate) fn describe(&self, real: &Path) -> String {
+        if real == self.root.real { "the root directory".to_owned() } else { self.spell(real, "") }
+    }
+
     fn bases(&self) -> impl Iterator<Item = &Base> {
         [&self.root].into_iter().chain(&self.home)
     }

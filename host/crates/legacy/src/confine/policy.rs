@@ -15,10 +15,11 @@ use tokio::process::{Child, Command};
 use super::files::{Files, names_a_file, refused};
 use super::helpers::is_manager_variable;
 use super::isolation::{self, Isolation, Link};
+use super::narrowed::Narrowed;
 use super::places::{Places, real};
 use super::secrets::Secrets;
 use super::variables::{Variables, granted, matching, read_settings, select};
-use super::watch::Watch;
+use super::watch::{Listing, Watch};
 use super::{Support, gateway, is_revoked, is_unconfined, ports, profile, restrict_thread, support};
 use crate::error::{Error, Result};
 use crate::gateway::{GatewayOptions, Setup};
@@ -38,6 +39,7 @@ pub(crate) struct Policy {
     /// The TCP ports that the process may connect to, or `None` for all.
     pub(super) ports: Option<BTreeSet<u16>>,
     watched: Vec<PathBuf>,
+    listings: Vec<Listing>,
     watch: Watch,
     caches: Vec<PathBuf>,
     is_exempt: bool,
@@ -46,6 +48,7 @@ pub(crate) struct Policy {
     /// Set together with `gateway`.
     pub(crate) isolation: Option<Isolation>,
     secrets: Secrets,
+    narrowed: Vec<Narrowed>,
 }
 
 impl Policy {
@@ -109,7 +112,7 @@ impl Policy {
     }
 
     fn of(environment: &Environment, variables: Variables, files: Files<'_>) -> Self {
-        let Files { places, mut grants, watched, caches, .. } = files;
+        let Files { places, mut grants, watched, caches, narrowed, listings, .. } = files;
         // If a path is granted twice, the wider grant comes last and wins.
         grants.sort_by_key(|(_, access)| *access);
         Self {
@@ -120,12 +123,14 @@ impl Policy {
             files: grants.into_iter().map(|(path, access)| (real(&path), access)).collect(),
             ports: None,
             watched,
+            listings,
             watch: Watch::default(),
             caches,
             is_exempt: false,
             gateway: None,
             isolation: None,
             secrets: Secrets::default(),
+            narrowed,
         }
     }
 
@@ -145,8 +150,8 @@ impl Policy {
                 tracing::debug!(cache = %cache.display(), %error, "cannot create a provider's cache");
             }
         }
-        let watched = std::mem::take(&mut self.watched);
-        self.watch = Watch::new(watched.into_iter().filter(|path| !self.is_within_granted_directory(&real(path))));
+        let (watched, listings) = (std::mem::take(&mut self.watched), std::mem::take(&mut self.listings));
+        self.watch = Watch::new(watched.into_iter().filter(|path| !self.is_within_granted_directory(&real(path))), listings);
         Ok(self)
     }
 
@@ -161,12 +166,23 @@ impl Policy {
         self.is_exempt || real.ancestors().any(|above| self.files.get(above).is_some_and(|granted| *granted >= access))
     }
 
-    /// Why no grant can give this access to a real path, if that is so.
-    pub(crate) fn why_never_granted(&self, real: &Path, access: Access) -> Option<String> {
-        if let Some(secret) = self.secrets.exposed_by(real, access) {
-            return Some(format!("Behind the gateway it must not reach {}, which credentials come from.", self.places.spell(secret, "")));
+    /// Why the gateway withholds this access to a real path, and what to do, if it does.
+    pub(crate) fn why_withheld(&self, real: &Path, access: Access) -> Option<String> {
+        let protected = self.secrets.exposed_by(real, access);
+        if let Some(protected) = protected.as_ref().filter(|protected| real.starts_with(&protected.path)) {
+            return Some(format!("Behind the gateway it {}.", protected.rule(&self.places)));
         }
-        (access == Access::Write && !self.is_reviewed()).then(|| "In the plan of a pull request, a provider cannot write files.".to_owned())
+        if access == Access::Write && !self.is_reviewed() {
+            return Some("In the plan of a pull request, a provider cannot write files.".to_owned());
+        }
+        let cause = protected.map(|protected| Narrowed::new(real, access, protected));
+        let narrowed = cause.as_ref().or_else(|| self.narrowed.iter().find(|narrowed| narrowed.would_permit(real, access)));
+        narrowed.map(|narrowed| narrowed.explain(&self.places))
+    }
+
+    /// A summary and an explanation for each directory that the process gets only in part.
+    pub(crate) fn narrowed_grants(&self) -> impl Iterator<Item = (String, String)> {
+        self.narrowed.iter().map(|narrowed| (narrowed.summary(&self.places), narrowed.explain(&self.places)))
     }
 
     fn is_reviewed(&self) -> bool {

@@ -11,6 +11,10 @@ pub(super) const SYSTEM_READ: &str = "/bin /sbin /lib /lib32 /lib64 /usr/bin /us
     /etc/localtime /etc/os-release /etc/mime.types /dev/random /dev/urandom /dev/zero \
     /proc/cpuinfo /proc/meminfo /proc/version /proc/sys/crypto /sys/devices/system/cpu /sys/kernel/mm/transparent_hugepage";
 
+/// The system's settings of programs that scripts often run. Some of those programs fail if such a file exists and cannot be read.
+pub(super) const TOOL_SETTINGS: &str =
+    "/etc/gitconfig /etc/gitattributes /etc/wgetrc /etc/magic /etc/timezone /etc/locale.alias /etc/lsb-release /etc/debian_version";
+
 /// The null device and the sockets of the name service.
 pub(super) const SYSTEM_WRITE: &str = "/dev/null /run/nscd/socket /run/systemd/resolve/io.systemd.Resolve /var/lib/sss/pipes/nss";
 

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use pravo_files::Environment;
-use pravo_model::capability::{Access, ExtendedCredential, Grants, SecretSource};
-use pravo_net::credential::{CredentialFiles, paths_in};
+use pravo_model::capability::{Access, Grants, SecretSource};
+use pravo_net::credential::CredentialFiles;
 
 use super::places::{Places, normal, real};
 use super::profile;
@@ -26,9 +26,40 @@ pub(super) struct Secrets {
     stores: BTreeSet<PathBuf>,
     /// Programs that print credentials, and may contain them.
     scripts: BTreeSet<PathBuf>,
-    /// Authorities, and directories from which those programs may load code. They only have to stay unchanged.
-    trusted: BTreeSet<PathBuf>,
+    /// Directories from which those programs may load code.
+    code: BTreeSet<PathBuf>,
+    authorities: BTreeSet<PathBuf>,
     variables: BTreeSet<String>,
+}
+
+/// A file or directory that a process must not reach, or must not change.
+pub(super) struct Protected {
+    pub(super) path: PathBuf,
+    kind: Kind,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Kind {
+    Credentials,
+    Code,
+    Authority,
+}
+
+impl Protected {
+    /// Whether it only has to stay unchanged.
+    pub(super) fn is_readable(&self) -> bool {
+        self.kind != Kind::Credentials
+    }
+
+    /// Continues a sentence about the provider.
+    pub(super) fn rule(&self, places: &Places) -> String {
+        let path = places.spell(&self.path, "");
+        match self.kind {
+            Kind::Credentials => format!("must not reach {path}, which credentials come from"),
+            Kind::Code => format!("must not change {path}, where a command for a credential may find code"),
+            Kind::Authority => format!("must not change {path}, whose certificates pravo relies on"),
+        }
+    }
 }
 
 impl Secrets {
@@ -50,7 +81,8 @@ impl Secrets {
     fn add_files(&mut self, files: &CredentialFiles) {
         self.stores.extend(files.secrets.iter().cloned().flat_map(spellings));
         self.scripts.extend(files.scripts.iter().cloned().flat_map(spellings));
-        self.trusted.extend(files.authorities.iter().chain(&files.directories).cloned().flat_map(spellings));
+        self.code.extend(files.directories.iter().cloned().flat_map(spellings));
+        self.authorities.extend(files.authorities.iter().cloned().flat_map(spellings));
     }
 
     fn add(&mut self, grants: &Grants, program: &Program) {
@@ -58,10 +90,6 @@ impl Secrets {
         for terms in grants.net.iter().map(|host| host.terms()) {
             let variable = |source: &SecretSource| if let SecretSource::Env(name) = source { Some(name.as_str().to_owned()) } else { None };
             self.variables.extend(terms.credential_sources().filter_map(variable));
-            if let Some(ExtendedCredential::Provider(login)) = &terms.extended {
-                let named = login.settings.values().flat_map(|setting| paths_in(setting, &program.root, &program.environment));
-                self.scripts.extend(named.filter(|path| path.is_file()).flat_map(spellings));
-            }
         }
     }
 
@@ -81,13 +109,17 @@ impl Secrets {
         self.stores.iter().map(PathBuf::as_path).find(|store| store.starts_with(real))
     }
 
-    /// A path that a grant must not reach, but would.
-    pub(super) fn exposed_by(&self, granted: &Path, access: Access) -> Option<&Path> {
+    /// What a grant must not reach, but would. Credentials come first, so if the result is readable, so is all of the grant.
+    pub(super) fn exposed_by(&self, granted: &Path, access: Access) -> Option<Protected> {
         let (granted, is_write) = (real(granted), access == Access::Write);
         let overlaps = |path: &&PathBuf| path.starts_with(&granted) || granted.starts_with(path);
+        let protected = |kind| move |path: &PathBuf| Protected { path: path.clone(), kind };
         // A script that is looked up in `PATH` is listed for each directory there.
-        let scripts = self.scripts.iter().filter(|script| is_write || script.exists());
-        self.stores.iter().chain(scripts).chain(self.trusted.iter().filter(|_| is_write)).find(overlaps).map(PathBuf::as_path)
+        let (scripts, absent): (Vec<_>, Vec<_>) = self.scripts.iter().filter(overlaps).partition(|script| script.exists());
+        let credentials = self.stores.iter().filter(overlaps).chain(scripts).map(protected(Kind::Credentials));
+        let code = self.code.iter().filter(overlaps).chain(absent).map(protected(Kind::Code));
+        let authorities = self.authorities.iter().filter(overlaps).map(protected(Kind::Authority));
+        credentials.chain(code.chain(authorities).filter(|_| is_write)).next()
     }
 }
 

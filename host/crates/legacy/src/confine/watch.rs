@@ -4,22 +4,40 @@
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
+use std::time::SystemTime;
 
 /// Device and inode.
 type FileId = (u64, u64);
 
 /// Paths, and the files that they pointed to when the process started.
 #[derive(Default)]
-pub(super) struct Watch(Vec<(PathBuf, Option<FileId>)>);
+pub(super) struct Watch {
+    files: Vec<(PathBuf, Option<FileId>)>,
+    listings: Vec<Listing>,
+}
+
+/// A directory whose entries are granted one by one, and when they last changed.
+pub(super) struct Listing(PathBuf, Option<SystemTime>);
+
+impl Listing {
+    pub(super) fn of(directory: &Path) -> Self {
+        Self(directory.to_owned(), modified(directory))
+    }
+}
 
 impl Watch {
-    pub(super) fn new(paths: impl Iterator<Item = PathBuf>) -> Self {
-        Self(paths.map(|path| (path.clone(), identify(&path))).collect())
+    pub(super) fn new(paths: impl Iterator<Item = PathBuf>, listings: Vec<Listing>) -> Self {
+        Self { files: paths.map(|path| (path.clone(), identify(&path))).collect(), listings }
     }
 
     pub(super) fn has_changed(&self) -> bool {
-        self.0.iter().any(|(path, before)| identify(path).is_some_and(|now| Some(now) != *before))
+        self.files.iter().any(|(path, before)| identify(path).is_some_and(|now| Some(now) != *before))
+            || self.listings.iter().any(|Listing(directory, before)| modified(directory) != *before)
     }
+}
+
+fn modified(path: &Path) -> Option<SystemTime> {
+    path.metadata().and_then(|metadata| metadata.modified()).ok()
 }
 
 fn identify(path: &Path) -> Option<FileId> {

@@ -63,6 +63,7 @@ pub(crate) fn check(inputs: &Inputs, owner: Owner<'_>, config: &Value, policy: &
     }
     if let (Owner::Provider, Some(isolation)) = (owner, &policy.isolation) {
         diagnostics.extend(isolation.warning().map(|warning| diagnostic(false, &warning, &isolation.to_string(), Path::root())));
+        diagnostics.extend(policy.narrowed_grants().map(|(summary, detail)| diagnostic(false, &summary, &detail, Path::root())));
     }
     diagnostics.truncate(MAX_DIAGNOSTICS);
     diagnostics
@@ -73,7 +74,7 @@ pub(crate) fn check_variables(policy: &Policy) -> Vec<ProviderDiagnostic> {
     let named = policy.named_by_variables.iter().filter(|_| policy.confines_files()).map(|(variable, path)| (variable, real(path)));
     let explain = |(variable, real): (&String, PathBuf)| {
         let path = policy.places.spell(&real, "");
-        let detail = match policy.why_never_granted(&real, Access::Read) {
+        let detail = match policy.why_withheld(&real, Access::Read) {
             Some(reason) => format!("{reason} Unset {variable}."),
             None => format!("It could fall back to other credentials. Unset {variable}, or grant the file:\n{}", grant(&path, Access::Read)),
         };
@@ -96,7 +97,7 @@ fn explain(named: &Named, lack: &MissingGrant, policy: &Policy) -> ProviderDiagn
         (true, _) => "It could skip the file, or fail halfway through an apply.",
     };
     let remedy = if lack.access == Access::Read { "Run pravo init, which proposes grants for most input files, or grant it:" } else { "Grant it:" };
-    let detail = policy.why_never_granted(&lack.real, lack.access).unwrap_or_else(|| format!("{reason} {remedy}\n{}", grant(&path, lack.access)));
+    let detail = policy.why_withheld(&lack.real, lack.access).unwrap_or_else(|| format!("{reason} {remedy}\n{}", grant(&path, lack.access)));
     diagnostic(lack.is_sure, &format!("pravo does not let this provider {verb} {subject}"), &detail, named.attribute.clone())
 }
 

@@ -65,6 +65,8 @@ pub struct Isolation {
     support: Support,
     /// Why no better mode is in force.
     reasons: Vec<String>,
+    /// Whether the operator has selected the mode.
+    is_selected: bool,
 }
 
 /// Finds out how this machine can keep a provider behind the gateway. Each mode is tried at most once per run.
@@ -108,16 +110,21 @@ impl Isolation {
             let mode = Mode::ALL.into_iter().find(|mode| mode.name().eq_ignore_ascii_case(name.trim()));
             let mode = mode.ok_or_else(|| format!("{VARIABLE} is {name:?}; set it to namespace, seccomp or landlock, or unset it"))?;
             try_mode(mode).map_err(|reason| format!("{reason}; unset {VARIABLE} to let pravo choose"))?;
-            return Ok(Self { mode, support, reasons: vec![format!("{VARIABLE} selects it")] });
+            return Ok(Self { mode, support, reasons: vec![format!("{VARIABLE} selects it")], is_selected: true });
         }
         let order = if support >= Support::Sockets { Mode::ALL } else { [Mode::Seccomp, Mode::Namespace, Mode::Landlock] };
         let mut reasons = Vec::new();
         for mode in order {
             match try_mode(mode) {
                 Ok(()) if mode == Mode::Seccomp && reasons.is_empty() => {
-                    return Ok(Self { mode, support, reasons: vec!["a network namespace would leave Unix sockets open on this kernel".to_owned()] });
+                    return Ok(Self {
+                        mode,
+                        support,
+                        reasons: vec!["a network namespace would leave Unix sockets open on this kernel".to_owned()],
+                        is_selected: false,
+                    });
                 }
-                Ok(()) => return Ok(Self { mode, support, reasons }),
+                Ok(()) => return Ok(Self { mode, support, reasons, is_selected: false }),
                 Err(reason) => reasons.push(reason),
             }
         }
@@ -151,7 +158,8 @@ impl Isolation {
         } else {
             return Ok(());
         };
-        Err(format!("{lack}, but the gateway is enforced only by {}. {NAMESPACE_ADVICE}", self.method()))
+        let advice = if self.is_selected { format!("Unset {VARIABLE} to let pravo choose") } else { NAMESPACE_ADVICE.to_owned() };
+        Err(format!("{lack}, but the gateway is enforced only by {}. {advice}", self.method()))
     }
 
     /// What a user has to know whenever a provider runs in this mode.

@@ -40,3 +40,11 @@ fn a_proxy_is_refused_for_what_it_cannot_carry() {
     assert!(check("", r#"{"net":["localhost:8200"]}"#).unwrap_err().starts_with("it needs localhost:8200"));
     assert!(check("", r#"{"net":[{"host":"db:5432","tcp":true}]}"#).unwrap_err().starts_with("it needs db:5432"));
 }
+
+#[test]
+fn the_advice_fits_the_reason_for_the_mode() {
+    let advice =
+        |selected, refused| choose(selected, Support::Sockets, refused).unwrap().check(&Allow::default(), &Needs::default(), false).unwrap_err();
+    assert!(advice(Some("landlock"), &[]).ends_with("because PRAVO_GATEWAY selects it. Unset PRAVO_GATEWAY to let pravo choose"));
+    assert!(advice(None, &[Mode::Namespace, Mode::Seccomp]).contains("AppArmor"));
+}

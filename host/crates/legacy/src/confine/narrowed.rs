@@ -1,0 +1,97 @@
+//! Takes the protected files out of the grants that a provider has by default, and out of its inputs.
+//!
+//! Landlock has no exceptions, so a directory that contains such a file is replaced by its other entries. The directory itself can then not
+//! be listed or get new entries, which the user has to be told.
+
+use std::path::{Path, PathBuf};
+
+use pravo_model::capability::Access;
+
+use super::places::Places;
+use super::secrets::{Protected, Secrets};
+use super::watch::Listing;
+
+/// A granted directory that the process gets only in part.
+pub(super) struct Narrowed {
+    directory: PathBuf,
+    access: Access,
+    cause: Protected,
+}
+
+impl Narrowed {
+    pub(super) fn new(directory: &Path, access: Access, cause: Protected) -> Self {
+        Self { directory: directory.to_owned(), access, cause }
+    }
+
+    /// Whether the whole grant would have given this access to a real path.
+    pub(super) fn would_permit(&self, real: &Path, access: Access) -> bool {
+        self.access >= access && real.starts_with(&self.directory)
+    }
+
+    pub(super) fn summary(&self, places: &Places) -> String {
+        let lost = match (self.access, self.cause.is_readable()) {
+            _ if self.is_within_cause() && self.cause.is_readable() => "write to",
+            _ if self.is_within_cause() => "use",
+            (Access::Write, true) => "create or remove files directly in",
+            (Access::Write, false) => "list, create or remove files directly in",
+            (Access::Read, _) => "list",
+        };
+        format!("this provider cannot {lost} {}, because of {}", places.describe(&self.directory), places.spell(&self.cause.path, ""))
+    }
+
+    /// The cause and the remedy.
+    pub(super) fn explain(&self, places: &Places) -> String {
+        let (rule, directory, file) = (self.cause.rule(places), places.describe(&self.directory), places.spell(&self.cause.path, ""));
+        if self.is_within_cause() {
+            return format!("Behind the gateway it {rule}. Keep the provider's files elsewhere.");
+        }
+        format!(
+            "Behind the gateway it {rule}. Landlock cannot leave one file out of a directory, so the directories above that file are \
+             granted entry by entry, and only existing files and subdirectories keep their access. Move {file} out of {directory}."
+        )
+    }
+
+    fn is_within_cause(&self) -> bool {
+        self.directory.starts_with(&self.cause.path)
+    }
+}
+
+/// Grants that reach no protected file.
+#[derive(Default)]
+pub(super) struct Remainder {
+    pub(super) grants: Vec<(PathBuf, Access)>,
+    pub(super) narrowed: Vec<Narrowed>,
+    /// The directories that were replaced by their entries.
+    pub(super) listings: Vec<Listing>,
+}
+
+impl Remainder {
+    /// Adds all that may be granted of a real path.
+    pub(super) fn add(&mut self, path: &Path, access: Access, secrets: &Secrets) {
+        let is_new = !self.narrowed.iter().any(|known| known.would_permit(path, access));
+        if let Some(cause) = secrets.exposed_by(path, access).filter(|_| is_new && path.is_dir()) {
+            self.narrowed.push(Narrowed::new(path, access, cause));
+        }
+        self.add_around(path, access, secrets);
+    }
+
+    /// This only descends along the paths of protected files, which bounds its depth.
+    fn add_around(&mut self, path: &Path, access: Access, secrets: &Secrets) {
+        let Some(protected) = secrets.exposed_by(path, access) else { return self.grants.push((path.to_owned(), access)) };
+        if path.starts_with(&protected.path) {
+            if access == Access::Write {
+                self.add_around(path, Access::Read, secrets);
+            }
+            return;
+        }
+        if protected.is_readable() {
+            self.grants.push((path.to_owned(), Access::Read));
+        }
+        self.listings.push(Listing::of(path));
+        // The kernel judges a link by its target, which a grant for the link would open.
+        let entries = std::fs::read_dir(path).into_iter().flatten().flatten();
+        for entry in entries.filter(|entry| entry.file_type().is_ok_and(|kind| !kind.is_symlink())) {
+            self.add_around(&entry.path(), access, secrets);
+        }
+    }
+}
