@@ -4,7 +4,7 @@ use pravo_model::capability::Needs;
 use pravo_model::schema::Kind;
 use pravo_net::credential::Login;
 
-use super::{Instance, Redacted, Service};
+use super::{Instance, Redacted, Service, advice};
 use crate::confine::variables::Variables;
 
 pub(super) enum Generic {
@@ -30,30 +30,34 @@ impl Service for Generic {
             Self::Google if !instance.asked.net.iter().any(|host| host.terms().has_credential()) => return Err(GOOGLE.to_owned()),
             _ => {}
         }
-        match instance.secret_settings(instance.settings.config).first().filter(|_| !self.keeps_credentials(instance.asked)) {
-            Some(path) => Err(format!(
-                "{path} holds a credential, which the provider must not see; set it to \"placeholder\", and let pravo add the real one, as in {}",
-                example(instance, "API_TOKEN")
-            )),
+        if self.keeps_credentials(instance.asked) {
+            return Ok(Needs::default());
+        }
+        self.check_authorities(instance)?;
+        if let Some(path) = instance.secret_settings(instance.settings.config).first() {
+            return Err(advice::for_setting(instance, path));
+        }
+        // Without the variable, the provider might act as somebody else.
+        match instance.stray_variable().filter(|_| !matches!(self, Self::Offline)) {
+            Some(name) => Err(advice::for_variable(instance, name)),
             None => Ok(Needs::default()),
         }
     }
 
-    fn login(&self, instance: &Instance<'_>) -> Result<Login, String> {
-        // Without the variable, the provider might act as somebody else.
-        match instance.stray_variable().filter(|_| !self.keeps_credentials(instance.asked) && !matches!(self, Self::Offline)) {
-            Some(name) => Err(format!(
-                "the variable {name} holds a credential, which the provider must not see; let pravo add it to the requests, as in {}, \
-                 or unset it. If it is no secret, pass it on with $allow: env: [{name:?}]",
-                example(instance, name)
-            )),
-            None => Ok(Login::default()),
-        }
+    fn login(&self, _: &Instance<'_>) -> Result<Login, String> {
+        Ok(Login::default())
     }
 
     fn redact(&self, instance: &Instance<'_>, variables: Variables) -> Redacted {
-        let redacted = instance.unredacted(variables);
-        if self.keeps_credentials(instance.asked) { redacted } else { instance.without_secrets(redacted) }
+        let mut redacted = instance.unredacted(variables);
+        if self.keeps_credentials(instance.asked) {
+            return redacted;
+        }
+        if self.must_trust_gateway(instance) {
+            instance.remove_authorities(&mut redacted);
+        }
+        instance.add_placeholders(&mut redacted.variables);
+        instance.without_secrets(redacted)
     }
 
     fn unsupported(&self, kind: Kind, type_name: &str) -> Option<&'static str> {
@@ -71,7 +75,22 @@ impl Service for Generic {
     }
 }
 
-fn example(instance: &Instance<'_>, variable: &str) -> String {
-    let host = instance.asked.net.iter().find(|host| !host.terms().tcp).map_or_else(|| "api.example.com".to_owned(), ToString::to_string);
-    format!("$allow: net: [{{host: {host:?}, credential: bearer: env: {variable:?}}}]")
+impl Generic {
+    /// Over plain TCP, a provider sees the server's own certificate, and may need an authority for that.
+    fn must_trust_gateway(&self, instance: &Instance<'_>) -> bool {
+        matches!(self, Self::Unknown) && !instance.asked.net.iter().any(|host| host.terms().tcp)
+    }
+
+    fn check_authorities(&self, instance: &Instance<'_>) -> Result<(), String> {
+        if !self.must_trust_gateway(instance) {
+            return Ok(());
+        }
+        if let Some((path, value)) = instance.authority_settings().first() {
+            return Err(advice::for_authority(instance, &path.to_string(), "remove it", value));
+        }
+        instance.authority_variables().next().map_or(Ok(()), |name| {
+            let value = instance.settings.variable(&[name]).unwrap_or_default();
+            Err(advice::for_authority(instance, &format!("the variable {name}"), "unset it", &value))
+        })
+    }
 }

@@ -1,5 +1,7 @@
 //! What pravo knows about well-known providers: their hosts, where they find their credentials, and which placeholders they accept.
 
+mod advice;
+mod authorities;
 mod aws;
 mod cloudflare;
 mod datadog;

@@ -5,6 +5,7 @@ use pravo_model::{Path, PathStep, Value};
 use pravo_net::egress::is_placeholder;
 
 use super::{Instance, Redacted};
+use crate::confine::places::real;
 use crate::confine::variables::Variables;
 use crate::credentials::{credentials_in, looks_like_credential};
 use crate::gateway::placeholder::MARK;
@@ -27,6 +28,19 @@ impl Instance<'_> {
         self.sources().any(|source| matches!(source, SecretSource::Env(name) if name.as_str() == variable))
     }
 
+    /// Whether a value is the path of a file that a grant's credential comes from.
+    fn names_source(&self, value: &str) -> bool {
+        let file = |path: &str| self.settings.path(path).map(|path| real(&path));
+        file(value)
+            .is_some_and(|named| self.sources().any(|source| matches!(source, SecretSource::File(path) if file(path).as_ref() == Some(&named))))
+    }
+
+    /// Sets the variables that the grants' credentials come from, because a script may expect them although the provider does not.
+    pub(super) fn add_placeholders(&self, variables: &mut Variables) {
+        let names = self.sources().filter_map(|source| if let SecretSource::Env(name) = source { Some(name.as_str().to_owned()) } else { None });
+        variables.extend(names.map(|name| (name, MARK.into())));
+    }
+
     /// Whether a variable holds a real credential, and the operator has not approved by name that the provider sees it.
     fn is_unapproved_secret(&self, name: &str, value: &str) -> bool {
         !self.asked.env.iter().any(|granted| granted.as_str() == name) && is_secret(&name.to_lowercase(), value)
@@ -34,7 +48,8 @@ impl Instance<'_> {
 
     /// The first variable with a credential that no grant takes over.
     pub(super) fn stray_variable(&self) -> Option<&str> {
-        let is_stray = |name: &&str| self.settings.variable(&[name]).is_some_and(|value| self.is_unapproved_secret(name, &value));
+        let is_stray =
+            |name: &&str| self.settings.variable(&[name]).is_some_and(|value| self.is_unapproved_secret(name, &value) && !self.names_source(&value));
         self.settings.variable_names().filter(|name| !self.is_source(name)).find(is_stray)
     }
 
@@ -127,7 +142,7 @@ pub(super) fn unset(block: &mut Value, is_selected: impl Fn(&str) -> bool) {
     }
 }
 
-fn find<'v>(value: &'v mut Value, steps: &[PathStep]) -> Option<&'v mut Value> {
+pub(super) fn find<'v>(value: &'v mut Value, steps: &[PathStep]) -> Option<&'v mut Value> {
     steps.iter().try_fold(value, |value, step| match (value, step) {
         (block @ Value::Map(_), PathStep::Attribute(name)) => setting(block, name),
         (Value::List(elements), PathStep::Index(index)) => elements.get_mut(usize::try_from(*index).ok()?),
@@ -145,7 +160,7 @@ fn conceal(value: &mut Value) {
     }
 }
 
-fn without_file_ending(name: &str) -> Option<&str> {
+pub(super) fn without_file_ending(name: &str) -> Option<&str> {
     FILE_ENDINGS.iter().find_map(|ending| name.strip_suffix(ending))
 }
 

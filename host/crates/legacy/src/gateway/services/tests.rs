@@ -1,3 +1,4 @@
+mod advice;
 mod aws;
 
 use pravo_files::Environment;
@@ -227,7 +228,7 @@ fn an_unknown_provider_gets_no_real_credential() {
     for config in [json!({"token": "s3cret"}), json!({"key_file": "s3cret.pem"}), json!({"headers": {"Authorization": "Bearer s3cret"}})] {
         let case = case(config, &[]);
         case.redacted();
-        assert!(case.refusal().contains(r#"set it to "placeholder""#), "{}", case.refusal());
+        assert!(case.refusal().contains("holds a credential, which the provider must not see"), "{}", case.refusal());
     }
     assert_eq!(case(json!({"token": "placeholder", "headers": {"Accept": "text/plain"}}), &[]).needs(), "nothing");
 
