@@ -148,10 +148,13 @@ fn refuses_client(error: &rustls::Error) -> bool {
         || matches!(alert, UnknownCA | AccessDenied | DecryptError | HandshakeFailure)
 }
 
+/// The advice for a server whose certificate has an unknown issuer.
+pub(crate) const CHECK_AUTHORITY: &str = "check the authority of the grant or the kubeconfig";
+
 fn explain_tls(error: &rustls::Error) -> String {
     match error {
         rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer | CertificateError::BadSignature) => {
-            "certificate signed by unknown authority; check the authority of the grant or the kubeconfig".to_owned()
+            format!("certificate signed by unknown authority; {CHECK_AUTHORITY}")
         }
         rustls::Error::InvalidCertificate(CertificateError::ExpiredContext { .. } | CertificateError::NotValidYetContext { .. }) => {
             "the server's certificate has expired or is not yet valid".to_owned()

@@ -2,16 +2,17 @@
 
 use std::sync::Arc;
 
-use pravo_model::capability::Host;
+use pravo_model::capability::{ExtendedCredential, Host, Service};
 use tokio::sync::OnceCell;
 use url::Url;
 
+use super::Egress;
 use super::policy::own_trust;
 use crate::connection::address::Reach;
 use crate::connection::tls::Trust;
 use crate::credential::source::Sources;
 use crate::credential::{Authenticator, Login, Origin};
-use crate::error::Error;
+use crate::error::{CHECK_AUTHORITY, Error};
 use crate::kubeconfig::KubeContext;
 use pravo_model::limits::Limits;
 
@@ -73,6 +74,17 @@ impl Route {
         url.path().strip_prefix(base).filter(|rest| rest.starts_with('/') && (base.is_empty() || !may_leave(rest)))
     }
 
+    /// What to do if a Terraform provider's server is not trusted.
+    fn authority_advice(&self) -> &'static str {
+        let terms = self.host.terms();
+        match &terms.extended {
+            _ if self.cluster.is_some() || terms.authority.is_some() => CHECK_AUTHORITY,
+            Some(ExtendedCredential::Provider(login)) if login.service == Service::Aws => "check AWS_CA_BUNDLE or the setting custom_ca_bundle",
+            Some(ExtendedCredential::Provider(login)) if login.service == Service::Vault => "check VAULT_CACERT or the setting ca_cert_file",
+            _ => "add the authority to the system's, or grant this host in $allow: net with authority: file: \"ca.pem\"",
+        }
+    }
+
     pub(super) async fn trust(&self, sources: &Sources, limits: &Limits) -> Result<Trust, Error> {
         match (&self.cluster, &self.host.terms().authority) {
             (Some(cluster), _) => Ok(cluster.trust.clone()),
@@ -82,5 +94,13 @@ impl Route {
             }
             (None, None) => Ok(self.login_trust.clone().unwrap_or(Trust::System)),
         }
+    }
+}
+
+impl Egress {
+    /// The message of a Terraform provider's failed request. For an unknown authority, it says where that provider's is configured.
+    pub(crate) fn explain_for_gateway(&self, error: &Error, host: Option<&Host>) -> String {
+        let route = host.and_then(|host| self.route(&self.configured(), host).ok());
+        error.message.replace(CHECK_AUTHORITY, route.map_or(CHECK_AUTHORITY, |route| route.authority_advice()))
     }
 }

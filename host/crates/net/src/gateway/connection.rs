@@ -28,6 +28,8 @@ const TLS_HANDSHAKE: u8 = 0x16;
 
 const NOT_HTTP: &str = "the provider does not speak HTTP on this connection";
 const ONLY_HTTP2: &str = "the provider insists on HTTP/2, as gRPC does, but the gateway speaks HTTP/1.1";
+const OWN_AUTHORITY: &str = "If a setting or variable gives it a certificate authority of its own, remove that, and put the file into the \
+    grant with authority: file: \"ca.pem\". If that is not possible, pravo cannot add credentials or hold plans read-only";
 
 pub(super) type Client = BufReader<TcpStream>;
 
@@ -90,11 +92,15 @@ impl Gateway {
             Err(_) => return,
         };
         let hello = start.client_hello();
+        let server_name = hello.server_name().map(|name| name.trim_end_matches('.').to_ascii_lowercase());
+        // An address may have several names, and only a grant for the one that the client uses would help.
+        let used = server_name.as_deref().filter(|name| destination.http_hosts().any(|host| host.name() == *name));
+        let named = used.map(|name| Destination::named(name, destination.port));
+        let destination = named.as_ref().unwrap_or(destination);
         let offered: Vec<_> = hello.alpn().into_iter().flatten().collect();
         if !offered.is_empty() && !offered.contains(&HTTP1) {
             return self.refuse_protocol(destination, if offered.contains(&HTTP2) { ONLY_HTTP2 } else { NOT_HTTP });
         }
-        let server_name = hello.server_name().map(|name| name.trim_end_matches('.').to_ascii_lowercase());
         let config = match self.authority.server(server_name.as_deref().unwrap_or(destination.name())) {
             Ok(config) => config,
             Err(error) => return self.refuse(&format!("TLS {destination}"), &error.message),
@@ -115,7 +121,7 @@ impl Gateway {
         match error.get_ref().and_then(|cause| cause.downcast_ref::<rustls::Error>()) {
             // OpenSSL sends its alert before it has switched keys.
             Some(cause @ (rustls::Error::AlertReceived(_) | rustls::Error::DecryptError)) => {
-                let reason = format!("the provider rejects the gateway's certificate, probably because it trusts only its own authority ({cause})");
+                let reason = format!("the provider rejects the gateway's certificate ({cause}). {OWN_AUTHORITY}");
                 self.refuse_protocol(destination, &reason);
             }
             Some(cause) => self.refuse_protocol(destination, &format!("the TLS handshake with the provider failed ({cause})")),
@@ -155,11 +161,18 @@ impl Gateway {
     pub(super) fn refuse_ungranted(&self, destination: &Destination) {
         let reason = match destination.http_hosts().next().and_then(|host| self.egress.permits(&host).err()) {
             Some(denial @ Denial::ForbiddenAddress(_)) => denial.to_string(),
-            Some(denial) => format!("{denial}, and add tcp: true if the protocol is not HTTP"),
+            Some(denial) => format!("{denial}, and add tcp: true if the protocol is not HTTP{}", other_names(destination)),
             None => "the gateway cannot accept this connection".to_owned(),
         };
         self.refuse(&format!("TCP {destination}"), &reason);
     }
+}
+
+/// A grant has to name a server as the provider does, and a connection without a request does not tell how that is.
+fn other_names(destination: &Destination) -> String {
+    let is_name = |host: &Host| host.address().is_none();
+    let other = destination.http_hosts().find(is_name).filter(|_| destination.http_hosts().next().is_some_and(|host| host.address().is_some()));
+    other.map(|host| format!("; if the provider's settings call it {}, write \"{host}\" as the host instead", host.name())).unwrap_or_default()
 }
 
 /// Why a connection that begins with these bytes cannot be served as HTTP/1.

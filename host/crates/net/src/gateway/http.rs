@@ -96,12 +96,14 @@ impl Gateway {
             return Ok(forbidden(&format!("{shown}: {reason}")));
         }
         let headers = end_to_end(head.headers.iter().map(|(name, value)| (name.to_string(), value.as_bytes().to_vec())).collect());
+        let host = host_at(&base);
         let request = Relayed { method: head.method.to_string(), origin: base, target, headers, body };
         match self.egress.relay(request, &self.gate.writers(), &self.buffers).await {
             Ok(download) => Ok(self.pass_on(download, shown)),
             Err(error) if is_refusal(&error) => {
-                self.gate.refuse(error.message.clone());
-                Ok(forbidden(&error.message))
+                let message = self.egress.explain_for_gateway(&error, host.as_ref());
+                self.gate.refuse(message.clone());
+                Ok(forbidden(&message))
             }
             Err(error) => Err(error),
         }

@@ -102,6 +102,8 @@ async fn a_client_with_its_own_authority_or_only_http_2_is_refused() {
     process.gateway.gate().refused().await;
     process.assert_refused("TCP a.invalid:443: the provider rejects the gateway's certificate");
     process.assert_refused(r#"[{host: "a.invalid:443", tcp: true}]"#);
+    let refusal = process.gateway.gate().refusals().concat();
+    assert!(refusal.find("authority: file:").unwrap() < refusal.find("tcp: true").unwrap(), "{refusal}");
     assert!(handshake(process.connect(destination).await, "a.invalid", process.gateway.authority(), &[HTTP2]).await.is_err());
     process.assert_refused("as gRPC does");
 }
@@ -117,6 +119,19 @@ async fn a_spare_connection_is_no_refusal_but_a_probe_of_another_host_is() {
     }
     process.assert_refused(r#"TCP b.invalid:443: b.invalid:443 is not granted to this provider; allow it with $allow: net: ["b.invalid"]"#);
     assert_eq!(process.gateway.ports(), [80, 443].into());
+}
+
+#[tokio::test]
+async fn the_advice_for_a_loopback_address_has_the_name_that_the_client_uses() {
+    let process = Process::new(json!([]));
+    drop(process.tls(process.connect(local(8501)).await, "localhost").await);
+    process.gateway.gate().refused().await;
+    process.assert_refused(r#"[{host: "localhost:8501", private: true}]"#);
+
+    let process = Process::new(json!([]));
+    drop(process.connect(local(8501)).await);
+    process.gateway.gate().refused().await;
+    process.assert_refused(r#"if the provider's settings call it localhost, write "localhost:8501""#);
 }
 
 #[tokio::test]

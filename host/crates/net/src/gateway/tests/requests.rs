@@ -126,7 +126,7 @@ async fn a_server_that_is_not_trusted_is_a_refusal() {
     let process = Process::granted(server.port, json!({}));
     let stream = process.tls(process.connect(local(server.port)).await, "127.0.0.1").await;
     assert!(raw(stream, &get(server.host(), "/")).await.starts_with("HTTP/1.1 403"));
-    process.assert_refused("unknown authority");
+    process.assert_refused("unknown authority; add the authority to the system's, or grant this host");
 }
 
 #[tokio::test]
