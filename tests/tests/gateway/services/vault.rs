@@ -93,7 +93,7 @@ fn pravo_logs_in_with_an_auth_method() {
     declare(r#"auth_login_userpass: {mount: "people", username: "ann", password: "not-hers"}"#);
     root.pravo("plan --refresh=all").exits(1).says(&["pravo.lock does not approve", r#"login "auth/people/login", username "ann""#]);
     root.pravo("init --approve").exits(0);
-    root.pravo("plan --refresh=all").says(&["cannot log in to Vault", "invalid username or password", "The records are kept"]);
+    root.pravo("plan --refresh=all").exits(1).says(&["cannot tell which account", "cannot log in to Vault", "invalid username or password"]);
     root.edit("not-hers", "of-ann");
     root.pravo("destroy --auto-approve").exits(0);
     assert!(vault.read("sys/policies/acl/app").is_null());
