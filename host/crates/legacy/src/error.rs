@@ -27,6 +27,10 @@ impl Error {
         Self::new(FailureKind::Unavailable, message)
     }
 
+    pub(crate) fn gateway_refuses(reason: impl std::fmt::Display) -> Self {
+        Self::unavailable(format!("cannot run behind the gateway: {reason}"))
+    }
+
     pub(crate) fn invalid(message: impl Into<String>) -> Self {
         Self::new(FailureKind::Invalid, message)
     }

@@ -82,10 +82,7 @@ impl<'a> Files<'a> {
                 self.caches.extend(caches.filter_map(|path| self.places.resolve(path)));
             }
             profile.helpers.split_whitespace().for_each(|command| helpers.add(command));
-            if profile.runs_scripts {
-                helpers.add_search_path(&self.program.root);
-                self.add_tool_settings();
-            }
+            self.add_script_tools(profile, &mut helpers);
         }
         helper_words(settings).for_each(|command| helpers.add(command));
         self.add_helpers(helpers);
@@ -102,10 +99,7 @@ impl<'a> Files<'a> {
             for (paths, access) in [(profile.read, Access::Read), (profile.write, Access::Write)] {
                 paths.split_whitespace().filter(|path| *path == ".").for_each(|root| self.add_listed(root, access));
             }
-            if profile.runs_scripts {
-                helpers.add_search_path(&self.program.root);
-                self.add_tool_settings();
-            }
+            self.add_script_tools(profile, &mut helpers);
         }
         self.add_helpers(helpers);
     }
@@ -120,8 +114,13 @@ impl<'a> Files<'a> {
         self.grants.extract_if(first.., |(_, access)| *access == Access::Write).for_each(drop);
     }
 
-    /// A file that is closed to other users may hold a secret, so it is left out.
-    fn add_tool_settings(&mut self) {
+    /// Adds the programs that a package's scripts may use, and their settings. A file that is closed to other users may hold a secret, so it
+    /// is left out.
+    fn add_script_tools(&mut self, profile: &Profile, helpers: &mut Helpers<'_>) {
+        if !profile.runs_scripts {
+            return;
+        }
+        helpers.add_search_path(&self.program.root);
         let is_public = |path: &PathBuf| path.metadata().is_ok_and(|metadata| metadata.is_file() && metadata.mode() & 0o004 != 0);
         self.grants.extend(TOOL_SETTINGS.split_whitespace().map(PathBuf::from).filter(is_public).map(|path| (path, Access::Read)));
     }

@@ -94,7 +94,7 @@ fn check_system(granted: &Path, program: &Program, options: &GatewayOptions, sec
         None if !options.is_reviewed && real(&program.root).starts_with(granted) => "the checkout with its .git".to_owned(),
         None => return Ok(()),
     };
-    Err(Error::unavailable(format!("cannot run behind the gateway: it can read {}, so move {exposed} elsewhere", granted.display())))
+    Err(Error::gateway_refuses(format!("it can read {}, so move {exposed} elsewhere", granted.display())))
 }
 
 /// Drops the grants that a writable directory includes. Another process of the provider could turn their paths into links after they have

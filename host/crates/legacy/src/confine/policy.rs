@@ -64,7 +64,7 @@ impl Policy {
 
     fn behind_gateway(program: &Program, options: &GatewayOptions, allow: &Allow, setup: Setup) -> Result<Self> {
         let isolation = isolation::instance_isolation(&program.environment, &program.name, allow, &setup.grants, setup.is_reviewed)
-            .map_err(|reason| Error::unavailable(format!("cannot run behind the gateway: {reason}")))?;
+            .map_err(Error::gateway_refuses)?;
         let secrets = Secrets::of(program, options, &setup);
         let files = gateway::files(program, options, allow, &setup, &secrets)?;
         let variables = gateway::variables(program, &setup, &secrets, &files);

@@ -52,7 +52,7 @@ fn combine(own: Needs, allow: &Allow) -> Needs {
 }
 
 fn service_of(host: &Host) -> Option<Service> {
-    if let Some(ExtendedCredential::Provider(login)) = &host.terms().extended { Some(login.service) } else { None }
+    host.terms().provider_login().map(|login| login.service)
 }
 
 fn unlisted_cluster(hosts: &BTreeSet<Host>, own: &Needs) -> Option<Host> {

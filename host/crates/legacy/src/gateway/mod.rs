@@ -63,8 +63,7 @@ pub(crate) struct Setup {
 
 impl Setup {
     pub(crate) fn new(program: &Program, options: &GatewayOptions, allow: &Allow, schema: &Block, config: &Value) -> Result<Self> {
-        unreviewed::check_settings(program, allow, schema, config)
-            .map_err(|reason| Error::unavailable(format!("cannot run behind the gateway: {reason}")))?;
+        unreviewed::check_settings(program, allow, schema, config).map_err(Error::gateway_refuses)?;
         let (service, asked) = (services::of(&program.name), allow.asked());
         let instance = instance(program, allow, &asked, schema, config);
         let access = if config.is_null() || !config.is_wholly_known() { Ok(Default::default()) } else { access(program, options, allow, &instance) };
@@ -74,7 +73,7 @@ impl Setup {
         let credentials = Credentials::of(trusted, access.as_ref().map_or(&anonymous, |(_, login)| login), &instance.settings, &program.environment);
         let copy = credentials.remove_from(&mut redacted.config);
         let access = access.and_then(|access| copy.map_or(Ok(access), Err));
-        let obstacle = access.as_ref().err().map(|reason| Error::unavailable(format!("cannot run behind the gateway: {reason}")));
+        let obstacle = access.as_ref().err().map(Error::gateway_refuses);
         let (grants, login) = access.unwrap_or_default();
         let login_files = CredentialFiles::of_login(&login, &program.root, &program.environment);
         let egress = Egress::new(Arc::clone(&options.network), &program.name, grants.clone(), options.limits.clone()).with_login(login);

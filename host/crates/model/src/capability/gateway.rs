@@ -6,7 +6,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use super::{Allow, CapabilityError, ExtendedCredential};
+use super::{Allow, CapabilityError};
 
 const GATEWAY: &str = "gateway";
 
@@ -33,7 +33,7 @@ impl InstanceAllow {
             Some(Value::Bool(gateway)) => Self { capabilities: Allow::parse(&Value::Object(fields).to_string())?, gateway },
             Some(_) => return Err(invalid("gateway must be true or false")),
         };
-        if allow.capabilities.net.iter().flatten().any(|host| matches!(host.terms().extended, Some(ExtendedCredential::Provider(_)))) {
+        if allow.capabilities.net.iter().flatten().any(|host| host.terms().provider_login().is_some()) {
             return Err(invalid("pravo adds a provider's own credentials by itself; grant the host without a credential"));
         }
         Ok(allow)

@@ -4,7 +4,7 @@ use percent_encoding::percent_decode_str;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
-use super::{ExtendedCredential, Grants, HttpRequest, Service};
+use super::{Grants, HttpRequest, Service};
 
 /// In Vault's secrets engines, these segments are followed by the name of what is issued or revealed.
 const VAULT_CREDENTIALS: [&str; 10] = ["creds", "sts", "static-creds", "static-cred", "token", "user_token", "key", "code", "export", "backup"];
@@ -46,10 +46,7 @@ impl HttpRequest<'_> {
     /// The well-known service whose login is sent with it.
     #[doc(hidden)]
     pub fn service(&self, grants: &Grants) -> Option<Service> {
-        grants.grants_for(self.host).into_iter().flatten().find_map(|grant| match &grant.terms().extended {
-            Some(ExtendedCredential::Provider(login)) => Some(login.service),
-            _ => None,
-        })
+        grants.grants_for(self.host).into_iter().flatten().find_map(|grant| grant.terms().provider_login()).map(|login| login.service)
     }
 
     /// Judges it by the rules of its service, or else by its method.

@@ -7,7 +7,7 @@ use std::num::NonZeroU32;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use super::{Credential, ExtendedCredential, HostSetting, SecretSource};
+use super::{Credential, ExtendedCredential, HostSetting, ProviderLogin, SecretSource};
 
 /// The options of a grant for a host.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
@@ -60,6 +60,12 @@ impl Terms {
     #[doc(hidden)]
     pub fn has_credential(&self) -> bool {
         self.credential.is_some() || self.extended.is_some()
+    }
+
+    /// The login of a Terraform provider, if that is its credential.
+    #[doc(hidden)]
+    pub fn provider_login(&self) -> Option<&ProviderLogin> {
+        if let Some(ExtendedCredential::Provider(login)) = &self.extended { Some(login) } else { None }
     }
 
     /// Parses the fields of a grant other than `host`.

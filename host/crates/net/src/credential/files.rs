@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use pravo_files::Environment;
-use pravo_model::capability::{ExtendedCredential, Grants, SecretSource};
+use pravo_model::capability::{Grants, SecretSource};
 
 use super::source::locate;
 use super::{Login, Secret};
@@ -32,7 +32,7 @@ impl CredentialFiles {
         for terms in grants.net.iter().map(|host| host.terms()) {
             files.secrets.extend(terms.credential_sources().filter_map(file));
             files.authorities.extend(terms.authority.iter().filter_map(file));
-            if let Some(ExtendedCredential::Provider(login)) = &terms.extended {
+            if let Some(login) = terms.provider_login() {
                 login.settings.iter().for_each(|(name, value)| files.add_setting(name, value, root, environment));
             }
             for source in terms.sources() {

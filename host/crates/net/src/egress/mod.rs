@@ -38,7 +38,7 @@ use std::time::Duration;
 
 use pravo_files::{Environment, Scope};
 use pravo_model::Value;
-use pravo_model::capability::{ClusterSelector, Denial, ExtendedCredential, Grants, Host, SettingError};
+use pravo_model::capability::{ClusterSelector, Denial, Grants, Host, SettingError};
 use pravo_model::limits::Limits;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
@@ -289,7 +289,7 @@ impl Egress {
             return Ok(route.clone());
         }
         let (grant, all): (_, Vec<_>) = (grants.grant_for(host)?, grants.grants_for(host)?.into_iter().cloned().collect());
-        let login = self.login.as_ref().filter(|_| all.iter().any(|grant| matches!(grant.terms().extended, Some(ExtendedCredential::Provider(_)))));
+        let login = self.login.as_ref().filter(|_| all.iter().any(|grant| grant.terms().provider_login().is_some()));
         let routes = if login.is_some() { &self.login_routes } else { &self.network.routes };
         Ok(lock(routes).entry(all).or_insert_with_key(|all| Arc::new(Route::granted(grant, all).with_login(login))).clone())
     }

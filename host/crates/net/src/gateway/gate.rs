@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use tokio::sync::watch;
 
-use crate::egress::{Disclosed, Phase, Writers};
+use crate::egress::{Disclosed, Writers};
 
 /// How many different refusals of a process are kept.
 const MAX_REFUSALS: usize = 16;
@@ -25,11 +25,6 @@ impl Gate {
     pub fn allow_writes(self: &Arc<Self>) -> WritePermit {
         self.writers.send_modify(|writers| *writers += 1);
         WritePermit(Arc::clone(self))
-    }
-
-    /// The rules that apply to a request that arrives now.
-    pub fn phase(&self) -> Phase {
-        self.writers().phase()
     }
 
     pub(super) fn writers(&self) -> Writers {
@@ -82,16 +77,17 @@ impl Drop for WritePermit {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::egress::Phase;
 
     #[test]
     fn writes_pass_until_the_last_apply_call_ends() {
         let gate = Arc::new(Gate::default());
-        assert_eq!(gate.phase(), Phase::Plan);
+        assert_eq!(gate.writers().phase(), Phase::Plan);
         let (first, second) = (gate.allow_writes(), gate.allow_writes());
         drop(first);
-        assert_eq!(gate.phase(), Phase::Apply);
+        assert_eq!(gate.writers().phase(), Phase::Apply);
         drop(second);
-        assert_eq!(gate.phase(), Phase::Plan);
+        assert_eq!(gate.writers().phase(), Phase::Plan);
     }
 
     #[test]

@@ -5,7 +5,7 @@
 
 use std::path::Path;
 
-use pravo_model::capability::{ExtendedCredential, Grants};
+use pravo_model::capability::Grants;
 use pravo_net::credential::CredentialFiles;
 use pravo_registry::binary::{Binary, LockedBinary, LockedGateway, Platform};
 use pravo_registry::{Inventory, LockFile, Package, Resolver};
@@ -45,7 +45,7 @@ impl Guard {
     fn check_logins(&self, grants: &Grants) -> Result<(), Error> {
         let files = CredentialFiles::of(grants, &self.root, &self.environment);
         self.check_commands(&files)?;
-        if grants.net.iter().any(|host| matches!(host.terms().extended, Some(ExtendedCredential::Provider(_)))) {
+        if grants.net.iter().any(|host| host.terms().provider_login().is_some()) {
             self.check_programs()?;
             files.secrets.iter().try_for_each(|file| self.check_contents(file))?;
         }

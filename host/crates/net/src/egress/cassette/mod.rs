@@ -10,8 +10,6 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 use std::sync::Mutex;
 
-use pravo_model::capability::ExtendedCredential;
-
 use super::policy::{self, Checked};
 use super::{Body, Response};
 use crate::error::{Error, ErrorCode};
@@ -82,10 +80,7 @@ impl Cassette {
             Body::File(path) => (Content::of(&[]), Some(path.clone())),
         };
         let target = request.headers.get("x-amz-target").and_then(|target| target.to_str().ok()).map(str::to_owned);
-        let login = match &request.route.host.terms().extended {
-            Some(ExtendedCredential::Provider(login)) => login.settings.clone(),
-            _ => BTreeMap::new(),
-        };
+        let login = request.route.host.terms().provider_login().map(|login| login.settings.clone()).unwrap_or_default();
         let sent = RecordedRequest { method: request.method.to_string(), url: request.url.to_string(), body, file, target, login };
         let request = self.as_recorded(sent, request.aws_scope.is_some());
         let result = match self.next(&request)? {
