@@ -46,6 +46,11 @@ const ALLOWED: &[(&str, &[&str])] = &[
         ],
     ),
     ("pravo-authoring", &["pravo-diag", "pravo-files", "pravo-model", "pravo-registry"]),
+    ("pravo-lsp", &["pravo-diag", "pravo-files", "pravo-model", "pravo-cue", "pravo-specification", "pravo-engine", "pravo-workspace"]),
+    (
+        "pravo-testing",
+        &["pravo-diag", "pravo-files", "pravo-model", "pravo-cue", "pravo-specification", "pravo-engine", "pravo-state", "pravo-workspace"],
+    ),
     ("pravo-sdk-macros", &[]),
     ("pravo-sdk", &["pravo-sdk-macros", "pravo-model", "pravo-diag"]),
     ("provider-random", &["pravo-sdk"]),
@@ -66,6 +71,8 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "pravo-registry",
             "pravo-workspace",
             "pravo-authoring",
+            "pravo-lsp",
+            "pravo-testing",
         ],
     ),
     (

@@ -13,7 +13,7 @@ use pravo_model::settings::StateSettings;
 use pravo_modules::Fetcher;
 use pravo_modules::terraform::Installer;
 use pravo_specification::Root;
-use pravo_specification::load::Reader;
+use pravo_specification::load::{Overlay, Reader};
 use pravo_state::State;
 
 use crate::reporter::{LogReporter, StateOperator};
@@ -35,6 +35,7 @@ pub struct Loader {
     /// Present if and only if `trust` is [`Trust::PullRequest`].
     guard: Option<Arc<Guard>>,
     pub(crate) parameters: Parameters,
+    overlay: Overlay,
     pub(crate) custom_providers: Option<Arc<dyn Providers>>,
     /// During `pravo init`, it supplies the CUE modules in place of the cache.
     pub(crate) fetcher: Option<Arc<Fetcher>>,
@@ -75,6 +76,7 @@ impl Loader {
             trust,
             guard,
             parameters: Parameters::default(),
+            overlay: Overlay::default(),
             custom_providers: None,
             fetcher: None,
             installer: None,
@@ -170,6 +172,12 @@ impl Loader {
         Self { parameters, ..self }
     }
 
+    /// Reads these texts instead of, or in addition to, the CUE files on disk.
+    #[must_use]
+    pub fn with_overlay(self, overlay: Overlay) -> Self {
+        Self { overlay, ..self }
+    }
+
     /// Returns a copy of this loader for another root that the operator has specified. `directory` must be absolute.
     #[must_use]
     pub fn for_directory(&self, directory: &Path) -> Self {
@@ -194,7 +202,8 @@ impl Loader {
 
     /// Returns a reader of the root's directory, with the tags from all sources.
     pub fn reader(&self) -> Result<Reader, Error> {
-        Ok(self.parameters.reader(&self.directory, self.scope(), &self.environment)?.with_store(self.modules()).with_downloads(self.downloads()))
+        let reader = self.parameters.reader(&self.directory, self.scope(), &self.environment)?;
+        Ok(reader.with_store(self.modules()).with_downloads(self.downloads()).with_overlay(self.overlay.clone()))
     }
 
     /// Reads and parses the root's files.

@@ -2,6 +2,7 @@
 
 mod binary;
 pub(crate) mod builtin;
+mod cached;
 mod component;
 mod locked;
 pub(crate) mod schema;
@@ -20,6 +21,7 @@ use pravo_terraform::config::BUILTIN_PROVIDER;
 use pravo_wasm::{HostOptions, WasmHost};
 
 pub(crate) use self::binary::{gateway_options, program};
+pub use self::cached::CachedSchemas;
 pub use self::set::ProviderSet;
 use crate::trust::Guard;
 use crate::{Environment, Error, Loader};

@@ -22,9 +22,10 @@ impl Reader {
         Ok(names.iter().map(|name| directory.join(name)).filter(|path| has_package_file_name(path) && self.tree.is_file(path)).collect())
     }
 
-    /// Like [`package_name`], but also for a file in an archive.
+    /// Like [`package_name`], but also for a file in an archive or the overlay.
     pub(super) fn package_name(&self, path: &Path) -> Option<String> {
-        if self.tree.is_mounted(path) { package_name_in(path, self.tree.text(path).ok()?) } else { package_name(path) }
+        let is_on_disk = !self.tree.is_mounted(path) && self.tree.overlay.get(path).is_none();
+        if is_on_disk { package_name(path) } else { package_name_in(path, self.tree.text(path).ok()?) }
     }
 }
 

@@ -18,6 +18,7 @@ mod json_schema;
 mod module;
 mod module_file;
 mod module_name;
+mod overlay;
 mod sensitive;
 mod state_tags;
 mod survey;
@@ -56,6 +57,8 @@ use module::Replacement;
 pub use module_file::{Dependencies, Dependency, MODULE_FILE, ModuleFile, default_major};
 #[doc(hidden)]
 pub use module_name::{ImportPath, ModuleId, Release};
+#[doc(hidden)]
+pub use overlay::Overlay;
 pub(crate) use sensitive::sensitive_mark;
 #[doc(hidden)]
 pub use survey::Survey;
@@ -158,6 +161,14 @@ impl Reader {
     #[must_use]
     pub fn with_defaults(mut self, defaults: TagDefaults) -> Self {
         self.injector.defaults = defaults;
+        self
+    }
+
+    /// Reads these texts instead of, or in addition to, the files on disk.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn with_overlay(mut self, overlay: Overlay) -> Self {
+        self.tree.overlay = overlay;
         self
     }
 

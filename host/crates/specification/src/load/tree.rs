@@ -1,4 +1,4 @@
-//! The files that a reader sees: those on disk, and those in the archives of modules from registries.
+//! The files that a reader sees: those on disk, those in an overlay, and those in the archives of modules from registries.
 //!
 //! An archive is never unpacked. It is mounted at a relative path such as `example.com/lib@v1.2.0`, and all paths on disk are absolute.
 
@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use pravo_files::Scope;
 
-use super::MAXIMUM_BYTES;
+use super::{MAXIMUM_BYTES, Overlay};
 
 /// The verified contents of one version of a module.
 #[doc(hidden)]
@@ -27,12 +27,13 @@ pub trait ModuleArchive: Debug + Send + Sync + RefUnwindSafe {
 pub(super) struct FileTree {
     /// Every file on disk is read through it.
     pub(super) scope: Scope,
+    pub(super) overlay: Overlay,
     mounts: BTreeMap<PathBuf, Arc<dyn ModuleArchive>>,
 }
 
 impl FileTree {
     pub(super) fn new(scope: Scope) -> Self {
-        Self { scope, mounts: BTreeMap::new() }
+        Self { scope, overlay: Overlay::default(), mounts: BTreeMap::new() }
     }
 
     pub(super) fn mount(&mut self, directory: PathBuf, archive: Arc<dyn ModuleArchive>) {
@@ -54,6 +55,9 @@ impl FileTree {
     }
 
     pub(super) fn bytes(&self, path: &Path) -> io::Result<Vec<u8>> {
+        if let Some(text) = self.overlay.get(path) {
+            return Ok(text.as_bytes().to_vec());
+        }
         self.mounted(path).map_or_else(|| self.scope.read_bytes(path, MAXIMUM_BYTES), |(archive, rest)| archive.read(rest, MAXIMUM_BYTES))
     }
 
@@ -62,7 +66,7 @@ impl FileTree {
     }
 
     pub(super) fn is_file(&self, path: &Path) -> bool {
-        self.mounted(path).map_or_else(|| path.is_file(), |(archive, rest)| archive.paths().contains(rest))
+        self.mounted(path).map_or_else(|| self.overlay.get(path).is_some() || path.is_file(), |(archive, rest)| archive.paths().contains(rest))
     }
 
     pub(super) fn is_dir(&self, path: &Path) -> bool {
@@ -76,7 +80,7 @@ impl FileTree {
     /// The names in a directory, sorted.
     pub(super) fn names(&self, directory: &Path) -> io::Result<BTreeSet<PathBuf>> {
         let Some((archive, rest)) = self.mounted(directory) else {
-            return directory.read_dir()?.map(|entry| Ok(entry?.file_name().into())).collect();
+            return directory.read_dir()?.map(|entry| Ok(entry?.file_name().into())).chain(self.overlay.names(directory).map(Ok)).collect();
         };
         Ok(below(archive, rest).filter_map(|path| path.iter().next()).map(PathBuf::from).collect())
     }

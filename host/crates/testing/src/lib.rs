@@ -1,0 +1,4 @@
+//! Runs the tests of specifications, against mock, recorded or real providers.
+
+#![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
+#![deny(clippy::print_stdout, clippy::print_stderr, clippy::exit)]

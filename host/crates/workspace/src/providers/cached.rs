@@ -1,0 +1,57 @@
+//! The schemas that `pravo init` has cached, for callers that must not start any provider.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, OnceLock};
+
+use pravo_model::provider::ProviderFailure;
+use pravo_model::schema::ProviderSchema;
+use pravo_registry::{Artifact, Cache, LoadedProvider};
+use pravo_terraform::config::BUILTIN_PROVIDER;
+
+use super::{builtin, inventory, unavailable};
+use crate::{Error, Loader};
+
+/// The schemas of the providers in a root's lock file. Each is read when it is first needed.
+///
+/// A pull request can commit a cache whose schemas mark nothing as sensitive, so these must not be used for real objects.
+pub struct CachedSchemas {
+    cache: Cache,
+    packages: BTreeMap<String, Package>,
+}
+
+struct Package {
+    artifact: Result<Artifact, String>,
+    schema: OnceLock<Option<Arc<ProviderSchema>>>,
+}
+
+impl CachedSchemas {
+    /// Reads the lock file, if there is one.
+    pub fn load(loader: &Loader) -> Result<Self, Error> {
+        loader.check_lock_file()?;
+        // Without requirements, the inventory takes an invalid lock file for a missing one.
+        pravo_registry::LockFile::read(loader.directory())?;
+        let package = |LoadedProvider { package, artifact, .. }| {
+            (package.to_string(), Package { artifact: artifact.map_err(|error| error.to_string()), schema: OnceLock::new() })
+        };
+        Ok(Self { cache: Cache::new(loader.directory()), packages: inventory(loader)?.load(&[])?.into_iter().map(package).collect() })
+    }
+
+    /// The import paths of the locked providers, sorted.
+    pub fn packages(&self) -> impl Iterator<Item = &str> {
+        self.packages.keys().map(String::as_str)
+    }
+
+    pub fn schema(&self, package: &str) -> Result<Arc<ProviderSchema>, ProviderFailure> {
+        if package == BUILTIN_PROVIDER {
+            return Ok(builtin::schema());
+        }
+        let found = self.packages.get(package).ok_or_else(|| unavailable(format!("provider {package}: it is not in pravo.lock: run pravo init")))?;
+        let artifact = found.artifact.as_ref().map_err(|why| unavailable(why.clone()))?;
+        let read = || match artifact {
+            Artifact::Component(pinned) => self.cache.schema(pinned.locked.hash),
+            Artifact::Binary(binary) => binary.schema(),
+        };
+        let schema = found.schema.get_or_init(|| read().map(Arc::new)).clone();
+        schema.ok_or_else(|| unavailable(format!("provider {package}: its schema is not in the cache: run pravo init")))
+    }
+}
