@@ -94,6 +94,8 @@ pub struct Relations {
     pub previous: Vec<Move>,
     /// Whether a data source that cannot be read causes only a warning. Questions about it are then answered with [`Answer::Failed`].
     pub may_fail: bool,
+    /// Whether the body comes from one of Terraform's blocks, whose address names its type and which `moved` blocks move.
+    pub is_block: bool,
 }
 
 /// Applies to every object at an address that matches, including those that are no longer in the specification.

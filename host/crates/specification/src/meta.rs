@@ -12,6 +12,9 @@ use crate::package::DATA_REFRESH;
 use crate::schema::typing;
 use crate::tree::{Data, Field, Tree};
 
+/// The most addresses in a `$from`. Every resource of a group gets a copy of each.
+const MAXIMUM_MOVES: usize = 100;
+
 /// Reads the meta fields of the struct at `address`. An invalid field adds to `errors` and counts as unset.
 pub(crate) struct MetaReader<'a> {
     pub(crate) evaluator: &'a RootEvaluator,
@@ -20,15 +23,16 @@ pub(crate) struct MetaReader<'a> {
 }
 
 impl MetaReader<'_> {
-    pub(crate) fn body(&mut self, schema: &ResourceSchema, fields: &[Field]) -> Meta {
-        let mut meta = Meta::default();
+    /// Returns the moves separately, because [`Meta::from`] has room for only one.
+    pub(crate) fn body(&mut self, schema: &ResourceSchema, fields: &[Field]) -> (Meta, Vec<Move>) {
+        let (mut meta, mut moves) = (Meta::default(), Vec::new());
         for (name, tree) in fields.iter().filter(|(name, _)| name.starts_with('$')) {
             let path = Path::attribute(name.clone());
             if !self.check_known(&path, tree) {
                 continue;
             }
             match (name.as_str(), &tree.data, &schema.identity_schema) {
-                ("$from", ..) => meta.from = self.moved(&path, tree),
+                ("$from", ..) => moves = self.moves(&path, tree),
                 ("$import", Data::Struct(_), Some(identity)) => meta.import_identity = self.identity(&path, tree, &identity.block),
                 ("$import", ..) => meta.import = self.string(&path, tree),
                 ("$lifecycle", Data::Struct(fields), _) => self.lifecycle(&path, fields, &schema.block, &mut meta),
@@ -36,13 +40,14 @@ impl MetaReader<'_> {
                 _ => self.error(&path, tree.node, format!("{name} is not a valid meta field here")),
             }
         }
-        meta
+        (meta, moves)
     }
 
     /// Reads `$from`, the only meta field of a group.
-    pub(crate) fn group(&mut self, from: &Tree) -> Option<Move> {
+    pub(crate) fn group(&mut self, from: &Tree) -> Vec<Move> {
         let path = Path::attribute("$from");
-        if self.check_known(&path, from) { Some(Move { group: true, ..self.moved(&path, from)? }) } else { None }
+        let moves = if self.check_known(&path, from) { self.moves(&path, from) } else { Vec::new() };
+        moves.into_iter().map(|moved| Move { group: true, ..moved }).collect()
     }
 
     /// Reads the `$lifecycle` of a Terraform module.
@@ -85,6 +90,19 @@ impl MetaReader<'_> {
 
     fn bool(&mut self, path: &Path, tree: &Tree) -> bool {
         if let Data::Bool(value) = tree.data { value } else { self.mistyped(path, tree, "true or false") }
+    }
+
+    fn moves(&mut self, path: &Path, tree: &Tree) -> Vec<Move> {
+        match &tree.data {
+            Data::String(_) => Vec::from_iter(self.moved(path, tree)),
+            Data::List(addresses) if addresses.len() > MAXIMUM_MOVES => {
+                let help = "remove the addresses whose moves have been applied everywhere".to_owned();
+                self.error_with_help(path, tree.node, format!("$from has more than {MAXIMUM_MOVES} addresses"), help);
+                Vec::new()
+            }
+            Data::List(addresses) => addresses.iter().filter_map(|address| self.moved(path, address)).collect(),
+            _ => self.mistyped(path, tree, "a string or a list of strings"),
+        }
     }
 
     fn moved(&mut self, path: &Path, tree: &Tree) -> Option<Move> {
@@ -184,8 +202,13 @@ mod tests {
     fn read(text: &str) -> Result<Meta, Vec<String>> {
         let (evaluator, tree) = fixtures::tree(text);
         let (schema, mut errors) = (ResourceSchema { block: fixtures::block(&["content string ?"]), ..Default::default() }, Vec::new());
-        let meta = MetaReader { evaluator: &evaluator, address: &"note".parse().unwrap(), errors: &mut errors }.body(&schema, &tree.into_fields());
-        if errors.is_empty() { Ok(meta) } else { Err(errors.iter().map(|error| format!("{}; {}", error.summary, error.help)).collect()) }
+        let (meta, moves) =
+            MetaReader { evaluator: &evaluator, address: &"note".parse().unwrap(), errors: &mut errors }.body(&schema, &tree.into_fields());
+        if errors.is_empty() {
+            Ok(Meta { from: moves.last().cloned(), ..meta })
+        } else {
+            Err(errors.iter().map(|error| format!("{}; {}", error.summary, error.help)).collect())
+        }
     }
 
     #[test]
@@ -198,7 +221,7 @@ mod tests {
         assert_eq!(names, IgnoreChanges::Names(vec!["content".into()]));
         assert_eq!(read(r#"$from: "old.note""#).unwrap().from.unwrap().from.as_str(), "old.note");
         let (evaluator, from) = fixtures::tree(r#""old""#);
-        assert!(MetaReader { evaluator: &evaluator, address: &"new".parse().unwrap(), errors: &mut Vec::new() }.group(&from).unwrap().group);
+        assert!(MetaReader { evaluator: &evaluator, address: &"new".parse().unwrap(), errors: &mut Vec::new() }.group(&from)[0].group);
     }
 
     #[test]
@@ -215,6 +238,8 @@ mod tests {
             ("$lifecycle: ignore_change: []", r#"note: $lifecycle has no field "ignore_change"; did you mean "ignore_changes"?"#),
             (r#"$lifecycle: prevent_destroy: "yes""#, "note: $lifecycle.prevent_destroy must be true or false, not a string"),
             (r#"$from: "a-b""#, r#"note: $from: "a-b" is not an address"#),
+            (r#"$from: ["old", "note"]"#, "note: $from is the same as the current address"),
+            ("$from: 1", "note: $from must be a string or a list of strings"),
             (r#"$from: "note""#, "note: $from is the same as the current address"),
         ];
         for (text, expected) in cases {

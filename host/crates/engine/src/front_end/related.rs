@@ -11,14 +11,15 @@ pub(crate) struct Related {
     pub(crate) deferring: Option<Dependencies>,
     pub(crate) previous: Vec<Move>,
     pub(crate) may_fail: bool,
+    pub(crate) is_block: bool,
 }
 
 impl Related {
     /// Adds what a body comes after to its references, so that it is ordered, targeted and stored like any other dependency.
-    pub(super) fn merge(body: &mut Body, Relations { after, previous, may_fail, .. }: Relations) -> Self {
+    pub(super) fn merge(body: &mut Body, Relations { after, previous, may_fail, is_block, .. }: Relations) -> Self {
         let deferring = (!after.is_empty()).then(|| body.references.union(&body.depends_on));
         body.references = body.references.union(&after.without(&body.address));
-        Self { deferring, previous, may_fail: may_fail && body.kind == Kind::Data }
+        Self { deferring, previous, may_fail: may_fail && body.kind == Kind::Data, is_block }
     }
 }
 

@@ -84,7 +84,8 @@ impl Moves {
         if let Some(first) = recorded.next().cloned() {
             if let Some(second) = recorded.find(|second| second.from != first.from) {
                 let text = format!("{} and {} cannot both move to {}", first.from, second.from, body.address);
-                let help = format!("pravo state rm '{}' forgets one of them, without deleting its object; or remove a moved block", second.from);
+                let move_of_second = if draft.graph.node(id).is_block { "a moved block" } else { "it from $from" };
+                let help = format!("pravo state rm '{}' forgets one of them, without deleting its object; or remove {move_of_second}", second.from);
                 return Err(Diagnostic::error("move.refused", text).at(second.span, "").with_help(help));
             }
             let instance = first.instance.clone().or_else(|| body.meta.from.as_ref()?.instance.clone());
@@ -200,7 +201,7 @@ const MOVED: Wording = Wording { one: "the moved block", several: "moved blocks"
 
 impl Wording {
     fn of(node: &Node) -> Self {
-        if node.has_relations { MOVED } else { FROM }
+        if node.is_block { MOVED } else { FROM }
     }
 
     fn still_there(&self, code: &str, new: &Address, old: &Address) -> Diagnostic {

@@ -20,8 +20,8 @@ pub(crate) struct Node {
     /// Whether it is in the specification.
     pub(crate) walked: bool,
     pub(crate) is_action: bool,
-    /// Whether its body came with relations, in which case moves are written as `moved` blocks.
-    pub(crate) has_relations: bool,
+    /// Whether its body comes from one of Terraform's blocks, in which case moves are written as `moved` blocks.
+    pub(crate) is_block: bool,
     /// Whether it is a data source whose failure is only a warning.
     pub(crate) may_fail: bool,
     /// Whether creating an object of its type twice does no harm.
@@ -214,7 +214,7 @@ impl Node {
             kind,
             walked: false,
             is_action: false,
-            has_relations: false,
+            is_block: false,
             may_fail: false,
             repeatable: false,
             expires: false,

@@ -258,7 +258,7 @@ impl<'a> Planner<'a> {
         (node.walked, node.kind, node.is_action) = (true, body.kind, is_action);
         let mut previous = Vec::new();
         if let Some(related) = related {
-            (node.has_relations, node.may_fail, previous) = (true, related.may_fail, related.previous);
+            (node.is_block, node.may_fail, previous) = (related.is_block, related.may_fail, related.previous);
             self.dispatcher.deferring.extend(related.deferring.map(|deferring| (id, deferring)));
         }
         let enqueued = self.enqueue(id, body, previous);

@@ -183,7 +183,10 @@ impl<C: Conversation> Specification for AsSpecification<C> {
                 front_end::Event::ReplaceTrigger(trigger) => self.triggers.push(trigger),
                 // Dropping one of these could make a plan delete an object.
                 front_end::Event::Relations(_) | front_end::Event::Rule(_) | front_end::Event::Warning(_) => {
-                    let error = Diagnostic::error("specification.unsupported", "the trait Specification cannot describe Terraform's modules");
+                    let error = Diagnostic::error(
+                        "specification.unsupported",
+                        "the trait Specification cannot describe Terraform's modules or a list in $from",
+                    );
                     return Err(vec![error.with_help("open the root with pravo_workspace::Loader")]);
                 }
             }

@@ -3,9 +3,9 @@
 use std::collections::VecDeque;
 
 use pravo_cue::{Map, QuestionId};
-use pravo_model::Address;
-use pravo_model::front_end::Event;
+use pravo_model::front_end::{Event, Relations};
 use pravo_model::specification::{Body, InstanceId};
+use pravo_model::{Address, Dependencies};
 
 use super::context::Context;
 use super::ignored::IgnoredAttributes;
@@ -92,7 +92,7 @@ impl Bodies {
         }
         let (depends_on, triggers) = (self.depends_on.of_resource(cx, walk, id)?, triggers(cx, walk, id)?);
         let replace_triggers = replace_triggers::read(cx, walk, id)?;
-        let mut body = body::read(cx, questions, id).map_err(NotReady::Invalid)?;
+        let (mut body, previous) = body::read(cx, questions, id).map_err(NotReady::Invalid)?;
         if let Some(unchecked) = ignored.awaited_by(cx, &body) {
             return Err(NotReady::Held(unchecked));
         }
@@ -100,6 +100,10 @@ impl Bodies {
         if !replace_triggers.is_empty() {
             body.depends_on = body.depends_on.union(&replace_triggers.iter().map(|trigger| trigger.source.clone()).collect());
             cx.events.extend(replace_triggers.into_iter().map(Event::ReplaceTrigger));
+        }
+        if !previous.is_empty() {
+            let relations = Relations { resource: body.address.clone(), after: Dependencies::default(), previous, may_fail: false, is_block: false };
+            cx.events.push(Event::Relations(relations.into()));
         }
         Ok(body)
     }

@@ -3,7 +3,7 @@
 use pravo_cue::Node;
 use pravo_diag::{Diagnostic, Span};
 use pravo_model::schema::Block;
-use pravo_model::specification::{Body, Demand, Kind, Meta, Trigger};
+use pravo_model::specification::{Body, Demand, Kind, Meta, Move, Trigger};
 use pravo_model::{Dependencies, Path, PathStep, Value};
 
 use super::concealed::conceal_secrets;
@@ -20,8 +20,8 @@ use crate::schema::path::SchemaPath;
 use crate::schema::typing;
 use crate::tree::{Data, Field, Tree};
 
-/// Reads a body, except for its reference lists.
-pub(super) fn read(cx: &mut Context, questions: &Questions, id: ResourceId) -> Result<Body, Vec<Diagnostic>> {
+/// Reads a body, except for its reference lists. If it has several previous addresses, all but the first are returned with it.
+pub(super) fn read(cx: &mut Context, questions: &Questions, id: ResourceId) -> Result<(Body, Vec<Move>), Vec<Diagnostic>> {
     let (evaluator, session, resource) = (&cx.evaluator, &cx.evaluator.session, cx.registry.resource(id));
     let Resource { address, type_name, span, .. } = resource;
     let Some(schema) = cx.registry.schema(resource) else {
@@ -29,7 +29,7 @@ pub(super) fn read(cx: &mut Context, questions: &Questions, id: ResourceId) -> R
     };
     let (mut body, tree) = (unknown_body(resource), Tree::configured(session, resource.node));
     if tree.is_unknown() {
-        return if cx.purpose.demand == Demand::Nothing { Ok(body) } else { Err(vec![unknown_attributes(evaluator, resource.node)]) };
+        return if cx.purpose.demand == Demand::Nothing { Ok((body, Vec::new())) } else { Err(vec![unknown_attributes(evaluator, resource.node)]) };
     }
     check_address_marks(evaluator, resource.node, type_name, *span)?;
 
@@ -39,7 +39,7 @@ pub(super) fn read(cx: &mut Context, questions: &Questions, id: ResourceId) -> R
     if cx.purpose.demand == Demand::Nothing {
         fields.retain(|(name, field)| !name.starts_with('$') || field.find(Tree::is_unknown).is_none());
     }
-    body.meta = MetaReader { evaluator, address, errors: &mut errors }.body(schema, &fields);
+    let (meta, mut moves) = MetaReader { evaluator, address, errors: &mut errors }.body(schema, &fields);
     errors.extend(misplaced_marks(evaluator, resource, &schema.block, &scan));
     match typing::config(&schema.block, fields) {
         Ok(config) => body.config = config,
@@ -50,13 +50,17 @@ pub(super) fn read(cx: &mut Context, questions: &Questions, id: ResourceId) -> R
         return Err(errors);
     }
 
-    let group_move = || cx.groups.move_of(resource.group?, address, &cx.registry.instance(resource.instance).address);
-    body.meta.from = body.meta.from.or_else(group_move).filter(|_| resource.kind != Kind::Ephemeral);
+    if let Some(group) = resource.group.filter(|_| moves.is_empty()) {
+        moves = cx.groups.moves_of(group, address, &cx.registry.instance(resource.instance).address);
+    }
+    let mut moves = moves.into_iter().filter(|_| resource.kind != Kind::Ephemeral);
+    body.meta = Meta { from: moves.next(), ..meta };
+    let further_moves = moves.collect();
     body.sensitive = sorted(schema_paths(&schema.block, &scan.sensitive));
     body.ephemeral = sorted(schema_paths(&schema.block, &scan.ephemeral));
     body.reads_failed = questions.any_failed(session, &scan.questions);
     body.references = references(cx, id, scan);
-    Ok(body)
+    Ok((body, further_moves))
 }
 
 fn unknown_body(resource: &Resource) -> Body {

@@ -25,7 +25,7 @@ pub(super) struct FromField {
 pub(super) struct Groups {
     fields: Vec<FromField>,
     /// The values of the fields that have been resolved so far, in the same order.
-    moves: Vec<Option<Move>>,
+    moves: Vec<Vec<Move>>,
 }
 
 impl Groups {
@@ -39,18 +39,21 @@ impl Groups {
     pub(super) fn resolve(&mut self, evaluator: &RootEvaluator, demand: &Demand, errors: &mut Vec<Diagnostic>) -> Vec<Event> {
         let mut events = Vec::new();
         for field in self.fields.iter().skip(self.moves.len()) {
-            let moved = match evaluator.session.shape(field.node) {
+            let moves = match evaluator.session.shape(field.node) {
                 Shape::Waiting => break,
                 Shape::Bottom => {
                     errors.extend(evaluator.errors(field.node));
-                    None
+                    Vec::new()
                 }
                 _ => Some(Tree::answered(&evaluator.session, field.node))
                     .filter(|from| *demand != Demand::Nothing || from.find(Tree::is_unknown).is_none())
-                    .and_then(|from| MetaReader { evaluator, address: &field.owner, errors }.group(&from)),
+                    .map(|from| MetaReader { evaluator, address: &field.owner, errors }.group(&from))
+                    .unwrap_or_default(),
             };
-            events.extend(moved.clone().filter(|_| !field.is_resource).map(|from| Event::Group(Group { address: field.owner.clone(), from })));
-            self.moves.push(moved);
+            if !field.is_resource {
+                events.extend(moves.iter().map(|from| Event::Group(Group { address: field.owner.clone(), from: from.clone() })));
+            }
+            self.moves.push(moves);
         }
         events
     }
@@ -59,9 +62,12 @@ impl Groups {
         (id.0 as usize) < self.moves.len()
     }
 
-    /// The move of a resource in a group. Its provider instance moves along if it is in the group too.
-    pub(super) fn move_of(&self, id: GroupId, resource: &Address, instance: &Address) -> Option<Move> {
-        let (group, moved) = (&self.fields.get(id.0 as usize)?.owner, self.moves.get(id.0 as usize)?.as_ref()?);
-        Some(Move { from: resource.rebase(group, &moved.from)?, instance: instance.rebase(group, &moved.from), ..*moved })
+    /// The moves of a resource in a group. Its provider instance moves along if it is in the group too.
+    pub(super) fn moves_of(&self, id: GroupId, resource: &Address, instance: &Address) -> Vec<Move> {
+        let Some((field, moves)) = self.fields.get(id.0 as usize).zip(self.moves.get(id.0 as usize)) else { return Vec::new() };
+        let group = &field.owner;
+        let of_resource =
+            |moved: &Move| Some(Move { from: resource.rebase(group, &moved.from)?, instance: instance.rebase(group, &moved.from), ..*moved });
+        moves.iter().filter_map(of_resource).collect()
     }
 }

@@ -52,8 +52,8 @@ package meta
 
 // A group of resources: #Web: {meta.#Group, ...}.
 #Group: {
-	// The previous address of the group.
-	$from?: string
+	// The previous address of the group, or several.
+	$from?: string | [...string]
 }
 "#;
 

@@ -4,6 +4,7 @@ use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::Kind;
 
 use super::Selection;
+use super::provider::FROM_FIELD;
 use super::writer::Writer;
 
 /// Import path of the package that `@embed(type=kubernetes)` imports.
@@ -38,6 +39,6 @@ pub(super) fn definition(writer: &mut Writer) {
     writer.line("exclude: [string]: [string]: bool");
     writer.doc("The resources, by kind and name.");
     writer.line(&format!("resources: [string]: [string]: #Resource.{OBJECT}"));
-    writer.line("$from?: string");
+    writer.line(FROM_FIELD);
     writer.close("}");
 }

@@ -4,7 +4,7 @@ use pravo_terraform::config::{Module, Variable};
 use pravo_terraform::hcl::types::{Constraint, Type};
 
 use super::package_name;
-use super::provider::allow;
+use super::provider::{FROM_FIELD, allow};
 use super::writer::{Writer, label};
 use crate::terraform::{Called, PROJECT_PACKAGE, Project, definition_holder};
 
@@ -25,8 +25,8 @@ pub(crate) fn module_package(import_path: &str, called: &[Called]) -> String {
         writer.line("$version?: string");
         writer.doc("Where to get the module, as in Terraform. Must be a literal.");
         writer.line("$source?: string");
-        writer.doc("The previous address of the module.");
-        writer.line("$from?: string");
+        writer.doc("The previous address of the module, or several.");
+        writer.line(FROM_FIELD);
         writer.doc("The value of terraform.workspace in the module.");
         writer.line("$workspace?: string");
         body(&mut writer, &called.tree.module, |variable| variable.default.is_none());

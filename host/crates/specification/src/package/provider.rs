@@ -11,6 +11,8 @@ use super::{Selection, bundle};
 /// The `$lifecycle` field that lists what triggers a replacement.
 pub(crate) const REPLACE_TRIGGERED_BY: &str = "replace_triggered_by";
 
+pub(super) const FROM_FIELD: &str = "$from?: string | [...string]";
+
 /// The package name for an import path: its last segment, adjusted to be a valid identifier that is not reserved, as `null` is.
 pub fn package_name(import_path: &str) -> String {
     let last = import_path.rsplit('/').next().unwrap_or(import_path);
@@ -152,7 +154,8 @@ fn resource(writer: &mut Writer, kind: Kind, marker: &str, name: &str, schema: &
     block(writer, attributes, 0);
     writer.line("$depends_on?: [...] @reference()");
     if kind != Kind::Ephemeral {
-        writer.line("$from?: string");
+        writer.doc("The previous address, or several.");
+        writer.line(FROM_FIELD);
         view(writer, attributes);
     }
     if kind == Kind::Resource {

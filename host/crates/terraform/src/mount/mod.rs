@@ -81,8 +81,8 @@ pub struct Setup {
     pub providers: BTreeSet<Slot>,
     /// What everything in the module comes after.
     pub depends_on: Dependencies,
-    /// The previous address of the mount.
-    pub from: Option<Move>,
+    /// The previous addresses of the mount.
+    pub from: Vec<Move>,
     /// Keyed by package.
     pub schemas: Arc<HashMap<String, Arc<ProviderSchema>>>,
     /// The canonical `$allow` for the configurations that the module has itself, by package.

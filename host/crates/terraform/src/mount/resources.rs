@@ -107,15 +107,18 @@ impl Mount {
         let (kind, mount) = (resource.name.kind, self.setup.address.as_ref());
         let mut previous = if kind == Kind::Resource { self.moves.previous(&path, mount, resource.span)? } else { Vec::new() };
         let with_mount = |address: &Address| {
-            let (from, mount) = self.setup.from.as_ref().zip(mount)?;
-            Some(Move { from: address.rebase(mount, &from.from)?, group: true, ..from.clone() })
+            let rebased = |from: &Move| Some(Move { from: address.rebase(mount?, &from.from)?, group: true, ..from.clone() });
+            Vec::from_iter(self.setup.from.iter().filter_map(rebased))
         };
-        previous.extend(Vec::from_iter(previous.iter().filter_map(|earlier| with_mount(&earlier.from))));
+        previous.extend(Vec::from_iter(previous.iter().flat_map(|earlier| with_mount(&earlier.from))));
+        let mut mount_moves = with_mount(&address).into_iter().filter(|_| kind != Kind::Ephemeral);
+        let from = mount_moves.next();
+        previous.extend(mount_moves);
         let mut meta = Meta {
             create_before_destroy: kind == Kind::Resource && self.create_first.contains(&path.module, &resource.name),
             prevent_destroy: resource.lifecycle.prevent_destroy,
             ignore_changes: resource.lifecycle.ignore_changes.as_ref().map(|(ignored, _)| ignored.clone()).unwrap_or_default(),
-            from: with_mount(&address).filter(|_| kind != Kind::Ephemeral),
+            from,
             refresh: self.setup.data_refresh.filter(|_| kind == Kind::Data),
             ..Meta::default()
         };
@@ -125,7 +128,8 @@ impl Mount {
 
         turn.events.extend(triggers.into_iter().map(Event::ReplaceTrigger));
         if !previous.is_empty() || !shared.after.is_empty() || resource.is_in_check {
-            let relations = Relations { resource: address.clone(), after: shared.after.clone(), previous, may_fail: resource.is_in_check };
+            let relations =
+                Relations { resource: address.clone(), after: shared.after.clone(), previous, may_fail: resource.is_in_check, is_block: true };
             turn.events.push(Event::Relations(relations.into()));
         }
         turn.events.push(Event::Body(Box::new(Body {

@@ -198,7 +198,7 @@ impl Dispatcher<'_> {
             (old.sensitive(&value), value)
         });
         // The address of a block names its type, so a record of another type has moved there in a plan that left the block out.
-        let has_moved = body.meta.from.is_some() && node.previous.is_some() || node.has_relations && !same_type;
+        let has_moved = body.meta.from.is_some() && node.previous.is_some() || node.is_block && !same_type;
         if has_moved && subject.converts_records() && record.deposed.is_empty() {
             // The old type need not exist any more.
             Ok(Source::Converted(old.map(|(sensitive, _)| sensitive).unwrap_or_default()))

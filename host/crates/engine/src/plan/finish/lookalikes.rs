@@ -170,7 +170,7 @@ pub(super) fn warning(graph: &Graph, renames: &[Rename]) -> Option<Diagnostic> {
     detail.extend(others.iter().take(MOST_LISTED).map(|rename| format!("The same goes for {} and {}.", rename.old, rename.new)));
     detail.extend(others.len().checked_sub(MOST_LISTED + 1).map(|more| format!("There are {} more such pairs.", more + 1)));
     let warning = Diagnostic::warning("plan.rename", format!("{new} looks like {old} under a new name")).with_detail(detail.join("\n"));
-    let help = if graph.find(new).is_some_and(|id| graph.node(id).has_relations) {
+    let help = if graph.find(new).is_some_and(|id| graph.node(id).is_block) {
         "to keep the object, add a moved block; for a module that CUE calls, set $from on the call".to_owned()
     } else {
         format!("to keep the object, add $from: {:?} to {new}", old.as_str())

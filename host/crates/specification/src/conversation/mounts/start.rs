@@ -233,13 +233,13 @@ impl Starter<'_> {
         if errors.is_empty() { Ok(age) } else { Err(NotReady::Invalid(errors)) }
     }
 
-    /// The move of the mount, by its own `$from` or that of a group around it.
-    fn from(&self) -> Result<Option<Move>, NotReady> {
-        let RegisteredMount { address, group: Some(group), .. } = self.registered() else { return Ok(None) };
+    /// The moves of the mount, by its own `$from` or that of a group around it.
+    fn from(&self) -> Result<Vec<Move>, NotReady> {
+        let RegisteredMount { address, group: Some(group), .. } = self.registered() else { return Ok(Vec::new()) };
         if !self.cx.groups.is_resolved(*group) {
             return Err(NotReady::Blocked);
         }
-        Ok(self.cx.groups.move_of(*group, address, address).map(|moved| Move { instance: None, ..moved }))
+        Ok(self.cx.groups.moves_of(*group, address, address).into_iter().map(|moved| Move { instance: None, ..moved }).collect())
     }
 }
 
