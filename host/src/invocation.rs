@@ -6,6 +6,7 @@ use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _};
 
 use crate::args::{self, Cli, Command, Global};
 use crate::commands::grants::Grants;
+use crate::commands::lsp::Lsp;
 use crate::commands::module::Mod;
 use crate::terraform::addresses::{Meanings, with_meanings};
 use crate::terraform::options;
@@ -14,6 +15,8 @@ use crate::terraform::options;
 const GRANTS_POSITION: usize = 7;
 /// Where `mod` is listed in `--help`: after `fmt`.
 const MOD_POSITION: usize = 17;
+/// Where `lsp` is listed in `--help`: next to `mod`.
+const LSP_POSITION: usize = 17;
 
 pub(crate) struct Invocation {
     pub(crate) global: Global,
@@ -26,12 +29,17 @@ pub(crate) struct Invocation {
 pub(crate) enum AnyCommand {
     Released(Box<Command>),
     Grants(Grants),
+    Lsp(Lsp),
     Mod(Mod),
 }
 
 impl Invocation {
     pub(crate) fn definition() -> clap::Command {
-        let commands = [Grants::command().display_order(GRANTS_POSITION), Mod::command().display_order(MOD_POSITION)];
+        let commands = [
+            Grants::command().display_order(GRANTS_POSITION),
+            Mod::command().display_order(MOD_POSITION),
+            Lsp::command().display_order(LSP_POSITION),
+        ];
         with_meanings(options::add(Cli::command().subcommands(commands)), &Meanings::new())
     }
 
@@ -51,6 +59,7 @@ impl AnyCommand {
     pub(crate) fn from_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
         Ok(match matches.subcommand() {
             Some(("grants", matches)) => Self::Grants(Grants::from_arg_matches(matches)?),
+            Some(("lsp", matches)) => Self::Lsp(Lsp::from_arg_matches(matches)?),
             Some(("mod", matches)) => Self::Mod(Mod::from_arg_matches(matches)?),
             _ => Self::Released(Box::new(Command::from_arg_matches(matches)?)),
         })

@@ -46,7 +46,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
         ],
     ),
     ("pravo-authoring", &["pravo-diag", "pravo-files", "pravo-model", "pravo-registry"]),
-    ("pravo-lsp", &["pravo-diag", "pravo-files", "pravo-model", "pravo-cue", "pravo-specification", "pravo-engine", "pravo-workspace"]),
+    ("pravo-lsp", &["pravo-diag", "pravo-files", "pravo-model", "pravo-cue", "pravo-specification", "pravo-workspace"]),
     (
         "pravo-testing",
         &["pravo-diag", "pravo-files", "pravo-model", "pravo-cue", "pravo-specification", "pravo-engine", "pravo-state", "pravo-workspace"],

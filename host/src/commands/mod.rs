@@ -9,6 +9,7 @@ pub(crate) mod fmt;
 pub(crate) mod grants;
 pub(crate) mod graph;
 pub(crate) mod init;
+pub(crate) mod lsp;
 pub(crate) mod manual;
 pub(crate) mod module;
 pub(crate) mod output;
@@ -34,6 +35,10 @@ pub(crate) async fn dispatch_any(startup: &Startup, command: AnyCommand) -> Outc
     match command {
         AnyCommand::Released(command) => dispatch(startup, *command).await,
         AnyCommand::Grants(arguments) => grants::run(&startup.enter()?, &arguments).await,
+        AnyCommand::Lsp(arguments) => {
+            context::trust(&startup.environment).require_review("run the language server")?;
+            lsp::run(startup, &arguments)
+        }
         AnyCommand::Mod(command) => {
             context::trust(&startup.environment).require_review("create, tidy or publish CUE modules")?;
             module::run(&startup.enter()?, &command)

@@ -28,6 +28,7 @@
 //! | What happens if an attribute under `ignore_changes` is referenced? | `conversation::ignored` |
 //! | How do the values that other roots publish get into `$roots`? | `root::published` |
 //! | How is a plan checked against a policy? | [`policy`] |
+//! | How is a root evaluated for an editor, and which values may it show? | `root::preview`, `conversation::{preview, values}` |
 //! | Where do hints such as "the attribute is a string" come from? | `advice` |
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
@@ -59,6 +60,10 @@ mod terraform;
 mod tree;
 
 pub use advice::advise;
+#[doc(hidden)]
+pub use advice::missing_tags;
+#[doc(hidden)]
+pub use conversation::{IsCredential, Values};
 pub use rejected::Rejected;
 pub use requirements::{ProviderRequirement, Written};
 pub use root::{Options, Root, Schemas};

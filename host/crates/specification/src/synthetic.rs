@@ -1,7 +1,7 @@
 //! Builds syntax that stands for embedded files. Every node gets the position of what it was made from.
 
 use pravo_cue::syntax::ast::{
-    Binary, BinaryOperator, Declaration, Expression, Field, Identifier, Import, ImportSpec, Label, Literal, LiteralKind, Place, Selector,
+    Binary, BinaryOperator, Declaration, Expression, Field, File, Identifier, Import, ImportSpec, Label, Literal, LiteralKind, Place, Selector,
     SelectorName, Space, Struct,
 };
 use pravo_cue::syntax::literal::Form;
@@ -58,8 +58,15 @@ pub(crate) fn unify(field: &mut Field, value: Expression) {
     field.value = unification(own, value);
 }
 
+/// Adds an import after the package clause of a file.
+pub(crate) fn add_import(file: &mut File, name: &str, path: &str, span: Span) {
+    let is_preamble = |declaration: &&Declaration| matches!(declaration, Declaration::Attribute(_) | Declaration::Package(_));
+    let index = file.declarations.iter().take_while(is_preamble).count();
+    file.declarations.insert(index, import(name, path, span));
+}
+
 /// `import name "path"`
-pub(crate) fn import(name: &str, path: &str, span: Span) -> Declaration {
+fn import(name: &str, path: &str, span: Span) -> Declaration {
     let spec = ImportSpec { span, name: Some(identifier(name, span)), path: literal(path, span), comments: Default::default() };
     Declaration::Import(Box::new(Import { span, space: Space::Unset, open: None, specs: vec![spec], close: None, comments: Default::default() }))
 }

@@ -41,6 +41,7 @@
 //! | Does a saved plan belong to this state and these tags? | `plan::provenance`, `saved` |
 //! | What does `pravo init` install, and what needs approval? | `init` |
 //! | Whose modules does a root or a policy use, and what does `pravo mod` do? | `modules` |
+//! | How is a package checked for an editor, without running anything? | `preview` |
 //! | What do the `pravo state` commands check? | `state` |
 //! | Which parts of a record are hidden when it is shown? | `records` |
 //! | How is a Terraform state found, read and written? | `tfstate` |
@@ -76,6 +77,8 @@ pub mod addresses;
 pub mod init;
 #[doc(hidden)]
 pub mod modules;
+#[doc(hidden)]
+pub mod preview;
 #[doc(hidden)]
 pub mod providers;
 #[doc(hidden)]

@@ -221,6 +221,10 @@ impl Loader {
         self.guard.as_deref()
     }
 
+    pub(crate) fn with_environment(self, environment: Environment) -> Self {
+        Self { environment, ..self }
+    }
+
     /// Runs a check if the root is a pull request.
     pub(crate) fn guarded(&self, check: impl FnOnce(&Guard) -> Result<(), Error>) -> Result<(), Error> {
         self.guard().map_or(Ok(()), check)

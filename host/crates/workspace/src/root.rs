@@ -45,7 +45,10 @@ impl Loader {
 
 impl UnlinkedRoot {
     pub(crate) fn read(loader: &Loader) -> Result<Self, Error> {
-        let mut root = loader.parse()?;
+        Self::of(loader, loader.parse()?)
+    }
+
+    pub(crate) fn of(loader: &Loader, mut root: Root) -> Result<Self, Error> {
         let variables = variables::set(loader, &mut root)?;
         let providers = ProviderSet::of(loader, &root)?;
         let root_settings = root.root_settings(&|package| providers.schema(package))?;

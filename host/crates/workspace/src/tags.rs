@@ -14,7 +14,7 @@ use pravo_specification::load::{Encoding, MAXIMUM_BYTES, TagDefaults, Tags};
 use crate::Error;
 
 /// The prefix of environment variables that set tags.
-const PREFIX: &str = "PRAVO_TAG_";
+pub(crate) const PREFIX: &str = "PRAVO_TAG_";
 
 /// A file of tags. It is read only once, because it may be a pipe.
 #[doc(hidden)]

@@ -152,8 +152,21 @@ fn self_reference(at: Span, outline: &Outline<'_>) -> Option<String> {
     Some(format!("this {name} refers to the field itself; quote the label to refer to the outer field instead: \"{name}\": {name}"))
 }
 
-/// Lists the unset tags that the code at `at` refers to, directly or through other fields.
+/// The tags that are not set, and that incomplete values refer to.
+pub fn missing_tags(diagnostics: &[Diagnostic], sources: &SourceMap) -> BTreeSet<String> {
+    let outline = Outline::new(sources);
+    let incomplete = diagnostics.iter().filter(|error| INCOMPLETE.contains(&error.code.as_str())).take(MOST_ADVISED);
+    let places = incomplete.filter_map(|error| error.labels.iter().map(|label| label.span).find(|span| !outline.is_generated(*span)));
+    places.flat_map(|at| unset_tags(at, &outline)).map(str::to_owned).collect()
+}
+
 fn missing_parameters(at: Span, outline: &Outline<'_>) -> Option<String> {
+    let lines: Vec<String> = unset_tags(at, outline).iter().map(|name| format!("the tag {name} is not set: set it with -t {name}=…")).collect();
+    (!lines.is_empty()).then(|| lines.join("\n"))
+}
+
+/// The unset tags that the code at `at` refers to, directly or through other fields.
+fn unset_tags<'o>(at: Span, outline: &'o Outline<'_>) -> BTreeSet<&'o str> {
     let mut open: Vec<&WrittenField> = match outline.field_at(at).or_else(|| outline.tagged_around(at)) {
         Some(field) => vec![field],
         None => words(outline.text(at)).flat_map(|word| outline.named(word)).collect(),
@@ -163,8 +176,7 @@ fn missing_parameters(at: Span, outline: &Outline<'_>) -> Option<String> {
         missing.extend(field.missing_tag.as_deref());
         open.extend(words(outline.text(field.value)).filter(|word| seen.insert(*word)).flat_map(|word| outline.named(word)));
     }
-    let lines: Vec<String> = missing.iter().map(|name| format!("the tag {name} is not set: set it with -t {name}=…")).collect();
-    (!lines.is_empty()).then(|| lines.join("\n"))
+    missing
 }
 
 /// Returns the resource's path if the error rejects an attribute that the provider itself declares.

@@ -26,6 +26,7 @@ mod mounts;
 mod output;
 mod parked;
 mod presence;
+mod preview;
 mod questions;
 mod reference_lists;
 mod registry;
@@ -34,6 +35,7 @@ mod scan;
 mod template;
 #[cfg(test)]
 mod tests;
+mod values;
 mod walk;
 
 use std::collections::HashMap;
@@ -52,7 +54,9 @@ use self::ignored::IgnoredAttributes;
 use self::instances::InstanceQueue;
 use self::mounts::{Mounts, Parts};
 use self::output::WantedOutputs;
+pub(crate) use self::preview::{PreviewConversation, evaluate_package};
 use self::questions::Questions;
+pub use self::values::{IsCredential, Values};
 use self::walk::Walk;
 use crate::evaluator::RootEvaluator;
 use crate::kubernetes::{DecodedManifests, EmbeddedText};

@@ -34,7 +34,8 @@ pub fn is_package_file(path: &Path) -> bool {
     has_package_file_name(path) && path.is_file()
 }
 
-fn has_package_file_name(path: &Path) -> bool {
+/// Like [`is_package_file`], for a file that need not exist.
+pub fn has_package_file_name(path: &Path) -> bool {
     let stem = path.file_stem().and_then(|stem| stem.to_str()).unwrap_or(".");
     Encoding::of(path) == Some(Encoding::Cue) && !stem.starts_with(['.', '_']) && !stem.ends_with("_tool") && !stem.ends_with("_test")
 }

@@ -48,6 +48,8 @@ pub(crate) use data::decode_error_span;
 use dependencies::Graph;
 #[doc(hidden)]
 pub use dependencies::{ModuleStore, release_of};
+#[doc(hidden)]
+pub use directory::has_package_file_name;
 use directory::{are_only_policies, one_package, set_policies_aside};
 pub use directory::{is_package_file, package_name};
 pub use json_schema::is_json_schema;
@@ -169,6 +171,14 @@ impl Reader {
     #[doc(hidden)]
     pub fn with_overlay(mut self, overlay: Overlay) -> Self {
         self.tree.overlay = overlay;
+        self
+    }
+
+    /// Replaces the reader's scope.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn with_scope(mut self, scope: Scope) -> Self {
+        self.tree.scope = scope;
         self
     }
 

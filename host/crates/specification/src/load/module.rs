@@ -114,7 +114,8 @@ impl Module {
     }
 
     /// The import path of a directory of the module.
-    pub(super) fn import_path(&self, directory: &Path) -> Option<String> {
+    #[doc(hidden)]
+    pub fn import_path(&self, directory: &Path) -> Option<String> {
         let rest = directory.strip_prefix(&self.directory).ok()?.to_str()?;
         let path = if rest.is_empty() { self.path.clone() } else { format!("{}/{rest}", self.path) };
         Some(path.replace('\\', "/"))

@@ -284,7 +284,7 @@ impl Request {
     }
 
     /// The name of the tag, and its shorthands.
-    pub(super) fn names(&self) -> impl Iterator<Item = String> {
+    pub(crate) fn names(&self) -> impl Iterator<Item = String> {
         self.short.iter().chain([&self.name]).cloned()
     }
 

@@ -8,7 +8,7 @@ mod request;
 use std::path::{Path, PathBuf};
 
 use pravo_cue::data::Format;
-use pravo_cue::syntax::ast::{Attribute, Declaration, Expression, Field, File};
+use pravo_cue::syntax::ast::{Attribute, Expression, Field, File};
 use pravo_diag::{Diagnostic, Span, reason};
 
 use self::request::{Files, Request};
@@ -29,9 +29,7 @@ pub(super) fn resolve(reader: &mut Reader, path: &Path, file: &mut File) -> Read
     let mut embedder = Embedder { reader, directory: path.parent().unwrap_or(Path::new(".")), first_bundle: None, errors: Vec::new() };
     file.visit_fields(&mut |field, _| embedder.field(field));
     if let Some(at) = embedder.first_bundle {
-        let is_preamble = |declaration: &&Declaration| matches!(declaration, Declaration::Attribute(_) | Declaration::Package(_));
-        let index = file.declarations.iter().take_while(is_preamble).count();
-        file.declarations.insert(index, synthetic::import(BUNDLE_IMPORT, BUNDLE, at));
+        synthetic::add_import(file, BUNDLE_IMPORT, BUNDLE, at);
     }
     if embedder.errors.is_empty() { Ok(()) } else { Err(embedder.errors) }
 }

@@ -1,0 +1,67 @@
+//! The documents that the editor has open, and the files on disk that they stand in for.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use gen_lsp_types::Uri;
+use pravo_specification::load::{MAXIMUM_BYTES, Overlay};
+use url::Url;
+
+use crate::text::{Encoding, Text};
+
+pub(crate) struct Document {
+    /// As the editor spells it.
+    pub(crate) uri: Uri,
+    pub(crate) version: i32,
+    pub(crate) text: Text,
+}
+
+/// The open documents, by the paths that [`path_of`] gives them.
+#[derive(Default)]
+pub(crate) struct Documents {
+    pub(crate) encoding: Encoding,
+    pub(crate) open: BTreeMap<PathBuf, Document>,
+}
+
+/// The path of a URI, with the links in its directory resolved. A document that is not a file gets a relative path.
+pub(crate) fn path_of(uri: &Uri) -> PathBuf {
+    let file = Url::parse(&uri.0).ok().filter(|url| url.scheme() == "file").and_then(|url| url.to_file_path().ok());
+    let Some(file) = file else { return PathBuf::from(&uri.0) };
+    let resolved = || Some(file.parent()?.canonicalize().ok()?.join(file.file_name()?));
+    resolved().unwrap_or(file)
+}
+
+impl Documents {
+    /// Like [`path_of`], but an open document keeps its path even if its directory has been moved or created since.
+    pub(crate) fn path(&self, uri: &Uri) -> PathBuf {
+        self.open.iter().find(|(_, document)| document.uri == *uri).map_or_else(|| path_of(uri), |(path, _)| path.clone())
+    }
+
+    /// The text in the editor, or else on disk.
+    pub(crate) fn text(&self, path: &Path) -> Option<Text> {
+        self.open.get(path).map(|document| document.text.clone()).or_else(|| Some(Text::new(&read(path)?, self.encoding)))
+    }
+
+    /// Like [`Documents::text`], for callers that need no positions.
+    pub(crate) fn content(&self, path: &Path) -> Option<Arc<str>> {
+        self.open.get(path).map(|document| document.text.content().clone()).or_else(|| read(path).map(Arc::from))
+    }
+
+    pub(crate) fn uri(&self, path: &Path) -> Option<Uri> {
+        self.open.get(path).map(|document| document.uri.clone()).or_else(|| Some(Uri(Url::from_file_path(path).ok()?.into())))
+    }
+
+    pub(crate) fn exists(&self, path: &Path) -> bool {
+        self.open.contains_key(path) || path.is_absolute() && path.is_file()
+    }
+
+    pub(crate) fn overlay(&self) -> Overlay {
+        self.open.iter().filter(|(path, _)| path.is_absolute()).map(|(path, document)| (path.clone(), document.text.content().clone())).collect()
+    }
+}
+
+/// Opening anything but a regular file could block.
+fn read(path: &Path) -> Option<String> {
+    (path.is_absolute() && path.is_file()).then(|| pravo_files::read_text(path, MAXIMUM_BYTES).ok())?
+}

@@ -1,0 +1,148 @@
+//! Quick fixes. They follow from a diagnostic's code, path and place, and from the source; never from its wording.
+
+use std::ops::Range;
+
+use pravo_cue::syntax::ast::{Declaration, File};
+use pravo_cue::syntax::{Options, parse_file};
+use pravo_diag::{SourceMap, nearest};
+use pravo_specification::package::package_name;
+
+use crate::analysis::Context as _;
+use crate::context::View;
+use crate::diagnostics::Finding;
+
+/// The codes of errors that a misspelt name causes.
+const MISSPELT: [&str; 4] = ["cue.eval", "cue.incomplete", "cue.reference", "specification.settings"];
+
+/// The most names in one reference that are examined.
+const MOST_NAMES: usize = 16;
+
+/// An edit in the file of the diagnostic.
+pub(crate) struct Fix {
+    pub(crate) title: String,
+    pub(crate) range: Range<usize>,
+    pub(crate) text: String,
+}
+
+/// The fixes for a finding whose text is still that of the document.
+pub(crate) fn fixes(view: &View<'_>, finding: &Finding) -> Vec<Fix> {
+    let code = finding.original.code.as_str();
+    let mut fixes = Vec::new();
+    if code == "cue.syntax" {
+        fixes.extend(missing_ampersand(&finding.content, finding.range.start));
+    }
+    if code == "cue.reference" {
+        fixes.extend(missing_import(view, finding.range.start));
+    }
+    if MISSPELT.contains(&code) {
+        fixes.extend(misspelt_name(view, finding));
+    }
+    fixes
+}
+
+fn is_in_name(character: char) -> bool {
+    character.is_alphanumeric() || matches!(character, '_' | '$' | '#')
+}
+
+/// The identifier that starts at an offset, and the text after it.
+fn name_at(text: &str, offset: usize) -> (&str, &str) {
+    let rest = text.get(offset..).unwrap_or_default();
+    rest.split_at(rest.find(|character| !is_in_name(character)).unwrap_or(rest.len()))
+}
+
+/// `name: #Type {`. Without a label or a definition before the brace, it is more likely a block in the style of HCL.
+fn missing_ampersand(text: &str, brace: usize) -> Option<Fix> {
+    let (before, _) = text.split_at_checked(brace).filter(|(_, after)| after.starts_with('{'))?;
+    let mut operand = before.trim_end_matches([' ', '\t']);
+    let end = operand.len();
+    operand = operand.trim_end_matches(|character| is_in_name(character) || character == '.');
+    let is_reference = operand.len() < end && (operand.trim_end().ends_with([':', '&']) || before.get(operand.len()..)?.contains('#'));
+    is_reference.then(|| Fix { title: "Insert &".to_owned(), range: end..brace, text: " & ".to_owned() })
+}
+
+/// `strings.Join(…)` without the import.
+fn missing_import(view: &View<'_>, offset: usize) -> Vec<Fix> {
+    let (name, rest) = name_at(view.text.content(), offset);
+    if !rest.starts_with('.') {
+        return Vec::new();
+    }
+    let mut sources = SourceMap::new();
+    let id = sources.add(&view.path, view.text.content().clone());
+    let file = parse_file(&sources, id, &Options::default()).file;
+    let paths = pravo_cue::packages::paths().map(str::to_owned).chain(view.import_paths());
+    let fix = |path: String| {
+        let (at, text) = import_edit(&file, view.text.content(), &path);
+        Fix { title: format!("Import {path:?}"), range: at..at, text: text.replace('\n', view.text.line_break()) }
+    };
+    paths.filter(|path| package_name(path.split('@').next().unwrap_or(path)) == name).map(fix).collect()
+}
+
+/// Where to insert what, to add an import to those that a file has.
+fn import_edit(file: &File, text: &str, path: &str) -> (usize, String) {
+    let end_of_line =
+        |offset: u32| text.get(offset as usize..).and_then(|rest| rest.find(['\r', '\n'])).map_or(text.len(), |end| offset as usize + end);
+    let is_preamble = |declaration: &&Declaration| {
+        matches!(declaration, Declaration::Attribute(_) | Declaration::Comments(_) | Declaration::Package(_) | Declaration::Import(_))
+    };
+    let preamble = file.declarations.iter().take_while(is_preamble);
+    match preamble.filter(|declaration| matches!(declaration, Declaration::Package(_) | Declaration::Import(_))).last() {
+        Some(Declaration::Import(import)) => match import.specs.last().map(|spec| end_of_line(spec.span.end)) {
+            Some(end) if end < import.span.end as usize => (end, format!("\n\t{path:?}")),
+            _ => (end_of_line(import.span.end), format!("\nimport {path:?}")),
+        },
+        Some(Declaration::Package(package)) => (end_of_line(package.span.end), format!("\n\nimport {path:?}")),
+        _ => match file.leading_attributes().last() {
+            Some(attribute) => (end_of_line(attribute.span.end), format!("\n\nimport {path:?}")),
+            None => (0, format!("import {path:?}\n\n")),
+        },
+    }
+}
+
+/// The first name in a label or a chain of selectors that could not be completed there, if something similar could.
+fn misspelt_name(view: &View<'_>, finding: &Finding) -> Option<Fix> {
+    let mut start = finding.range.start;
+    for _ in 0..MOST_NAMES {
+        let (name, rest) = name_at(&finding.content, start);
+        let is_label = rest.starts_with(':');
+        if name.is_empty() || is_label && finding.original.path.rsplit('.').next() != Some(name) {
+            return None;
+        }
+        let range = start..start + name.len();
+        let offered = view.snapshot().completions(view, &view.path, range.end).items;
+        let mut known = offered.iter().map(|item| item.label.as_str()).filter(|label| label.chars().all(is_in_name));
+        if let Some(meant) = nearest(name, known.clone()).filter(|_| known.all(|label| label != name)) {
+            return Some(Fix { title: format!("Change to {meant}"), range, text: meant.to_owned() });
+        }
+        start = rest.starts_with('.').then_some(range.end + 1)?;
+    }
+    None
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_ampersand_follows_only_a_reference() {
+        let fixed = |text: &str| missing_ampersand(text, text.rfind('{').unwrap()).map(|fix| fix.range);
+        assert_eq!(fixed("a: $p.#Resource.x  {"), Some(17..19));
+        assert_eq!(fixed("a: [#X{"), Some(6..6));
+        assert_eq!([fixed("a: {\n\tlifecycle {"), fixed("resource \"x\" {")], [None, None]);
+    }
+
+    #[test]
+    fn an_import_joins_the_others() {
+        for (before, after) in [
+            ("a: 1\n", "import \"x\"\n\na: 1\n"),
+            ("package p // note\n\na: 1\n", "package p // note\n\nimport \"x\"\n\na: 1\n"),
+            ("package p\nimport \"y\"\n", "package p\nimport \"y\"\nimport \"x\"\n"),
+            ("package p\nimport (\"y\")\n", "package p\nimport (\"y\")\nimport \"x\"\n"),
+            ("package p\nimport (\n\t\"y\" // note\n)\n", "package p\nimport (\n\t\"y\" // note\n\t\"x\"\n)\n"),
+        ] {
+            let mut sources = SourceMap::new();
+            let id = sources.add("a.cue", before);
+            let (at, text) = import_edit(&parse_file(&sources, id, &Options::default()).file, before, "x");
+            assert_eq!(format!("{}{text}{}", &before[..at], &before[at..]), after);
+        }
+    }
+}

@@ -1,0 +1,30 @@
+//! `pravo lsp`
+
+use std::io;
+
+use clap::Parser;
+use pravo_lsp::{Ending, Options};
+
+use crate::context::Startup;
+use crate::evaluation::Evaluation;
+use crate::exit::{Done, Failure, Outcome};
+
+/// Run the language server for an editor
+#[derive(Clone, Debug, Parser)]
+#[command(name = "lsp", after_help = "Examples:\n  pravo lsp\n  pravo lsp -t stage=dev")]
+pub(crate) struct Lsp {
+    #[command(flatten)]
+    evaluation: Evaluation,
+    /// Use stdin and stdout, which is the default; some editors pass this option
+    #[arg(long)]
+    stdio: bool,
+}
+
+pub(super) fn run(startup: &Startup, arguments: &Lsp) -> Outcome {
+    let options = Options { environment: startup.environment.clone(), parameters: arguments.evaluation.parameters() };
+    match pravo_lsp::serve(options, io::stdin(), io::stdout()) {
+        Ok(Ending::AfterShutdown) => Ok(Done::Success),
+        Ok(Ending::WithoutShutdown) => Ok(Done::Failed),
+        Err(error) => Err(Failure::message("lsp.protocol", format!("cannot communicate with the editor: {error}"))),
+    }
+}
