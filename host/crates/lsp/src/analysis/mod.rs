@@ -1,55 +1,34 @@
 //! Answers an editor's questions about one package from its syntax, without evaluating it.
+//!
+//! A [`Snapshot`] holds the files, and has a method for each question. Everything else comes from a [`Context`].
+//!
+//! | Question | Module |
+//! |---|---|
+//! | How is a file with syntax errors parsed? | `repair` |
+//! | Which declaration does an identifier refer to? | `lower`, `tree` |
+//! | Which structs and schemas are unified into a field? | `graph`, `packages` |
+//! | Which fields does a provider's type have, and which meta fields? | `shape`, `meta.cue` |
+//! | What is shown about a name? | `describe`, `markdown` |
+//! | What is offered, shown, listed and found? | `completion`, `hover`, `symbols`, `references` |
 
+mod completion;
 mod context;
+mod describe;
+mod graph;
+mod hover;
+mod lower;
+mod markdown;
+mod packages;
+mod references;
+mod repair;
 mod results;
-
-use std::path::{Path, PathBuf};
-use std::sync::Arc;
+mod shape;
+mod snapshot;
+mod symbols;
+#[cfg(test)]
+mod tests;
+mod tree;
 
 pub(crate) use context::{Context, EvaluatedField};
 pub(crate) use results::*;
-
-/// The files of one package. A clone is cheap, and shares the parsed files.
-#[derive(Clone, Default)]
-pub(crate) struct Snapshot {
-    files: Vec<(PathBuf, Arc<str>)>,
-}
-
-impl Snapshot {
-    pub(crate) fn new(files: impl IntoIterator<Item = (PathBuf, Arc<str>)>) -> Self {
-        let mut snapshot = Self::default();
-        snapshot.update(files);
-        snapshot
-    }
-
-    /// Replaces the set of files. A file is parsed when it is first needed, and again only if its text has changed.
-    pub(crate) fn update(&mut self, files: impl IntoIterator<Item = (PathBuf, Arc<str>)>) {
-        self.files = files.into_iter().collect();
-    }
-
-    pub(crate) fn completions(&self, _context: &dyn Context, _file: &Path, offset: usize) -> Completions {
-        Completions { range: offset..offset, items: Vec::new() }
-    }
-
-    pub(crate) fn hover(&self, _context: &dyn Context, _file: &Path, _offset: usize) -> Option<Hover> {
-        None
-    }
-
-    /// The labels of all declarations of the name at a position. They may be in imported packages.
-    pub(crate) fn definition(&self, _context: &dyn Context, _file: &Path, _offset: usize) -> Vec<Location> {
-        Vec::new()
-    }
-
-    /// The declarations and uses, in this package, of the name at a position.
-    pub(crate) fn references(&self, _context: &dyn Context, _file: &Path, _offset: usize) -> References {
-        References::default()
-    }
-
-    pub(crate) fn document_symbols(&self, _context: &dyn Context, _file: &Path) -> Vec<Symbol> {
-        Vec::new()
-    }
-
-    pub(crate) fn target_at(&self, _context: &dyn Context, _file: &Path, _offset: usize) -> Option<Target> {
-        None
-    }
-}
+pub(crate) use snapshot::Snapshot;

@@ -1,0 +1,600 @@
+//! Works out which struct literals and schemas are unified into a field or an expression.
+//!
+//! This is CUE's evaluation without values: every alternative of a disjunction and every body of a comprehension applies. A [`Vertex`] is
+//! expanded when it is first needed, and only once. A reference copies the parts of its target, and a cycle sees those found so far.
+
+use pravo_cue::builtin::{Function, Package};
+use pravo_cue::syntax::ast::LiteralKind;
+use pravo_cue::syntax::literal;
+use pravo_cue::{Map, Set};
+use pravo_model::Segment;
+
+use super::packages::{Imported, META, Packages};
+use super::shape::{Facts, Shape};
+use super::tree::{Binding, Key, Kind, Label, Node, Tree};
+use super::{Context, NoPath, Snapshot};
+
+/// The prefix of the import paths of providers.
+pub(super) const PROVIDERS: &str = "pravo.dev/providers/";
+
+/// The work that one request may do, counted in parts and fields.
+const MAXIMUM_STEPS: usize = 2_000_000;
+/// How many references may wait for each other.
+const MAXIMUM_DEPTH: usize = 200;
+
+/// A field, an element, a package or an operand.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) struct Vertex(usize);
+
+/// The innermost [`Frame`]. Without one, each struct literal stands for the vertex in which it is written.
+type Environment = Option<usize>;
+
+/// Says that a struct literal has been unified into another vertex, so references to its fields mean the fields of that vertex.
+struct Frame<'a> {
+    literal: Node<'a>,
+    vertex: Vertex,
+    outer: Environment,
+}
+
+#[derive(Clone, PartialEq, Eq, Hash)]
+enum Origin<'a> {
+    Package(String),
+    Child(Vertex, Step<'a>),
+    Operand(Node<'a>, Environment),
+}
+
+#[derive(Clone, PartialEq, Eq, Hash)]
+enum Step<'a> {
+    Field(Key),
+    Index(usize),
+    /// The value of a pattern or a computed label, or an element of a list whose index is not known.
+    Template(Node<'a>),
+    /// All fields or elements at once.
+    Each,
+}
+
+#[derive(Clone)]
+pub(super) enum Part<'a> {
+    Struct(Node<'a>, Environment),
+    List(Node<'a>, Environment),
+    Shape(Shape<'a>),
+    Functions(&'static Package),
+    Function(&'static Function),
+    /// A literal, a predeclared type, or an expression that is not looked into.
+    Leaf(Node<'a>),
+}
+
+#[derive(Clone)]
+enum Conjunct<'a> {
+    Expression(Node<'a>, Environment),
+    Vertex(Vertex),
+    Part(Part<'a>),
+}
+
+/// What a vertex gets from its parent.
+#[derive(Default)]
+struct Sources<'a> {
+    conjuncts: Vec<Conjunct<'a>>,
+    declarations: Vec<Node<'a>>,
+    facts: Option<Box<Facts>>,
+    is_sensitive: bool,
+}
+
+#[derive(Default)]
+struct Content<'a> {
+    parts: Vec<Part<'a>>,
+    /// The parts other than struct literals and leaves. There are few, however often a field is declared.
+    typed: Vec<Part<'a>>,
+    fields: Map<Key, Vec<(Node<'a>, Environment)>>,
+    /// Patterns, and fields with computed labels.
+    templates: Vec<(Node<'a>, Environment)>,
+}
+
+struct State<'a> {
+    origin: Origin<'a>,
+    sources: Option<Sources<'a>>,
+    content: Option<Box<Content<'a>>>,
+    /// The vertex that it is another name for, or itself.
+    canonical: Option<Vertex>,
+}
+
+pub(super) struct Graph<'a> {
+    pub(super) context: &'a dyn Context,
+    pub(super) root: Vertex,
+    /// Whether a limit was reached, so that answers may lack something.
+    pub(super) is_exhausted: bool,
+    packages: &'a Packages,
+    states: Vec<State<'a>>,
+    vertices: Map<Origin<'a>, Vertex>,
+    frames: Vec<Frame<'a>>,
+    files: Map<*const Tree, (Vertex, &'a Snapshot)>,
+    homes: Map<Node<'a>, Vertex>,
+    steps: usize,
+    depth: usize,
+}
+
+impl<'a> Graph<'a> {
+    pub(super) fn new(snapshot: &'a Snapshot, context: &'a dyn Context, packages: &'a Packages) -> Self {
+        let (vertices, files, homes) = Default::default();
+        let (states, frames) = Default::default();
+        let mut graph = Self { context, root: Vertex(0), is_exhausted: false, packages, states, vertices, frames, files, homes, steps: 0, depth: 0 };
+        let (root, meta) = (graph.vertex(Origin::Package(String::new())), graph.vertex(Origin::Package(" meta".to_owned())));
+        graph.add_files(root, snapshot);
+        graph.add_files(meta, &META);
+        let fields = Conjunct::Vertex(graph.meta("#Root"));
+        graph.state(root).sources.get_or_insert_default().conjuncts.push(fields);
+        graph
+    }
+
+    #[expect(clippy::indexing_slicing, reason = "every vertex comes from this graph")]
+    fn state(&mut self, vertex: Vertex) -> &mut State<'a> {
+        &mut self.states[vertex.0]
+    }
+
+    fn vertex(&mut self, origin: Origin<'a>) -> Vertex {
+        *self.vertices.entry(origin).or_insert_with_key(|origin| {
+            self.states.push(State { origin: origin.clone(), sources: None, content: None, canonical: None });
+            Vertex(self.states.len() - 1)
+        })
+    }
+
+    fn spend(&mut self, steps: usize) -> bool {
+        self.steps += steps;
+        self.is_exhausted |= self.steps > MAXIMUM_STEPS;
+        self.steps <= MAXIMUM_STEPS
+    }
+
+    /// Runs a recursive step, unless that would go too deep.
+    fn nested<T>(&mut self, step: impl FnOnce(&mut Self) -> T) -> Option<T> {
+        if self.depth >= MAXIMUM_DEPTH {
+            self.is_exhausted = true;
+            return None;
+        }
+        self.depth += 1;
+        let result = step(self);
+        self.depth -= 1;
+        Some(result)
+    }
+
+    fn add_files(&mut self, package: Vertex, snapshot: &'a Snapshot) {
+        for tree in snapshot.trees() {
+            self.files.entry(tree).or_insert((package, snapshot));
+            self.state(package).sources.get_or_insert_default().conjuncts.push(Conjunct::Expression(tree.node(0), None));
+        }
+    }
+
+    /// A definition in `meta.cue`.
+    pub(super) fn meta(&mut self, definition: &str) -> Vertex {
+        self.child(Vertex(1), Key::identifier(definition))
+    }
+
+    fn import(&mut self, path: &str) -> Vertex {
+        let package = self.vertex(Origin::Package(format!("/{path}")));
+        if self.state(package).sources.is_some() {
+            return package;
+        }
+        let mut sources = Sources::default();
+        let imported = Imported::load(self.context, path).and_then(|imported| self.packages.keep(imported));
+        sources.conjuncts.extend(match imported {
+            Some(Imported::Provider(provider)) => Some(Conjunct::Part(Part::Shape(Shape::Package(provider)))),
+            Some(Imported::Native(functions, _)) => Some(Conjunct::Part(Part::Functions(functions))),
+            _ => None,
+        });
+        self.state(package).sources = Some(sources);
+        if let Some(Imported::Files(files) | Imported::Native(_, files)) = imported {
+            self.add_files(package, files);
+        }
+        package
+    }
+
+    pub(super) fn child(&mut self, parent: Vertex, key: Key) -> Vertex {
+        self.vertex(Origin::Child(parent, Step::Field(key)))
+    }
+
+    /// The vertex that a field or an element is in, with the field's name.
+    pub(super) fn parent(&mut self, vertex: Vertex) -> Option<(Vertex, Option<Key>)> {
+        match &self.state(vertex).origin {
+            Origin::Child(parent, Step::Field(key)) => Some((*parent, Some(key.clone()))),
+            Origin::Child(parent, _) => Some((*parent, None)),
+            _ => None,
+        }
+    }
+
+    /// Whether a node is in the package that the request is about.
+    pub(super) fn is_own(&self, node: Node<'a>) -> bool {
+        self.files.get(&std::ptr::from_ref(node.tree)).is_some_and(|(package, _)| *package == self.root)
+    }
+
+    /// The vertex that a field declares, or that an expression is unified into, at the place where it is written.
+    pub(super) fn home(&mut self, node: Node<'a>) -> Vertex {
+        if let Some(home) = self.homes.get(&node) {
+            return *home;
+        }
+        let home = match node.parent() {
+            None if node.id == 0 => self.files.get(&std::ptr::from_ref(node.tree)).map_or(self.root, |(package, _)| *package),
+            Some(parent) if !matches!(parent.kind(), Kind::Variable(_)) => {
+                let around = self.home(parent);
+                step_to(node, parent).map_or(around, |step| self.vertex(Origin::Child(around, step)))
+            }
+            _ => self.vertex(Origin::Operand(node, None)),
+        };
+        self.homes.insert(node, home);
+        home
+    }
+
+    /// The files whose top-level fields are in scope in a file.
+    pub(super) fn siblings(&self, tree: &'a Tree) -> impl Iterator<Item = &'a Tree> + use<'a> {
+        let package = self.files.get(&std::ptr::from_ref(tree)).map(|(_, package)| *package);
+        package.into_iter().flat_map(Snapshot::trees).filter(|tree| tree.has_package_clause)
+    }
+
+    /// The field or variable that an identifier refers to.
+    pub(super) fn binding(&self, reference: Node<'a>) -> Option<Node<'a>> {
+        let Kind::Reference { name, scope } = reference.kind() else { return None };
+        let local = reference.tree.scopes_from(*scope).find_map(|scope| scope.names.get(name)).map(|id| reference.at(*id));
+        let top_level = |tree: &'a Tree| Some(tree.node(*tree.scopes.first()?.names.get(name)?)).filter(|node| node.field().is_some());
+        local.or_else(|| self.siblings(reference.tree).find_map(top_level))
+    }
+
+    /// The vertex that a name or an operand stands for, at the place where it is written.
+    pub(super) fn meaning(&mut self, node: Node<'a>) -> Option<Vertex> {
+        self.resolve(node, None)
+    }
+
+    fn resolve(&mut self, node: Node<'a>, environment: Environment) -> Option<Vertex> {
+        let (operand, step) = match node.kind() {
+            Kind::Reference { .. } => return self.resolve(self.binding(node)?, environment),
+            Kind::Field(_) => {
+                let literal = node.parent()?;
+                let owner = self.instance(literal, environment);
+                return Some(self.vertex(Origin::Child(owner, step_to(node, literal)?)));
+            }
+            Kind::Variable(variable) => match &variable.binding {
+                Binding::Let(value) => return Some(self.vertex(Origin::Operand(node.at(*value), environment))),
+                Binding::Alias(field) => return self.resolve(node.at(*field), environment),
+                Binding::Import(path) => return Some(self.import(path)),
+                Binding::Label => return None,
+                Binding::Each(source) => (source, Step::Each),
+            },
+            Kind::Select { operand, key, .. } => (operand, Step::Field(key.clone())),
+            Kind::Element { operand, index } => (operand, index.map_or(Step::Each, Step::Index)),
+            _ => return Some(self.vertex(Origin::Operand(node, environment))),
+        };
+        let operand = self.nested(|graph| graph.resolve(node.at(*operand), environment))??;
+        let operand = self.canonical(operand);
+        Some(self.vertex(Origin::Child(operand, step)))
+    }
+
+    /// The vertex that a struct literal stands for.
+    fn instance(&mut self, literal: Node<'a>, environment: Environment) -> Vertex {
+        let frame = |environment: Environment| self.frames.get(environment?);
+        let found = std::iter::successors(frame(environment), |inner| frame(inner.outer)).find(|frame| frame.literal == literal);
+        found.map(|frame| frame.vertex).unwrap_or_else(|| self.home(literal))
+    }
+
+    /// Follows `a: b` and `let a = b`, in which `a` is just another name for `b`. `a: #B` is not, since it makes a new value.
+    pub(super) fn canonical(&mut self, vertex: Vertex) -> Vertex {
+        if let Some(canonical) = self.state(vertex).canonical {
+            return canonical;
+        }
+        self.state(vertex).canonical = Some(vertex);
+        let &[Conjunct::Expression(node, environment)] = self.sources(vertex).conjuncts.as_slice() else { return vertex };
+        if !matches!(node.kind(), Kind::Reference { .. } | Kind::Select { .. } | Kind::Element { .. }) {
+            return vertex;
+        }
+        let target = self.nested(|graph| graph.resolve(node, environment).map(|target| graph.canonical(target))).flatten();
+        let is_let = matches!(self.state(vertex).origin, Origin::Operand(..));
+        let canonical = target.filter(|target| is_let || self.path(*target).is_ok()).unwrap_or(vertex);
+        self.state(vertex).canonical = Some(canonical);
+        canonical
+    }
+
+    /// The path of a vertex in the evaluated package.
+    pub(super) fn path(&mut self, mut vertex: Vertex) -> Result<Vec<Segment>, NoPath> {
+        let mut path = Vec::new();
+        while vertex != self.root {
+            let (parent, step) = match &self.state(vertex).origin {
+                Origin::Child(parent, step) => (*parent, step),
+                Origin::Package(_) => return Err(NoPath::Imported),
+                Origin::Operand(node, _) => return Err(if node.parent.is_some() { NoPath::Let } else { NoPath::Expression }),
+            };
+            path.push(match step {
+                Step::Field(key) if key.is_definition() => return Err(NoPath::Definition),
+                Step::Field(key) if key.is_hidden() => Segment::Hidden(key.name.to_string(), None),
+                Step::Field(key) => Segment::Field(key.name.to_string()),
+                Step::Index(index) => Segment::Index(*index as u64),
+                Step::Each => return Err(NoPath::Comprehension),
+                Step::Template(node) => {
+                    return Err(match node.field().map(|field| &field.label) {
+                        Some(Label::Pattern(_)) => NoPath::Pattern,
+                        Some(_) => NoPath::Comprehension,
+                        None => NoPath::List,
+                    });
+                }
+            });
+            vertex = parent;
+        }
+        path.reverse();
+        Ok(path)
+    }
+
+    /// The labels that declare a field, including those in definitions and patterns that apply to its parent.
+    pub(super) fn declarations(&mut self, vertex: Vertex) -> Vec<Node<'a>> {
+        self.sources(vertex).declarations.clone()
+    }
+
+    /// What a provider's schema says about a field.
+    pub(super) fn schema_facts(&mut self, vertex: Vertex) -> Option<Facts> {
+        self.sources(vertex).facts.as_deref().cloned()
+    }
+
+    /// Whether the schema, or an attribute of one of its declarations, marks a field as sensitive.
+    pub(super) fn is_marked_sensitive(&mut self, vertex: Vertex) -> bool {
+        self.sources(vertex).is_sensitive
+    }
+
+    pub(super) fn parts(&mut self, vertex: Vertex) -> Vec<Part<'a>> {
+        let parts = self.content(vertex).parts.clone();
+        if self.spend(parts.len()) { parts } else { Vec::new() }
+    }
+
+    pub(super) fn shapes(&mut self, vertex: Vertex) -> Vec<Shape<'a>> {
+        self.content(vertex).typed.iter().filter_map(|part| if let Part::Shape(shape) = part { Some(shape.clone()) } else { None }).collect()
+    }
+
+    /// The names of all fields, sorted.
+    pub(super) fn keys(&mut self, vertex: Vertex) -> Vec<Key> {
+        let content = self.content(vertex);
+        let mut keys: Vec<Key> = content.fields.keys().cloned().collect();
+        for part in &content.typed {
+            match part {
+                Part::Shape(shape) => keys.extend(shape.keys()),
+                Part::Functions(package) => keys.extend(package.functions.iter().map(|function| Key::regular(function.name))),
+                _ => {}
+            }
+        }
+        keys.sort();
+        keys.dedup();
+        keys
+    }
+
+    fn sources(&mut self, vertex: Vertex) -> &Sources<'a> {
+        if self.state(vertex).sources.is_none() {
+            let sources = match self.state(vertex).origin.clone() {
+                Origin::Package(_) => Sources::default(),
+                Origin::Operand(node, environment) => Sources { conjuncts: vec![Conjunct::Expression(node, environment)], ..Sources::default() },
+                Origin::Child(parent, step) => self.nested(|graph| graph.sources_in(parent, &step)).unwrap_or_default(),
+            };
+            self.state(vertex).sources = Some(sources);
+        }
+        self.state(vertex).sources.get_or_insert_default()
+    }
+
+    fn sources_in(&mut self, parent: Vertex, step: &Step<'a>) -> Sources<'a> {
+        let content = self.content(parent);
+        let (typed, mut sources) = (content.typed.clone(), Sources::default());
+        let mut fields = match step {
+            Step::Field(key) => content.fields.get(key).cloned().unwrap_or_default(),
+            _ => Vec::new(),
+        };
+        sources.declarations = fields.iter().map(|(field, _)| *field).collect();
+        let (is_declared, work) = (!fields.is_empty(), fields.len() + content.templates.len() + typed.len());
+        fields.extend(content.templates.iter().filter(|(template, _)| applies(*template, step, is_declared)));
+        if !self.spend(work) {
+            return Sources::default();
+        }
+        sources.is_sensitive = fields.iter().filter_map(|(node, _)| node.field()).any(|field| field.is_sensitive);
+        let value = |(node, environment): (Node<'a>, Environment)| Some(Conjunct::Expression(node.at(node.field()?.value), environment));
+        sources.conjuncts.extend(fields.into_iter().filter_map(value));
+        if *step == Step::Each {
+            let mut keys: Vec<Key> = self.content(parent).fields.keys().filter(|key| key.is_regular).cloned().collect();
+            keys.sort();
+            sources.conjuncts.extend(keys.into_iter().map(|key| Conjunct::Vertex(self.child(parent, key))));
+        }
+        typed.iter().for_each(|part| self.add_sources(&mut sources, part, step));
+        sources
+    }
+
+    fn add_sources(&mut self, sources: &mut Sources<'a>, part: &Part<'a>, step: &Step<'a>) {
+        match (part, step) {
+            (Part::Shape(shape), Step::Field(key)) => {
+                let Some(member) = shape.member(key) else { return };
+                sources.is_sensitive |= member.facts.is_sensitive;
+                sources.facts.get_or_insert(Box::new(member.facts));
+                sources.conjuncts.push(Conjunct::Part(Part::Shape(member.shape)));
+                sources.conjuncts.extend(shape.has_manifest(key).then(|| Conjunct::Vertex(self.meta("#Manifest"))));
+            }
+            (Part::Shape(shape), _) => {
+                let index = if let Step::Index(index) = step { *index } else { 0 };
+                sources.conjuncts.extend(shape.element(index).map(|element| Conjunct::Part(Part::Shape(element))));
+            }
+            (Part::Functions(package), Step::Field(key)) => {
+                let function = package.functions.iter().find(|function| function.name == key.name);
+                sources.conjuncts.extend(function.map(|function| Conjunct::Part(Part::Function(function))));
+            }
+            (Part::List(list, environment), _) => {
+                sources.conjuncts.extend(elements(*list, step).map(|element| Conjunct::Expression(element, *environment)));
+            }
+            _ => {}
+        }
+    }
+
+    fn content(&mut self, vertex: Vertex) -> &mut Content<'a> {
+        if self.state(vertex).content.is_none() {
+            // Expanding the parent may expand this vertex, if the parent embeds it.
+            let conjuncts = self.sources(vertex).conjuncts.clone();
+            if self.state(vertex).content.is_none() {
+                self.state(vertex).content = Some(Box::default());
+                self.nested(|graph| graph.expand(vertex, conjuncts));
+            }
+        }
+        self.state(vertex).content.get_or_insert_default()
+    }
+
+    /// Literals go first, because the references may lead back to their fields.
+    fn expand(&mut self, vertex: Vertex, mut open: Vec<Conjunct<'a>>) {
+        let (mut seen, mut references) = (Set::default(), std::collections::VecDeque::new());
+        open.reverse();
+        while self.spend(1) {
+            match open.pop() {
+                Some(Conjunct::Part(part)) => {
+                    let meta = if let Part::Shape(shape) = &part { shape.meta() } else { None };
+                    references.extend(meta.map(|definition| Conjunct::Vertex(self.meta(definition))));
+                    self.add_part(vertex, part, &mut seen);
+                }
+                Some(Conjunct::Expression(node, environment)) => match node.kind() {
+                    Kind::All(operands) | Kind::Any(operands) | Kind::Comprehension(operands) => {
+                        open.extend(operands.iter().rev().map(|id| Conjunct::Expression(node.at(*id), environment)));
+                    }
+                    Kind::Struct(literal) => {
+                        let Some(inner) = self.add_part(vertex, Part::Struct(node, environment), &mut seen) else { continue };
+                        let declarations = literal.declarations.iter().rev().map(|id| node.at(*id));
+                        let embedded = declarations.filter(|node| !matches!(node.kind(), Kind::Field(_) | Kind::Variable(_)));
+                        open.extend(embedded.map(|node| Conjunct::Expression(node, inner)));
+                    }
+                    Kind::Reference { .. } | Kind::Select { .. } | Kind::Element { .. } => {
+                        references.push_back(Conjunct::Expression(node, environment))
+                    }
+                    Kind::List { .. } => open.push(Conjunct::Part(Part::List(node, environment))),
+                    _ => open.push(Conjunct::Part(Part::Leaf(node))),
+                },
+                Some(reference) => references.push_back(reference),
+                None => {
+                    let Some(reference) = references.pop_front() else { return };
+                    for part in self.parts_of(reference) {
+                        self.add_part(vertex, part, &mut seen);
+                    }
+                }
+            }
+        }
+    }
+
+    fn parts_of(&mut self, reference: Conjunct<'a>) -> Vec<Part<'a>> {
+        match reference {
+            Conjunct::Expression(node, environment) => match self.resolve(node, environment) {
+                Some(target) => self.parts(target),
+                None => vec![Part::Leaf(node)],
+            },
+            Conjunct::Vertex(target) => self.parts(target),
+            Conjunct::Part(part) => vec![part],
+        }
+    }
+
+    /// Returns the environment inside the part, unless the vertex has it already.
+    fn add_part(&mut self, vertex: Vertex, part: Part<'a>, seen: &mut Set<(usize, usize)>) -> Option<Environment> {
+        let identity = match &part {
+            Part::Struct(node, environment) | Part::List(node, environment) => (node.address(), environment.unwrap_or(usize::MAX)),
+            Part::Leaf(node) => (node.address(), 0),
+            Part::Shape(shape) => shape.identity(),
+            Part::Functions(package) => (std::ptr::from_ref(*package).addr(), 0),
+            Part::Function(function) => (std::ptr::from_ref(*function).addr(), 0),
+        };
+        if !seen.insert(identity) {
+            return None;
+        }
+        let content = self.content(vertex);
+        content.parts.push(part.clone());
+        match part {
+            Part::Struct(literal, outer) => return Some(self.add_fields(vertex, literal, outer)),
+            Part::Leaf(_) => {}
+            part => content.typed.push(part),
+        }
+        Some(None)
+    }
+
+    fn add_fields(&mut self, vertex: Vertex, literal: Node<'a>, outer: Environment) -> Environment {
+        let Kind::Struct(body) = literal.kind() else { return outer };
+        if !self.spend(body.declarations.len()) {
+            return outer;
+        }
+        let is_elsewhere = outer.is_some() || self.home(literal) != vertex;
+        let environment = is_elsewhere.then(|| {
+            self.frames.push(Frame { literal, vertex, outer });
+            self.frames.len() - 1
+        });
+        let content = self.content(vertex);
+        for node in body.declarations.iter().map(|id| literal.at(*id)) {
+            match node.field().map(|field| &field.label) {
+                Some(Label::Named(key)) => content.fields.entry(key.clone()).or_default().push((node, environment)),
+                Some(_) => content.templates.push((node, environment)),
+                None => {}
+            }
+        }
+        environment
+    }
+}
+
+/// The step from the vertex of a node's parent to its own, unless they are the same.
+fn step_to<'a>(node: Node<'a>, parent: Node<'a>) -> Option<Step<'a>> {
+    match (node.field().map(|field| &field.label), parent.kind()) {
+        (Some(Label::Named(key)), _) => Some(Step::Field(key.clone())),
+        (Some(_), _) => Some(Step::Template(node)),
+        (None, Kind::List { elements, fixed, .. }) => {
+            Some(elements.binary_search(&node.id).ok().filter(|index| index < fixed).map_or(Step::Template(node), Step::Index))
+        }
+        (None, _) => None,
+    }
+}
+
+/// The elements of a list literal that may be at a step.
+fn elements<'a>(list: Node<'a>, step: &Step<'a>) -> impl Iterator<Item = Node<'a>> + use<'a> {
+    let mut ids = Vec::new();
+    if let Kind::List { elements, fixed, rest } = list.kind() {
+        match step {
+            Step::Index(index) if index < fixed => ids.extend(elements.get(*index)),
+            Step::Index(_) => ids.extend(elements.iter().skip(*fixed).chain(rest)),
+            Step::Each => ids.extend(elements.iter().chain(rest)),
+            Step::Template(element) if element.parent() == Some(list) => ids.extend([&element.id].into_iter().chain(rest)),
+            Step::Template(_) => ids.extend(rest),
+            Step::Field(_) => {}
+        }
+    }
+    ids.into_iter().map(move |id| list.at(id))
+}
+
+/// Whether a pattern or a field with a computed label may apply at a step. A label that could be anything is taken to be none of the
+/// declared ones.
+fn applies<'a>(template: Node<'a>, step: &Step<'a>, is_declared: bool) -> bool {
+    match (template.field().map(|field| &field.label), step) {
+        (_, Step::Each) => true,
+        (_, Step::Template(own)) if *own == template => true,
+        (Some(Label::Pattern(pattern)), Step::Template(_)) => matches_name(template.at(*pattern), None),
+        (Some(Label::Pattern(pattern)), Step::Field(key)) => key.is_regular && matches_name(template.at(*pattern), Some(&key.name)),
+        (Some(Label::Computed(start, end)), Step::Field(key)) => {
+            let is_arbitrary = start.is_empty() && end.is_empty();
+            key.is_regular && !(is_declared && is_arbitrary) && key.name.starts_with(start) && key.name.ends_with(end)
+        }
+        _ => false,
+    }
+}
+
+/// Whether a pattern may match a name, or one that is not known.
+fn matches_name(pattern: Node<'_>, name: Option<&str>) -> bool {
+    match (pattern.kind(), name) {
+        (Kind::All(operands), _) => operands.iter().all(|id| matches_name(pattern.at(*id), name)),
+        (Kind::Any(operands), _) => operands.iter().any(|id| matches_name(pattern.at(*id), name)),
+        (Kind::Literal(LiteralKind::String), Some(name)) => literal::label(pattern.text()) == name,
+        (Kind::Other, Some(name)) => matches_bound(pattern.text(), name).unwrap_or(true),
+        _ => true,
+    }
+}
+
+/// Decides `!="a"`, and `=~` and `!~` with plain text that may be anchored. That covers most patterns without compiling any expression.
+fn matches_bound(bound: &str, name: &str) -> Option<bool> {
+    let (operator, operand) = bound.split_at_checked(2)?;
+    let operand = literal::plain_string(operand.trim())?;
+    let unanchored = operand.strip_prefix('^').unwrap_or(&operand);
+    let text = unanchored.strip_suffix('$').unwrap_or(unanchored);
+    let is_match = text.chars().all(|c| c.is_alphanumeric() || "_-".contains(c)).then(|| match (operand.starts_with('^'), operand.ends_with('$')) {
+        (true, true) => name == text,
+        (true, false) => name.starts_with(text),
+        (false, true) => name.ends_with(text),
+        (false, false) => name.contains(text),
+    });
+    match operator {
+        "!=" => Some(name != operand),
+        "=~" => is_match,
+        "!~" => is_match.map(|is_match| !is_match),
+        _ => None,
+    }
+}

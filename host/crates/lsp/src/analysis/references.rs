@@ -1,0 +1,158 @@
+//! Finds the declarations and uses of a name.
+
+use std::path::Path;
+
+use pravo_cue::{Map, Set};
+use pravo_model::Segment;
+
+use super::graph::{Graph, Vertex};
+use super::packages::{Imported, Packages};
+use super::tree::{Binding, Kind, Node};
+use super::{Context, Location, NoPath, Occurrence, References, Role, Snapshot, Target};
+
+/// What a name stands for.
+#[derive(Clone, Copy, PartialEq)]
+enum Subject<'a> {
+    Field(Vertex),
+    Variable(Node<'a>),
+}
+
+impl Snapshot {
+    /// The labels of all declarations of the name at a position. They may be in imported packages.
+    pub(crate) fn definition(&self, context: &dyn Context, file: &Path, offset: usize) -> Vec<Location> {
+        let packages = Packages::new();
+        let mut graph = Graph::new(self, context, &packages);
+        let Some(node) = self.tree(file).and_then(|tree| tree.name_at(offset)) else { return Vec::new() };
+        let mut locations: Vec<Location> = match graph.subject(node) {
+            Some(Subject::Field(vertex)) => graph.nearest_declarations(vertex).into_iter().filter_map(location).collect(),
+            Some(Subject::Variable(variable)) => imported_files(context, node).unwrap_or_else(|| location(variable).into_iter().collect()),
+            None => Vec::new(),
+        };
+        locations.sort_by(|a, b| (&a.path, a.range.start).cmp(&(&b.path, b.range.start)));
+        locations.dedup();
+        locations
+    }
+
+    /// The declarations and uses, in this package, of the name at a position.
+    pub(crate) fn references(&self, context: &dyn Context, file: &Path, offset: usize) -> References {
+        let packages = Packages::new();
+        let mut graph = Graph::new(self, context, &packages);
+        let node = self.tree(file).and_then(|tree| tree.name_at(offset));
+        let Some(((name, _), subject)) = node.and_then(|node| node.name().zip(graph.subject(node))) else { return References::default() };
+        let mut search = Search::new(&mut graph, subject);
+        let mut occurrences = Vec::new();
+        for node in self.trees().flat_map(|tree| tree.all()).filter(|node| node.name().is_some_and(|(other, _)| other == name)) {
+            if let Some((is_shared, location)) = search.is_shared(&mut graph, node).zip(location(node)) {
+                occurrences.push(Occurrence { location, role: role(node), is_shared });
+            }
+        }
+        occurrences.sort_by(|a, b| (&a.location.path, a.location.range.start).cmp(&(&b.location.path, b.location.range.start)));
+        References { occurrences, is_partial: graph.is_exhausted || self.trees().any(|tree| tree.has_errors) }
+    }
+
+    /// The field or variable that the name at a position declares or refers to.
+    pub(crate) fn target_at(&self, context: &dyn Context, file: &Path, offset: usize) -> Option<Target> {
+        let node = self.tree(file)?.name_at(offset)?;
+        let (name, range) = node.name()?;
+        let packages = Packages::new();
+        let mut graph = Graph::new(self, context, &packages);
+        let path = match graph.subject(node)? {
+            Subject::Field(vertex) => graph.declared_path(vertex),
+            Subject::Variable(_) => Err(NoPath::Variable),
+        };
+        Some(Target { name: name.to_owned(), range, kind: graph.describe_name(node)?.kind(), path })
+    }
+}
+
+impl<'a> Graph<'a> {
+    fn subject(&mut self, node: Node<'a>) -> Option<Subject<'a>> {
+        let declaration = self.binding(node).unwrap_or(node);
+        match declaration.kind() {
+            Kind::Variable(_) => Some(Subject::Variable(declaration)),
+            _ => self.meaning(declaration).map(Subject::Field),
+        }
+    }
+
+    /// An attribute that only a schema declares, such as `pet.id`, leads to its resource.
+    fn nearest_declarations(&mut self, mut vertex: Vertex) -> Vec<Node<'a>> {
+        loop {
+            let declarations = self.declarations(vertex);
+            match self.parent(vertex) {
+                Some((parent, _)) if declarations.is_empty() && self.schema_facts(vertex).is_some() => vertex = parent,
+                _ => return declarations,
+            }
+        }
+    }
+
+    fn declared_path(&mut self, vertex: Vertex) -> Result<Vec<Segment>, NoPath> {
+        let declarations = self.declarations(vertex);
+        if self.schema_facts(vertex).is_some() || declarations.iter().any(|node| !node.tree.path.is_absolute()) {
+            return Err(NoPath::Schema);
+        }
+        let path = self.path(vertex)?;
+        if path.iter().any(|segment| matches!(segment, Segment::Index(_))) {
+            return Err(NoPath::List);
+        }
+        if declarations.iter().any(|node| self.home(*node) == vertex) {
+            return Ok(path);
+        }
+        // The label is in a template that applies here, or in a field that is copied.
+        let home = self.home(*declarations.first().ok_or(NoPath::Undeclared)?);
+        Err(self.path(home).err().unwrap_or(NoPath::Undeclared))
+    }
+
+    /// The vertices in which the declarations of a field are written.
+    fn homes_of(&mut self, vertex: Vertex) -> Set<Vertex> {
+        self.declarations(vertex).into_iter().map(|node| self.home(node)).collect()
+    }
+}
+
+struct Search<'a> {
+    subject: Subject<'a>,
+    homes: Set<Vertex>,
+    /// Whether each field that has been seen inherits a declaration of the subject.
+    inherits: Map<Vertex, bool>,
+}
+
+impl<'a> Search<'a> {
+    fn new(graph: &mut Graph<'a>, subject: Subject<'a>) -> Self {
+        let homes = if let Subject::Field(vertex) = subject { graph.homes_of(vertex) } else { Set::default() };
+        Self { subject, homes, inherits: Map::default() }
+    }
+
+    /// Whether a name also stands for other fields, or `None` if it does not stand for the subject at all.
+    fn is_shared(&mut self, graph: &mut Graph<'a>, node: Node<'a>) -> Option<bool> {
+        match (self.subject, graph.subject(node)?) {
+            (subject, found) if subject == found => Some(false),
+            (Subject::Field(subject), Subject::Field(found)) => {
+                let is_related =
+                    self.homes.contains(&found) || *self.inherits.entry(found).or_insert_with(|| graph.homes_of(found).contains(&subject));
+                is_related.then_some(true)
+            }
+            _ => None,
+        }
+    }
+}
+
+fn role(node: Node<'_>) -> Role {
+    match node.kind() {
+        Kind::Reference { .. } => Role::Identifier,
+        Kind::Select { is_index: true, .. } => Role::Index,
+        Kind::Select { .. } => Role::Selector,
+        _ => Role::Declaration,
+    }
+}
+
+/// Built-in and generated files have no location.
+fn location(node: Node<'_>) -> Option<Location> {
+    let (_, range) = node.name().filter(|_| node.tree.path.is_absolute())?;
+    Some(Location { path: node.tree.path.clone(), range })
+}
+
+/// The files of the package that an import declaration names.
+fn imported_files(context: &dyn Context, node: Node<'_>) -> Option<Vec<Location>> {
+    let Kind::Variable(variable) = node.kind() else { return None };
+    let Binding::Import(path) = &variable.binding else { return None };
+    let Imported::Files(package) = Imported::load(context, path)? else { return None };
+    Some(package.trees().filter(|tree| tree.path.is_absolute()).map(|tree| Location { path: tree.path.clone(), range: 0..0 }).collect())
+}

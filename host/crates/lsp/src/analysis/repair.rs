@@ -1,0 +1,264 @@
+//! Parses a file that is being edited.
+//!
+//! The parser's own recovery is not enough: an unfinished line swallows the next one, an open brace swallows the rest of the file, and
+//! it gives up after ten errors. So a file with errors is parsed again, with what is missing inserted and with hopeless lines blanked.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use pravo_cue::syntax::lexer::Lexer;
+use pravo_cue::syntax::token::TokenKind as T;
+use pravo_cue::syntax::{Options, Parsed, ast, parse_file};
+use pravo_diag::SourceMap;
+
+/// The parser gives up when it has more errors than this.
+const TOLERATED_ERRORS: usize = 10;
+/// How often lines are blanked. Each round removes more than [`TOLERATED_ERRORS`] of them.
+const MAXIMUM_ROUNDS: usize = 20;
+
+pub(super) struct Repaired {
+    pub(super) file: ast::File,
+    pub(super) insertions: Insertions,
+    pub(super) has_errors: bool,
+}
+
+/// The ranges of the repaired text that were inserted, in order, each with its offset in the original.
+#[derive(Default)]
+pub(super) struct Insertions(Vec<(Range<usize>, usize)>);
+
+impl Insertions {
+    /// Converts an offset in the repaired text.
+    pub(super) fn original(&self, offset: usize) -> usize {
+        let before = self.0.partition_point(|(inserted, _)| inserted.start <= offset);
+        match before.checked_sub(1).and_then(|last| self.0.get(last)) {
+            Some((inserted, original)) => original + offset.saturating_sub(inserted.end),
+            None => offset,
+        }
+    }
+}
+
+pub(super) fn parse(text: &Arc<str>, cursor: Option<usize>) -> Repaired {
+    let Parsed { file, diagnostics } = parse_text(text.clone());
+    if diagnostics.is_empty() {
+        return Repaired { file, insertions: Insertions::default(), has_errors: false };
+    }
+    drop(file);
+    let (mut text, insertions) = insert(text, missing(text, cursor));
+    let mut parsed = parse_text(text.as_str().into());
+    for _ in 0..MAXIMUM_ROUNDS {
+        if parsed.diagnostics.len() <= TOLERATED_ERRORS {
+            break;
+        }
+        for label in parsed.diagnostics.iter().filter_map(|diagnostic| diagnostic.labels.first()) {
+            let line = line_around(&text, label.span.start as usize);
+            if !cursor.is_some_and(|cursor| (insertions.original(line.start)..=insertions.original(line.end)).contains(&cursor)) {
+                blank(&mut text, line);
+            }
+        }
+        parsed = parse_text(text.as_str().into());
+    }
+    Repaired { file: parsed.file, insertions, has_errors: true }
+}
+
+fn parse_text(text: Arc<str>) -> Parsed {
+    let mut sources = SourceMap::new();
+    let id = sources.add("", text);
+    parse_file(&sources, id, &Options::default())
+}
+
+pub(super) struct Token {
+    pub(super) kind: T,
+    pub(super) range: Range<usize>,
+}
+
+/// The tokens of a text, without inserted commas. Each piece of an interpolation is a token, and all but the first start with `)`.
+pub(super) fn tokens(text: &str) -> impl Iterator<Item = Token> {
+    let mut lexer = Lexer::new(text);
+    // For each open parenthesis, whether it starts an interpolation.
+    let mut parentheses = Vec::new();
+    std::iter::from_fn(move || {
+        let mut token = lexer.token();
+        while token.is_line_break() {
+            token = lexer.token();
+        }
+        if token.kind == T::RightParenthesis && parentheses.pop() == Some(true) {
+            token = lexer.resume_interpolation();
+        }
+        if matches!(token.kind, T::LeftParenthesis | T::Interpolation) {
+            parentheses.push(token.kind == T::Interpolation);
+        }
+        (token.kind != T::EndOfFile).then_some(Token { kind: token.kind, range: token.start as usize..token.end as usize })
+    })
+}
+
+/// Whether a string token ends with a quotation mark of its own.
+pub(super) fn is_terminated(literal: &str) -> bool {
+    literal.len() > 1 && literal.trim_end_matches('#').ends_with(['"', '\''])
+}
+
+fn line_around(text: &str, offset: usize) -> Range<usize> {
+    let (before, after) = text.split_at_checked(offset).unwrap_or((text, ""));
+    before.rfind('\n').map_or(0, |at| at + 1)..before.len() + after.find('\n').unwrap_or(after.len())
+}
+
+/// Replaces a line with spaces, apart from the brackets that pair with those on other lines.
+fn blank(text: &mut String, line: Range<usize>) {
+    let Some(old) = text.get(line.clone()) else { return };
+    let mut kept: Vec<Token> = Vec::new();
+    for token in tokens(old).filter(|token| closer(token.kind).is_some() || is_closer(token.kind)) {
+        if kept.pop_if(|open| closer(open.kind).is_some_and(|(kind, _)| kind == token.kind)).is_none() {
+            kept.push(token);
+        }
+    }
+    let mut new = String::with_capacity(old.len());
+    for token in kept {
+        new.push_str(&" ".repeat(token.range.start - new.len()));
+        new.push_str(old.get(token.range).unwrap_or_default());
+    }
+    new.push_str(&" ".repeat(old.len() - new.len()));
+    text.replace_range(line, &new);
+}
+
+fn closer(opener: T) -> Option<(T, &'static str)> {
+    match opener {
+        T::LeftBrace => Some((T::RightBrace, "}")),
+        T::LeftBracket => Some((T::RightBracket, "]")),
+        T::LeftParenthesis => Some((T::RightParenthesis, ")")),
+        _ => None,
+    }
+}
+
+fn is_closer(kind: T) -> bool {
+    matches!(kind, T::RightBrace | T::RightBracket | T::RightParenthesis)
+}
+
+fn insert(text: &str, missing: Vec<(usize, &str)>) -> (String, Insertions) {
+    let (mut repaired, mut insertions, mut copied) = (String::with_capacity(text.len()), Vec::new(), 0);
+    for (offset, piece) in missing {
+        repaired.push_str(text.get(copied..offset).unwrap_or_default());
+        copied = copied.max(offset);
+        insertions.push((repaired.len()..repaired.len() + piece.len(), copied));
+        repaired.push_str(piece);
+    }
+    repaired.push_str(text.get(copied..).unwrap_or_default());
+    (repaired, Insertions(insertions))
+}
+
+/// What to insert where, in order.
+fn missing(text: &str, cursor: Option<usize>) -> Vec<(usize, &'static str)> {
+    let tokens: Vec<Token> = tokens(text).filter(|token| token.kind != T::Comment).collect();
+    let count = |is_counted: fn(T) -> bool| tokens.iter().filter(|token| is_counted(token.kind)).count();
+    let unclosed = count(|kind| closer(kind).is_some()).saturating_sub(count(is_closer));
+    let mut scan =
+        Scan { unclosed, open: Vec::new(), missing: Vec::new(), indent: 0, last: Token { kind: T::Comma, range: 0..0 }, has_clause: false };
+    for token in tokens {
+        let gap = text.get(scan.last.range.end..token.range.start).unwrap_or_default();
+        if let Some((_, indent)) = gap.rsplit_once('\n') {
+            // An editor may not have indented the cursor's line yet.
+            scan.start_line(token.kind, if cursor == Some(token.range.start) { indent.len().max(scan.indent + 1) } else { indent.len() });
+        }
+        let written = text.get(token.range.clone()).unwrap_or_default();
+        scan.token(token, written);
+    }
+    scan.start_line(T::EndOfFile, 0);
+    while !scan.open.is_empty() {
+        scan.close();
+    }
+    scan.missing
+}
+
+struct Scan {
+    /// How many more brackets the file opens than it closes. Only that many are closed because of the indentation.
+    unclosed: usize,
+    /// The open brackets and single-line interpolations, each with the indentation of its line.
+    open: Vec<(T, usize)>,
+    missing: Vec<(usize, &'static str)>,
+    indent: usize,
+    last: Token,
+    /// Whether a comprehension has started and has no body yet.
+    has_clause: bool,
+}
+
+impl Scan {
+    fn append(&mut self, piece: &'static str) {
+        self.missing.push((self.last.range.end, piece));
+    }
+
+    fn close(&mut self) {
+        let Some((kind, _)) = self.open.pop() else { return };
+        self.finish_clause();
+        self.append(closer(kind).map_or(")\"", |(_, text)| text));
+        self.unclosed = self.unclosed.saturating_sub(usize::from(kind != T::Interpolation));
+    }
+
+    fn finish_operand(&mut self) {
+        if matches!(self.last.kind, T::Period | T::Colon | T::Bind | T::In) || self.last.kind.binary().is_some() {
+            self.append(" _");
+            self.last.kind = T::Identifier;
+        }
+    }
+
+    fn finish_clause(&mut self) {
+        if std::mem::take(&mut self.has_clause) {
+            self.append(" {}");
+        }
+    }
+
+    fn start_line(&mut self, first: T, indent: usize) {
+        if indent <= self.indent || self.last.kind == T::Period {
+            self.finish_operand();
+        }
+        while self.open.last().is_some_and(|(kind, _)| *kind == T::Interpolation) {
+            self.close();
+        }
+        if indent <= self.indent && !matches!(first, T::For | T::If | T::Let | T::LeftBrace) {
+            self.finish_clause();
+        }
+        let has_ended = |&(kind, opened): &(T, usize)| indent < opened || indent == opened && closer(kind).is_none_or(|(kind, _)| kind != first);
+        while self.unclosed > 0 && self.open.last().is_some_and(has_ended) {
+            self.close();
+        }
+        self.indent = indent;
+    }
+
+    fn token(&mut self, token: Token, written: &str) {
+        let in_interpolation = self.open.last().is_some_and(|(kind, _)| *kind == T::Interpolation);
+        let is_resumed = matches!(token.kind, T::String | T::Interpolation) && written.starts_with(')');
+        if is_resumed || is_closer(token.kind) || token.kind == T::Comma {
+            self.finish_operand();
+        }
+        if is_resumed && in_interpolation {
+            self.open.pop();
+        }
+        match token.kind {
+            T::For | T::If => self.has_clause = true,
+            T::Colon if matches!(self.last.kind, T::For | T::If) => self.has_clause = false,
+            T::LeftBrace | T::LeftBracket | T::LeftParenthesis => {
+                self.has_clause &= token.kind != T::LeftBrace;
+                self.open.push((token.kind, self.indent));
+            }
+            T::Interpolation if !written.contains('\n') => self.open.push((token.kind, self.indent)),
+            T::RightBrace | T::RightBracket | T::RightParenthesis => self.closed_by(token.kind),
+            // In `"\(a"`, the last quotation mark was meant to end the string.
+            T::String if !is_resumed && in_interpolation && !is_terminated(written) => {
+                self.finish_operand();
+                self.append(")");
+                self.open.pop();
+            }
+            T::String if !is_terminated(written) => self.missing.push((token.range.end - usize::from(written.ends_with('\r')), "\"")),
+            _ => {}
+        }
+        self.last = token;
+    }
+
+    fn closed_by(&mut self, kind: T) {
+        let is_match = |open: &(T, usize)| closer(open.0).is_some_and(|(closer, _)| closer == kind);
+        while self.unclosed > 0 && self.open.last().is_some_and(|open| !is_match(open)) {
+            self.close();
+        }
+        if kind == T::RightBrace {
+            self.finish_clause();
+        }
+        self.open.pop_if(|open| is_match(open));
+    }
+}
