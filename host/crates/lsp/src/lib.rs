@@ -14,6 +14,7 @@
 //! | When is a package evaluated, and where do its diagnostics go? | `checks`, `diagnostics` |
 //! | What does the name at a position mean? | `analysis`, with `context` |
 //! | Which quick fixes are there? | `fixes` |
+//! | When is a rename safe, and which `$from` does it write? | `rename` |
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
 #![deny(clippy::print_stdout, clippy::print_stderr, clippy::exit)]
@@ -25,6 +26,7 @@ mod diagnostics;
 mod documents;
 mod fixes;
 mod packages;
+mod rename;
 mod requests;
 mod roots;
 mod server;

@@ -3,6 +3,7 @@
 //! The code may be a stranger's, so this starts no provider, opens no state, uses no network and writes no file. Tags and variables in the
 //! environment may be secrets, so their values are treated as unknown.
 
+mod declarations;
 mod providers;
 
 use std::collections::BTreeSet;
@@ -20,6 +21,7 @@ use pravo_registry::terraform_modules::Stamps;
 use pravo_specification::load::Reader;
 use pravo_specification::{Rejected, Root, Values, advise, missing_tags};
 
+pub use self::declarations::{Declaration, Declarations};
 use self::providers::SchemasOnly;
 use crate::providers::{CachedSchemas, import_error, inventory, required_by};
 use crate::root::UnlinkedRoot;

@@ -10,12 +10,14 @@
 //! | Which fields does a provider's type have, and which meta fields? | `shape`, `meta.cue` |
 //! | What is shown about a name? | `describe`, `markdown` |
 //! | What is offered, shown, listed and found? | `completion`, `hover`, `symbols`, `references` |
+//! | Can the label of a field end up in a value? | `labels` |
 
 mod completion;
 mod context;
 mod describe;
 mod graph;
 mod hover;
+mod labels;
 mod lower;
 mod markdown;
 mod packages;
@@ -30,5 +32,6 @@ mod tests;
 mod tree;
 
 pub(crate) use context::{Context, EvaluatedField};
+pub(crate) use labels::LabelReader;
 pub(crate) use results::*;
 pub(crate) use snapshot::Snapshot;

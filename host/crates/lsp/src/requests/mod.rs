@@ -5,6 +5,7 @@
 
 mod edits;
 mod names;
+mod rename;
 
 use gen_lsp_types as lsp;
 use lsp_server::{ErrorCode, Request, ResponseError};
@@ -30,6 +31,7 @@ pub(crate) fn capabilities(encoding: Encoding) -> Value {
         "hoverProvider": true,
         "definitionProvider": true,
         "referencesProvider": true,
+        "renameProvider": {"prepareProvider": true},
         "documentSymbolProvider": true,
         "workspaceSymbolProvider": true,
         "codeActionProvider": {"codeActionKinds": ["quickfix"]},
@@ -43,6 +45,8 @@ pub(crate) fn answer(workspace: &mut Workspace, Request { method, params, .. }: 
         "textDocument/hover" => call::<lsp::HoverRequest>(names::hover, workspace, params),
         "textDocument/definition" => call::<lsp::DefinitionRequest>(names::definition, workspace, params),
         "textDocument/references" => call::<lsp::ReferencesRequest>(names::references, workspace, params),
+        "textDocument/prepareRename" => call::<lsp::PrepareRenameRequest>(rename::prepare, workspace, params),
+        "textDocument/rename" => call::<lsp::RenameRequest>(rename::rename, workspace, params),
         "textDocument/documentSymbol" => call::<lsp::DocumentSymbolRequest>(names::document_symbols, workspace, params),
         "workspace/symbol" => call::<lsp::WorkspaceSymbolRequest>(names::workspace_symbols, workspace, params),
         "textDocument/codeAction" => call::<lsp::CodeActionRequest>(edits::code_actions, workspace, params),

@@ -1,0 +1,155 @@
+//! Finds the declarations that matter for a move: those of a field, and the `$from` fields above, at and below it.
+
+use std::ops::Range;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use pravo_cue::syntax::ast::{BinaryOperator, Declaration, Expression, Field, Label, Struct};
+use pravo_cue::syntax::{Options, literal, parse_file};
+use pravo_diag::{SourceMap, Span};
+use pravo_model::{Address, Segment};
+
+/// A declaration whose path is written out.
+pub(super) struct Written {
+    pub(super) file: PathBuf,
+    pub(super) text: Arc<str>,
+    pub(super) address: Address,
+    pub(super) value: Expression,
+    /// The number of comprehensions and `@if` attributes around it.
+    pub(super) conditions: usize,
+    /// For the `b` of `a: b: 1`, the declaration of `a`, and 2 as the number of labels.
+    pub(super) shorthand: (Range<usize>, usize),
+}
+
+#[derive(Default)]
+pub(super) struct Fields {
+    pub(super) declarations: Vec<Written>,
+    /// Each has the address of the struct that it is in.
+    pub(super) moves: Vec<Written>,
+}
+
+struct Search<'s> {
+    target: &'s Address,
+    file: &'s PathBuf,
+    text: &'s Arc<str>,
+    found: &'s mut Fields,
+}
+
+/// What surrounds a declaration.
+#[derive(Clone, Default)]
+struct Around {
+    address: Option<Address>,
+    conditions: usize,
+    shorthand: Option<(Range<usize>, usize)>,
+}
+
+impl Fields {
+    pub(super) fn below(files: &[(PathBuf, Arc<str>)], target: &Address) -> Self {
+        let mut found = Self::default();
+        for (file, text) in files {
+            let mut sources = SourceMap::new();
+            let id = sources.add(file, text.clone());
+            let parsed = parse_file(&sources, id, &Options::default()).file;
+            let conditions = parsed.leading_attributes().filter(|attribute| matches!(attribute.name(), "if" | "ignore")).count();
+            Search { target, file, text, found: &mut found }.declarations(&parsed.declarations, &Around { conditions, ..Around::default() });
+        }
+        found
+    }
+
+    /// Whether the field cannot hold a resource, whatever the tags are. A struct inside another could get one from a pattern.
+    pub(super) fn is_plain_data(&self, address: &Address) -> bool {
+        let may_be_struct = address.segments().len() == 1;
+        !self.declarations.is_empty() && self.declarations.iter().all(|declaration| is_data(&declaration.value, may_be_struct))
+    }
+}
+
+impl Search<'_> {
+    fn declarations(&mut self, declarations: &[Declaration], around: &Around) {
+        for declaration in declarations {
+            match declaration {
+                Declaration::Field(field) => self.field(field, around),
+                Declaration::Embedding(embedding) => self.value(&embedding.value, around),
+                Declaration::Comprehension(comprehension) => {
+                    let around = Around { conditions: around.conditions + 1, ..around.clone() };
+                    self.value(&comprehension.value, &around);
+                    comprehension.fallback.iter().for_each(|fallback| self.declarations(&fallback.body.declarations, &around));
+                }
+                _ => {}
+            }
+        }
+    }
+
+    fn value(&mut self, value: &Expression, around: &Around) {
+        for inner in structs(value) {
+            let shorthand = around.shorthand.clone().filter(|_| inner.open.is_none());
+            self.declarations(&inner.declarations, &Around { shorthand, ..around.clone() });
+        }
+    }
+
+    fn field(&mut self, field: &Field, around: &Around) {
+        let Some(segment) = segment(&field.label).filter(|_| field.constraint.is_none()) else { return };
+        let shorthand = around.shorthand.clone().map_or_else(|| (range(field.span), 1), |(outermost, labels)| (outermost, labels + 1));
+        let written = |address: &Address| Written {
+            file: self.file.clone(),
+            text: self.text.clone(),
+            address: address.clone(),
+            value: field.value.clone(),
+            conditions: around.conditions,
+            shorthand: shorthand.clone(),
+        };
+        let address = match &around.address {
+            Some(owner) if segment == Segment::Field("$from".to_owned()) => return self.found.moves.push(written(owner)),
+            Some(parent) => Some(parent.below(&segment)),
+            None => Address::from_segments(&[segment]).ok(),
+        };
+        let Some(address) = address.filter(|address| address.contains(self.target) || self.target.contains(address)) else { return };
+        if address == *self.target {
+            self.found.declarations.push(written(&address));
+        }
+        self.value(&field.value, &Around { address: Some(address), conditions: around.conditions, shorthand: Some(shorthand) });
+    }
+}
+
+pub(super) fn range(span: Span) -> Range<usize> {
+    span.start as usize..span.end as usize
+}
+
+/// The struct literals that are unified into a value in any case.
+pub(super) fn structs(value: &Expression) -> Vec<&Struct> {
+    match value {
+        Expression::Struct(inner) => vec![inner],
+        Expression::Parenthesised(inner) => structs(&inner.inner),
+        Expression::Alias(alias) => structs(&alias.value),
+        Expression::Binary(binary) if binary.operator == BinaryOperator::Unification => binary.operands().into_iter().flat_map(structs).collect(),
+        _ => Vec::new(),
+    }
+}
+
+fn segment(label: &Label) -> Option<Segment> {
+    match label.without_alias() {
+        Label::Identifier(identifier) if identifier.name.trim_start_matches('_').starts_with('#') => None,
+        Label::Identifier(identifier) if identifier.name.starts_with('_') => Some(Segment::Hidden(identifier.name.clone(), None)),
+        Label::Identifier(identifier) => Some(Segment::Field(identifier.name.clone())),
+        Label::Literal(text) => Some(Segment::Field(literal::label(&text.text))),
+        _ => None,
+    }
+}
+
+fn is_data(value: &Expression, may_be_struct: bool) -> bool {
+    let is_data = |value: &Expression| is_data(value, may_be_struct);
+    match value {
+        Expression::Literal(_) | Expression::Interpolation(_) => true,
+        Expression::Identifier(identifier) => ["string", "int", "float", "number", "bool"].contains(&identifier.name.as_str()),
+        Expression::Parenthesised(inner) => is_data(&inner.inner),
+        Expression::Unary(unary) => is_data(&unary.operand),
+        Expression::Binary(binary) if matches!(binary.operator, BinaryOperator::Unification | BinaryOperator::Disjunction) => {
+            binary.operands().into_iter().all(is_data)
+        }
+        Expression::Binary(_) => true,
+        Expression::List(list) => list.elements.iter().all(is_data),
+        Expression::Struct(inner) => {
+            may_be_struct && inner.declarations.iter().all(|declaration| matches!(declaration, Declaration::Field(field) if is_data(&field.value)))
+        }
+        _ => false,
+    }
+}

@@ -1,0 +1,40 @@
+//! The requests that `rename` answers.
+
+use gen_lsp_types::{
+    PrepareRenameParams, PrepareRenamePlaceholder, PrepareRenameResult, RenameParams, TextDocumentPositionParams, TextEdit, WorkspaceEdit,
+};
+use lsp_server::ErrorCode;
+
+use super::{Answer, error};
+use crate::context::View;
+use crate::packages::{PackageId, Workspace};
+use crate::rename::{Refusal, Rename};
+
+pub(super) fn prepare(workspace: &mut Workspace, params: PrepareRenameParams) -> Answer<Option<PrepareRenameResult>> {
+    with_rename(workspace, &params.text_document_position_params, |view, Rename { target, .. }| {
+        Ok(PrepareRenamePlaceholder { range: view.text.range(target.range), placeholder: target.name }.into())
+    })
+}
+
+pub(super) fn rename(workspace: &mut Workspace, params: RenameParams) -> Answer<Option<WorkspaceEdit>> {
+    with_rename(workspace, &params.text_document_position_params, |view, rename| {
+        let mut changes = Vec::new();
+        for (path, edits) in rename.to(&params.new_name)?.0 {
+            let (uri, text) = view.documents.uri(&path).zip(view.documents.text(&path)).ok_or_else(|| format!("cannot read {}", path.display()))?;
+            changes.push((uri, edits.into_iter().map(|(range, new_text)| TextEdit { range: text.range(range), new_text }).collect()));
+        }
+        Ok(WorkspaceEdit { changes: Some(changes.into_iter().collect()), ..WorkspaceEdit::default() })
+    })
+}
+
+fn with_rename<T>(
+    workspace: &mut Workspace,
+    at: &TextDocumentPositionParams,
+    answer: impl FnOnce(&View<'_>, Rename<'_>) -> Result<T, Refusal>,
+) -> Answer<Option<T>> {
+    let path = workspace.documents.path(&at.text_document.uri);
+    let files = workspace.documents.content(&path).map(|text| workspace.files(&PackageId::of(&path, &text))).unwrap_or_default();
+    let Some(view) = workspace.view(&at.text_document.uri) else { return Ok(None) };
+    let answered = Rename::at(&view, files, view.text.offset(at.position)).and_then(|rename| answer(&view, rename));
+    answered.map(Some).map_err(|refusal| error(ErrorCode::RequestFailed, refusal))
+}

@@ -1,0 +1,103 @@
+//! The resources and provider instances that a root declares, for comparing two versions of its code.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::Arc;
+
+use pravo_diag::Diagnostic;
+use pravo_legacy::looks_like_credential;
+use pravo_model::front_end::{Conversation, Event, Purpose};
+use pravo_model::specification::{Answer, Body, Demand, Instance, Kind};
+use pravo_model::{Address, Value};
+use pravo_specification::missing_tags;
+
+use super::providers::SchemasOnly;
+use super::{MOST_ATTEMPTS, Preview};
+use crate::root::UnlinkedRoot;
+use crate::roots::Roots;
+use crate::{Error, tags};
+
+/// What a root declares, by address.
+pub type Declarations = BTreeMap<Address, Declaration>;
+
+/// A body or a provider instance. It may hold secrets.
+pub struct Declaration {
+    /// Whether it is a resource, and so has an object that could be destroyed.
+    pub is_managed: bool,
+    /// The type of a body, or the package of a provider instance.
+    pub type_name: String,
+    /// Whatever a provider computes is unknown.
+    pub config: Value,
+    /// The provider instance of a body.
+    pub instance: Option<Address>,
+    /// The addresses that its record may move from.
+    pub previous: BTreeSet<Address>,
+}
+
+impl Preview {
+    /// Evaluates the package. Returns `None` if it is not a root.
+    pub fn declarations(&self) -> Result<Option<Declarations>, Error> {
+        let mut missing = BTreeSet::new();
+        for _ in 1..MOST_ATTEMPTS {
+            match self.declarations_without(&missing) {
+                Err(error) => missing.extend(missing_tags(&error.diagnostics, &error.sources)),
+                found => return found,
+            }
+            if missing.is_empty() {
+                break;
+            }
+        }
+        self.declarations_without(&missing)
+    }
+
+    fn declarations_without(&self, missing: &BTreeSet<String>) -> Result<Option<Declarations>, Error> {
+        let loader = self.without_secrets();
+        let (mut root, true) = self.read(&loader)? else { return Ok(None) };
+        let from_environment = tags::from_environment(self.loader.environment()).unwrap_or_default();
+        root.assume_unknown_tags(|tag| missing.contains(tag) || from_environment.named(tag).is_some());
+        let loader = loader.with_providers(Arc::new(SchemasOnly(self.installation.schemas.clone()?)));
+        let unlinked = UnlinkedRoot::of(&loader, root)?;
+        let roots = Roots::unknown(&unlinked.root_settings);
+        let loaded = unlinked.link(&loader, &roots)?;
+        let (schemas, purpose) = (|package: &str| loaded.providers.schema(package), Purpose::inspect(Demand::Nothing));
+        let mut conversation = loaded.root.converse_to_preview(&schemas, &purpose, Arc::default(), looks_like_credential)?;
+        collect(&mut *conversation).map(Some).map_err(|errors| Error::new(errors, conversation.sources().clone()))
+    }
+}
+
+fn collect(conversation: &mut dyn Conversation) -> Result<Declarations, Vec<Diagnostic>> {
+    let (mut declarations, mut instances, mut previous) = (Declarations::new(), HashMap::new(), BTreeSet::new());
+    loop {
+        let batch = conversation.advance()?;
+        if batch.events.is_empty() && !batch.more && !batch.done {
+            return Err(vec![Diagnostic::error("specification.cycle", "the evaluation cannot finish")]);
+        }
+        for event in batch.events {
+            match event {
+                Event::Question(question) => conversation.answer(question.id, Answer::Unknown { sensitive: false, ephemeral: false }),
+                Event::Relations(relations) => previous.extend(relations.previous.into_iter().map(|moved| moved.from)),
+                Event::Instance(instance) => {
+                    let Instance { id, address, binding, config, .. } = *instance;
+                    instances.insert(id, address.clone());
+                    let declaration =
+                        Declaration { is_managed: false, type_name: binding.package, config, instance: None, previous: BTreeSet::new() };
+                    declarations.insert(address, declaration);
+                }
+                Event::Body(body) | Event::Action(body) => {
+                    let Body { address, kind, type_name, instance, config, meta, .. } = *body;
+                    previous.extend(meta.from.map(|moved| moved.from));
+                    let (instance, previous) = (instances.get(&instance).cloned(), std::mem::take(&mut previous));
+                    declarations.insert(
+                        address,
+                        Declaration { is_managed: kind == Kind::Resource, type_name: type_name.to_string(), config, instance, previous },
+                    );
+                }
+                _ => {}
+            }
+        }
+        if batch.done {
+            // A missing tag shows as a value that might be a resource.
+            let incomplete = conversation.locator().incomplete_resources();
+            return if incomplete.is_empty() { Ok(declarations) } else { Err(incomplete) };
+        }
+    }
+}
