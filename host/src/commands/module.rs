@@ -1,4 +1,4 @@
-//! `pravo mod`: creates a CUE module, keeps its dependencies, and publishes it.
+//! `pravo mod`: creates a CUE module, keeps its dependencies, writes packages for other tools, and publishes it.
 
 use std::collections::BTreeSet;
 
@@ -40,6 +40,13 @@ pub(crate) enum Mod {
         #[arg(value_name = "MODULE", required = true)]
         modules: Vec<String>,
     },
+    /// Write the providers' packages to cue.mod/gen, for cue and its language server
+    #[command(after_help = "Example:\n  pravo init && pravo mod gen && cue vet -c=false")]
+    Gen {
+        /// Fail if a package would have to be written
+        #[arg(long)]
+        check: bool,
+    },
     /// Publish the module to its registry in CUE_REGISTRY
     #[command(after_help = "Example:\n  pravo mod publish v1.2.0")]
     Publish {
@@ -62,6 +69,7 @@ pub(super) fn run(context: &CommandContext, command: &Mod) -> Outcome {
         Mod::Tidy { check: true } => check(&open()?.tidy()?)?,
         Mod::Tidy { check: false } => open().and_then(|module| write(context, &module, &module.tidy()?))?,
         Mod::Get { modules } => open().and_then(|module| write(context, &module, &module.get(modules)?))?,
+        Mod::Gen { check } => generate(context, &open()?, *check)?,
         Mod::Publish { version, dry_run } => publish(context, &open()?, version, *dry_run)?,
     }
     Ok(Done::Success)
@@ -97,6 +105,22 @@ fn describe(DependencyChange { before, after }: &DependencyChange) -> String {
         _ => format!("- {id}"),
     };
     ids.into_iter().map(line).collect::<Vec<_>>().join("\n")
+}
+
+fn generate(context: &CommandContext, module: &MainModule, only_checks: bool) -> Result<(), Failure> {
+    let packages = module.outdated_packages()?;
+    if packages.is_empty() {
+        context.terminal.line("cue.mod/gen is up to date.");
+    } else if only_checks {
+        let paths = Vec::from_iter(packages.iter().map(|package| package.import_path.as_str()));
+        let error = Diagnostic::error("module.gen", "cue.mod/gen is out of date").with_detail(paths.join("\n"));
+        return Err(Failure::of(error.with_help("run pravo mod gen")));
+    }
+    for package in &packages {
+        module.write_package(package)?;
+        context.terminal.line(&format!("Wrote cue.mod/gen/{}", package.import_path));
+    }
+    Ok(())
 }
 
 fn publish(context: &CommandContext, module: &MainModule, version: &str, is_dry_run: bool) -> Result<(), Failure> {

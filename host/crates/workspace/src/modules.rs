@@ -1,5 +1,7 @@
 //! Where a root finds its CUE modules and Terraform's, and the work of the `pravo mod` commands.
 
+mod generate;
+
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -13,6 +15,7 @@ pub use pravo_specification::load::{Dependencies, ModuleId};
 use pravo_specification::load::{MODULE_FILE, ModuleStore, Reader, Tags};
 use pravo_terraform::tree::Downloads;
 
+pub use self::generate::GeneratedPackage;
 use crate::blocking::blocking;
 use crate::trust::Guard;
 use crate::{Error, Loader};

@@ -1,5 +1,6 @@
 //! A root: the package of a directory with all that it imports, read and parsed but not evaluated.
 
+mod generated;
 mod preview;
 mod published;
 mod terraform;
