@@ -9,6 +9,7 @@ mod concurrency;
 mod contract;
 mod crate_edges;
 mod cue_conformance;
+mod editor;
 mod formats;
 mod gateway;
 mod guide;

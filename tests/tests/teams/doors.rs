@@ -199,6 +199,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("crates/authoring/src/project.rs", 1),
             ("crates/authoring/src/sdk_copy.rs", 1),
             ("crates/authoring/src/typescript.rs", 2),
+            ("crates/lsp/src/documents.rs", 1),
             ("src/commands/provider/component.rs", 2),
             ("src/commands/provider/publish.rs", 1),
             ("src/commands/provider/scenarios.rs", 4),
