@@ -68,7 +68,7 @@ impl View<'_> {
     /// The packages of the module, and the modules that it depends on.
     fn module_paths(&self) -> Option<Vec<String>> {
         let preview = self.preview.as_ref()?;
-        let mut reader = preview.reader().ok()?;
+        let reader = preview.reader().ok()?;
         let module = reader.module()?.clone();
         let has_files = |directory: &PathBuf| directory.read_dir().into_iter().flatten().flatten().any(|entry| is_package_file(&entry.path()));
         let directories = directories_of(&module.directory).into_iter().filter(|other| other != preview.loader.directory() && has_files(other));

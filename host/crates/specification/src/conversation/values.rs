@@ -25,6 +25,7 @@ const SENSITIVE: &str = "(sensitive value)";
 pub type IsCredential = fn(&str, &str) -> bool;
 
 /// The values of a finished evaluation.
+#[doc(hidden)]
 #[derive(Default)]
 pub struct Values {
     root: Option<Entry>,
