@@ -7,11 +7,14 @@ use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _};
 use crate::args::{self, Cli, Command, Global};
 use crate::commands::grants::Grants;
 use crate::commands::module::Mod;
+use crate::commands::test::Test;
 use crate::terraform::addresses::{Meanings, with_meanings};
 use crate::terraform::options;
 
 /// Where `grants` is listed in `--help`: after `drift`.
 const GRANTS_POSITION: usize = 7;
+/// Where `test` is listed in `--help`: after `validate`.
+const TEST_POSITION: usize = 1;
 /// Where `mod` is listed in `--help`: after `fmt`.
 const MOD_POSITION: usize = 17;
 
@@ -27,12 +30,13 @@ pub(crate) enum AnyCommand {
     Released(Box<Command>),
     Grants(Grants),
     Mod(Mod),
+    Test(Test),
 }
 
 impl Invocation {
     pub(crate) fn definition() -> clap::Command {
         let commands = [Grants::command().display_order(GRANTS_POSITION), Mod::command().display_order(MOD_POSITION)];
-        with_meanings(options::add(Cli::command().subcommands(commands)), &Meanings::new())
+        with_meanings(options::add(Cli::command().subcommands(commands).subcommand(Test::command().display_order(TEST_POSITION))), &Meanings::new())
     }
 
     /// Accepts an option twice, and takes the later one, which is how the command line overrides `TF_CLI_ARGS`.
@@ -52,6 +56,7 @@ impl AnyCommand {
         Ok(match matches.subcommand() {
             Some(("grants", matches)) => Self::Grants(Grants::from_arg_matches(matches)?),
             Some(("mod", matches)) => Self::Mod(Mod::from_arg_matches(matches)?),
+            Some(("test", matches)) => Self::Test(Test::from_arg_matches(matches)?),
             _ => Self::Released(Box::new(Command::from_arg_matches(matches)?)),
         })
     }

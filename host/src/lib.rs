@@ -127,7 +127,7 @@ fn command_in_root(cli: &Invocation, startup: &Startup, meanings: &Meanings) -> 
 
 /// Whether a command stops gracefully when it receives a signal. All other commands exit immediately.
 fn stops_gracefully(command: &AnyCommand) -> bool {
-    let AnyCommand::Released(command) = command else { return matches!(command, AnyCommand::Grants(_)) };
+    let AnyCommand::Released(command) = command else { return matches!(command, AnyCommand::Grants(_) | AnyCommand::Test(_)) };
     // A recording has to destroy the real objects that it has created.
     let is_recording = matches!(**command, Command::Provider(commands::provider::Provider::Test { record: true, .. }));
     is_recording || matches!(**command, Command::Plan(_) | Command::Apply(_) | Command::Destroy(_) | Command::Undo(_) | Command::Drift(_))

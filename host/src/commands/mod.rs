@@ -18,6 +18,7 @@ pub(crate) mod provider;
 pub(crate) mod query;
 pub(crate) mod show;
 pub(crate) mod state;
+pub(crate) mod test;
 pub(crate) mod validate;
 pub(crate) mod version;
 pub(crate) mod why;
@@ -33,6 +34,7 @@ use crate::invocation::{AnyCommand, Invocation};
 pub(crate) async fn dispatch_any(startup: &Startup, command: AnyCommand) -> Outcome {
     match command {
         AnyCommand::Released(command) => dispatch(startup, *command).await,
+        AnyCommand::Test(arguments) => test::run(&startup.enter()?, &arguments).await,
         AnyCommand::Grants(arguments) => grants::run(&startup.enter()?, &arguments).await,
         AnyCommand::Mod(command) => {
             context::trust(&startup.environment).require_review("create, tidy or publish CUE modules")?;

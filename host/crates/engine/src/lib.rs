@@ -69,6 +69,7 @@ pub use self::{
     apply::{ApplyRun, Reviewer},
     front_end::{FrontEnd, ahead::EvaluatedAhead},
     inspect::evaluate::{Evaluation, for_each_body},
+    inspect::objects::{KnownObject, KnownObjects},
     inspect::outline::{Difference, Outline},
     inspect::validate::Validation,
     plan::{PUBLISH, PUBLISHED, Place, PlanRun, Provenance, Publication, PublishAction, PublishedChange},

@@ -41,6 +41,17 @@ impl Imports {
         }
         if errors.is_empty() { Ok(imports) } else { Err(errors) }
     }
+
+    /// The packages that were read, and the built-in ones that are imported.
+    pub(crate) fn with_builtins(self, sources: &mut SourceMap) -> Result<Vec<Package>, Vec<Diagnostic>> {
+        let mut packages: Vec<Package> = self.packages.into_values().collect();
+        for path in self.paths.keys() {
+            if let Some(text) = builtin(without_qualifier(path)) {
+                packages.push(parse_generated(sources, path, text.to_owned())?);
+            }
+        }
+        Ok(packages)
+    }
 }
 
 /// Strips the `:name` qualifier from an import path.
@@ -52,13 +63,7 @@ pub(crate) fn without_qualifier(path: &str) -> &str {
 pub(crate) fn policy_imports(reader: &mut Reader, package: &Package) -> Result<Vec<Package>, Vec<Diagnostic>> {
     let mut imports = Imports::read(reader, package)?;
     imports.paths.entry(POLICY.to_owned()).or_insert(NO_SPAN);
-    let mut packages: Vec<Package> = imports.packages.into_values().collect();
-    for path in imports.paths.keys() {
-        if let Some(text) = builtin(without_qualifier(path)) {
-            packages.push(parse_generated(reader.sources_mut(), path, text.to_owned())?);
-        }
-    }
-    Ok(packages)
+    imports.with_builtins(reader.sources_mut())
 }
 
 pub(crate) fn parse_generated(sources: &mut SourceMap, path: &str, text: String) -> Result<Package, Vec<Diagnostic>> {

@@ -28,6 +28,7 @@
 //! | What happens if an attribute under `ignore_changes` is referenced? | `conversation::ignored` |
 //! | How do the values that other roots publish get into `$roots`? | `root::published` |
 //! | How is a plan checked against a policy? | [`policy`] |
+//! | How is a test file read, and when does its expectation match? | `test` |
 //! | Where do hints such as "the attribute is a string" come from? | `advice` |
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
@@ -56,6 +57,8 @@ mod schema;
 mod settings;
 mod synthetic;
 mod terraform;
+#[doc(hidden)]
+pub mod test;
 mod tree;
 
 pub use advice::advise;

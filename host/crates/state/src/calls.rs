@@ -49,6 +49,11 @@ impl Calls {
         Ok(Self { path, file: Mutex::new(file) })
     }
 
+    /// Keeps no notes, for a state that does not outlive the process.
+    pub(crate) fn none() -> Self {
+        Self { path: PathBuf::new(), file: Mutex::new(None) }
+    }
+
     /// Notes a call that is about to be made. If that fails, the file is removed.
     pub(crate) fn note(&self, address: &Address) -> io::Result<()> {
         let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);

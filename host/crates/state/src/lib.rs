@@ -30,6 +30,7 @@
 //! | What happens to results that the store did not accept? | `log::unrecorded`, `state::recover` |
 //! | How does data move between states without a shared transaction? | `state::frozen`, `state::arrival`, `state::relocate`, `state::transfer` |
 //! | How is a state read from one of Terraform's backends? | `remote::backend`, and `backend` in the module of each store |
+//! | Where is the state of a test with mocks? | `memory` |
 //! | Is an empty state really new? | `state::traces` |
 //!
 //! # The environment
@@ -79,6 +80,7 @@ mod image;
 mod junctions;
 mod lock;
 mod log;
+mod memory;
 mod open;
 mod operator;
 mod pack;
@@ -96,6 +98,8 @@ pub use crypto::Keys;
 pub use history::Secret;
 pub use holder::Holder;
 pub use log::lease::LockStatus;
+#[doc(hidden)]
+pub use memory::MemoryStore;
 pub use operator::{Notice, Operator, Warning};
 pub use remote::{TerraformBackend, postgres_files};
 pub use state::{KeptFiles, Prune, Pruned, State, Trace};

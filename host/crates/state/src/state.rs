@@ -33,7 +33,7 @@ use crate::log::lease::Leases;
 use crate::log::{Context, Locking, Log, Session};
 use crate::remote::{self, Client, Fault, Store, Unusable};
 use crate::view::View;
-use crate::{Holder, LockStatus, Operator, RedbStore, lock, view};
+use crate::{Holder, LockStatus, MemoryStore, Operator, RedbStore, lock, memory, view};
 
 /// The state that `$settings.state` selects.
 pub struct State {
@@ -47,6 +47,7 @@ pub struct State {
 enum Backend {
     Tables(RedbStore),
     Log(Arc<Log>),
+    Memory(MemoryStore),
 }
 
 /// Where a state and its lock are stored.
@@ -85,6 +86,15 @@ impl State {
         };
         let objects = objects.unwrap_or_else(|why| Arc::new(Unusable(Fault::Described(refused(format!("cannot open the state {name}: {why}"), "")))));
         Ok(Self { server, ..Self::remote(Client::new(objects, &name, settings.timeout), settings.lease, context)? })
+    }
+
+    /// Gives access to a state in memory. It supports views and transactions, but no operations on the state as a whole.
+    #[doc(hidden)]
+    pub fn in_memory(store: MemoryStore, operator: Arc<dyn Operator>, environment: &Environment) -> Self {
+        let root = Path::new(memory::NAME);
+        let context =
+            Context { root: root.to_owned(), environment: environment.clone(), keys: Arc::new(Keys::new(&[], root, environment)), operator };
+        Self { name: memory::NAME.to_owned(), server: None, backend: Backend::Memory(store), context }
     }
 
     pub(crate) fn remote(client: Client, lease: Duration, context: Context) -> Result<Self, StateError> {
@@ -139,6 +149,7 @@ impl State {
     fn storage(&self) -> Storage<'_> {
         match &self.backend {
             Backend::Tables(file) => Storage::File(&file.target),
+            Backend::Memory(_) => Storage::File(Path::new(memory::NAME)),
             Backend::Log(log) => match &log.locking {
                 Locking::File(file) => Storage::File(&file.path),
                 Locking::Lease(leases) => Storage::Remote(log, leases),
@@ -185,6 +196,7 @@ impl State {
         match &self.backend {
             Backend::Tables(file) => view::open(&file.target, file.new_key),
             Backend::Log(log) => log.view(),
+            Backend::Memory(store) => store.view(),
         }
     }
 
@@ -192,6 +204,7 @@ impl State {
     fn any_lock(&self, command: &str) -> Result<Box<dyn StateLock>, StateError> {
         self.retry_while_locked(|| match &self.backend {
             Backend::Tables(file) => file.lock(command),
+            Backend::Memory(store) => store.lock(command, &self.context.environment),
             Backend::Log(log) => Ok(Box::new(Session::lock(log, command)?)),
         })
     }

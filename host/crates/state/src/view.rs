@@ -54,6 +54,8 @@ pub(crate) enum Source {
     },
     /// The tables are self-contained.
     Whole,
+    /// The tables of a state that has no file, and no other run.
+    Memory,
 }
 
 /// Opens a view of a file. If the file does not exist, returns an empty state with the given key.
@@ -100,7 +102,7 @@ impl View {
                 let current = || self.catch_panics(|| Image::of(&self.transaction, Extent::Current));
                 past.get_or_init(|| log.past(*tip, current).map(Box::new)).as_deref().map_err(StateError::clone)?
             }
-            Source::File | Source::Whole => self,
+            Source::File | Source::Whole | Source::Memory => self,
         };
         self.catch_panics(|| read(view))
     }
@@ -289,7 +291,7 @@ impl StateView for View {
 
     fn abandoned(&self) -> Result<Vec<Intent>, StateError> {
         let mut intents = self.intents()?;
-        if intents.is_empty() {
+        if intents.is_empty() || matches!(self.source, Source::Memory) {
             return Ok(intents);
         }
         if let Source::Log { log, .. } = &self.source {

@@ -1,4 +1,39 @@
 //! Runs the tests of specifications, against mock, recorded or real providers.
+//!
+//! `pravo-specification` reads a test file and compares expectations. `pravo-workspace` keeps a test away from the real state.
+//!
+//! | Question | Module |
+//! |---|---|
+//! | Which tests are run, in which order, and which are skipped? | `suite` |
+//! | What do the fields of a test mean? | `definition` |
+//! | Which lock file, providers and specification does a step use? | `session` |
+//! | What does a step do, and when does it fail? | `step`, `expected` for errors and warnings |
+//! | What is an expectation compared with? | `found` |
+//! | What does a mock answer? | `mock` |
+//! | Where are recordings, and when are they replaced? | `recordings` |
+//! | Why can a test not take over an existing object? | `takeover` |
+//! | What is stored about real objects, and how are they destroyed? | `durable`, `clean_up` |
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
 #![deny(clippy::print_stdout, clippy::print_stderr, clippy::exit)]
+
+mod clean_up;
+mod definition;
+mod durable;
+mod expected;
+mod found;
+mod mock;
+mod recordings;
+mod report;
+mod run;
+mod session;
+mod step;
+mod suite;
+mod takeover;
+
+#[doc(hidden)]
+pub use self::{
+    durable::Leftover,
+    report::{Failure, Outcome, TestReport},
+    suite::{Options, Suite},
+};

@@ -87,7 +87,7 @@ impl Workspace {
 
     #[doc(hidden)]
     pub fn lock_for(&self, operation: Operation) -> Result<LockedWorkspace<'_>, Error> {
-        self.loader.trust().allow_apply()?;
+        self.loader.allow_apply()?;
         match operation {
             Operation::Undo(_) => self.loaded.verify_providers()?,
             // Taking the lock writes to the store, so the state is checked first. The plan checks it again under the lock.
@@ -110,7 +110,7 @@ impl Workspace {
     }
 
     fn take_lock(&self, operation: Operation) -> Result<LockedWorkspace<'_>, Error> {
-        self.loader.trust().allow_apply()?;
+        self.loader.allow_apply()?;
         self.operator.restart_lock_timeout();
         let lock = blocking(|| match operation {
             Operation::Undo(transaction) => self.store.lock(&format!("undo {transaction}")),

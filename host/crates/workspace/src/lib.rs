@@ -43,6 +43,7 @@
 //! | Whose modules does a root or a policy use, and what does `pravo mod` do? | `modules` |
 //! | What do the `pravo state` commands check? | `state` |
 //! | Which parts of a record are hidden when it is shown? | `records` |
+//! | How is a test kept away from the real state? | `scratch` |
 //! | How is a Terraform state found, read and written? | `tfstate` |
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
@@ -80,6 +81,8 @@ pub mod modules;
 pub mod providers;
 #[doc(hidden)]
 pub mod records;
+#[doc(hidden)]
+pub mod scratch;
 #[doc(hidden)]
 pub mod state;
 #[doc(hidden)]

@@ -17,6 +17,7 @@ use pravo_specification::load::{Overlay, Reader};
 use pravo_state::State;
 
 use crate::reporter::{LogReporter, StateOperator};
+use crate::scratch::Scratch;
 use crate::trust::{Admission, Guard, OUTSIDE};
 use crate::{Error, Parameters, Reporter, TagFile, Trust};
 
@@ -36,6 +37,8 @@ pub struct Loader {
     guard: Option<Arc<Guard>>,
     pub(crate) parameters: Parameters,
     overlay: Overlay,
+    /// Present if the root is opened for a test.
+    pub(crate) scratch: Option<Arc<Scratch>>,
     pub(crate) custom_providers: Option<Arc<dyn Providers>>,
     /// During `pravo init`, it supplies the CUE modules in place of the cache.
     pub(crate) fetcher: Option<Arc<Fetcher>>,
@@ -77,6 +80,7 @@ impl Loader {
             guard,
             parameters: Parameters::default(),
             overlay: Overlay::default(),
+            scratch: None,
             custom_providers: None,
             fetcher: None,
             installer: None,
@@ -202,7 +206,7 @@ impl Loader {
 
     /// Returns a reader of the root's directory, with the tags from all sources.
     pub fn reader(&self) -> Result<Reader, Error> {
-        let reader = self.parameters.reader(&self.directory, self.scope(), &self.environment)?;
+        let reader = self.parameters.reader(self.source(), self.scope(), &self.environment)?;
         Ok(reader.with_store(self.modules()).with_downloads(self.downloads()).with_overlay(self.overlay.clone()))
     }
 
@@ -247,6 +251,7 @@ impl Loader {
 
     /// Opens a store. Every state is opened through this function, so that the guard can check all of them.
     pub(crate) fn store_with(&self, settings: &StateSettings, operator: Arc<StateOperator>) -> Result<State, Error> {
+        self.refuse_in_test()?;
         Ok(State::new_in(settings, &self.directory, operator, &self.login_environment(settings)?)?)
     }
 

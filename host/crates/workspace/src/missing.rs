@@ -45,6 +45,9 @@ impl StateCheck<'_> {
 
     /// Returns warnings about the state, or fails if an empty state is certainly not a new one.
     pub(crate) fn check(self, view: &dyn StateView) -> Result<Vec<Diagnostic>, Error> {
+        if self.loader.scratch.is_some() {
+            return Ok(Vec::new());
+        }
         let mut known = KnownStates::read(self.loader);
         let Some(last) = view.last_transaction()? else {
             let (errors, warnings): (Vec<_>, Vec<_>) = self.examine_empty(&known).into_iter().partition(Diagnostic::is_error);
@@ -72,6 +75,9 @@ impl StateCheck<'_> {
 
     /// Remembers that this checkout has written to the state.
     pub(crate) fn accept(self) {
+        if self.loader.scratch.is_some() {
+            return;
+        }
         let noted = self.state.view().and_then(|view| KnownStates::read(self.loader).remember(self.place(), self.root, &*view));
         if let Err(error) = noted {
             tracing::debug!(%error, "the state was not noted");
@@ -247,7 +253,7 @@ fn has_no_records(loader: &Loader, file: &str) -> bool {
 /// Adds a note if there is no state at the configured location. In a fresh checkout, that is the only sign of a mistyped key. There is no note for
 /// the default file, because its name cannot have been mistyped.
 pub(crate) fn note_absence(loader: &Loader, settings: &StateSettings, state: &State, view: &dyn StateView) -> Result<(), Error> {
-    if settings.location != StateSettings::default().location && view.last_transaction()?.is_none() {
+    if loader.scratch.is_none() && settings.location != StateSettings::default().location && view.last_transaction()?.is_none() {
         loader.reporter.note(&format!("Note: there is no state at {}; an apply creates a new one.", state.place()));
     }
     Ok(())

@@ -50,6 +50,7 @@ pub struct PlanOptions {
 }
 
 /// A plan that has been checked against the policies.
+#[derive(Clone)]
 pub struct CheckedPlan {
     pub(crate) plan: Plan,
     /// The policies are kept because the later rounds of the apply are checked against them too.
@@ -138,7 +139,7 @@ impl Workspace {
         if !self.roots.are_known() {
             roots::check_protection_is_known(self, &plan)?;
         }
-        if !self.is_destroy {
+        if !self.is_destroy && self.loader.scratch.is_none() {
             roots::check_own_state(self, &plan, published.as_ref())?;
             plan.document.warnings.extend(roots::defaults_in_use(self, &*view).await?);
         }

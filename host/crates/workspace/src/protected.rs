@@ -29,7 +29,7 @@ fn is_terraform(path: &Path) -> bool {
 /// Keeps Terraform's functions from reading the states and their keys.
 pub(crate) fn hide_from_modules(loader: &Loader, root: &mut Root, settings: &RootSettings) {
     if root.has_terraform() {
-        let paths = states(loader.directory(), settings).map(|(Protected::Path(path) | Protected::Package(path))| path);
+        let paths = states(loader, settings).map(|(Protected::Path(path) | Protected::Package(path))| path);
         root.set_paths(loader.environment().home(), paths.collect());
     }
 }
@@ -39,9 +39,10 @@ pub(crate) fn policy(path: PathBuf) -> Protected {
     if path.is_dir() { Protected::Package(path) } else { Protected::Path(path) }
 }
 
-/// The states of this root and of the roots that it reads, with their keys.
-pub(crate) fn states(directory: &Path, settings: &RootSettings) -> impl Iterator<Item = Protected> {
-    settings.roots.values().chain([&settings.state]).flat_map(|state| of_settings(directory, state))
+/// The states of this root and of the roots that it reads, with their keys. In a test, also its own state.
+pub(crate) fn states(loader: &Loader, settings: &RootSettings) -> impl Iterator<Item = Protected> {
+    let of_test = loader.scratch.as_ref().and_then(|scratch| scratch.directory()).map(|directory| Protected::Path(directory.to_owned()));
+    settings.roots.values().chain([&settings.state]).flat_map(|state| of_settings(loader.source(), state)).chain(of_test)
 }
 
 /// A state file, and the files that the store keeps next to it.

@@ -72,6 +72,9 @@ pub fn wasm_host(loader: &Loader) -> Result<WasmHost, Error> {
 }
 
 fn cassette(loader: &Loader) -> Result<Option<Cassette>, Error> {
+    if let Some(scratch) = &loader.scratch {
+        return scratch.access.cassette();
+    }
     let [replay, record] = [REPLAY, RECORD].map(|variable| loader.environment().path(variable));
     let play = |path| Cassette::play(&loader.resolve(path)).map_err(|error| Error::file("read the recording", path, &error));
     let playing = replay.map(play).transpose()?;

@@ -13,7 +13,7 @@ use pravo_terraform::inventory::SharedInventory;
 use crate::parameters::variables::{self, ProjectVariables};
 use crate::providers::ProviderSet;
 use crate::roots::Roots;
-use crate::{Error, Loader, protected};
+use crate::{Error, Loader, protected, scratch};
 
 /// A root whose specification, settings and providers are loaded. See [`Loader::load`].
 pub struct LoadedRoot {
@@ -21,6 +21,8 @@ pub struct LoadedRoot {
     pub(crate) providers: ProviderSet,
     pub(crate) root_settings: RootSettings,
     pub(crate) variables: ProjectVariables,
+    /// See [`scratch::Scratch::is_clean_up`].
+    pub(crate) is_clean_up: bool,
 }
 
 /// A root whose settings are checked, but whose `$roots` are not filled in yet.
@@ -56,13 +58,14 @@ impl UnlinkedRoot {
 
     /// Fills in `$roots`, and protects the sources, states and keys from components and modules.
     pub(crate) fn link(self, loader: &Loader, roots: &Roots) -> Result<LoadedRoot, Error> {
-        let (Self { mut root, providers, root_settings, variables }, directory) = (self, loader.directory());
+        let (Self { mut root, providers, root_settings, variables }, directory) = (self, loader.source());
         roots.fill_in(&mut root)?;
         protected::hide_from_modules(loader, &mut root, &root_settings);
         providers.protect(protected::sources(directory, root.sources()));
-        providers.protect(protected::states(directory, &root_settings));
+        providers.protect(protected::states(loader, &root_settings));
         tracing::debug!(root = %directory.display(), files = root.sources().iter().count(), "read the specification");
-        Ok(LoadedRoot { root: Arc::new(root), providers, root_settings, variables })
+        let is_clean_up = loader.scratch.as_ref().is_some_and(|scratch| scratch.is_clean_up);
+        Ok(LoadedRoot { root: Arc::new(root), providers, root_settings, variables, is_clean_up })
     }
 }
 
@@ -145,7 +148,11 @@ impl LoadedRoot {
     /// Like [`LoadedRoot::front_end`]. If there is an `expression`, the output is its value.
     pub(crate) fn front_end_for(&self, expression: Option<&str>) -> impl FrontEnd + use<> {
         let (root, providers, expression) = (self.root.clone(), self.providers.clone(), expression.map(str::to_owned));
-        move |purpose: &Purpose| root.converse(&|package| providers.schema(package), purpose, expression.as_deref()).map_err(failure)
+        let is_clean_up = self.is_clean_up;
+        move |purpose: &Purpose| {
+            let conversation = root.converse(&|package| providers.schema(package), purpose, expression.as_deref()).map_err(failure);
+            if is_clean_up { conversation.map(scratch::without_resources) } else { conversation }
+        }
     }
 
     /// Like [`LoadedRoot::front_end`], with the inventory of the project in its latest conversation.

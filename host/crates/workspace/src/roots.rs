@@ -43,6 +43,19 @@ impl Roots {
         Self { values: settings.roots.keys().map(unknown).collect(), ..Self::default() }
     }
 
+    /// Takes the values from a test, which must give them for exactly the roots in the settings.
+    pub(crate) fn given(settings: &RootSettings, given: &BTreeMap<String, Value>) -> Result<Self, Error> {
+        if let Some(name) = settings.roots.keys().find(|name| !given.contains_key(*name)) {
+            let error = Diagnostic::error("test.roots", format!("the test gives no values for the root {name}"));
+            return Err(Error::of(error.with_help(format!("a test opens no other state; add roots: {name}: {{…}} to it"))));
+        }
+        if let Some(name) = given.keys().find(|name| !settings.roots.contains_key(*name)) {
+            return Err(Error::message("test.roots", format!("the test gives values for the root {name}, which is not in $settings.roots")));
+        }
+        let values = given.iter().map(|(name, value)| (name.clone(), Output { value: value.clone(), sensitive: Vec::new() }));
+        Ok(Self { values: values.collect(), ..Self::default() })
+    }
+
     /// Reads what each root publishes.
     pub(crate) fn read(loader: &Loader, settings: &RootSettings) -> Result<Self, Error> {
         let mut roots = Self::default();

@@ -13,6 +13,10 @@ use crate::{DEFAULT_STATE, Error, Loader};
 impl Loader {
     /// Has the guard check the settings as they are written, and then points them to the state of the root's workspace.
     pub(crate) fn admit_settings(&self, root: &Root, settings: RootSettings) -> Result<RootSettings, Error> {
+        // A test opens none of the states that the settings name.
+        if let Some(scratch) = &self.scratch {
+            return Ok(scratch.adjust(self, in_workspace(settings, root)));
+        }
         if root.project().is_some() {
             workspaces::check_written(&settings.state)?;
         }

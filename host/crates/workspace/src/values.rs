@@ -29,7 +29,7 @@ pub fn to_json(value: &Value) -> Json {
     }
 }
 
-pub(crate) fn from_json(json: &Json) -> Value {
+pub fn from_json(json: &Json) -> Value {
     from_json_at(json, 0)
 }
 

@@ -53,11 +53,15 @@ impl Loader {
     #[doc(hidden)]
     pub fn open_with(&self, is_destroy: bool) -> Result<Workspace, Error> {
         let unlinked = UnlinkedRoot::read(self)?;
-        let settings = &unlinked.root_settings;
-        self.check_former_workspace(&unlinked.root, &settings.state)?;
-        let operator = self.state_operator();
-        let store = self.store_with(&settings.state, operator.clone())?;
-        let roots = if is_destroy { Roots::read_for_destroy(self, settings, &store)? } else { Roots::read(self, settings)? };
+        let (settings, operator) = (&unlinked.root_settings, self.state_operator());
+        let (store, roots) = if let Some(scratch) = &self.scratch {
+            (scratch.state.open_with(self, operator.clone())?, Roots::given(settings, &scratch.roots)?)
+        } else {
+            self.check_former_workspace(&unlinked.root, &settings.state)?;
+            let store = self.store_with(&settings.state, operator.clone())?;
+            let roots = if is_destroy { Roots::read_for_destroy(self, settings, &store)? } else { Roots::read(self, settings)? };
+            (store, roots)
+        };
         let loaded = unlinked.link(self, &roots)?;
         Ok(Workspace { loader: self.clone(), loaded, store, operator, roots, lock_file_hash: lock_file_hash(self.directory()), is_destroy })
     }

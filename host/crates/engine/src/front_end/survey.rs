@@ -16,6 +16,7 @@ use pravo_model::{Address, Path, Value};
 use crate::front_end::answers::{self, Answers};
 use crate::front_end::conversation::{Ending, Participant, converse, declared_twice};
 use crate::front_end::related::Related;
+use crate::inspect::objects::KnownObjects;
 use crate::providers::diagnostics::{DEFERRED, Failed};
 use crate::providers::functions::{self, Functions};
 use crate::providers::pool::Pool;
@@ -54,6 +55,7 @@ pub(crate) struct Survey<'a> {
     pool: &'a Pool,
     known: Known,
     assumed: Option<&'a HashMap<Address, Record>>,
+    objects: Option<&'a KnownObjects>,
     instances: HashMap<InstanceId, Instance>,
     ephemerals: HashSet<Address>,
     declared: HashSet<Address>,
@@ -82,6 +84,7 @@ impl<'a> Survey<'a> {
             pool,
             known,
             assumed: None,
+            objects: None,
             instances: HashMap::new(),
             ephemerals: HashSet::new(),
             declared: HashSet::new(),
@@ -98,6 +101,12 @@ impl<'a> Survey<'a> {
     #[must_use]
     pub(crate) fn assuming(self, records: &'a HashMap<Address, Record>) -> Self {
         Self { assumed: Some(records), ..self }
+    }
+
+    /// Answers from these objects instead of the records, if there are any.
+    #[must_use]
+    pub(crate) fn with_objects(self, objects: Option<&'a KnownObjects>) -> Self {
+        Self { objects, ..self }
     }
 
     /// Also reads data sources that have no record and whose values are requested, since they may decide whether a resource exists.
@@ -125,6 +134,9 @@ impl<'a> Survey<'a> {
     }
 
     fn recorded(&mut self, owner: &Address, path: &Path) -> Option<Answer> {
+        if let Some(objects) = self.objects {
+            return objects.get(owner).map(|object| object.answer(self.pool, owner, path));
+        }
         let is_fetched = self.fetcher.as_ref().and_then(|fetcher| fetcher.wanted.as_ref()).is_some_and(|(wanted, _)| wanted.contains(owner));
         if self.known == Known::Nothing || is_fetched {
             return None;

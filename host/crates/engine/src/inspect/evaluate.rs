@@ -10,6 +10,7 @@ use pravo_model::front_end::{Conversation, Purpose};
 use pravo_model::specification::{Answer, Body, Instance, Question, QuestionId};
 use pravo_model::state::StateView;
 
+use super::objects::KnownObjects;
 use crate::bodies::schema_check::check_config;
 use crate::front_end::answers::UNKNOWN;
 use crate::front_end::conversation::{Ending, Participant, converse};
@@ -40,17 +41,23 @@ pub struct Evaluation<'a> {
     pub(super) engine: Engine<'a>,
     state: &'a dyn StateView,
     known: Known,
+    objects: Option<&'a KnownObjects>,
     pub(super) wanted: Wanted,
 }
 
 impl<'a> Engine<'a> {
     /// Prepares an evaluation that takes its answers from the records, or treats all of them as unknown.
     pub fn evaluation(&self, state: &'a dyn StateView, known: Known, wanted: Wanted) -> Evaluation<'a> {
-        Evaluation { engine: self.clone(), state, known, wanted }
+        Evaluation { engine: self.clone(), state, known, objects: None, wanted }
     }
 }
 
-impl Evaluation<'_> {
+impl<'a> Evaluation<'a> {
+    /// Takes the answers from these objects instead of the records.
+    pub fn with_objects(self, objects: &'a KnownObjects) -> Self {
+        Self { objects: Some(objects), ..self }
+    }
+
     /// The provider instances, as far as the specification can be evaluated. Its errors are left for the plan to report.
     pub async fn instances(self) -> Vec<Instance> {
         self.instances_and_failure().await.0
@@ -95,7 +102,7 @@ impl Evaluation<'_> {
         let mut instances = HashMap::new();
         let mut problems: Vec<Diagnostic> = Vec::new();
         let mut graph = Graph::default();
-        let survey = Survey::new(self.state, pool, self.known);
+        let survey = Survey::new(self.state, pool, self.known).with_objects(self.objects);
         let findings = survey
             .run(specification, |found| match found {
                 Found::Instance(instance) => {

@@ -5,12 +5,14 @@
 //! | Does the specification evaluate, and do its bodies match the schemas? | `evaluate` |
 //! | Do the providers accept it? | `validate` |
 //! | What is the value of a field? | `output` |
+//! | Which objects would a plan leave? | `objects` |
 //! | Does a tag supply nothing but credentials? | `outline` |
 //! | How do the objects differ from their records? | `drift` |
 //! | Which objects of a type exist? | `query` |
 
 pub(crate) mod drift;
 pub(crate) mod evaluate;
+pub(crate) mod objects;
 pub(crate) mod outline;
 pub(crate) mod output;
 pub(crate) mod query;

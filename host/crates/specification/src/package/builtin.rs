@@ -125,6 +125,7 @@ pub fn builtin(import_path: &str) -> Option<&'static str> {
         SETTINGS => Some(SETTINGS_TEXT),
         META => Some(META_TEXT),
         POLICY => Some(POLICY_TEXT),
+        crate::test::TEST => Some(crate::test::TEST_TEXT),
         _ => None,
     }
 }

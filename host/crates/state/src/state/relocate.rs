@@ -100,7 +100,7 @@ impl State {
     fn has_other_keys(&self) -> bool {
         let is_plain = if let Storage::File(path) = self.storage() { open::is_plain(path).ok() } else { None };
         match &self.backend {
-            Backend::Tables(_) => is_plain == Some(false),
+            Backend::Tables(_) | Backend::Memory(_) => is_plain == Some(false),
             Backend::Log(log) => is_plain == Some(true) || log.rejects_keys(),
         }
     }

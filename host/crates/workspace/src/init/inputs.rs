@@ -52,7 +52,7 @@ struct Search<'a> {
 
 impl<'a> Search<'a> {
     fn new(workspace: Workspace, resolution: &'a Resolution) -> Self {
-        let protected = protected::states(workspace.loader.directory(), workspace.settings());
+        let protected = protected::states(&workspace.loader, workspace.settings());
         let proposals = Proposals::new(protected.map(|(Protected::Path(path) | Protected::Package(path))| path));
         Self { workspace, resolution, packages: HashMap::new(), proposals }
     }

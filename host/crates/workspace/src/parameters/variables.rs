@@ -38,6 +38,11 @@ impl VariableFile {
         Self { path, text: Arc::default() }
     }
 
+    /// A file that is not on disk.
+    pub fn with_text(path: PathBuf, text: String) -> Self {
+        Self { path, text: Arc::new(OnceLock::from(Ok(text.into()))) }
+    }
+
     pub(crate) fn source(&self, environment: &Environment) -> Result<Source, Error> {
         let text = self.text.get_or_init(|| read(environment.working_directory(), &self.path, &Scope::default())).clone()?;
         Ok(file(&self.path, text))
@@ -98,7 +103,7 @@ fn sources(loader: &Loader, module: &Module) -> Result<Vec<(Origin, Source)>, Er
     let groups = [
         (Origin::Environment, vec![saved.environment()]),
         (Origin::Environment, from_environment(module, environment)?),
-        (Origin::Automatic, automatic_files(loader.directory(), &loader.scope())?),
+        (Origin::Automatic, automatic_files(loader.source(), &loader.scope())?),
         (Origin::CommandLine, saved.options(loader)?),
         (Origin::CommandLine, options.collect::<Result<_, _>>()?),
     ];

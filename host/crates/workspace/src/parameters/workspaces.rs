@@ -46,7 +46,7 @@ impl Loader {
     /// Reads the root, with a reader that `adjust` may change, and selects the workspace if it is a project.
     pub(crate) fn parse_with(&self, adjust: impl Fn(Reader) -> Reader) -> Result<Root, Error> {
         let load = |loader: &Self| Ok::<_, Error>(Root::load_with(adjust(loader.reader()?), &loader.parameters.options())?);
-        if !is_project(self.directory()) {
+        if !is_project(self.source()) {
             return load(self);
         }
         // The root gets the tag only if it has a field for it, and then regardless of how the workspace was selected.
@@ -119,7 +119,8 @@ impl Loader {
         let data = self.environment().path("TF_DATA_DIR").filter(|path| !path.as_os_str().is_empty());
         let file = data.unwrap_or(Path::new(".terraform")).join("environment");
         let path = self.directory().join(&file);
-        if !path.exists() {
+        // A test must not depend on what was last selected in this checkout.
+        if !path.exists() || self.scratch.is_some() {
             return Ok(None);
         }
         let text = self.scope().read_text(&path, MAX_FILE_BYTES).map_err(|error| Error::file("read the selected workspace in", &file, &error))?;

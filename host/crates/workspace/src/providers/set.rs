@@ -10,6 +10,7 @@ use pravo_wasm::Protected;
 
 use super::locked::LockedProviders;
 use super::required_by;
+use crate::scratch::{self, Mixed, Scratch};
 use crate::{Error, Loader};
 
 /// The providers of a root. Clones are cheap.
@@ -28,11 +29,23 @@ impl ProviderSet {
     pub fn load(loader: &Loader, required: Vec<Requirement>) -> Result<Self, Error> {
         // This check also prevents the specification from embedding credential files, so it runs even if the caller supplies the providers.
         loader.check_lock_file()?;
+        if let Some(scratch) = &loader.scratch {
+            return Self::of_test(loader, scratch, required);
+        }
         if let Some(providers) = &loader.custom_providers {
             return Ok(Self { providers: providers.clone(), locked: None });
         }
         let locked = Arc::new(LockedProviders::load(loader, required)?);
         Ok(Self { providers: locked.clone(), locked: Some(locked) })
+    }
+
+    /// Does not even load the locked providers if all are mocked.
+    fn of_test(loader: &Loader, scratch: &Arc<Scratch>, mut required: Vec<Requirement>) -> Result<Self, Error> {
+        required.retain(|requirement| scratch.unmocked.contains(&requirement.package));
+        let load = || scratch::check_unmocked(loader, &scratch.access, &required).and_then(|()| LockedProviders::load(loader, required.clone()));
+        let locked = (!scratch.unmocked.is_empty()).then(load).transpose()?.map(Arc::new);
+        let mixed = Mixed { loader: loader.clone(), scratch: scratch.clone(), locked: locked.clone().map(|locked| locked as _) };
+        Ok(Self { providers: Arc::new(mixed), locked })
     }
 
     pub fn shared(&self) -> Arc<dyn Providers> {

@@ -118,7 +118,7 @@ impl Comparison<'_> {
         let root_settings = settings::in_workspace(root.root_settings(&|package| providers.schema(package))?, &root);
         self.workspace.roots.fill_in(&mut root)?;
         protected::hide_from_modules(&loader, &mut root, &root_settings);
-        Ok(LoadedRoot { root: Arc::new(root), providers, root_settings, variables })
+        Ok(LoadedRoot { root: Arc::new(root), providers, root_settings, variables, is_clean_up: false })
     }
 
     async fn outline(&self, variant: &LoadedRoot, known: Known) -> Result<Outline, Error> {

@@ -32,6 +32,7 @@ impl Loader {
     /// Checks that a backend may be read, and returns the environment for its login. `is_same` tells whether the attributes of a recorded
     /// data source select the same state in the same way.
     pub(crate) fn admit_backend(&self, backend: &Backend, is_same: impl Fn(&[u8]) -> bool) -> Result<Environment, Error> {
+        self.refuse_in_test()?;
         // A local state is read within the scope.
         let Some(guard) = self.guard().filter(|_| backend.kind != LOCAL) else {
             return Ok(self.environment().clone().with_working_directory(self.directory()));

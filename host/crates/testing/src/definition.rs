@@ -1,0 +1,135 @@
+//! The fields of tests and steps. CUE has already checked their names and types.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use pravo_diag::{Diagnostic, Span};
+use pravo_model::Value;
+use pravo_specification::test::{TestFile, WrittenTest};
+use pravo_workspace::Error;
+use pravo_workspace::values::to_json;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value as Json};
+
+use crate::expected::Expected;
+
+#[derive(Deserialize)]
+pub(crate) struct Test {
+    pub(crate) providers: ProviderKind,
+    #[serde(default)]
+    pub(crate) real: Vec<String>,
+    #[serde(default)]
+    pub(crate) mocked: Vec<String>,
+    pub(crate) directory: Option<PathBuf>,
+    #[serde(skip)]
+    pub(crate) steps: Vec<Step>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum ProviderKind {
+    Mock,
+    Recorded,
+    Real,
+}
+
+#[derive(Deserialize)]
+pub(crate) struct Step {
+    pub(crate) command: Command,
+    pub(crate) name: Option<String>,
+    pub(crate) error: Option<Expected>,
+    pub(crate) warnings: Option<Vec<Expected>>,
+    /// Including those of the test.
+    #[serde(skip)]
+    pub(crate) inputs: Inputs,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Command {
+    Plan,
+    Apply,
+    Destroy,
+}
+
+/// What a step's specification is evaluated with. This is also stored for the clean-up.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Inputs {
+    pub(crate) tags: Map<String, Json>,
+    pub(crate) variables: Map<String, Json>,
+    pub(crate) roots: Map<String, Json>,
+    pub(crate) policies: Vec<PathBuf>,
+    pub(crate) directory: Option<PathBuf>,
+    pub(crate) files: BTreeMap<String, String>,
+    pub(crate) mock: Json,
+}
+
+impl Test {
+    pub(crate) fn of(file: &TestFile, written: &WrittenTest) -> Result<Self, Error> {
+        let invalid = |span: Option<Span>| {
+            move |summary: String| Error::new(vec![Diagnostic::error("test.file", summary).at_known(span)], file.sources().clone())
+        };
+        let mut test: Self = decode(&written.fields).and_then(Self::checked).map_err(invalid(written.span))?;
+        let shared: Inputs = decode(&written.fields).map_err(invalid(written.span))?;
+        for step in &written.steps {
+            test.steps.push(Step::of(&step.fields, &shared).map_err(invalid(step.span))?);
+        }
+        Ok(test)
+    }
+
+    fn checked(self) -> Result<Self, String> {
+        match (self.providers == ProviderKind::Mock, self.real.is_empty(), self.mocked.is_empty()) {
+            (true, _, false) => Err("mocked is only for tests with recorded or real providers".to_owned()),
+            (false, false, _) => Err("real is only for tests with mocks".to_owned()),
+            _ => Ok(self),
+        }
+    }
+}
+
+impl Step {
+    fn of(fields: &Value, shared: &Inputs) -> Result<Self, String> {
+        let step = Self { inputs: shared.clone().overridden(decode(fields)?), ..decode(fields)? };
+        step.error.iter().chain(step.warnings.iter().flatten()).try_for_each(Expected::check)?;
+        match step.inputs.files.keys().find(|name| !is_package_file_name(name)) {
+            Some(name) => Err(format!("files: {name:?} would not be read; use a name such as \"fixture.cue\", without a directory")),
+            None => Ok(step),
+        }
+    }
+
+    pub(crate) fn label(&self, index: usize) -> String {
+        let command = format!("{:?}", self.command).to_lowercase();
+        format!("step {} ({})", index + 1, self.name.as_ref().unwrap_or(&command))
+    }
+}
+
+impl Inputs {
+    fn overridden(mut self, own: Self) -> Self {
+        self.tags.extend(own.tags);
+        self.variables.extend(own.variables);
+        self.roots.extend(own.roots);
+        self.policies.extend(own.policies);
+        self.files.extend(own.files);
+        if !own.mock.is_null() {
+            merge(&mut self.mock, own.mock);
+        }
+        Self { directory: own.directory.or(self.directory), ..self }
+    }
+}
+
+fn merge(base: &mut Json, own: Json) {
+    match (base, own) {
+        (Json::Object(base), Json::Object(own)) => own.into_iter().for_each(|(name, value)| merge(base.entry(name).or_insert(Json::Null), value)),
+        (base, own) => *base = own,
+    }
+}
+
+fn decode<T: DeserializeOwned>(fields: &Value) -> Result<T, String> {
+    serde_json::from_str(&to_json(fields).to_string()).map_err(|error| error.to_string())
+}
+
+fn is_package_file_name(name: &str) -> bool {
+    let is_left_out = |stem: &str| stem.is_empty() || stem.starts_with(['.', '_']) || stem.ends_with("_test") || stem.ends_with("_tool");
+    Path::new(name).file_name().is_some_and(|own| own == name) && name.strip_suffix(".cue").is_some_and(|stem| !is_left_out(stem))
+}

@@ -1,0 +1,149 @@
+//! Collects what a step has found, in the form that expectations describe.
+
+use std::collections::BTreeMap;
+
+use pravo_engine::{KnownObject, KnownObjects, PUBLISH};
+use pravo_model::plan::{PlanDocument, ResourceChange};
+use pravo_model::specification::Output;
+use pravo_model::{Address, Path, PathStep, Segment, Value};
+use pravo_specification::test::{StepResult, TestFile};
+use pravo_workspace::values::marks_below;
+use pravo_workspace::{CheckedPlan, Error, Workspace};
+
+/// The changes of which a mock cannot know whether they are replacements, and their dependents.
+#[derive(Default)]
+pub(crate) struct Doubts {
+    /// Each with an explanation.
+    pub(crate) changes: BTreeMap<Address, String>,
+    pub(crate) dependents: BTreeMap<Address, String>,
+}
+
+/// The result of a step that has no plan.
+pub(crate) fn nothing() -> StepResult {
+    StepResult { found: Output { value: Value::Map(Default::default()), sensitive: Vec::new() }, undecided: Vec::new() }
+}
+
+/// Evaluates only the values that the file mentions. If `is_applied`, the objects come from the state, and otherwise from the plan.
+pub(crate) async fn collect(
+    file: &TestFile,
+    workspace: &Workspace,
+    plan: &CheckedPlan,
+    is_applied: bool,
+    doubts: &Doubts,
+) -> Result<StepResult, Error> {
+    let objects = workspace.objects(&*workspace.view()?, Some(plan.inner()).filter(|_| !is_applied))?;
+    let (document, mut sensitive) = (plan.document(), Vec::new());
+    let resources = resources(document, &objects);
+    let mut fields = vec![
+        ("actions", Value::object(resources.iter().map(|(address, resource)| (address.as_str(), resource.value.attribute("action").clone())))),
+        ("summary", summary(document)),
+        ("no_changes", is_settled(plan).into()),
+        ("invocations", Value::List(document.invocations.iter().map(|invocation| invocation.address.as_str().into()).collect())),
+    ];
+    if file.mentions("resources") {
+        sensitive.extend(resources.iter().flat_map(|(address, resource)| marks_below(&["resources", address], &resource.sensitive)));
+        fields.push(("resources", Value::object(resources.into_iter().map(|(address, resource)| (address, resource.value)))));
+    }
+    let publishes = workspace.loaded().settings().publishes && !plan.inner().is_destroy();
+    for (name, path) in [("values", None), ("published", Some(PUBLISH))] {
+        if file.mentions(name) && (path.is_none() || publishes) {
+            let output = workspace.output_with(&objects, path).await?;
+            sensitive.extend(marks_below(&[name], &output.sensitive));
+            fields.push((name, output.value));
+        }
+    }
+    let mut result = StepResult { found: Output { value: Value::object(fields), sensitive }, undecided: doubts.paths() };
+    result.undecided.iter().for_each(|(path, _)| make_unknown(&mut result.found.value, path.steps()));
+    Ok(result)
+}
+
+/// Whether a plan has no changes, and has not left anything out either.
+pub(crate) fn is_settled(plan: &CheckedPlan) -> bool {
+    plan.is_empty() && plan.held_back().is_empty()
+}
+
+fn resources(plan: &PlanDocument, objects: &KnownObjects) -> BTreeMap<String, Output> {
+    let mut resources: BTreeMap<String, Output> = objects.iter().map(|(address, object)| (address.to_string(), unchanged(object))).collect();
+    for change in &plan.changes {
+        match &change.deposed {
+            Some(key) => resources.insert(format!("{} (deposed {key})", change.address), changed(change, None)),
+            None => resources.insert(change.address.to_string(), changed(change, objects.get(&change.address))),
+        };
+    }
+    // Their actions are decided in a later round.
+    for resource in plan.held_back.iter().map(Address::to_string) {
+        resources.insert(resource, Output { value: Value::object([("action", Value::Unknown)]), sensitive: Vec::new() });
+    }
+    resources
+}
+
+fn unchanged(KnownObject { type_name, provider, value, sensitive, .. }: &KnownObject) -> Output {
+    entry(["no-op", type_name, provider], [value, value], &[], sensitive)
+}
+
+fn changed(change: &ResourceChange, object: Option<&KnownObject>) -> Output {
+    let after = object.map_or(&Value::Null, |object| &object.value);
+    let sensitive = [&change.sensitive[..], object.map_or(&[], |object| &object.sensitive)].concat();
+    entry([change.action_name(), &change.type_name, &change.provider], [&change.before, after], &change.replace_paths, &sensitive)
+}
+
+fn entry([action, type_name, provider]: [&str; 3], [before, after]: [&Value; 2], replaces: &[Path], sensitive: &[Path]) -> Output {
+    let value = Value::object([
+        ("action", action.into()),
+        ("type", type_name.into()),
+        ("provider", provider.into()),
+        ("before", before.clone()),
+        ("after", after.clone()),
+        ("replaces", Value::List(replaces.iter().map(|path| path.to_string().into()).collect())),
+    ]);
+    Output { value, sensitive: ["before", "after"].map(|side| marks_below(&[side], sensitive)).concat() }
+}
+
+fn summary(plan: &PlanDocument) -> Value {
+    let count = |counts: fn(&ResourceChange) -> bool| plan.changes.iter().filter(|change| counts(change)).count() as u64;
+    let numbers = [
+        ("add", plan.summary.add),
+        ("change", plan.summary.change),
+        ("destroy", plan.summary.destroy),
+        ("import", plan.summary.import),
+        ("replace", count(|change| change.action.is_replace())),
+        ("move", count(|change| change.previous.is_some())),
+        ("forget", count(|change| change.action_name() == "forget")),
+    ];
+    Value::object(numbers.map(|(name, number)| (name, Value::integer(i64::try_from(number).unwrap_or(i64::MAX)))))
+}
+
+impl Doubts {
+    /// The places in the result that a replacement would change.
+    fn paths(&self) -> Vec<(Path, String)> {
+        let path = |names: &[&str]| Path(names.iter().map(|name| PathStep::Attribute((*name).into())).collect());
+        let mut paths = Vec::new();
+        for (address, reason) in self.changes.iter().chain(&self.dependents) {
+            let address = address.as_str();
+            let places = [path(&["actions", address]), path(&["resources", address, "action"]), path(&["resources", address, "replaces"])];
+            paths.extend(places.map(|place| (place, reason.clone())));
+        }
+        for (address, reason) in &self.changes {
+            let step = |segment| match segment {
+                Segment::Field(name) | Segment::Hidden(name, _) => PathStep::Attribute(name.into()),
+                Segment::Index(index) => PathStep::Index(index),
+            };
+            let in_values = Path([path(&["values"]).0, address.segments().into_iter().map(step).collect(), path(&["id"]).0].concat());
+            paths.extend([in_values, path(&["resources", address.as_str(), "after", "id"])].map(|place| (place, reason.clone())));
+        }
+        if let Some(reason) = self.changes.values().next() {
+            paths.extend(["add", "change", "destroy", "replace"].map(|name| (path(&["summary", name]), reason.clone())));
+        }
+        paths
+    }
+}
+
+fn make_unknown(value: &mut Value, path: &[PathStep]) {
+    let Some((first, rest)) = path.split_first() else { return *value = Value::Unknown };
+    let member = match (value, first) {
+        (Value::Map(entries), PathStep::Attribute(name)) => entries.get_mut(name),
+        (Value::List(elements), PathStep::Index(index)) => usize::try_from(*index).ok().and_then(|index| elements.get_mut(index)),
+        _ => None,
+    };
+    member.into_iter().for_each(|member| make_unknown(member, rest));
+}

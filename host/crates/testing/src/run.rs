@@ -1,0 +1,94 @@
+//! Runs one test: its steps, and then the clean-up.
+
+use std::time::Instant;
+
+use pravo_specification::test::{TestFile, WrittenTest};
+use pravo_state::MemoryStore;
+use pravo_workspace::scratch::{Access, ScratchState};
+use pravo_workspace::{Error, Loader};
+
+use crate::clean_up;
+use crate::definition::{ProviderKind, Test};
+use crate::durable::{Durable, Manifest};
+use crate::recordings::Recordings;
+use crate::report::{Failure, Outcome, TestReport, locate};
+use crate::session::{Installation, Session};
+use crate::step::{Attempt, StepRun};
+use crate::suite::Options;
+
+pub(crate) struct TestRun<'a> {
+    pub(crate) root: &'a Loader,
+    pub(crate) options: &'a Options,
+    /// The file's path, relative to the root.
+    pub(crate) path: &'a str,
+    pub(crate) file: &'a TestFile,
+    pub(crate) written: &'a WrittenTest,
+    pub(crate) test: &'a Test,
+}
+
+impl TestRun<'_> {
+    pub(crate) async fn run(&self, installation: Result<Installation, Error>) -> TestReport {
+        let (begun, mut report) = (Instant::now(), TestReport::new(self.path, &self.written.name, Outcome::Passed));
+        if let Err(error) = async { self.run_with(installation?, &mut report).await }.await {
+            report.fail(Failure { location: locate(self.file.sources(), self.written.span), ..error.into() });
+        }
+        TestReport { elapsed: begun.elapsed(), ..report }
+    }
+
+    async fn run_with(&self, installation: Installation, report: &mut TestReport) -> Result<(), Error> {
+        let (unmocked, name, root) = (installation.unmocked(self.test)?, &self.written.name, self.root.directory());
+        let is_recorded = self.test.providers == ProviderKind::Recorded;
+        let recordings = is_recorded.then(|| Recordings::new(&root.join(self.path), name, self.options.record)).transpose()?;
+        // Providers may send the project ID, so a replay needs the one that was recorded.
+        let project = is_recorded.then(|| format!("{:.16}", blake3::hash(format!("{}\n{name}", self.path).as_bytes()).to_hex()));
+        let directory = installation.loader.directory();
+        let manifest = || Manifest::new(self.path, name, directory.strip_prefix(root).unwrap_or(directory), unmocked.clone(), project.clone());
+        let durable = self.options.creates_objects(self.test).then(|| Durable::create(self.root, manifest())).transpose()?;
+        let state = match &durable {
+            Some(durable) => ScratchState::Directory(durable.directory.clone()),
+            None => ScratchState::Memory(MemoryStore::new()?),
+        };
+        let session = Session { project, ..Session::new(self.root, installation, unmocked, state) };
+        self.steps(&session, durable.as_ref(), recordings.as_ref(), report).await;
+        if let Some(durable) = &durable
+            && let Err(failure) = clean_up::run(&session, durable, false).await
+        {
+            report.fail(failure);
+        }
+        recordings.filter(|_| report.outcome == Outcome::Passed).map_or(Ok(()), |recordings| recordings.save(self.test.steps.len()))
+    }
+
+    async fn steps(&self, session: &Session, durable: Option<&Durable>, recordings: Option<&Recordings>, report: &mut TestReport) {
+        let mut results = Vec::new();
+        for (index, (step, written)) in self.test.steps.iter().zip(&self.written.steps).enumerate() {
+            let (run, mut attempt) = (StepRun { file: self.file, test: self.written, step, earlier: &results, session, durable }, Attempt::default());
+            let result = self.step(&run, recordings, &mut attempt).await;
+            report.plans.extend(attempt.plan.filter(|_| self.options.keeps_plans).map(|plan| (step.label(index), plan)));
+            match result {
+                Ok(result) => results.push(result),
+                Err(failure) => {
+                    let summary = format!("{}: {}", step.label(index), failure.summary);
+                    return report.fail(Failure { summary, location: locate(self.file.sources(), written.span), ..failure });
+                }
+            }
+        }
+    }
+
+    async fn step(
+        &self,
+        run: &StepRun<'_>,
+        recordings: Option<&Recordings>,
+        attempt: &mut Attempt,
+    ) -> Result<pravo_specification::test::StepResult, Failure> {
+        let check_interrupt = || if self.options.interrupt.level() > 0 { Err(Failure::new("it was interrupted")) } else { Ok(()) };
+        check_interrupt()?;
+        let access = match recordings {
+            Some(recordings) => recordings.access(run.earlier.len())?,
+            None if run.durable.is_some() => Access::Real,
+            None => Access::Nothing,
+        };
+        let result = run.run(access, attempt).await;
+        check_interrupt()?;
+        result.and_then(|result| recordings.map_or(Ok(()), |recordings| recordings.check(run.earlier.len())).map(|()| result))
+    }
+}

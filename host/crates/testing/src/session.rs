@@ -1,0 +1,103 @@
+//! What the steps of one test share: a lock file, providers and a state.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use pravo_diag::Diagnostic;
+use pravo_workspace::providers::CachedSchemas;
+use pravo_workspace::scratch::{Access, Scratch, ScratchState};
+use pravo_workspace::values::{from_json, some_of};
+use pravo_workspace::{Error, Loader, Parameters, VariableFile, VariableOption};
+use serde_json::Value as Json;
+
+use crate::definition::{Inputs, ProviderKind, Test};
+use crate::mock::{Mocks, Settings};
+
+const LOCK_FILE: &str = "pravo.lock";
+const PROVIDERS: &str = "pravo.dev/providers/";
+
+/// A directory with a lock file, and the schemas of its providers.
+#[derive(Clone)]
+pub(crate) struct Installation {
+    pub(crate) loader: Loader,
+    pub(crate) schemas: Arc<CachedSchemas>,
+}
+
+impl Installation {
+    /// The test's directory if that has a lock file, and the root otherwise.
+    pub(crate) fn directory_of(root: &Loader, test: &Test) -> Result<PathBuf, Error> {
+        let own = resolve(root, test.directory.as_deref())?;
+        Ok(if own.join(LOCK_FILE).exists() { own } else { root.directory().to_owned() })
+    }
+
+    pub(crate) fn load(root: &Loader, directory: &Path) -> Result<Self, Error> {
+        root.check_lock_file()?;
+        let loader = root.for_directory(directory);
+        Ok(Self { schemas: Arc::new(CachedSchemas::load(&loader)?), loader })
+    }
+
+    /// The import paths of the providers that a test runs.
+    pub(crate) fn unmocked(&self, test: &Test) -> Result<BTreeSet<String>, Error> {
+        let locked: BTreeSet<String> = self.schemas.packages().map(str::to_owned).collect();
+        let find = |name: &String| {
+            locked.get(name).or_else(|| locked.get(&format!("{PROVIDERS}{name}"))).cloned().ok_or_else(|| {
+                let names = some_of(locked.iter().map(|package| package.trim_start_matches(PROVIDERS)), 20);
+                Error::of(Diagnostic::error("test.provider", format!("{name} is not in {LOCK_FILE}")).with_help(format!("it has {names}")))
+            })
+        };
+        let named = test.real.iter().chain(&test.mocked).map(find).collect::<Result<_, _>>()?;
+        Ok(if test.providers == ProviderKind::Mock { named } else { &locked - &named })
+    }
+}
+
+pub(crate) struct Session {
+    pub(crate) root: Loader,
+    pub(crate) installation: Installation,
+    pub(crate) mocks: Arc<Mocks>,
+    pub(crate) unmocked: BTreeSet<String>,
+    pub(crate) state: ScratchState,
+    pub(crate) project: Option<String>,
+}
+
+impl Session {
+    pub(crate) fn new(root: &Loader, installation: Installation, unmocked: BTreeSet<String>, state: ScratchState) -> Self {
+        Self { root: root.clone(), mocks: Arc::new(Mocks::new(installation.schemas.clone())), installation, unmocked, state, project: None }
+    }
+
+    /// Prepares the mocks, and returns the loader for one step or for the clean-up.
+    pub(crate) fn loader(&self, inputs: &Inputs, access: Access, is_clean_up: bool) -> Result<Loader, Error> {
+        let source = resolve(&self.root, inputs.directory.as_deref())?;
+        self.mocks.configure(Settings::decode(&from_json(&inputs.mock)).map_err(Error::of)?).map_err(Error::of)?;
+        let overlay = inputs.files.iter().map(|(name, text)| (source.join(name), text.as_str())).collect();
+        let scratch = Scratch {
+            state: self.state.clone(),
+            source,
+            roots: inputs.roots.iter().map(|(name, values)| (name.clone(), from_json(values))).collect(),
+            mocks: self.mocks.clone(),
+            unmocked: self.unmocked.clone(),
+            access,
+            project: self.project.clone(),
+            is_clean_up,
+        };
+        Ok(self.installation.loader.clone().with_parameters(self.parameters(inputs)).with_overlay(overlay).with_scratch(scratch))
+    }
+
+    fn parameters(&self, inputs: &Inputs) -> Parameters {
+        let mut parameters = self.root.parameters().clone();
+        let tag = |(name, value): (&String, &Json)| format!("{name}={}", value.as_str().map_or_else(|| value.to_string(), str::to_owned));
+        parameters.tags.extend(inputs.tags.iter().map(tag));
+        if !inputs.variables.is_empty() {
+            let text = format!("{:#}", Json::Object(inputs.variables.clone()));
+            parameters.variables.push(VariableOption::File(VariableFile::with_text("variables.json".into(), text)));
+        }
+        parameters
+    }
+}
+
+/// A directory that a test names. For a pull request, it must be in the checkout.
+fn resolve(root: &Loader, directory: Option<&Path>) -> Result<PathBuf, Error> {
+    let Some(directory) = directory else { return Ok(root.directory().to_owned()) };
+    let path = root.directory().join(directory);
+    root.scope().check(&path).and_then(|()| path.canonicalize()).map_err(|error| Error::file("find the directory", directory, &error))
+}

@@ -1,0 +1,233 @@
+//! Runs one step, and checks it.
+
+use std::sync::{Mutex, PoisonError};
+
+use async_trait::async_trait;
+use pravo_diag::Diagnostic;
+use pravo_specification::test::{StepResult, TestFile, WrittenTest};
+use pravo_workspace::scratch::Access;
+use pravo_workspace::values::some_of;
+use pravo_workspace::{CheckedPlan, Error, PlanOptions, Refresh, Reviewer, Workspace, require_complete};
+
+use crate::definition::{Command, Step};
+use crate::durable::Durable;
+use crate::found::{self, Doubts};
+use crate::report::{Failure, locate};
+use crate::session::Session;
+use crate::takeover;
+
+/// The codes of errors that say that a step could not be tried. A test that expects a vague error must not pass because of one.
+const SETUP_ERRORS: [&str; 5] = ["test.", "init.", "approvals.", "specification.provider", "engine.interrupted"];
+
+pub(crate) struct StepRun<'a> {
+    pub(crate) file: &'a TestFile,
+    pub(crate) test: &'a WrittenTest,
+    pub(crate) step: &'a Step,
+    /// The results of the steps before it.
+    pub(crate) earlier: &'a [StepResult],
+    pub(crate) session: &'a Session,
+    /// Present if the test creates real objects.
+    pub(crate) durable: Option<&'a Durable>,
+}
+
+/// What has happened in a step, whether or not it was expected.
+#[derive(Default)]
+pub(crate) struct Attempt {
+    pub(crate) plan: Option<CheckedPlan>,
+    doubts: Doubts,
+    is_applied: bool,
+    errors: Vec<Error>,
+}
+
+impl StepRun<'_> {
+    pub(crate) async fn run(&self, access: Access, attempt: &mut Attempt) -> Result<StepResult, Failure> {
+        let loader = self.session.loader(&self.step.inputs, access, false)?;
+        let workspace = match loader.open_with(self.step.command == Command::Destroy) {
+            Ok(workspace) => workspace,
+            Err(error) => {
+                attempt.errors.push(error);
+                return self.check_diagnostics(attempt).and_then(|()| self.without_plan());
+            }
+        };
+        self.check_variables(&workspace)?;
+        if let Err(error) = self.execute(&workspace, attempt).await {
+            attempt.errors.push(error);
+        }
+        self.check_diagnostics(attempt)?;
+        let Some(plan) = &attempt.plan else { return self.without_plan() };
+        let is_needed = self.expects() || self.file.mentions("result");
+        let result =
+            if is_needed { found::collect(self.file, &workspace, plan, attempt.is_applied, &attempt.doubts).await? } else { found::nothing() };
+        self.compare(&result)?;
+        if attempt.is_applied && attempt.errors.is_empty() {
+            check_second_plan(&workspace).await?;
+        }
+        Ok(result)
+    }
+
+    async fn execute(&self, workspace: &Workspace, attempt: &mut Attempt) -> Result<(), Error> {
+        let mut options = PlanOptions::default();
+        options.policies = self.step.inputs.policies.iter().map(|policy| self.policy_path(policy)).collect();
+        if self.step.command == Command::Plan {
+            return self.review(workspace, &workspace.plan(&options).await?, attempt);
+        }
+        let pending = workspace.lock()?.plan(&options).await?;
+        self.review(workspace, pending.plan(), attempt)?;
+        if !attempt.errors.is_empty() {
+            return Ok(());
+        }
+        if let Some(durable) = self.durable {
+            durable.before_apply(Some(&self.step.inputs), workspace, pending.plan())?;
+        }
+        let rounds = Rounds { run: self, workspace, errors: Mutex::default() };
+        let applied = pending.apply(&rounds).await;
+        attempt.is_applied = true;
+        attempt.errors.extend(rounds.errors.into_inner().unwrap_or_else(PoisonError::into_inner));
+        if let Some(durable) = self.durable {
+            durable.after_apply(&*workspace.view()?)?;
+        }
+        require_complete(applied?).map(drop)
+    }
+
+    /// Policies are relative to the root, but the loader may be in a fixture's directory.
+    fn policy_path(&self, policy: &std::path::Path) -> std::path::PathBuf {
+        let root = self.session.root.directory();
+        if self.session.installation.loader.directory() == root { policy.to_owned() } else { root.join(policy) }
+    }
+
+    fn review(&self, workspace: &Workspace, plan: &CheckedPlan, attempt: &mut Attempt) -> Result<(), Error> {
+        attempt.plan = Some(plan.clone());
+        attempt.errors.extend(errors_in(plan));
+        attempt.doubts = self.doubts(workspace, plan)?;
+        if let Some(reason) = attempt.doubts.changes.values().next().filter(|_| !self.step.inputs.policies.is_empty()) {
+            return Err(Error::of(Diagnostic::error("test.mock", "the plan cannot be checked against the test's policies").with_help(reason)));
+        }
+        self.refuse_takeover(workspace, plan)
+    }
+
+    fn refuse_takeover(&self, workspace: &Workspace, plan: &CheckedPlan) -> Result<(), Error> {
+        if self.durable.is_some() { takeover::refuse(self.session, workspace, plan) } else { Ok(()) }
+    }
+
+    fn doubts(&self, workspace: &Workspace, plan: &CheckedPlan) -> Result<Doubts, Error> {
+        let mut doubts = Doubts::default();
+        for (address, attributes) in self.session.mocks.undecided(plan.document()) {
+            let reason = format!("the mock cannot know whether a change of {} replaces {address}; say so in the test's mock", some_of(attributes, 5));
+            doubts.changes.insert(address, reason);
+        }
+        let (view, mut open) = (workspace.view()?, Vec::from_iter(doubts.changes.clone()));
+        while let Some((address, reason)) = open.pop() {
+            for (dependent, _) in view.dependents(&[address])? {
+                if !doubts.changes.contains_key(&dependent) && doubts.dependents.insert(dependent.clone(), reason.clone()).is_none() {
+                    open.push((dependent, reason.clone()));
+                }
+            }
+        }
+        Ok(doubts)
+    }
+
+    /// A file of variables may set some that are not declared, which in a test is a mistake.
+    fn check_variables(&self, workspace: &Workspace) -> Result<(), Error> {
+        let is_declared = |name: &str| workspace.root().project().is_some_and(|tree| tree.module.variables.contains_key(name));
+        match self.step.inputs.variables.keys().find(|name| !is_declared(name)) {
+            Some(name) => Err(Error::message("test.variables", format!("the project has no variable {name}"))),
+            None => Ok(()),
+        }
+    }
+
+    fn check_diagnostics(&self, attempt: &Attempt) -> Result<(), Failure> {
+        let failure = |summary: String, found: &[Error]| Err(Failure::new(summary).with_errors(found.to_vec()));
+        let only_errors = |found: &Error| Error::new(found.diagnostics.iter().filter(|one| one.is_error()).cloned().collect(), found.sources.clone());
+        let errors: Vec<Error> = attempt.errors.iter().map(only_errors).collect();
+        let is_setup = |error: &Diagnostic| SETUP_ERRORS.iter().any(|code| error.code.starts_with(code));
+        match &self.step.error {
+            _ if errors.iter().flat_map(|error| &error.diagnostics).any(is_setup) => return failure("it cannot be run".to_owned(), &attempt.errors),
+            None if !errors.is_empty() => return failure("it failed".to_owned(), &attempt.errors),
+            Some(expected) if errors.is_empty() => {
+                let doubt = attempt.doubts.changes.values().next().map(|reason| format!(" ({reason})")).unwrap_or_default();
+                return failure(format!("it succeeded, but the error {expected} was expected{doubt}"), &[]);
+            }
+            Some(expected) if !expected.is_among(&errors) => return failure(format!("no error matches {expected}; {}", codes(&errors)), &errors),
+            _ => {}
+        }
+        let Some(expected) = &self.step.warnings else { return Ok(()) };
+        let warnings = Vec::from_iter(attempt.plan.iter().map(|plan| Error::new(plan.document().warnings.clone(), plan.sources().clone())));
+        match expected.iter().find(|expected| !expected.is_among(&warnings)) {
+            Some(missing) => failure(format!("no warning matches {missing}; {}", codes(&warnings)), &warnings),
+            None if expected.is_empty() && warnings.iter().any(|found| !found.diagnostics.is_empty()) => {
+                failure("it has warnings".to_owned(), &warnings)
+            }
+            None => Ok(()),
+        }
+    }
+
+    fn expects(&self) -> bool {
+        self.test.steps.get(self.earlier.len()).is_some_and(|step| step.expected.is_some())
+    }
+
+    fn without_plan(&self) -> Result<StepResult, Failure> {
+        if self.expects() {
+            Err(Failure::new("it failed as expected, but before there was a plan to compare expect with"))
+        } else {
+            Ok(found::nothing())
+        }
+    }
+
+    fn compare(&self, result: &StepResult) -> Result<(), Failure> {
+        let mismatches = if self.expects() { self.file.compare(self.test, self.earlier, result).map_err(Error::from)? } else { Vec::new() };
+        if mismatches.is_empty() {
+            return Ok(());
+        }
+        let mismatches = mismatches.into_iter().map(|mismatch| (locate(self.file.sources(), mismatch.span), mismatch)).collect();
+        Err(Failure { mismatches, ..Failure::new("the result is not as expected") })
+    }
+}
+
+/// The errors of a plan that could be computed, but cannot be applied in full.
+pub(crate) fn errors_in(plan: &CheckedPlan) -> Vec<Error> {
+    let violations = plan.violations().map(|(violation, sources)| Error::new(vec![violation.clone()], sources.clone()));
+    violations.chain((!plan.blocked().is_empty()).then(|| Error::new(plan.blocked().to_vec(), plan.sources().clone()))).collect()
+}
+
+/// The text of a diagnostic shows neither its code nor its path.
+fn codes(found: &[Error]) -> String {
+    let described =
+        Vec::from_iter(found.iter().flat_map(|found| &found.diagnostics).map(|one| format!("{{code: {:?}, path: {:?}}}", one.code, one.path)));
+    if described.is_empty() { "there are none".to_owned() } else { format!("found {}", some_of(described, 5)) }
+}
+
+async fn check_second_plan(workspace: &Workspace) -> Result<(), Failure> {
+    let mut options = PlanOptions::default();
+    options.refresh = Some(Refresh::All);
+    let plan = workspace.plan(&options).await.map_err(|error| Failure::new("the plan after the apply failed").with_errors([error]))?;
+    if found::is_settled(&plan) {
+        Ok(())
+    } else {
+        Err(Failure { plan: Some(Box::new(plan)), ..Failure::new("the plan after the apply is not empty") })
+    }
+}
+
+/// Checks the further rounds of an apply in the same way as the first.
+struct Rounds<'a> {
+    run: &'a StepRun<'a>,
+    workspace: &'a Workspace,
+    errors: Mutex<Vec<Error>>,
+}
+
+impl Rounds<'_> {
+    fn add(&self, errors: impl IntoIterator<Item = Error>) {
+        self.errors.lock().unwrap_or_else(PoisonError::into_inner).extend(errors);
+    }
+}
+
+#[async_trait]
+impl Reviewer for Rounds<'_> {
+    fn show(&self, _reason: pravo_workspace::FollowUp, plan: &CheckedPlan) {
+        self.add(errors_in(plan));
+    }
+
+    async fn approve(&self, plan: &CheckedPlan) -> bool {
+        let noted = || self.run.durable.map_or(Ok(()), |durable| durable.before_apply(None, self.workspace, plan));
+        self.run.refuse_takeover(self.workspace, plan).and_then(|()| noted()).map_err(|error| self.add([error])).is_ok()
+    }
+}

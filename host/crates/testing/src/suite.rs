@@ -1,0 +1,185 @@
+//! Finds the tests of a root, and runs them on several threads.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::num::NonZeroUsize;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex, PoisonError, mpsc};
+use std::{io, thread};
+
+use pravo_diag::Diagnostic;
+use pravo_specification::load::{Reader, Tags};
+use pravo_specification::test::TestFile;
+use pravo_workspace::{Error, Interrupt, Loader};
+use regex::Regex;
+use tokio::runtime::Handle;
+
+use crate::definition::{ProviderKind, Test};
+use crate::report::{Failure, Outcome, TestReport};
+use crate::run::TestRun;
+use crate::session::Installation;
+
+const SUFFIX: &str = "_test.cue";
+const DIRECTORY: &str = "tests";
+/// The stack size of a thread that runs tests. It matches that of the main thread.
+const STACK: usize = 8 << 20;
+
+/// The options of `pravo test`.
+#[derive(Default)]
+pub struct Options {
+    pub files: Vec<PathBuf>,
+    /// A regular expression for the names of tests.
+    pub pattern: Option<String>,
+    pub real: bool,
+    pub record: bool,
+    pub parallelism: Option<NonZeroUsize>,
+    pub keeps_plans: bool,
+    pub interrupt: Interrupt,
+}
+
+impl Options {
+    pub(crate) fn creates_objects(&self, test: &Test) -> bool {
+        match test.providers {
+            ProviderKind::Mock => false,
+            ProviderKind::Recorded => self.record,
+            ProviderKind::Real => self.real,
+        }
+    }
+}
+
+/// The selected tests of a root.
+pub struct Suite {
+    root: Loader,
+    options: Options,
+    entries: Vec<Entry>,
+    /// By directory, so that each schema is read once.
+    installations: Mutex<BTreeMap<PathBuf, Result<Installation, Error>>>,
+}
+
+/// A test, or a file that cannot be read.
+struct Entry {
+    path: String,
+    test: Result<Selected, Error>,
+}
+
+struct Selected {
+    file: Arc<TestFile>,
+    /// Its position in the file.
+    index: usize,
+    test: Test,
+}
+
+impl Suite {
+    /// Reads the test files. One that has errors counts as a failed test.
+    pub fn load(root: &Loader, options: Options) -> Result<Self, Error> {
+        let pattern = Regex::new(options.pattern.as_deref().unwrap_or_default());
+        let pattern = pattern.map_err(|error| Error::message("test.filter", format!("--run is not a regular expression: {error}")))?;
+        let mut entries = Vec::new();
+        for path in selected_files(root, &options.files)? {
+            let tests = match read(root, &path, &pattern) {
+                Ok(tests) => tests.into_iter().map(Ok).collect(),
+                Err(error) => vec![Err(error)],
+            };
+            entries.extend(tests.into_iter().map(|test| Entry { path: path.display().to_string(), test }));
+        }
+        if entries.is_empty() {
+            return Err(Error::message("test.filter", format!("no test has a name that matches {:?}", pattern.as_str())));
+        }
+        Ok(Self { root: root.clone(), options, entries, installations: Mutex::default() })
+    }
+
+    /// Runs the tests, and reports them in order, with those that create real objects last. This blocks, and needs Tokio's multi-threaded runtime.
+    pub fn run(&self, mut report: impl FnMut(TestReport)) {
+        let creates_objects = |entry: &&Entry| entry.test.as_ref().is_ok_and(|selected| self.options.creates_objects(&selected.test));
+        let (real, others): (Vec<&Entry>, Vec<&Entry>) = self.entries.iter().partition(creates_objects);
+        let threads = self.options.parallelism;
+        self.run_all(&others, threads.or_else(|| thread::available_parallelism().ok()), &mut report);
+        self.run_all(&real, threads, &mut report);
+    }
+
+    fn run_all(&self, entries: &[&Entry], threads: Option<NonZeroUsize>, report: &mut impl FnMut(TestReport)) {
+        let (next, runtime, (sender, receiver)) = (&AtomicUsize::new(0), &Handle::current(), mpsc::channel());
+        let work = move |sender: mpsc::Sender<_>| {
+            let claimed = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed)).map_while(|index| Some((index, entries.get(index)?)));
+            claimed.for_each(|(index, entry)| _ = sender.send((index, runtime.block_on(self.run_one(entry)))));
+        };
+        thread::scope(|scope| {
+            let spawn = |sender| thread::Builder::new().stack_size(STACK).spawn_scoped(scope, move || work(sender)).ok();
+            let started = (0..threads.map_or(1, NonZeroUsize::get).min(entries.len())).filter_map(|_| spawn(sender.clone())).count();
+            if started == 0 {
+                work(sender)
+            } else {
+                drop(sender)
+            }
+            let (mut finished, mut reported) = (BTreeMap::new(), 0);
+            for (index, result) in receiver {
+                finished.insert(index, result);
+                while let Some(result) = finished.remove(&reported) {
+                    report(result);
+                    reported += 1;
+                }
+            }
+        });
+    }
+
+    async fn run_one(&self, Entry { path, test }: &Entry) -> TestReport {
+        let found = test.as_ref().map(|Selected { file, index, test }| (file, file.tests.get(*index), test));
+        let Ok((file, Some(written), test)) = found else {
+            let mut report = TestReport::new(path, "", Outcome::Failed);
+            report.fail(Failure::new("the file has errors").with_errors(found.err().cloned()));
+            return report;
+        };
+        match self.reason_to_skip(test) {
+            Some(reason) => TestReport::new(path, &written.name, Outcome::Skipped(reason)),
+            None => TestRun { root: &self.root, options: &self.options, path, file, written, test }.run(self.installation(test)).await,
+        }
+    }
+
+    fn reason_to_skip(&self, test: &Test) -> Option<&'static str> {
+        match test.providers {
+            _ if self.options.interrupt.level() > 0 => Some("interrupted"),
+            kind if !self.root.is_reviewed() && (kind != ProviderKind::Mock || !test.real.is_empty()) => Some("a pull request may run only mocks"),
+            ProviderKind::Real if !self.options.real => Some("needs --real"),
+            _ => None,
+        }
+    }
+
+    fn installation(&self, test: &Test) -> Result<Installation, Error> {
+        let mut installations = self.installations.lock().unwrap_or_else(PoisonError::into_inner);
+        let entry = installations.entry(Installation::directory_of(&self.root, test)?);
+        entry.or_insert_with_key(|directory| Installation::load(&self.root, directory)).clone()
+    }
+}
+
+/// The test files relative to the root, sorted. If any are named, only those.
+fn selected_files(root: &Loader, named: &[PathBuf]) -> Result<BTreeSet<PathBuf>, Error> {
+    let mut all = BTreeSet::new();
+    for directory in ["", DIRECTORY].map(Path::new).into_iter().filter(|directory| root.directory().join(directory).is_dir()) {
+        let names = root
+            .directory()
+            .join(directory)
+            .read_dir()
+            .and_then(|entries| entries.map(|entry| Ok(entry?.file_name())).collect::<io::Result<Vec<_>>>());
+        let is_test = |name: &str| name.ends_with(SUFFIX) && !name.starts_with(['.', '_']);
+        let names = names.map_err(|error| Error::file("read", &root.directory().join(directory), &error))?;
+        all.extend(names.into_iter().filter(|name| is_test(&name.to_string_lossy())).map(|name| directory.join(name)));
+    }
+    let help = format!("tests are in files named *{SUFFIX}, in the root's directory or in {DIRECTORY}/");
+    let missing = |summary: String| Error::of(Diagnostic::error("test.filter", summary).with_help(&help));
+    if all.is_empty() {
+        return Err(missing(format!("there are no tests in {}", root.directory().display())));
+    }
+    let real = |path: &Path| root.directory().join(path).canonicalize().ok();
+    let find = |name: &PathBuf| {
+        let found = real(name).and_then(|wanted| all.iter().find(|path| real(path).as_ref() == Some(&wanted)));
+        found.cloned().ok_or_else(|| missing(format!("{} is not a test file of this root", name.display())))
+    };
+    if named.is_empty() { Ok(all.clone()) } else { named.iter().map(find).collect() }
+}
+
+fn read(root: &Loader, path: &Path, pattern: &Regex) -> Result<Vec<Selected>, Error> {
+    let reader = Reader::within(root.directory(), Tags::default(), root.scope())?.with_store(root.modules());
+    let file = Arc::new(TestFile::load(reader, &root.directory().join(path), root.parameters().options().limits)?);
+    let matching = file.tests.iter().enumerate().filter(|(_, written)| pattern.is_match(&written.name));
+    matching.map(|(index, written)| Ok(Selected { file: file.clone(), index, test: Test::of(&file, written)? })).collect()
+}

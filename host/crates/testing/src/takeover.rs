@@ -1,0 +1,55 @@
+//! Refuses plans that would put an existing object into a test's state, because the clean-up would destroy it.
+
+use pravo_diag::Diagnostic;
+use pravo_model::plan::{Action, ResourceChange};
+use pravo_model::{Address, Value};
+use pravo_workspace::{CheckedPlan, Error, Workspace};
+
+use crate::session::Session;
+
+/// Attributes with which Terraform's providers let a create replace an object that exists.
+const OVERWRITING: [&str; 3] = ["allow_overwrite", "overwrite", "overwrite_on_create"];
+/// Types whose create adopts an object that comes with the account.
+const ADOPTING: &str = "aws_default_";
+/// Types whose create overwrites a file.
+const FILES: [&str; 2] = ["local_file", "local_sensitive_file"];
+
+pub(crate) fn refuse(session: &Session, workspace: &Workspace, plan: &CheckedPlan) -> Result<(), Error> {
+    let real = plan.document().changes.iter().filter(|change| session.unmocked.contains(&change.provider));
+    let mut errors: Vec<Diagnostic> = real.filter_map(|change| Some(refusal(&change.address, &takeover(session, workspace, change)?))).collect();
+    // These are planned only after the first round has changed something.
+    if !plan.held_back().is_empty() {
+        pravo_engine::for_each_body(&workspace.loaded().front_end(), |body| {
+            let is_imported = body.meta.import.is_some() || body.meta.import_identity.is_some();
+            errors.extend((is_imported && plan.held_back().contains(&body.address)).then(|| refusal(&body.address, "it is imported")));
+        })?;
+    }
+    if errors.is_empty() { Ok(()) } else { Err(Error::new(errors, plan.sources().clone())) }
+}
+
+fn refusal(address: &Address, why: &str) -> Diagnostic {
+    Diagnostic::error("test.takeover", format!("{address} would take over an object that the test has not created: {why}"))
+        .with_path(address.as_str())
+        .with_help("a test destroys everything in its state; use a tag or a fixture to give it an object of its own, or use mocks")
+}
+
+fn takeover(session: &Session, workspace: &Workspace, change: &ResourceChange) -> Option<String> {
+    if change.import.is_some() {
+        return Some("it is imported".to_owned());
+    }
+    if change.action != Action::Create && !change.action.is_replace() {
+        return None;
+    }
+    let may_be_set = |name: &str| matches!(change.after.attribute(name), Value::Bool(true));
+    let schema = workspace.providers().schema(&change.provider).ok();
+    let preexisting = schema.as_ref().and_then(|schema| schema.features(&change.type_name)?.preexisting.as_ref());
+    let file = change.after.attribute("filename").as_str().filter(|name| change.before.attribute("filename").as_str() != Some(name));
+    let exists = |name: &str| session.installation.loader.directory().join(name).symlink_metadata().is_ok();
+    if preexisting.is_some_and(|name| may_be_set(name)) || FILES.contains(&change.type_name.as_str()) && file.is_some_and(exists) {
+        Some("it already exists".to_owned())
+    } else if change.type_name.starts_with(ADOPTING) {
+        Some(format!("{} adopts the account's own", change.type_name))
+    } else {
+        OVERWRITING.into_iter().find(|name| may_be_set(name)).map(|name| format!("{name} is set"))
+    }
+}

@@ -1,0 +1,113 @@
+//! `pravo test`
+
+use std::num::NonZeroUsize;
+use std::path::PathBuf;
+
+use clap::{Parser, ValueHint};
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_testing::{Leftover, Options, Suite};
+
+use crate::context::{self, CommandContext};
+use crate::exit::{Done, Failure, Outcome};
+use crate::render::junit;
+use crate::render::test::{self as render, Totals};
+
+/// Run the tests of the specification
+#[derive(Clone, Debug, Parser)]
+#[command(
+    name = "test",
+    after_help = "Examples:\n  pravo test\n  pravo test tests/stages_test.cue --run prod --verbose\n  pravo test --real --junit report.xml"
+)]
+pub(crate) struct Test {
+    /// Run only the tests in these files
+    #[arg(value_name = "FILE", value_hint = ValueHint::FilePath)]
+    files: Vec<PathBuf>,
+    /// Run only the tests whose names match this regular expression
+    #[arg(long, value_name = "PATTERN")]
+    run: Option<String>,
+    /// Also run the tests that create real objects
+    #[arg(long)]
+    real: bool,
+    /// Run the recorded tests against the real services, and replace their recordings
+    #[arg(long)]
+    record: bool,
+    /// Run this many tests at a time [default: the number of processors; 1 with real objects]
+    #[arg(long, value_name = "N")]
+    parallelism: Option<NonZeroUsize>,
+    /// Show the plan of each step
+    #[arg(long, conflicts_with = "json")]
+    verbose: bool,
+    /// Print the results as JSON
+    #[arg(long)]
+    json: bool,
+    /// Also write the results to this file as JUnit XML
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    junit: Option<PathBuf>,
+    /// Destroy the objects that earlier tests have left, and run no tests
+    #[arg(long, conflicts_with_all = ["files", "run", "real", "record", "parallelism", "verbose", "json", "junit"])]
+    clean_up: bool,
+    /// With --clean-up, assume that interrupted creates have left no objects
+    #[arg(long, requires = "clean_up")]
+    retry_all: bool,
+}
+
+pub(super) async fn run(context: &CommandContext, arguments: &Test) -> Outcome {
+    if arguments.real || arguments.record || arguments.clean_up {
+        context::trust(context.base.environment()).require_review("create or destroy real objects in tests")?;
+    }
+    if arguments.clean_up {
+        return clean_up(context, arguments.retry_all).await;
+    }
+    check_leftovers(context, arguments.real || arguments.record)?;
+    let Test { files, run: pattern, real, record, parallelism, verbose: keeps_plans, .. } = arguments.clone();
+    let suite = Suite::load(&context.base, Options { files, pattern, real, record, parallelism, keeps_plans, interrupt: context.interrupt.clone() })?;
+    let (terminal, mut reports) = (&context.terminal, Vec::new());
+    tokio::task::block_in_place(|| {
+        suite.run(|report| {
+            if !arguments.json {
+                terminal.print(&render::to_text(&report, terminal.out));
+            }
+            reports.push(report);
+        });
+    });
+    let totals = Totals::of(&reports);
+    terminal.line(&if arguments.json { render::to_json(&reports).to_string() } else { format!("\n{totals}") });
+    if let Some(file) = &arguments.junit {
+        pravo_files::replace(file, junit::document(&reports).as_bytes()).map_err(|error| Failure::file("write", file, &error))?;
+    }
+    if totals.passed + totals.failed == 0 {
+        return Err(Failure::message("test.skipped", "all tests were skipped"));
+    }
+    Ok(if totals.failed == 0 && context.interrupt.level() == 0 { Done::Success } else { Done::Failed })
+}
+
+/// New objects could collide with those that are left.
+fn check_leftovers(context: &CommandContext, creates_objects: bool) -> Result<(), Failure> {
+    let kind = if creates_objects { Diagnostic::error } else { Diagnostic::warning };
+    let describe = |leftover: Leftover| {
+        kind("test.leftover", format!("an earlier test may have left real objects: {}", leftover.name())).with_help("run pravo test --clean-up")
+    };
+    let diagnostics: Vec<Diagnostic> = Leftover::all(&context.base)?.into_iter().map(describe).collect();
+    if creates_objects && !diagnostics.is_empty() {
+        return Err(Failure::new(diagnostics, SourceMap::new()));
+    }
+    context.terminal.report(&diagnostics, &SourceMap::new());
+    Ok(())
+}
+
+async fn clean_up(context: &CommandContext, retry_all: bool) -> Outcome {
+    let (terminal, leftovers, mut done) = (&context.terminal, Leftover::all(&context.base)?, Done::Success);
+    if leftovers.is_empty() {
+        terminal.line("There is nothing to clean up.");
+    }
+    for leftover in leftovers {
+        match leftover.clean_up(&context.base, retry_all).await {
+            Ok(()) => terminal.line(&format!("Cleaned up {}", leftover.name())),
+            Err(failure) => {
+                terminal.print(&format!("{}: {}", leftover.name(), render::failure_text(&failure, terminal.out)));
+                done = Done::Failed;
+            }
+        }
+    }
+    Ok(done)
+}
