@@ -30,4 +30,5 @@ mod sdk;
 mod services;
 mod teams;
 mod terraform;
+mod testing;
 mod tfstate;

@@ -28,6 +28,7 @@ pages! {
         from_terraform,
         pipelines,
         quick_start,
+        testing,
     ],
     concepts in "docs/concepts": [
         authentication,

@@ -7,6 +7,7 @@ use pravo_specification::test::Mismatch;
 use pravo_workspace::{CheckedPlan, Error};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[doc(hidden)]
 pub enum Outcome {
     Passed,
     Failed,
@@ -14,6 +15,7 @@ pub enum Outcome {
     Skipped(&'static str),
 }
 
+#[doc(hidden)]
 pub struct TestReport {
     /// Relative to the root.
     pub file: String,
@@ -40,6 +42,7 @@ impl TestReport {
 
 /// Why a test failed.
 #[derive(Default)]
+#[doc(hidden)]
 pub struct Failure {
     pub summary: String,
     /// `FILE:LINE:COLUMN` of the test or the step.

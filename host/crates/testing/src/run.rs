@@ -72,6 +72,10 @@ impl TestRun<'_> {
                 }
             }
         }
+        if let unused @ [_, ..] = &*session.mocks.unused_overrides() {
+            let failure = Failure::new("an override has no effect").with_errors(unused.iter().cloned().map(Error::of));
+            report.fail(Failure { location: locate(self.file.sources(), self.written.span), ..failure });
+        }
     }
 
     async fn step(

@@ -68,7 +68,7 @@ impl Session {
     /// Prepares the mocks, and returns the loader for one step or for the clean-up.
     pub(crate) fn loader(&self, inputs: &Inputs, access: Access, is_clean_up: bool) -> Result<Loader, Error> {
         let source = resolve(&self.root, inputs.directory.as_deref())?;
-        self.mocks.configure(Settings::decode(&from_json(&inputs.mock)).map_err(Error::of)?).map_err(Error::of)?;
+        self.mocks.set(Settings::decode(&from_json(&inputs.mock)).map_err(Error::of)?).map_err(Error::of)?;
         let overlay = inputs.files.iter().map(|(name, text)| (source.join(name), text.as_str())).collect();
         let scratch = Scratch {
             state: self.state.clone(),

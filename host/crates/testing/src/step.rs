@@ -111,9 +111,9 @@ impl StepRun<'_> {
 
     fn doubts(&self, workspace: &Workspace, plan: &CheckedPlan) -> Result<Doubts, Error> {
         let mut doubts = Doubts::default();
-        for (address, attributes) in self.session.mocks.undecided(plan.document()) {
-            let reason = format!("the mock cannot know whether a change of {} replaces {address}; say so in the test's mock", some_of(attributes, 5));
-            doubts.changes.insert(address, reason);
+        for change in self.session.mocks.uncertain_changes() {
+            let Diagnostic { summary, help, .. } = change.diagnostic();
+            doubts.changes.insert(change.address, format!("{summary}; {help}"));
         }
         let (view, mut open) = (workspace.view()?, Vec::from_iter(doubts.changes.clone()));
         while let Some((address, reason)) = open.pop() {
@@ -142,7 +142,10 @@ impl StepRun<'_> {
         let is_setup = |error: &Diagnostic| SETUP_ERRORS.iter().any(|code| error.code.starts_with(code));
         match &self.step.error {
             _ if errors.iter().flat_map(|error| &error.diagnostics).any(is_setup) => return failure("it cannot be run".to_owned(), &attempt.errors),
-            None if !errors.is_empty() => return failure("it failed".to_owned(), &attempt.errors),
+            None if !errors.is_empty() => {
+                let advice = self.session.mocks.advice().map(|advice| format!(" ({advice})")).unwrap_or_default();
+                return failure(format!("it failed{advice}"), &attempt.errors);
+            }
             Some(expected) if errors.is_empty() => {
                 let doubt = attempt.doubts.changes.values().next().map(|reason| format!(" ({reason})")).unwrap_or_default();
                 return failure(format!("it succeeded, but the error {expected} was expected{doubt}"), &[]);

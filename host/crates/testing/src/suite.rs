@@ -26,6 +26,7 @@ const STACK: usize = 8 << 20;
 
 /// The options of `pravo test`.
 #[derive(Default)]
+#[doc(hidden)]
 pub struct Options {
     pub files: Vec<PathBuf>,
     /// A regular expression for the names of tests.

@@ -44,7 +44,7 @@ impl ProviderSet {
         required.retain(|requirement| scratch.unmocked.contains(&requirement.package));
         let load = || scratch::check_unmocked(loader, &scratch.access, &required).and_then(|()| LockedProviders::load(loader, required.clone()));
         let locked = (!scratch.unmocked.is_empty()).then(load).transpose()?.map(Arc::new);
-        let mixed = Mixed { loader: loader.clone(), scratch: scratch.clone(), locked: locked.clone().map(|locked| locked as _) };
+        let mixed = Mixed { scratch: scratch.clone(), locked: locked.clone().map(|locked| locked as _) };
         Ok(Self { providers: Arc::new(mixed), locked })
     }
 

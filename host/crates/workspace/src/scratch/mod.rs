@@ -38,7 +38,7 @@ pub struct Scratch {
     /// What the roots in `$settings.roots` publish.
     pub roots: BTreeMap<String, Value>,
     pub mocks: Arc<dyn Providers>,
-    /// The packages that are not mocked. The built-in provider never is, except for its data source.
+    /// The packages that are not mocked.
     pub unmocked: BTreeSet<String>,
     pub access: Access,
     /// Takes the place of the state's project ID.

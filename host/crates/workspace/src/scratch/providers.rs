@@ -11,10 +11,8 @@ use pravo_model::schema::ProviderSchema;
 use pravo_model::{Location, Path, Value};
 use pravo_net::egress::Cassette;
 use pravo_registry::{LockFile, Package, Requirement};
-use pravo_terraform::config::BUILTIN_PROVIDER;
 
 use super::{Access, Scratch};
-use crate::providers::builtin::{self, Builtin};
 use crate::providers::reattached;
 use crate::{Error, Loader};
 
@@ -71,7 +69,6 @@ pub fn missing_writes(recording: &FilePath, sent: &FilePath) -> Result<Vec<Strin
 
 /// Passes each question to the mocks or to the locked providers, depending on its package.
 pub(crate) struct Mixed {
-    pub(crate) loader: Loader,
     pub(crate) scratch: Arc<Scratch>,
     pub(crate) locked: Option<Arc<dyn Providers>>,
 }
@@ -85,7 +82,7 @@ impl Mixed {
 #[async_trait]
 impl Providers for Mixed {
     fn schema(&self, package: &str) -> Result<Arc<ProviderSchema>, ProviderFailure> {
-        if package == BUILTIN_PROVIDER { Ok(builtin::schema()) } else { self.of(package).schema(package) }
+        self.of(package).schema(package)
     }
 
     fn selectors(&self, binding: &ProviderBinding) -> Vec<(String, String)> {
@@ -123,7 +120,6 @@ impl Providers for Mixed {
     }
 
     async fn start(&self, binding: &ProviderBinding) -> Result<Arc<dyn Provider>, ProviderFailure> {
-        let provider = self.of(&binding.package).start(binding).await?;
-        Ok(if binding.package == BUILTIN_PROVIDER { Arc::new(Builtin::new(self.loader.clone()).with_mock(provider)) } else { provider })
+        self.of(&binding.package).start(binding).await
     }
 }

@@ -57,19 +57,13 @@ fn reply<T>(result: Result<T, String>) -> Called<T> {
 }
 
 /// It has one resource type and one data source, and the engine has checked their names against the schema.
-pub(crate) struct Builtin {
+pub(super) struct Builtin {
     loader: Loader,
-    /// In a test, it answers for `terraform_remote_state`.
-    mock: Option<Arc<dyn Provider>>,
 }
 
 impl Builtin {
-    pub(crate) fn new(loader: Loader) -> Self {
-        Self { loader, mock: None }
-    }
-
-    pub(crate) fn with_mock(self, mock: Arc<dyn Provider>) -> Self {
-        Self { mock: Some(mock), ..self }
+    pub(super) fn new(loader: Loader) -> Self {
+        Self { loader }
     }
 }
 
@@ -111,11 +105,8 @@ impl Provider for Builtin {
         reply(data::convert(&source.stored).map(current))
     }
 
-    async fn read_data(&self, type_name: &str, config: &Value) -> Called<Value> {
-        match &self.mock {
-            Some(mock) => mock.read_data(type_name, config).await,
-            None => Ok(remote_state::read(&self.loader, config)),
-        }
+    async fn read_data(&self, _type_name: &str, config: &Value) -> Called<Value> {
+        Ok(remote_state::read(&self.loader, config))
     }
 
     async fn open(&self, _type_name: &str, _config: &Value) -> Called<OpenedEphemeral> {

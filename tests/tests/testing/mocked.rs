@@ -1,0 +1,141 @@
+//! Tests with mocks: isolation, reports and mistakes.
+
+use pravo_tests::support::root::Root;
+
+use super::root;
+
+const PET: &str = "words: *2 | int @tag(words,type=int)\npet: $random.#Resource.random_pet & {length: words}";
+
+#[test]
+fn no_state_of_the_root_is_opened() {
+    let settings = r#"
+        $settings: state: {redb: path: "own.state", encryption: keys: [{command: ["touch", "noticed"]}]}
+        $settings: roots: network: redb: path: "other.state"
+        $roots: network: name: string
+        pet: $random.#Resource.random_pet & {prefix: $roots.network.name}
+        $publish: prefix: pet.prefix"#;
+    let root = root(&["random"], settings);
+    ["own.state", "other.state"].into_iter().for_each(|name| _ = root.write(name, "not a state"));
+    root.write(
+        "a_test.cue",
+        r#"for kind in ["mock", "real"] {
+            tests: (kind): {providers: kind, roots: network: name: "n", steps: [{command: "apply", expect: published: prefix: "n"}, {command: "destroy"}]}
+        }
+        tests: without: steps: [{command: "plan", error: contains: "root"}]"#,
+    );
+    root.pravo("test --real").exits(1).says(&["the test gives no values for the root network", "2 passed, 1 failed"]);
+    assert_eq!([root.read("own.state"), root.read("other.state")], [Some("not a state".to_owned()), Some("not a state".to_owned())]);
+    for name in ["noticed", "pravo.state", ".pravo/known-states.json"] {
+        assert!(!root.path().join(name).exists(), "{name}");
+    }
+}
+
+#[test]
+fn a_terraform_project_gets_variables_and_reads_no_remote_state() {
+    let root = Root::with_mirrors(&[]);
+    root.write("other.tfstate", "not a state");
+    root.write(
+        "main.tf",
+        r#"variable "zones" {}
+        data "terraform_remote_state" "other" {
+          backend = "local"
+          config = { path = "other.tfstate" }
+        }
+        resource "terraform_data" "a" { input = "${var.zones[1]}-${data.terraform_remote_state.other.outputs.name}" }
+        output "result" { value = terraform_data.a.output }"#,
+    );
+    root.write(
+        "a_test.cue",
+        r#"tests: [_]: mock: data: terraform_remote_state: values: outputs: name: "n"
+        tests: a: steps: [{command: "apply", variables: zones: ["a", "${b}"], expect: {values: result: "${b}-n", actions: "terraform_data.a": "create"}}]
+        tests: b: steps: [{command: "plan", variables: {zones: ["a", "b"], zone: 1}}]"#,
+    );
+    root.pravo("init").exits(0);
+    root.pravo("test").exits(1).says(&["ok   a_test.cue: a", "the project has no variable zone"]);
+}
+
+#[test]
+fn running_nothing_is_a_failure() {
+    let root = root(&["random"], PET);
+    root.pravo("test").exits(1).says(&["there are no tests in"]);
+    root.write("a_test.cue", r#"tests: a: {providers: "real", steps: [{command: "plan"}]}"#);
+    root.pravo("test").exits(1).says(&["skip a_test.cue: a (needs --real)", "all tests were skipped"]);
+    root.pravo("test --run b").exits(1).says(&["no test has a name that matches"]);
+    root.pravo("test main.cue").exits(1).says(&["main.cue is not a test file"]);
+}
+
+#[test]
+fn failures_are_reported_in_order_and_without_secrets() {
+    let root = root(&["random"], &format!("{PET}\nkey: $random.#Resource.random_password & {{length: 9}}"));
+    root.write("a_test.cue", "tests: a: stpes: []");
+    root.write(
+        "b_test.cue",
+        r#"tests: [_]: mock: addresses: key: values: result: "hunter" + "2"
+        tests: "secret <&>": steps: [{command: "apply", expect: {values: key: result: "hunter3", resources: key: after: null}}]
+        tests: "no error": steps: [{command: "plan", error: code: "cue.eval"}]
+        tests: "other error": steps: [{command: "plan", tags: words: "x", error: code: "policy.violation"}]
+        tests: passes: steps: [{command: "apply", warnings: [], expect: values: key: result: "hunter2"}]"#,
+    );
+    let ran = root.pravo("test --parallelism 4 --verbose --junit report.xml").exits(1);
+    let ran = ran.says(&[
+        "field not allowed",
+        "it succeeded, but the error",
+        "no error matches",
+        "key (random_password) will be created",
+        "1 passed, 4 failed",
+    ]);
+    assert_eq!(ran.stdout, root.pravo("test --parallelism 1 --verbose").stdout);
+    let (junit, json) = (root.read("report.xml").unwrap(), root.pravo("test --json").exits(1).stdout);
+    assert!(junit.contains(r#"<testsuites tests="5" failures="4""#) && junit.contains("secret &#60;&#38;&#62;"), "{junit}");
+    let document: serde_json::Value = serde_json::from_str(&json).unwrap();
+    assert_eq!(document["tests"][1]["failures"][0]["mismatches"][0]["actual"], "(sensitive value)");
+    assert!([ran.stdout, junit, json].iter().all(|text| !text.contains("hunter")));
+}
+
+#[test]
+fn a_mock_does_not_guess_about_replacements() {
+    let root = root(
+        &["null"],
+        "value: *\"a\" | string @tag(value)\na: $null.#Resource.null_resource & {triggers: v: value}\nb: $null.#Resource.null_resource & {triggers: v: a.id}",
+    );
+    root.write(
+        "a_test.cue",
+        r#"_cases: {action: actions: a: "update", dependent: actions: b: "no-op", count: summary: replace: 0, id: values: a: id: string, value: values: value: "b"}
+        for name, expected in _cases {tests: (name): steps: [{command: "apply"}, {command: "plan", tags: value: "b", expect: expected}]}"#,
+    );
+    let ran = root.pravo("test").exits(1).says(&["ok   a_test.cue: value", "1 passed, 4 failed"]);
+    assert_eq!(ran.stdout.matches("the mock cannot know whether a change to triggers replaces it").count(), 4, "{}", ran.stdout);
+}
+
+#[test]
+fn only_harmless_providers_run_without_a_flag() {
+    let root = root(&["local"], r#"note: $local.#Resource.local_file & {filename: "note.txt", content: "a"}"#);
+    root.write(
+        "a_test.cue",
+        r#"tests: [_]: steps: [{command: "apply"}]
+        tests: {beside: real: ["hashicorp/local"], misspelt: real: ["hashicorp/locl"], replayed: providers: "recorded"}"#,
+    );
+    root.write("recordings/a_test/replayed/1.jsonl", "");
+    root.pravo("test").exits(1).says(&[
+        "cannot run next to mocks",
+        "hashicorp/locl is not in pravo.lock",
+        "cannot be replayed, because it may write files",
+    ]);
+    assert_eq!(root.read("note.txt"), None);
+}
+
+#[test]
+fn a_pull_request_runs_only_mocks() {
+    let (target, mut root) = (root(&["random"], PET), root(&["random"], PET));
+    let tests = format!(
+        r#"tests: [_]: steps: [{{command: "apply"}}]
+        tests: {{mocked: {{}}, beside: real: ["hashicorp/random"], recorded: providers: "recorded", outside: directory: {:?}}}"#,
+        target.path()
+    );
+    root.write("a_test.cue", tests);
+    root.set("PRAVO_APPROVALS", &target.path().display().to_string());
+    root.pravo("test").exits(1).says(&["ok   a_test.cue: mocked", "FAIL a_test.cue: outside", "1 passed, 1 failed, 2 skipped"]);
+    for flag in ["--real", "--record", "--clean-up"] {
+        root.pravo(&format!("test {flag}")).exits(1).says(&["pravo does not create or destroy real objects"]);
+    }
+}

@@ -1,0 +1,110 @@
+//! Tests with real and recorded providers. The real objects are files.
+
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::net::TcpListener;
+use std::process::{Child, Command, Stdio};
+use std::time::Duration;
+
+use pravo_tests::support::root::Root;
+
+use super::root;
+
+const NOTE: &str = r#"note: $local.#Resource.local_file & {filename: "note.txt", content: "a", $lifecycle: prevent_destroy: true}"#;
+
+fn assert_clean(root: &Root) {
+    assert_eq!(root.read("note.txt"), None);
+    assert_eq!(root.path().join(".pravo/tests").read_dir().unwrap().count(), 0);
+}
+
+#[test]
+fn everything_is_destroyed_after_a_failure_whatever_protects_it() {
+    let root = root(&["local"], &format!("{NOTE}\n$settings: policies: [\"keep.cue\"]"));
+    root.write("keep.cue", "package keep\nimport \"pravo.dev/policy\"\nplan: policy.#Plan & {summary: destroy: 0}");
+    root.write(
+        "a_test.cue",
+        r#"tests: [_]: providers: "real"
+        tests: fails: steps: [{command: "apply", expect: values: note: content: "b"}]
+        tests: forgets: steps: [{command: "apply"}, {
+            command: "apply"
+            files: "main.cue": "package demo\n$forget: [\"note\"]"
+            expect: actions: note: "forget"
+        }]"#,
+    );
+    root.pravo("test --real").exits(1).says(&["FAIL a_test.cue: fails", "ok   a_test.cue: forgets"]);
+    assert_clean(&root);
+}
+
+#[test]
+fn existing_objects_are_never_taken_over() {
+    let root = root(&["local", "random"], &format!("{NOTE}\nnumber: $random.#Resource.random_integer & {{min: 1, max: 9, $import: \"5,1,9\"}}"));
+    root.write("note.txt", "precious");
+    root.write("a_test.cue", r#"tests: a: {providers: "real", steps: [{command: "apply", error: contains: "take over"}]}"#);
+    root.pravo("test --real").exits(1).says(&["has not created: it already exists", "has not created: it is imported"]);
+    assert_eq!(root.read("note.txt").as_deref(), Some("precious"));
+}
+
+/// Starts a test that never ends by itself, and waits until it has created the note.
+fn started() -> (Root, Child) {
+    let root = root(&["local", "time"], &format!("{NOTE}\nwait: $time.#Resource.time_sleep & {{create_duration: \"1h\", $depends_on: [note]}}"));
+    root.write("a_test.cue", r#"tests: a: {providers: "real", steps: [{command: "apply"}]}"#);
+    let mut child = root.command("test --real").stdout(Stdio::piped()).spawn().unwrap();
+    let is_waiting = || {
+        let runs = root.path().join(".pravo/tests").read_dir().into_iter().flatten().flatten();
+        runs.filter_map(|run| std::fs::read_to_string(run.path().join("state.calls")).ok()).any(|calls| calls.contains("wait"))
+    };
+    while root.read("note.txt").is_none() || cfg!(target_os = "linux") && !is_waiting() {
+        assert_eq!(child.try_wait().unwrap(), None);
+        std::thread::sleep(Duration::from_millis(20));
+    }
+    (root, child)
+}
+
+#[test]
+fn everything_is_destroyed_after_an_interrupt() {
+    let (root, child) = started();
+    assert!(Command::new("kill").args(["-INT", &child.id().to_string()]).status().unwrap().success());
+    let output = child.wait_with_output().unwrap();
+    let text = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.code() == Some(1) && text.contains("it was interrupted"), "{text}");
+    assert_clean(&root);
+}
+
+#[test]
+fn a_kill_is_cleaned_up_without_the_test_or_its_specification() {
+    let (root, mut child) = started();
+    root.pravo("test --clean-up").exits(0).says(&["There is nothing to clean up."]);
+    child.kill().unwrap();
+    child.wait().unwrap();
+    root.pravo("test").says(&["Warning: an earlier test may have left real objects: a_test.cue: a"]);
+    root.pravo("test --real").exits(1).says(&["Error: an earlier test may have left real objects"]);
+    std::fs::remove_file(root.path().join("a_test.cue")).unwrap();
+    root.write("main.cue", "broken {");
+    root.pravo("test --clean-up").exits(0).says(&["Cleaned up a_test.cue: a"]);
+    assert_clean(&root);
+}
+
+#[test]
+fn a_recording_is_replayed_without_its_server() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap();
+    let root = root(
+        &["http"],
+        &format!(
+            r#"$http: $allow: net: [{{host: "{address}", private: true}}]
+            path: *"a" | string @tag(path)
+            page: $http.#Data.http & {{url: "http://{address}/\(path)"}}"#
+        ),
+    );
+    root.write("a_test.cue", r#"tests: a: {providers: "recorded", steps: [{command: "plan", expect: values: page: response_body: "hello"}]}"#);
+    root.pravo("test").exits(1).says(&["there is no recording"]);
+    let server = std::thread::spawn(move || {
+        let (mut stream, _) = listener.accept().unwrap();
+        BufReader::new(&stream).lines().map_while(Result::ok).take_while(|line| !line.is_empty()).for_each(drop);
+        stream.write_all(b"HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: 5\r\n\r\nhello").unwrap();
+    });
+    root.pravo("test --record").exits(0);
+    server.join().unwrap();
+    root.pravo("test").exits(0);
+    root.edit("*\"a\"", "*\"b\"");
+    root.pravo("test").exits(1).says(&["the recording has no request"]);
+}
