@@ -73,6 +73,7 @@ pub use self::{
     inspect::validate::Validation,
     plan::{PUBLISH, PUBLISHED, Place, PlanRun, Provenance, Publication, PublishAction, PublishedChange},
     providers::consent::Consent,
+    providers::current::{current_address, for_address},
     providers::instances::stored::EXPOSED as EXPOSED_ANNOTATION,
     providers::pool::InstanceTraffic,
     run::engine::Engine,

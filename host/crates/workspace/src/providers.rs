@@ -17,10 +17,11 @@ use pravo_model::state::{StateError, StateView};
 use pravo_net::egress::Cassette;
 use pravo_registry::{About, Inventory, LockFile, Package, Requirement};
 use pravo_specification::{ProviderRequirement, Root};
-use pravo_terraform::config::BUILTIN_PROVIDER;
+pub use pravo_terraform::config::BUILTIN_PROVIDER;
 use pravo_wasm::{HostOptions, WasmHost};
 
 pub(crate) use self::binary::{gateway_options, program};
+pub use self::builtin::offline_builtin;
 pub use self::cached::CachedSchemas;
 pub use self::set::ProviderSet;
 use crate::trust::Guard;

@@ -130,7 +130,7 @@ impl Calls<'_> {
         // A location from a different provider cannot be compared, because providers name its parts differently.
         let admitted = self.admit(if record.binding.package == self.subject.package() { &object.private } else { &[] })?;
         let source = MoveRequest { package: record.binding.package.clone(), stored, private: location::split(&object.private).1.to_vec() };
-        let called = self.provider.move_state(&self.subject.type_name, &source).await;
+        let called = self.subject.scope(self.provider.move_state(&self.subject.type_name, &source)).await;
         let moved = self.result(Phase::Move, "converted a record", called)?;
         if moved.value.is_null() {
             return Err(self.bug("the provider converted a record to null", &[]));
@@ -146,7 +146,7 @@ impl Calls<'_> {
 
     /// Validates and plans an action.
     pub(crate) async fn plan_action(&mut self, config: &Value) -> Result<(), Failed> {
-        let called = self.provider.plan_action(&self.subject.type_name, &self.subject.shape().complete(config)).await;
+        let called = self.subject.scope(self.provider.plan_action(&self.subject.type_name, &self.subject.shape().complete(config))).await;
         self.result(Phase::Action, "planned an action", called)
     }
 
@@ -193,7 +193,7 @@ impl Calls<'_> {
     pub(crate) async fn read(&mut self, object: CurrentObject) -> Result<CurrentObject, Failed> {
         let admitted = self.admit(&object.private)?;
         let object = CurrentObject { private: admitted.private.clone(), ..object };
-        let called = self.provider.read(&self.subject.type_name, std::slice::from_ref(&object)).await;
+        let called = self.subject.scope(self.provider.read(&self.subject.type_name, std::slice::from_ref(&object))).await;
         let called = called.map(only);
         let read = self.result(Phase::Read, "read an object", called)?;
         self.check_known(&read.value, "read an object that does not match its schema")?;
@@ -203,8 +203,8 @@ impl Calls<'_> {
     /// Finds an existing object and reads it.
     pub(crate) async fn import(&mut self, key: &ImportKey) -> Result<CurrentObject, Failed> {
         let (by, called) = match key {
-            ImportKey::Id(id) => ("id", self.provider.import(&self.subject.type_name, id).await),
-            ImportKey::Identity(identity) => ("identity", self.provider.import_identity(&self.subject.type_name, identity).await),
+            ImportKey::Id(id) => ("id", self.subject.scope(self.provider.import(&self.subject.type_name, id)).await),
+            ImportKey::Identity(identity) => ("identity", self.subject.scope(self.provider.import_identity(&self.subject.type_name, identity)).await),
         };
         let found = self.result(Phase::Import, "imported an object", called)?;
         let found = CurrentObject { private: self.admit(&[])?.locate(found.private), ..found };
@@ -295,7 +295,7 @@ impl Calls<'_> {
     async fn planned(&mut self, request: PlanRequest) -> Result<PlannedObject, Failed> {
         let admitted = self.admit(&request.private)?;
         let request = PlanRequest { private: admitted.private.clone(), ..request };
-        let called = self.provider.plan(&self.subject.type_name, std::slice::from_ref(&request)).await;
+        let called = self.subject.scope(self.provider.plan(&self.subject.type_name, std::slice::from_ref(&request))).await;
         let called = called.map(only);
         let planned = self.result(Phase::Plan, "planned an object", called)?;
         Ok(PlannedObject { private: admitted.locate(planned.private), ..planned })
@@ -316,7 +316,7 @@ impl Calls<'_> {
     /// Reads a data source.
     pub(crate) async fn read_data(&mut self, config: &Value) -> Result<Value, Failed> {
         let complete = self.validate(config).await?;
-        let called = self.provider.read_data(&self.subject.type_name, &complete).await;
+        let called = self.subject.scope(self.provider.read_data(&self.subject.type_name, &complete)).await;
         let value = self.result(Phase::Read, "read a data source", called)?;
         if value.is_null() {
             return Err(self.bug("the provider read a data source as null", &[]));

@@ -62,7 +62,7 @@ impl Ephemerals {
         let provider = pool.get(slot, diagnostics).await?;
         let mut calls = Calls { provider: &provider, subject, diagnostics };
         let complete = calls.validate(config).await?;
-        let called = provider.open(&subject.type_name, &complete).await;
+        let called = subject.scope(provider.open(&subject.type_name, &complete)).await;
         let open = calls.result(Phase::Ephemeral, "opened an ephemeral", called)?;
         let subject = subject.clone().hiding_value(&open.value, &[pravo_model::Path::root()]);
         let lease = Arc::new(Mutex::new(Lease { private: open.private.clone(), diagnostics: Vec::new() }));

@@ -40,7 +40,7 @@ impl RunningStep<'_> {
             let (observer, reporter) = (Arc::clone(&observer), self.job.subject.reporter.clone());
             Arc::new(move |message: &str| observer.event(RunEvent::Progress { address: reporter.address.clone(), message: reporter.redact(message) }))
         };
-        let call = provider.apply(&self.job.subject.type_name, request, progress);
+        let call = self.job.subject.scope(provider.apply(&self.job.subject.type_name, request, progress));
         tokio::pin!(call);
         let mut interval = tokio::time::interval_at(tokio::time::Instant::now() + STILL, STILL);
         let mut reply = loop {

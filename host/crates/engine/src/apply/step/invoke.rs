@@ -19,7 +19,7 @@ impl RunningStep<'_> {
             let (observer, reporter) = (Arc::clone(observer), subject.reporter.clone());
             Arc::new(move |message: &str| observer.invocation(&reporter.address, InvocationEvent::Progress { message: reporter.redact(message) }))
         };
-        let called = provider.invoke_action(&subject.type_name, &config, progress).await;
+        let called = subject.scope(provider.invoke_action(&subject.type_name, &config, progress)).await;
         if subject.reporter.optional(Phase::Action, called, &mut self.done.diagnostics).is_err() {
             if let Some(error) = self.done.diagnostics.iter_mut().rfind(|diagnostic| diagnostic.is_error()) {
                 error.help = format!("pravo apply --invoke '{}' runs the action on its own", subject.address());

@@ -58,13 +58,19 @@ fn reply<T>(result: Result<T, String>) -> Called<T> {
 
 /// It has one resource type and one data source, and the engine has checked their names against the schema.
 pub(super) struct Builtin {
-    loader: Loader,
+    /// Without one, it reads no states.
+    loader: Option<Loader>,
 }
 
 impl Builtin {
     pub(super) fn new(loader: Loader) -> Self {
-        Self { loader }
+        Self { loader: Some(loader) }
     }
+}
+
+/// The built-in provider without `terraform_remote_state`, which leaves it no access to files or the network.
+pub fn offline_builtin() -> Arc<dyn Provider> {
+    Arc::new(Builtin { loader: None })
 }
 
 #[async_trait]
@@ -106,7 +112,7 @@ impl Provider for Builtin {
     }
 
     async fn read_data(&self, _type_name: &str, config: &Value) -> Called<Value> {
-        Ok(remote_state::read(&self.loader, config))
+        Ok(self.loader.as_ref().map_or_else(|| Reply::error("no state may be read here"), |loader| remote_state::read(loader, config)))
     }
 
     async fn open(&self, _type_name: &str, _config: &Value) -> Called<OpenedEphemeral> {

@@ -1,0 +1,187 @@
+//! Mock providers, made from cached schemas. They start no process, and use neither files nor the network.
+//!
+//! | Question | Module |
+//! |---|---|
+//! | What can a test say about the mocks? | `settings`, and `mock.cue` |
+//! | Which addresses does a pattern match? | `pattern` |
+//! | Does an override fit its type? | `check` |
+//! | How is each call answered? | `provider` |
+//! | How is an object planned and completed? | `object` |
+//! | Which value does a computed attribute get? | `made_up` |
+//! | What has changed, and does it force a replacement? | `changes` |
+//! | What is different about `kubernetes_object`? | `kubernetes` |
+
+mod changes;
+mod check;
+mod kubernetes;
+mod made_up;
+mod object;
+mod pattern;
+mod provider;
+mod settings;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use async_trait::async_trait;
+use pravo_diag::{Diagnostic, nearest};
+use pravo_model::Address;
+use pravo_model::provider::{Provider, ProviderBinding, ProviderFailure, Providers};
+use pravo_model::schema::ProviderSchema;
+use pravo_workspace::providers::{BUILTIN_PROVIDER, CachedSchemas};
+
+use self::pattern::Pattern;
+use self::provider::MockProvider;
+pub use self::settings::Settings;
+
+/// The file of the package `pravo.dev/test` that defines `#Mock`.
+pub const SCHEMA: &str = include_str!("mock.cue");
+
+/// The mock providers of one test. Clones share everything.
+#[derive(Clone)]
+pub struct Mocks(Arc<Shared>);
+
+type SchemaSource = Box<dyn Fn(&str) -> Result<Arc<ProviderSchema>, ProviderFailure> + Send + Sync>;
+
+struct Shared {
+    packages: Vec<String>,
+    source: SchemaSource,
+    schemas: Mutex<HashMap<String, Arc<ProviderSchema>>>,
+    session: Mutex<Session>,
+}
+
+/// What the mocks remember during a test.
+#[derive(Default)]
+struct Session {
+    settings: Arc<Settings>,
+    /// The patterns of all steps so far.
+    patterns: BTreeSet<Pattern>,
+    /// The addresses that a mock was called for.
+    called: BTreeSet<Address>,
+    /// How many objects were created at each address.
+    created: HashMap<Address, u64>,
+    uncertain: BTreeMap<Address, UncertainChange>,
+    /// The attributes of data sources that were left null in this step.
+    missing: BTreeMap<Address, Vec<String>>,
+}
+
+/// A change that a mock has planned in place, although the real provider might replace the object.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UncertainChange {
+    pub address: Address,
+    pub type_name: String,
+    /// The changed attributes, as `replaces` and `updates` name them.
+    pub attributes: Vec<String>,
+}
+
+impl UncertainChange {
+    /// The error for an expectation that depends on this change.
+    pub fn diagnostic(&self) -> Diagnostic {
+        let Self { address, type_name, attributes } = self;
+        let summary = format!("{address}: the mock cannot know whether a change to {} replaces it", attributes.join(", "));
+        Diagnostic::error("mock.uncertain", summary).with_detail(format!("The schema of {type_name} does not say.")).with_help(format!(
+            "look it up in the provider's documentation, and declare either mock: resources: {type_name}: replaces: {attributes:?} \
+             or mock: resources: {type_name}: updates: {attributes:?}"
+        ))
+    }
+}
+
+impl Mocks {
+    pub fn new(schemas: Arc<CachedSchemas>) -> Self {
+        let packages = schemas.packages().chain([BUILTIN_PROVIDER]).map(str::to_owned).collect();
+        Self::with_source(packages, Box::new(move |package| schemas.schema(package)))
+    }
+
+    fn with_source(packages: Vec<String>, source: SchemaSource) -> Self {
+        Self(Arc::new(Shared { packages, source, schemas: Mutex::default(), session: Mutex::default() }))
+    }
+
+    fn session(&self) -> MutexGuard<'_, Session> {
+        self.0.session.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Starts a step with these settings.
+    ///
+    /// # Errors
+    /// If they do not fit the schemas. The path of the error starts with `mock`. An override by address is checked when it is first used.
+    pub fn set(&self, settings: Settings) -> Result<(), Diagnostic> {
+        check::settings(&settings, || self.0.packages.iter().map(|package| self.schema(package)))?;
+        let mut session = self.session();
+        session.patterns.extend(settings.addresses.iter().map(|(pattern, _)| pattern.clone()));
+        session.settings = Arc::new(settings);
+        session.uncertain.clear();
+        session.missing.clear();
+        Ok(())
+    }
+
+    /// The changes of this step that might be replacements, sorted by address. Ask right after the plan. The plan may show no change at such
+    /// an address, if an attribute that the provider can compute is no longer configured.
+    pub fn uncertain_changes(&self) -> Vec<UncertainChange> {
+        self.session().uncertain.values().cloned().collect()
+    }
+
+    /// An error for each override by address that no call of any step has matched. Ask after the last step.
+    pub fn unused_overrides(&self) -> Vec<Diagnostic> {
+        let session = self.session();
+        let unused = session.patterns.iter().filter(|pattern| !session.called.iter().any(|address| pattern.matches(address)));
+        let error = |pattern: &Pattern| {
+            let help = match nearest(pattern.as_str(), session.called.iter().map(Address::as_str)) {
+                Some(address) => format!("did you mean {address}?"),
+                None => "write the address as a plan shows it, or remove the override".to_owned(),
+            };
+            let summary = format!("there is an override for {}, but nothing that is mocked has that address", pattern.as_str());
+            Diagnostic::error("mock.unused", summary).with_path(pattern.place().to_string()).with_help(help)
+        };
+        unused.map(error).collect()
+    }
+
+    /// Advice for a step whose evaluation has failed, if that may be because a mock has left an attribute of a data source null.
+    pub fn advice(&self) -> Option<String> {
+        const MOST_NAMED: usize = 5;
+        let session = self.session();
+        let (first, _) = session.missing.first_key_value()?;
+        let named = session.missing.iter().take(MOST_NAMED).map(|(address, names)| format!("{} of {address}", names.join(", ")));
+        Some(format!(
+            "mocks do not make up lists, booleans or dynamic values for data sources, so these are null: {}. \
+             Set the ones that you use, as in mock: addresses: {:?}: values: {{…}}",
+            named.collect::<Vec<_>>().join("; "),
+            first.as_str()
+        ))
+    }
+}
+
+/// The engine would combine the calls for a `bulk` type, and a mock needs the address of each.
+fn without_bulk(mut schema: Arc<ProviderSchema>) -> Arc<ProviderSchema> {
+    if schema.resources.values().any(|resource| resource.bulk) {
+        Arc::make_mut(&mut schema).resources.values_mut().for_each(|resource| resource.bulk = false);
+    }
+    schema
+}
+
+#[async_trait]
+impl Providers for Mocks {
+    fn schema(&self, package: &str) -> Result<Arc<ProviderSchema>, ProviderFailure> {
+        let mut schemas = self.0.schemas.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(schema) = schemas.get(package) {
+            return Ok(Arc::clone(schema));
+        }
+        let schema = without_bulk((self.0.source)(package)?);
+        schemas.insert(package.to_owned(), Arc::clone(&schema));
+        Ok(schema)
+    }
+
+    /// The next step may have other overrides.
+    fn is_pure(&self, _: &ProviderBinding, _: &pravo_model::Value, _: &str) -> bool {
+        false
+    }
+
+    fn hash(&self, _: &str) -> Result<String, ProviderFailure> {
+        Ok("mock".to_owned())
+    }
+
+    async fn start(&self, binding: &ProviderBinding) -> Result<Arc<dyn Provider>, ProviderFailure> {
+        Ok(Arc::new(MockProvider::new(self.clone(), &binding.package, self.schema(&binding.package)?)))
+    }
+}
