@@ -15,7 +15,7 @@ fn no_state_of_the_root_is_opened() {
         pet: $random.#Resource.random_pet & {prefix: $roots.network.name}
         $publish: prefix: pet.prefix"#;
     let root = root(&["random"], settings);
-    ["own.state", "other.state"].into_iter().for_each(|name| _ = root.write(name, "not a state"));
+    ["own.state", "other.state"].into_iter().for_each(|name| root.write(name, "not a state"));
     root.write(
         "a_test.cue",
         r#"for kind in ["mock", "real"] {
