@@ -8,11 +8,14 @@ use crate::args::{self, Cli, Command, Global};
 use crate::commands::grants::Grants;
 use crate::commands::lsp::Lsp;
 use crate::commands::module::Mod;
+use crate::commands::test::Test;
 use crate::terraform::addresses::{Meanings, with_meanings};
 use crate::terraform::options;
 
 /// Where `grants` is listed in `--help`: after `drift`.
 const GRANTS_POSITION: usize = 7;
+/// Where `test` is listed in `--help`: after `validate`.
+const TEST_POSITION: usize = 1;
 /// Where `mod` is listed in `--help`: after `fmt`.
 const MOD_POSITION: usize = 17;
 /// Where `lsp` is listed in `--help`: next to `mod`.
@@ -31,11 +34,13 @@ pub(crate) enum AnyCommand {
     Grants(Grants),
     Lsp(Lsp),
     Mod(Mod),
+    Test(Test),
 }
 
 impl Invocation {
     pub(crate) fn definition() -> clap::Command {
         let commands = [
+            Test::command().display_order(TEST_POSITION),
             Grants::command().display_order(GRANTS_POSITION),
             Mod::command().display_order(MOD_POSITION),
             Lsp::command().display_order(LSP_POSITION),
@@ -61,6 +66,7 @@ impl AnyCommand {
             Some(("grants", matches)) => Self::Grants(Grants::from_arg_matches(matches)?),
             Some(("lsp", matches)) => Self::Lsp(Lsp::from_arg_matches(matches)?),
             Some(("mod", matches)) => Self::Mod(Mod::from_arg_matches(matches)?),
+            Some(("test", matches)) => Self::Test(Test::from_arg_matches(matches)?),
             _ => Self::Released(Box::new(Command::from_arg_matches(matches)?)),
         })
     }

@@ -8,6 +8,7 @@ use pravo_model::Segment;
 use pravo_model::schema::ProviderSchema;
 use pravo_specification::load::is_package_file;
 use pravo_specification::package::{META, NATIVE, POLICY, SETTINGS, builtin};
+use pravo_specification::test::TEST;
 use pravo_workspace::preview::Preview;
 
 use crate::analysis::{Context, EvaluatedField, Location, Snapshot};
@@ -85,7 +86,7 @@ impl Context for View<'_> {
 
     fn import_paths(&self) -> Vec<String> {
         let providers = self.preview.iter().filter_map(|preview| preview.installation.schemas()).flat_map(|schemas| schemas.packages());
-        let built_in = [META, POLICY, SETTINGS].into_iter().chain(NATIVE.iter().map(|package| package.path));
+        let built_in = [META, POLICY, SETTINGS, TEST].into_iter().chain(NATIVE.iter().map(|package| package.path));
         providers.chain(built_in).map(str::to_owned).chain(self.module_paths().unwrap_or_default()).collect()
     }
 

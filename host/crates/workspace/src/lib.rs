@@ -44,6 +44,7 @@
 //! | How is a package checked for an editor, without running anything? | `preview` |
 //! | What do the `pravo state` commands check? | `state` |
 //! | Which parts of a record are hidden when it is shown? | `records` |
+//! | How is a test kept away from the real state? | `scratch` |
 //! | How is a Terraform state found, read and written? | `tfstate` |
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
@@ -83,6 +84,8 @@ pub mod preview;
 pub mod providers;
 #[doc(hidden)]
 pub mod records;
+#[doc(hidden)]
+pub mod scratch;
 #[doc(hidden)]
 pub mod state;
 #[doc(hidden)]

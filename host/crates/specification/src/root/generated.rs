@@ -2,8 +2,9 @@
 
 use super::Root;
 use crate::imports::without_qualifier;
-use crate::package::{META, NATIVE, POLICY, SETTINGS, TEST, builtin, module_package, package_name};
+use crate::package::{META, NATIVE, POLICY, SETTINGS, builtin, module_package, package_name};
 use crate::terraform::MODULES;
+use crate::test::TEST;
 
 #[doc(hidden)]
 impl Root {
