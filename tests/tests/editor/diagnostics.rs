@@ -43,6 +43,8 @@ fn errors_are_those_of_validate() {
         "pet: prefix: 1\nb: 1 & 2",
         "a: $random.#Resource.random_integer & {min: 1}",
         "a: $random.random_pet",
+        "a: b: [{c: pet.length & 3}]",
+        "a: b: pet.id + 1",
         "a: pet & {prefix: \"x\"}",
         "a: $random.#Resource.random_pet & {prefix: pet.id}\npet: prefix: a.id",
         "pet: $lifecycle: ignore_changes: [\"lenght\"]",
@@ -66,6 +68,7 @@ fn nothing_is_started_opened_or_written() {
 	state: encryption: keys: [{command: ["touch", "ran"]}]
 	roots: network: redb: path: "missing.state"
 }
+$roots: network: name: string
 $time: time.#Provider
 year: ($time.#Function.rfc3339_parse & {timestamp: "not a time"}).result.year
 pet: prefix: "\($roots.network.name)-\(year)"
@@ -175,7 +178,8 @@ fn the_inputs_of_a_terraform_module_are_checked_and_completed() {
     sandbox.write("net/main.tf", "variable \"cidr\" {\n  type = string\n}\nvariable \"zones\" {\n  default = 1\n}\n");
     let mut client = Client::start(&sandbox);
     assert_eq!(client.set("main.cue", text), [Value::Null; 0]);
-    assert!(codes(&client.set("main.cue", &text.replace("cidr", "cidrr"))).contains(&"cue.eval"));
+    assert_eq!(codes(&client.set("main.cue", &text.replace("cidr", "cidrr"))), ["specification.input"; 2]);
+    assert_eq!(client.ask("codeAction", "main.cue", text.find("cidr").unwrap())[0]["title"], "Change to cidr");
     let items = client.ask("completion", "main.cue", text.find("cidr").unwrap());
     assert!(items.as_array().unwrap().iter().any(|item| item["label"] == "zones"), "{items}");
 }

@@ -34,11 +34,13 @@ fn secrets_are_not_shown() {
         assert_eq!(client.set("main.cue", &text), [Value::Null; 0]);
         let shown = client.hover("main.cue", "file:");
         assert!(shown.contains("\"visible.txt\"") && shown.contains("content: (sensitive value)"), "{shown}");
+        assert!(shown.contains("id: (known after apply)"), "{shown}");
         for (offset, _) in text.match_indices([':', '.', ',']) {
             check(&client.ask("hover", "main.cue", offset - 1).to_string());
             check(&client.ask("completion", "main.cue", offset + 1).to_string());
         }
     }
+    assert!(client.hover("main.cue", "environment:").contains("(known after apply)"));
     for mistake in ["given: \"other\"", "derived: [\"a\", _, _]", "file: content: \"other\"", "manifest: stringData: password: 1", "environment: 1"] {
         let reported = client.set("main.cue", &format!("{text}{mistake}\n"));
         assert!(!reported.is_empty(), "{mistake}");

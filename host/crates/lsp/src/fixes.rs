@@ -12,7 +12,7 @@ use crate::context::View;
 use crate::diagnostics::Finding;
 
 /// The codes of errors that a misspelt name causes.
-const MISSPELT: [&str; 4] = ["cue.eval", "cue.incomplete", "cue.reference", "specification.settings"];
+const MISSPELT: [&str; 5] = ["cue.eval", "cue.incomplete", "cue.reference", "specification.input", "specification.settings"];
 
 /// The most names in one reference that are examined.
 const MOST_NAMES: usize = 16;

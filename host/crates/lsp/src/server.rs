@@ -90,21 +90,8 @@ pub fn serve(options: Options, input: impl Read + Send + 'static, output: impl W
             }
         }
     })?;
-    let run = move || {
-        Server {
-            output,
-            phase: Phase::Starting,
-            workspace: Workspace::new(options),
-            published: Published::default(),
-            can_watch_files: false,
-            events,
-            queue: VecDeque::new(),
-            jobs: checks::start(move |id, checked| _ = results.send(Event::Checked(id, checked)))?,
-            is_checking: false,
-            next_check: None,
-        }
-        .run()
-    };
+    let jobs = checks::start(move |id, checked| _ = results.send(Event::Checked(id, checked)))?;
+    let run = move || Server::new(options, output, events, jobs).run();
     spawn("requests", run)?.join().unwrap_or_else(|panic| resume_unwind(panic))
 }
 
@@ -119,6 +106,21 @@ fn guarded<T>(work: impl FnOnce() -> Answer<T>) -> Answer<T> {
 }
 
 impl<W: Write> Server<W> {
+    fn new(options: Options, output: W, events: Receiver<Event>, jobs: Sender<(PackageId, Job)>) -> Self {
+        Self {
+            output,
+            phase: Phase::Starting,
+            workspace: Workspace::new(options),
+            published: Published::default(),
+            can_watch_files: false,
+            events,
+            queue: VecDeque::new(),
+            jobs,
+            is_checking: false,
+            next_check: None,
+        }
+    }
+
     fn run(mut self) -> io::Result<Ending> {
         while self.step()?.is_continue() {}
         Ok(if self.phase == Phase::ShutDown { Ending::AfterShutdown } else { Ending::WithoutShutdown })
@@ -225,7 +227,43 @@ impl<W: Write> Server<W> {
 
 #[cfg(test)]
 mod tests {
+    use std::sync::mpsc::channel;
+
+    use pravo_diag::Diagnostic;
+    use pravo_workspace::Error;
+
     use super::*;
+
+    fn input(message: Value) -> Event {
+        Event::Input(Ok(Some(Message::deserialize(message).unwrap())))
+    }
+
+    /// Runs a session whose events have all arrived already, and returns what the server sends after initializing.
+    fn session(events: impl IntoIterator<Item = Event>) -> Vec<Value> {
+        let ((sender, receiver), mut output) = (channel(), Vec::new());
+        [input(json!({"id": 0, "method": "initialize"}))].into_iter().chain(events).for_each(|event| sender.send(event).unwrap());
+        drop(sender);
+        let options = Options { environment: Environment::default(), parameters: Parameters::default() };
+        Server::new(options, &mut output, receiver, channel().0).run().unwrap();
+        let mut output = output.as_slice();
+        std::iter::from_fn(|| transport::read(&mut output).unwrap()).skip(1).map(|message| json!(message)).collect()
+    }
+
+    #[test]
+    fn a_request_that_is_cancelled_while_it_waits_is_not_handled() {
+        let search = |id| input(json!({"id": id, "method": "workspace/symbol", "params": {"query": ""}}));
+        let sent = session([search(1), search(2), input(json!({"method": "$/cancelRequest", "params": {"id": 1}}))]);
+        assert_eq!((&sent[0]["error"]["code"], &sent[1]["result"]), (&json!(ErrorCode::RequestCanceled as i32), &json!([])));
+    }
+
+    #[test]
+    fn diagnostics_from_before_a_change_are_dropped() {
+        let document = json!({"uri": "untitled:a", "languageId": "cue", "version": 1, "text": ""});
+        let open = input(json!({"method": "textDocument/didOpen", "params": {"textDocument": document}}));
+        let earlier = Event::Checked(PackageId::File("untitled:a".into()), Error::of(Diagnostic::error("cue.syntax", "old")).into());
+        let sent = session([open, earlier]);
+        assert!(sent.is_empty(), "{sent:?}");
+    }
 
     #[test]
     fn a_panic_becomes_an_error() {

@@ -200,7 +200,9 @@ async fn validate(loader: &Loader, root: Root) -> Result<Checked, Error> {
         let conversation = loaded.root.converse_to_preview(&schemas, purpose, values.clone(), looks_like_credential);
         conversation.map_err(|Rejected { diagnostics, sources }| Failure::new(diagnostics, sources))
     };
-    let validation = Engine::new(&front_end, loaded.providers.shared()).evaluation(&*state, Known::Nothing, Wanted::All).validate().await;
+    // Asking for every computed attribute takes three times as long, and all answers would be unknown. The outputs of modules may be known.
+    let wanted = if loaded.root.has_terraform() { Wanted::All } else { Wanted::Nothing };
+    let validation = Engine::new(&front_end, loaded.providers.shared()).evaluation(&*state, Known::Nothing, wanted).validate().await;
     let mut checked = match validation.map(|validation| (validation.warnings, validation.conversation.sources().clone())) {
         Ok((diagnostics, sources)) => Checked { diagnostics, sources, values: Arc::into_inner(values).and_then(OnceLock::into_inner) },
         Err(failure) => loaded.with_sources(failure).into(),

@@ -52,7 +52,7 @@ end
 -- Sends a request about the position of the cursor.
 function editor.request(method, more)
   local params = vim.tbl_extend('force', vim.lsp.util.make_position_params(0, editor.client.offset_encoding), more or {})
-  local response = assert(editor.client:request_sync(method, params, TIMEOUT, 0))
+  local response = assert(editor.client:request_sync(method, params, TIMEOUT, vim.api.nvim_get_current_buf()))
   assert(not response.err, vim.inspect(response.err))
   return response.result
 end

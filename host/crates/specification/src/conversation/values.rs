@@ -171,6 +171,7 @@ impl<'e> Copier<'e> {
         let node = nodes::resolve_default(session, session.answered_node(nodes::resolve_default(session, written)));
         let mut here = self.surroundings(written, node, above);
         let content = match session.shape(node) {
+            _ if here.schema.is_some() && node == written && session.is_only_declared(node) => Content::Unknown,
             Shape::Struct { .. } | Shape::List { .. } => Content::Members(self.members(node, here)?),
             Shape::Pending(_) => Content::Unknown,
             _ => session.scalar(node).map_or(Content::Open, Content::Scalar),
@@ -208,10 +209,10 @@ impl<'e> Copier<'e> {
                 FieldClass::Hidden => (Segment::Hidden(name.clone(), None), None),
                 _ => continue,
             };
-            let is_write_only = here.schema.and_then(|level| level.attribute(&name)).is_some_and(|attribute| attribute.write_only);
+            let is_hidden = here.schema.and_then(|level| level.attribute(&name)).is_some_and(|attribute| attribute.sensitive || attribute.write_only);
             let guard = session.trace(arc.node).guard_marks;
             let is_guarded = guard.sensitive || guard.ephemeral;
-            let (is_secret, is_setting) = (here.is_secret || is_write_only || is_guarded, here.is_setting || name == "$settings");
+            let (is_secret, is_setting) = (here.is_secret || is_hidden || is_guarded, here.is_setting || name == "$settings");
             let entry = self.copy(arc.node, &name, Surroundings { schema, is_secret, is_setting, ..here })?;
             // The name of a guarded field may have been computed from the secret.
             members.extend((!is_guarded).then_some((segment, entry)));
