@@ -6,6 +6,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
+use pravo_cue::Set;
 use pravo_cue::syntax::lexer::Lexer;
 use pravo_cue::syntax::token::TokenKind as T;
 use pravo_cue::syntax::{Options, Parsed, ast, parse_file};
@@ -149,13 +150,19 @@ fn missing(text: &str, cursor: Option<usize>) -> Vec<(usize, &'static str)> {
     let tokens: Vec<Token> = tokens(text).filter(|token| token.kind != T::Comment).collect();
     let count = |is_counted: fn(T) -> bool| tokens.iter().filter(|token| is_counted(token.kind)).count();
     let unclosed = count(|kind| closer(kind).is_some()).saturating_sub(count(is_closer));
-    let mut scan =
-        Scan { unclosed, open: Vec::new(), missing: Vec::new(), indent: 0, last: Token { kind: T::Comma, range: 0..0 }, has_clause: false };
+    let mut scan = Scan {
+        unclosed,
+        paired: paired(text, &tokens),
+        open: Vec::new(),
+        missing: Vec::new(),
+        indent: 0,
+        last: Token { kind: T::Comma, range: 0..0 },
+        has_clause: false,
+    };
     for token in tokens {
-        let gap = text.get(scan.last.range.end..token.range.start).unwrap_or_default();
-        if let Some((_, indent)) = gap.rsplit_once('\n') {
+        if let Some(indent) = indentation(text, scan.last.range.end..token.range.start) {
             // An editor may not have indented the cursor's line yet.
-            scan.start_line(token.kind, if cursor == Some(token.range.start) { indent.len().max(scan.indent + 1) } else { indent.len() });
+            scan.start_line(token.kind, if cursor == Some(token.range.start) { indent.max(scan.indent + 1) } else { indent });
         }
         let written = text.get(token.range.clone()).unwrap_or_default();
         scan.token(token, written);
@@ -167,11 +174,45 @@ fn missing(text: &str, cursor: Option<usize>) -> Vec<(usize, &'static str)> {
     scan.missing
 }
 
+/// The offsets of the brackets that are closed on a line with the same indentation, however the lines between them are indented.
+fn paired(text: &str, tokens: &[Token]) -> Set<usize> {
+    let (mut paired, mut open, mut indent, mut end) = (Set::default(), Vec::new(), 0, 0);
+    for token in tokens {
+        indent = indentation(text, end..token.range.start).unwrap_or(indent);
+        end = token.range.end;
+        if let Some((closer, _)) = closer(token.kind) {
+            open.push((closer, indent, token.range.start));
+        } else if let Some((_, opened, offset)) = open.pop_if(|(closer, ..)| *closer == token.kind) {
+            paired.extend((opened == indent).then_some(offset));
+        }
+    }
+    paired
+}
+
+/// The indentation of the token after a gap, if it starts a line.
+fn indentation(text: &str, gap: Range<usize>) -> Option<usize> {
+    Some(text.get(gap)?.rsplit_once('\n')?.1.len())
+}
+
+struct Open {
+    kind: T,
+    /// The indentation of its line.
+    indent: usize,
+    is_paired: bool,
+}
+
+impl Open {
+    fn is_closed_by(&self, kind: T) -> bool {
+        closer(self.kind).is_some_and(|(closer, _)| closer == kind)
+    }
+}
+
 struct Scan {
+    paired: Set<usize>,
     /// How many more brackets the file opens than it closes. Only that many are closed because of the indentation.
     unclosed: usize,
-    /// The open brackets and single-line interpolations, each with the indentation of its line.
-    open: Vec<(T, usize)>,
+    /// The open brackets and single-line interpolations.
+    open: Vec<Open>,
     missing: Vec<(usize, &'static str)>,
     indent: usize,
     last: Token,
@@ -184,8 +225,12 @@ impl Scan {
         self.missing.push((self.last.range.end, piece));
     }
 
+    fn enter(&mut self, token: &Token) {
+        self.open.push(Open { kind: token.kind, indent: self.indent, is_paired: self.paired.contains(&token.range.start) });
+    }
+
     fn close(&mut self) {
-        let Some((kind, _)) = self.open.pop() else { return };
+        let Some(Open { kind, .. }) = self.open.pop() else { return };
         self.finish_clause();
         self.append(closer(kind).map_or(")\"", |(_, text)| text));
         self.unclosed = self.unclosed.saturating_sub(usize::from(kind != T::Interpolation));
@@ -208,13 +253,13 @@ impl Scan {
         if indent <= self.indent || self.last.kind == T::Period {
             self.finish_operand();
         }
-        while self.open.last().is_some_and(|(kind, _)| *kind == T::Interpolation) {
+        while self.open.last().is_some_and(|open| open.kind == T::Interpolation) {
             self.close();
         }
         if indent <= self.indent && !matches!(first, T::For | T::If | T::Let | T::LeftBrace) {
             self.finish_clause();
         }
-        let has_ended = |&(kind, opened): &(T, usize)| indent < opened || indent == opened && closer(kind).is_none_or(|(kind, _)| kind != first);
+        let has_ended = |open: &Open| !open.is_paired && (indent < open.indent || indent == open.indent && !open.is_closed_by(first));
         while self.unclosed > 0 && self.open.last().is_some_and(has_ended) {
             self.close();
         }
@@ -222,7 +267,7 @@ impl Scan {
     }
 
     fn token(&mut self, token: Token, written: &str) {
-        let in_interpolation = self.open.last().is_some_and(|(kind, _)| *kind == T::Interpolation);
+        let in_interpolation = self.open.last().is_some_and(|open| open.kind == T::Interpolation);
         let is_resumed = matches!(token.kind, T::String | T::Interpolation) && written.starts_with(')');
         if is_resumed || is_closer(token.kind) || token.kind == T::Comma {
             self.finish_operand();
@@ -235,9 +280,9 @@ impl Scan {
             T::Colon if matches!(self.last.kind, T::For | T::If) => self.has_clause = false,
             T::LeftBrace | T::LeftBracket | T::LeftParenthesis => {
                 self.has_clause &= token.kind != T::LeftBrace;
-                self.open.push((token.kind, self.indent));
+                self.enter(&token);
             }
-            T::Interpolation if !written.contains('\n') => self.open.push((token.kind, self.indent)),
+            T::Interpolation if !written.contains('\n') => self.enter(&token),
             T::RightBrace | T::RightBracket | T::RightParenthesis => self.closed_by(token.kind),
             // In `"\(a"`, the last quotation mark was meant to end the string.
             T::String if !is_resumed && in_interpolation && !is_terminated(written) => {
@@ -252,13 +297,12 @@ impl Scan {
     }
 
     fn closed_by(&mut self, kind: T) {
-        let is_match = |open: &(T, usize)| closer(open.0).is_some_and(|(closer, _)| closer == kind);
-        while self.unclosed > 0 && self.open.last().is_some_and(|open| !is_match(open)) {
+        while self.unclosed > 0 && self.open.last().is_some_and(|open| !open.is_closed_by(kind)) {
             self.close();
         }
         if kind == T::RightBrace {
             self.finish_clause();
         }
-        self.open.pop_if(|open| is_match(open));
+        self.open.pop_if(|open| open.is_closed_by(kind));
     }
 }

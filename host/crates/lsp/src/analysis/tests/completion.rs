@@ -142,6 +142,7 @@ fn files_with_syntax_errors_are_completed() {
         ("a: \"\\(b.‸\"\nb: pet", "id"),
         ("a: \"\\(b.‸\nb: pet", "id"),
         ("a: strings.ToUpper(b.‸\nb: pet", "id"),
+        ("g: {\nr: $random.#Resource\n}\na: g.r.random_pet & {\n\t‸", "prefix"),
         ("for x in b.‸\nb: pet", "id"),
         (&format!("{errors}a: pet.‸"), "id"),
         (&format!("g: {{\n{errors}a: b.‸\n{errors}b: pet\n}}"), "id"),
