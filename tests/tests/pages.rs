@@ -88,6 +88,7 @@ pages! {
         files,
         habits,
         modules,
+        moves,
         spellings,
         tags,
     ],

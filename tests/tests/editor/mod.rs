@@ -5,6 +5,7 @@ mod diagnostics;
 mod fixes;
 mod neovim;
 mod protocol;
+mod rename;
 mod secrets;
 mod typing;
 

@@ -22,6 +22,6 @@ fn run(sandbox: &Sandbox, script: &str) -> Option<Ran> {
 #[test]
 fn neovim_uses_every_feature() {
     if let Some(ran) = run(&Sandbox::initialised(HEAD), "features.lua") {
-        ran.says(&["ok: diagnostics", "ok: formatting"]);
+        ran.says(&["ok: diagnostics", "ok: formatting", "ok: rename"]);
     }
 }

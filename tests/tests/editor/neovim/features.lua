@@ -69,3 +69,13 @@ editor.step('formatting', function()
   vim.lsp.buf.format({ timeout_ms = 120000 })
   equal(editor.lines(), { '', 'a: {', '\tb: 1', '}' })
 end)
+
+editor.step('rename', function()
+  editor.write({ 'a: $random.#Resource.random_pet & {length: 1}', 'name: ‸a.id' })
+  for _, name in ipairs({ 'b', 'c' }) do
+    vim.lsp.buf.rename(name)
+    editor.wait('the rename', function() return editor.lines()[2] == 'name: ' .. name .. '.id' end)
+  end
+  equal(editor.lines()[1], 'c: $random.#Resource.random_pet & {$from: ["b", "a"], length: 1}')
+  equal(editor.diagnostics(), {})
+end)
