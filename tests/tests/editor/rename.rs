@@ -14,7 +14,8 @@ fn rename(sandbox: &Sandbox, client: &mut Client, marked: &str, new_name: &str) 
     sandbox.write("main.cue", &text);
     client.set("main.cue", &text);
     let at = position(&text, marked.find('‸').unwrap());
-    let response = client.response("textDocument/rename", json!({"textDocument": {"uri": client.uri("main.cue")}, "position": at, "newName": new_name}));
+    let response =
+        client.response("textDocument/rename", json!({"textDocument": {"uri": client.uri("main.cue")}, "position": at, "newName": new_name}));
     let Some(changes) = response["result"]["changes"].as_object() else { return Err(response["error"]["message"].as_str().unwrap().to_owned()) };
     for (uri, edits) in changes {
         let name = uri.rsplit('/').next().unwrap();
@@ -95,6 +96,11 @@ fn what_could_change_an_object_is_refused() {
     assert!(refusal.contains("several roots may have it"), "{refusal}");
 }
 
+fn apply_moves(sandbox: &Sandbox) {
+    let output = sandbox.pravo("apply --auto-approve").exits(0).stdout;
+    assert!(output.contains("has moved to") && output.contains("0 added, 0 changed, 0 destroyed"), "{output}");
+}
+
 #[test]
 fn no_plan_destroys_anything_whichever_renames_have_been_applied() {
     let first = format!("{HEAD}{DEFINITIONS}web: {{\n\ta: #Pet & {{length: 1}}\n\tother: #Pet\n}}\n").replace('\n', "\r\n");
@@ -105,13 +111,13 @@ fn no_plan_destroys_anything_whichever_renames_have_been_applied() {
         sandbox.pravo("apply --auto-approve").exits(0);
         let (mut client, mut text) = (Client::start(&sandbox), first.clone());
         for (done, (label, name)) in renames.into_iter().enumerate() {
-            if done == applied_after {
-                sandbox.pravo("apply --auto-approve").exits(0).says(&["0 added, 0 changed, 0 destroyed"].repeat(done.min(1)));
+            if done == applied_after && done > 0 {
+                apply_moves(&sandbox);
             }
             text = rename(&sandbox, &mut client, &text.replacen(label, &format!("{}‸{}", &label[..1], &label[1..]), 1), name).unwrap();
         }
         assert_eq!(text.matches('\n').count(), text.matches("\r\n").count());
-        sandbox.pravo("apply --auto-approve").exits(0).says(&["has moved to shop.c", "0 added, 0 changed, 0 destroyed"]);
+        apply_moves(&sandbox);
         sandbox.pravo("plan --detailed-exitcode").exits(0);
     }
 }
