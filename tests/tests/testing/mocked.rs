@@ -2,7 +2,7 @@
 
 use pravo_tests::support::root::Root;
 
-use super::root;
+use super::{Prints as _, root};
 
 const PET: &str = "words: *2 | int @tag(words,type=int)\npet: $random.#Resource.random_pet & {length: words}";
 
@@ -23,7 +23,7 @@ fn no_state_of_the_root_is_opened() {
         }
         tests: without: steps: [{command: "plan", error: contains: "root"}]"#,
     );
-    root.pravo("test --real").exits(1).says(&["the test gives no values for the root network", "2 passed, 1 failed"]);
+    root.pravo("test --real").exits(1).prints(&["the test gives no values for the root network", "2 passed, 1 failed"]);
     assert_eq!([root.read("own.state"), root.read("other.state")], [Some("not a state".to_owned()), Some("not a state".to_owned())]);
     for name in ["noticed", "pravo.state", ".pravo/known-states.json"] {
         assert!(!root.path().join(name).exists(), "{name}");
@@ -51,7 +51,7 @@ fn a_terraform_project_gets_variables_and_reads_no_remote_state() {
         tests: b: steps: [{command: "plan", variables: {zones: ["a", "b"], zone: 1}}]"#,
     );
     root.pravo("init").exits(0);
-    root.pravo("test").exits(1).says(&["ok   a_test.cue: a", "the project has no variable zone"]);
+    root.pravo("test").exits(1).prints(&["ok   a_test.cue: a", "the project has no variable zone"]);
 }
 
 #[test]
@@ -59,7 +59,7 @@ fn running_nothing_is_a_failure() {
     let root = root(&["random"], PET);
     root.pravo("test").exits(1).says(&["there are no tests in"]);
     root.write("a_test.cue", r#"tests: a: {providers: "real", steps: [{command: "plan"}]}"#);
-    root.pravo("test").exits(1).says(&["skip a_test.cue: a (needs --real)", "all tests were skipped"]);
+    root.pravo("test").exits(1).prints(&["skip a_test.cue: a (needs --real)"]).says(&["all tests were skipped"]);
     root.pravo("test --run b").exits(1).says(&["no test has a name that matches"]);
     root.pravo("test main.cue").exits(1).says(&["main.cue is not a test file"]);
 }
@@ -77,7 +77,7 @@ fn failures_are_reported_in_order_and_without_secrets() {
         tests: passes: steps: [{command: "apply", warnings: [], expect: values: key: result: "hunter2"}]"#,
     );
     let ran = root.pravo("test --parallelism 4 --verbose --junit report.xml").exits(1);
-    let ran = ran.says(&[
+    let ran = ran.prints(&[
         "field not allowed",
         "it succeeded, but the error",
         "no error matches",
@@ -95,16 +95,16 @@ fn failures_are_reported_in_order_and_without_secrets() {
 #[test]
 fn a_mock_does_not_guess_about_replacements() {
     let root = root(
-        &["null"],
-        "value: *\"a\" | string @tag(value)\na: $null.#Resource.null_resource & {triggers: v: value}\nb: $null.#Resource.null_resource & {triggers: v: a.id}",
+        &["random"],
+        "value: *\"a\" | string @tag(value)\na: $random.#Resource.random_pet & {keepers: v: value}\nb: $random.#Resource.random_pet & {keepers: v: a.id}",
     );
     root.write(
         "a_test.cue",
         r#"_cases: {action: actions: a: "update", dependent: actions: b: "no-op", count: summary: replace: 0, id: values: a: id: string, value: values: value: "b"}
         for name, expected in _cases {tests: (name): steps: [{command: "apply"}, {command: "plan", tags: value: "b", expect: expected}]}"#,
     );
-    let ran = root.pravo("test").exits(1).says(&["ok   a_test.cue: value", "1 passed, 4 failed"]);
-    assert_eq!(ran.stdout.matches("the mock cannot know whether a change to triggers replaces it").count(), 4, "{}", ran.stdout);
+    let ran = root.pravo("test").exits(1).prints(&["ok   a_test.cue: value", "1 passed, 4 failed"]);
+    assert_eq!(ran.stdout.matches("the mock cannot know whether a change to keepers replaces it").count(), 4, "{}", ran.stdout);
 }
 
 #[test]
@@ -116,7 +116,7 @@ fn only_harmless_providers_run_without_a_flag() {
         tests: {beside: real: ["hashicorp/local"], misspelt: real: ["hashicorp/locl"], replayed: providers: "recorded"}"#,
     );
     root.write("recordings/a_test/replayed/1.jsonl", "");
-    root.pravo("test").exits(1).says(&[
+    root.pravo("test").exits(1).prints(&[
         "cannot run next to mocks",
         "hashicorp/locl is not in pravo.lock",
         "cannot be replayed, because it may write files",
@@ -134,7 +134,7 @@ fn a_pull_request_runs_only_mocks() {
     );
     root.write("a_test.cue", tests);
     root.set("PRAVO_APPROVALS", &target.path().display().to_string());
-    root.pravo("test").exits(1).says(&["ok   a_test.cue: mocked", "FAIL a_test.cue: outside", "1 passed, 1 failed, 2 skipped"]);
+    root.pravo("test").exits(1).prints(&["ok   a_test.cue: mocked", "FAIL a_test.cue: outside", "1 passed, 1 failed, 2 skipped"]);
     for flag in ["--real", "--record", "--clean-up"] {
         root.pravo(&format!("test {flag}")).exits(1).says(&["pravo does not create or destroy real objects"]);
     }

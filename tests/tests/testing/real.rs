@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use pravo_tests::support::root::Root;
 
-use super::root;
+use super::{Prints as _, root};
 
 const NOTE: &str = r#"note: $local.#Resource.local_file & {filename: "note.txt", content: "a", $lifecycle: prevent_destroy: true}"#;
 
@@ -30,7 +30,7 @@ fn everything_is_destroyed_after_a_failure_whatever_protects_it() {
             expect: actions: note: "forget"
         }]"#,
     );
-    root.pravo("test --real").exits(1).says(&["FAIL a_test.cue: fails", "ok   a_test.cue: forgets"]);
+    root.pravo("test --real").exits(1).prints(&["FAIL a_test.cue: fails", "ok   a_test.cue: forgets"]);
     assert_clean(&root);
 }
 
@@ -39,13 +39,16 @@ fn existing_objects_are_never_taken_over() {
     let root = root(&["local", "random"], &format!("{NOTE}\nnumber: $random.#Resource.random_integer & {{min: 1, max: 9, $import: \"5,1,9\"}}"));
     root.write("note.txt", "precious");
     root.write("a_test.cue", r#"tests: a: {providers: "real", steps: [{command: "apply", error: contains: "take over"}]}"#);
-    root.pravo("test --real").exits(1).says(&["has not created: it already exists", "has not created: it is imported"]);
+    root.pravo("test --real").exits(1).prints(&["has not created: it already exists", "has not created: it is imported"]);
     assert_eq!(root.read("note.txt").as_deref(), Some("precious"));
 }
 
-/// Starts a test that never ends by itself, and waits until it has created the note.
+/// Starts a test that would take a minute, and waits until it has created the note.
 fn started() -> (Root, Child) {
-    let root = root(&["local", "time"], &format!("{NOTE}\nwait: $time.#Resource.time_sleep & {{create_duration: \"1h\", $depends_on: [note]}}"));
+    let waits = r#"for i in [0, 1, 2, 3, 4, 5] for j in [0, 1, 2, 3, 4, 5, 6, 7, 8, 9] {
+        waits: "\(i)\(j)": $time.#Resource.time_sleep & {create_duration: "1s", $depends_on: [note]}
+    }"#;
+    let root = root(&["local", "time"], &format!("{NOTE}\n$settings: parallelism: 1\n{waits}"));
     root.write("a_test.cue", r#"tests: a: {providers: "real", steps: [{command: "apply"}]}"#);
     let mut child = root.command("test --real").stdout(Stdio::piped()).spawn().unwrap();
     let is_waiting = || {
@@ -72,14 +75,14 @@ fn everything_is_destroyed_after_an_interrupt() {
 #[test]
 fn a_kill_is_cleaned_up_without_the_test_or_its_specification() {
     let (root, mut child) = started();
-    root.pravo("test --clean-up").exits(0).says(&["There is nothing to clean up."]);
+    root.pravo("test --clean-up").exits(0).prints(&["There is nothing to clean up."]);
     child.kill().unwrap();
     child.wait().unwrap();
     root.pravo("test").says(&["Warning: an earlier test may have left real objects: a_test.cue: a"]);
     root.pravo("test --real").exits(1).says(&["Error: an earlier test may have left real objects"]);
     std::fs::remove_file(root.path().join("a_test.cue")).unwrap();
     root.write("main.cue", "broken {");
-    root.pravo("test --clean-up").exits(0).says(&["Cleaned up a_test.cue: a"]);
+    root.pravo("test --clean-up").exits(0).prints(&["Cleaned up a_test.cue: a"]);
     assert_clean(&root);
 }
 
@@ -96,7 +99,7 @@ fn a_recording_is_replayed_without_its_server() {
         ),
     );
     root.write("a_test.cue", r#"tests: a: {providers: "recorded", steps: [{command: "plan", expect: values: page: response_body: "hello"}]}"#);
-    root.pravo("test").exits(1).says(&["there is no recording"]);
+    root.pravo("test").exits(1).prints(&["there is no recording"]);
     let server = std::thread::spawn(move || {
         let (mut stream, _) = listener.accept().unwrap();
         BufReader::new(&stream).lines().map_while(Result::ok).take_while(|line| !line.is_empty()).for_each(drop);
@@ -106,5 +109,5 @@ fn a_recording_is_replayed_without_its_server() {
     server.join().unwrap();
     root.pravo("test").exits(0);
     root.edit("*\"a\"", "*\"b\"");
-    root.pravo("test").exits(1).says(&["the recording has no request"]);
+    root.pravo("test").exits(1).prints(&["the recording has no request"]);
 }

@@ -98,7 +98,7 @@ impl StepRun<'_> {
     fn review(&self, workspace: &Workspace, plan: &CheckedPlan, attempt: &mut Attempt) -> Result<(), Error> {
         attempt.plan = Some(plan.clone());
         attempt.errors.extend(errors_in(plan));
-        attempt.doubts = self.doubts(workspace, plan)?;
+        attempt.doubts = self.doubts(workspace)?;
         if let Some(reason) = attempt.doubts.changes.values().next().filter(|_| !self.step.inputs.policies.is_empty()) {
             return Err(Error::of(Diagnostic::error("test.mock", "the plan cannot be checked against the test's policies").with_help(reason)));
         }
@@ -109,7 +109,7 @@ impl StepRun<'_> {
         if self.durable.is_some() { takeover::refuse(self.session, workspace, plan) } else { Ok(()) }
     }
 
-    fn doubts(&self, workspace: &Workspace, plan: &CheckedPlan) -> Result<Doubts, Error> {
+    fn doubts(&self, workspace: &Workspace) -> Result<Doubts, Error> {
         let mut doubts = Doubts::default();
         for change in self.session.mocks.uncertain_changes() {
             let Diagnostic { summary, help, .. } = change.diagnostic();
@@ -177,10 +177,11 @@ impl StepRun<'_> {
     }
 
     fn compare(&self, result: &StepResult) -> Result<(), Failure> {
-        let mismatches = if self.expects() { self.file.compare(self.test, self.earlier, result).map_err(Error::from)? } else { Vec::new() };
+        let mut mismatches = if self.expects() { self.file.compare(self.test, self.earlier, result).map_err(Error::from)? } else { Vec::new() };
         if mismatches.is_empty() {
             return Ok(());
         }
+        mismatches.sort_by_key(|mismatch| mismatch.span.map(|span| (span.file.0, span.start)));
         let mismatches = mismatches.into_iter().map(|mismatch| (locate(self.file.sources(), mismatch.span), mismatch)).collect();
         Err(Failure { mismatches, ..Failure::new("the result is not as expected") })
     }
