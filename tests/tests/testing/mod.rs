@@ -1,5 +1,6 @@
 //! `pravo test`, beyond what `docs/testing.md` shows.
 
+mod examples;
 mod mocked;
 mod real;
 

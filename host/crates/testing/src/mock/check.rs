@@ -59,6 +59,10 @@ pub(super) fn fits(given: &Override, schema: &ProviderSchema, section: Section, 
     if section == Section::Resources && kubernetes::is_object(schema, type_name) {
         kubernetes::check_values(&given.values, &place("values"))?;
     }
+    let sets_more_than_id = given.values.as_map().is_some_and(|values| values.keys().any(|name| name != "id"));
+    if type_name == "terraform_data" && (sets_more_than_id || given.known.is_some() || !given.replaces.is_empty() || !given.updates.is_empty()) {
+        return Err(invalid(&given.place, "terraform_data is not mocked, so it takes only an id in `values`, `imported` and `fail`"));
+    }
     if !given.imported.is_null() {
         complete(&given.imported, &block.value_type(), &place("imported"))?;
     }

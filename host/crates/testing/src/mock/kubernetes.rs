@@ -135,11 +135,13 @@ pub(super) fn renamed(prior: &Value, config: &Value) -> Vec<Path> {
 }
 
 /// Adds what the API server allows for the common built-in kinds.
-pub(super) fn add_rules(rules: &mut Rules, prior: &Value) {
+pub(super) fn add_rules(rules: &mut Rules, prior: &Value, config: &Value) {
     const CONTENT: &[&str] = &["data", "binaryData", "stringData", "immutable"];
     let manifest = prior.attribute("manifest");
     let is_immutable = manifest.attribute("immutable").as_bool() == Some(true);
     let (replaces, updates): (&[&str], &[&str]) = match qualified_kind(manifest).unwrap_or_default().as_str() {
+        // The provider cannot check an unknown manifest, and plans an update.
+        _ if config.attribute("manifest").is_unknown() => (&[], &[]),
         "ConfigMap" | "Secret" if is_immutable => (&["data", "binaryData", "stringData", "immutable", "type"], &[]),
         "ConfigMap" | "Secret" => (&["type"], CONTENT),
         "Deployment.apps" | "DaemonSet.apps" | "ReplicaSet.apps" => (&["spec.selector"], &["spec"]),

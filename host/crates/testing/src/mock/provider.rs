@@ -187,7 +187,7 @@ impl Call<'_> {
         }
         let (changes, mut rules) = (mock.changes(prior, &desired), mock.rules());
         if self.is_kubernetes {
-            kubernetes::add_rules(&mut rules, prior);
+            kubernetes::add_rules(&mut rules, prior, config);
             replacing = kubernetes::renamed(prior, config);
         }
         for change in &changes {

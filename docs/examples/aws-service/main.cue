@@ -1,0 +1,32 @@
+// A worker on ECS that takes jobs from a queue and writes its results to a bucket.
+package worker
+
+import "pravo.dev/providers/hashicorp/aws"
+
+// Choose a stage with -t production.
+stage: *"staging" | "production" @tag(stage,short=staging|production)
+
+// Deploy another version with -t image=…
+image: *"public.ecr.aws/docker/library/busybox:1.37" | string @tag(image)
+
+// Everything that differs between the stages.
+_stages: {
+	staging: {network: "10.10", zones: ["a"], workers: 1, log_days: 7}
+	production: {network: "10.20", zones: ["a", "b"], workers: 3, log_days: 90}
+}
+_stage: _stages[stage]
+
+// Bucket names are global, so replace "example" with a name of your own.
+_name:   "example-worker-\(stage)"
+_region: "eu-west-1"
+
+$aws: aws.#Provider & {
+	region: _region
+	default_tags: tags: {service: "worker", environment: stage}
+}
+
+$settings: {
+	// Each stage has its own state. A team would keep it in a bucket.
+	state: redb: path: "\(stage).state"
+	policies: ["policy"]
+}
