@@ -34,7 +34,6 @@ fn command(name: &str) -> Option<&'static str> {
         "push" => "pravo state import-tfstate imports a Terraform state, and pravo state restore a backup",
         "login" | "logout" => "a registry's token comes from TF_TOKEN_HOST, or from the credentials that terraform login has stored",
         "force-unlock" => "a lock ends by itself when its holder is gone; pravo state lock shows it, and --break ends a remote one at once",
-        "test" => "pravo validate checks a specification, pravo plan --policy FILE asserts what a plan may do, pravo provider test tests a provider",
         "export" => "pravo eval --out json does what cue export does",
         "def" => "pravo eval --out def does what cue def does",
         "vet" => "pravo validate does what cue vet does",
