@@ -34,7 +34,8 @@ impl Project {
 
     #[track_caller]
     fn passes(&self, tests: usize) {
-        self.pravo("test").exits(0).says(&[&format!("Tests: {tests} passed, 0 failed, 0 skipped.")]);
+        let report = self.pravo("test").exits(0).stdout;
+        assert!(report.contains(&format!("Tests: {tests} passed, 0 failed, 0 skipped.")), "{report}");
     }
 
     /// Edits a file, after which exactly one test must fail.
