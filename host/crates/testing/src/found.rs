@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use pravo_engine::{KnownObject, KnownObjects, PUBLISH};
 use pravo_model::plan::{PlanDocument, ResourceChange};
-use pravo_model::specification::Output;
+use pravo_model::specification::{Kind, Output};
 use pravo_model::{Address, Path, PathStep, Segment, Value};
 use pravo_specification::test::{StepResult, TestFile};
 use pravo_workspace::values::marks_below;
@@ -52,9 +52,17 @@ pub(crate) async fn collect(
             fields.push((name, output.value));
         }
     }
-    let mut result = StepResult { found: Output { value: Value::object(fields), sensitive }, undecided: doubts.paths() };
+    let mut result = StepResult { found: Output { value: Value::object(fields), sensitive }, undecided: doubts.paths(plan, |address| computed(workspace, objects.get(address))) };
     result.undecided.iter().for_each(|(path, _)| make_unknown(&mut result.found.value, path.steps()));
     Ok(result)
+}
+
+/// The attributes that the provider chooses anew if an object is replaced.
+fn computed(workspace: &Workspace, object: Option<&KnownObject>) -> Vec<String> {
+    let schema = object.and_then(|object| workspace.providers().schema(&object.provider).ok());
+    let attributes = object.zip(schema.as_ref()).and_then(|(object, schema)| Some(&schema.get(Kind::Resource, &object.type_name)?.block.attributes));
+    let chosen = attributes.into_iter().flatten().filter(|(name, attribute)| attribute.computed && (!attribute.optional || *name == "id"));
+    chosen.map(|(name, _)| name.to_string()).collect()
 }
 
 /// Whether a plan has no changes, and has not left anything out either.
@@ -115,7 +123,7 @@ fn summary(plan: &PlanDocument) -> Value {
 
 impl Doubts {
     /// The places in the result that a replacement would change.
-    fn paths(&self) -> Vec<(Path, String)> {
+    fn paths(&self, plan: &CheckedPlan, computed: impl Fn(&Address) -> Vec<String>) -> Vec<(Path, String)> {
         let path = |names: &[&str]| Path(names.iter().map(|name| PathStep::Attribute((*name).into())).collect());
         let mut paths = Vec::new();
         for (address, reason) in self.changes.iter().chain(&self.dependents) {
@@ -128,11 +136,14 @@ impl Doubts {
                 Segment::Field(name) | Segment::Hidden(name, _) => PathStep::Attribute(name.into()),
                 Segment::Index(index) => PathStep::Index(index),
             };
-            let in_values = Path([path(&["values"]).0, address.segments().into_iter().map(step).collect(), path(&["id"]).0].concat());
-            paths.extend([in_values, path(&["resources", address.as_str(), "after", "id"])].map(|place| (place, reason.clone())));
+            let in_values = Path([path(&["values"]).0, address.segments().into_iter().map(step).collect()].concat());
+            for object in [in_values, path(&["resources", address.as_str(), "after"])] {
+                paths.extend(computed(address).into_iter().map(|name| (object.then(PathStep::Attribute(name.into())), reason.clone())));
+            }
         }
         if let Some(reason) = self.changes.values().next() {
             paths.extend(["add", "change", "destroy", "replace"].map(|name| (path(&["summary", name]), reason.clone())));
+            paths.extend(is_settled(plan).then(|| (path(&["no_changes"]), reason.clone())));
         }
         paths
     }

@@ -99,8 +99,9 @@ impl StepRun<'_> {
         attempt.plan = Some(plan.clone());
         attempt.errors.extend(errors_in(plan));
         attempt.doubts = self.doubts(workspace)?;
-        if let Some(reason) = attempt.doubts.changes.values().next().filter(|_| !self.step.inputs.policies.is_empty()) {
-            return Err(Error::of(Diagnostic::error("test.mock", "the plan cannot be checked against the test's policies").with_help(reason)));
+        let has_policies = !self.step.inputs.policies.is_empty() || !workspace.loaded().settings().policies.is_empty();
+        if let Some(reason) = attempt.doubts.changes.values().next().filter(|_| has_policies && attempt.errors.is_empty()) {
+            return Err(Error::of(Diagnostic::error("test.mock", "the plan cannot be checked against the policies").with_help(reason)));
         }
         self.refuse_takeover(workspace, plan)
     }
