@@ -63,8 +63,8 @@ impl<'a> Matcher<'a> {
         Self { evaluator, sources, result, mismatches: Vec::new() }
     }
 
-    pub(super) fn compare(mut self, expected: Node, unified: Node) -> Evaluated<Vec<Mismatch>> {
-        self.check(Place { path: &Path::root(), actual: &self.result.found.value, expected: Some(expected), unified })?;
+    pub(super) fn compare(mut self, found: &Value, expected: Node, unified: Node) -> Evaluated<Vec<Mismatch>> {
+        self.check(Place { path: &Path::root(), actual: found, expected: Some(expected), unified })?;
         Ok(self.mismatches)
     }
 
@@ -141,6 +141,12 @@ impl<'a> Matcher<'a> {
                 let help = suggestion(&name, entries.keys().map(|name| name.as_str()));
                 self.mismatches.push(Mismatch { expected: self.expected(below), actual: MISSING.to_owned(), help, span: self.span(below), path });
             }
+        }
+        for hidden in self.evaluator.session.hidden_fields(place.unified) {
+            let name = self.evaluator.session.label_name(self.evaluator.session.label(hidden));
+            let help = "hidden fields are not compared; use resources for a hidden resource, and let for a helper".to_owned();
+            let (path, span) = (place.path.then(PathStep::Attribute(name.into())), self.spans(hidden).first().copied());
+            self.mismatches.push(Mismatch { path, expected: "a hidden field".to_owned(), actual: MISSING.to_owned(), help, span });
         }
         self.check_patterns(place, entries)
     }

@@ -77,6 +77,14 @@ pub struct StepResult {
     pub undecided: Vec<(Path, String)>,
 }
 
+/// An evaluation with the nodes of `text::EXPECTED` and `text::UNIFIED`.
+struct Comparison {
+    evaluator: RootEvaluator,
+    found: Value,
+    expected: Node,
+    unified: Node,
+}
+
 impl TestFile {
     /// Reads a file and its imports.
     ///
@@ -106,20 +114,38 @@ impl TestFile {
     /// Compares the expectation of a step with its result. `earlier` has an entry for each step before it.
     ///
     /// # Errors
-    /// Fails if the evaluation exceeds a limit.
+    /// Fails if the expectation is empty, or if its evaluation exceeds a limit.
     pub fn compare(&self, test: &WrittenTest, earlier: &[StepResult], result: &StepResult) -> Result<Vec<Mismatch>, Rejected> {
-        let mut sources = self.sources.clone();
-        let names = test.steps.get(earlier.len()).and_then(|step| step.expected.as_deref()).unwrap_or_default();
+        let written = test.steps.get(earlier.len()).and_then(|step| step.expected.clone()).unwrap_or_default();
+        let compare = || {
+            let mut comparison = self.unify(test, earlier, result, &written)?;
+            // A condition on an earlier result may have added fields.
+            let names = Vec::from_iter(comparison.evaluator.fields(comparison.unified).map(|(name, _)| name));
+            if names.iter().any(|name| !written.contains(name)) {
+                comparison = self.unify(test, earlier, result, &names)?;
+            }
+            let Comparison { mut evaluator, found, expected, unified } = comparison;
+            Matcher::new(&mut evaluator, &self.sources, result).compare(&found, expected, unified)
+        };
+        // The generated source has sensitive values, so it is never handed out.
+        compare().map_err(|diagnostics| Rejected { diagnostics, sources: self.sources.clone() })
+    }
+
+    /// Unifies the expectation with only these fields of the result, because it may be closed.
+    fn unify(&self, test: &WrittenTest, earlier: &[StepResult], result: &StepResult, names: &[String]) -> Result<Comparison, Vec<Diagnostic>> {
         let found = Value::object(names.iter().filter_map(|name| Some((name.as_str(), result.found.value.as_map()?.get(name.as_str())?.clone()))));
         let text = text::comparison(&self.package.clause(), &test.name, earlier, &found);
-        let compared = self.evaluator(&mut sources, Some(text)).and_then(|mut evaluator| {
-            let [expected, unified] = [text::EXPECTED, text::UNIFIED].map(|name| field(&mut evaluator, None, name));
-            let (expected, unified) = expected?.zip(unified?).ok_or_else(|| vec![Diagnostic::error(CODE, "the expectation cannot be evaluated")])?;
-            evaluator.evaluate([expected, unified], Want::Final)?;
-            Matcher::new(&mut evaluator, &self.sources, result).compare(expected, unified)
-        });
-        // The generated source has sensitive values, so it is never handed out.
-        compared.map_err(|diagnostics| Rejected { diagnostics, sources: self.sources.clone() })
+        let mut evaluator = self.evaluator(&mut self.sources.clone(), Some(text))?;
+        let [expected, unified] = [text::EXPECTED, text::UNIFIED].map(|name| field(&mut evaluator, None, name));
+        let (expected, unified) = expected?.zip(unified?).ok_or_else(|| vec![Diagnostic::error(CODE, "the expectation cannot be evaluated")])?;
+        evaluator.evaluate([expected, unified], Want::Final)?;
+        if evaluator.fields(unified).next().is_none() {
+            // The message of a conflict could quote a sensitive value.
+            let cause = evaluator.session.error(unified).filter(|_| !nodes::is_final_error(&evaluator.session, unified));
+            let detail = cause.map(|error| error.summary.replace(text::UNIFIED, "expect")).unwrap_or_default();
+            return Err(vec![Diagnostic::error(CODE, "expect has no fields, so it checks nothing").with_detail(detail)]);
+        }
+        Ok(Comparison { evaluator, found, expected, unified })
     }
 
     fn evaluator(&self, sources: &mut SourceMap, generated: Option<String>) -> Result<RootEvaluator, Vec<Diagnostic>> {

@@ -77,7 +77,7 @@ fn nothing_passes_without_being_checked() {
     let wrong: Vec<_> =
         cases.iter().map(|(values, expected)| (values, compare(values), expected)).filter(|(_, found, expected)| found != *expected).collect();
     assert!(wrong.is_empty(), "{wrong:#?}");
-    for values in ["pet: #Closed", "pet: {a: 1} | {b: 2}", "pet: 1", "{if steps[0].result.values.pet.id != \"\" {name: \"x\"}}"] {
+    for values in ["pet: #Closed", "pet: {a: 1} | {b: 2}", "pet: 1", "_pet: length: 9", "{if steps[0].result.values.pet.id != \"\" {name: \"x\"}}"] {
         assert_ne!(compare(values), "", "{values}");
     }
 }
@@ -97,4 +97,14 @@ fn mistakes_in_a_file_are_errors() {
         let error = load(text).err().unwrap_or_default();
         assert!(error.contains(expected), "{text}: {error}");
     }
+}
+
+#[test]
+fn a_condition_on_an_earlier_result_can_add_to_the_expectation() {
+    let mismatches = |length: u8, name: &str| {
+        let expect = format!("{{if steps[0].result.values.pet.length == {length} {{values: name: {name:?}}}}}");
+        let file = load(&format!("tests: a: steps: [{{command: \"plan\"}}, {{command: \"plan\", expect: {expect}}}]")).unwrap();
+        file.compare(&file.tests[0], &[result()], &result()).map(|mismatches| mismatches.len()).ok()
+    };
+    assert_eq!([mismatches(2, "x"), mismatches(2, "y"), mismatches(3, "x")], [Some(0), Some(1), None]);
 }
