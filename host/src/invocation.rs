@@ -13,8 +13,8 @@ use crate::terraform::options;
 
 /// Where `grants` is listed in `--help`: after `drift`.
 const GRANTS_POSITION: usize = 7;
-/// Where `test` is listed in `--help`: before `validate`.
-const TEST_POSITION: usize = 12;
+/// Where `test` is listed in `--help`: next to `validate`.
+const TEST_POSITION: usize = 15;
 /// Where `mod` is listed in `--help`: after `fmt`.
 const MOD_POSITION: usize = 17;
 
