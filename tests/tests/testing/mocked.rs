@@ -19,7 +19,7 @@ fn no_state_of_the_root_is_opened() {
     root.write(
         "a_test.cue",
         r#"for kind in ["mock", "real"] {
-            tests: (kind): {providers: kind, roots: network: name: "n", steps: [{command: "apply", expect: published: prefix: "n"}, {command: "destroy"}]}
+            tests: (kind): {providers: kind, unique_names: true, roots: network: name: "n", steps: [{command: "apply", expect: published: prefix: "n"}, {command: "destroy"}]}
         }
         tests: without: steps: [{command: "plan", error: contains: "root"}]"#,
     );
@@ -138,4 +138,23 @@ fn a_pull_request_runs_only_mocks() {
     for flag in ["--real", "--record", "--clean-up"] {
         root.pravo(&format!("test {flag}")).exits(1).says(&["pravo does not create or destroy real objects"]);
     }
+}
+
+#[test]
+fn nothing_passes_because_a_mock_cannot_know_about_a_replacement() {
+    let root = root(&["random"], "key: *\"a\" | string @tag(key)\npet: $random.#Resource.random_pet & {keepers: k: key}\nname: \"x-\\(pet.id)\"");
+    root.write("any.cue", "package any\nimport \"pravo.dev/policy\"\nplan: policy.#Plan");
+    let cases = r#"let same = {expect: values: name: string}
+        let changed = {command: "apply", tags: key: "b"}
+        tests: derived: steps: [{command: "apply"}, changed & same]
+        tests: later: steps: [{command: "apply"}, changed, changed & same]
+        tests: protected: {files: "b.cue": "package demo\npet: $lifecycle: prevent_destroy: true", steps: [{command: "apply"}, changed]}
+        tests: policy: {files: "b.cue": "package demo\n$settings: policies: [\"any.cue\"]", steps: [{command: "apply"}, changed]}
+        tests: unaffected: steps: [{command: "apply"}, changed & {expect: values: pet: keepers: k: "b"}]
+    "#;
+    root.write("a_test.cue", cases);
+    let reasons = ["a mock cannot know whether pet is replaced", "checked against prevent_destroy", "checked against the policies"];
+    root.pravo("test").exits(1).prints(&reasons).prints(&["ok   a_test.cue: unaffected", "1 passed, 4 failed"]);
+    root.write("a_test.cue", format!("{cases}tests: [_]: mock: resources: random_pet: updates: [\"keepers\"]"));
+    root.pravo("test").exits(0);
 }

@@ -43,6 +43,25 @@ fn existing_objects_are_never_taken_over() {
     assert_eq!(root.read("note.txt").as_deref(), Some("precious"));
 }
 
+#[test]
+fn names_that_may_collide_need_a_promise() {
+    let stages = "stage: *\"prod\" | string @tag(stage)\n$settings: state: redb: path: \"\\(stage).state\"";
+    let root = root(&["local", "random"], &format!("{stages}\npet: $random.#Resource.random_pet"));
+    root.pravo("apply --auto-approve").exits(0);
+    root.write(
+        "a_test.cue",
+        r#"tests: [_]: {providers: "real", steps: [{command: "apply"}]}
+        tests: deployed: {}
+        tests: promised: unique_names: true
+        tests: own: tags: stage: "test"
+        tests: unknown: {tags: stage: "test", files: "b.cue": "package demo\nnote: $local.#Resource.local_file & {filename: pet.id, content: \"a\"}"}"#,
+    );
+    let refusals = ["the same stage is deployed, with the state prod.state", "the name of its file is not known"];
+    root.pravo("test --real").exits(1).prints(&refusals).prints(&["ok   a_test.cue: promised", "ok   a_test.cue: own"]);
+    root.pravo("destroy --auto-approve").exits(0);
+    root.pravo("test --real --run deployed").exits(0);
+}
+
 /// Starts a test that would take a minute, and waits until it has created the note.
 fn started() -> (Root, Child) {
     let waits = r#"for i in [0, 1, 2, 3, 4, 5] for j in [0, 1, 2, 3, 4, 5, 6, 7, 8, 9] {

@@ -17,12 +17,21 @@ struct Bounds {
     checkout: PathBuf,
     further: Vec<PathBuf>,
     git_directories: Vec<PathBuf>,
+    /// Who is refused, in messages.
+    reader: &'static str,
 }
 
 impl Scope {
     /// The files of a checkout.
     pub fn checkout(top: &Path) -> Self {
-        Self(Some(Bounds { checkout: real_path(top).unwrap_or_else(|| top.to_owned()), further: Vec::new(), git_directories: Vec::new() }))
+        let reader = "the plan of a pull request";
+        Self(Some(Bounds { checkout: real_path(top).unwrap_or_else(|| top.to_owned()), further: Vec::new(), git_directories: Vec::new(), reader }))
+    }
+
+    /// Says who is refused, if it is not the plan of a pull request.
+    #[must_use]
+    pub fn read_by(self, reader: &'static str) -> Self {
+        Self(self.0.map(|bounds| Bounds { reader, ..bounds }))
     }
 
     /// Adds a file, or a directory and everything below it.
@@ -56,7 +65,7 @@ impl Scope {
     /// [`ErrorKind::PermissionDenied`], with the reason as its message.
     pub fn check(&self, path: &Path) -> io::Result<()> {
         let Some(bounds) = &self.0 else { return Ok(()) };
-        let refuse = |why: &str| Err(io::Error::new(ErrorKind::PermissionDenied, format!("{why}, and the plan of a pull request cannot read it")));
+        let refuse = |why: &str| Err(io::Error::new(ErrorKind::PermissionDenied, format!("{why}, and {} cannot read it", bounds.reader)));
         let Some(path) = real_path(path) else { return refuse("its path has .. after a directory that does not exist") };
         let inside = path.strip_prefix(&bounds.checkout).ok();
         if inside.unwrap_or(&path).iter().any(is_git_name) || bounds.git_directories.iter().any(|directory| path.starts_with(directory)) {

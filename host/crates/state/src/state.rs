@@ -74,18 +74,29 @@ impl State {
     pub fn new_in(settings: &StateSettings, root: &Path, operator: Arc<dyn Operator>, environment: &Environment) -> Result<Self, StateError> {
         let keys = Arc::new(Keys::new(&settings.keys, root, environment));
         let context = Context { root: root.to_owned(), environment: environment.clone(), keys, operator };
-        let url = |scheme: &str, bucket: &Bucket| format!("{scheme}://{}/{}", bucket.name, bucket.key.trim_matches('/'));
-        let (name, Store { server, objects }) = match &settings.location {
+        let Store { server, objects } = match &settings.location {
             Location::File(path) => return Self::in_file(RedbStore::new_in(root.join(path), environment)?, context),
-            Location::S3(bucket) => (url("s3", bucket), remote::s3(bucket, environment)),
-            Location::Gcs(bucket) => (url("gs", bucket), remote::gcs(bucket, environment)),
-            Location::Azure(bucket) => (url("az", bucket), remote::azure(bucket, environment)),
-            Location::Postgres { url, name } => {
-                (format!("postgres:{name}"), remote::postgres(url.as_deref(), settings.schema.as_deref(), name, environment))
-            }
+            Location::S3(bucket) => remote::s3(bucket, environment),
+            Location::Gcs(bucket) => remote::gcs(bucket, environment),
+            Location::Azure(bucket) => remote::azure(bucket, environment),
+            Location::Postgres { url, name } => remote::postgres(url.as_deref(), settings.schema.as_deref(), name, environment),
         };
+        let name = Self::name_of(&settings.location);
         let objects = objects.unwrap_or_else(|why| Arc::new(Unusable(Fault::Described(refused(format!("cannot open the state {name}: {why}"), "")))));
         Ok(Self { server, ..Self::remote(Client::new(objects, &name, settings.timeout), settings.lease, context)? })
+    }
+
+    /// How a state is called. This opens nothing and reads no login.
+    #[doc(hidden)]
+    pub fn name_of(location: &Location) -> String {
+        let url = |scheme: &str, bucket: &Bucket| format!("{scheme}://{}/{}", bucket.name, bucket.key.trim_matches('/'));
+        match location {
+            Location::File(path) => path.clone(),
+            Location::S3(bucket) => url("s3", bucket),
+            Location::Gcs(bucket) => url("gs", bucket),
+            Location::Azure(bucket) => url("az", bucket),
+            Location::Postgres { name, .. } => format!("postgres:{name}"),
+        }
     }
 
     /// Gives access to a state in memory. It supports views and transactions, but no operations on the state as a whole.

@@ -21,6 +21,8 @@ pub(crate) struct Test {
     pub(crate) real: Vec<String>,
     #[serde(default)]
     pub(crate) mocked: Vec<String>,
+    #[serde(default)]
+    pub(crate) unique_names: bool,
     pub(crate) directory: Option<PathBuf>,
     #[serde(skip)]
     pub(crate) steps: Vec<Step>,

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use pravo_engine::{KnownObject, KnownObjects, PUBLISH};
 use pravo_model::plan::{PlanDocument, ResourceChange};
 use pravo_model::specification::{Kind, Output};
-use pravo_model::{Address, Path, PathStep, Segment, Value};
+use pravo_model::{Address, Name, Path, PathStep, Segment, Value};
 use pravo_specification::test::{StepResult, TestFile};
 use pravo_workspace::values::marks_below;
 use pravo_workspace::{CheckedPlan, Error, Workspace};
@@ -16,6 +16,8 @@ pub(crate) struct Doubts {
     /// Each with an explanation.
     pub(crate) changes: BTreeMap<Address, String>,
     pub(crate) dependents: BTreeMap<Address, String>,
+    /// Such changes that earlier steps have applied. Their objects may have been replaced since those steps' results.
+    pub(crate) earlier: BTreeMap<Address, String>,
 }
 
 /// The result of a step that has no plan.
@@ -31,7 +33,17 @@ pub(crate) async fn collect(
     is_applied: bool,
     doubts: &Doubts,
 ) -> Result<StepResult, Error> {
-    let objects = workspace.objects(&*workspace.view()?, Some(plan.inner()).filter(|_| !is_applied))?;
+    let mut objects = workspace.objects(&*workspace.view()?, Some(plan.inner()).filter(|_| !is_applied))?;
+    let mut undecided = doubts.of_plan(plan);
+    // This happens before the evaluation, so that whatever refers to these attributes is unknown too.
+    for (address, reason) in doubts.earlier.iter().chain(&doubts.changes) {
+        let Some(object) = objects.get_mut(address) else { continue };
+        for name in computed(workspace, object) {
+            let step = PathStep::Attribute(name);
+            make_unknown(&mut object.value, std::slice::from_ref(&step));
+            undecided.extend(places_of(address).map(|place| (place.then(step.clone()), reason.clone())));
+        }
+    }
     let (document, mut sensitive) = (plan.document(), Vec::new());
     let resources = resources(document, &objects);
     let mut fields = vec![
@@ -52,17 +64,16 @@ pub(crate) async fn collect(
             fields.push((name, output.value));
         }
     }
-    let mut result = StepResult { found: Output { value: Value::object(fields), sensitive }, undecided: doubts.paths(plan, |address| computed(workspace, objects.get(address))) };
+    let mut result = StepResult { found: Output { value: Value::object(fields), sensitive }, undecided };
     result.undecided.iter().for_each(|(path, _)| make_unknown(&mut result.found.value, path.steps()));
     Ok(result)
 }
 
 /// The attributes that the provider chooses anew if an object is replaced.
-fn computed(workspace: &Workspace, object: Option<&KnownObject>) -> Vec<String> {
-    let schema = object.and_then(|object| workspace.providers().schema(&object.provider).ok());
-    let attributes = object.zip(schema.as_ref()).and_then(|(object, schema)| Some(&schema.get(Kind::Resource, &object.type_name)?.block.attributes));
-    let chosen = attributes.into_iter().flatten().filter(|(name, attribute)| attribute.computed && (!attribute.optional || *name == "id"));
-    chosen.map(|(name, _)| name.to_string()).collect()
+fn computed(workspace: &Workspace, object: &KnownObject) -> Vec<Name> {
+    let schema = workspace.providers().schema(&object.provider).ok();
+    let attributes = schema.iter().filter_map(|schema| schema.get(Kind::Resource, &object.type_name)).flat_map(|schema| &schema.block.attributes);
+    attributes.filter(|(name, attribute)| attribute.computed && (!attribute.optional || *name == "id")).map(|(name, _)| name.clone()).collect()
 }
 
 /// Whether a plan has no changes, and has not left anything out either.
@@ -122,24 +133,13 @@ fn summary(plan: &PlanDocument) -> Value {
 }
 
 impl Doubts {
-    /// The places in the result that a replacement would change.
-    fn paths(&self, plan: &CheckedPlan, computed: impl Fn(&Address) -> Vec<String>) -> Vec<(Path, String)> {
-        let path = |names: &[&str]| Path(names.iter().map(|name| PathStep::Attribute((*name).into())).collect());
+    /// The actions and numbers that a replacement would change.
+    fn of_plan(&self, plan: &CheckedPlan) -> Vec<(Path, String)> {
         let mut paths = Vec::new();
         for (address, reason) in self.changes.iter().chain(&self.dependents) {
             let address = address.as_str();
             let places = [path(&["actions", address]), path(&["resources", address, "action"]), path(&["resources", address, "replaces"])];
             paths.extend(places.map(|place| (place, reason.clone())));
-        }
-        for (address, reason) in &self.changes {
-            let step = |segment| match segment {
-                Segment::Field(name) | Segment::Hidden(name, _) => PathStep::Attribute(name.into()),
-                Segment::Index(index) => PathStep::Index(index),
-            };
-            let in_values = Path([path(&["values"]).0, address.segments().into_iter().map(step).collect()].concat());
-            for object in [in_values, path(&["resources", address.as_str(), "after"])] {
-                paths.extend(computed(address).into_iter().map(|name| (object.then(PathStep::Attribute(name.into())), reason.clone())));
-            }
         }
         if let Some(reason) = self.changes.values().next() {
             paths.extend(["add", "change", "destroy", "replace"].map(|name| (path(&["summary", name]), reason.clone())));
@@ -147,6 +147,19 @@ impl Doubts {
         }
         paths
     }
+}
+
+fn path(names: &[&str]) -> Path {
+    Path(names.iter().map(|name| PathStep::Attribute((*name).into())).collect())
+}
+
+/// Where a result has the attributes of a resource.
+fn places_of(address: &Address) -> [Path; 2] {
+    let step = |segment| match segment {
+        Segment::Field(name) | Segment::Hidden(name, _) => PathStep::Attribute(name.into()),
+        Segment::Index(index) => PathStep::Index(index),
+    };
+    [Path([path(&["values"]).0, address.segments().into_iter().map(step).collect()].concat()), path(&["resources", address.as_str(), "after"])]
 }
 
 fn make_unknown(value: &mut Value, path: &[PathStep]) {

@@ -1,5 +1,6 @@
 //! Runs one test: its steps, and then the clean-up.
 
+use std::collections::BTreeMap;
 use std::time::Instant;
 
 use pravo_specification::test::{TestFile, WrittenTest};
@@ -59,10 +60,13 @@ impl TestRun<'_> {
     }
 
     async fn steps(&self, session: &Session, durable: Option<&Durable>, recordings: Option<&Recordings>, report: &mut TestReport) {
-        let mut results = Vec::new();
+        let (mut results, mut uncertain) = (Vec::new(), BTreeMap::new());
         for (index, (step, written)) in self.test.steps.iter().zip(&self.written.steps).enumerate() {
-            let (run, mut attempt) = (StepRun { file: self.file, test: self.written, step, earlier: &results, session, durable }, Attempt::default());
+            let (file, test, has_unique_names) = (self.file, self.written, self.test.unique_names);
+            let run = StepRun { file, test, step, earlier: &results, uncertain: &uncertain, has_unique_names, session, durable };
+            let mut attempt = Attempt::default();
             let result = self.step(&run, recordings, &mut attempt).await;
+            uncertain.extend(attempt.take_uncertain());
             report.plans.extend(attempt.plan.filter(|_| self.options.keeps_plans).map(|plan| (step.label(index), plan)));
             match result {
                 Ok(result) => results.push(result),

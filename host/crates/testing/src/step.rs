@@ -1,9 +1,11 @@
 //! Runs one step, and checks it.
 
+use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
 use async_trait::async_trait;
 use pravo_diag::Diagnostic;
+use pravo_model::Address;
 use pravo_specification::test::{StepResult, TestFile, WrittenTest};
 use pravo_workspace::scratch::Access;
 use pravo_workspace::values::some_of;
@@ -25,6 +27,9 @@ pub(crate) struct StepRun<'a> {
     pub(crate) step: &'a Step,
     /// The results of the steps before it.
     pub(crate) earlier: &'a [StepResult],
+    /// The changes of those steps of which a mock could not know whether they were replacements.
+    pub(crate) uncertain: &'a BTreeMap<Address, String>,
+    pub(crate) has_unique_names: bool,
     pub(crate) session: &'a Session,
     /// Present if the test creates real objects.
     pub(crate) durable: Option<&'a Durable>,
@@ -37,6 +42,13 @@ pub(crate) struct Attempt {
     doubts: Doubts,
     is_applied: bool,
     errors: Vec<Error>,
+}
+
+impl Attempt {
+    /// The changes that were applied although a mock could not know whether they were replacements.
+    pub(crate) fn take_uncertain(&mut self) -> BTreeMap<Address, String> {
+        if self.is_applied { std::mem::take(&mut self.doubts.changes) } else { BTreeMap::new() }
+    }
 }
 
 impl StepRun<'_> {
@@ -58,7 +70,7 @@ impl StepRun<'_> {
         let is_needed = self.expects() || self.file.mentions("result");
         let result =
             if is_needed { found::collect(self.file, &workspace, plan, attempt.is_applied, &attempt.doubts).await? } else { found::nothing() };
-        self.compare(&result)?;
+        self.compare(&result, &attempt.doubts)?;
         if attempt.is_applied && attempt.errors.is_empty() {
             check_second_plan(&workspace).await?;
         }
@@ -99,19 +111,30 @@ impl StepRun<'_> {
         attempt.plan = Some(plan.clone());
         attempt.errors.extend(errors_in(plan));
         attempt.doubts = self.doubts(workspace)?;
-        let has_policies = !self.step.inputs.policies.is_empty() || !workspace.loaded().settings().policies.is_empty();
-        if let Some(reason) = attempt.doubts.changes.values().next().filter(|_| has_policies && attempt.errors.is_empty()) {
-            return Err(Error::of(Diagnostic::error("test.mock", "the plan cannot be checked against the policies").with_help(reason)));
+        if attempt.errors.is_empty() && !attempt.doubts.changes.is_empty() {
+            self.refuse_undecided_guards(workspace, &attempt.doubts)?;
         }
         self.refuse_takeover(workspace, plan)
     }
 
+    /// A plan that passes its policies and `prevent_destroy` as an update might not pass as a replacement.
+    fn refuse_undecided_guards(&self, workspace: &Workspace, doubts: &Doubts) -> Result<(), Error> {
+        let has_policies = !self.step.inputs.policies.is_empty() || !workspace.loaded().settings().policies.is_empty();
+        let mut undecided = doubts.changes.values().next().filter(|_| has_policies).map(|reason| ("the policies", reason));
+        pravo_engine::for_each_body(&workspace.loaded().front_end(), |body| {
+            let reason = doubts.changes.get(&body.address).filter(|_| body.meta.prevent_destroy);
+            undecided = undecided.or(reason.map(|reason| ("prevent_destroy", reason)));
+        })?;
+        let refusal = |(guard, reason)| Diagnostic::error("test.mock", format!("the plan cannot be checked against {guard}")).with_help(reason);
+        undecided.map_or(Ok(()), |undecided| Err(Error::of(refusal(undecided))))
+    }
+
     fn refuse_takeover(&self, workspace: &Workspace, plan: &CheckedPlan) -> Result<(), Error> {
-        if self.durable.is_some() { takeover::refuse(self.session, workspace, plan) } else { Ok(()) }
+        if self.durable.is_some() { takeover::refuse(self.session, workspace, plan, self.has_unique_names) } else { Ok(()) }
     }
 
     fn doubts(&self, workspace: &Workspace) -> Result<Doubts, Error> {
-        let mut doubts = Doubts::default();
+        let mut doubts = Doubts { earlier: self.uncertain.clone(), ..Doubts::default() };
         for change in self.session.mocks.uncertain_changes() {
             let Diagnostic { summary, help, .. } = change.diagnostic();
             doubts.changes.insert(change.address, format!("{summary}; {help}"));
@@ -177,14 +200,17 @@ impl StepRun<'_> {
         }
     }
 
-    fn compare(&self, result: &StepResult) -> Result<(), Failure> {
+    fn compare(&self, result: &StepResult, doubts: &Doubts) -> Result<(), Failure> {
         let mut mismatches = if self.expects() { self.file.compare(self.test, self.earlier, result).map_err(Error::from)? } else { Vec::new() };
         if mismatches.is_empty() {
             return Ok(());
         }
         mismatches.sort_by_key(|mismatch| mismatch.span.map(|span| (span.file.0, span.start)));
         let mismatches = mismatches.into_iter().map(|mismatch| (locate(self.file.sources(), mismatch.span), mismatch)).collect();
-        Err(Failure { mismatches, ..Failure::new("the result is not as expected") })
+        let unknown = doubts.changes.keys().chain(doubts.earlier.keys()).next();
+        let note =
+            unknown.map(|address| format!(" (a mock cannot know whether {address} is replaced, so what it computes is unknown)")).unwrap_or_default();
+        Err(Failure { mismatches, ..Failure::new(format!("the result is not as expected{note}")) })
     }
 }
 

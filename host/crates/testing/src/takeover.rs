@@ -14,9 +14,13 @@ const ADOPTING: &str = "aws_default_";
 /// Types whose create overwrites a file.
 const FILES: [&str; 2] = ["local_file", "local_sensitive_file"];
 
-pub(crate) fn refuse(session: &Session, workspace: &Workspace, plan: &CheckedPlan) -> Result<(), Error> {
+pub(crate) fn refuse(session: &Session, workspace: &Workspace, plan: &CheckedPlan, has_unique_names: bool) -> Result<(), Error> {
     let real = plan.document().changes.iter().filter(|change| session.unmocked.contains(&change.provider));
-    let mut errors: Vec<Diagnostic> = real.filter_map(|change| Some(refusal(&change.address, &takeover(session, workspace, change)?))).collect();
+    let mut errors: Vec<Diagnostic> =
+        real.clone().filter_map(|change| Some(refusal(&change.address, &takeover(session, workspace, change)?))).collect();
+    if !has_unique_names {
+        errors.extend(possible_collision(workspace, real.filter(|change| creates(change)).collect()));
+    }
     // These are planned only after the first round has changed something.
     if !plan.held_back().is_empty() {
         pravo_engine::for_each_body(&workspace.loaded().front_end(), |body| {
@@ -25,6 +29,22 @@ pub(crate) fn refuse(session: &Session, workspace: &Workspace, plan: &CheckedPla
         })?;
     }
     if errors.is_empty() { Ok(()) } else { Err(Error::new(errors, plan.sources().clone())) }
+}
+
+/// Many services answer a create with the existing object of that name, and the provider does not say so.
+fn possible_collision(workspace: &Workspace, created: Vec<&ResourceChange>) -> Option<Diagnostic> {
+    let has_unknown_name = |change: &&&ResourceChange| FILES.contains(&change.type_name.as_str()) && change.after.attribute("filename").is_unknown();
+    let (change, why, advice) = match (workspace.deployed_state(), created.iter().find(has_unknown_name)) {
+        (Some(state), _) => (created.first()?, format!("the same stage is deployed, with the state {state}"), "give the test a stage of its own"),
+        (None, change) => (change?, "the name of its file is not known in the plan".to_owned(), "use a name that is known"),
+    };
+    let error = Diagnostic::error("test.takeover", format!("{} might take over an object that the test has not created: {why}", change.address));
+    let help = format!("a test destroys everything in its state; {advice}, or set unique_names: true if no existing object can have the same name");
+    Some(error.with_path(change.address.as_str()).with_help(help))
+}
+
+fn creates(change: &ResourceChange) -> bool {
+    change.action == Action::Create || change.action.is_replace()
 }
 
 fn refusal(address: &Address, why: &str) -> Diagnostic {
@@ -37,7 +57,7 @@ fn takeover(session: &Session, workspace: &Workspace, change: &ResourceChange) -
     if change.import.is_some() {
         return Some("it is imported".to_owned());
     }
-    if change.action != Action::Create && !change.action.is_replace() {
+    if !creates(change) {
         return None;
     }
     let may_be_set = |name: &str| matches!(change.after.attribute(name), Value::Bool(true));

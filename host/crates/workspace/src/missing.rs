@@ -10,7 +10,7 @@ mod terraform;
 use std::collections::BTreeSet;
 
 use pravo_diag::{Diagnostic, Severity, SourceMap};
-use pravo_model::settings::{RootSettings, StateSettings};
+use pravo_model::settings::{Location, RootSettings, StateSettings};
 use pravo_model::state::{StateError, StateStore as _, StateView, TransactionRecord};
 use pravo_specification::Root;
 use pravo_state::{KeptFiles, RedbStore, State, Trace};
@@ -35,6 +35,16 @@ pub(crate) struct StateCheck<'a> {
 impl Workspace {
     pub(crate) fn state_check(&self) -> StateCheck<'_> {
         StateCheck { loader: &self.loader, root: self.root(), settings: self.settings(), state: &self.store, is_importing: false }
+    }
+
+    /// For a test, the real state that its tags select, if this checkout has a sign that objects are in it. That state is not opened.
+    #[doc(hidden)]
+    pub fn deployed_state(&self) -> Option<String> {
+        let location = &self.settings().state.location;
+        let name = State::name_of(location);
+        let has_records = KnownStates::read(&self.loader).iter().find(|known| known.place.name == name).map(|known| known.has_records);
+        let is_file = || matches!(location, Location::File(file) if self.loader.directory().join(file).exists());
+        has_records.unwrap_or_else(is_file).then_some(name)
     }
 }
 

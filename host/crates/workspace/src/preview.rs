@@ -181,7 +181,7 @@ impl Preview {
     fn confine(&self, reader: Reader) -> Reader {
         let home = &self.installation.loader;
         let readable = self.readable.iter().map(PathBuf::as_path).chain(reader.module_directories()).chain([home.directory()]);
-        let scope = readable.fold(Scope::checkout(self.loader.directory()), Scope::with);
+        let scope = readable.fold(Scope::checkout(self.loader.directory()).read_by("the language server"), Scope::with);
         let downloads = Verifier::new(home.directory(), home.environment(), Stamps::default());
         reader.sharing_tags().with_scope(scope).with_store(home.modules()).with_downloads(Arc::new(downloads))
     }

@@ -11,6 +11,8 @@ package test
 	real?: [...string]
 	// With recorded or real providers, those that are mocked anyway.
 	mocked?: [...string]
+	// Promises that no existing object has the name of one that the test creates, where pravo cannot check that.
+	unique_names?: bool
 	// The steps, in order.
 	steps!: [...#Step]
 }
