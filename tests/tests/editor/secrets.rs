@@ -57,3 +57,18 @@ fn a_link_does_not_lead_out_of_the_project() {
     let reported = Client::start(&sandbox).set("main.cue", "@extern(embed)\npackage demo\nkey: 1 @embed(file=key,type=text)\n");
     assert_eq!(codes(&reported), ["cue.embed"]);
 }
+
+#[test]
+fn secrets_without_a_mark_are_not_shown() {
+    let text = "package demo\nimport \"pravo.dev/modules/net\"\nn: net.#Module & {$source: \"./net\", $inputs: key: \"hunter\" + \"2\"}\n";
+    let sandbox = Sandbox::with(text);
+    sandbox.write("net/main.tf", "variable \"key\" {\n  ephemeral = true\n}\n");
+    sandbox.pravo("init").exits(0);
+    let mut client = Client::start(&sandbox);
+    assert_eq!(client.set("main.cue", text), [Value::Null; 0]);
+    assert!(client.hover("main.cue", "$inputs").contains("key: (sensitive value)"));
+    for field in ["$vault: token", "secret: data_json_wo"] {
+        let reported = Value::from(client.set("main.cue", &format!("{text}{field}: \"hunter\" + \"3\"\n{field}: =~\"^s\"\n"))).to_string();
+        assert!(reported.contains("may quote a secret") && !reported.contains("hunter3"), "{reported}");
+    }
+}

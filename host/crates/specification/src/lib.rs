@@ -11,6 +11,7 @@
 //! | Which version of a module from a registry is used, and how are its files read? | `load::dependencies`, `load::tree` |
 //! | Which dependencies does a module need? | `load::survey` |
 //! | How do tags get into fields, and which tags can select the state? | `load::tags`, `load::state_tags` |
+//! | Which other values of tags does a root mention? | `load::alternatives` |
 //! | How are files embedded? | `load::embed`, `load::glob`, `synthetic` |
 //! | How do YAML files become Kubernetes resources, and how are Secrets kept out of errors? | `kubernetes`, `package::bundle` |
 //! | Which providers does a root need? | `requirements` |

@@ -107,6 +107,7 @@ impl Preview {
             checked = self.check_without(&missing).await;
         }
         checked.diagnostics = advise(&checked.diagnostics, &checked.sources);
+        checked.diagnostics.iter_mut().for_each(hide_unmarked_secret);
         checked
     }
 
@@ -184,6 +185,19 @@ impl Preview {
         let scope = readable.fold(Scope::checkout(self.loader.directory()).read_by("the language server"), Scope::with);
         let downloads = Verifier::new(home.directory(), home.environment(), Stamps::default());
         reader.sharing_tags().with_scope(scope).with_store(home.modules()).with_downloads(Arc::new(downloads))
+    }
+}
+
+/// Credentials in settings and write-only attributes, whose names end in `_wo`, have no mark, so an error of the evaluation would quote them.
+fn hide_unmarked_secret(diagnostic: &mut Diagnostic) {
+    let mut names = diagnostic.path.split(['.', '[']).map(|name| name.trim_matches('"'));
+    let is_setting = names.clone().any(|name| name.starts_with('$'));
+    let is_secret = names.next_back().is_some_and(|name| name.ends_with("_wo") || is_setting && looks_like_credential(name, ""));
+    if is_secret && diagnostic.code == "cue.eval" {
+        diagnostic.summary = format!("{}: the field is not valid; the message is hidden because it may quote a secret", diagnostic.path);
+        diagnostic.detail.clear();
+        diagnostic.labels.iter_mut().for_each(|label| label.message.clear());
+        "pravo validate shows the whole message".clone_into(&mut diagnostic.help);
     }
 }
 

@@ -1,4 +1,4 @@
-//! Finds code that can read the label of a field as a value, so that another name would have another effect.
+//! Finds code that depends on the labels in a struct, so that another name or another field would have an effect.
 
 use pravo_cue::Set;
 use pravo_model::Segment;
@@ -25,19 +25,47 @@ impl Snapshot {
         let packages = Packages::new();
         let mut graph = Graph::new(self, context, &packages);
         let mut parent = graph.root;
-        for segment in path.split_last()?.1 {
-            let key = match segment {
-                Segment::Field(name) => Key::regular(name),
-                Segment::Hidden(name, _) => Key::identifier(name),
-                Segment::Index(_) => return None,
-            };
+        for key in path.split_last()?.1.iter().map_while(key) {
             parent = graph.child(parent, key.clone());
-            let imported = graph.declarations(parent).into_iter().filter(|node| !graph.is_own(*node)).map(|node| node.tree);
-            if let Some(node) = self.trees().chain(imported).find_map(|tree| use_as_whole(tree, &key.name)) {
+            if let Some(node) = self.use_as_whole(&mut graph, parent, &key, Reads::Labels) {
                 return Some(LabelReader::Struct(key.written(), location(node)));
             }
         }
-        pattern_with_alias(&mut graph, parent).map(|node| LabelReader::Pattern(location(node)))
+        // The variables of a label are the nodes between its field and the value.
+        let has_alias = |node: &Node<'_>| node.field().is_some_and(|field| (node.id..field.value).any(|id| is_label_variable(node.at(id))));
+        patterns(&mut graph, parent).into_iter().find(has_alias).map(|node| LabelReader::Pattern(location(node)))
+    }
+
+    /// Finds code that would notice another field in the struct at a path: a pattern that matches any label, or a use of the whole struct.
+    pub(crate) fn member_reader(&self, context: &dyn Context, path: &[Segment]) -> Option<Location> {
+        let packages = Packages::new();
+        let mut graph = Graph::new(self, context, &packages);
+        let root = graph.root;
+        let vertex = path.iter().map_while(key).fold(root, |parent, key| graph.child(parent, key));
+        let matches_all = |node: &Node<'_>| node.field().is_some_and(|field| !node.tree.slice(&field.label_range).contains('"'));
+        let pattern = patterns(&mut graph, vertex).into_iter().find(matches_all);
+        pattern.or_else(|| self.use_as_whole(&mut graph, vertex, &key(path.last()?)?, Reads::Members)).map(location)
+    }
+
+    /// Looks in this package, and in the imported files that declare the field.
+    fn use_as_whole<'a>(&'a self, graph: &mut Graph<'a>, vertex: Vertex, key: &Key, reads: Reads) -> Option<Node<'a>> {
+        let imported = graph.declarations(vertex).into_iter().filter(|node| !graph.is_own(*node)).map(|node| node.tree);
+        self.trees().chain(imported).find_map(|tree| use_as_whole(tree, &key.name, reads))
+    }
+}
+
+/// What a use of a struct has to see of it.
+#[derive(Clone, Copy, PartialEq)]
+enum Reads {
+    Labels,
+    Members,
+}
+
+fn key(segment: &Segment) -> Option<Key> {
+    match segment {
+        Segment::Field(name) => Some(Key::regular(name)),
+        Segment::Hidden(name, _) => Some(Key::identifier(name)),
+        Segment::Index(_) => None,
     }
 }
 
@@ -45,36 +73,33 @@ fn location(node: Node<'_>) -> Location {
     Location { path: node.tree.path.clone(), range: node.range.clone() }
 }
 
-fn pattern_with_alias<'a>(graph: &mut Graph<'a>, parent: Vertex) -> Option<Node<'a>> {
-    let mut open =
-        Vec::from_iter(graph.parts(parent).into_iter().filter_map(|part| if let Part::Struct(node, _) = part { Some(node) } else { None }));
+/// The pattern constraints of a struct.
+fn patterns<'a>(graph: &mut Graph<'a>, vertex: Vertex) -> Vec<Node<'a>> {
+    let structs = graph.parts(vertex).into_iter().filter_map(|part| if let Part::Struct(node, _) = part { Some(node) } else { None });
+    let (mut open, mut found) = (Vec::from_iter(structs), Vec::new());
     while let Some(node) = open.pop() {
         match node.kind() {
             Kind::Struct(inner) => open.extend(inner.declarations.iter().map(|id| node.at(*id))),
             Kind::Comprehension(bodies) => open.extend(bodies.iter().map(|id| node.at(*id))),
-            Kind::Field(field) if matches!(field.label, Label::Pattern(_)) => {
-                // The variables of a label are the nodes between its field and the value.
-                if (node.id..field.value).any(|id| is_label_variable(node.at(id))) {
-                    return Some(node);
-                }
-            }
+            Kind::Field(field) if matches!(field.label, Label::Pattern(_)) => found.push(node),
             _ => {}
         }
     }
-    None
+    found
 }
 
 fn is_label_variable(node: Node<'_>) -> bool {
     matches!(node.kind(), Kind::Variable(variable) if matches!(variable.binding, Binding::Label))
 }
 
-/// A use of a name that neither selects one member nor iterates over the values alone. Names are not resolved, which errs on the safe side.
-fn use_as_whole<'a>(tree: &'a Tree, name: &str) -> Option<Node<'a>> {
+/// A use of a name that does not just select one member. Names are not resolved, which errs on the safe side.
+fn use_as_whole<'a>(tree: &'a Tree, name: &str, reads: Reads) -> Option<Node<'a>> {
     let harmless_operand = |node: Node<'_>| match node.kind() {
         Kind::Select { operand, .. } => Some(*operand),
+        Kind::Element { operand, .. } if reads == Reads::Members => Some(*operand),
         Kind::Variable(variable) => match variable.binding {
             // The key of a `for` clause is the node before its value.
-            Binding::Each(source) if !is_label_variable(node.at(node.id - 1)) => Some(source),
+            Binding::Each(source) if reads == Reads::Labels && !is_label_variable(node.at(node.id - 1)) => Some(source),
             _ => None,
         },
         _ => None,

@@ -20,7 +20,8 @@ pub(super) fn check(before: &Declarations, after: &Declarations, renamed: Option
         if let Some(lost) = old.previous.iter().chain([address]).find(|from| **from != moved && !new.previous.contains(from)) {
             return Err(format!("a record at {lost} would not move to {moved}, because of a $from that cannot be edited; {BY_HAND}"));
         }
-        if let Some(taken) = new.previous.iter().find(|from| after.contains_key(from) && !before.contains_key(from)) {
+        let is_taken = |from: &&Address| renamed.is_some_and(|(_, name)| name.contains(from) && !name.contains(&moved));
+        if let Some(taken) = new.previous.iter().find(is_taken) {
             return Err(format!("the $from of {address} names {taken}; apply that move and remove it from $from first"));
         }
     }

@@ -26,6 +26,8 @@ pub(super) struct Fields {
     pub(super) declarations: Vec<Written>,
     /// Each has the address of the struct that it is in.
     pub(super) moves: Vec<Written>,
+    /// Whether there is a comprehension inside the field.
+    has_comprehension: bool,
 }
 
 struct Search<'s> {
@@ -56,10 +58,9 @@ impl Fields {
         found
     }
 
-    /// Whether the field cannot hold a resource, whatever the tags are. A struct inside another could get one from a pattern.
-    pub(super) fn is_plain_data(&self, address: &Address) -> bool {
-        let may_be_struct = address.segments().len() == 1;
-        !self.declarations.is_empty() && self.declarations.iter().all(|declaration| is_data(&declaration.value, may_be_struct))
+    /// Whether the field, or a part of it, is declared under a condition.
+    pub(super) fn is_conditional(&self) -> bool {
+        self.has_comprehension || self.declarations.iter().all(|declaration| declaration.conditions > 0)
     }
 }
 
@@ -70,6 +71,7 @@ impl Search<'_> {
                 Declaration::Field(field) => self.field(field, around),
                 Declaration::Embedding(embedding) => self.value(&embedding.value, around),
                 Declaration::Comprehension(comprehension) => {
+                    self.found.has_comprehension |= around.address.as_ref().is_some_and(|address| self.target.contains(address));
                     let around = Around { conditions: around.conditions + 1, ..around.clone() };
                     self.value(&comprehension.value, &around);
                     comprehension.fallback.iter().for_each(|fallback| self.declarations(&fallback.body.declarations, &around));
@@ -132,24 +134,5 @@ fn segment(label: &Label) -> Option<Segment> {
         Label::Identifier(identifier) => Some(Segment::Field(identifier.name.clone())),
         Label::Literal(text) => Some(Segment::Field(literal::label(&text.text))),
         _ => None,
-    }
-}
-
-fn is_data(value: &Expression, may_be_struct: bool) -> bool {
-    let is_data = |value: &Expression| is_data(value, may_be_struct);
-    match value {
-        Expression::Literal(_) | Expression::Interpolation(_) => true,
-        Expression::Identifier(identifier) => ["string", "int", "float", "number", "bool"].contains(&identifier.name.as_str()),
-        Expression::Parenthesised(inner) => is_data(&inner.inner),
-        Expression::Unary(unary) => is_data(&unary.operand),
-        Expression::Binary(binary) if matches!(binary.operator, BinaryOperator::Unification | BinaryOperator::Disjunction) => {
-            binary.operands().into_iter().all(is_data)
-        }
-        Expression::Binary(_) => true,
-        Expression::List(list) => list.elements.iter().all(is_data),
-        Expression::Struct(inner) => {
-            may_be_struct && inner.declarations.iter().all(|declaration| matches!(declaration, Declaration::Field(field) if is_data(&field.value)))
-        }
-        _ => false,
     }
 }

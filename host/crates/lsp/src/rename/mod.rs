@@ -1,7 +1,8 @@
 //! Renames a field or a variable in such a way that the next plan destroys nothing.
 //!
 //! The edits come from the syntax: `name` replaces the label and its uses, and `moves` writes the `$from` fields. Two checks can refuse
-//! them. One looks at the syntax too, so it holds for any tags. The other, in `effects`, evaluates the root before and after the edits.
+//! them. One looks at the syntax too, so it holds for any tags. The other, in `effects`, compares evaluations from before and after the
+//! edits, for each value of a tag that the code mentions.
 
 mod effects;
 mod fields;
@@ -14,6 +15,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use pravo_model::{Address, Segment};
+use pravo_workspace::Error;
 use pravo_workspace::preview::{Declarations, Preview};
 
 use self::fields::Fields;
@@ -27,6 +29,9 @@ use crate::roots::{directories_of, module_of};
 pub(crate) type Refusal = String;
 
 const BY_HAND: &str = "rename it by hand, write $from, and review the plan";
+const NOT_A_ROOT: &str = "this package is not a root, so the roots that import it would change";
+/// Each set of tags costs two evaluations.
+const MOST_STAGES: usize = 100;
 
 /// The replacements in each file, by offset. They do not overlap.
 #[derive(Default)]
@@ -133,7 +138,7 @@ impl<'v> Rename<'v> {
         let PackageId::Directory(directory, package) = PackageId::of(&self.view.path, self.view.text.content()) else {
             return Err(self.refusal("this file is not part of a root"));
         };
-        let above = self.occurrences.iter().map(|one| one.location.path.clone()).find(|path| path.parent() != Some(&directory));
+        let above = self.occurrences.iter().map(|one| one.location.path.clone()).find(|path| path.parent() != Some(&directory) || path.is_symlink());
         let below = module_of(&directory).map(|_| directories_of(&directory)).unwrap_or_default();
         let mut below = below.iter().skip(1).flat_map(|below| below.read_dir()).flatten().flatten().map(|entry| entry.path());
         let is_in_package = |path: &PathBuf| {
@@ -141,7 +146,9 @@ impl<'v> Rename<'v> {
             text.is_some_and(|text| matches!(PackageId::of(path, &text), PackageId::Directory(_, other) if other == package))
         };
         match above.or_else(|| below.find(is_in_package)) {
-            Some(path) => Err(self.refusal(&format!("the package continues in {}, so several roots may have it; {BY_HAND}", path.display()))),
+            Some(path) => {
+                Err(self.refusal(&format!("{} is a link or is in another directory, so several roots may have it; {BY_HAND}", path.display())))
+            }
             None => Ok(()),
         }
     }
@@ -160,42 +167,58 @@ impl<'v> Rename<'v> {
 
     /// Adds the `$from` fields, and checks that every object is kept as it is.
     fn keep_objects(&self, name: &NewName, edits: &mut Edits) -> Result<(), Refusal> {
-        let before = self.evaluate(&Edits::default(), "the root has an error")?;
+        let stages = self.stages()?;
         let addresses = self.target.path.as_deref().ok().and_then(|path| name.addresses(path));
         if let Some((old, new)) = &addresses {
             let fields = Fields::below(&self.files, old);
-            if self.needs_move(old, &before, &fields)? {
+            if self.needs_move(old, &stages, &fields)? {
                 moves::write(&fields, old, new, edits).map_err(|why| self.refusal(&format!("{why}; {BY_HAND}")))?;
             }
         }
-        let after = self.evaluate(edits, "the root would have an error")?;
-        effects::check(&before, &after, addresses.as_ref()).map_err(|why| self.refusal(&why))
+        for (index, (preview, before)) in stages.iter().enumerate() {
+            let after = self.evaluate(preview, edits).map_err(|error| format!("the root would have an error: {error}"));
+            let tags = if index == 0 { String::new() } else { format!("with the tags {}, ", shown_tags(preview, self.view.preview.as_ref())) };
+            after.and_then(|after| effects::check(before, &after, addresses.as_ref())).map_err(|why| self.refusal(&format!("{tags}{why}")))?;
+        }
+        Ok(())
     }
 
-    fn needs_move(&self, address: &Address, declarations: &Declarations, fields: &Fields) -> Result<bool, Refusal> {
-        let mut below = declarations.iter().filter(|(other, _)| address.contains(other));
-        if declarations.contains_key(address) {
-            Ok(below.any(|(_, declaration)| declaration.is_managed))
-        } else if below.next().is_some() {
-            Ok(true)
-        } else if fields.is_plain_data(address) {
-            Ok(false)
-        } else {
-            Err(self.refusal("it has no resources with the editor's tags, but may have some with others; set those tags, or rename it by hand"))
+    /// What the root declares with the editor's tags, and then with each other set of tags that it mentions and that is valid.
+    fn stages(&self) -> Result<Vec<(Preview, Declarations)>, Refusal> {
+        let (own, unchanged) = (self.view.preview.clone().ok_or_else(|| self.refusal(NOT_A_ROOT))?, Edits::default());
+        let declarations = self.evaluate(&own, &unchanged).map_err(|error| self.refusal(&format!("the root has an error: {error}")))?;
+        let others = own.with_other_tags().map_err(|error| self.refusal(&describe(&error)))?;
+        if others.len() > MOST_STAGES {
+            return Err(self.refusal(&format!("the root mentions more than {MOST_STAGES} values of tags, which are too many to check; {BY_HAND}")));
+        }
+        let others = others.into_iter().filter_map(|other| self.evaluate(&other, &unchanged).ok().map(|declarations| (other, declarations)));
+        Ok([(own, declarations)].into_iter().chain(others).collect())
+    }
+
+    fn needs_move(&self, address: &Address, stages: &[(Preview, Declarations)], fields: &Fields) -> Result<bool, Refusal> {
+        let mut below = stages.iter().flat_map(|(_, declarations)| declarations).filter(|(other, _)| address.contains(other));
+        if below.clone().any(|(other, _)| other == address) {
+            return Ok(below.any(|(_, declaration)| declaration.is_managed));
+        }
+        if below.next().is_none() {
+            let why = "it has no resources with the tags that were tried, but may have some under its conditions; rename it by hand";
+            return if fields.is_conditional() { Err(self.refusal(why)) } else { Ok(false) };
+        }
+        // A `$from` is a regular field of a group.
+        match self.target.path.as_deref().ok().and_then(|path| self.view.snapshot().member_reader(self.view, path)) {
+            Some(at) => Err(self.refusal(&format!(
+                "{} would take its $from for a member; rename it by hand, and give each of its resources a $from",
+                self.place(&at)
+            ))),
+            None => Ok(true),
         }
     }
 
-    fn evaluate(&self, edits: &Edits, if_invalid: &str) -> Result<Declarations, Refusal> {
-        let not_a_root = || self.refusal(&format!("this package is not a root, so the roots that import it would change; {BY_HAND}"));
-        let (preview, mut overlay) = (self.view.preview.clone().ok_or_else(not_a_root)?, self.view.documents.overlay());
+    fn evaluate(&self, preview: &Preview, edits: &Edits) -> Result<Declarations, String> {
+        let mut overlay = self.view.documents.overlay();
         self.files.iter().for_each(|(path, text)| overlay.insert(path.clone(), edits.applied(path, text)));
-        let declarations = Preview { loader: preview.loader.with_overlay(overlay), ..preview }.declarations().map_err(|error| {
-            let summary = error.diagnostics.first().map(|first| first.summary.as_str()).unwrap_or_default();
-            let is_closed = error.diagnostics.iter().any(|diagnostic| diagnostic.path.ends_with("$from"));
-            let help = if is_closed { "; a group accepts $from if its definition embeds meta.#Group from pravo.dev/meta" } else { "" };
-            self.refusal(&format!("{if_invalid}: {summary}{help}"))
-        })?;
-        declarations.ok_or_else(not_a_root)
+        let edited = Preview { loader: preview.loader.clone().with_overlay(overlay), ..preview.clone() };
+        edited.declarations().map_err(|error| describe(&error))?.ok_or_else(|| NOT_A_ROOT.to_owned())
     }
 
     fn refusal(&self, why: &str) -> Refusal {
@@ -213,6 +236,24 @@ impl<'v> Rename<'v> {
         let text = self.view.documents.text(&location.path);
         text.map_or_else(|| name.to_string(), |text| format!("{name}:{}", text.position(location.range.start).line + 1))
     }
+}
+
+/// Names the field, but not the message, which may quote a secret.
+fn describe(error: &Error) -> String {
+    match error.diagnostics.first() {
+        Some(first) if first.path.ends_with("$from") => {
+            format!("{} is not allowed; a closed definition accepts it if it embeds meta.#Group from pravo.dev/meta", first.path)
+        }
+        Some(first) if first.code == "cue.eval" && !first.path.is_empty() => format!("{} is not valid", first.path),
+        first => first.map(|first| first.summary.clone()).unwrap_or_default(),
+    }
+}
+
+/// The tags of a preview that are not the editor's own, which may be secret.
+fn shown_tags(preview: &Preview, own: Option<&Preview>) -> String {
+    let is_own = |tag: &&String| own.is_some_and(|own| own.loader.parameters().tags.contains(tag) || !own.loader.parameters().tag_files.is_empty());
+    let shown = Vec::from_iter(preview.loader.parameters().tags.iter().filter(|tag| !is_own(tag)).map(String::as_str));
+    if shown.is_empty() { "of another stage".to_owned() } else { shown.join(" ") }
 }
 
 fn is_reserved(segment: &Segment) -> bool {

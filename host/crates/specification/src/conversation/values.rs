@@ -10,6 +10,7 @@ use pravo_model::Segment;
 use super::registry::Registry;
 use crate::evaluator::RootEvaluator;
 use crate::nodes::{self, HostKind};
+use crate::package::EPHEMERAL_INPUT;
 use crate::schema::path::{Fields, Level};
 
 /// Aliases are copied, so the copy can be much larger than the evaluation.
@@ -210,6 +211,7 @@ impl<'e> Copier<'e> {
                 _ => continue,
             };
             let is_hidden = here.schema.and_then(|level| level.attribute(&name)).is_some_and(|attribute| attribute.sensitive || attribute.write_only);
+            let is_hidden = is_hidden || session.attributes(arc.node).iter().any(|attribute| attribute == EPHEMERAL_INPUT);
             let guard = session.trace(arc.node).guard_marks;
             let is_guarded = guard.sensitive || guard.ephemeral;
             let (is_secret, is_setting) = (here.is_secret || is_hidden || is_guarded, here.is_setting || name == "$settings");

@@ -6,6 +6,7 @@
 //! Nothing is downloaded here: the caller supplies the archives of dependencies. Standard packages come from the evaluator, and provider
 //! packages are generated.
 
+mod alternatives;
 mod attribute;
 mod condition;
 mod data;

@@ -288,6 +288,11 @@ impl Request {
         self.short.iter().chain([&self.name]).cloned()
     }
 
+    /// The values that follow from the attribute alone.
+    pub(super) fn listed_values(&self) -> Vec<String> {
+        if self.kind == "bool" { vec!["false".to_owned(), "true".to_owned()] } else { self.short.clone() }
+    }
+
     /// The name of the source that holds the value of the tag.
     pub(crate) fn source_name(&self) -> String {
         format!("-t {}", self.name)

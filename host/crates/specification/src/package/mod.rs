@@ -30,7 +30,7 @@ pub use builtin::{META, POLICY, SETTINGS, builtin};
 pub use builtin::{NATIVE, native};
 pub(crate) use bundle::{BUNDLE, BUNDLE_MARK, EMBEDDED_MARK};
 pub use import::{Import, import_file, literal};
-pub(crate) use module::{CALLED_MARK, DATA_REFRESH, module_package, project_package};
+pub(crate) use module::{CALLED_MARK, DATA_REFRESH, EPHEMERAL_INPUT, module_package, project_package};
 pub(crate) use provider::{REPLACE_TRIGGERED_BY, argument_field};
 pub use provider::{package_name, provider_package};
 pub use selection::Selection;

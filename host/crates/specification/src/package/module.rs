@@ -11,6 +11,9 @@ use crate::terraform::{Called, PROJECT_PACKAGE, Project, definition_holder};
 /// The attribute of a called module's struct. Its argument is the module's index in the root.
 pub(crate) const CALLED_MARK: &str = "@called(";
 
+/// The attribute of an input that an editor must not show. The module itself keeps the value from being stored.
+pub(crate) const EPHEMERAL_INPUT: &str = "@input(ephemeral)";
+
 /// The `$lifecycle` field with the refresh age of a module's data sources.
 pub(crate) const DATA_REFRESH: &str = "data_refresh";
 
@@ -72,7 +75,8 @@ fn body(writer: &mut Writer, module: &Module, is_required: fn(&Variable) -> bool
     for variable in module.variables.values() {
         writer.doc(&variable.description);
         let kind = variable.constraint.as_ref().map_or_else(|| "_".to_owned(), |constraint| type_text(constraint.ty(), Some(constraint)));
-        let mark = if variable.sensitive { " @mark(sensitive)" } else { "" };
+        let marks = [(variable.sensitive, "@mark(sensitive)"), (variable.ephemeral, EPHEMERAL_INPUT)];
+        let mark: String = marks.into_iter().filter(|(applies, _)| *applies).map(|(_, mark)| format!(" {mark}")).collect();
         writer.line(&format!("{}{}: {kind}{mark}", label(&variable.name), if is_required(variable) { "!" } else { "?" }));
     }
     writer.close("}");

@@ -8,13 +8,14 @@ use pravo_legacy::looks_like_credential;
 use pravo_model::front_end::{Conversation, Event, Purpose};
 use pravo_model::specification::{Answer, Body, Demand, Instance, Kind};
 use pravo_model::{Address, Value};
+use pravo_specification::load::Tags;
 use pravo_specification::missing_tags;
 
 use super::providers::SchemasOnly;
 use super::{MOST_ATTEMPTS, Preview};
 use crate::root::UnlinkedRoot;
 use crate::roots::Roots;
-use crate::{Error, tags};
+use crate::{Error, Parameters, tags};
 
 /// What a root declares, by address.
 pub type Declarations = BTreeMap<Address, Declaration>;
@@ -34,6 +35,15 @@ pub struct Declaration {
 }
 
 impl Preview {
+    /// The same package with each of the other sets of tags that its code mentions.
+    pub fn with_other_tags(&self) -> Result<Vec<Self>, Error> {
+        let (loader, mut parameters) = (self.without_secrets(), self.loader.parameters.clone());
+        let alternatives = parameters.given_tags(loader.environment())?.alternatives(self.read(&loader)?.0.sources());
+        parameters.tag_files.clear();
+        let with_tags = |tags: Tags| self.loader.clone().with_parameters(Parameters { tags: tags.arguments(), ..parameters.clone() });
+        Ok(alternatives.into_iter().map(|tags| Self { loader: with_tags(tags), ..self.clone() }).collect())
+    }
+
     /// Evaluates the package. Returns `None` if it is not a root.
     pub fn declarations(&self) -> Result<Option<Declarations>, Error> {
         let mut missing = BTreeSet::new();
@@ -60,7 +70,12 @@ impl Preview {
         let loaded = unlinked.link(&loader, &roots)?;
         let (schemas, purpose) = (|package: &str| loaded.providers.schema(package), Purpose::inspect(Demand::Nothing));
         let mut conversation = loaded.root.converse_to_preview(&schemas, &purpose, Arc::default(), looks_like_credential)?;
-        collect(&mut *conversation).map(Some).map_err(|errors| Error::new(errors, conversation.sources().clone()))
+        let declarations = collect(&mut *conversation).map_err(|errors| Error::new(errors, conversation.sources().clone()))?;
+        let is_declared = |forgotten: &&Address| declarations.keys().any(|address| forgotten.contains(address));
+        match loaded.root_settings.forget.iter().map(|(address, _)| address).find(is_declared) {
+            Some(address) => Err(Error::message("plan.forget", format!("$forget names {address}, which is in the specification"))),
+            None => Ok(Some(declarations)),
+        }
     }
 }
 
