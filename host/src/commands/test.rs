@@ -1,11 +1,12 @@
 //! `pravo test`
 
+use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
 use clap::{Parser, ValueHint};
 use pravo_diag::{Diagnostic, SourceMap};
-use pravo_testing::{Leftover, Options, Suite};
+use pravo_testing::{Leftover, Options, Suite, TestReport};
 
 use crate::context::{self, CommandContext};
 use crate::exit::{Done, Failure, Outcome};
@@ -62,6 +63,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Test) -> Outcome {
     let Test { files, run: pattern, real, record, parallelism, verbose: keeps_plans, .. } = arguments.clone();
     let suite = Suite::load(&context.base, Options { files, pattern, real, record, parallelism, keeps_plans, interrupt: context.interrupt.clone() })?;
     let (terminal, mut reports) = (&context.terminal, Vec::new());
+    terminal.report(&suite.misplaced_files(), &SourceMap::new());
     tokio::task::block_in_place(|| {
         suite.run(|report| {
             if !arguments.json {
@@ -70,6 +72,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Test) -> Outcome {
             reports.push(report);
         });
     });
+    terminal.report(recordings_warning(&reports).as_slice(), &SourceMap::new());
     let totals = Totals::of(&reports);
     terminal.line(&if arguments.json { render::to_json(&reports).to_string() } else { format!("\n{totals}") });
     if let Some(file) = &arguments.junit {
@@ -79,6 +82,15 @@ pub(super) async fn run(context: &CommandContext, arguments: &Test) -> Outcome {
         return Err(Failure::message("test.skipped", "all tests were skipped"));
     }
     Ok(if totals.failed == 0 && context.interrupt.level() == 0 { Done::Success } else { Done::Failed })
+}
+
+fn recordings_warning(reports: &[TestReport]) -> Option<Diagnostic> {
+    let directories: BTreeSet<String> = reports.iter().filter_map(|report| Some(format!("{}/", report.recorded_in.as_ref()?.display()))).collect();
+    (!directories.is_empty()).then(|| {
+        let summary = format!("the recordings in {} can contain secrets", Vec::from_iter(directories).join(" and "));
+        Diagnostic::warning("test.recording", summary)
+            .with_help("they have the bodies of all requests and responses; check them before you commit them")
+    })
 }
 
 /// New objects could collide with those that are left.

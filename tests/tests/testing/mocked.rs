@@ -158,3 +158,73 @@ fn nothing_passes_because_a_mock_cannot_know_about_a_replacement() {
     root.write("a_test.cue", format!("{cases}tests: [_]: mock: resources: random_pet: updates: [\"keepers\"]"));
     root.pravo("test").exits(0);
 }
+
+#[test]
+fn a_condition_on_a_result_never_drops_an_expectation() {
+    let root = root(&["random"], PET);
+    root.write(
+        "a_test.cue",
+        r#"let first = {command: "apply"}
+        tests: holds: steps: [first, {command: "plan", if steps[0].result != _|_ {expect: summary: add: 0}}]
+        tests: guard: steps: [first, {command: "plan", if steps[0].result != _|_ {expect: summary: add: 91}}]
+        tests: loop: steps: [first, {command: "plan", expect: {for k, _ in steps[0].result.actions {values: (k): length: 92}}}]
+        tests: sibling: steps: [{command: "plan", expect: {summary: add: int, if summary.add > 0 {values: pet: length: 93}}}]
+        tests: other: steps: [first, {command: "plan", if steps[0].result != _|_ {error: code: "x"}}]"#,
+    );
+    let failures = ["expected: 91", "expected: 92", "expected: 93", "only expect can depend on the result"];
+    root.pravo("test").exits(1).prints(&failures).prints(&["ok   a_test.cue: holds", "1 passed, 4 failed"]);
+}
+
+#[test]
+fn mistakes_in_a_test_do_not_pass() {
+    let root = root(&["random"], &format!("{PET}\nids: [$random.#Resource.random_id & {{byte_length: 1}}]"));
+    root.write(
+        "a_test.cue",
+        r#"tests: tag: steps: [{command: "plan", tags: wrods: 1, error: contains: "words"}]
+        tests: policy: steps: [{command: "plan", policies: ["poll"], error: contains: "pol"}]
+        tests: clause: steps: [{command: "plan", files: "x.cue": "pet: length: 1"}]
+        tests: override: {real: ["hashicorp/random"], mock: resources: random_pet: fail: create: "x", steps: [{command: "plan"}]}
+        tests: attribute: steps: [{command: "plan", expect: values: pet: lenght?: _|_}]
+        tests: address: steps: [{command: "plan", expect: actions: ids?: _|_}]
+        tests: optional: steps: [{command: "plan", expect: {actions: other?: _|_, resources: [string]: after: length?: 2}}]"#,
+    );
+    root.write("tests/more/b_test.cue", "");
+    ["tests/fixture/main.cue", "tests/fixture/c_test.cue"].into_iter().for_each(|name| root.write(name, ""));
+    let ran = root.pravo("test").exits(1).says(&["tests/more/b_test.cue is not run"]).prints(&[
+        "no field has @tag(wrods)",
+        "cannot find the policy poll",
+        "start it with: package demo",
+        "the provider of random_pet is not mocked",
+        "did you mean \"length\"?",
+        "did you mean \"ids[0]\"?",
+        "ok   a_test.cue: optional",
+        "1 passed, 6 failed",
+    ]);
+    assert!(!ran.stderr.contains("c_test.cue"), "{}", ran.stderr);
+    std::fs::remove_file(root.path().join("pravo.lock")).unwrap();
+    root.pravo("test --run override").exits(1).prints(&["help: run pravo init"]);
+}
+
+#[test]
+fn a_failed_check_block_must_be_expected() {
+    let root = Root::with_mirrors(&[]);
+    root.write(
+        "main.tf",
+        r#"resource "terraform_data" "a" { input = "x" }
+        check "late" {
+          assert {
+            condition     = terraform_data.a.output == "y"
+            error_message = "not y"
+          }
+        }"#,
+    );
+    root.write(
+        "a_test.cue",
+        r#"let expected = {command: "apply", warnings: [{contains: "not y"}]}
+        tests: applied: steps: [{command: "apply"}]
+        tests: planned: steps: [expected, {command: "plan"}]
+        tests: passes: steps: [expected, {command: "destroy"}]"#,
+    );
+    root.pravo("init").exits(0);
+    root.pravo("test").exits(1).prints(&["step 1 (apply): a check has failed", "step 2 (plan): a check has failed", "1 passed, 2 failed"]);
+}

@@ -124,7 +124,7 @@ fn a_recording_is_replayed_without_its_server() {
         BufReader::new(&stream).lines().map_while(Result::ok).take_while(|line| !line.is_empty()).for_each(drop);
         stream.write_all(b"HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: 5\r\n\r\nhello").unwrap();
     });
-    root.pravo("test --record").exits(0);
+    root.pravo("test --record").exits(0).says(&["the recordings in recordings/ can contain secrets"]);
     server.join().unwrap();
     root.pravo("test").exits(0);
     root.edit("*\"a\"", "*\"b\"");

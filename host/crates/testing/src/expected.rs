@@ -29,7 +29,7 @@ impl Expected {
         found.iter().flat_map(|found| &found.diagnostics).any(|diagnostic| self.matches(diagnostic))
     }
 
-    fn matches(&self, diagnostic: &Diagnostic) -> bool {
+    pub(crate) fn matches(&self, diagnostic: &Diagnostic) -> bool {
         let parts = [&diagnostic.summary, &diagnostic.detail, &diagnostic.help];
         let message = Vec::from_iter(parts.into_iter().filter(|part| !part.is_empty()).map(String::as_str)).join("\n");
         let is_above = |path: &str| diagnostic.path.strip_prefix(path).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']));

@@ -22,7 +22,7 @@ pub(crate) struct Doubts {
 
 /// The result of a step that has no plan.
 pub(crate) fn nothing() -> StepResult {
-    StepResult { found: Output { value: Value::Map(Default::default()), sensitive: Vec::new() }, undecided: Vec::new() }
+    StepResult { found: Output { value: Value::Map(Default::default()), sensitive: Vec::new() }, undecided: Vec::new(), attributes: Vec::new() }
 }
 
 /// Evaluates only the values that the file mentions. If `is_applied`, the objects come from the state, and otherwise from the plan.
@@ -64,9 +64,14 @@ pub(crate) async fn collect(
             fields.push((name, output.value));
         }
     }
-    let mut result = StepResult { found: Output { value: Value::object(fields), sensitive }, undecided };
+    let mut result = StepResult { found: Output { value: Value::object(fields), sensitive }, undecided, attributes: attributes(&objects) };
     result.undecided.iter().for_each(|(path, _)| make_unknown(&mut result.found.value, path.steps()));
     Ok(result)
+}
+
+fn attributes(objects: &KnownObjects) -> Vec<(Path, Vec<Name>)> {
+    let named = objects.iter().filter_map(|(address, object)| Some((address, Vec::from_iter(object.value.as_map()?.keys().cloned()))));
+    named.flat_map(|(address, names)| places_of(address).map(|place| (place, names.clone()))).collect()
 }
 
 /// The attributes that the provider chooses anew if an object is replaced.

@@ -10,6 +10,8 @@ use tempfile::TempDir;
 
 use crate::report::Failure;
 
+/// The directory for recordings, next to the test file.
+pub(crate) const DIRECTORY: &str = "recordings";
 /// A longer name of a test is shortened in the name of its directory.
 const LONGEST_NAME: usize = 60;
 const MAX_BYTES: u64 = 256 << 20;
@@ -23,7 +25,7 @@ pub(crate) struct Recordings {
 
 impl Recordings {
     pub(crate) fn new(file: &Path, test: &str, is_recording: bool) -> Result<Self, Error> {
-        let directory = file.with_file_name("recordings").join(file.file_stem().unwrap_or_default()).join(directory_name(test));
+        let directory = file.with_file_name(DIRECTORY).join(file.file_stem().unwrap_or_default()).join(directory_name(test));
         let sent = tempfile::tempdir().map_err(|error| Error::file("create a temporary directory for", &directory, &error))?;
         Ok(Self { directory, sent, is_recording })
     }
@@ -51,7 +53,7 @@ impl Recordings {
         Err(Failure::new("it differs from its recording").with_errors([Error::of(error.with_help("if that is intended, run pravo test --record"))]))
     }
 
-    /// Replaces the recordings with those of this run, if it has made any.
+    /// Replaces the recordings with those of this run.
     pub(crate) fn save(&self, steps: usize) -> Result<(), Error> {
         let save = || {
             fs::create_dir_all(&self.directory)?;
@@ -63,7 +65,7 @@ impl Recordings {
             let mut surplus = (steps..).map(|step| self.files(step)).take_while(|[recording, _]| recording.exists());
             surplus.try_for_each(|[recording, _]| fs::remove_file(recording))
         };
-        if self.is_recording { save().map_err(|error: io::Error| Error::file("write the recordings in", &self.directory, &error)) } else { Ok(()) }
+        save().map_err(|error: io::Error| Error::file("write the recordings in", &self.directory, &error))
     }
 
     fn files(&self, step: usize) -> [PathBuf; 2] {

@@ -1,5 +1,6 @@
 //! The results of tests, for the CLI to render.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use pravo_diag::{SourceMap, Span};
@@ -26,12 +27,22 @@ pub struct TestReport {
     pub failures: Vec<Failure>,
     /// The plan of each step with the step's label, if plans were asked for.
     pub plans: Vec<(String, CheckedPlan)>,
+    /// The directory below which it has written recordings, relative to the root.
+    pub recorded_in: Option<PathBuf>,
     pub elapsed: Duration,
 }
 
 impl TestReport {
     pub(crate) fn new(file: &str, name: &str, outcome: Outcome) -> Self {
-        Self { file: file.to_owned(), name: name.to_owned(), outcome, failures: Vec::new(), plans: Vec::new(), elapsed: Duration::ZERO }
+        Self {
+            file: file.to_owned(),
+            name: name.to_owned(),
+            outcome,
+            failures: Vec::new(),
+            plans: Vec::new(),
+            recorded_in: None,
+            elapsed: Duration::ZERO,
+        }
     }
 
     pub(crate) fn fail(&mut self, failure: Failure) {

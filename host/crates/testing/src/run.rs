@@ -1,6 +1,8 @@
 //! Runs one test: its steps, and then the clean-up.
 
 use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
 use pravo_specification::test::{TestFile, WrittenTest};
@@ -11,7 +13,7 @@ use pravo_workspace::{Error, Loader};
 use crate::clean_up;
 use crate::definition::{ProviderKind, Test};
 use crate::durable::{Durable, Manifest};
-use crate::recordings::Recordings;
+use crate::recordings::{self, Recordings};
 use crate::report::{Failure, Outcome, TestReport, locate};
 use crate::session::{Installation, Session};
 use crate::step::{Attempt, StepRun};
@@ -25,6 +27,8 @@ pub(crate) struct TestRun<'a> {
     pub(crate) file: &'a TestFile,
     pub(crate) written: &'a WrittenTest,
     pub(crate) test: &'a Test,
+    /// Set when a clean-up fails.
+    pub(crate) has_leftovers: &'a AtomicBool,
 }
 
 impl TestRun<'_> {
@@ -54,9 +58,14 @@ impl TestRun<'_> {
         if let Some(durable) = &durable
             && let Err(failure) = clean_up::run(&session, durable, false).await
         {
+            self.has_leftovers.store(true, Ordering::Relaxed);
             report.fail(failure);
         }
-        recordings.filter(|_| report.outcome == Outcome::Passed).map_or(Ok(()), |recordings| recordings.save(self.test.steps.len()))
+        if let Some(recordings) = recordings.filter(|_| self.options.record && report.outcome == Outcome::Passed) {
+            recordings.save(self.test.steps.len())?;
+            report.recorded_in = Some(Path::new(self.path).with_file_name(recordings::DIRECTORY));
+        }
+        Ok(())
     }
 
     async fn steps(&self, session: &Session, durable: Option<&Durable>, recordings: Option<&Recordings>, report: &mut TestReport) {

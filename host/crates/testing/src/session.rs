@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use pravo_diag::Diagnostic;
+use pravo_cue::syntax;
+use pravo_diag::{Diagnostic, SourceMap};
+use pravo_specification::load::{is_package_file, package_name};
 use pravo_workspace::providers::CachedSchemas;
 use pravo_workspace::scratch::{Access, Scratch, ScratchState};
 use pravo_workspace::values::{from_json, some_of};
@@ -43,7 +45,8 @@ impl Installation {
         let find = |name: &String| {
             locked.get(name).or_else(|| locked.get(&format!("{PROVIDERS}{name}"))).cloned().ok_or_else(|| {
                 let names = some_of(locked.iter().map(|package| package.trim_start_matches(PROVIDERS)), 20);
-                Error::of(Diagnostic::error("test.provider", format!("{name} is not in {LOCK_FILE}")).with_help(format!("it has {names}")))
+                let help = if locked.is_empty() { "run pravo init".to_owned() } else { format!("it has {names}") };
+                Error::of(Diagnostic::error("test.provider", format!("{name} is not in {LOCK_FILE}")).with_help(help))
             })
         };
         let named = test.real.iter().chain(&test.mocked).map(find).collect::<Result<_, _>>()?;
@@ -83,6 +86,32 @@ impl Session {
         Ok(self.installation.loader.clone().with_parameters(self.parameters(inputs)).with_overlay(overlay).with_scratch(scratch))
     }
 
+    /// Refuses inputs that would have no effect, or would cause an error that a step might mistake for the one it expects.
+    /// Call it after [`Self::loader`].
+    pub(crate) fn check_inputs(&self, inputs: &Inputs) -> Result<(), Error> {
+        self.mocks.check_mocked(&self.unmocked).map_err(Error::of)?;
+        let source = resolve(&self.root, inputs.directory.as_deref())?;
+        for policy in &inputs.policies {
+            let path = self.root.directory().join(policy);
+            if !inputs.files.keys().any(|name| source.join(name) == path) {
+                let found = self.root.scope().check(&path).and_then(|()| path.metadata());
+                found.map_err(|error| Error::file("find the policy", policy, &error))?;
+            }
+        }
+        self.check_package_clauses(inputs, &source)
+    }
+
+    /// A file without a package clause is left out if another file has one.
+    fn check_package_clauses(&self, inputs: &Inputs, source: &Path) -> Result<(), Error> {
+        let Some((name, _)) = inputs.files.iter().find(|(_, text)| clause(text).is_none()) else { return Ok(()) };
+        let entries = source.read_dir().map_err(|error| Error::file("read", source, &error))?.flatten();
+        let kept = entries.filter(|entry| !inputs.files.contains_key(&*entry.file_name().to_string_lossy())).map(|entry| entry.path());
+        let on_disk = kept.filter(|path| self.root.scope().check(path).is_ok() && is_package_file(path)).filter_map(|path| package_name(&path));
+        let Some(package) = inputs.files.values().filter_map(|text| clause(text)).chain(on_disk).min() else { return Ok(()) };
+        let error = Diagnostic::error("test.file", format!("files: {name:?} would be ignored, because it has no package clause"));
+        Err(Error::of(error.with_help(format!("start it with: package {package}"))))
+    }
+
     fn parameters(&self, inputs: &Inputs) -> Parameters {
         let mut parameters = self.root.parameters().clone();
         let tag = |(name, value): (&String, &Json)| format!("{name}={}", value.as_str().map_or_else(|| value.to_string(), str::to_owned));
@@ -100,4 +129,11 @@ fn resolve(root: &Loader, directory: Option<&Path>) -> Result<PathBuf, Error> {
     let Some(directory) = directory else { return Ok(root.directory().to_owned()) };
     let path = root.directory().join(directory);
     root.scope().check(&path).and_then(|()| path.canonicalize()).map_err(|error| Error::file("find the directory", directory, &error))
+}
+
+/// The name in the package clause of a CUE file. `package _` is the same as none.
+fn clause(text: &str) -> Option<String> {
+    let mut sources = SourceMap::new();
+    let id = sources.add(Path::new("file.cue"), text.to_owned());
+    syntax::parse_file(&sources, id, &syntax::Options::default()).file.package().map(|package| package.name.clone()).filter(|name| name != "_")
 }

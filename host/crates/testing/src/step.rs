@@ -19,7 +19,9 @@ use crate::session::Session;
 use crate::takeover;
 
 /// The codes of errors that say that a step could not be tried. A test that expects a vague error must not pass because of one.
-const SETUP_ERRORS: [&str; 5] = ["test.", "init.", "approvals.", "specification.provider", "engine.interrupted"];
+const SETUP_ERRORS: [&str; 6] = ["test.", "init.", "approvals.", "mock.invalid", "specification.provider", "engine.interrupted"];
+/// The code of a failed condition, which is only a warning in a `check` block.
+const CONDITION: &str = "terraform.condition";
 
 pub(crate) struct StepRun<'a> {
     pub(crate) file: &'a TestFile,
@@ -53,27 +55,35 @@ impl Attempt {
 
 impl StepRun<'_> {
     pub(crate) async fn run(&self, access: Access, attempt: &mut Attempt) -> Result<StepResult, Failure> {
+        let expects = self.file.expects(self.test, self.earlier).map_err(Error::from)?;
         let loader = self.session.loader(&self.step.inputs, access, false)?;
+        self.session.check_inputs(&self.step.inputs)?;
         let workspace = match loader.open_with(self.step.command == Command::Destroy) {
             Ok(workspace) => workspace,
             Err(error) => {
                 attempt.errors.push(error);
-                return self.check_diagnostics(attempt).and_then(|()| self.without_plan());
+                return self.check_errors(attempt).and_then(|()| self.without_plan(expects));
             }
         };
         self.check_variables(&workspace)?;
         if let Err(error) = self.execute(&workspace, attempt).await {
             attempt.errors.push(error);
         }
-        self.check_diagnostics(attempt)?;
-        let Some(plan) = &attempt.plan else { return self.without_plan() };
-        let is_needed = self.expects() || self.file.mentions("result");
+        self.check_errors(attempt)?;
+        let Some(plan) = &attempt.plan else { return self.without_plan(expects) };
+        let is_needed = expects || self.file.mentions("result");
         let result =
             if is_needed { found::collect(self.file, &workspace, plan, attempt.is_applied, &attempt.doubts).await? } else { found::nothing() };
-        self.compare(&result, &attempt.doubts)?;
-        if attempt.is_applied && attempt.errors.is_empty() {
-            check_second_plan(&workspace).await?;
+        if expects {
+            self.compare(&result, &attempt.doubts)?;
         }
+        // What counts after an apply is whether the checks hold for the resulting objects.
+        let failed_checks = match (self.step.command, attempt.is_applied && attempt.errors.is_empty()) {
+            (Command::Plan, _) => Some(failed_checks(plan)),
+            (command, true) => Some(failed_checks(&check_second_plan(&workspace).await?)).filter(|_| command == Command::Apply),
+            (_, false) => None,
+        };
+        self.check_warnings(Some(plan), failed_checks)?;
         Ok(result)
     }
 
@@ -159,11 +169,13 @@ impl StepRun<'_> {
         }
     }
 
-    fn check_diagnostics(&self, attempt: &Attempt) -> Result<(), Failure> {
+    fn check_errors(&self, attempt: &Attempt) -> Result<(), Failure> {
         let failure = |summary: String, found: &[Error]| Err(Failure::new(summary).with_errors(found.to_vec()));
         let only_errors = |found: &Error| Error::new(found.diagnostics.iter().filter(|one| one.is_error()).cloned().collect(), found.sources.clone());
         let errors: Vec<Error> = attempt.errors.iter().map(only_errors).collect();
-        let is_setup = |error: &Diagnostic| SETUP_ERRORS.iter().any(|code| error.code.starts_with(code));
+        // An error about a tag has a position unless the specification has no such tag.
+        let is_unknown_tag = |error: &Diagnostic| error.code == "cue.tag" && error.labels.is_empty();
+        let is_setup = |error: &Diagnostic| is_unknown_tag(error) || SETUP_ERRORS.iter().any(|code| error.code.starts_with(code));
         match &self.step.error {
             _ if errors.iter().flat_map(|error| &error.diagnostics).any(is_setup) => return failure("it cannot be run".to_owned(), &attempt.errors),
             None if !errors.is_empty() => {
@@ -177,8 +189,18 @@ impl StepRun<'_> {
             Some(expected) if !expected.is_among(&errors) => return failure(format!("no error matches {expected}; {}", codes(&errors)), &errors),
             _ => {}
         }
+        Ok(())
+    }
+
+    fn check_warnings(&self, plan: Option<&CheckedPlan>, failed_checks: Option<Error>) -> Result<(), Failure> {
+        let failure = |summary: String, found: &[Error]| Err(Failure::new(summary).with_errors(found.to_vec()));
+        let is_expected = |check: &Diagnostic| self.step.warnings.iter().flatten().any(|expected| expected.matches(check));
+        if let Some(checks) = failed_checks.as_ref().filter(|checks| !checks.diagnostics.iter().all(is_expected)) {
+            return failure("a check has failed that warnings does not expect".to_owned(), std::slice::from_ref(checks));
+        }
         let Some(expected) = &self.step.warnings else { return Ok(()) };
-        let warnings = Vec::from_iter(attempt.plan.iter().map(|plan| Error::new(plan.document().warnings.clone(), plan.sources().clone())));
+        let planned = plan.map(|plan| Error::new(plan.document().warnings.clone(), plan.sources().clone()));
+        let warnings = Vec::from_iter(planned.into_iter().chain(failed_checks.filter(|_| self.step.command == Command::Apply)));
         match expected.iter().find(|expected| !expected.is_among(&warnings)) {
             Some(missing) => failure(format!("no warning matches {missing}; {}", codes(&warnings)), &warnings),
             None if expected.is_empty() && warnings.iter().any(|found| !found.diagnostics.is_empty()) => {
@@ -188,20 +210,13 @@ impl StepRun<'_> {
         }
     }
 
-    fn expects(&self) -> bool {
-        self.test.steps.get(self.earlier.len()).is_some_and(|step| step.expected.is_some())
-    }
-
-    fn without_plan(&self) -> Result<StepResult, Failure> {
-        if self.expects() {
-            Err(Failure::new("it failed as expected, but before there was a plan to compare expect with"))
-        } else {
-            Ok(found::nothing())
-        }
+    fn without_plan(&self, expects: bool) -> Result<StepResult, Failure> {
+        self.check_warnings(None, None)?;
+        if expects { Err(Failure::new("it failed as expected, but before there was a plan to compare expect with")) } else { Ok(found::nothing()) }
     }
 
     fn compare(&self, result: &StepResult, doubts: &Doubts) -> Result<(), Failure> {
-        let mut mismatches = if self.expects() { self.file.compare(self.test, self.earlier, result).map_err(Error::from)? } else { Vec::new() };
+        let mut mismatches = self.file.compare(self.test, self.earlier, result).map_err(Error::from)?;
         if mismatches.is_empty() {
             return Ok(());
         }
@@ -227,12 +242,16 @@ fn codes(found: &[Error]) -> String {
     if described.is_empty() { "there are none".to_owned() } else { format!("found {}", some_of(described, 5)) }
 }
 
-async fn check_second_plan(workspace: &Workspace) -> Result<(), Failure> {
+fn failed_checks(plan: &CheckedPlan) -> Error {
+    Error::new(plan.document().warnings.iter().filter(|warning| warning.code == CONDITION).cloned().collect(), plan.sources().clone())
+}
+
+async fn check_second_plan(workspace: &Workspace) -> Result<CheckedPlan, Failure> {
     let mut options = PlanOptions::default();
     options.refresh = Some(Refresh::All);
     let plan = workspace.plan(&options).await.map_err(|error| Failure::new("the plan after the apply failed").with_errors([error]))?;
     if found::is_settled(&plan) {
-        Ok(())
+        Ok(plan)
     } else {
         Err(Failure { plan: Some(Box::new(plan)), ..Failure::new("the plan after the apply is not empty") })
     }

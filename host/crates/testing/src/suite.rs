@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, mpsc};
 use std::{io, thread};
 
 use pravo_diag::Diagnostic;
-use pravo_specification::load::{Reader, Tags};
+use pravo_specification::load::{Reader, Tags, has_package_file_name};
 use pravo_specification::test::TestFile;
 use pravo_workspace::{Error, Interrupt, Loader};
 use regex::Regex;
@@ -55,6 +55,8 @@ pub struct Suite {
     entries: Vec<Entry>,
     /// By directory, so that each schema is read once.
     installations: Mutex<BTreeMap<PathBuf, Result<Installation, Error>>>,
+    /// Whether a clean-up has failed. New objects could collide with those that it has left.
+    has_leftovers: AtomicBool,
 }
 
 /// A test, or a file that cannot be read.
@@ -86,7 +88,31 @@ impl Suite {
         if entries.is_empty() {
             return Err(Error::message("test.filter", format!("no test has a name that matches {:?}", pattern.as_str())));
         }
-        Ok(Self { root: root.clone(), options, entries, installations: Mutex::default() })
+        Ok(Self { root: root.clone(), options, entries, installations: Mutex::default(), has_leftovers: AtomicBool::new(false) })
+    }
+
+    /// A warning for each test file that is too far below `tests` to be run. A directory with a specification is a root with its own tests.
+    pub fn misplaced_files(&self) -> Vec<Diagnostic> {
+        let (root, mut misplaced) = (self.root.directory(), BTreeSet::new());
+        let entries = |directory: &Path| Vec::from_iter(root.join(directory).read_dir().into_iter().flatten().flatten());
+        let mut open = vec![PathBuf::from(DIRECTORY)];
+        while let Some(directory) = open.pop() {
+            let (entries, is_top) = (entries(&directory), directory == Path::new(DIRECTORY));
+            let is_source = |path: PathBuf| has_package_file_name(&path) || path.extension().is_some_and(|extension| extension == "tf");
+            if !is_top && entries.iter().any(|entry| is_source(entry.path())) {
+                continue;
+            }
+            for entry in entries {
+                let name = entry.file_name();
+                if entry.file_type().is_ok_and(|kind| kind.is_dir()) && !name.to_string_lossy().starts_with(['.', '_']) {
+                    open.push(directory.join(name));
+                } else if !is_top && is_test(&name.to_string_lossy()) {
+                    misplaced.insert(directory.join(name));
+                }
+            }
+        }
+        let warning = |path: PathBuf| Diagnostic::warning("test.misplaced", format!("{} is not run", path.display()));
+        misplaced.into_iter().map(|path| warning(path).with_help(format!("move it to {DIRECTORY}/"))).collect()
     }
 
     /// Runs the tests, and reports them in order, with those that create real objects last. This blocks, and needs Tokio's multi-threaded runtime.
@@ -132,7 +158,10 @@ impl Suite {
         };
         match self.reason_to_skip(test) {
             Some(reason) => TestReport::new(path, &written.name, Outcome::Skipped(reason)),
-            None => TestRun { root: &self.root, options: &self.options, path, file, written, test }.run(self.installation(test)).await,
+            None => {
+                let (root, options, has_leftovers) = (&self.root, &self.options, &self.has_leftovers);
+                TestRun { root, options, path, file, written, test, has_leftovers }.run(self.installation(test)).await
+            }
         }
     }
 
@@ -141,6 +170,7 @@ impl Suite {
             _ if self.options.interrupt.level() > 0 => Some("interrupted"),
             kind if !self.root.is_reviewed() && (kind != ProviderKind::Mock || !test.real.is_empty()) => Some("a pull request may run only mocks"),
             ProviderKind::Real if !self.options.real => Some("needs --real"),
+            _ if self.options.creates_objects(test) && self.has_leftovers.load(Ordering::Relaxed) => Some("an earlier clean-up has failed"),
             _ => None,
         }
     }
@@ -152,6 +182,10 @@ impl Suite {
     }
 }
 
+fn is_test(name: &str) -> bool {
+    name.ends_with(SUFFIX) && !name.starts_with(['.', '_'])
+}
+
 /// The test files relative to the root, sorted. If any are named, only those.
 fn selected_files(root: &Loader, named: &[PathBuf]) -> Result<BTreeSet<PathBuf>, Error> {
     let mut all = BTreeSet::new();
@@ -161,7 +195,6 @@ fn selected_files(root: &Loader, named: &[PathBuf]) -> Result<BTreeSet<PathBuf>,
             .join(directory)
             .read_dir()
             .and_then(|entries| entries.map(|entry| Ok(entry?.file_name())).collect::<io::Result<Vec<_>>>());
-        let is_test = |name: &str| name.ends_with(SUFFIX) && !name.starts_with(['.', '_']);
         let names = names.map_err(|error| Error::file("read", &root.directory().join(directory), &error))?;
         all.extend(names.into_iter().filter(|name| is_test(&name.to_string_lossy())).map(|name| directory.join(name)));
     }

@@ -9,8 +9,17 @@ use crate::session::Session;
 
 /// Attributes with which Terraform's providers let a create replace an object that exists.
 const OVERWRITING: [&str; 3] = ["allow_overwrite", "overwrite", "overwrite_on_create"];
-/// Types whose create adopts an object that comes with the account.
-const ADOPTING: &str = "aws_default_";
+/// A part of the names of types whose create adopts an object that comes with the account, or changes one of its defaults.
+const ADOPTING: &str = "_default_";
+/// Types whose create changes a part of an object that exists.
+const PATCHING: [&str; 6] = [
+    "kubernetes_annotations",
+    "kubernetes_config_map_v1_data",
+    "kubernetes_env",
+    "kubernetes_labels",
+    "kubernetes_node_taint",
+    "kubernetes_secret_v1_data",
+];
 /// Types whose create overwrites a file.
 const FILES: [&str; 2] = ["local_file", "local_sensitive_file"];
 
@@ -67,9 +76,28 @@ fn takeover(session: &Session, workspace: &Workspace, change: &ResourceChange) -
     let exists = |name: &str| session.installation.loader.directory().join(name).symlink_metadata().is_ok();
     if preexisting.is_some_and(|name| may_be_set(name)) || FILES.contains(&change.type_name.as_str()) && file.is_some_and(exists) {
         Some("it already exists".to_owned())
-    } else if change.type_name.starts_with(ADOPTING) {
-        Some(format!("{} adopts the account's own", change.type_name))
+    } else if needs_existing_object(&change.type_name) {
+        Some(format!("{} adopts or changes one that exists", change.type_name))
     } else {
         OVERWRITING.into_iter().find(|name| may_be_set(name)).map(|name| format!("{name} is set"))
+    }
+}
+
+fn needs_existing_object(type_name: &str) -> bool {
+    type_name.contains(ADOPTING) || PATCHING.contains(&type_name)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn types_that_adopt_or_patch_are_recognised() {
+        for name in ["aws_default_vpc", "aws_ebs_default_kms_key", "kubernetes_default_service_account_v1", "kubernetes_config_map_v1_data"] {
+            assert!(needs_existing_object(name), "{name}");
+        }
+        for name in ["github_branch_default", "kubernetes_config_map_v1", "aws_vpc"] {
+            assert!(!needs_existing_object(name), "{name}");
+        }
     }
 }

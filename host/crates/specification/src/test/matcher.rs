@@ -3,6 +3,8 @@
 //! Unification alone would accept too much: it adds the fields that the result lacks, and fills in what is unknown. CUE's own messages are
 //! not used for conflicts either, because they quote values that may be sensitive.
 
+use std::collections::BTreeSet;
+
 use pravo_cue::program::Presence;
 use pravo_cue::session::{Choice, FieldClass, Shape, Want};
 use pravo_cue::{Kinds, Node, Value as CueValue};
@@ -54,22 +56,29 @@ pub(super) struct Matcher<'a> {
     sources: &'a SourceMap,
     result: &'a StepResult,
     mismatches: Vec<Mismatch>,
+    /// Optional fields that cannot exist where they are expected. Each is a mismatch unless a pattern also applies it to a field that exists.
+    impossible: Vec<Mismatch>,
+    /// The positions of the expectations that have met a value.
+    applied: BTreeSet<(u32, u32)>,
 }
 
 type Evaluated<T = ()> = Result<T, Vec<Diagnostic>>;
 
 impl<'a> Matcher<'a> {
     pub(super) fn new(evaluator: &'a mut RootEvaluator, sources: &'a SourceMap, result: &'a StepResult) -> Self {
-        Self { evaluator, sources, result, mismatches: Vec::new() }
+        Self { evaluator, sources, result, mismatches: Vec::new(), impossible: Vec::new(), applied: BTreeSet::new() }
     }
 
     pub(super) fn compare(mut self, found: &Value, expected: Node, unified: Node) -> Evaluated<Vec<Mismatch>> {
         self.check(Place { path: &Path::root(), actual: found, expected: Some(expected), unified })?;
+        self.impossible.retain(|mismatch| mismatch.span.is_none_or(|span| !self.applied.contains(&(span.file.0, span.start))));
+        self.mismatches.append(&mut self.impossible);
         Ok(self.mismatches)
     }
 
     fn check(&mut self, place: Place<'_>) -> Evaluated {
-        let before = self.mismatches.len();
+        let (before, spans) = (self.mismatches.len(), self.spans(place.unified));
+        self.applied.extend(spans.iter().map(|span| (span.file.0, span.start)));
         self.check_value(place)?;
         // Even the names of the fields in a sensitive value are secret.
         if self.mismatches.len() > before && self.result.found.sensitive.iter().any(|mark| is_within(place.path, mark)) {
@@ -148,7 +157,32 @@ impl<'a> Matcher<'a> {
             let (path, span) = (place.path.then(PathStep::Attribute(name.into())), self.spans(hidden).first().copied());
             self.mismatches.push(Mismatch { path, expected: "a hidden field".to_owned(), actual: MISSING.to_owned(), help, span });
         }
+        self.check_optional(place, entries)?;
         self.check_patterns(place, entries)
+    }
+
+    /// A misspelt optional field would always pass.
+    fn check_optional(&mut self, place: Place<'_>, entries: &Entries) -> Evaluated {
+        let result = self.result;
+        let is_by_address = matches!(place.path.steps(), [PathStep::Attribute(name)] if matches!(name.as_str(), "actions" | "resources"));
+        let optional = self.evaluator.session.constraints(place.unified).map_err(|limit| vec![Diagnostic::error("cue.limit", limit.to_string())])?;
+        for arc in optional.into_iter().filter(|arc| arc.class == FieldClass::Regular && place.expected.is_some()) {
+            let name = self.evaluator.session.label_name(arc.label);
+            let is_instance = |address: &&pravo_model::Name| address.as_str().strip_prefix(name.as_str()).is_some_and(|rest| rest.starts_with('['));
+            let help = match result.attributes.iter().find(|(path, _)| path == place.path) {
+                _ if name.starts_with('$') || entries.get(name.as_str()).is_some() => None,
+                Some((_, names)) if names.iter().all(|other| other.as_str() != name) => {
+                    let near = Some(suggestion(&name, names.iter().map(|name| name.as_str()))).filter(|help| !help.is_empty());
+                    Some(near.unwrap_or_else(|| "the resource has no such attribute".to_owned()))
+                }
+                _ if is_by_address => entries.keys().find(is_instance).map(|address| format!("did you mean {:?}?", address.as_str())),
+                _ => None,
+            };
+            let Some(help) = help else { continue };
+            let (path, span) = (place.path.then(PathStep::Attribute(name.as_str().into())), self.spans(arc.node).first().copied());
+            self.impossible.push(Mismatch { path, expected: "an optional field".to_owned(), actual: "(cannot exist)".to_owned(), help, span });
+        }
+        Ok(())
     }
 
     /// A pattern that applies to some field has left its position among that field's conjuncts.

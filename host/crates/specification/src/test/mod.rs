@@ -18,7 +18,7 @@ use pravo_cue::Node;
 use pravo_cue::session::{Limits, Want};
 use pravo_diag::{Diagnostic, SourceMap, Span};
 use pravo_model::specification::Output;
-use pravo_model::{Path, Value};
+use pravo_model::{Name, Path, Value};
 
 use self::matcher::Matcher;
 pub use self::matcher::Mismatch;
@@ -75,6 +75,8 @@ pub struct StepResult {
     pub found: Output,
     /// The unknown values in it about which nothing may be expected, each with the reason.
     pub undecided: Vec<(Path, String)>,
+    /// The places that hold a resource, each with the names of all its attributes.
+    pub attributes: Vec<(Path, Vec<Name>)>,
 }
 
 /// An evaluation with the nodes of `text::EXPECTED` and `text::UNIFIED`.
@@ -111,21 +113,45 @@ impl TestFile {
         self.sources.iter().any(|(_, source)| !source.path().starts_with("pravo.dev") && source.text().contains(word))
     }
 
+    /// Whether the step after `earlier` has an expectation, which a condition on their results may have produced.
+    ///
+    /// # Errors
+    /// Fails if those results change any other field of the step.
+    pub fn expects(&self, test: &WrittenTest, earlier: &[StepResult]) -> Result<bool, Rejected> {
+        let Some(step) = test.steps.get(earlier.len()) else { return Ok(false) };
+        if earlier.is_empty() || !self.mentions("result") {
+            return Ok(step.expected.is_some());
+        }
+        let expects = || {
+            let mut evaluator = self.evaluator(&mut self.sources.clone(), Some(text::next_step(&self.package.clause(), &test.name, earlier)))?;
+            // The cause is left out, because it could quote a sensitive value.
+            match field(&mut evaluator, None, text::STEP)? {
+                Some(node) if data(&mut evaluator, node, "expect").is_ok_and(|fields| fields == step.fields) => {
+                    Ok(step.expected.is_some() || evaluator.fields(node).any(|(name, _)| name == "expect"))
+                }
+                _ => {
+                    let error = Diagnostic::error(CODE, "only expect can depend on the result of a step").at_known(step.span);
+                    Err(vec![error.with_help("move the condition or the loop into expect")])
+                }
+            }
+        };
+        expects().map_err(|diagnostics| Rejected { diagnostics, sources: self.sources.clone() })
+    }
+
     /// Compares the expectation of a step with its result. `earlier` has an entry for each step before it.
     ///
     /// # Errors
     /// Fails if the expectation is empty, or if its evaluation exceeds a limit.
     pub fn compare(&self, test: &WrittenTest, earlier: &[StepResult], result: &StepResult) -> Result<Vec<Mismatch>, Rejected> {
-        let written = test.steps.get(earlier.len()).and_then(|step| step.expected.clone()).unwrap_or_default();
-        let compare = || {
-            let mut comparison = self.unify(test, earlier, result, &written)?;
-            // A condition on an earlier result may have added fields.
-            let names = Vec::from_iter(comparison.evaluator.fields(comparison.unified).map(|(name, _)| name));
-            if names.iter().any(|name| !written.contains(name)) {
-                comparison = self.unify(test, earlier, result, &names)?;
+        let mut names = test.steps.get(earlier.len()).and_then(|step| step.expected.clone()).unwrap_or_default();
+        let mut compare = || loop {
+            let Comparison { mut evaluator, found, expected, unified } = self.unify(test, earlier, result, &names)?;
+            // A comprehension may have added fields, and their values may make another one add more.
+            let added = Vec::from_iter(evaluator.fields(unified).map(|(name, _)| name).filter(|name| !names.contains(name)));
+            if added.is_empty() {
+                return Matcher::new(&mut evaluator, &self.sources, result).compare(&found, expected, unified);
             }
-            let Comparison { mut evaluator, found, expected, unified } = comparison;
-            Matcher::new(&mut evaluator, &self.sources, result).compare(&found, expected, unified)
+            names.extend(added);
         };
         // The generated source has sensitive values, so it is never handed out.
         compare().map_err(|diagnostics| Rejected { diagnostics, sources: self.sources.clone() })

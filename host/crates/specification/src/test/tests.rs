@@ -16,7 +16,7 @@ fn result() -> StepResult {
         Value::object([("pet", pet), ("none", Value::List(vec![])), ("zones", Value::List(vec!["a".into(), "b".into()])), ("name", "x".into())]);
     let path = |names: &[&str]| Path(names.iter().map(|name| PathStep::Attribute((*name).into())).collect());
     let found = Output { value: Value::object([("values", values)]), sensitive: vec![path(&["values", "pet", "secret"])] };
-    StepResult { found, undecided: vec![(path(&["values", "pet", "arn"]), "the mock cannot know".to_owned())] }
+    StepResult { found, undecided: vec![(path(&["values", "pet", "arn"]), "the mock cannot know".to_owned())], attributes: Vec::new() }
 }
 
 /// The mismatches of a second step, one on each line.

@@ -15,13 +15,15 @@ pub(super) const SECTIONS: [&str; 7] = ["values", "actions", "resources", "summa
 pub(super) const EXPECTED: &str = "pravo_expected";
 /// The expectation unified with the result, in which unknown values are `_`.
 pub(super) const UNIFIED: &str = "pravo_unified";
+/// The step that is about to run.
+pub(super) const STEP: &str = "pravo_step";
 
 pub(super) fn schema(clause: &str) -> String {
     format!("{clause}import pravo_test {}\ntests: [string]: pravo_test.#Test\n", quote(TEST))
 }
 
-/// Sets the results of the earlier steps, and unifies the next one's expectation with `found`.
-pub(super) fn comparison(clause: &str, test: &str, earlier: &[StepResult], found: &Value) -> String {
+/// Sets the results of the earlier steps.
+fn results(clause: &str, test: &str, earlier: &[StepResult]) -> String {
     let mut out = format!("{clause}tests: {}: steps: [", quote(test));
     for StepResult { found, .. } in earlier {
         out.push('{');
@@ -32,6 +34,17 @@ pub(super) fn comparison(clause: &str, test: &str, earlier: &[StepResult], found
         out.push_str("}, ");
     }
     out.push_str("...]\n");
+    out
+}
+
+/// Sets the results of the earlier steps, and names the next one.
+pub(super) fn next_step(clause: &str, test: &str, earlier: &[StepResult]) -> String {
+    format!("{}{STEP}: tests[{}].steps[{}]\n", results(clause, test, earlier), quote(test), earlier.len())
+}
+
+/// Sets the results of the earlier steps, and unifies the next one's expectation with `found`.
+pub(super) fn comparison(clause: &str, test: &str, earlier: &[StepResult], found: &Value) -> String {
+    let mut out = results(clause, test, earlier);
     for (name, with_values) in [(EXPECTED, false), (UNIFIED, true)] {
         let _ = write!(out, "{name}: tests[{}].steps[{}].expect & ", quote(test), earlier.len());
         write_found(&mut out, found, with_values);

@@ -113,6 +113,17 @@ impl Mocks {
         Ok(())
     }
 
+    /// Refuses this step's overrides for types that only the providers in `unmocked` have.
+    pub(crate) fn check_mocked(&self, unmocked: &BTreeSet<String>) -> Result<(), Diagnostic> {
+        let settings = Arc::clone(&self.session().settings);
+        let schemas = || self.0.packages.iter().filter(|package| !unmocked.contains(*package)).filter_map(|package| self.schema(package).ok());
+        match settings.types.iter().find(|((section, name), _)| !schemas().any(|schema| section.get(&schema, name).is_some())) {
+            Some(((_, name), given)) => Err(settings::invalid(&given.place, format!("the provider of {name} is not mocked in this test"))
+                .with_help("remove the override, or mock the provider")),
+            None => Ok(()),
+        }
+    }
+
     /// The changes of this step that might be replacements, sorted by address. Ask right after the plan. The plan may show no change at such
     /// an address, if an attribute that the provider can compute is no longer configured.
     pub fn uncertain_changes(&self) -> Vec<UncertainChange> {
