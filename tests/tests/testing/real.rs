@@ -130,3 +130,19 @@ fn a_recording_is_replayed_without_its_server() {
     root.edit("*\"a\"", "*\"b\"");
     root.pravo("test").exits(1).prints(&["the recording has no request"]);
 }
+
+#[test]
+fn nothing_is_created_after_a_failed_clean_up() {
+    let root = root(&["local"], NOTE);
+    // The second step puts a directory in the place of the note, which can then be neither read nor deleted.
+    root.write(
+        "a_test.cue",
+        r#"tests: [_]: providers: "real"
+        tests: first: steps: [for name in ["./note.txt", "note.txt/a"] {
+            command: "apply"
+            files: "b.cue": "package demo\nb: $local.#Resource.local_file & {filename: \"\(name)\", content: \"a\", $depends_on: [note]}"
+        }]
+        tests: second: steps: [{command: "apply"}]"#,
+    );
+    root.pravo("test --real").exits(1).prints(&["the clean-up failed", "skip a_test.cue: second (an earlier clean-up has failed)"]);
+}
