@@ -152,7 +152,10 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
         "It belongs to a test with real or recorded providers, which a pull request cannot run or clean up.",
         &[("crates/testing/src/durable.rs", 3), ("crates/testing/src/recordings.rs", 1)],
     ),
-    ("It belongs to `pravo mod`, which is refused.", &[("crates/modules/src/contents.rs", 2), ("crates/modules/src/edit.rs", 1)]),
+    (
+        "It belongs to `pravo mod`, which is refused.",
+        &[("crates/modules/src/contents.rs", 2), ("crates/modules/src/edit.rs", 1), ("crates/workspace/src/modules/generate.rs", 1)],
+    ),
     ("It is the cache of compiled code, which is not used if it is in the checkout.", &[("crates/wasm/src/cache.rs", 3)]),
     (
         "The operator or the system names the file, and no link leads out of the checkout.",
