@@ -209,7 +209,8 @@ fn a_package_has_a_field_for_each_attribute() {
 				port!: number
 			}]
 			$depends_on?: [...] @reference()
-			$from?: string
+			// The previous address, or several.
+			$from?: string | [...string]
 			$object?: {any: _, disks: _, id: null | string, name: null | string, "string": null | bool, tags: _, zones: _, rule: _} @view()
 			$import?: string
 			$lifecycle?: #Lifecycle @watch()
