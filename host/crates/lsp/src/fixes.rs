@@ -3,11 +3,10 @@
 use std::ops::Range;
 
 use pravo_cue::syntax::ast::{Declaration, File};
-use pravo_cue::syntax::{Options, parse_file};
-use pravo_diag::{SourceMap, nearest};
+use pravo_diag::nearest;
 use pravo_specification::package::package_name;
 
-use crate::analysis::Context as _;
+use crate::analysis::{Context as _, is_in_word, parse_text};
 use crate::context::View;
 use crate::diagnostics::Finding;
 
@@ -40,14 +39,10 @@ pub(crate) fn fixes(view: &View<'_>, finding: &Finding) -> Vec<Fix> {
     fixes
 }
 
-fn is_in_name(character: char) -> bool {
-    character.is_alphanumeric() || matches!(character, '_' | '$' | '#')
-}
-
 /// The identifier that starts at an offset, and the text after it.
 fn name_at(text: &str, offset: usize) -> (&str, &str) {
     let rest = text.get(offset..).unwrap_or_default();
-    rest.split_at(rest.find(|character| !is_in_name(character)).unwrap_or(rest.len()))
+    rest.split_at(rest.find(|character| !is_in_word(character)).unwrap_or(rest.len()))
 }
 
 /// `name: #Type {`. Without a label or a definition before the brace, it is more likely a block in the style of HCL.
@@ -55,7 +50,7 @@ fn missing_ampersand(text: &str, brace: usize) -> Option<Fix> {
     let (before, _) = text.split_at_checked(brace).filter(|(_, after)| after.starts_with('{'))?;
     let mut operand = before.trim_end_matches([' ', '\t']);
     let end = operand.len();
-    operand = operand.trim_end_matches(|character| is_in_name(character) || character == '.');
+    operand = operand.trim_end_matches(|character| is_in_word(character) || character == '.');
     let is_reference = operand.len() < end && (operand.trim_end().ends_with([':', '&']) || before.get(operand.len()..)?.contains('#'));
     is_reference.then(|| Fix { title: "Insert &".to_owned(), range: end..brace, text: " & ".to_owned() })
 }
@@ -66,9 +61,7 @@ fn missing_import(view: &View<'_>, offset: usize) -> Vec<Fix> {
     if !rest.starts_with('.') {
         return Vec::new();
     }
-    let mut sources = SourceMap::new();
-    let id = sources.add(&view.path, view.text.content().clone());
-    let file = parse_file(&sources, id, &Options::default()).file;
+    let file = parse_text(view.text.content().clone()).file;
     let paths = pravo_cue::packages::paths().map(str::to_owned).chain(view.import_paths());
     let fix = |path: String| {
         let (at, text) = import_edit(&file, view.text.content(), &path);
@@ -109,7 +102,7 @@ fn misspelt_name(view: &View<'_>, finding: &Finding) -> Option<Fix> {
         }
         let range = start..start + name.len();
         let offered = view.snapshot().completions(view, &view.path, range.end).items;
-        let mut known = offered.iter().map(|item| item.label.as_str()).filter(|label| label.chars().all(is_in_name));
+        let mut known = offered.iter().map(|item| item.label.as_str()).filter(|label| label.chars().all(is_in_word));
         if let Some(meant) = nearest(name, known.clone()).filter(|_| known.all(|label| label != name)) {
             return Some(Fix { title: format!("Change to {meant}"), range, text: meant.to_owned() });
         }
@@ -139,9 +132,7 @@ mod tests {
             ("package p\nimport (\"y\")\n", "package p\nimport (\"y\")\nimport \"x\"\n"),
             ("package p\nimport (\n\t\"y\" // note\n)\n", "package p\nimport (\n\t\"y\" // note\n\t\"x\"\n)\n"),
         ] {
-            let mut sources = SourceMap::new();
-            let id = sources.add("a.cue", before);
-            let (at, text) = import_edit(&parse_file(&sources, id, &Options::default()).file, before, "x");
+            let (at, text) = import_edit(&parse_text(before.into()).file, before, "x");
             assert_eq!(format!("{}{text}{}", &before[..at], &before[at..]), after);
         }
     }

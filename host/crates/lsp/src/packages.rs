@@ -119,7 +119,7 @@ impl Workspace {
     }
 
     /// The files of a package, including those in the directories above it.
-    pub(crate) fn files(&self, id: &PackageId) -> Vec<(PathBuf, Arc<str>)> {
+    fn files(&self, id: &PackageId) -> Vec<(PathBuf, Arc<str>)> {
         let with_content = |path: PathBuf| self.documents.content(&path).map(|content| (path, content));
         let (directory, name) = match id {
             PackageId::Directory(directory, name) => (directory, name),

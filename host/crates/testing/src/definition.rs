@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use pravo_diag::{Diagnostic, Span};
 use pravo_model::Value;
+use pravo_specification::load::has_package_file_name;
 use pravo_specification::test::{TestFile, WrittenTest};
 use pravo_workspace::Error;
 use pravo_workspace::values::to_json;
@@ -132,6 +133,6 @@ fn decode<T: DeserializeOwned>(fields: &Value) -> Result<T, String> {
 }
 
 fn is_package_file_name(name: &str) -> bool {
-    let is_left_out = |stem: &str| stem.is_empty() || stem.starts_with(['.', '_']) || stem.ends_with("_test") || stem.ends_with("_tool");
-    Path::new(name).file_name().is_some_and(|own| own == name) && name.strip_suffix(".cue").is_some_and(|stem| !is_left_out(stem))
+    let path = Path::new(name);
+    path.file_name().is_some_and(|own| own == name) && name.ends_with(".cue") && has_package_file_name(path)
 }

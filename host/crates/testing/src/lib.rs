@@ -16,7 +16,6 @@
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
 #![deny(clippy::print_stdout, clippy::print_stderr, clippy::exit)]
-#![allow(clippy::result_large_err, reason = "a diagnostic is built once, where a step ends")]
 
 mod clean_up;
 mod definition;

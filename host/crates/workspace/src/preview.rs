@@ -6,11 +6,11 @@
 mod declarations;
 mod providers;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
-use pravo_diag::{Diagnostic, SourceMap};
+use pravo_diag::{Diagnostic, SourceMap, Span};
 use pravo_engine::{Engine, Failure, Known, Wanted};
 use pravo_files::{Environment, Scope};
 use pravo_legacy::looks_like_credential;
@@ -25,7 +25,6 @@ pub use self::declarations::{Declaration, Declarations};
 use self::providers::SchemasOnly;
 use crate::providers::{CachedSchemas, import_error, inventory, required_by};
 use crate::root::UnlinkedRoot;
-use crate::roots::Roots;
 use crate::{Error, Loader, tags};
 
 /// An error can hide that a further tag is missing, so it may take several evaluations to find them all.
@@ -117,8 +116,7 @@ impl Preview {
             Ok(read) => read,
             Err(error) => return error.into(),
         };
-        let from_environment = tags::from_environment(self.loader.environment()).unwrap_or_default();
-        let assumed = root.assume_unknown_tags(|tag| missing.contains(tag) || from_environment.named(tag).is_some());
+        let assumed = self.assume_unknown_tags(&mut root, missing);
         let sources = root.sources().clone();
         let mut checked = self.evaluate(loader, root, is_root).await.unwrap_or_else(Checked::from);
         if checked.sources.iter().next().is_none() {
@@ -130,6 +128,12 @@ impl Preview {
             checked.diagnostics.push(warning.at(at, "").with_help(help));
         }
         checked
+    }
+
+    /// Makes the missing tags unknown, and those that the environment sets.
+    fn assume_unknown_tags(&self, root: &mut Root, missing: &BTreeSet<String>) -> BTreeMap<String, Span> {
+        let from_environment = tags::from_environment(self.loader.environment()).unwrap_or_default();
+        root.assume_unknown_tags(|tag| missing.contains(tag) || from_environment.named(tag).is_some())
     }
 
     /// Reads the package, and tells whether it is a root.
@@ -207,9 +211,7 @@ pub fn is_initialised(directory: &Path) -> bool {
 }
 
 async fn validate(loader: &Loader, root: Root) -> Result<Checked, Error> {
-    let unlinked = UnlinkedRoot::of(loader, root)?;
-    let roots = Roots::unknown(&unlinked.root_settings);
-    let loaded = unlinked.link(loader, &roots)?;
+    let loaded = UnlinkedRoot::of(loader, root)?.link_unknown(loader)?;
     let (state, values) = (pravo_state::empty()?, Arc::new(OnceLock::new()));
     let front_end = |purpose: &Purpose| {
         let schemas = |package: &str| loaded.providers.schema(package);

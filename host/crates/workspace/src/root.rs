@@ -39,9 +39,7 @@ impl Loader {
     /// # Errors
     /// If the specification or its settings have errors, or if `pravo init` has to run first.
     pub fn load(&self) -> Result<LoadedRoot, Error> {
-        let unlinked = UnlinkedRoot::read(self)?;
-        let roots = Roots::unknown(&unlinked.root_settings);
-        unlinked.link(self, &roots)
+        UnlinkedRoot::read(self)?.link_unknown(self)
     }
 }
 
@@ -57,6 +55,12 @@ impl UnlinkedRoot {
         check_version(&root_settings, root.sources())?;
         let root_settings = loader.admit_settings(&root, root_settings)?;
         Ok(Self { root, providers, root_settings, variables })
+    }
+
+    /// Like [`UnlinkedRoot::link`], with unknown values for all other roots.
+    pub(crate) fn link_unknown(self, loader: &Loader) -> Result<LoadedRoot, Error> {
+        let roots = Roots::unknown(&self.root_settings);
+        self.link(loader, &roots)
     }
 
     /// Fills in `$roots`, and protects the sources, states and keys from components and modules.

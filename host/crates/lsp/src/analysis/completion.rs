@@ -79,7 +79,7 @@ enum Place {
     String(Range<usize>),
 }
 
-fn is_in_word(c: char) -> bool {
+pub(crate) fn is_in_word(c: char) -> bool {
     c.is_alphanumeric() || matches!(c, '_' | '$' | '#')
 }
 

@@ -31,7 +31,9 @@ mod symbols;
 mod tests;
 mod tree;
 
+pub(crate) use completion::is_in_word;
 pub(crate) use context::{Context, EvaluatedField};
 pub(crate) use labels::LabelReader;
+pub(crate) use repair::parse_text;
 pub(crate) use results::*;
 pub(crate) use snapshot::Snapshot;

@@ -61,7 +61,8 @@ pub(super) fn parse(text: &Arc<str>, cursor: Option<usize>) -> Repaired {
     Repaired { file: parsed.file, insertions, has_errors: true }
 }
 
-fn parse_text(text: Arc<str>) -> Parsed {
+/// Parses a text as it is.
+pub(crate) fn parse_text(text: Arc<str>) -> Parsed {
     let mut sources = SourceMap::new();
     let id = sources.add("", text);
     parse_file(&sources, id, &Options::default())

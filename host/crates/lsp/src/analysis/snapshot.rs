@@ -43,7 +43,11 @@ impl Snapshot {
         edited
     }
 
-    pub(super) fn text(&self, path: &Path) -> Option<&str> {
+    pub(crate) fn files(&self) -> impl Iterator<Item = (&PathBuf, &Arc<str>)> {
+        self.files.iter().map(|(path, file)| (path, &file.text))
+    }
+
+    pub(crate) fn text(&self, path: &Path) -> Option<&str> {
         Some(&self.files.get(path)?.text)
     }
 

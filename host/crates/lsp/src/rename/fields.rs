@@ -5,9 +5,11 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use pravo_cue::syntax::ast::{BinaryOperator, Declaration, Expression, Field, Label, Struct};
-use pravo_cue::syntax::{Options, literal, parse_file};
-use pravo_diag::{SourceMap, Span};
+use pravo_cue::syntax::literal;
+use pravo_diag::Span;
 use pravo_model::{Address, Segment};
+
+use crate::analysis::{Snapshot, parse_text};
 
 /// A declaration whose path is written out.
 pub(super) struct Written {
@@ -46,12 +48,10 @@ struct Around {
 }
 
 impl Fields {
-    pub(super) fn below(files: &[(PathBuf, Arc<str>)], target: &Address) -> Self {
+    pub(super) fn below(snapshot: &Snapshot, target: &Address) -> Self {
         let mut found = Self::default();
-        for (file, text) in files {
-            let mut sources = SourceMap::new();
-            let id = sources.add(file, text.clone());
-            let parsed = parse_file(&sources, id, &Options::default()).file;
+        for (file, text) in snapshot.files() {
+            let parsed = parse_text(text.clone()).file;
             let conditions = parsed.leading_attributes().filter(|attribute| matches!(attribute.name(), "if" | "ignore")).count();
             Search { target, file, text, found: &mut found }.declarations(&parsed.declarations, &Around { conditions, ..Around::default() });
         }

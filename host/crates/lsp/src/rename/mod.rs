@@ -64,16 +64,15 @@ impl Edits {
 /// A name that can be changed, as far as that does not depend on the new one.
 pub(crate) struct Rename<'v> {
     view: &'v View<'v>,
-    files: Vec<(PathBuf, Arc<str>)>,
     pub(crate) target: Target,
     occurrences: Vec<Occurrence>,
 }
 
 impl<'v> Rename<'v> {
-    pub(crate) fn at(view: &'v View<'v>, files: Vec<(PathBuf, Arc<str>)>, offset: usize) -> Result<Self, Refusal> {
+    pub(crate) fn at(view: &'v View<'v>, offset: usize) -> Result<Self, Refusal> {
         let target = view.snapshot().target_at(view, &view.path, offset).ok_or("there is no field or variable here that can be renamed")?;
         let references = view.snapshot().references(view, &view.path, offset);
-        let rename = Self { view, files, target, occurrences: references.occurrences };
+        let rename = Self { view, target, occurrences: references.occurrences };
         if references.is_partial {
             return Err(rename.refusal("not all of its uses can be found; fix any syntax errors in the package first"));
         }
@@ -155,7 +154,7 @@ impl<'v> Rename<'v> {
 
     /// The new name must stand for the same field or variable in all of its places, and in no others.
     fn check_bindings(&self, edits: &Edits) -> Result<(), Refusal> {
-        let edited = Snapshot::new(self.files.iter().map(|(path, text)| (path.clone(), edits.applied(path, text))));
+        let edited = Snapshot::new(self.view.snapshot().files().map(|(path, text)| (path.clone(), edits.applied(path, text))));
         let shifted = |Occurrence { location, .. }: &Occurrence| (location.path.clone(), edits.shifted(&location.path, location.range.start));
         let expected = Vec::from_iter(self.occurrences.iter().map(shifted));
         let is_kept = expected.first().is_some_and(|(path, offset)| {
@@ -170,7 +169,7 @@ impl<'v> Rename<'v> {
         let stages = self.stages()?;
         let addresses = self.target.path.as_deref().ok().and_then(|path| name.addresses(path));
         if let Some((old, new)) = &addresses {
-            let fields = Fields::below(&self.files, old);
+            let fields = Fields::below(self.view.snapshot(), old);
             if self.needs_move(old, &stages, &fields)? {
                 moves::write(&fields, old, new, edits).map_err(|why| self.refusal(&format!("{why}; {BY_HAND}")))?;
             }
@@ -216,7 +215,7 @@ impl<'v> Rename<'v> {
 
     fn evaluate(&self, preview: &Preview, edits: &Edits) -> Result<Declarations, String> {
         let mut overlay = self.view.documents.overlay();
-        self.files.iter().for_each(|(path, text)| overlay.insert(path.clone(), edits.applied(path, text)));
+        self.view.snapshot().files().for_each(|(path, text)| overlay.insert(path.clone(), edits.applied(path, text)));
         let edited = Preview { loader: preview.loader.clone().with_overlay(overlay), ..preview.clone() };
         edited.declarations().map_err(|error| describe(&error))?.ok_or_else(|| NOT_A_ROOT.to_owned())
     }
@@ -226,8 +225,7 @@ impl<'v> Rename<'v> {
     }
 
     fn text_at(&self, location: &Location) -> &str {
-        let file = self.files.iter().find(|(path, _)| *path == location.path);
-        file.and_then(|(_, text)| text.get(location.range.clone())).unwrap_or_default()
+        self.view.snapshot().text(&location.path).and_then(|text| text.get(location.range.clone())).unwrap_or_default()
     }
 
     /// A file's name and a line.

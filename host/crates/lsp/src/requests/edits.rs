@@ -1,10 +1,11 @@
 //! Quick fixes and formatting.
 
 use gen_lsp_types::{CodeAction, CodeActionKind, CodeActionParams, CodeActionResponse, DocumentFormattingParams, TextEdit, WorkspaceEdit};
-use pravo_cue::syntax::{Format, Options, format_file, parse_file};
-use pravo_diag::{Diagnostic, SourceMap};
+use pravo_cue::syntax::{Format, format_file};
+use pravo_diag::Diagnostic;
 
 use super::Answer;
+use crate::analysis::parse_text;
 use crate::diagnostics::Finding;
 use crate::fixes::fixes;
 use crate::packages::Workspace;
@@ -38,9 +39,8 @@ pub(super) fn code_actions(workspace: &mut Workspace, params: CodeActionParams) 
 /// Leaves a file with syntax errors as it is, without an error, because editors format on every save.
 pub(super) fn formatting(workspace: &mut Workspace, params: DocumentFormattingParams) -> Answer<Option<Vec<TextEdit>>> {
     let Some(document) = workspace.documents.open.get(&workspace.documents.path(&params.text_document.uri)) else { return Ok(None) };
-    let (old, mut sources) = (document.text.content(), SourceMap::new());
-    let id = sources.add("", old.clone());
-    let parsed = parse_file(&sources, id, &Options::default());
+    let old = document.text.content();
+    let parsed = parse_text(old.clone());
     if parsed.diagnostics.iter().any(Diagnostic::is_error) {
         return Ok(None);
     }

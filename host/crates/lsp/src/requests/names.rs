@@ -18,7 +18,7 @@ use crate::text::Text;
 const MOST_SYMBOLS: usize = 1_000;
 
 /// The document and the offset that a request is about.
-fn cursor<'w>(workspace: &'w mut Workspace, at: &TextDocumentPositionParams) -> Option<(View<'w>, usize)> {
+pub(super) fn cursor<'w>(workspace: &'w mut Workspace, at: &TextDocumentPositionParams) -> Option<(View<'w>, usize)> {
     let view = workspace.view(&at.text_document.uri)?;
     let offset = view.text.offset(at.position);
     Some((view, offset))
@@ -89,12 +89,11 @@ pub(super) fn workspace_symbols(workspace: &mut Workspace, params: WorkspaceSymb
     let open = workspace.documents.open.iter().map(|(path, document)| (PackageId::of(path, document.text.content()), document.uri.clone()));
     let mut search = Search { query: params.query.to_lowercase(), found: Vec::new() };
     let mut seen = BTreeSet::new();
-    for (id, uri) in BTreeMap::from_iter(open) {
-        let files = workspace.files(&id);
+    for uri in BTreeMap::from_iter(open).into_values() {
         let Some(view) = workspace.view(&uri) else { continue };
-        for (path, _) in files.into_iter().filter(|(path, _)| seen.insert(path.clone())) {
-            if let Some((uri, text)) = view.documents.uri(&path).zip(view.documents.text(&path)) {
-                search.add(view.snapshot().document_symbols(&view, &path), "", &uri, &text);
+        for (path, _) in view.snapshot().files().filter(|(path, _)| seen.insert((*path).clone())) {
+            if let Some((uri, text)) = view.documents.uri(path).zip(view.documents.text(path)) {
+                search.add(view.snapshot().document_symbols(&view, path), "", &uri, &text);
             }
         }
     }

@@ -5,9 +5,10 @@ use gen_lsp_types::{
 };
 use lsp_server::ErrorCode;
 
+use super::names::cursor;
 use super::{Answer, error};
 use crate::context::View;
-use crate::packages::{PackageId, Workspace};
+use crate::packages::Workspace;
 use crate::rename::{Refusal, Rename};
 
 pub(super) fn prepare(workspace: &mut Workspace, params: PrepareRenameParams) -> Answer<Option<PrepareRenameResult>> {
@@ -32,9 +33,7 @@ fn with_rename<T>(
     at: &TextDocumentPositionParams,
     answer: impl FnOnce(&View<'_>, Rename<'_>) -> Result<T, Refusal>,
 ) -> Answer<Option<T>> {
-    let path = workspace.documents.path(&at.text_document.uri);
-    let files = workspace.documents.content(&path).map(|text| workspace.files(&PackageId::of(&path, &text))).unwrap_or_default();
-    let Some(view) = workspace.view(&at.text_document.uri) else { return Ok(None) };
-    let answered = Rename::at(&view, files, view.text.offset(at.position)).and_then(|rename| answer(&view, rename));
+    let Some((view, offset)) = cursor(workspace, at) else { return Ok(None) };
+    let answered = Rename::at(&view, offset).and_then(|rename| answer(&view, rename));
     answered.map(Some).map_err(|refusal| error(ErrorCode::RequestFailed, refusal))
 }

@@ -14,8 +14,7 @@ use pravo_specification::missing_tags;
 use super::providers::SchemasOnly;
 use super::{MOST_ATTEMPTS, Preview};
 use crate::root::UnlinkedRoot;
-use crate::roots::Roots;
-use crate::{Error, Parameters, tags};
+use crate::{Error, Parameters};
 
 /// What a root declares, by address.
 pub type Declarations = BTreeMap<Address, Declaration>;
@@ -48,12 +47,12 @@ impl Preview {
     pub fn declarations(&self) -> Result<Option<Declarations>, Error> {
         let mut missing = BTreeSet::new();
         for _ in 1..MOST_ATTEMPTS {
-            match self.declarations_without(&missing) {
-                Err(error) => missing.extend(missing_tags(&error.diagnostics, &error.sources)),
-                found => return found,
+            let (found, known) = (self.declarations_without(&missing), missing.len());
+            if let Err(error) = &found {
+                missing.extend(missing_tags(&error.diagnostics, &error.sources));
             }
-            if missing.is_empty() {
-                break;
+            if missing.len() == known {
+                return found;
             }
         }
         self.declarations_without(&missing)
@@ -62,12 +61,9 @@ impl Preview {
     fn declarations_without(&self, missing: &BTreeSet<String>) -> Result<Option<Declarations>, Error> {
         let loader = self.without_secrets();
         let (mut root, true) = self.read(&loader)? else { return Ok(None) };
-        let from_environment = tags::from_environment(self.loader.environment()).unwrap_or_default();
-        root.assume_unknown_tags(|tag| missing.contains(tag) || from_environment.named(tag).is_some());
+        self.assume_unknown_tags(&mut root, missing);
         let loader = loader.with_providers(Arc::new(SchemasOnly(self.installation.schemas.clone()?)));
-        let unlinked = UnlinkedRoot::of(&loader, root)?;
-        let roots = Roots::unknown(&unlinked.root_settings);
-        let loaded = unlinked.link(&loader, &roots)?;
+        let loaded = UnlinkedRoot::of(&loader, root)?.link_unknown(&loader)?;
         let (schemas, purpose) = (|package: &str| loaded.providers.schema(package), Purpose::inspect(Demand::Nothing));
         let mut conversation = loaded.root.converse_to_preview(&schemas, &purpose, Arc::default(), looks_like_credential)?;
         let declarations = collect(&mut *conversation).map_err(|errors| Error::new(errors, conversation.sources().clone()))?;

@@ -14,7 +14,7 @@ use pravo_model::{Address, Segment};
 
 use super::{Completion, Context, EvaluatedField, Snapshot};
 
-const MAIN: &str = "/root/main.cue";
+const MAIN: &str = "/demo/main.cue";
 
 const HEAD: &str = r#"package demo
 
@@ -69,7 +69,7 @@ impl Context for Surroundings {
 
     fn package(&self, import_path: &str) -> Option<Snapshot> {
         let (path, text) = match import_path {
-            "example.com/demo/parts" => ("/root/parts/site.cue", PARTS),
+            "example.com/demo/parts" => ("/demo/parts/site.cue", PARTS),
             "pravo.dev/modules/acme/vpc/aws" => ("vpc.cue", MODULE),
             path => ("builtin.cue", pravo_specification::package::builtin(path)?),
         };
@@ -87,7 +87,7 @@ impl Context for Surroundings {
 }
 
 fn snapshot(main: &str) -> Snapshot {
-    Snapshot::new([(MAIN.into(), main.into()), ("/root/other.cue".into(), OTHER.into())])
+    Snapshot::new([(MAIN.into(), main.into()), ("/demo/other.cue".into(), OTHER.into())])
 }
 
 /// Asks a question at the cursor of a source, which gets [`HEAD`] unless it has a package clause.

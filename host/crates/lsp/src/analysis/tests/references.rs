@@ -36,12 +36,12 @@ fn occurrences_follow_cues_scopes() {
 #[test]
 fn definitions_are_found_in_all_files_and_packages() {
     for (source, expected) in [
-        ("pet: {}\na: p‸et", &["/root/main.cue", "/root/other.cue"][..]),
-        ("a: pet.i‸d", &["/root/other.cue"]),
-        ("s: parts.#Site & {na‸me: \"\"}", &["/root/main.cue", "/root/parts/site.cue"]),
-        ("s: parts.#S‸ite", &["/root/parts/site.cue"]),
-        ("package demo\nimport \"example.com/‸demo/parts\"", &["/root/parts/site.cue"]),
-        ("pet: $life‸cycle: {}", &["/root/main.cue"]),
+        ("pet: {}\na: p‸et", &["/demo/main.cue", "/demo/other.cue"][..]),
+        ("a: pet.i‸d", &["/demo/other.cue"]),
+        ("s: parts.#Site & {na‸me: \"\"}", &["/demo/main.cue", "/demo/parts/site.cue"]),
+        ("s: parts.#S‸ite", &["/demo/parts/site.cue"]),
+        ("package demo\nimport \"example.com/‸demo/parts\"", &["/demo/parts/site.cue"]),
+        ("pet: $life‸cycle: {}", &["/demo/main.cue"]),
         ("a: R‸", &[]),
     ] {
         assert_eq!(Vec::from_iter(ask(source, Snapshot::definition).iter().map(|found| found.path.to_str().unwrap())), expected, "{source}");
