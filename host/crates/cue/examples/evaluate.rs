@@ -15,6 +15,9 @@ use pravo_cue::session::{LimitExceeded, Limits, Session, Want};
 use pravo_cue::syntax::{Format, Options, ast::File, format_file, parse_file};
 use pravo_diag::{Diagnostic, SourceMap, Style};
 
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// Knows the standard packages only.
 struct Standard;
 

@@ -3,9 +3,8 @@
 //! Equal texts have equal numbers, so that names are compared as integers. Labels of hidden fields
 //! carry the import path of their package.
 
+use std::hash::BuildHasher;
 use std::sync::Arc;
-
-use crate::Map;
 
 /// The ID of an interned string.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -112,26 +111,60 @@ impl Label {
 pub struct Interner {
     texts: Vec<Arc<str>>,
     bytes: usize,
-    numbers: Map<Arc<str>, u32>,
+    /// A hash table with linear probing, at most half full. Unlike a map, it is copied and enlarged without touching the strings.
+    slots: Vec<Slot>,
+    hasher: foldhash::fast::RandomState,
+}
+
+/// A place in the table of an [`Interner`].
+#[derive(Clone, Copy, Debug, Default)]
+struct Slot {
+    hash: u32,
+    /// The ID of the string plus one, or 0 if the slot is free.
+    entry: u32,
 }
 
 impl Interner {
     /// Interns a string, and returns its ID.
     pub fn text(&mut self, text: &str) -> Text {
-        if let Some(number) = self.numbers.get(text) {
-            return Text(*number);
+        let hash = self.hash(text);
+        if let Some(known) = self.probe(hash, text) {
+            return known;
         }
-        let text: Arc<str> = Arc::from(text);
-        let number = self.texts.len() as u32;
         self.bytes += text.len();
-        self.texts.push(Arc::clone(&text));
-        self.numbers.insert(text, number);
-        Text(number)
+        self.texts.push(Arc::from(text));
+        if 2 * self.texts.len() > self.slots.len() {
+            let larger = vec![Slot::default(); (4 * self.texts.len()).next_power_of_two()];
+            std::mem::replace(&mut self.slots, larger).into_iter().filter(|slot| slot.entry != 0).for_each(|slot| self.place(slot));
+        }
+        let entry = self.texts.len() as u32;
+        self.place(Slot { hash, entry });
+        Text(entry - 1)
     }
 
     /// The ID of a string, if it has been interned.
     pub fn find(&self, text: &str) -> Option<Text> {
-        self.numbers.get(text).copied().map(Text)
+        self.probe(self.hash(text), text)
+    }
+
+    fn hash(&self, text: &str) -> u32 {
+        self.hasher.hash_one(text) as u32
+    }
+
+    fn probe(&self, hash: u32, text: &str) -> Option<Text> {
+        let mask = self.slots.len().checked_sub(1)?;
+        let taken = (hash as usize..).map(|at| self.slots[at & mask]).take_while(|slot| slot.entry != 0);
+        taken.filter(|slot| slot.hash == hash).map(|slot| Text(slot.entry - 1)).find(|id| **self.get(*id) == *text)
+    }
+
+    /// Fills the first free slot for a hash.
+    fn place(&mut self, slot: Slot) {
+        let mask = self.slots.len() - 1;
+        let mut at = slot.hash as usize & mask;
+        while self.slots[at].entry != 0 {
+            at = (at + 1) & mask;
+        }
+        self.slots[at] = slot;
     }
 
     /// The string with this ID.

@@ -1,7 +1,7 @@
 //! The limits of an evaluation, and the budget that enforces them.
 //!
 //! Time is counted in steps; scanning a long string or a large value counts in proportion to its size. Memory is measured every few
-//! steps by the capacity of the tables. Exports draw on the same budget ([`Budget::hold`]), so encoders need no limits of their own.
+//! steps by the size of the tables. Exports draw on the same budget ([`Budget::hold`]), so encoders need no limits of their own.
 
 use pravo_cue_library::INTEGER_BITS;
 use pravo_diag::Span;
@@ -25,8 +25,8 @@ const EXPORTED_LEVELS: u32 = 1_000;
 /// Visiting this many list entries costs one step.
 const ENTRIES_PER_STEP: usize = 16;
 
-/// How many steps there are between two looks at the memory.
-const STEPS_PER_MEASUREMENT: u64 = 256;
+/// How many steps there are between two looks at the memory and the visited entries.
+const STEPS_PER_CHECK: u64 = 256;
 
 /// Bounds on what a session may do.
 #[derive(Clone, Copy, Debug)]
@@ -96,8 +96,8 @@ pub(crate) struct Budget {
     outside: usize,
     /// The bytes of the evaluator's tables outside of the graph, when they were last measured.
     tables: usize,
-    /// The step at which memory is measured next.
-    measured: u64,
+    /// The step at which all limits are checked next.
+    next_check: u64,
 }
 
 impl Budget {
@@ -105,9 +105,16 @@ impl Budget {
         Self { limits, ..Self::default() }
     }
 
-    /// Counts a step of the work on a node.
-    pub(crate) fn count_step(&mut self, graph: &Graph, at: Node, expr: ExprId) -> Run<()> {
-        self.stats.steps += 1 + graph.take_visits(ENTRIES_PER_STEP) as u64;
+    /// Counts a step of the work on a node. Returns whether the limits have to be checked now.
+    #[inline]
+    pub(crate) fn count_step(&mut self, graph: &Graph, at: Node) -> bool {
+        self.stats.steps += 1;
+        self.stats.steps >= self.next_check || graph.node_count() > self.limits.nodes as usize || graph.node(at).level > self.limits.depth
+    }
+
+    /// Charges for the list entries that were visited, and checks all limits.
+    pub(crate) fn check(&mut self, graph: &Graph, at: Node, expr: ExprId) -> Run<()> {
+        self.stats.steps += graph.take_visits(ENTRIES_PER_STEP) as u64;
         if self.is_out_of_steps() {
             return Err(self.exceed(graph, "steps", self.limits.steps, at, expr));
         }
@@ -120,12 +127,10 @@ impl Budget {
         if graph.node(at).level > self.limits.depth {
             return Err(self.exceed(graph, "levels", u64::from(self.limits.depth), at, expr));
         }
-        if self.stats.steps >= self.measured {
-            self.measured = self.stats.steps + STEPS_PER_MEASUREMENT;
-            if self.memory(graph) > self.limits.bytes {
-                return Err(self.exceed(graph, "bytes", self.limits.bytes as u64, at, expr));
-            }
+        if self.memory(graph) > self.limits.bytes {
+            return Err(self.exceed(graph, "bytes", self.limits.bytes as u64, at, expr));
         }
+        self.next_check = (self.stats.steps + STEPS_PER_CHECK).min(self.limits.steps.saturating_add(1));
         Ok(())
     }
 
@@ -148,7 +153,13 @@ impl Budget {
     pub(crate) fn hold(&mut self, graph: &Graph, bytes: usize, at: Node) -> Result<(), LimitExceeded> {
         self.charge(bytes.saturating_sub(self.outside));
         self.outside = bytes;
-        self.count_step(graph, at, ExprId::NONE).map_err(|_| self.limit_error(graph))
+        if self.count_step(graph, at) { self.check(graph, at, ExprId::NONE).map_err(|_| self.limit_error(graph)) } else { Ok(()) }
+    }
+
+    /// The length of the longest text that an export can pay for. A growing text holds up to twice its length.
+    pub(crate) fn room(&self, graph: &Graph) -> usize {
+        let steps = usize::try_from(self.limits.steps.saturating_sub(self.stats.steps)).unwrap_or(usize::MAX);
+        (self.limits.bytes.saturating_sub(self.memory(graph)) / 2).min(steps.saturating_mul(BYTES_PER_STEP))
     }
 
     /// Checks the memory limit now.
@@ -240,7 +251,8 @@ impl Budget {
 
     /// What was done so far.
     pub(crate) fn stats(&self, graph: &Graph) -> Stats {
-        Stats { nodes: graph.node_count() as u64, ..self.stats }
+        let steps = self.stats.steps.saturating_add((graph.visits() / ENTRIES_PER_STEP) as u64);
+        Stats { nodes: graph.node_count() as u64, steps, ..self.stats }
     }
 
     pub(crate) fn count_conjunct(&mut self) {
@@ -249,15 +261,13 @@ impl Budget {
 
     pub(crate) fn count_branch(&mut self) {
         self.stats.branches += 1;
+        if self.stats.branches > self.limits.branches {
+            self.next_check = 0;
+        }
     }
 
     pub(crate) fn count_parking(&mut self) {
         self.stats.parked += 1;
-    }
-
-    /// Whether the next step measures memory.
-    pub(crate) fn measures_next(&self) -> bool {
-        self.stats.steps + 1 >= self.measured
     }
 
     /// Sets the size of the evaluator's tables outside of the graph.

@@ -1,5 +1,31 @@
 //! Suggestions for misspelt names.
 
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+/// How many names are compared for the errors of one file or session. Without a limit, every error would be compared with every name.
+const COMPARISONS: usize = 100_000;
+
+/// Counts the names that were compared.
+#[derive(Debug, Default)]
+pub(crate) struct Suggestions(AtomicUsize);
+
+impl Suggestions {
+    /// Whether further errors go without a suggestion.
+    pub fn are_exhausted(&self) -> bool {
+        self.0.load(Ordering::Relaxed) >= COMPARISONS
+    }
+
+    /// Like [`nearest`], and counts the names.
+    pub fn nearest<'n>(&self, name: &str, names: impl Iterator<Item = &'n str>) -> Option<String> {
+        nearest(
+            name,
+            names.inspect(|_| {
+                self.0.fetch_add(1, Ordering::Relaxed);
+            }),
+        )
+    }
+}
+
 /// The nearest of some names by edit distance, if it is near enough to be a slip.
 pub(crate) fn nearest<'n>(name: &str, names: impl Iterator<Item = &'n str>) -> Option<String> {
     // Comparing costs the square of the length.

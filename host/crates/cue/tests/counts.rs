@@ -48,6 +48,29 @@ fn a_struct_that_is_declared_field_by_field_takes_linear_work() {
 }
 
 #[test]
+fn waiting_comprehensions_of_one_struct_take_linear_work() {
+    let declarations: [fn(usize) -> String; 4] = [
+        |at| format!("f{at}: true\nif f{at} {{g{at}: 1}}\n"),
+        |at| format!("f{at}?: int\nif f{at} != _|_ {{g{at}: 1}}\n"),
+        |at| format!("c{at}: on: true\nif c{at}.on {{out: g{at}: 1}}\n"),
+        |at| format!("l{at}: [1]\nfor v in l{at} {{\"g{at}-\\(v)\": v}}\n"),
+    ];
+    for declaration in declarations {
+        let steps = |size: usize| counts(&(0..size).map(declaration).collect::<String>()).steps;
+        let (once, tenfold) = (steps(300), steps(3_000));
+        assert!(tenfold <= 11 * once, "{once} steps for 300 of {:?}, {tenfold} for 3,000", declaration(0));
+    }
+}
+
+#[test]
+fn a_branch_with_a_conflict_is_not_forked_again() {
+    for failing in ["{a: 1 & 2}", "{a: b: one & 2}", "{a: [1] & []}"] {
+        let branches = counts(&format!("one: 1\n{}", format!("x: {failing} | {{}}\n").repeat(20))).branches;
+        assert!(branches <= 60, "{branches} branches for {failing}");
+    }
+}
+
+#[test]
 fn no_shape_takes_more_than_it_did() {
     let found: Vec<(&str, u64, u64)> = shapes::SHAPES
         .iter()

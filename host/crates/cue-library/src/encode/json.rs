@@ -41,8 +41,10 @@ pub fn write_compact(out: &mut String, value: &Value) -> Result<(), NotConcrete>
 /// Starts a line at a depth; does nothing for `None`, the compact form.
 pub fn line(out: &mut String, depth: Option<usize>) {
     if let Some(depth) = depth {
-        out.push('\n');
-        (0..depth).for_each(|_| out.push_str("    "));
+        const LINE: &str = "\n                                                ";
+        let at_once = depth.min(LINE.len() / 4);
+        out.push_str(&LINE[..1 + 4 * at_once]);
+        (at_once..depth).for_each(|_| out.push_str("    "));
     }
 }
 
@@ -112,18 +114,30 @@ pub fn write_string(out: &mut String, text: &str, html: bool) {
     out.push('"');
     let mut rest = text;
     // Copy the runs between escapes in bulk.
-    while let Some(at) = rest.find(|c: char| needs_escape(c, html)) {
+    while let Some(at) = rest.bytes().position(|byte| MAY_NEED_ESCAPE[usize::from(byte)]) {
         let (plain, from) = rest.split_at(at);
         out.push_str(plain);
         let mut chars = from.chars();
-        if let Some(c) = chars.next() {
-            write_escape(out, c);
+        match chars.next() {
+            Some(c) if needs_escape(c, html) => write_escape(out, c),
+            other => out.extend(other),
         }
         rest = chars.as_str();
     }
     out.push_str(rest);
     out.push('"');
 }
+
+/// Whether a byte is the first of a character for which [`needs_escape`] may be true.
+static MAY_NEED_ESCAPE: [bool; 256] = {
+    let mut table = [false; 256];
+    let mut byte = 0;
+    while byte < table.len() {
+        table[byte] = matches!(byte as u8, ..0x20 | b'"' | b'\\' | b'<' | b'>' | b'&' | 0xE2);
+        byte += 1;
+    }
+    table
+};
 
 fn needs_escape(c: char, html: bool) -> bool {
     match c {

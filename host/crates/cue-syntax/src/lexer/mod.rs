@@ -35,6 +35,8 @@ pub struct Lexer<'a> {
     blanks: u32,
     insert_comma: bool,
     next_after_comma: bool,
+    /// Whether the text has a carriage return anywhere.
+    has_returns: bool,
     quotes: Vec<Quote>,
     /// The errors so far; the caller may drain them.
     pub errors: Vec<LexicalError>,
@@ -66,6 +68,7 @@ impl<'a> Lexer<'a> {
             blanks: 0,
             insert_comma: false,
             next_after_comma: false,
+            has_returns: text.contains('\r'),
             quotes: Vec::new(),
             errors: Vec::new(),
         };
@@ -127,7 +130,14 @@ impl<'a> Lexer<'a> {
         }
     }
 
+    /// Skips bytes for as long as they satisfy a condition.
+    fn skip_bytes(&mut self, is_skipped: impl Fn(u8) -> bool) {
+        let rest = self.text.as_bytes().get(self.at..).unwrap_or_default();
+        self.at += rest.iter().position(|byte| !is_skipped(*byte)).unwrap_or(rest.len());
+    }
+
     fn skip_identifier(&mut self) {
+        self.skip_bytes(|byte| byte.is_ascii_alphanumeric());
         while self.character().is_some_and(is_identifier_part) {
             self.advance();
         }
@@ -180,9 +190,10 @@ impl<'a> Lexer<'a> {
         Token { kind, start: start as u32, end: self.at as u32, space, after_comma, text }
     }
 
+    #[inline]
     fn slice(&self, start: usize, end: usize, kind: TokenKind) -> Cow<'a, str> {
         let text = self.text.get(start..end).unwrap_or("");
-        let strip = matches!(kind, TokenKind::Comment | TokenKind::String | TokenKind::Interpolation);
+        let strip = self.has_returns && matches!(kind, TokenKind::Comment | TokenKind::String | TokenKind::Interpolation);
         if strip && text.contains('\r') { Cow::Owned(text.replace('\r', "")) } else { Cow::Borrowed(text) }
     }
 

@@ -68,6 +68,9 @@ impl<'a> Lexer<'a> {
         let multi_line = quote.marks == 3;
         let mut line_start = at_line_start.then_some(self.at);
         loop {
+            if line_start.is_none() {
+                self.skip_bytes(|byte| byte != quote.mark && !matches!(byte, b'\\' | b'\n'));
+            }
             let byte = match self.byte() {
                 Some(byte) if multi_line || byte != b'\n' => byte,
                 _ => {

@@ -29,12 +29,14 @@ pub(super) struct CommentState {
     lead: Option<CommentGroup>,
     closed: HashMap<u32, Vec<CommentGroup>>,
     count: u32,
+    /// Whether the text may have comments. If not, as in most generated data, open nodes are not tracked.
+    is_needed: bool,
 }
 
 impl CommentState {
-    pub(super) fn new() -> Self {
+    pub(super) fn new(text: &str) -> Self {
         let root = Frame { position: -1, ..Frame::default() };
-        Self { stack: vec![root], lead: None, closed: HashMap::new(), count: 0 }
+        Self { stack: vec![root], lead: None, closed: HashMap::new(), count: 0, is_needed: text.contains("//") }
     }
 
     /// Allocates a node id and returns a placeholder for that node's comments.
@@ -82,7 +84,14 @@ impl CommentState {
     }
 
     /// Starts a node.
+    #[inline]
     pub(super) fn open(&mut self) {
+        if self.is_needed {
+            self.push_node();
+        }
+    }
+
+    fn push_node(&mut self) {
         let mut child = Frame::default();
         let top = self.top();
         if top.lists > 0 && !top.groups.is_empty() {
@@ -111,7 +120,14 @@ impl CommentState {
     }
 
     /// Ends a node and records its comments under the id in the placeholder `comments`.
+    #[inline]
     pub(super) fn close(&mut self, comments: &Comments) {
+        if self.is_needed {
+            self.pop_node(comments);
+        }
+    }
+
+    fn pop_node(&mut self, comments: &Comments) {
         if self.stack.len() < 2 {
             return;
         }
@@ -140,7 +156,14 @@ impl CommentState {
     }
 
     /// Starts a list of sibling nodes.
+    #[inline]
     pub(super) fn open_list(&mut self) {
+        if self.is_needed {
+            self.push_list();
+        }
+    }
+
+    fn push_list(&mut self) {
         let top = self.top();
         if top.lists > 0 {
             top.lists += 1;
@@ -150,7 +173,14 @@ impl CommentState {
     }
 
     /// Ends a list. Remaining comments attach to its last item, or to the parent if it is empty.
+    #[inline]
     pub(super) fn close_list(&mut self) {
+        if self.is_needed {
+            self.pop_list();
+        }
+    }
+
+    fn pop_list(&mut self) {
         let top = self.top();
         if let Some(child) = top.last_child
             && !top.groups.is_empty()

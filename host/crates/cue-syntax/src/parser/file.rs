@@ -75,7 +75,7 @@ impl Parser<'_> {
     fn finish(mut self, mut declarations: Vec<Declaration>) -> Parsed {
         let diagnostics = self.diagnostics();
         let span = self.span(0, self.text.len() as u32);
-        let (rest, comments) = std::mem::replace(&mut self.comments, super::CommentState::new()).finish();
+        let (rest, comments) = std::mem::replace(&mut self.comments, super::CommentState::new("")).finish();
         attach_comments(&mut declarations, comments);
         let mut file = File { span, declarations, experiments: self.experiments, comments: Comments::default() };
         file.comments.set(rest);
@@ -94,7 +94,7 @@ impl Parser<'_> {
         }
         self.comments.close_list();
         let diagnostics: Vec<Diagnostic> = self.diagnostics();
-        let (_, mut comments) = std::mem::replace(&mut self.comments, super::CommentState::new()).finish();
+        let (_, mut comments) = std::mem::replace(&mut self.comments, super::CommentState::new("")).finish();
         expression.visit_comments(&mut |slot: &mut Comments| {
             if let Some(groups) = slot.pending_number().and_then(|number| comments.remove(&number)) {
                 slot.set(groups);

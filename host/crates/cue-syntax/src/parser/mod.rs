@@ -107,7 +107,7 @@ impl<'a> Parser<'a> {
             token,
             peeked: None,
             last_end: 0,
-            comments: CommentState::new(),
+            comments: CommentState::new(text),
             errors: Vec::new(),
             last_error_line: None,
             gave_up: false,
@@ -149,7 +149,9 @@ impl<'a> Parser<'a> {
             Some(token) => token,
             None => self.lexer.token(),
         };
-        self.take_lexical_errors();
+        if !self.lexer.errors.is_empty() {
+            self.take_lexical_errors();
+        }
         if self.gave_up && !self.at(TokenKind::EndOfFile) {
             self.token = Token { kind: TokenKind::EndOfFile, text: "".into(), ..self.token.clone() };
         }

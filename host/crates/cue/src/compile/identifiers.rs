@@ -7,7 +7,7 @@ use super::scopes::Binding;
 use super::standalone::standard;
 use crate::intern::Label;
 use crate::program::{Core, Expr, ExprId, Imported, Operator};
-use crate::suggest::nearest;
+
 use crate::syntax::ast;
 use crate::{Kinds, Number};
 
@@ -61,7 +61,8 @@ impl<'c, 'a> Lowering<'c, 'a> {
 
     /// What is likely meant by a name that means nothing.
     fn advice(&mut self, name: &str) -> String {
-        if self.scopes.is_quoted(name) {
+        let may_search = !self.suggestions.are_exhausted();
+        if may_search && self.scopes.is_quoted(name) {
             return format!("a quoted label cannot be referenced: write {name}: without quotes, or give the field an alias, X=\"{name}\":");
         }
         if let Some(path) = standard(name) {
@@ -73,7 +74,8 @@ impl<'c, 'a> Lowering<'c, 'a> {
             let local = self.scopes.import(index).unwrap_or(name);
             return format!("the package is imported under the name {local}");
         }
-        let near = nearest(name, self.scopes.visible().chain(self.package_names.keys().map(String::as_str)));
+        let names = self.scopes.visible().chain(self.package_names.keys().map(String::as_str));
+        let near = if may_search { self.suggestions.nearest(name, names) } else { None };
         let meant = near.or_else(|| elsewhere(name).map(str::to_owned));
         meant.map(|meant| format!("did you mean \"{meant}\"?")).unwrap_or_default()
     }

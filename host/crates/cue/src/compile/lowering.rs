@@ -7,6 +7,7 @@ use crate::Map;
 use crate::builtin::Package as Standard;
 use crate::intern::{Label, Text};
 use crate::program::{Code, Imported, PackageId};
+use crate::suggest::Suggestions;
 use crate::syntax::ast::{self, Expression, LiteralKind};
 use crate::syntax::literal;
 
@@ -57,6 +58,7 @@ pub(super) struct Lowering<'c, 'a> {
     pub is_cyclic: bool,
     /// The comprehension that is being lowered, if its clauses may yield more than once.
     pub repeated_by: Option<Span>,
+    pub suggestions: Suggestions,
 }
 
 /// Where standard packages lie.
@@ -90,6 +92,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             nested_labels: 0,
             is_cyclic: false,
             repeated_by: None,
+            suggestions: Suggestions::default(),
         }
     }
 

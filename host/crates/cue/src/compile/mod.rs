@@ -7,6 +7,7 @@ mod emit;
 mod expressions;
 mod identifiers;
 mod lowering;
+mod names;
 mod packages;
 mod scopes;
 mod standalone;

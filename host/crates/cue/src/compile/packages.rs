@@ -100,6 +100,10 @@ pub fn build_main(main: &Main<'_>, loader: &mut dyn Loader, sources: &mut Source
 /// The names that the files with a package clause declare at the top, which all files of the package may use.
 fn package_names(code: &mut Code, path: &str, files: &[ast::File]) -> Map<String, Label> {
     let mut names = Map::default();
+    // A file on its own has these names in its scope.
+    if files.len() < 2 {
+        return names;
+    }
     for declaration in files.iter().filter(|file| file.package().is_some()).flat_map(ast::File::body) {
         let ast::Declaration::Field(field) = declaration else { continue };
         if let ast::Label::Identifier(identifier) = field.label.without_alias() {

@@ -2,7 +2,7 @@
 
 use pravo_diag::Span;
 
-use crate::Map;
+use super::names::Names;
 use crate::intern::Label;
 use crate::program::LetId;
 use crate::syntax::ast::{Expression, Identifier, Interpolation};
@@ -35,7 +35,7 @@ pub(super) enum Binding<'a> {
 /// The names of one frame.
 #[derive(Default)]
 pub(super) struct Scope<'a> {
-    pub names: Map<&'a str, Binding<'a>>,
+    pub names: Names<'a>,
     /// Aliases and lets that must be used, each with whether it was.
     pub watched: Vec<(&'a Identifier, bool)>,
     /// An alias that the enclosing scope declares too. A use here counts there.
@@ -95,6 +95,9 @@ impl<'a> Scopes<'a> {
     /// The aliases and lets that clash with a field, import or variable of the same name: one of the two is in a new scope, the other in
     /// the nearest scope around it that has the name.
     pub fn clashes(&self, new: &Scope<'a>) -> Vec<&'a Identifier> {
+        if self.stack.iter().chain([new]).all(|scope| scope.watched.is_empty() && scope.alias.is_none()) {
+            return Vec::new();
+        }
         let around = |name: &str| self.stack.iter().rev().find(|scope| scope.names.contains_key(name));
         let own = new.bindings().filter(|identifier| around(&identifier.name).is_some_and(|scope| scope.bound(&identifier.name).is_none()));
         let outer = self.stack.iter().flat_map(Scope::bindings).filter(|identifier| {
@@ -128,6 +131,6 @@ impl<'a> Scopes<'a> {
 
     /// Every name that is visible, for suggestions.
     pub fn visible(&self) -> impl Iterator<Item = &str> {
-        self.stack.iter().flat_map(|scope| scope.names.keys().copied())
+        self.stack.iter().flat_map(|scope| scope.names.keys())
     }
 }

@@ -32,6 +32,10 @@ impl Evaluator {
         // A stage that adds a conjunct starts the next round.
         for _ in 0..ROUNDS {
             self.expand(node)?;
+            if self.is_plain_scalar(node) {
+                self.settled(node);
+                return Ok(());
+            }
             match self.run_tasks(node) {
                 Err(Stop::Wait(_)) if pending::waits_for_itself(&self.graph, node) && self.decide_one(node)? => continue,
                 other => other?,
@@ -68,6 +72,17 @@ impl Evaluator {
         Err(self.budget.exceed(&self.graph, "rounds for one value", ROUNDS, node, ExprId::NONE))
     }
 
+    /// Whether a node is a scalar that is made of literals and has nothing left to decide, ask or check. Most nodes are.
+    fn is_plain_scalar(&self, node: Node) -> bool {
+        let data = self.graph.node(node);
+        data.state.is_none()
+            && data.scalar.is_some()
+            && data.forward == NO_NODE
+            && !data.flags.contains(Flags::CYCLIC)
+            && !self.tracer.is_active()
+            && self.schedule.is_sealed(&self.graph, node)
+    }
+
     fn settled(&mut self, node: Node) {
         // A failed node is marked too, since its message may contain the value.
         self.tracer.mark_attributes(&mut self.graph, node);
@@ -86,14 +101,13 @@ impl Evaluator {
 
     /// Runs the tasks of a node until none can go on.
     fn run_tasks(&mut self, node: Node) -> Run<()> {
-        loop {
+        let has_tasks = |eval: &Self| eval.graph.state(node).is_some_and(|state| !state.tasks.is_empty());
+        while has_tasks(self) {
             let mut progress = self.run_pass(node, false)?;
-            progress |= self.run_pass(node, true)?;
-            let Some(state) = self.graph.state(node) else { return Ok(()) };
-            if state.tasks.is_empty() {
-                return Ok(());
-            }
+            progress |= has_tasks(self) && self.run_pass(node, true)?;
+            let Some(state) = self.graph.state(node).filter(|state| !state.tasks.is_empty()) else { break };
             if progress {
+                self.graph.state_mut(node).forget_many_waits();
                 continue;
             }
             let late = state.tasks.iter().all(|task| matches!(task, Task::Comprehension { .. } | Task::Dynamic { .. } | Task::Pattern { .. }));
@@ -107,6 +121,7 @@ impl Evaluator {
             let wait = state.waits.last().copied().unwrap_or(Wait::Settled(node));
             return Err(Stop::Wait(wait));
         }
+        Ok(())
     }
 
     /// Runs the early tasks once, or the `late` ones: comprehensions and dynamic fields. Returns whether one finished.
@@ -134,14 +149,11 @@ impl Evaluator {
                     if read != TraceId::NONE {
                         self.tracer.add_to(&mut self.graph, node, read);
                     }
-                    self.graph.state_mut(node).tasks.remove(task);
+                    self.graph.remove_task(node, task, index);
                 }
                 Err(Stop::Limit) => return Err(Stop::Limit),
                 Err(Stop::Wait(wait)) => {
-                    let state = self.graph.state_mut(node);
-                    if !state.waits.contains(&wait) {
-                        state.waits.push(wait);
-                    }
+                    self.graph.state_mut(node).add_wait(wait);
                     index += 1;
                 }
             }

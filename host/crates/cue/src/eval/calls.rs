@@ -1,5 +1,7 @@
 //! Finds the function of a call and calls it.
 
+use std::fmt::Display;
+
 use pravo_cue_library::packages::element_kinds;
 
 use super::caller::Caller;
@@ -78,7 +80,7 @@ impl Evaluator {
         Ok(Err(Operand::Bottom(self.bottom_at(code, at, Reason::Text(text.into()), call))))
     }
 
-    pub(super) fn argument_count(&mut self, expr: ExprId, operands: Operands, name: &str, low: u32, high: u32, at: Node) -> Option<BottomId> {
+    pub(super) fn argument_count(&mut self, expr: ExprId, operands: Operands, name: &dyn Display, low: u32, high: u32, at: Node) -> Option<BottomId> {
         let count = operands.count - 1;
         if count >= low && count <= high {
             return None;
@@ -132,7 +134,7 @@ impl Evaluator {
 
     fn call_function(&mut self, expr: ExprId, package: &str, function: Function, operands: Operands, env: FrameId, at: Node) -> Run<Operand> {
         let needed = function.parameters.iter().filter(|parameter| !parameter.optional).count() as u32;
-        let name = format!("{package}.{}", function.name);
+        let name = format_args!("{package}.{}", function.name);
         if let Some(bottom) = self.argument_count(expr, operands, &name, needed, function.parameters.len() as u32, at) {
             return Ok(Operand::Bottom(bottom));
         }
@@ -166,7 +168,7 @@ impl Evaluator {
         }
     }
 
-    fn failed_call(&mut self, expr: ExprId, name: &str, failure: Failure, at: Node) -> Run<Operand> {
+    fn failed_call(&mut self, expr: ExprId, name: &dyn Display, failure: Failure, at: Node) -> Run<Operand> {
         let (code, text) = match failure {
             Failure::Incomplete(text) => (ErrorCode::Incomplete, text),
             Failure::Eval(text) => (self.calls.failure_code(), text),

@@ -82,9 +82,8 @@ impl Evaluator {
                 if is_duplicate(&self.graph, node, conjunct) {
                     return Ok(());
                 }
-                let state = self.graph.state_mut(node);
-                state.seen.push(conjunct);
-                state.tasks.push(Task::Conjunct(conjunct));
+                self.graph.state_mut(node).seen.push(conjunct);
+                self.graph.push_task(node, Task::Conjunct(conjunct));
                 Ok(())
             }
         }
@@ -163,16 +162,22 @@ impl Evaluator {
             self.schedule.want_final(&mut self.graph, &self.tracer, node);
         }
         cycles::note_conjunct(&mut self.graph, node, conjunct.info);
-        let subscribers = self.graph.state(node).map_or_else(ThinVec::new, |state| state.subscribers.clone());
-        for (subscriber, info) in subscribers {
+        if self.graph.state(node).is_some_and(|state| !state.subscribers.is_empty()) {
+            self.pass_to_subscribers(node, conjunct)?;
+        }
+        if self.graph.node(node).phase != Phase::New {
+            self.reopen(node)?;
+        }
+        Ok(())
+    }
+
+    fn pass_to_subscribers(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
+        for (subscriber, info) in self.graph.state(node).map_or_else(ThinVec::new, |state| state.subscribers.clone()) {
             if cycles::is_back_flow(&self.graph, conjunct, node, subscriber) {
                 continue;
             }
             let mapped = references::rebase(&mut self.graph, &mut self.tracer, conjunct, info, subscriber);
             self.unify_late(subscriber, mapped)?;
-        }
-        if self.graph.node(node).phase != Phase::New {
-            self.reopen(node)?;
         }
         Ok(())
     }

@@ -49,7 +49,7 @@ impl Evaluator {
         let state = self.graph.state_mut(node);
         let known = state.disjunctions.iter().map(|other| (other.expr, other.env)).chain(state.decided.iter().map(|mark| (mark.expr, mark.env)));
         if !known.into_iter().any(|other| other == (conjunct.expr, conjunct.env)) {
-            state.disjunctions.push(conjunct);
+            state::push_lean(&mut state.disjunctions, conjunct);
         } else if !state.repeated_disjunctions.contains(&conjunct) {
             state.repeated_disjunctions.push(conjunct);
             let count = state.repeated_disjunctions.len();
@@ -93,6 +93,10 @@ impl Evaluator {
             let Some(Group { disjunction, left }) = groups.into_iter().next() else { return Ok(false) };
             if self.graph.state(node).is_some_and(|state| state.choices.len() >= NESTED_FORKS) {
                 return Err(self.budget.exceed(&self.graph, "undecided disjunctions in one value", NESTED_FORKS as u64, node, disjunction.expr));
+            }
+            if let Some(conflict) = self.early_conflict(node)? {
+                self.graph.fail(node, conflict);
+                return Ok(true);
             }
             forks::create(&mut self.graph, &mut self.budget, node, disjunction, &left);
         }

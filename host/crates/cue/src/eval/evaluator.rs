@@ -13,6 +13,7 @@ use crate::program::{ExprId, LetId, PackageId, Program};
 use crate::report::Report;
 use crate::rules::errors;
 use crate::schedule::Schedule;
+use crate::suggest::Suggestions;
 use crate::{Map, Node, Value};
 
 /// Owns the state of an evaluation. Functions of lower layers borrow only the parts that they need.
@@ -28,6 +29,7 @@ pub(crate) struct Evaluator {
     pub(super) reading: Reading,
     pub(super) memo: Memo,
     pub(super) calls: Calls,
+    suggestions: Suggestions,
 }
 
 /// Who reads, and what for.
@@ -96,16 +98,21 @@ impl Evaluator {
             reading: Reading { node: NO_NODE, is_test: false },
             memo: Memo::default(),
             calls: Calls::default(),
+            suggestions: Suggestions::default(),
             program,
         }
     }
 
     /// Counts a step of the work on a node, and checks the limits.
+    #[inline]
     pub(crate) fn step(&mut self, at: Node, expr: ExprId) -> Run<()> {
-        if self.budget.measures_next() {
-            self.measure_tables();
-        }
-        self.budget.count_step(&self.graph, at, expr)
+        if self.budget.count_step(&self.graph, at) { self.check_limits(at, expr) } else { Ok(()) }
+    }
+
+    #[cold]
+    fn check_limits(&mut self, at: Node, expr: ExprId) -> Run<()> {
+        self.measure_tables();
+        self.budget.check(&self.graph, at, expr)
     }
 
     /// Tells the budget the size of the tables that it cannot see.
@@ -125,7 +132,7 @@ impl Evaluator {
     }
 
     pub(crate) fn report(&self) -> Report<'_> {
-        Report { graph: &self.graph, tracer: &self.tracer }
+        Report { graph: &self.graph, tracer: &self.tracer, suggestions: &self.suggestions }
     }
 
     pub(super) fn bottom(&mut self, code: ErrorCode, node: Node, reason: Reason, spans: Vec<Span>) -> BottomId {

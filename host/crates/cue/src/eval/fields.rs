@@ -1,12 +1,10 @@
 //! Finds and makes the fields of a node, and applies constraints to them.
 
-use std::sync::Arc;
-
 use super::evaluator::Evaluator;
 use crate::Node;
 use crate::graph::{Conjunct, Flags, FrameId, InfoId, Phase, Run, StructInfo};
 use crate::intern::Label;
-use crate::program::{Declared, FieldDeclaration, Presence, Slot, StructId, StructLiteral};
+use crate::program::{FieldDeclaration, Presence, Slot, StructId};
 use crate::rules::{cycles, structs};
 
 impl Evaluator {
@@ -37,12 +35,14 @@ impl Evaluator {
     /// of patterns after.
     pub(crate) fn arc(&mut self, node: Node, label: Label, presence: Presence, fill: impl FnOnce(&mut Self, Node) -> Run<()>) -> Run<Node> {
         let (arc, is_new) = structs::insert_arc(&mut self.graph, &self.tracer, node, label, presence);
-        if is_new && !label.is_index() {
+        if is_new && !label.is_index() && self.graph.node(node).has_constraints {
             self.constrain_by_fields(node, arc)?;
         }
         fill(self, arc)?;
         if is_new {
-            self.constrain_by_patterns(node, arc)?;
+            if self.graph.state(node).is_some_and(|state| state.list.is_some() || !state.patterns.is_empty()) {
+                self.constrain_by_patterns(node, arc)?;
+            }
             if self.graph.has(node, Flags::FINAL) && self.graph.node(node).phase == Phase::Settled {
                 self.schedule.want_final(&mut self.graph, &self.tracer, arc);
             }
@@ -52,12 +52,10 @@ impl Evaluator {
 
     /// Applies optional and required fields to a new arc.
     fn constrain_by_fields(&mut self, node: Node, arc: Node) -> Run<()> {
-        let program = Arc::clone(&self.program);
         let is_wide = self.graph.is_wide(node);
         for at in 0..self.graph.node(node).structs.len() {
-            let Some(StructInfo { literal, frame, info }) = self.graph.constraining_literal(node, is_wide, at) else { break };
-            let Some(structure) = program.code.struct_literal(literal) else { continue };
-            self.constrain(node, arc, structure, (frame, info))?;
+            let Some(literal) = self.graph.constraining_literal(node, is_wide, at) else { break };
+            self.constrain(node, arc, literal)?;
         }
         Ok(())
     }
@@ -79,22 +77,22 @@ impl Evaluator {
 
     /// Applies the optional and required fields of a new literal to existing arcs.
     pub(super) fn constrain_existing(&mut self, node: Node, literal: StructId, frame: FrameId, info: InfoId) -> Run<()> {
-        let program = Arc::clone(&self.program);
-        let Some(structure) = program.code.struct_literal(literal) else { return Ok(()) };
         for at in 0..self.graph.node(node).arcs.len() {
             let Some(arc) = self.graph.node(node).arcs.get(at).copied() else { break };
-            self.constrain(node, arc, structure, (frame, info))?;
+            self.constrain(node, arc, StructInfo { literal, frame, info })?;
         }
         Ok(())
     }
 
     /// Applies the optional and required fields of a literal to one arc.
-    fn constrain(&mut self, node: Node, arc: Node, structure: &StructLiteral, (frame, info): (FrameId, InfoId)) -> Run<()> {
+    fn constrain(&mut self, node: Node, arc: Node, StructInfo { literal, frame, info }: StructInfo) -> Run<()> {
         let label = self.graph.node(arc).label;
+        let Some(structure) = self.program.code.struct_literal(literal) else { return Ok(()) };
         let from = structure.constraints.partition_point(|(other, _)| *other < label);
-        for (_, index) in structure.constraints.iter().skip(from).take_while(|(other, _)| *other == label) {
-            if let Some(Declared::Field(field)) = structure.declarations.get(*index as usize) {
-                self.add_field(arc, field, frame, info, node)?;
+        let count = structure.constraints.iter().skip(from).take_while(|(other, _)| *other == label).count();
+        for at in from..from + count {
+            if let Some(field) = self.program.code.constraint(literal, at).cloned() {
+                self.add_field(arc, &field, frame, info, node)?;
             }
         }
         Ok(())

@@ -12,6 +12,12 @@ use crate::{Map, Node};
 /// How many levels of fields are hashed to find duplicates in a large disjunction.
 const DIGEST_DEPTH: u32 = 4;
 
+/// A fork of fewer choices than this is not searched for conflicts before it is forked again. The search would cost more than it saves.
+const UNCHECKED_CHOICES: usize = 3;
+
+/// How many levels below its fields such a search goes.
+const CONFLICT_DEPTH: u32 = 4;
+
 impl Evaluator {
     /// Evaluates the forks and keeps those that do not fail. Incomplete ones are dropped too: the node is sealed, so nothing can complete
     /// them.
@@ -98,6 +104,30 @@ impl Evaluator {
             }
         }
         Ok(self.graph.error_code(fork).is_none())
+    }
+
+    /// A conflict among the fields that a fork has so far. No further branch can undo it, and each undecided disjunction would otherwise
+    /// double the number of forks that fail of it.
+    pub(super) fn early_conflict(&mut self, fork: Node) -> Run<Option<BottomId>> {
+        if self.graph.state(fork).is_none_or(|state| state.choices.len() < UNCHECKED_CHOICES) {
+            return Ok(None);
+        }
+        let mut open = vec![(fork, 0)];
+        while let Some((node, depth)) = open.pop() {
+            for arc in self.graph.node(node).arcs.clone() {
+                if self.graph.node(arc).presence == Presence::Optional {
+                    continue;
+                }
+                self.try_settle(arc)?;
+                let arc = self.graph.deref(arc);
+                let bottom = self.graph.node(arc).bottom;
+                if errors::is_conflict(&self.graph, bottom) {
+                    return Ok(Some(bottom));
+                }
+                open.extend((depth < CONFLICT_DEPTH).then_some((arc, depth + 1)));
+            }
+        }
+        Ok(None)
     }
 
     /// The error that eliminates a fork, or `BottomId::NONE`.

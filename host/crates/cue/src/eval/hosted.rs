@@ -7,7 +7,7 @@ use thin_vec::ThinVec;
 use super::evaluator::Evaluator;
 use crate::graph::{
     BottomId, Conjunct, ConjunctInfo, Datum, Disjunct, ErrorCode, Flags, FrameId, Hosted, InfoId, NO_NODE, NoValue, Phase, Reason, Run, Scalar, Stop,
-    TraceId, Wait, spans, state,
+    TraceId, Wait, spans, state, versions,
 };
 use crate::hosting::{Answer, Marks, QuestionState, Trace, attributes, owners};
 use crate::intern::{Label, Text};
@@ -65,6 +65,9 @@ impl Evaluator {
 
     /// The node that readers see in place of a hosted node's field: the field unified with the host's answer.
     pub(crate) fn answered(&mut self, node: Node) -> Run<Option<Node>> {
+        if !self.tracer.is_active() {
+            return Ok(None);
+        }
         let node = self.graph.deref(node);
         if !attributes::askable(&self.graph, &self.tracer, node).iter().any(|info| owners::is_own(&self.graph, node, info.owner)) {
             return Ok(None);
@@ -90,7 +93,7 @@ impl Evaluator {
             let info = self.graph.push_info(ConjunctInfo { via, ..info });
             self.graph.node_mut(shadow).conjuncts.push(Conjunct { info, ..conjunct });
         }
-        self.graph.state_mut(shadow).canonical = Some(node);
+        versions::set_canonical(&mut self.graph, shadow, node);
         self.graph.state_mut(node).shadow = Some(shadow);
         Ok(Some(shadow))
     }
@@ -299,8 +302,8 @@ impl Evaluator {
         data.trace = trace;
         let state = self.graph.state_mut(decided);
         state.choices = choices;
-        state.canonical = Some(canonical.unwrap_or(node));
         state.asked = asked;
+        versions::set_canonical(&mut self.graph, decided, canonical.unwrap_or(node));
         self.forward(node, decided)
     }
 }

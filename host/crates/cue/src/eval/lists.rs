@@ -1,8 +1,11 @@
 //! List literals: elements, length and `...T`.
 
+use smallvec::SmallVec;
+
 use std::sync::Arc;
 
 use super::evaluator::Evaluator;
+use crate::graph::state;
 use crate::graph::{Conjunct, Datum, ErrorCode, FrameId, Reason, Run, Task};
 use crate::intern::Label;
 use crate::program::{Element, Expr, ExprId, ListId, Presence};
@@ -29,7 +32,7 @@ impl Evaluator {
         let program = Arc::clone(&self.program);
         let Some(elements) = program.code.list(ListId(list)) else { return Ok(()) };
         if elements.iter().any(|element| matches!(element, Element::Comprehension(_))) {
-            self.graph.state_mut(node).tasks.push(Task::List(conjunct));
+            self.graph.push_task(node, Task::List(conjunct));
             return Ok(());
         }
         let mut index = 0;
@@ -74,7 +77,7 @@ impl Evaluator {
         match rest {
             None => list.length = Some(count),
             Some(rest) => {
-                list.rests.push((count, rest));
+                state::push_lean(&mut list.rests, (count, rest));
                 if let Some(conjunct) = rest {
                     for arc in self.graph.node(node).arcs.clone() {
                         let label = self.graph.node(arc).label;
@@ -91,14 +94,15 @@ impl Evaluator {
     }
 
     pub(super) fn constrain_element(&mut self, node: Node, arc: Node, index: u32) -> Run<()> {
-        let Some(list) = self.graph.state(node).and_then(|state| state.list.clone()) else { return Ok(()) };
+        let Some(list) = self.graph.state(node).and_then(|state| state.list.as_deref()) else { return Ok(()) };
+        let rests = SmallVec::<[_; 4]>::from_slice(&list.rests);
         if let Some(length) = list.length
             && index >= length
         {
             let bottom = self.bottom(ErrorCode::Eval, node, Reason::ListLength(length, index + 1), Vec::new());
             self.graph.fail(node, bottom);
         }
-        for (from, rest) in list.rests {
+        for (from, rest) in rests {
             if let Some(conjunct) = rest
                 && index >= from
             {

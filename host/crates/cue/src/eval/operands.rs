@@ -1,5 +1,6 @@
 //! Evaluates expressions as operands.
 
+use std::borrow::Cow;
 use std::io::Write as _;
 use std::sync::Arc;
 
@@ -10,6 +11,9 @@ use crate::program::{Expr, ExprId, Operands};
 use crate::rules::{errors, unknowns};
 use crate::schedule::pending;
 use crate::{Kinds, Node};
+
+/// The bytes that are reserved for the result of an interpolation.
+const TYPICAL_TEXT: usize = 64;
 
 impl Evaluator {
     /// The value of an operand, with defaults taken. An ambiguous disjunction is incomplete.
@@ -22,6 +26,10 @@ impl Evaluator {
 
     /// Like [`Self::eval`], but an ambiguous disjunction is returned as a node.
     pub(super) fn eval_open(&mut self, expr: ExprId, env: FrameId, at: Node) -> Run<Operand> {
+        self.step(at, expr)?;
+        if let Some(scalar) = Scalar::literal(self.program.code.expr(expr)) {
+            return Ok(Operand::Scalar(scalar));
+        }
         self.budget.enter_expression(&self.graph, at, expr)?;
         let val = stacker::maybe_grow(64 * 1024, 4 * 1024 * 1024, || self.eval_inner(expr, env, at));
         self.budget.leave_expression();
@@ -29,12 +37,7 @@ impl Evaluator {
     }
 
     fn eval_inner(&mut self, expr: ExprId, env: FrameId, at: Node) -> Run<Operand> {
-        self.step(at, expr)?;
-        let found = self.program.code.expr(expr);
-        if let Some(scalar) = Scalar::literal(found) {
-            return Ok(Operand::Scalar(scalar));
-        }
-        match found {
+        match self.program.code.expr(expr) {
             Expr::FrameLabel { up } => Ok(self.graph.frame_label(env, up).map_or(Operand::Unknown(Kinds::STRING), Operand::Scalar)),
             Expr::Bottom => Ok(Operand::Bottom(self.bottom_at(ErrorCode::User, at, Reason::Explicit, expr))),
             Expr::Bad => Ok(Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, Reason::Compile, expr))),
@@ -106,7 +109,7 @@ impl Evaluator {
     }
 
     fn interpolate(&mut self, expr: ExprId, pieces: Operands, bytes: bool, env: FrameId, at: Node) -> Run<Operand> {
-        let mut out: Vec<u8> = Vec::new();
+        let mut out: Vec<u8> = Vec::with_capacity(TYPICAL_TEXT);
         let (mut unknown, mut bottom, mut stop) = (false, None, None);
         for index in 0..pieces.count {
             let piece = self.program.code.operand(pieces, index);
@@ -163,7 +166,7 @@ impl Evaluator {
         Ok(Operand::Scalar(if bytes {
             self.graph.scalars.bytes_scalar(Arc::from(out))
         } else {
-            Scalar::Text(self.graph.scalars.texts.text(&String::from_utf8_lossy(&out)))
+            Scalar::Text(self.graph.scalars.texts.text(&str::from_utf8(&out).map_or_else(|_| String::from_utf8_lossy(&out), Cow::Borrowed)))
         }))
     }
 

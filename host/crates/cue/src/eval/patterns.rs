@@ -5,6 +5,7 @@ use std::sync::Arc;
 use thin_vec::ThinVec;
 
 use super::evaluator::Evaluator;
+use crate::graph::state;
 use crate::graph::{
     BottomId, Conjunct, Disjunct, ErrorCode, Flags, FrameId, InfoId, Matcher, OccurrenceId, Pattern, Reason, Run, Scalar, StructInfo, Task, spans,
 };
@@ -30,7 +31,7 @@ impl Evaluator {
             _ => None,
         };
         let Some(matcher) = matcher else {
-            self.graph.state_mut(node).tasks.push(Task::Pattern { pattern, slot, env, info });
+            self.graph.push_task(node, Task::Pattern { pattern, slot, env, info });
             return Ok(());
         };
         self.add_pattern(node, Pattern { matcher, slot, env, info })
@@ -54,7 +55,7 @@ impl Evaluator {
         if state.patterns.iter().any(same) {
             return Ok(());
         }
-        state.patterns.push(pattern.clone());
+        state::push_lean(&mut state.patterns, pattern.clone());
         for at in 0..self.graph.node(node).arcs.len() {
             let Some(arc) = self.graph.node(node).arcs.get(at).copied() else { break };
             self.apply_pattern(node, &pattern, arc)?;

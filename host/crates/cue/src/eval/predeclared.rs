@@ -1,5 +1,7 @@
 //! The predeclared functions: `len`, `close`, `and`, `or` and integer division.
 
+use smallvec::SmallVec;
+
 use super::evaluator::Evaluator;
 use crate::graph::{BottomId, Closing, Conjunct, ConjunctInfo, Datum, ErrorCode, Flags, FrameId, Operand, Phase, Reason, Run, Scalar};
 use crate::program::{Core, Expr, ExprId, Operands, Presence};
@@ -8,7 +10,7 @@ use crate::{IntegerDivision, Kinds, Node};
 
 impl Evaluator {
     pub(super) fn len(&mut self, expr: ExprId, operands: Operands, env: FrameId, at: Node) -> Run<Operand> {
-        if let Some(bottom) = self.argument_count(expr, operands, "len", 1, 1, at) {
+        if let Some(bottom) = self.argument_count(expr, operands, &"len", 1, 1, at) {
             return Ok(Operand::Bottom(bottom));
         }
         let operand = self.program.code.operand(operands, 1);
@@ -61,12 +63,12 @@ impl Evaluator {
     }
 
     pub(super) fn divide(&mut self, division: IntegerDivision, expr: ExprId, operands: Operands, env: FrameId, at: Node) -> Run<Operand> {
-        if let Some(bottom) = self.argument_count(expr, operands, "integer division", 2, 2, at) {
+        if let Some(bottom) = self.argument_count(expr, operands, &"integer division", 2, 2, at) {
             return Ok(Operand::Bottom(bottom));
         }
         let a = self.argument(Kinds::INT, self.program.code.operand(operands, 1), env, at)?;
         let b = self.argument(Kinds::INT, self.program.code.operand(operands, 2), env, at)?;
-        let mut numbers = Vec::new();
+        let mut numbers = SmallVec::<[_; 2]>::new();
         for (val, index) in [(a, 1), (b, 2)] {
             let operand = self.program.code.operand(operands, index);
             match val {
@@ -100,7 +102,7 @@ impl Evaluator {
             _ => 1,
         };
         let full = matches!(core, Core::MatchN | Core::MatchIf) && operands.count == count + 2;
-        if !full && let Some(bottom) = self.argument_count(conjunct.expr, operands, "the function", count, count, node) {
+        if !full && let Some(bottom) = self.argument_count(conjunct.expr, operands, &"the function", count, count, node) {
             self.graph.fail(node, bottom);
             return Ok(());
         }

@@ -79,9 +79,12 @@ impl Evaluator {
     /// The scalar or unknown of a field that is only a call. With a host, referrers share it, so that they do not each repeat the call
     /// after every answer.
     fn result_of_call(&mut self, target: Node) -> Run<Option<Operand>> {
+        if !self.tracer.is_active() {
+            return Ok(None);
+        }
         let [only] = self.graph.node(target).conjuncts.as_slice() else { return Ok(None) };
         let is_call = matches!(self.program.code.expr(only.expr), Expr::Call(_));
-        if !self.tracer.is_active() || !is_call || self.graph.node(target).flags.intersects(Flags::TEMPLATE | Flags::ON_STACK | Flags::FROZEN) {
+        if !is_call || self.graph.node(target).flags.intersects(Flags::TEMPLATE | Flags::ON_STACK | Flags::FROZEN) {
             return Ok(None);
         }
         match self.ensure(target) {

@@ -23,25 +23,33 @@ impl Evaluator {
         self.unify_kinds(node, kind, expr)?;
         if !self.graph.is_final(self.graph.node(node).bottom) {
             self.graph.node_mut(node).scalar = Some(scalar);
-            bounds::check(&mut self.graph, &self.tracer, &mut self.budget, node);
+            if self.graph.state(node).is_some_and(|state| !state.bounds.is_empty()) {
+                bounds::check(&mut self.graph, &self.tracer, &mut self.budget, node);
+            }
             self.schedule.wake(&mut self.graph, node);
         }
         Ok(())
     }
 
     /// Narrows the kinds of a node.
+    #[inline]
     pub(crate) fn unify_kinds(&mut self, node: Node, kinds: Kinds, expr: ExprId) -> Run<()> {
         let old = self.graph.node(node).kinds;
         let new = old & kinds;
         if new.is_empty() && !old.is_empty() {
-            let reason = Reason::Conflict(errors::node_culprit(&self.graph, node), errors::expr_culprit(&self.graph, expr, kinds));
-            let spans = spans::of_conflict(&self.graph, node, expr);
-            let bottom = self.bottom(ErrorCode::Eval, node, reason, spans);
-            self.graph.fail(node, bottom);
-            return Ok(());
+            self.fail_kinds(node, kinds, expr);
+        } else {
+            self.graph.node_mut(node).kinds = new;
         }
-        self.graph.node_mut(node).kinds = new;
         Ok(())
+    }
+
+    #[cold]
+    fn fail_kinds(&mut self, node: Node, kinds: Kinds, expr: ExprId) {
+        let reason = Reason::Conflict(errors::node_culprit(&self.graph, node), errors::expr_culprit(&self.graph, expr, kinds));
+        let spans = spans::of_conflict(&self.graph, node, expr);
+        let bottom = self.bottom(ErrorCode::Eval, node, reason, spans);
+        self.graph.fail(node, bottom);
     }
 
     /// Unifies a node with a value.

@@ -28,6 +28,7 @@ impl Evaluator {
         if structure.embeds {
             self.graph.set(node, Flags::EMBEDS);
         }
+        closedness::require(&mut self.graph, node, info);
         let frame = self.graph.push_frame(conjunct.env, node, Label::NONE);
         self.graph.push_literal(node, literal, frame, info);
         if let Some(attributes) = &structure.attributes {
@@ -36,7 +37,6 @@ impl Evaluator {
                 self.graph.set(node, Flags::TEMPLATE);
             }
         }
-        closedness::require(&mut self.graph, node, info);
         // Optional fields and patterns do not force an embedded value to be a struct.
         let fields = structure.declarations.iter().any(|declared| match declared {
             Declared::Field(field) => field.label.is_regular() && field.presence != Presence::Optional,
@@ -111,7 +111,7 @@ impl Evaluator {
             Declared::Field(_) => {}
             Declared::Dynamic { .. } => {
                 let info = conditional_info(&mut self.graph, info);
-                self.graph.state_mut(node).tasks.push(Task::Dynamic { literal, index, env: frame, info });
+                self.graph.push_task(node, Task::Dynamic { literal, index, env: frame, info });
             }
             Declared::Pattern { pattern, slot } => self.unify_pattern(node, *pattern, *slot, frame, info)?,
             Declared::Embedding(value) => {
@@ -129,7 +129,7 @@ impl Evaluator {
                 let explicit = self.program.code.struct_literal(literal).is_some_and(|structure| structure.explicit_open);
                 let embedded = embedding::embedded_info(&mut self.graph, info, !explicit);
                 let embedded = conditional_info(&mut self.graph, embedded);
-                self.graph.state_mut(node).tasks.push(Task::Comprehension { id: ComprehensionId(*id), env: frame, info: embedded });
+                self.graph.push_task(node, Task::Comprehension { id: ComprehensionId(*id), env: frame, info: embedded });
             }
         }
         Ok(())

@@ -66,7 +66,7 @@ fn read_node(session: &mut Session, node: Node, depth: usize, held: &mut usize) 
     }
     let Some(concrete) = session.concrete(node) else { return Ok(None) };
     let text = match &concrete {
-        Concrete::Scalar(value) => value.size(),
+        Concrete::Scalar(scalar) => session.graph().scalars.value(*scalar).size(),
         Concrete::Struct(fields) => fields.iter().map(|field| details::label_text_of(session.graph(), *field).len()).sum(),
         Concrete::List(_) => 0,
     };
@@ -76,7 +76,7 @@ fn read_node(session: &mut Session, node: Node, depth: usize, held: &mut usize) 
         stacker::maybe_grow(64 * 1024, 1024 * 1024, || nodes.iter().map(|node| read_node(session, *node, depth + 1, held)).collect())
     };
     Ok(match concrete {
-        Concrete::Scalar(value) => Some(value),
+        Concrete::Scalar(scalar) => Some(session.graph().scalars.value(scalar)),
         Concrete::List(elements) => read_all(&elements)?.map(Value::List),
         Concrete::Struct(fields) => read_all(&fields)?
             .map(|values| Value::Struct(fields.iter().map(|field| details::label_text_of(session.graph(), *field).into()).zip(values).collect())),

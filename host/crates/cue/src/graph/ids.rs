@@ -2,6 +2,7 @@
 
 use std::marker::PhantomData;
 
+use super::growth;
 use crate::Node;
 
 /// The estimated bytes of an entry of a hash map.
@@ -75,7 +76,7 @@ impl<I: Id, T> Table<I, T> {
     }
 
     pub fn push(&mut self, entry: T) -> I {
-        self.entries.push(entry);
+        growth::push(&mut self.entries, entry);
         self.last_id()
     }
 
@@ -87,9 +88,9 @@ impl<I: Id, T> Table<I, T> {
         I::new(self.entries.len() as u32)
     }
 
-    /// The memory that is reserved for entries.
+    /// The memory that the entries count for.
     pub fn bytes(&self) -> usize {
-        self.entries.capacity() * size_of::<T>()
+        growth::bytes(&self.entries)
     }
 }
 

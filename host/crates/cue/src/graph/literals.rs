@@ -2,6 +2,7 @@
 
 use super::conjunct::Conjunct;
 use super::ids::{FrameId, InfoId, MAP_ENTRY};
+use super::node::NodeData;
 use super::node::StructInfo;
 use super::state;
 use super::store::Graph;
@@ -38,7 +39,9 @@ impl Graph {
 
     /// Adds a literal with the frame that it pushed.
     pub(crate) fn push_literal(&mut self, node: Node, literal: StructId, frame: FrameId, info: InfoId) {
-        let structs = &mut self.node_mut(node).structs;
+        let constrains = self.code().struct_literal(literal).is_some_and(|structure| !structure.constraints.is_empty());
+        let NodeData { structs, has_constraints, .. } = self.node_mut(node);
+        *has_constraints |= constrains;
         state::push_lean(structs, StructInfo { literal, frame, info });
         let count = structs.len();
         if count < MANY {
@@ -68,8 +71,9 @@ impl Graph {
 
     /// Whether some struct in the node declares a field of this label, as optional or required.
     pub(crate) fn declares_constraint(&self, node: Node, label: Label) -> bool {
-        self.node(node).structs.iter().any(|StructInfo { literal, .. }| {
-            self.code().struct_literal(*literal).is_some_and(|literal| literal.constraints.binary_search_by_key(&label, |(other, _)| *other).is_ok())
+        let is_wide = self.is_wide(node);
+        (0..).map_while(|at| self.constraining_literal(node, is_wide, at)).any(|StructInfo { literal, .. }| {
+            self.code().struct_literal(literal).is_some_and(|literal| literal.constraints.binary_search_by_key(&label, |(other, _)| *other).is_ok())
         })
     }
 }

@@ -44,6 +44,12 @@ pub(crate) struct NodeData {
     pub kinds: Kinds,
     pub phase: Phase,
     pub presence: Presence,
+    /// The bits of the labels of its arcs, which end most searches for a label that it lacks.
+    pub(super) label_bits: u16,
+    /// Whether one of its literals has optional or required fields.
+    pub has_constraints: bool,
+    /// Whether it is a version of another node, which its state names.
+    pub(super) is_version: bool,
 }
 
 impl NodeData {
@@ -66,6 +72,9 @@ impl NodeData {
             kinds: Kinds::TOP,
             phase: Phase::New,
             presence: Presence::Member,
+            label_bits: 0,
+            has_constraints: false,
+            is_version: false,
         }
     }
 }

@@ -4,10 +4,12 @@ use std::sync::Arc;
 
 use super::conjunct::{Conjunct, Datum};
 use super::flags::Flags;
+use super::growth;
 use super::ids::{BottomId, NO_NODE};
-use super::node::{NodeData, Phase};
+use super::node::NodeData;
 use super::state::{self, NodeState, RareState};
 use super::store::Graph;
+use crate::Map;
 use crate::Node;
 use crate::intern::{Label, Text};
 use crate::program::{ExprId, LoweredPackage, PackageId, Presence, StructId};
@@ -46,7 +48,7 @@ impl Graph {
         if label.is_definition() || (label == Label::NONE && parent != NO_NODE) || presence != Presence::Member {
             flags |= Flags::TEMPLATE;
         }
-        self.nodes.push(NodeData { flags, level, presence, ..NodeData::new(parent, label) });
+        growth::push(&mut self.nodes, NodeData { flags, level, presence, ..NodeData::new(parent, label) });
         Node(self.nodes.len() as u32 - 1)
     }
 
@@ -69,11 +71,7 @@ impl Graph {
 
     /// The data of a node. An id of another session reads as an empty, settled node.
     pub(crate) fn node(&self, node: Node) -> &NodeData {
-        self.nodes.get(node.0 as usize).unwrap_or_else(|| {
-            static FOREIGN: std::sync::LazyLock<NodeData> =
-                std::sync::LazyLock::new(|| NodeData { phase: Phase::Settled, ..NodeData::new(NO_NODE, Label::NONE) });
-            &FOREIGN
-        })
+        self.nodes.get(node.0 as usize).unwrap_or(&self.absent)
     }
 
     pub(crate) fn node_mut(&mut self, node: Node) -> &mut NodeData {
@@ -85,11 +83,18 @@ impl Graph {
         self.node(node).state.as_deref()
     }
 
+    #[inline]
     pub(crate) fn state_mut(&mut self, node: Node) -> &mut NodeState {
         if self.node(node).state.is_none() {
-            self.count_heap(size_of::<NodeState>() + size_of::<RareState>());
+            self.add_state(node);
         }
         self.node_mut(node).state.get_or_insert_default()
+    }
+
+    #[inline(never)]
+    fn add_state(&mut self, node: Node) {
+        self.count_heap(size_of::<NodeState>() + size_of::<RareState>());
+        self.node_mut(node).state.get_or_insert_default();
     }
 
     pub(crate) fn has(&self, node: Node, flag: Flags) -> bool {
@@ -120,12 +125,20 @@ impl Graph {
     /// The arc of a label, if there is one, whatever its presence.
     pub(crate) fn find_arc(&self, node: Node, label: Label) -> Option<Node> {
         let data = self.node(node);
-        if data.arcs.len() >= INDEXED_ARCS
-            && let Some(index) = data.state.as_ref().and_then(|state| state.index.as_ref())
-        {
-            return index.get(&label).and_then(|at| data.arcs.get(*at as usize)).copied();
+        if data.label_bits & label_bit(label) == 0 {
+            return None;
         }
-        data.arcs.iter().copied().find(|arc| self.node(*arc).label == label)
+        let has_label = |arc: &Node| self.node(*arc).label == label;
+        if data.arcs.len() < INDEXED_ARCS {
+            return data.arcs.iter().copied().find(has_label);
+        }
+        if label.is_index()
+            && let Some(element) = data.arcs.get(label.id() as usize).copied().filter(has_label)
+        {
+            return Some(element);
+        }
+        let at = data.state.as_ref()?.index.as_ref()?.get(&label)?;
+        data.arcs.get(*at as usize).copied()
     }
 
     /// Attaches the attributes of a field.
@@ -203,16 +216,28 @@ impl Graph {
     /// Adds an arc with a label that the node does not have yet.
     pub(crate) fn push_arc(&mut self, node: Node, label: Label, presence: Presence) -> Node {
         let arc = self.new_node(node, label, presence);
-        self.node_mut(node).arcs.push(arc);
-        let count = self.node(node).arcs.len();
-        if count == INDEXED_ARCS {
-            let index = self.node(node).arcs.iter().map(|arc| self.node(*arc).label).zip(0..).collect();
-            self.state_mut(node).index = Some(Box::new(index));
-        } else if count > INDEXED_ARCS
-            && let Some(index) = self.state_mut(node).index.as_mut()
-        {
-            index.insert(label, count as u32 - 1);
+        let data = self.node_mut(node);
+        data.arcs.push(arc);
+        data.label_bits |= label_bit(label);
+        match data.arcs.len() {
+            ..INDEXED_ARCS => {}
+            INDEXED_ARCS => (0..INDEXED_ARCS).for_each(|at| self.index_arc(node, at)),
+            count => self.index_arc(node, count - 1),
         }
         arc
     }
+
+    /// Adds an arc to the index of its node, unless it is an element that stands at its own position.
+    fn index_arc(&mut self, node: Node, at: usize) {
+        let arcs = &self.node(node).arcs;
+        let Some(label) = arcs.get(at).map(|arc| self.node(*arc).label).filter(|label| *label != Label::index(at)) else { return };
+        let expected = arcs.capacity();
+        let new = || Box::new(Map::with_capacity_and_hasher(expected, Default::default()));
+        self.state_mut(node).index.get_or_insert_with(new).insert(label, at as u32);
+    }
+}
+
+/// The bit of a label in [`NodeData::label_bits`].
+fn label_bit(label: Label) -> u16 {
+    1 << (label.id() % u16::BITS)
 }

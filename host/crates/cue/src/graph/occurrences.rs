@@ -1,8 +1,7 @@
 //! The tree of uses of definitions and of embeddings, from which closedness is computed.
 
-use std::cell::Cell;
-
 use super::ids::{MAP_ENTRY, OccurrenceId, Table};
+use super::tally::Tally;
 use crate::{Map, Node};
 
 /// How an occurrence closes its structs.
@@ -26,6 +25,8 @@ pub(crate) struct Occurrence {
     pub embedded: bool,
     /// Whether it or one of its ancestors is embedded.
     in_embedding: bool,
+    /// Whether it or one of its ancestors reopens or recloses.
+    pub in_reopening: bool,
     pub closing: Closing,
     /// The nearest closing occurrence, including itself.
     pub nearest: OccurrenceId,
@@ -42,7 +43,7 @@ pub(crate) struct Occurrences {
     /// What each occurrence of [`Closing::Again`] has turned out to be.
     reclosed: Map<OccurrenceId, Closing>,
     /// Entries that were visited and are not counted as steps yet.
-    visits: Cell<usize>,
+    pub(super) visits: Tally,
 }
 
 impl Occurrences {
@@ -51,21 +52,17 @@ impl Occurrences {
             parent: OccurrenceId::NONE,
             embedded: false,
             in_embedding: false,
+            in_reopening: false,
             closing: Closing::No,
             nearest: OccurrenceId::NONE,
             depth: 0,
         };
-        Self { entries: Table::new(top), definitions: Map::default(), embeddings: Map::default(), reclosed: Map::default(), visits: Cell::default() }
+        Self { entries: Table::new(top), definitions: Map::default(), embeddings: Map::default(), reclosed: Map::default(), visits: Tally::default() }
     }
 
     /// An estimate of the bytes in use.
     pub(super) fn memory(&self) -> usize {
         self.entries.bytes() + (self.definitions.len() + self.embeddings.len() + self.reclosed.len()) * MAP_ENTRY
-    }
-
-    /// The entries that were visited since the last call.
-    pub(super) fn take_visits(&self) -> usize {
-        self.visits.take()
     }
 
     /// Finds or creates the occurrence of a definition.
@@ -92,7 +89,8 @@ impl Occurrences {
         let nearest = if closing == Closing::No { above.map_or(OccurrenceId::NONE, |above| above.nearest) } else { id };
         let depth = above.map_or(0, |above| above.depth) + 1;
         let in_embedding = embedded || above.is_some_and(|above| above.in_embedding);
-        self.entries.push(Occurrence { parent, embedded, in_embedding, closing, nearest, depth });
+        let in_reopening = matches!(closing, Closing::Opened | Closing::Again(_)) || above.is_some_and(|above| above.in_reopening);
+        self.entries.push(Occurrence { parent, embedded, in_embedding, in_reopening, closing, nearest, depth });
         id
     }
 
@@ -131,14 +129,14 @@ impl Occurrences {
             at = data.parent;
             walked += 1;
         }
-        self.visits.update(|sum| sum + walked);
+        self.visits.add(walked);
         at == above
     }
 
     /// The innermost occurrence that contains both.
     pub(crate) fn common_ancestor(&self, mut one: OccurrenceId, mut other: OccurrenceId) -> OccurrenceId {
         while one != other {
-            self.visits.update(|sum| sum + 1);
+            self.visits.add(1);
             let (a, b) = (self.get(one), self.get(other));
             if a.depth >= b.depth { one = a.parent } else { other = b.parent }
         }
@@ -156,23 +154,21 @@ impl Occurrences {
         if !self.get(requirement).in_embedding {
             return self.is_ancestor(requirement, evidence);
         }
+        // Both climb to their common ancestor. What counts is the last step from the requirement, if there is one.
         let (mut low, mut other) = (requirement, evidence);
-        let mut child = None;
-        let mut walked = 0;
+        let (mut depth, mut other_depth) = (self.get(low).depth, self.get(other).depth);
+        let start = depth + other_depth;
+        let mut is_accepted = true;
+        while other_depth > depth {
+            (other, other_depth) = (self.get(other).parent, other_depth - 1);
+        }
+        while depth > other_depth {
+            (low, is_accepted, depth) = (self.get(low).parent, self.get(low).embedded, depth - 1);
+        }
         while low != other {
-            walked += 1;
-            let (a, b) = (self.get(low), self.get(other));
-            if a.depth >= b.depth {
-                child = Some(low);
-                low = a.parent;
-            } else {
-                other = b.parent;
-            }
+            (low, is_accepted, other, depth) = (self.get(low).parent, self.get(low).embedded, self.get(other).parent, depth - 1);
         }
-        self.visits.update(|sum| sum + walked);
-        match child {
-            None => true,
-            Some(child) => self.get(child).embedded,
-        }
+        self.visits.add((start - 2 * depth) as usize);
+        is_accepted
     }
 }

@@ -15,6 +15,9 @@ use crate::intern::{Label, Text};
 use crate::program::ExprId;
 use crate::{Map, Node, QuestionId};
 
+/// How many of its waits a node compares a new one with.
+const RECENT_WAITS: usize = 32;
+
 /// What is known of a list.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ListShape {
@@ -183,6 +186,20 @@ impl NodeState {
         }
     }
 
+    /// Notes what the node waits for. A duplicate is harmless, so only the most recent waits are searched.
+    pub fn add_wait(&mut self, wait: Wait) {
+        if !self.waits.iter().rev().take(RECENT_WAITS).any(|other| *other == wait) {
+            self.waits.push(wait);
+        }
+    }
+
+    /// Before all tasks run again: forgets the waits if they are so many that they would be noted twice.
+    pub fn forget_many_waits(&mut self) {
+        if self.waits.len() > RECENT_WAITS {
+            self.clear_waits();
+        }
+    }
+
     /// Forgets what the node waited for.
     pub fn clear_waits(&mut self) {
         if let Some(rare) = self.rare.as_deref_mut() {
@@ -211,8 +228,10 @@ impl NodeState {
 
 /// Pushes to a long-lived list without the usual spare capacity; most such lists have one entry.
 pub(crate) fn push_lean<T>(list: &mut ThinVec<T>, entry: T) {
-    if list.is_empty() {
-        list.reserve_exact(1);
+    match list.capacity() {
+        0 => *list = ThinVec::with_capacity(1),
+        1 if !list.is_empty() => list.reserve_exact(3),
+        _ => {}
     }
     list.push(entry);
 }

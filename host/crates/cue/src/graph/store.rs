@@ -1,16 +1,19 @@
 //! The tables of a graph. Entries are only appended, so ids stay valid.
 
-use std::cell::Cell;
 use std::sync::Arc;
 
 use pravo_diag::Span;
 
 use super::bottom::{self, BottomData, ErrorCode, Reason};
 use super::conjunct::{ConjunctInfo, Datum, Frame, Reference};
+use super::growth;
 use super::ids::{BottomId, DatumId, FrameId, InfoId, MAP_ENTRY, NO_NODE, ReferenceId, Table};
+use super::node::Phase;
 use super::node::{NodeData, Wide};
 use super::occurrences::Occurrences;
 use super::scalars::{Scalar, Scalars};
+use super::tally::Tally;
+use super::task_index::TaskIndex;
 use super::terms::Term;
 use crate::intern::{Label, LabelKind};
 use crate::program::{Code, ExprId, Program};
@@ -20,11 +23,14 @@ use crate::{Map, Node};
 pub(crate) struct Graph {
     pub scalars: Scalars,
     pub occurrences: Occurrences,
-    program: Arc<Program>,
+    pub(super) program: Arc<Program>,
     pub(super) nodes: Vec<NodeData>,
+    /// What an id without a node reads as.
+    pub(super) absent: NodeData,
     /// The root of each package that was used.
     pub(super) roots: Vec<Option<Node>>,
     pub(super) wide: Map<Node, Wide>,
+    pub(super) task_indexes: Map<Node, TaskIndex>,
     pub(super) last_incomplete: Node,
     frames: Table<FrameId, Frame>,
     alias_frames: Map<Frame, FrameId>,
@@ -35,7 +41,7 @@ pub(crate) struct Graph {
     /// Bytes that are held outside of the tables.
     heap: usize,
     /// List entries that were visited and are not charged as steps yet.
-    visits: Cell<usize>,
+    visits: Tally,
 }
 
 impl Graph {
@@ -45,6 +51,7 @@ impl Graph {
             scalars: Scalars::new(&program.code),
             occurrences: Occurrences::new(),
             nodes: Vec::new(),
+            absent: NodeData { phase: Phase::Settled, ..NodeData::new(NO_NODE, Label::NONE) },
             frames: Table::new(Frame { up: FrameId::NONE, node: NO_NODE, label: Label::NONE }),
             infos: Table::new(ConjunctInfo::NONE),
             references: Table::new(Reference { target: NO_NODE, at: NO_NODE, expr: ExprId::NONE, level: 0, next: ReferenceId::NONE }),
@@ -53,9 +60,10 @@ impl Graph {
             roots: vec![None; program.packages.len()],
             alias_frames: Map::default(),
             wide: Map::default(),
+            task_indexes: Map::default(),
             last_incomplete: NO_NODE,
             heap: 0,
-            visits: Cell::default(),
+            visits: Tally::default(),
             program,
         }
     }
@@ -134,7 +142,7 @@ impl Graph {
 
     /// Counts visited list entries, which the next step charges to the budget.
     pub(crate) fn count_visits(&self, entries: usize) {
-        self.visits.set(self.visits.get().saturating_add(entries));
+        self.visits.add(entries);
     }
 
     pub(crate) fn program(&self) -> &Arc<Program> {
@@ -174,9 +182,15 @@ impl Graph {
         self.bottoms.last_id() != BottomId::NONE
     }
 
+    /// The visits that are counted and not taken yet.
+    pub(crate) fn visits(&self) -> usize {
+        self.visits.get().saturating_add(self.occurrences.visits.get())
+    }
+
     /// Takes the counted visits in whole batches. Returns the number of batches.
     pub(crate) fn take_visits(&self, batch: usize) -> usize {
-        let visits = self.visits.get() + self.occurrences.take_visits();
+        let visits = self.visits();
+        self.occurrences.visits.set(0);
         self.visits.set(visits % batch);
         visits / batch
     }
@@ -188,7 +202,7 @@ impl Graph {
 
     /// An estimate of the bytes in use.
     pub(crate) fn memory(&self) -> usize {
-        let nodes = self.nodes.capacity() * size_of::<NodeData>() + self.nodes.len() * 4 * size_of::<Node>();
+        let nodes = growth::bytes(&self.nodes) + self.nodes.len() * 4 * size_of::<Node>();
         let tables = self.frames.bytes() + self.infos.bytes() + self.references.bytes() + self.bottoms.bytes() + self.data.bytes();
         let maps = (self.wide.len() + self.alias_frames.len()) * MAP_ENTRY;
         self.heap.saturating_add(nodes + tables + maps + self.scalars.memory() + self.occurrences.memory())

@@ -37,24 +37,33 @@ pub(crate) struct Tasks {
     list: ThinVec<Task>,
     /// How many at the start are done.
     done: u32,
+    /// Whether the graph has an index of them.
+    pub(super) is_indexed: bool,
 }
 
 impl Tasks {
     /// Adds a task behind the others.
-    pub fn push(&mut self, task: Task) {
+    pub(super) fn push(&mut self, task: Task) {
         self.list.push(task);
     }
 
     /// Removes a task that is done.
-    pub fn remove(&mut self, task: Task) {
-        match self.iter().position(|other| *other == task) {
-            Some(0) => self.done += 1,
-            Some(at) => {
-                self.list.remove(self.done as usize + at);
-            }
-            None => return,
+    pub(super) fn remove(&mut self, task: Task) {
+        if let Some(at) = self.iter().position(|other| *other == task) {
+            self.remove_at(at);
         }
-        if self.done as usize * 2 >= self.list.len() {
+    }
+
+    /// Removes the task at a position, by moving the shorter side of the queue.
+    pub(super) fn remove_at(&mut self, at: usize) {
+        let done = self.done as usize;
+        if at < self.len() / 2 {
+            self.list.copy_within(done..done + at, done + 1);
+            self.done += 1;
+        } else {
+            self.list.remove(done + at);
+        }
+        if self.done > 0 && self.done as usize * 2 >= self.list.len() {
             self.list.drain(..self.done as usize);
             self.done = 0;
         }

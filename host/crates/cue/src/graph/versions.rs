@@ -12,14 +12,23 @@ use crate::program::ExprId;
 
 /// The node of which this one is a version, or itself.
 pub(crate) fn canonical(graph: &Graph, node: Node) -> Node {
-    graph.state(node).and_then(|state| state.canonical).unwrap_or(node)
+    if graph.node(node).is_version { graph.state(node).and_then(|state| state.canonical).unwrap_or(node) } else { node }
+}
+
+/// Makes a new node a version of a canonical one.
+pub(crate) fn set_canonical(graph: &mut Graph, version: Node, canonical: Node) {
+    graph.node_mut(version).is_version = true;
+    graph.state_mut(version).canonical = Some(canonical);
 }
 
 /// Whether two nodes are versions of one node.
+#[inline]
 pub(crate) fn same_node(graph: &Graph, a: Node, b: Node) -> bool {
-    if a == b {
-        return true;
-    }
+    let stands_for_another = |node: Node| graph.node(node).is_version || graph.node(node).forward != NO_NODE;
+    a == b || (stands_for_another(a) || stands_for_another(b)) && same_canonical(graph, a, b)
+}
+
+fn same_canonical(graph: &Graph, a: Node, b: Node) -> bool {
     if a == NO_NODE || b == NO_NODE {
         return false;
     }

@@ -3,7 +3,7 @@
 use pravo_diag::Span;
 
 use crate::eval::Evaluator;
-use crate::graph::{BottomId, Bound, Check, Disjunct, ErrorCode, Flags, Graph, NoValue, Phase, Run, StructInfo, spans};
+use crate::graph::{BottomId, Bound, Check, Disjunct, ErrorCode, Flags, Graph, NoValue, Phase, Run, Scalar, StructInfo, spans};
 use crate::order::FieldOrder;
 use crate::program::{Declared, Operator, Presence, StructId};
 use crate::{Kinds, Node, Value};
@@ -58,7 +58,7 @@ pub enum Choice {
 /// A settled node that is concrete, its defaults taken.
 pub(crate) enum Concrete {
     /// A scalar.
-    Scalar(Value),
+    Scalar(Scalar),
     /// A struct: its regular fields in order.
     Struct(Vec<Node>),
     /// A list: its elements in order.
@@ -129,7 +129,7 @@ pub(crate) fn concrete(graph: &Graph, order: &FieldOrder, node: Node) -> Option<
             return None;
         }
         if let Some(scalar) = data.scalar {
-            return Some(Concrete::Scalar(graph.scalars.value(scalar)));
+            return Some(Concrete::Scalar(scalar));
         }
         if data.phase != Phase::Settled {
             return None;
@@ -138,7 +138,7 @@ pub(crate) fn concrete(graph: &Graph, order: &FieldOrder, node: Node) -> Option<
             break;
         }
         match graph.default_of(node)? {
-            Disjunct::Scalar(scalar) => return Some(Concrete::Scalar(graph.scalars.value(scalar))),
+            Disjunct::Scalar(scalar) => return Some(Concrete::Scalar(scalar)),
             Disjunct::Node(default) => node = graph.deref(default),
             Disjunct::Kinds(_) => return None,
         }

@@ -1,12 +1,13 @@
 //! Computes the order of a node's fields, and caches it.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Mutex, PoisonError};
 
 use super::precedence::{self, Precedence};
 use super::view::{self, ArcIndex, DynamicArcs, View};
 use super::{keys, sharing, sources, toposort};
 use crate::graph::{Flags, Graph, NodeData, StructInfo};
 use crate::intern::Label;
+use crate::program::Declared;
 use crate::program::{StructId, StructLiteral};
 use crate::{Kinds, Map, Node, Set};
 
@@ -17,11 +18,15 @@ const KEPT: usize = 4_096;
 #[derive(Debug, Default)]
 pub(crate) struct FieldOrder(Mutex<Permutations>);
 
-type Permutations = Map<Box<[u32]>, Arc<[u32]>>;
+type Permutations = Map<Box<[u32]>, Box<[u32]>>;
 
 impl FieldOrder {
-    fn get(&self, key: &[u32]) -> Option<Arc<[u32]>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).get(key).cloned()
+    /// The arcs in the order that is kept for a key.
+    fn permuted(&self, key: &[u32], arcs: &[Node]) -> Option<Vec<Node>> {
+        let kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut permuted = Vec::with_capacity(arcs.len());
+        permuted.extend(kept.get(key)?.iter().filter_map(|at| arcs.get(*at as usize)));
+        Some(permuted)
     }
 
     fn keep(&self, key: Vec<u32>, order: &[usize]) {
@@ -69,13 +74,14 @@ impl FieldOrder {
         if !computed.is_empty() || data.flags.contains(Flags::DATA) {
             return compute(graph, data, arcs, computed).into_iter().filter_map(|at| arcs.get(at).copied()).collect();
         }
-        let key = keys::exact(graph, data, arcs);
-        if let Some(order) = self.get(&key) {
-            return order.iter().filter_map(|at| arcs.get(*at as usize).copied()).collect();
+        let paths = keys::paths(graph, data);
+        let key = keys::exact(graph, data, arcs, &paths);
+        if let Some(ordered) = self.permuted(&key, arcs) {
+            return ordered;
         }
-        let alike = keys::structural(graph, data, arcs);
-        if let Some(order) = alike.as_ref().and_then(|alike| self.get(alike)) {
-            return order.iter().filter_map(|at| arcs.get(*at as usize).copied()).collect();
+        let alike = keys::structural(graph, data, arcs, &paths);
+        if let Some(ordered) = alike.as_ref().and_then(|alike| self.permuted(alike, arcs)) {
+            return ordered;
         }
         let order = compute(graph, data, arcs, computed);
         self.keep(key, &order);
@@ -99,7 +105,14 @@ fn needs_sorting(graph: &Graph, data: &NodeData) -> bool {
     let is_moved = |structure: &StructLiteral| structure.deferred || structure.redeclares;
     let moved = |literal: StructId| graph.code().struct_literal(literal).is_some_and(is_moved);
     let beside_data = data.flags.contains(Flags::DATA) && !data.structs.is_empty();
-    data.structs.len() > 1 || beside_data || data.structs.iter().any(|StructInfo { literal, .. }| moved(*literal))
+    beside_data || data.structs.iter().any(|StructInfo { literal, .. }| moved(*literal)) || data.structs.len() > 1 && !has_one_source(graph, data)
+}
+
+/// Whether one literal declares all fields of a node, none as optional or required. The others only have patterns or embed.
+fn has_one_source(graph: &Graph, data: &NodeData) -> bool {
+    let declares = |literal: &StructId| graph.code().declarations(*literal).iter().any(|declared| matches!(declared, Declared::Field(_)));
+    let mut sources = data.structs.iter().map(|one| one.literal).filter(declares);
+    !data.has_constraints && sources.next().is_none_or(|first| sources.all(|other| other == first))
 }
 
 fn name_of(graph: &Graph, label: Label) -> &str {

@@ -64,17 +64,22 @@ impl KeyedLiteral<'_> {
     }
 }
 
+/// For each literal of a node, the number of references that led to it, and the first.
+pub(super) type Paths = SmallVec<[(usize, Option<ExprId>); 12]>;
+
+pub(super) fn paths(graph: &Graph, data: View<'_>) -> Paths {
+    data.structs.iter().map(|one| provenance::path_to(graph, &data, one.info)).collect()
+}
+
 /// Everything that the order depends on if no field is dynamic: labels, literals, references and conjuncts.
-pub(super) fn exact(graph: &Graph, data: View<'_>, arcs: &[Node]) -> Vec<u32> {
+pub(super) fn exact(graph: &Graph, data: View<'_>, arcs: &[Node], paths: &Paths) -> Vec<u32> {
     let mut key = Vec::with_capacity(3 + arcs.len() + 3 * data.structs.len() + data.conjuncts.len());
     key.push(arcs.len() as u32);
     key.extend(arcs.iter().map(|arc| graph.node(*arc).label.number()));
     key.push(data.structs.len() as u32);
     key.push(u32::from(provenance::is_ambiguous_disjunct(graph, &data)));
-    for StructInfo { literal, info, .. } in &data.structs {
-        key.push(literal.0);
-        let (distance, first) = provenance::path_to(graph, &data, *info);
-        key.extend([distance as u32, first.map_or(u32::MAX, |expr| expr.0)]);
+    for (StructInfo { literal, .. }, (distance, first)) in data.structs.iter().zip(paths) {
+        key.extend_from_slice(&[literal.0, *distance as u32, first.map_or(u32::MAX, |expr| expr.0)]);
     }
     key.extend(provenance::chosen_branches(graph, &data).iter().map(|choice| choice.branch.0));
     key.extend(data.conjuncts.iter().filter(|conjunct| conjunct.expr.is_expression()).map(|conjunct| conjunct.expr.0));
@@ -93,18 +98,17 @@ fn position(span: Span) -> (u32, u32) {
 }
 
 /// A key that is equal for nodes whose literals declare the same labels in the same relative positions.
-pub(super) fn structural(graph: &Graph, data: View<'_>, arcs: &[Node]) -> Option<Vec<u32>> {
+pub(super) fn structural(graph: &Graph, data: View<'_>, arcs: &[Node], paths: &Paths) -> Option<Vec<u32>> {
     if data.structs.len() > MAXIMUM_LITERALS {
         return None;
     }
-    let sources = data.structs.iter().map(|StructInfo { literal: number, info, .. }| {
-        let (distance, reference) = provenance::path_to(graph, &data, *info);
+    let sources = data.structs.iter().zip(paths).map(|(StructInfo { literal: number, .. }, &(distance, reference))| {
         let literal = graph.code().struct_literal(*number)?;
         let reference = reference.map(|expr| (expr, spans::of_expr(graph, expr)));
         Some(KeyedLiteral { number: *number, literal, is_plain: is_plain(literal), distance, reference })
     });
-    let sources: SmallVec<[KeyedLiteral<'_>; 8]> = sources.collect::<Option<_>>()?;
-    let mut positions: SmallVec<[(u32, u32); 16]> = SmallVec::new();
+    let sources: SmallVec<[KeyedLiteral<'_>; 12]> = sources.collect::<Option<_>>()?;
+    let mut positions: SmallVec<[(u32, u32); 24]> = SmallVec::new();
     for source in &sources {
         positions.push(position(source.literal.span));
         positions.extend(source.reference.map(|(_, span)| position(span)));

@@ -28,10 +28,9 @@ pub(super) fn path_to(graph: &Graph, data: &View<'_>, info: InfoId) -> (usize, O
     let (count, first) = reference_path(graph, graph.info(info).references, data.followed);
     let is_general = |expr: &ExprId| graph.code().general.contains(expr);
     let origins = data.state.as_ref().map_or(&[][..], |state| &state.origins);
-    let target = first.filter(is_general).and_then(|first| origins.iter().find(|Followed { expr, .. }| *expr == first));
-    let mut others = origins
-        .iter()
-        .filter(|Followed { target: other, expr, .. }| target.is_some_and(|Followed { target, .. }| target == other) && !is_general(expr));
+    let general = first.filter(is_general).and_then(|first| origins.iter().find(|Followed { expr, .. }| *expr == first));
+    let Some(Followed { target, .. }) = general else { return (count, first) };
+    let mut others = origins.iter().filter(|Followed { target: other, expr, .. }| target == other && !is_general(expr));
     let own = others.find(|Followed { expr, .. }| has_own(graph, data, *expr));
     (count, own.map(|Followed { expr, .. }| *expr).or(first))
 }

@@ -1,5 +1,7 @@
 //! Structure sharing: a node that only refers to another has the field order of that one.
 
+use smallvec::SmallVec;
+
 use crate::Node;
 use crate::graph::{Conjunct, Disjunct, Followed, Graph, NO_NODE};
 use crate::intern::Label;
@@ -18,7 +20,7 @@ pub(crate) fn original(graph: &Graph, node: Node) -> Option<Node> {
 pub(crate) fn follow(graph: &Graph, node: Node) -> (Node, usize, usize) {
     let mut at = node;
     for followed in 0..MAXIMUM_HOPS {
-        let mut labels = Vec::new();
+        let mut labels = SmallVec::<[Label; 8]>::new();
         let mut above = at;
         let target = loop {
             match only_reference(graph, above).filter(|target| !graph.is_definition(above) || graph.is_definition(*target)) {

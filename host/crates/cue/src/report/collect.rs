@@ -43,10 +43,11 @@ fn holders_of_errors(graph: &Graph, node: Node) -> Set<Node> {
         at += 1;
     }
     let mut holders = Set::default();
-    for (node, above) in nodes.iter().rev() {
-        if holders.contains(node) || graph.node(graph.deref(*node)).bottom != BottomId::NONE {
+    let mut holds = vec![false; nodes.len()];
+    for (at, (node, above)) in nodes.iter().enumerate().rev() {
+        if holds[at] || graph.node(graph.deref(*node)).bottom != BottomId::NONE {
             holders.insert(*node);
-            holders.extend(nodes.get(*above as usize).map(|(above, _)| *above));
+            holds[*above as usize] = true;
         }
     }
     holders

@@ -104,10 +104,15 @@ impl Report<'_> {
 
     /// Suggests the field or function whose name is closest to a missing label. `may_be_meant` filters the fields.
     fn nearest_field(&self, node: Node, label: Label, may_be_meant: fn(Label) -> bool) -> Option<String> {
+        if self.suggestions.are_exhausted() {
+            return None;
+        }
         let mut names = self.declared_names(node, |other| other != label && may_be_meant(other));
         let functions = self.graph.package_of(node).map_or(&[][..], |package| package.functions);
         names.extend(functions.iter().map(|function| function.name.to_owned()));
-        nearest(self.graph.scalars.texts.get(label.text()), names.iter().map(String::as_str)).map(|near| format!("did you mean \"{near}\"?"))
+        self.suggestions
+            .nearest(self.graph.scalars.texts.get(label.text()), names.iter().map(String::as_str))
+            .map(|near| format!("did you mean \"{near}\"?"))
     }
 
     /// The field names that a node's literals declare, filtered by `is_wanted`.

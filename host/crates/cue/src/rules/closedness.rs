@@ -74,12 +74,16 @@ pub(crate) fn is_closed_by_call(graph: &Graph, node: Node) -> bool {
     requirements.iter().any(|requirement| matches!(graph.occurrences.closing(*requirement), Closing::Once(_)))
 }
 
-/// Adds the closing occurrences around a literal to the requirements of a node.
+/// Adds the closing occurrences around a literal to the requirements of a node. Call it before the literal is added to the node.
 pub(crate) fn require(graph: &mut Graph, node: Node, info: InfoId) {
-    let mut at = graph.occurrences.get(graph.info(info).occurrence).nearest;
+    let own = graph.occurrences.get(graph.info(info).occurrence);
+    // The occurrences around the previous literal are required already.
+    let previous = graph.node(node).structs.last().filter(|_| !own.in_reopening);
+    let covered = previous.map_or(OccurrenceId::NONE, |previous| graph.occurrences.get(graph.info(previous.info).occurrence).nearest);
+    let mut at = own.nearest;
     let mut required = OccurrenceList::new();
     let (mut is_opened, mut reopened) = (false, OccurrenceList::new());
-    while at != OccurrenceId::NONE {
+    while at != OccurrenceId::NONE && at != covered {
         let data = graph.occurrences.get(at);
         let is_below_reclose = matches!(data.closing, Closing::Again(only) if graph.deref(only) != graph.deref(node));
         if matches!(data.closing, Closing::Again(_)) && !is_below_reclose {

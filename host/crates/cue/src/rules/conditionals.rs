@@ -1,6 +1,8 @@
 //! Orders conditionals that test for each other's fields.
 
 use super::errors;
+use crate::Map;
+use crate::graph::InfoId;
 use crate::graph::{ErrorCode, FrameId, Graph, NO_NODE, Reason, Task};
 use crate::hosting::Tracer;
 use crate::intern::Label;
@@ -16,19 +18,20 @@ pub(crate) fn order(graph: &mut Graph, tracer: &Tracer, node: Node) {
     };
     let tasks = graph.state(node).into_iter().flat_map(|state| &state.tasks);
     let conditionals: Vec<_> = tasks.filter_map(asked).filter(|(.., paths)| !paths.is_empty()).collect();
-    let adds_for = |one: usize, other: usize| {
-        one != other
-            && conditionals[one].2.iter().any(|path| declarations::comprehension_names(graph.program(), conditionals[other].1, path, SEARCH_DEPTH))
+    let position: Map<(ComprehensionId, FrameId, InfoId), usize> = conditionals.iter().filter_map(|(task, ..)| key_of(task)).zip(0..).collect();
+    let adders_of = |path: &Vec<Label>| -> Vec<usize> {
+        let named = |(id, ..): &(ComprehensionId, FrameId, InfoId)| declarations::comprehension_names(graph.program(), *id, path, SEARCH_DEPTH);
+        graph.tasks_near(node, path).filter_map(key_of).filter(named).filter_map(|key| position.get(&key).copied()).collect()
     };
-    let adders: Vec<Vec<usize>> =
-        (0..conditionals.len()).map(|one| (0..conditionals.len()).filter(|other| adds_for(one, *other)).collect()).collect();
+    let adders = conditionals.iter().enumerate().map(|(one, (.., paths))| paths.iter().flat_map(adders_of).filter(|other| *other != one).collect());
+    let adders: Vec<Vec<usize>> = adders.collect();
     let mut later = Vec::new();
     for (index, (task, id, paths)) in conditionals.into_iter().enumerate() {
         let earlier = reachable(&adders, index);
         if earlier.is_empty() {
             continue;
         }
-        graph.state_mut(node).tasks.remove(task);
+        graph.remove_task(node, task, 0);
         if earlier.contains(&index) {
             let spans = graph.code().comprehension(id).map_or_else(Vec::new, |comprehension| vec![comprehension.span]);
             let label = paths.first().and_then(|path| path.last()).copied().unwrap_or(Label::NONE);
@@ -39,7 +42,12 @@ pub(crate) fn order(graph: &mut Graph, tracer: &Tracer, node: Node) {
         }
     }
     later.sort_by_key(|(earlier, _)| *earlier);
-    later.into_iter().for_each(|(_, task)| graph.state_mut(node).tasks.push(task));
+    later.into_iter().for_each(|(_, task)| graph.push_task(node, task));
+}
+
+/// What identifies a comprehension among the tasks of a node.
+fn key_of(task: &Task) -> Option<(ComprehensionId, FrameId, InfoId)> {
+    if let Task::Comprehension { id, env, info } = *task { Some((id, env, info)) } else { None }
 }
 
 /// The paths below a node that a conditional compares with bottom.

@@ -44,8 +44,12 @@ pub(crate) fn detect(graph: &mut Graph, tracer: &Tracer, node: Node, target: Nod
     let mut at = info.references;
     while let Some(reference) = graph.reference(at).copied().filter(|_| at != ReferenceId::NONE) {
         at = reference.next;
+        let is_same_target = versions::same_node(graph, reference.target, target);
+        if !is_same_target && reference.expr != conjunct.expr {
+            continue;
+        }
         let same_node = versions::same_node(graph, reference.at, node);
-        if versions::same_node(graph, reference.target, target) {
+        if is_same_target {
             if same_node {
                 return Detected::Same;
             }
@@ -62,7 +66,7 @@ pub(crate) fn detect(graph: &mut Graph, tracer: &Tracer, node: Node, target: Nod
             }
             return cyclic_by_history(graph, node, target, conjunct, info);
         }
-        if reference.expr == conjunct.expr && graph.has(target, Flags::UNROOTED) {
+        if graph.has(target, Flags::UNROOTED) {
             again += 1;
             if again > RECURSION {
                 errors::fail_structural(graph, tracer, node, conjunct.expr);

@@ -35,10 +35,16 @@ pub(crate) fn of_reference(graph: &mut Graph, node: Node, target: Node, conjunct
     let around = graph.node(node).structs.iter().find(|StructInfo { frame, .. }| *frame == conjunct.env);
     let literal = around.and_then(|StructInfo { literal, .. }| graph.code().struct_literal(*literal));
     let embeds = |declared: &Declared| matches!(declared, Declared::Embedding(value) if *value == conjunct.expr);
-    if literal.is_none_or(|literal| !literal.declarations.iter().any(embeds)) {
+    if literal.is_none_or(|literal| !literal.declarations.iter().any(embeds) || has_one_embedding(literal)) {
         return occurrence;
     }
     graph.occurrences.embedding(occurrence, target)
+}
+
+/// Whether a literal has an occurrence to itself, and embeds a single value in it.
+fn has_one_embedding(literal: &StructLiteral) -> bool {
+    let mut embeddings = literal.declarations.iter().filter(|declared| matches!(declared, Declared::Embedding(_)));
+    !literal.braces && !literal.grouped && !literal.deferred && embeddings.nth(1).is_none()
 }
 
 /// For each conjunct of a node, a copy of its occurrence below `base`. The copies relate to each other as the originals do, so a field

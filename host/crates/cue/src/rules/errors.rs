@@ -132,6 +132,14 @@ pub(crate) fn is_missing_in_package(graph: &Graph, bottom: BottomId) -> bool {
     graph.bottom_data(bottom).is_some_and(|data| matches!(data.reason, Reason::Undefined(_, node) if root(node)))
 }
 
+/// Whether an error is that of values which contradict each other, whatever is unified with them later.
+pub(crate) fn is_conflict(graph: &Graph, bottom: BottomId) -> bool {
+    let contradicts = |data: &BottomData| {
+        matches!(data.reason, Reason::Conflict(..) | Reason::OutOfBound(..) | Reason::ListLength(..) | Reason::Explicit | Reason::Custom(_))
+    };
+    graph.is_final(bottom) && graph.bottom_data(bottom).is_some_and(contradicts)
+}
+
 /// Whether an error is that of an undefined field.
 pub(crate) fn is_undefined(graph: &Graph, bottom: BottomId) -> bool {
     graph.bottom_data(bottom).is_some_and(|data| matches!(data.reason, Reason::Undefined(..)))

@@ -57,9 +57,8 @@ pub(crate) fn create(graph: &mut Graph, budget: &mut Budget, node: Node, disjunc
         graph.node_mut(fork).conjuncts.clone_from(&conjuncts);
         let mut own = choices.clone();
         own.push(ChosenBranch { expr: disjunction.expr, env: disjunction.env, branch: branch.expr, mode: branch.mode });
-        let state = graph.state_mut(fork);
-        state.choices = own;
-        state.canonical = Some(canonical);
+        graph.state_mut(fork).choices = own;
+        versions::set_canonical(graph, fork, canonical);
         live.push(fork);
     }
     graph.state_mut(node).forks = Some(Box::new(Forks { disjunction: (disjunction.expr, disjunction.env), live }));

@@ -1,6 +1,7 @@
 //! Bookkeeping for references: what a node has referred to, and how copied conjuncts are rebased.
 
 use crate::Node;
+use crate::graph::state;
 use crate::graph::{Conjunct, Flags, Followed, Graph, Hosted, InfoId, TraceId};
 use crate::hosting::Tracer;
 use crate::program::ExprId;
@@ -20,8 +21,7 @@ pub(crate) fn note_origin(graph: &mut Graph, node: Node, target: Node, conjunct:
     let expr = conjunct.expr;
     let state = graph.state_mut(node);
     if state.origins.len() < 64 {
-        state.origins.reserve_exact(1);
-        state.origins.push(Followed { target, bare, expr });
+        state::push_lean(&mut state.origins, Followed { target, bare, expr });
     }
 }
 

@@ -46,7 +46,7 @@ pub(crate) fn may_allow(graph: &Graph, node: Node, label: Label) -> bool {
 
 /// Whether an unfinished task of a node may add a conjunct at a path below it.
 pub(super) fn may_affect(graph: &Graph, node: Node, path: &[Label]) -> bool {
-    graph.state(node).is_some_and(|state| state.tasks.iter().any(|task| task_affects(graph, *task, path)))
+    graph.tasks_near(node, path).any(|task| task_affects(graph, *task, path))
 }
 
 fn task_affects(graph: &Graph, task: Task, path: &[Label]) -> bool {
@@ -74,7 +74,7 @@ pub(crate) fn may_declare(graph: &Graph, task: Task, label: Label) -> bool {
 
 /// Whether a waiting comprehension of a node declares the field at a path by name.
 pub(super) fn declares_by_name(graph: &Graph, node: Node, path: &[Label]) -> bool {
-    let mut tasks = graph.state(node).into_iter().flat_map(|state| &state.tasks).take(NAMING_TASKS);
+    let mut tasks = graph.tasks_near(node, path).take(NAMING_TASKS);
     tasks.any(|task| matches!(task, Task::Comprehension { id, .. } if declarations::comprehension_names(graph.program(), *id, path, SEARCH_DEPTH)))
 }
 
@@ -86,7 +86,7 @@ pub(crate) fn may_gain(graph: &Graph, node: Node, label: Label) -> Option<ErrorC
     let mut found = None;
     loop {
         let data = graph.node(at);
-        for task in data.state.iter().flat_map(|state| &state.tasks) {
+        for task in graph.tasks_near(at, &path) {
             match task {
                 Task::Comprehension { id, .. } if declarations::comprehension_names(graph.program(), *id, &path, SEARCH_DEPTH) => {
                     return Some(ErrorCode::Cycle);

@@ -66,9 +66,7 @@ impl Schedule {
             self.urgent = true;
         }
         let state = graph.state_mut(node);
-        if !state.waits.contains(&wait) {
-            state.waits.push(wait);
-        }
+        state.add_wait(wait);
         let waits = state.waits.clone();
         if !graph.has(node, Flags::PARKED) {
             graph.set(node, Flags::PARKED);
@@ -98,12 +96,15 @@ impl Schedule {
     }
 
     /// Queues the nodes that wait for this one.
+    #[inline]
     pub(crate) fn wake(&mut self, graph: &mut Graph, node: Node) {
-        let Some(state) = graph.node_mut(node).state.as_deref_mut() else { return };
-        if state.waiters.is_empty() {
-            return;
+        if graph.state(node).is_some_and(|state| !state.waiters.is_empty()) {
+            self.enqueue_waiters(graph, node);
         }
-        for waiter in std::mem::take(&mut state.waiters) {
+    }
+
+    fn enqueue_waiters(&mut self, graph: &mut Graph, node: Node) {
+        for waiter in std::mem::take(&mut graph.state_mut(node).waiters) {
             self.enqueue(graph, waiter);
         }
     }

@@ -10,8 +10,9 @@ use crate::intern::Label;
 
 impl Schedule {
     /// Whether nothing can be added to a node from outside any more.
+    #[inline]
     pub(crate) fn is_sealed(&self, graph: &Graph, node: Node) -> bool {
-        self.is_sealed_except(graph, node, &mut Vec::new())
+        graph.node(graph.node(node).parent).phase == Phase::Settled || self.is_sealed_except(graph, node, &mut Vec::new())
     }
 
     /// Nodes in `seen` are in a cycle of references and count as sealed.

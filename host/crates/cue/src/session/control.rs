@@ -106,6 +106,11 @@ impl Session {
         self.eval.budget.hold(&self.eval.graph, bytes, at)
     }
 
+    /// The length of the longest text that an export can pay for.
+    pub(crate) fn room(&self) -> usize {
+        self.eval.budget.room(&self.eval.graph)
+    }
+
     /// Checks the nesting depth of an exported value.
     pub(crate) fn too_deep(&mut self, node: Node, depth: usize) -> Option<LimitExceeded> {
         self.eval.budget.too_deep(&self.eval.graph, node, depth)

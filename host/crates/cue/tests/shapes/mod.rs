@@ -126,7 +126,7 @@ fn labels(count: usize) -> String {
 }
 
 /// Knows the standard packages.
-struct Standard;
+pub struct Standard;
 
 impl Loader for Standard {
     fn package(&mut self, path: &str, _: &mut SourceMap) -> Result<LoadedPackage, Box<Diagnostic>> {
