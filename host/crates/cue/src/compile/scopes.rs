@@ -40,6 +40,8 @@ pub(super) struct Scope<'a> {
     pub watched: Vec<(&'a Identifier, bool)>,
     /// An alias that the enclosing scope declares too. A use here counts there.
     pub repeated: Option<&'a str>,
+    /// The `let` whose value is being lowered.
+    pub hidden: Option<&'a str>,
     /// The value of the pattern whose label has a name here.
     pub pattern: Option<Span>,
     /// An alias that is declared here and need not be used: of a pattern's label, or of a field whose label is computed.
@@ -81,7 +83,7 @@ impl<'a> Scopes<'a> {
     /// What a name means, and how many frames up.
     pub fn find(&mut self, name: &str) -> Option<(u32, Binding<'a>)> {
         let (up, meaning, repeated) = self.stack.iter().rev().enumerate().find_map(|(up, scope)| {
-            let meaning = scope.names.get(name)?;
+            let meaning = scope.names.get(name).filter(|_| scope.hidden != Some(name))?;
             Some((up, *meaning, scope.repeated == Some(name)))
         })?;
         for scope in self.stack.iter_mut().rev().skip(up).take(1 + usize::from(repeated)) {
@@ -90,6 +92,13 @@ impl<'a> Scopes<'a> {
             }
         }
         Some((up as u32, meaning))
+    }
+
+    /// Hides a name of the innermost scope from [`Self::find`], or none.
+    pub fn hide(&mut self, name: Option<&'a str>) {
+        if let Some(scope) = self.stack.last_mut() {
+            scope.hidden = name;
+        }
     }
 
     /// The aliases and lets that clash with a field, import or variable of the same name: one of the two is in a new scope, the other in

@@ -88,7 +88,10 @@ impl<'c, 'a> Lowering<'c, 'a> {
             }
             ast::Declaration::Let(binding) => {
                 if let Some((0, Binding::Let(id))) = self.peek_let(&binding.name.name) {
+                    // A `let` is not in scope in its own value.
+                    self.scopes.hide(Some(&binding.name.name));
                     let value = self.expression(&binding.value);
+                    self.scopes.hide(None);
                     if let Some(lowered) = self.code.lets.get_mut(id.0 as usize) {
                         lowered.value = value;
                     }

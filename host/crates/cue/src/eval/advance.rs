@@ -210,6 +210,10 @@ impl Evaluator {
         {
             self.graph.node_mut(node).kinds = Kinds::STRUCT;
         }
+        if structs::is_validated_empty_struct(&self.graph, node) {
+            self.graph.node_mut(node).kinds = Kinds::STRUCT;
+            self.graph.set(node, Flags::STRUCT);
+        }
         if self.graph.has(node, Flags::CYCLIC) {
             cycles::check(&mut self.graph, &self.tracer, node);
         }

@@ -198,6 +198,9 @@ impl Evaluator {
             match self.value_tree(arc) {
                 Err(Stop::Limit) => return Err(Stop::Limit),
                 Err(other) => stop.offer(other, arc.0),
+                Ok(Err(NoValue::Bottom(bottom))) if self.graph.is_final(bottom) && !self.is_final_failure(&unread) => {
+                    unread = Some(NoValue::Bottom(bottom))
+                }
                 // An error outweighs an unknown: no answer can mend it.
                 Ok(Err(other)) => unread = unread.filter(|first| !matches!(first, NoValue::Unknown)).or(Some(other)),
                 Ok(Ok(value)) => fields.push((label, value)),
@@ -215,6 +218,10 @@ impl Evaluator {
         }
         let fields = fields.into_iter().map(|(label, value)| (Arc::clone(self.graph.scalars.texts.get(label.text())), value));
         Ok(Ok(Value::Struct(fields.collect())))
+    }
+
+    fn is_final_failure(&self, unread: &Option<NoValue>) -> bool {
+        matches!(unread, Some(NoValue::Bottom(bottom)) if self.graph.is_final(*bottom))
     }
 
     /// The error of a list, unknown or incomplete in whole or in part, that has an element of none of the wanted kinds.

@@ -6,7 +6,7 @@ use super::evaluator::Evaluator;
 use crate::builtin::{Demand, Failure, Function, Host, Openness};
 use crate::graph::{Datum, FrameId, Operand, ROOT, Run, Scalar};
 use crate::program::NULL_BY_DEFAULT;
-use crate::rules::{errors, structs};
+use crate::rules::{closedness, errors, structs};
 use crate::session::Session;
 use crate::{Node, Value};
 
@@ -75,7 +75,9 @@ impl Host for Caller<'_> {
         let fresh = self.eval.graph.scalars.texts.regular("\u{0}");
         let constraints = structs::missing_fields(&self.eval.graph, node);
         let has_patterns = self.eval.graph.state(node).is_some_and(|state| !state.patterns.is_empty());
-        Openness { open: has_patterns || !self.eval.is_closed_to(node, fresh), constraints }
+        // A definition counts as closed even if all it has is a validator.
+        let is_defined = closedness::is_from_definition(&self.eval.graph, node) && !closedness::has_ellipsis(&self.eval.graph, node);
+        Openness { open: has_patterns || !is_defined && !self.eval.is_closed_to(node, fresh), constraints }
     }
 
     fn validates(&self) -> bool {

@@ -296,5 +296,7 @@ impl Evaluator {
 fn is_duplicate(graph: &Graph, node: Node, conjunct: Conjunct) -> bool {
     let place = |info: InfoId| (graph.info(info).occurrence, graph.info(info).within);
     let same = |Conjunct { expr, env, info }: &Conjunct| (*expr, *env) == (conjunct.expr, conjunct.env) && place(*info) == place(conjunct.info);
-    graph.state(node).is_some_and(|state| state.seen.iter().any(same))
+    let seen = graph.state(node).map_or(&[][..], |state| &state.seen);
+    graph.count_visits(seen.len() / 4);
+    seen.iter().any(same)
 }

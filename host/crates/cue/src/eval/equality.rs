@@ -7,7 +7,7 @@ use crate::program::{ExprId, Presence};
 use crate::rules::{branches, closedness, equality};
 
 impl Evaluator {
-    /// Whether two settled nodes have the same value, optional fields and pattern constraints. `...` is ignored.
+    /// Whether two settled nodes have the same value and optional fields. As in `cue`, patterns and `...` are ignored.
     pub(crate) fn identical(&mut self, a: Node, b: Node) -> Run<bool> {
         stacker::maybe_grow(64 * 1024, 4 * 1024 * 1024, || self.identical_inside(a, b))
     }
@@ -33,7 +33,7 @@ impl Evaluator {
             _ => return Ok(false),
         }
         if closedness::has_requirements(&self.graph, a) != closedness::has_requirements(&self.graph, b)
-            || !equality::same_permissions(&self.graph, a, b)
+            || !equality::same_optional_fields(&self.graph, a, b)
         {
             return Ok(false);
         }
@@ -92,7 +92,10 @@ impl Evaluator {
         while let Some((a, b)) = stack.pop() {
             self.step(a, ExprId::NONE)?;
             match (self.value_of(a)?, self.value_of(b)?) {
-                (Operand::Scalar(p), Operand::Scalar(q)) if self.graph.scalars.compare(p, q) == Some(std::cmp::Ordering::Equal) => {}
+                // Although `1 == 1.0`, an integer differs from a float inside a struct or list.
+                (Operand::Scalar(p), Operand::Scalar(q))
+                    if self.graph.scalars.kind(p) == self.graph.scalars.kind(q)
+                        && self.graph.scalars.compare(p, q) == Some(std::cmp::Ordering::Equal) => {}
                 (Operand::Node(p), Operand::Node(q)) => {
                     let (p, q) = (self.graph.deref(p), self.graph.deref(q));
                     let (left, right) = (self.graph.data_arcs(p), self.graph.data_arcs(q));

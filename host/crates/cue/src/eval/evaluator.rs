@@ -49,6 +49,8 @@ pub(super) struct Memo {
     pub inline: Map<(ExprId, FrameId, Node), Node>,
     /// The disjunction that a call of `or` made, and what it read.
     pub or_calls: Map<(ExprId, FrameId), (ExprId, TraceId)>,
+    /// The probes of `matchN` and `matchIf` that had to wait, each with its data, by constraint and value.
+    pub waiting_probes: Map<(Node, Node), (ExprId, Node)>,
     /// Where a chain of references leads.
     pub chain_ends: Map<Node, Node>,
     /// Where a reference marked with `?` found nothing.
@@ -120,6 +122,7 @@ impl Evaluator {
         let entries = self.memo.or_calls.len()
             + self.memo.lets.len()
             + self.memo.inline.len()
+            + self.memo.waiting_probes.len()
             + self.memo.failed_tasks.len()
             + self.memo.early_selections.len()
             + self.questions.count() as usize;

@@ -5,7 +5,9 @@ use std::sync::Arc;
 use pravo_diag::Span;
 
 use super::evaluator::Evaluator;
-use crate::graph::{BottomId, Bound, Conjunct, Culprit, Datum, DatumId, Disjunct, ErrorCode, Phase, Reason, Run, Scalar, Stop, Target, spans};
+use crate::graph::{
+    BottomId, Bound, Conjunct, Culprit, Datum, DatumId, Disjunct, ErrorCode, Phase, Reason, Run, Scalar, Stop, Target, spans, versions,
+};
 use crate::intern::Label;
 use crate::program::{Declared, Expr, ExprId, Presence, StructId};
 use crate::rules::{Branch, bounds, branches, closedness, errors, structs};
@@ -128,7 +130,13 @@ impl Evaluator {
         let Some((definition, disjunction)) = reference else { return Ok(false) };
         let closed = definition || closedness::closes_itself(&self.graph, target);
         let occurrence = self.graph.info(disjunction.info).occurrence;
-        if !closed || self.graph.node(target).kinds != Kinds::STRUCT || branches::may_get_evidence(&self.graph, node, disjunction, occurrence) {
+        // A fork may stand for others with the same fields, whose patterns allow more.
+        let is_fork = versions::canonical(&self.graph, target) != target;
+        if !closed
+            || is_fork
+            || self.graph.node(target).kinds != Kinds::STRUCT
+            || branches::may_get_evidence(&self.graph, node, disjunction, occurrence)
+        {
             return Ok(false);
         }
         Ok(self.disallows_fields_of(target, node, occurrence))

@@ -5,8 +5,7 @@ use smallvec::SmallVec;
 use std::sync::Arc;
 
 use super::evaluator::Evaluator;
-use crate::graph::state;
-use crate::graph::{Conjunct, Datum, ErrorCode, FrameId, Reason, Run, Task};
+use crate::graph::{Conjunct, Datum, ErrorCode, FrameId, Reason, Run, Task, state};
 use crate::intern::Label;
 use crate::program::{Element, Expr, ExprId, ListId, Presence};
 use crate::rules::cycles;

@@ -5,10 +5,10 @@
 
 use super::arguments::ElementUse;
 use super::evaluator::Evaluator;
-use crate::Node;
 use crate::graph::{BottomId, Check, Conjunct, Datum, ErrorCode, Flags, Graph, Reason, Run, Scalar, Validator};
 use crate::program::{Core, ExprId, Operands, Presence};
 use crate::rules::{cycles, errors, structs};
+use crate::{Kinds, Node};
 
 /// How often a validator may run within itself on data that is no smaller, as when a schema for negation is applied twice.
 const REENTRIES: usize = 2;
@@ -40,6 +40,12 @@ impl Evaluator {
             self.graph.fail(node, bottom);
             return Ok(());
         }
+        if let (Core::MatchN, Some(kinds)) = (core, nodes.last().map(|list| self.graph.kinds(*list)))
+            && !kinds.intersects(Kinds::LIST)
+        {
+            self.fail_at(ErrorCode::Eval, node, Reason::WrongType { found: kinds, wanted: Kinds::LIST }, conjunct.expr);
+            return Ok(());
+        }
         let opens = Some(self.graph.info(conjunct.info).occurrence);
         let validator = Validator { opens, expr: conjunct.expr, env: conjunct.env, check: Check::Match(core, nodes.into()) };
         if full {
@@ -49,6 +55,7 @@ impl Evaluator {
             return self.unify_scalar(node, Scalar::Bool(result.is_none()), conjunct.expr);
         }
         cycles::note_value(&mut self.graph, node, conjunct.info);
+        self.graph.has_matchers = true;
         self.graph.state_mut(node).validators.push(validator);
         Ok(())
     }
@@ -125,8 +132,19 @@ impl Evaluator {
 
     /// Unifies the data of a value with a constraint.
     fn unification(&mut self, constraint: Node, value: Node, data: ExprId) -> Run<Unification> {
-        let probe = self.graph.new_anonymous(value, [Datum::Node(constraint)]);
-        self.graph.node_mut(probe).conjuncts.push(Conjunct::bare(data));
+        let waiting = self.memo.waiting_probes.get(&(constraint, value)).filter(|(old, _)| is_same_data(&self.graph, *old, data));
+        let probe = waiting.map(|(_, probe)| *probe).unwrap_or_else(|| {
+            let probe = self.graph.new_anonymous(value, [Datum::Node(constraint)]);
+            self.graph.node_mut(probe).conjuncts.push(Conjunct::bare(data));
+            probe
+        });
+        // A deadlock is broken in this probe. A new one would run into it again.
+        self.judge(probe, constraint).inspect_err(|_| {
+            self.memo.waiting_probes.insert((constraint, value), (data, probe));
+        })
+    }
+
+    fn judge(&mut self, probe: Node, constraint: Node) -> Run<Unification> {
         self.ensure(probe)?;
         if self.has_final_error(probe)? {
             return Ok(Unification::Invalid(errors::final_below(&self.graph, probe)));
@@ -163,6 +181,15 @@ impl Evaluator {
         }
         self.try_settle(constraint)?;
         Ok(rounds > 1 || self.graph.has(constraint, Flags::CYCLIC))
+    }
+}
+
+/// Whether a value gave the same data twice.
+fn is_same_data(graph: &Graph, old: ExprId, new: ExprId) -> bool {
+    match (graph.datum_of(old), graph.datum_of(new)) {
+        (Some(Datum::Value(old)), Some(Datum::Value(new))) => old == new,
+        (Some(Datum::Node(old)), Some(Datum::Node(new))) => old == new,
+        _ => false,
     }
 }
 

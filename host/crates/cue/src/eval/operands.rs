@@ -110,17 +110,17 @@ impl Evaluator {
 
     fn interpolate(&mut self, expr: ExprId, pieces: Operands, bytes: bool, env: FrameId, at: Node) -> Run<Operand> {
         let mut out: Vec<u8> = Vec::with_capacity(TYPICAL_TEXT);
+        let printable = Kinds::BOOL | Kinds::NUMBER | Kinds::STRING | Kinds::BYTES;
         let (mut unknown, mut bottom, mut stop) = (false, None, None);
         for index in 0..pieces.count {
             let piece = self.program.code.operand(pieces, index);
-            match self.eval_as(Kinds::BOOL | Kinds::NUMBER | Kinds::STRING | Kinds::BYTES, piece, env, at) {
+            match self.eval_as(printable, piece, env, at) {
                 Err(Stop::Limit) => return Err(Stop::Limit),
                 Err(other) => stop = stop.or(Some(other)),
                 Ok(Operand::Unknown(_)) => unknown = true,
                 Ok(Operand::Bottom(other)) => bottom = errors::worse(&self.graph, bottom, other),
                 Ok(Operand::Node(node)) => {
-                    let composite = self.graph.is_composite(node);
-                    let val = if composite {
+                    let val = if !self.graph.kinds(node).intersects(printable) {
                         let reason = Reason::Text(format!("invalid interpolation: cannot use a value of type {} here", self.graph.node(node).kinds));
                         Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, piece))
                     } else {

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use thin_vec::ThinVec;
 
 use super::evaluator::Evaluator;
-use crate::graph::state;
 use crate::graph::{
     BottomId, Conjunct, Disjunct, ErrorCode, Flags, FrameId, InfoId, Matcher, OccurrenceId, Pattern, Reason, Run, Scalar, StructInfo, Task, spans,
+    state,
 };
 use crate::intern::Label;
 use crate::program::{Declared, Expr, ExprId, Operator, Presence, Slot};

@@ -39,7 +39,7 @@ impl Evaluator {
         if embedding::is_opened(&self.graph, conjunct) {
             info.occurrence = self.graph.occurrences.push(info.occurrence, false, Closing::Opened);
         }
-        if definition {
+        if definition && !embedding::is_closed_once(&self.graph, target, node) {
             info.occurrence = embedding::definition_occurrence(&mut self.graph, info.occurrence, target, node);
         }
         let walked = !self.graph.has(target, Flags::TEMPLATE);

@@ -252,7 +252,9 @@ impl Evaluator {
                 bottom
             }));
         }
-        if let Some(code) = pending::may_gain(&self.graph, node, label) {
+        let has_length = self.graph.state(node).and_then(|state| state.list.as_ref()).is_some_and(|list| list.length.is_some());
+        let has_no_room = if label.is_index() { has_length } else { label.is_regular() && !data.kinds.intersects(Kinds::STRUCT) };
+        if !has_no_room && let Some(code) = pending::may_gain(&self.graph, node, label) {
             return Ok(Target::Bottom(self.bottom_at(code, at, Reason::MayChange(label, node), expr)));
         }
         if data.flags.intersects(Flags::UNKNOWN | Flags::OPEN_ENDED) {
@@ -277,7 +279,6 @@ impl Evaluator {
         if scalar && label.is_regular() {
             return Ok(Target::Bottom(self.without_fields(self.graph.node(node).kinds, expr, at)));
         }
-        let has_length = self.graph.state(node).and_then(|state| state.list.as_ref()).is_some_and(|list| list.length.is_some());
         // Hidden fields and definitions may be added to any value. As in `cue`, an operand does not count as closed.
         let is_closed = |eval: &mut Self| !eval.graph.has(node, Flags::INLINE) && eval.is_closed_to(node, label);
         let final_ = if label.is_index() { scalar || is_list && has_length } else { label.is_regular() && (is_list || is_closed(self)) };

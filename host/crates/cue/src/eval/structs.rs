@@ -116,8 +116,8 @@ impl Evaluator {
             Declared::Pattern { pattern, slot } => self.unify_pattern(node, *pattern, *slot, frame, info)?,
             Declared::Embedding(value) => {
                 let structure = self.program.code.struct_literal(literal);
-                let embedded = if structure.is_some_and(|structure| structure.braces) {
-                    info
+                let embedded = if let Some(braces) = structure.filter(|structure| structure.braces) {
+                    embedding::braced_info(&mut self.graph, node, braces, *value, info)
                 } else {
                     let explicit = structure.is_some_and(|structure| structure.explicit_open);
                     let open = !explicit || matches!(self.program.code.expr(*value), Expr::Open(_));

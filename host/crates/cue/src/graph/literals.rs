@@ -2,8 +2,7 @@
 
 use super::conjunct::Conjunct;
 use super::ids::{FrameId, InfoId, MAP_ENTRY};
-use super::node::NodeData;
-use super::node::StructInfo;
+use super::node::{NodeData, StructInfo};
 use super::state;
 use super::store::Graph;
 use crate::Node;

@@ -41,7 +41,7 @@ pub(crate) use flags::Flags;
 pub use ids::QuestionId;
 pub(crate) use ids::{BottomId, DatumId, FrameId, Id, InfoId, MAP_ENTRY, NO_NODE, OccurrenceId, ROOT, ReferenceId, Table, TraceId};
 pub(crate) use node::{NodeData, Phase, StructInfo};
-pub(crate) use occurrences::{Closing, Occurrence};
+pub(crate) use occurrences::Closing;
 pub(crate) use operand::{NoValue, Operand, Target};
 pub(crate) use scalars::Scalar;
 pub use scalars::quote;

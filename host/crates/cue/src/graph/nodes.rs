@@ -9,10 +9,9 @@ use super::ids::{BottomId, NO_NODE};
 use super::node::NodeData;
 use super::state::{self, NodeState, RareState};
 use super::store::Graph;
-use crate::Map;
-use crate::Node;
 use crate::intern::{Label, Text};
 use crate::program::{ExprId, LoweredPackage, PackageId, Presence, StructId};
+use crate::{Map, Node};
 
 /// The number of arcs from which a node indexes them by label.
 const INDEXED_ARCS: usize = 13;

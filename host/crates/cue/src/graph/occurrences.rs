@@ -23,8 +23,12 @@ pub(crate) struct Occurrence {
     pub parent: OccurrenceId,
     /// Whether it is embedded in its parent (so that the parent may add fields to it).
     pub embedded: bool,
-    /// Whether it or one of its ancestors is embedded.
-    in_embedding: bool,
+    /// Whether it stands for a struct literal with embeddings, to which the literal may add fields. A file is no scope.
+    is_scope: bool,
+    /// The depth of the outermost scope at or above it, or 0.
+    scope_depth: u32,
+    /// The depth of the innermost embedded occurrence at or above it, or 0.
+    embedding_depth: u32,
     /// Whether it or one of its ancestors reopens or recloses.
     pub in_reopening: bool,
     pub closing: Closing,
@@ -51,7 +55,9 @@ impl Occurrences {
         let top = Occurrence {
             parent: OccurrenceId::NONE,
             embedded: false,
-            in_embedding: false,
+            is_scope: false,
+            scope_depth: 0,
+            embedding_depth: 0,
             in_reopening: false,
             closing: Closing::No,
             nearest: OccurrenceId::NONE,
@@ -84,13 +90,34 @@ impl Occurrences {
 
     /// A new occurrence.
     pub(crate) fn push(&mut self, parent: OccurrenceId, embedded: bool, closing: Closing) -> OccurrenceId {
+        self.add(parent, embedded, closing, false)
+    }
+
+    /// A new occurrence that is a scope.
+    pub(crate) fn push_scope(&mut self, parent: OccurrenceId) -> OccurrenceId {
+        self.add(parent, false, Closing::No, true)
+    }
+
+    /// A copy of an occurrence below another parent.
+    pub(crate) fn push_copy(&mut self, parent: OccurrenceId, original: OccurrenceId) -> OccurrenceId {
+        let Occurrence { embedded, closing, is_scope, .. } = self.get(original);
+        self.add(parent, embedded, closing, is_scope)
+    }
+
+    /// Whether an occurrence is a scope or inside one.
+    pub(crate) fn is_in_scope(&self, id: OccurrenceId) -> bool {
+        self.get(id).scope_depth > 0
+    }
+
+    fn add(&mut self, parent: OccurrenceId, embedded: bool, closing: Closing, is_scope: bool) -> OccurrenceId {
         let id = self.entries.next_id();
         let above = self.entries.get(parent).copied();
         let nearest = if closing == Closing::No { above.map_or(OccurrenceId::NONE, |above| above.nearest) } else { id };
         let depth = above.map_or(0, |above| above.depth) + 1;
-        let in_embedding = embedded || above.is_some_and(|above| above.in_embedding);
+        let embedding_depth = if embedded { depth } else { above.map_or(0, |above| above.embedding_depth) };
+        let scope_depth = above.map(|above| above.scope_depth).filter(|outer| *outer > 0).unwrap_or(if is_scope { depth } else { 0 });
         let in_reopening = matches!(closing, Closing::Opened | Closing::Again(_)) || above.is_some_and(|above| above.in_reopening);
-        self.entries.push(Occurrence { parent, embedded, in_embedding, in_reopening, closing, nearest, depth });
+        self.entries.push(Occurrence { parent, embedded, is_scope, scope_depth, embedding_depth, in_reopening, closing, nearest, depth });
         id
     }
 
@@ -151,7 +178,8 @@ impl Occurrences {
     /// Whether evidence from one occurrence is accepted by a requirement.
     pub(crate) fn accepts_evidence(&self, requirement: OccurrenceId, evidence: OccurrenceId) -> bool {
         // Only an embedding admits evidence from outside, so without one the common ancestor is not needed.
-        if !self.get(requirement).in_embedding {
+        let Occurrence { scope_depth, embedding_depth, .. } = self.get(requirement);
+        if embedding_depth == 0 {
             return self.is_ancestor(requirement, evidence);
         }
         // Both climb to their common ancestor. What counts is the last step from the requirement, if there is one.
@@ -169,6 +197,7 @@ impl Occurrences {
             (low, is_accepted, other, depth) = (self.get(low).parent, self.get(low).embedded, self.get(other).parent, depth - 1);
         }
         self.visits.add((start - 2 * depth) as usize);
-        is_accepted
+        // As in `cue`, an embedded value also admits whatever else the outermost scope around it contains.
+        is_accepted || scope_depth > 0 && (scope_depth..embedding_depth).contains(&depth)
     }
 }

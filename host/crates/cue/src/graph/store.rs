@@ -8,8 +8,7 @@ use super::bottom::{self, BottomData, ErrorCode, Reason};
 use super::conjunct::{ConjunctInfo, Datum, Frame, Reference};
 use super::growth;
 use super::ids::{BottomId, DatumId, FrameId, InfoId, MAP_ENTRY, NO_NODE, ReferenceId, Table};
-use super::node::Phase;
-use super::node::{NodeData, Wide};
+use super::node::{NodeData, Phase, Wide};
 use super::occurrences::Occurrences;
 use super::scalars::{Scalar, Scalars};
 use super::tally::Tally;
@@ -23,6 +22,8 @@ use crate::{Map, Node};
 pub(crate) struct Graph {
     pub scalars: Scalars,
     pub occurrences: Occurrences,
+    /// Whether any node has a `matchN` or `matchIf`.
+    pub has_matchers: bool,
     pub(super) program: Arc<Program>,
     pub(super) nodes: Vec<NodeData>,
     /// What an id without a node reads as.
@@ -50,6 +51,7 @@ impl Graph {
         Self {
             scalars: Scalars::new(&program.code),
             occurrences: Occurrences::new(),
+            has_matchers: false,
             nodes: Vec::new(),
             absent: NodeData { phase: Phase::Settled, ..NodeData::new(NO_NODE, Label::NONE) },
             frames: Table::new(Frame { up: FrameId::NONE, node: NO_NODE, label: Label::NONE }),

@@ -7,8 +7,7 @@ use super::view::{self, ArcIndex, DynamicArcs, View};
 use super::{keys, sharing, sources, toposort};
 use crate::graph::{Flags, Graph, NodeData, StructInfo};
 use crate::intern::Label;
-use crate::program::Declared;
-use crate::program::{StructId, StructLiteral};
+use crate::program::{Declared, StructId, StructLiteral};
 use crate::{Kinds, Map, Node, Set};
 
 /// How many orders are kept.

@@ -1,5 +1,6 @@
 //! Questions about an expression that its syntax alone answers.
 
+use super::expr::Core;
 use super::{Code, Declared, Element, Expr, ExprId, FunctionId, LetId, ListId, Operands, StructId};
 use crate::intern::Label;
 use crate::{Kinds, Number};
@@ -24,6 +25,18 @@ impl Code {
     pub(crate) fn is_braces(&self, expr: Expr) -> bool {
         let Expr::Struct(literal) = expr else { return false };
         self.struct_literal(StructId(literal)).is_some_and(|literal| literal.braces)
+    }
+
+    /// Whether an expression is a struct literal that embeds nothing.
+    pub(crate) fn is_one_struct(&self, expr: ExprId) -> bool {
+        let Expr::Struct(literal) = self.expr(expr) else { return false };
+        !self.declarations(StructId(literal)).iter().any(|declared| matches!(declared, Declared::Embedding(_)))
+    }
+
+    /// Whether an expression, or an operand of its `&`, is a call of `close`.
+    pub(crate) fn calls_close(&self, expr: ExprId) -> bool {
+        let is_call = |expr: ExprId| matches!(self.expr(expr), Expr::Call(operands) if self.expr(self.callee(operands)) == Expr::Core(Core::Close));
+        if let Expr::Unify(operands) = self.expr(expr) { self.operand_ids(operands).any(is_call) } else { is_call(expr) }
     }
 
     /// Whether `whole` is `part`, possibly in braces.

@@ -3,6 +3,9 @@
 //! Each occurrence of a definition around a struct of the node is a *requirement*. Every field needs *evidence* that the requirement accepts:
 //! a conjunct of the field, or `...`, from inside the occurrence or from a literal that embeds it, but not from a sibling operand. So `{#A, b:
 //! 1} & {#A, c: 1}` allows neither `b` nor `c`. There is no closed flag.
+//!
+//! As in `cue`, an embedded definition also accepts evidence from anywhere else in the outermost literal with embeddings around it. So
+//! `{a: {#A}, a: b: 1, #B}` allows `a.b`, which the same literal without `#B` does not.
 
 use smallvec::SmallVec;
 
@@ -207,15 +210,18 @@ fn closes_below(graph: &Graph, requirement: OccurrenceId, node: Node) -> bool {
     tops.peek().is_some() && accepted.all(|(expr, _)| !graph.code().is_top(expr))
 }
 
-/// The occurrences whose literals in a node have `...`, or that leave its fields to a validator.
+/// The occurrences whose literals in a node have `...`, or that leave its fields to a validator, here or further up.
 pub(crate) fn open_evidence(graph: &Graph, node: Node) -> OccurrenceList {
+    // An operand is not part of the field that contains its expression.
+    let above = |at: &Node| Some(graph.node(*at)).filter(|data| data.label != Label::NONE).map(|data| data.parent);
+    let holders = std::iter::successors(graph.has_matchers.then_some(node), above);
     graph
         .node(node)
         .structs
         .iter()
         .filter(|StructInfo { literal, .. }| graph.code().struct_literal(*literal).is_some_and(|literal| literal.open))
         .map(|StructInfo { info, .. }| graph.info(*info).occurrence)
-        .chain(graph.state(node).into_iter().flat_map(|state| &state.validators).filter_map(|validator| validator.opens))
+        .chain(holders.filter_map(|holder| graph.state(holder)).flat_map(|state| &state.validators).filter_map(|validator| validator.opens))
         .collect()
 }
 

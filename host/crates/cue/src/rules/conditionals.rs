@@ -1,14 +1,12 @@
 //! Orders conditionals that test for each other's fields.
 
 use super::errors;
-use crate::Map;
-use crate::graph::InfoId;
-use crate::graph::{ErrorCode, FrameId, Graph, NO_NODE, Reason, Task};
+use crate::graph::{ErrorCode, FrameId, Graph, InfoId, NO_NODE, Reason, Task};
 use crate::hosting::Tracer;
 use crate::intern::Label;
 use crate::program::{ComprehensionId, Expr, ExprId, LoweredClause, Operator};
 use crate::schedule::{SEARCH_DEPTH, declarations};
-use crate::{Node, Set};
+use crate::{Map, Node, Set};
 
 /// Moves a conditional that tests for a field behind those that may add it. Conditionals that test for each other's fields are a cycle.
 pub(crate) fn order(graph: &mut Graph, tracer: &Tracer, node: Node) {

@@ -9,7 +9,7 @@
 use super::{errors, references};
 use crate::Node;
 use crate::graph::{
-    BottomId, Conjunct, ConjunctInfo, CycleType, ErrorCode, Flags, Followed, Graph, InfoId, NO_NODE, Phase, Reference, ReferenceId, versions,
+    BottomId, Conjunct, ConjunctInfo, CycleType, ErrorCode, Flags, Followed, FrameId, Graph, InfoId, NO_NODE, Phase, Reference, ReferenceId, versions,
 };
 use crate::hosting::Tracer;
 use crate::program::{Expr, ExprId};
@@ -33,6 +33,9 @@ pub(crate) enum Detected {
 
 /// Classifies a reference from a node to a target.
 pub(crate) fn detect(graph: &mut Graph, tracer: &Tracer, node: Node, target: Node, conjunct: Conjunct, mut info: ConjunctInfo) -> Detected {
+    if info.cycle == CycleType::Cyclic && has_come_round(graph, node, target, info) {
+        return Detected::Same;
+    }
     if has_ancestor(graph, node, target) {
         return cyclic_by_ancestor(graph, node, target, conjunct, info);
     }
@@ -147,10 +150,12 @@ pub(crate) fn is_back_flow(graph: &Graph, conjunct: Conjunct, from: Node, to: No
     false
 }
 
-/// The enclosing operand of a node, such as `f & {…}` in `(f & {…}).out`.
-fn call_of(graph: &Graph, node: Node) -> Option<ExprId> {
+/// The enclosing operand of a node, such as `f & {…}` in `(f & {…}).out`. The list in `[if c {a}, b][0]` only selects a case, so it
+/// belongs to the call whose frame it has.
+fn call_of(graph: &Graph, node: Node) -> Option<(ExprId, FrameId)> {
     let operand = graph.ancestors(node).find(|at| graph.has(*at, Flags::INLINE))?;
-    graph.node(operand).conjuncts.first().map(|conjunct| conjunct.expr)
+    let Conjunct { expr, env, .. } = *graph.node(operand).conjuncts.first()?;
+    Some((expr, if matches!(graph.code().expr(expr), Expr::List(_)) { env } else { FrameId::NONE }))
 }
 
 /// Whether an operand that is being evaluated refers to a disjunction that is not decided yet.
@@ -196,7 +201,7 @@ fn cyclic_by_ancestor(graph: &mut Graph, node: Node, target: Node, conjunct: Con
     info.cycle = CycleType::Cyclic;
     graph.set(node, Flags::CYCLIC | Flags::CYCLIC_ANCESTOR);
     if graph.has(node, Flags::ACYCLIC_VALUE) {
-        return Detected::Unify(info);
+        return unify_cyclic(graph, node, target, conjunct, info);
     }
     references::note_origin(graph, node, target, conjunct);
     postpone(graph, node, conjunct)
@@ -206,10 +211,25 @@ fn cyclic_by_history(graph: &mut Graph, node: Node, target: Node, conjunct: Conj
     info.cycle = CycleType::Cyclic;
     graph.set(node, Flags::CYCLIC);
     if graph.has(node, Flags::ACYCLIC_CONJUNCT) || graph.has(node, Flags::ACYCLIC_VALUE) {
-        return Detected::Unify(info);
+        return unify_cyclic(graph, node, target, conjunct, info);
     }
     references::note_origin(graph, node, target, conjunct);
     postpone(graph, node, conjunct)
+}
+
+/// Lets a cyclic reference be unified. If the node has followed it before, it is recorded, so that it cannot go round forever.
+fn unify_cyclic(graph: &mut Graph, node: Node, target: Node, conjunct: Conjunct, mut info: ConjunctInfo) -> Detected {
+    if references::may_have_followed(graph, node, target) {
+        let level = graph.node(node).level;
+        info.references = graph.push_reference(Reference { target, at: node, expr: conjunct.expr, level, next: info.references });
+    }
+    Detected::Unify(info)
+}
+
+/// Whether a conjunct has come through a target since it reached the node.
+fn has_come_round(graph: &Graph, node: Node, target: Node, info: ConjunctInfo) -> bool {
+    let path = std::iter::successors(graph.reference(info.references), |reference| graph.reference(reference.next));
+    path.take_while(|reference| reference.at == node).any(|reference| reference.target == target)
 }
 
 fn postpone(graph: &mut Graph, node: Node, conjunct: Conjunct) -> Detected {

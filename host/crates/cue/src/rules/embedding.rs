@@ -1,14 +1,16 @@
 //! Places conjuncts in the tree of occurrences, from which closedness is computed.
 
 use super::closedness::OccurrenceList;
-use crate::graph::{Closing, Conjunct, ConjunctInfo, Graph, InfoId, Occurrence, OccurrenceId, StructInfo};
-use crate::program::{Declared, Expr, StructId, StructLiteral};
+use crate::graph::{Closing, Conjunct, ConjunctInfo, Flags, Graph, InfoId, OccurrenceId, StructInfo};
+use crate::program::{Declared, Expr, ExprId, StructId, StructLiteral};
 use crate::{Map, Node};
 
 /// The info of a literal that embeds something: an occurrence of its own.
-fn embedding_literal(graph: &mut Graph, info: InfoId) -> InfoId {
+fn embedding_literal(graph: &mut Graph, structure: &StructLiteral, info: InfoId) -> InfoId {
     let data = graph.info(info);
-    let occurrence = graph.occurrences.push(data.occurrence, false, Closing::No);
+    let is_scope = !structure.grouped && !structure.explicit_open;
+    let occurrence =
+        if is_scope { graph.occurrences.push_scope(data.occurrence) } else { graph.occurrences.push(data.occurrence, false, Closing::No) };
     graph.push_info(ConjunctInfo { occurrence, ..data })
 }
 
@@ -26,13 +28,37 @@ pub(crate) fn embedded_info(graph: &mut Graph, info: InfoId, open: bool) -> Info
     graph.push_info(ConjunctInfo { occurrence, ..data })
 }
 
+/// The info of a value in braces. They make it an embedding only in a scope, where that admits more. A reference that a literal of the node
+/// has embedded already, as in `{if c {x}}`, stays that embedding.
+pub(crate) fn braced_info(graph: &mut Graph, node: Node, braces: &StructLiteral, value: ExprId, info: InfoId) -> InfoId {
+    let occurrence = graph.info(info).occurrence;
+    if braces.explicit_open || !graph.occurrences.is_in_scope(occurrence) {
+        return info;
+    }
+    let around = graph.occurrences.get(occurrence);
+    let embedder = || graph.node(node).structs.iter().find(|one| graph.info(one.info).occurrence == around.parent);
+    // An operand of `&` is only a part of what was embedded.
+    let is_whole = |literal: &StructLiteral| graph.info(info).conditional || !encloses_embedding(graph, literal);
+    // Each of many iterations is embedded in its comprehension.
+    let is_iteration = graph.info(info).conditional && graph.occurrences.get(around.parent).embedded;
+    let is_embedded = around.embedded
+        && graph.code().is_reference(value)
+        && (is_iteration || embedder().and_then(|one| graph.code().struct_literal(one.literal)).is_some_and(is_whole));
+    if is_embedded { info } else { embedded_info(graph, info, true) }
+}
+
 /// The occurrence of an embedded reference. A literal that embeds one target twice has one occurrence for it.
 pub(crate) fn of_reference(graph: &mut Graph, node: Node, target: Node, conjunct: Conjunct, occurrence: OccurrenceId) -> OccurrenceId {
     let data = graph.occurrences.get(occurrence);
     if !data.embedded || data.closing != Closing::No {
         return occurrence;
     }
-    let around = graph.node(node).structs.iter().find(|StructInfo { frame, .. }| *frame == conjunct.env);
+    // Literals are in the order of their frames, unless one was repeated.
+    let structs = &graph.node(node).structs;
+    let around = match structs.binary_search_by_key(&conjunct.env, |one| one.frame) {
+        Ok(at) => structs.get(at),
+        Err(_) => structs.iter().find(|one| one.frame == conjunct.env),
+    };
     let literal = around.and_then(|StructInfo { literal, .. }| graph.code().struct_literal(*literal));
     let embeds = |declared: &Declared| matches!(declared, Declared::Embedding(value) if *value == conjunct.expr);
     if literal.is_none_or(|literal| !literal.declarations.iter().any(embeds) || has_one_embedding(literal)) {
@@ -60,22 +86,19 @@ pub(crate) fn copy_occurrences(graph: &mut Graph, node: Node, base: OccurrenceId
             missing.push(at);
             at = graph.occurrences.get(at).parent;
         }
-        missing.into_iter().rfold(copies[&at], |parent, original| {
-            let Occurrence { embedded, closing, .. } = graph.occurrences.get(original);
-            *copies.entry(original).or_insert(graph.occurrences.push(parent, embedded, closing))
-        })
+        missing.into_iter().rfold(copies[&at], |parent, original| *copies.entry(original).or_insert(graph.occurrences.push_copy(parent, original)))
     };
     originals.into_iter().map(copy).collect()
 }
 
-/// The info of a literal with embeddings: a new occurrence, unless it is only braces. The files of a package share one, since they are one
-/// struct.
+/// The info of a literal with embeddings: a new occurrence, unless it is only braces with nothing to be the scope of. The files
+/// of a package share one, since they are one struct.
 pub(crate) fn literal_info(graph: &mut Graph, node: Node, structure: &StructLiteral, info: InfoId) -> InfoId {
-    if structure.braces {
+    if structure.braces && !encloses_embedding(graph, structure) {
         return info;
     }
     if !structure.grouped {
-        return embedding_literal(graph, info);
+        return embedding_literal(graph, structure, info);
     }
     let grouped = |literal: StructId| graph.code().struct_literal(literal).is_some_and(|literal| literal.grouped);
     let around = graph.info(info).occurrence;
@@ -88,8 +111,22 @@ pub(crate) fn literal_info(graph: &mut Graph, node: Node, structure: &StructLite
             let data = graph.info(info);
             graph.push_info(ConjunctInfo { occurrence, ..data })
         }
-        None => embedding_literal(graph, info),
+        None => embedding_literal(graph, structure, info),
     }
+}
+
+/// Whether a literal embeds a conjunction with an operand that embeds something itself, as `{{#A} & B}` does.
+fn encloses_embedding(graph: &Graph, literal: &StructLiteral) -> bool {
+    let code = graph.code();
+    let embeds = |operand: ExprId| matches!(code.expr(operand), Expr::Struct(_)) && !code.is_one_struct(operand);
+    let encloses = |value: ExprId| matches!(code.expr(value), Expr::Unify(operands) if code.operand_ids(operands).any(embeds));
+    !literal.explicit_open && literal.declarations.iter().any(|declared| matches!(declared, Declared::Embedding(value) if encloses(*value)))
+}
+
+/// Whether a definition closes a node at one level only. As in `cue`, it does if it is declared with `close` and is not embedded.
+pub(crate) fn is_closed_once(graph: &Graph, definition: Node, node: Node) -> bool {
+    let is_named = graph.node(definition).label.is_definition();
+    is_named && !graph.has(node, Flags::EMBEDS) && graph.node(definition).conjuncts.iter().any(|conjunct| graph.code().calls_close(conjunct.expr))
 }
 
 pub(crate) fn is_opened(graph: &Graph, conjunct: Conjunct) -> bool {

@@ -3,23 +3,12 @@
 use std::hash::BuildHasher;
 
 use crate::Node;
-use crate::graph::{Bound, Check, Disjunct, FrameId, Graph, NodeState, Scalar, StructInfo, Validator, versions};
+use crate::graph::{BottomId, Bound, Check, Disjunct, FrameId, Graph, NodeState, Scalar, StructInfo, Validator, versions};
 use crate::intern::Label;
-use crate::program::{Declared, Expr, ExprId, Presence};
+use crate::program::{Declared, Element, Expr, ExprId, ListId, Presence, Slot, StructId};
 
-/// The label of an optional field, or the pattern of a pattern constraint.
-#[derive(Clone, Copy, Debug)]
-enum PermissionKey {
-    Optional(Label),
-    Pattern(ExprId),
-}
-
-/// The patterns and optional fields of a struct.
-#[derive(Debug, Default)]
-struct Permissions {
-    /// The key, value expression and frame of each.
-    fields: Vec<(PermissionKey, ExprId, FrameId)>,
-}
+/// An optional field that is not set: its label, its value and the frame of that.
+type OptionalField = (Label, Slot, FrameId);
 
 /// Hashes the scalars of an evaluated value down to a depth. Identical values have equal hashes.
 pub(crate) fn digest(graph: &Graph, value: Disjunct, depth: u32) -> u64 {
@@ -37,6 +26,11 @@ pub(crate) fn digest(graph: &Graph, value: Disjunct, depth: u32) -> u64 {
 
 /// Whether two nodes have the same bounds and validators, in any order.
 pub(crate) fn same_constraints(graph: &Graph, a: Node, b: Node) -> bool {
+    // A concrete value has satisfied them.
+    let is_concrete = |node: Node| graph.node(node).bottom == BottomId::NONE && (graph.node(node).scalar.is_some() || graph.is_composite(node));
+    if is_concrete(a) && is_concrete(b) {
+        return true;
+    }
     let none = NodeState::default();
     let (p, q) = (graph.state(a).unwrap_or(&none), graph.state(b).unwrap_or(&none));
     if p.bounds.len() != q.bounds.len() || p.validators.len() != q.validators.len() {
@@ -54,22 +48,24 @@ pub(crate) fn same_constraints(graph: &Graph, a: Node, b: Node) -> bool {
     p.bounds.iter().all(bound) && p.validators.iter().all(validator)
 }
 
-/// The patterns of a node, and its optional fields that are not set.
-fn permissions(graph: &Graph, node: Node) -> Permissions {
-    let mut out = Permissions::default();
+/// Whether two nodes have the same optional fields that are not set.
+pub(crate) fn same_optional_fields(graph: &Graph, a: Node, b: Node) -> bool {
+    let (x, y) = (optional_fields(graph, a), optional_fields(graph, b));
+    let same =
+        |one: &OptionalField, other: &OptionalField| one.0 == other.0 && Comparison { graph, frames: (one.2, other.2) }.slots(one.1, other.1, 0);
+    let covered = |some: &[OptionalField], all: &[OptionalField]| some.iter().all(|one| all.iter().any(|other| same(one, other)));
+    covered(&x, &y) && covered(&y, &x)
+}
+
+fn optional_fields(graph: &Graph, node: Node) -> Vec<OptionalField> {
+    let mut out = Vec::new();
     for StructInfo { literal, frame, .. } in &graph.node(node).structs {
-        let Some(literal) = graph.code().struct_literal(*literal) else { continue };
-        for declared in &literal.declarations {
-            let (key, slot) = match declared {
-                Declared::Pattern { pattern, slot } => (PermissionKey::Pattern(*pattern), slot),
-                Declared::Field(field) if field.presence == Presence::Optional && !has_member(graph, node, field.label) => {
-                    (PermissionKey::Optional(field.label), &field.slot)
-                }
-                _ => continue,
-            };
-            let permission = (key, slot.value, *frame);
-            if !out.fields.iter().any(|other| same_permission(graph, *other, permission)) {
-                out.fields.push(permission);
+        for declared in graph.code().declarations(*literal) {
+            if let Declared::Field(field) = declared
+                && field.presence == Presence::Optional
+                && !has_member(graph, node, field.label)
+            {
+                out.push((field.label, field.slot, *frame));
             }
         }
     }
@@ -80,35 +76,59 @@ fn has_member(graph: &Graph, node: Node, label: Label) -> bool {
     graph.find_arc(node, label).is_some_and(|arc| graph.node(arc).presence == Presence::Member)
 }
 
-fn same_permission(graph: &Graph, a: (PermissionKey, ExprId, FrameId), b: (PermissionKey, ExprId, FrameId)) -> bool {
-    let key = match (a.0, b.0) {
-        (PermissionKey::Optional(x), PermissionKey::Optional(y)) => x == y,
-        (PermissionKey::Pattern(x), PermissionKey::Pattern(y)) => same_expression(graph, (x, a.2), (y, b.2)),
-        _ => false,
-    };
-    key && same_expression(graph, (a.1, a.2), (b.1, b.2))
+/// Compares expressions by their syntax, each in its own frame. `depth` counts the struct literals that were entered.
+struct Comparison<'g> {
+    graph: &'g Graph,
+    frames: (FrameId, FrameId),
 }
 
-/// Whether two expressions are the same one in the same frame, or literals of the same value.
-fn same_expression(graph: &Graph, a: (ExprId, FrameId), b: (ExprId, FrameId)) -> bool {
-    if a.0 == b.0 && versions::same_frame(graph, a.1, b.1) {
-        return true;
+impl Comparison<'_> {
+    fn slots(&self, a: Slot, b: Slot, depth: u32) -> bool {
+        let is_itself = a == b && versions::same_frame(self.graph, self.frames.0, self.frames.1);
+        is_itself || a.framed == b.framed && self.expressions(a.value, b.value, depth + u32::from(a.framed))
     }
-    match (graph.code().expr(a.0), graph.code().expr(b.0)) {
-        (Expr::Kind(x), Expr::Kind(y)) => x == y,
-        (Expr::Text(x), Expr::Text(y)) => x == y,
-        (Expr::Int(x), Expr::Int(y)) => x == y,
-        (Expr::Bool(x), Expr::Bool(y)) => x == y,
-        (Expr::Null, Expr::Null) => true,
-        (Expr::Bound { operator: p, operand: x }, Expr::Bound { operator: q, operand: y }) => p == q && same_expression(graph, (x, a.1), (y, b.1)),
-        _ => false,
-    }
-}
 
-pub(crate) fn same_permissions(graph: &Graph, a: Node, b: Node) -> bool {
-    let (x, y) = (permissions(graph, a), permissions(graph, b));
-    let covered = |some: &[(PermissionKey, ExprId, FrameId)], all: &[(PermissionKey, ExprId, FrameId)]| {
-        some.iter().all(|one| all.iter().any(|other| same_permission(graph, *one, *other)))
-    };
-    covered(&x.fields, &y.fields) && covered(&y.fields, &x.fields)
+    fn expressions(&self, a: ExprId, b: ExprId, depth: u32) -> bool {
+        let code = self.graph.code();
+        stacker::maybe_grow(64 * 1024, 1024 * 1024, || match (code.expr(a), code.expr(b)) {
+            (x @ (Expr::Kind(_) | Expr::Text(_) | Expr::Int(_) | Expr::Bool(_) | Expr::Null), y) => x == y,
+            (Expr::Bound { operator: p, operand: x }, Expr::Bound { operator: q, operand: y }) => p == q && self.expressions(x, y, depth),
+            (Expr::Field { up: x, label: p }, Expr::Field { up: y, label: q }) => p == q && self.scopes(x, y, depth),
+            (Expr::Unify(x), Expr::Unify(y)) | (Expr::Disjunction(x), Expr::Disjunction(y)) => {
+                x.count == y.count
+                    && code.marked_operands(x).zip(code.marked_operands(y)).all(|(x, y)| x.1 == y.1 && self.expressions(x.0, y.0, depth))
+            }
+            (Expr::List(x), Expr::List(y)) => code
+                .list(ListId(x))
+                .zip(code.list(ListId(y)))
+                .is_some_and(|(x, y)| x.len() == y.len() && x.iter().zip(y).all(|(x, y)| self.elements(*x, *y, depth))),
+            (Expr::Struct(x), Expr::Struct(y)) => {
+                let (x, y) = (code.declarations(StructId(x)), code.declarations(StructId(y)));
+                x.len() == y.len() && x.iter().zip(y).all(|(x, y)| self.declarations(x, y, depth + 1))
+            }
+            _ => false,
+        })
+    }
+
+    /// Whether two references start in the same scope, each so many frames up.
+    fn scopes(&self, a: u32, b: u32, depth: u32) -> bool {
+        match (a.checked_sub(depth), b.checked_sub(depth)) {
+            (Some(a), Some(b)) => versions::same_frame(self.graph, self.graph.frame_up(self.frames.0, a), self.graph.frame_up(self.frames.1, b)),
+            _ => a == b,
+        }
+    }
+
+    fn elements(&self, a: Element, b: Element, depth: u32) -> bool {
+        match (a, b) {
+            (Element::Value(x), Element::Value(y)) => self.slots(x, y, depth),
+            (Element::Rest(Some(x)), Element::Rest(Some(y))) => self.expressions(x, y, depth),
+            (Element::Rest(None), Element::Rest(None)) => true,
+            _ => false,
+        }
+    }
+
+    fn declarations(&self, a: &Declared, b: &Declared, depth: u32) -> bool {
+        let (Declared::Field(x), Declared::Field(y)) = (a, b) else { return false };
+        (x.label, x.presence) == (y.label, y.presence) && self.slots(x.slot, y.slot, depth)
+    }
 }

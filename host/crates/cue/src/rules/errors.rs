@@ -66,10 +66,10 @@ pub(crate) fn fail_structural(graph: &mut Graph, tracer: &Tracer, node: Node, ex
     graph.fail(node, bottom);
 }
 
-/// The first error of a node or of its direct members.
+/// The first error of a node or of its direct fields that are not optional.
 pub(crate) fn in_members(graph: &Graph, node: Node) -> BottomId {
     let node = graph.deref(node);
-    let members = graph.node(node).arcs.iter().filter(|arc| graph.node(**arc).presence == Presence::Member);
+    let members = graph.node(node).arcs.iter().filter(|arc| graph.node(**arc).presence != Presence::Optional);
     let bottoms = std::iter::once(&node).chain(members).map(|at| graph.node(graph.deref(*at)).bottom);
     bottoms.into_iter().find(|bottom| *bottom != BottomId::NONE).unwrap_or(BottomId::NONE)
 }

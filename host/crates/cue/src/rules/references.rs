@@ -1,11 +1,13 @@
 //! Bookkeeping for references: what a node has referred to, and how copied conjuncts are rebased.
 
 use crate::Node;
-use crate::graph::state;
-use crate::graph::{Conjunct, Flags, Followed, Graph, Hosted, InfoId, TraceId};
+use crate::graph::{Conjunct, Flags, Followed, Graph, Hosted, InfoId, TraceId, state};
 use crate::hosting::Tracer;
 use crate::program::ExprId;
 use crate::schedule::Schedule;
+
+/// How many of the references that a node follows are recorded.
+const ORIGINS: usize = 64;
 
 /// Whether an expression is the only conjunct of a node.
 fn is_sole_conjunct(graph: &Graph, node: Node, expr: ExprId) -> bool {
@@ -20,9 +22,14 @@ pub(crate) fn note_origin(graph: &mut Graph, node: Node, target: Node, conjunct:
         && (is_sole_conjunct(graph, node, conjunct.expr) || graph.state(node).is_some_and(|state| state.origins.iter().any(leads)));
     let expr = conjunct.expr;
     let state = graph.state_mut(node);
-    if state.origins.len() < 64 {
+    if state.origins.len() < ORIGINS {
         state::push_lean(&mut state.origins, Followed { target, bare, expr });
     }
+}
+
+/// Whether a node has followed a reference to a target, or too many to tell.
+pub(super) fn may_have_followed(graph: &Graph, node: Node, target: Node) -> bool {
+    graph.state(node).is_some_and(|state| state.origins.len() >= ORIGINS || state.origins.iter().any(|origin| origin.target == target))
 }
 
 /// Whether a node is sealed and consists only of a reference to the field `target`, directly or through other aliases.

@@ -1,7 +1,7 @@
 //! Arcs of a struct, and whether braces around embeddings make a struct.
 
 use super::errors;
-use crate::graph::{Disjunct, ErrorCode, Flags, Graph, Reason, StructInfo};
+use crate::graph::{BottomId, Disjunct, ErrorCode, Flags, Graph, Reason, StructInfo};
 use crate::hosting::Tracer;
 use crate::intern::Label;
 use crate::program::{ComprehensionId, Declared, Expr, Presence, StructId};
@@ -36,6 +36,22 @@ pub(crate) fn defaults_to_struct(graph: &Graph, node: Node) -> bool {
             .as_ref()
             .is_none_or(|state| state.disjuncts.is_empty() && state.bounds.is_empty() && state.validators.is_empty() && state.list.is_none())
         && !embeds_top(graph, node)
+}
+
+/// Whether a node has validators and, besides them, only braces whose comprehensions yielded nothing. These are the empty struct.
+pub(crate) fn is_validated_empty_struct(graph: &Graph, node: Node) -> bool {
+    let data = graph.node(node);
+    if !data.flags.contains(Flags::EMBEDS) || data.flags.intersects(Flags::UNKNOWN | Flags::OPEN_ENDED | Flags::TOP) {
+        return false;
+    }
+    let has_comprehension =
+        |one: &StructInfo| graph.code().declarations(one.literal).iter().any(|declared| matches!(declared, Declared::Comprehension(_)));
+    data.kinds.intersects(Kinds::STRUCT)
+        && data.bottom == BottomId::NONE
+        && graph.is_only_validated(node)
+        && graph.state(node).is_some_and(|state| state.disjuncts.is_empty())
+        && data.structs.iter().any(has_comprehension)
+        && !data.structs.iter().any(|one| graph.info(one.info).conditional)
 }
 
 /// Whether a literal has a comprehension with named fields. Without one, braces around `_` are `_`.

@@ -205,13 +205,27 @@ fn definitions_in_definitions_are_counted_by_their_depth() {
 
 #[test]
 fn steps_grow_with_what_they_go_through() {
-    let text = "g: {d: 2, if d > 1 {d: 3 & 3}, #G}\n#G: [for k, v in g {v}] & bool & ({c: g} & #G)";
+    let links: String = (0..200).map(|n| format!("#x{}: {{#x{n}, f{n}: int}}\n", n + 1)).collect();
+    let (_, ended) = run_briefly(&format!("#x0: {{a: int}}\n{links}"));
+    let exceeded = ended.unwrap_err();
+    assert!(exceeded.stats.conjuncts < 10_000, "{exceeded}: {:?}", exceeded.stats);
+}
+
+#[test]
+fn a_definition_that_unifies_with_itself_in_a_cycle_ends() {
+    let (session, ended) = run_briefly("g: {d: 2, if d > 1 {d: 3 & 3}, #G}\n#G: [for k, v in g {v}] & bool & ({c: g} & #G)");
+    assert_eq!(ended, Ok(Turn::Done));
+    assert!(session.stats().conjuncts < 10_000, "{:?}", session.stats());
+}
+
+/// Evaluates a program with few steps.
+fn run_briefly(text: &str) -> (Session, Result<Turn, LimitExceeded>) {
     let (session, _) = super::start(&[text], Vec::new());
     let mut session = Session::new(session.program().clone(), Limits { steps: 300_000, ..Limits::default() });
     let root = session.root();
     session.want(root, Want::Final);
-    let exceeded = session.run().unwrap_err();
-    assert!(exceeded.stats.conjuncts < 10_000, "{exceeded}: {:?}", exceeded.stats);
+    let ended = session.run();
+    (session, ended)
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! The evaluator on small programs.
 
+mod agreement;
 mod codes;
 mod cycles;
 mod exports;

@@ -1,0 +1,149 @@
+//! Rules that were found by comparing with `cue` 0.17.1. Each expectation is what `cue` gives.
+
+use super::*;
+
+/// The value of `x`, or `wrong` if the program has a final error, or `incomplete` if `x` is not concrete.
+fn outcome(source: &str) -> String {
+    let (mut session, _) = start(&[source], Vec::new());
+    let root = session.root();
+    session.want(root, Want::Final);
+    assert_eq!(session.run().unwrap(), Turn::Done);
+    if session.errors(root).iter().any(|(_, code)| code.is_final()) {
+        return "wrong".to_owned();
+    }
+    let x = at(&mut session, "x");
+    crate::export::values::concrete_node(&mut session, x).unwrap().map_or_else(|| "incomplete".to_owned(), |value| line(&value))
+}
+
+fn check(cases: &[(&str, &str)]) {
+    for (source, expected) in cases {
+        assert_eq!(outcome(source), *expected, "{source}");
+    }
+}
+
+#[test]
+fn an_embedded_definition_admits_the_outermost_literal_with_embeddings() {
+    check(&[
+        ("#A: {}, x: {a: {#A}, a: c: 1, {}}", "{a: {c: 1}}"),
+        ("#A: {}, x: {a: {#A}, if true {a: c: 1}}", "{a: {c: 1}}"),
+        ("#A: {}, x: {[string]: {#A}, for k in [\"a\"] {(k): c: 1}}", "{a: {c: 1}}"),
+        ("#A: {}, x: {{#A} & {c: 1}}", "{c: 1}"),
+        ("#A: {a: {}}, x: {#A, {a: {#A}}}", "{a: {a: {}}}"),
+        ("#A: {}, x: {a: {#A}, a: c: 1}", "wrong"),
+        ("#A: {}, x: {a: #A, a: c: 1, {}}", "wrong"),
+        ("#A: {}, x: {a: {#A}, {}}, x: a: c: 1", "wrong"),
+        ("#A: {}, x: {if true {a: #A & {c: 1}}}", "wrong"),
+        ("#A: {}, #B: {#A}, x: {a: #B, a: c: 1, {}}", "wrong"),
+        ("#A: {}, x: {#A}, x: c: 1, {}", "wrong"),
+    ]);
+}
+
+#[test]
+fn a_matcher_opens_its_definition_at_every_level() {
+    check(&[
+        ("#M: {matchN(1, [_]), m: {}}, x: #M & {m: c: 1}", "{m: {c: 1}}"),
+        ("#M: {matchIf(_, _, _), m: n: {}}, x: #M & {m: n: c: 1}", "{m: {n: {c: 1}}}"),
+        ("#N: {}, #M: {matchN(1, [_]), m: #N}, x: #M & {m: c: 1}", "wrong"),
+    ]);
+}
+
+#[test]
+fn a_definition_that_is_a_call_of_close_closes_one_level() {
+    check(&[
+        ("#A: close({a: {}}), x: #A & {a: b: 1}", "{a: {b: 1}}"),
+        ("#A: close({a: {}}), x: #A & {b: 1}", "wrong"),
+        ("#A: close({a: {}}), x: #A.a & {b: 1}", "wrong"),
+        ("#A: close({a: {}}), x: {#A} & {a: b: 1}", "wrong"),
+        ("#A: {z: close({a: {}})}, x: #A & {z: a: b: 1}", "wrong"),
+    ]);
+}
+
+#[test]
+fn close_needs_one_struct() {
+    check(&[
+        ("x: close({a: 1} | {b: 1}) & {a: 1}", "incomplete"),
+        ("x: close({{a: 1} | {b: 1}}) & {b: 1}", "incomplete"),
+        ("x: close(*{a: 1} | {b: 1})", "{a: 1}"),
+        ("x: close({} | *null)", "wrong"),
+        ("x: close(_)", "wrong"),
+    ]);
+}
+
+#[test]
+fn disjuncts_are_equal_whatever_constraints_they_have_satisfied() {
+    check(&[
+        ("x: {a: 1} | {a: 1 & >0}", "{a: 1}"),
+        ("import \"list\"\nx: [1] | [1] & list.MinItems(1)", "[1]"),
+        ("x: {a: 1} | {a: 1} & matchN(1, [{a: 1}])", "{a: 1}"),
+        ("x: {[string]: int} | {[string]: string}", "{}"),
+        ("x: {a?: {b: [...int]}} | {a?: {b: [...int]}}", "{}"),
+        ("x: {a?: {b: 1}} | {a?: {b: 2}}", "incomplete"),
+        ("x: {a?: 1} | {}", "incomplete"),
+    ]);
+}
+
+#[test]
+fn merged_disjuncts_keep_their_patterns_for_other_values() {
+    check(&[
+        ("#U: {[=~\"a\"]: int} | {[=~\"b\"]: int}, x: (#U | null) & {a: 1}", "{a: 1}"),
+        ("#U: {[=~\"a\"]: int} | {[=~\"b\"]: int}, x: (#U | null) & {b: 1}", "{b: 1}"),
+    ]);
+}
+
+#[test]
+fn a_required_field_that_cannot_be_computed_eliminates_its_branch() {
+    check(&[("x: {} | {g: bool, h!: !g}", "{}"), ("x: {} | {g: bool, h?: !g}", "incomplete")]);
+}
+
+#[test]
+fn comprehensions_that_yield_nothing_are_a_struct_for_validators() {
+    check(&[
+        ("import \"struct\"\nx: struct.MaxFields(1) & {for v in [] {v}}", "{}"),
+        ("x: {matchN(1, [{}]), if false {a: 1}}", "{}"),
+        ("x: matchN(1, [int]) & {if false {a: 1}}", "wrong"),
+        ("x: {if true {matchN(1, [{}])}}", "incomplete"),
+    ]);
+}
+
+#[test]
+fn an_error_is_final_if_no_further_value_can_mend_it() {
+    check(&[
+        ("x: x.a, x: int", "wrong"),
+        ("x: x[1], x: [1]", "wrong"),
+        ("x: matchN(1, {a: 1}) & 1", "wrong"),
+        ("import \"encoding/json\"\nx: json.Marshal({c: int, b: 1 & 2})", "wrong"),
+        ("import \"struct\"\nx: \"\\(struct.MinFields(1))\"", "wrong"),
+        ("import \"struct\"\n#M: struct.MinFields(1), x: #M & {}", "wrong"),
+        ("import \"struct\"\n#M: {struct.MinFields(1), ...}, x: #M & {}", "incomplete"),
+    ]);
+}
+
+#[test]
+fn an_integer_differs_from_a_float_inside_a_list_or_struct() {
+    check(&[("x: [1] == [1.0]", "false"), ("x: {a: 1} != {a: 1.0}", "true"), ("x: [1.0] == [1.00]", "true"), ("x: 1 == 1.0", "true")]);
+}
+
+#[test]
+fn a_let_is_not_in_scope_in_its_own_value() {
+    check(&[("let a = 1, x: {let a = a + 1, y: a}", "{y: 2}")]);
+    let mut sources = SourceMap::new();
+    let file = sources.add("f.cue", "let a = {b: a.c, c: 1}, x: a");
+    let file = parse_file(&sources, file, &Options::default()).file;
+    let program = build("", &[file], &mut Texts(Vec::new()), &mut sources);
+    assert_eq!(program.diagnostics.first().map(|error| error.summary.as_str()), Some("b: reference \"a\" not found"));
+}
+
+#[test]
+fn a_recursion_may_select_its_case_from_a_list() {
+    check(&[("f: {n: int, out: [if n > 0 {(f & {\"n\": n - 1}).out}, 0][0]}, x: (f & {n: 3}).out", "0")]);
+}
+
+#[test]
+fn a_deadlock_inside_a_matcher_ends() {
+    check(&[("x: matchN(1, [!={a: 1}]) & {a: 2}", "{a: 2}"), ("x: matchN(1, [{a: b + 1, b: a - 1}]) & {}", "incomplete")]);
+}
+
+#[test]
+fn a_cycle_of_definitions_inside_an_operand_ends() {
+    check(&[("#A: #B, #B: (#B & {}).a & #A, x: 1", "1"), ("x: #B, #B: (*(x & {}).c | #B)", "incomplete")]);
+}
