@@ -7,7 +7,6 @@ use super::scopes::Binding;
 use super::standalone::standard;
 use crate::intern::Label;
 use crate::program::{Core, Expr, ExprId, Imported, Operator};
-
 use crate::syntax::ast;
 use crate::{Kinds, Number};
 
@@ -49,6 +48,9 @@ impl<'c, 'a> Lowering<'c, 'a> {
         }
         if let Some(expr) = self.predeclared(name, span) {
             return expr;
+        }
+        if let Some((up, meaning)) = self.scopes.find_hidden(name) {
+            return self.meaning(up, meaning, span);
         }
         if self.outer.is_some_and(|outer| outer.open) {
             let label = self.code.interner.identifier(name, self.package);

@@ -82,8 +82,17 @@ pub(super) struct Scopes<'a> {
 impl<'a> Scopes<'a> {
     /// What a name means, and how many frames up.
     pub fn find(&mut self, name: &str) -> Option<(u32, Binding<'a>)> {
+        self.search(name, false)
+    }
+
+    /// Like [`Self::find`], for a hidden name.
+    pub fn find_hidden(&mut self, name: &str) -> Option<(u32, Binding<'a>)> {
+        self.search(name, true)
+    }
+
+    fn search(&mut self, name: &str, is_hidden: bool) -> Option<(u32, Binding<'a>)> {
         let (up, meaning, repeated) = self.stack.iter().rev().enumerate().find_map(|(up, scope)| {
-            let meaning = scope.names.get(name).filter(|_| scope.hidden != Some(name))?;
+            let meaning = scope.names.get(name).filter(|_| (scope.hidden == Some(name)) == is_hidden)?;
             Some((up, *meaning, scope.repeated == Some(name)))
         })?;
         for scope in self.stack.iter_mut().rev().skip(up).take(1 + usize::from(repeated)) {

@@ -88,7 +88,7 @@ impl<'c, 'a> Lowering<'c, 'a> {
             }
             ast::Declaration::Let(binding) => {
                 if let Some((0, Binding::Let(id))) = self.peek_let(&binding.name.name) {
-                    // A `let` is not in scope in its own value.
+                    // In its own value, the name of a `let` refers to the `let` only if it has no other meaning.
                     self.scopes.hide(Some(&binding.name.name));
                     let value = self.expression(&binding.value);
                     self.scopes.hide(None);

@@ -92,10 +92,7 @@ impl Evaluator {
         while let Some((a, b)) = stack.pop() {
             self.step(a, ExprId::NONE)?;
             match (self.value_of(a)?, self.value_of(b)?) {
-                // Although `1 == 1.0`, an integer differs from a float inside a struct or list.
-                (Operand::Scalar(p), Operand::Scalar(q))
-                    if self.graph.scalars.kind(p) == self.graph.scalars.kind(q)
-                        && self.graph.scalars.compare(p, q) == Some(std::cmp::Ordering::Equal) => {}
+                (Operand::Scalar(p), Operand::Scalar(q)) if self.graph.scalars.compare(p, q) == Some(std::cmp::Ordering::Equal) => {}
                 (Operand::Node(p), Operand::Node(q)) => {
                     let (p, q) = (self.graph.deref(p), self.graph.deref(q));
                     let (left, right) = (self.graph.data_arcs(p), self.graph.data_arcs(q));

@@ -3,7 +3,7 @@
 use smallvec::SmallVec;
 
 use super::evaluator::Evaluator;
-use crate::graph::{BottomId, Closing, Conjunct, ConjunctInfo, Datum, ErrorCode, Flags, FrameId, Operand, Phase, Reason, Run, Scalar, Stop, Target};
+use crate::graph::{BottomId, Closing, Conjunct, ConjunctInfo, Datum, ErrorCode, Flags, FrameId, Operand, Phase, Reason, Run, Scalar};
 use crate::program::{Core, Expr, ExprId, Operands, Presence};
 use crate::rules::errors;
 use crate::{IntegerDivision, Kinds, Node};
@@ -109,10 +109,6 @@ impl Evaluator {
         let argument = self.program.code.operand(operands, 1);
         match core {
             Core::Close => {
-                if let Some(bottom) = self.unclosable(argument, conjunct.env, node)? {
-                    self.graph.fail(node, bottom);
-                    return Ok(());
-                }
                 self.unify_kinds(node, Kinds::STRUCT, conjunct.expr)?;
                 self.unify_closed(node, Conjunct { expr: argument, ..conjunct }, Closing::Once(node))
             }
@@ -128,41 +124,6 @@ impl Evaluator {
             Core::And | Core::Or => self.unify_and_or(node, conjunct, core, argument),
             _ => self.unify_match(node, conjunct, core, operands, full),
         }
-    }
-
-    /// The error of an argument of `close` that is not one struct: an undecided disjunction, another default, or only a type. An argument
-    /// that is not settled yet, as in a cycle, is given the benefit of the doubt.
-    fn unclosable(&mut self, argument: ExprId, env: FrameId, at: Node) -> Run<Option<BottomId>> {
-        if self.program.code.is_one_struct(argument) {
-            return Ok(None);
-        }
-        let Some(node) = self.settled_argument(argument, env, at)? else { return Ok(None) };
-        let kinds = self.graph.default_of(node).map_or(self.graph.kinds(node), |default| self.graph.kinds_of_disjunct(default));
-        Ok(if self.graph.is_undecided(node) {
-            Some(self.bottom_at(ErrorCode::Incomplete, at, Reason::NotConcrete(kinds), argument))
-        } else if !self.graph.kinds(node).intersects(Kinds::STRUCT) {
-            // Unifying it shows the conflict.
-            None
-        } else if !kinds.intersects(Kinds::STRUCT) {
-            Some(self.bottom_at(ErrorCode::Eval, at, Reason::WrongType { found: kinds, wanted: Kinds::STRUCT }, argument))
-        } else if !self.graph.is_composite(self.graph.default_node(node).unwrap_or(node)) {
-            Some(self.bottom_at(ErrorCode::Eval, at, Reason::Text("the argument of close must be a concrete struct".into()), argument))
-        } else {
-            None
-        })
-    }
-
-    /// The node of an argument, if it settles at once to a value that is known and no error.
-    fn settled_argument(&mut self, argument: ExprId, env: FrameId, at: Node) -> Run<Option<Node>> {
-        let node = match self.resolve(argument, env, at) {
-            Ok(Target::Node(node, _)) => node,
-            Ok(_) | Err(Stop::Wait(_)) => return Ok(None),
-            Err(Stop::Limit) => return Err(Stop::Limit),
-        };
-        self.try_settle(node)?;
-        let node = self.graph.deref(node);
-        let data = self.graph.node(node);
-        Ok((data.phase == Phase::Settled && data.bottom == BottomId::NONE && !data.flags.contains(Flags::UNKNOWN)).then_some(node))
     }
 
     fn unify_closed(&mut self, node: Node, conjunct: Conjunct, closing: Closing) -> Run<()> {
