@@ -88,6 +88,18 @@ pub(crate) fn resolve_default(session: &Session, node: Node) -> Node {
     }
 }
 
+/// Whether a node, or anything in it, has a comprehension or a computed label that depends on an unknown value.
+pub(crate) fn has_unknown_members(session: &Session, node: Node) -> bool {
+    let (mut open, mut seen) = (vec![node], Set::default());
+    while let Some(node) = open.pop() {
+        if !session.open_comprehensions(node).is_empty() {
+            return true;
+        }
+        open.extend(members(session, node).filter(|member| seen.insert(*member)));
+    }
+    false
+}
+
 /// The elements or fields that exist so far, definitions included.
 pub(crate) fn members(session: &Session, node: Node) -> impl DoubleEndedIterator<Item = Node> + use<> {
     session.arcs(resolve_default(session, node)).into_iter().filter(|arc| arc.presence == Presence::Member).map(|arc| arc.node)

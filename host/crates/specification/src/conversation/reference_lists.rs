@@ -148,7 +148,9 @@ impl DependsOn {
         }
         let Members { resources, mounts } = registry.members(&cx.evaluator, node);
         let found = Targets { resources: registry.addresses(&resources), mounts };
-        if found.is_empty() {
+        // A command that does not read data sources cannot know whether the group has members.
+        let may_be_unknown = matches!(cx.purpose.demand, Demand::Meta | Demand::Nothing);
+        if found.is_empty() && !(may_be_unknown && nodes::has_unknown_members(session, node)) {
             return self.resolve_origins(cx, walk, node, depth);
         }
         self.groups.insert(node, found.clone());

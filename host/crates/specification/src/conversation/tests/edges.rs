@@ -60,6 +60,21 @@ fn depends_on_is_read_by_where_it_points() {
 }
 
 #[test]
+fn depends_on_may_name_a_group_whose_members_are_not_known_yet() {
+    let dependencies = |group: &str, demand: Demand| {
+        let text = format!("pet: $random.#Resource.random_pet\ngroup: {group}\nlast: $random.#Resource.random_pet & {{$depends_on: [group]}}");
+        drive(&mut *open_for(&text, &Purpose::inspect(demand))?, &unknown).map(|told| told.edges("last"))
+    };
+    let optional = "{if pet.id == \"a\" {member: $random.#Resource.random_pet}}";
+    for demand in [Demand::Nothing, Demand::Meta] {
+        assert_eq!(dependencies(optional, demand.clone()).unwrap(), " | ");
+        assert_eq!(dependencies(&format!("{{inner: {optional}}}"), demand.clone()).unwrap(), " | ");
+        assert!(dependencies("{name: \"a\"}", demand).unwrap_err().contains("does not refer to a resource"));
+    }
+    assert!(dependencies(optional, Demand::All).is_err());
+}
+
+#[test]
 fn what_is_nested_may_be_named_in_depends_on() {
     let nested = |pointer: &str| {
         format!(
